@@ -1,4 +1,3 @@
-using System.Diagnostics;
 using Npgsql;
 
 namespace Samples.Tests;
@@ -35,18 +34,8 @@ internal sealed class Postgres : IDisposable
     {
         // PostgreSQL refuses to run as root.
         string[] user = Environment.IsPrivilegedProcess ? ["runuser", "-u", "postgres", "--"] : [];
-        string[] words = [.. user, Path.Join(Programs, program), .. arguments];
-        using var process = Process.Start(
-            new ProcessStartInfo(words[0], words[1..])
-            {
-                RedirectStandardOutput = true,
-                RedirectStandardError = true,
-                WorkingDirectory = Path.GetTempPath(),
-            }
-        )!;
-        string errors = process.StandardError.ReadToEnd();
-        process.WaitForExit();
-        Assert.True(process.ExitCode == 0, $"{program}: {errors}");
+        string[] command = [.. user, Path.Join(Programs, program), .. arguments];
+        ChildProcess.Run(command, options: new ChildOptions { WorkingDirectory = Path.GetTempPath() }).AssertSuccess();
     }
 }
 

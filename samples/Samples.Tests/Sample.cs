@@ -1,14 +1,11 @@
-using System.Diagnostics;
-using System.Threading.Channels;
-
 namespace Samples.Tests;
 
 /// <summary>Runs a sample as a process. Disposing it kills the process, which simulates a crash.</summary>
 internal sealed class Sample : IDisposable
 {
-    private readonly Process _process;
-    private readonly Channel<string> _lines = Channel.CreateUnbounded<string>();
-    private bool _isOver;
+    private readonly ChildProcess _process;
+    private int _linesRead;
+    private bool _isKilled;
 
     /// <summary>Starts the sample with the specified connection strings.</summary>
     public Sample(string name, params (string Name, string Value)[] connectionStrings)
@@ -17,58 +14,41 @@ internal sealed class Sample : IDisposable
     public Sample(string name, string[] arguments, params (string Name, string Value)[] connectionStrings)
     {
         string built = AppContext.BaseDirectory.Replace("Samples.Tests", name, StringComparison.Ordinal);
-        var start = new ProcessStartInfo("dotnet", [Path.Combine(built, name + ".dll"), .. arguments])
+        var options = new ChildOptions
         {
-            RedirectStandardInput = true,
-            RedirectStandardOutput = true,
+            KeepInputOpen = true,
             WorkingDirectory = built,
+            Environment = [.. connectionStrings.Select(static pair => ("ConnectionStrings__" + pair.Name, pair.Value))],
         };
-        foreach (var (key, value) in connectionStrings)
-            start.Environment["ConnectionStrings__" + key] = value;
-        _process = new Process { StartInfo = start };
-        _process.OutputDataReceived += (_, line) =>
-        {
-            if (line.Data is not null)
-                _lines.Writer.TryWrite(line.Data.Trim());
-            else
-                _lines.Writer.Complete();
-        };
-        _process.Start();
-        _process.BeginOutputReadLine();
+        _process = ChildProcess.Start(["dotnet", Path.Combine(built, name + ".dll"), .. arguments], options);
     }
 
     /// <summary>Writes a line to the sample's standard input.</summary>
-    public void Type(string line) => _process.StandardInput.WriteLine(line);
+    public void WriteLine(string line) => _process.WriteLine(line);
 
-    /// <summary>Waits for the next output line that contains the words, and returns the text after them.</summary>
-    public async Task<string> HearAsync(string words)
+    /// <summary>Waits for the next output line that contains the text, and returns the rest of that line.</summary>
+    public async Task<string> ReadAfterAsync(string text)
     {
-        using var late = new CancellationTokenSource(TimeSpan.FromSeconds(60));
-        var heard = new List<string>();
-        try
-        {
-            await foreach (string line in _lines.Reader.ReadAllAsync(late.Token))
-            {
-                heard.Add(line);
-                int at = line.IndexOf(words, StringComparison.Ordinal);
-                if (at >= 0)
-                    return line[(at + words.Length)..].Trim();
-            }
-        }
-        catch (OperationCanceledException)
-        {
-            heard.Add("(timed out after one minute)");
-        }
-        throw new InvalidOperationException($"The sample never printed \"{words}\". Its output was:\n{string.Join('\n', heard)}");
+        string? rest = null;
+        await _process.WaitUntilAsync(() => (rest = TryReadAfter(text)) is not null, $"the sample prints \"{text}\"");
+        return rest!;
     }
 
     public void Dispose()
     {
-        if (_isOver)
+        if (_isKilled)
             return;
-        _isOver = true;
+        _isKilled = true;
         _process.Kill();
-        _process.WaitForExit();
         _process.Dispose();
+    }
+
+    private string? TryReadAfter(string text)
+    {
+        string[] completeLines = _process.Output.Split('\n')[..^1];
+        while (_linesRead < completeLines.Length)
+            if (completeLines[_linesRead++].Split(text, 2) is [_, var rest])
+                return rest.Trim();
+        return null;
     }
 }

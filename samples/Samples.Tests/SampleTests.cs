@@ -12,11 +12,11 @@ public class SampleTests
         await using var cluster = QuorateInMemory.Start(out string address);
         var quorate = ("quorate", address + ";sessionTimeout=00:00:02");
         using var one = new Sample("LeaderService", quorate);
-        long first = long.Parse(await one.HearAsync("This instance is the leader in term"), CultureInfo.InvariantCulture);
+        long first = long.Parse(await one.ReadAfterAsync("This instance is the leader in term"), CultureInfo.InvariantCulture);
         using var two = new Sample("LeaderService", quorate);
-        await one.HearAsync("Sending invoices");
+        await one.ReadAfterAsync("Sending invoices");
         one.Dispose();
-        long second = long.Parse(await two.HearAsync("This instance is the leader in term"), CultureInfo.InvariantCulture);
+        long second = long.Parse(await two.ReadAfterAsync("This instance is the leader in term"), CultureInfo.InvariantCulture);
         Assert.True(second > first);
     }
 
@@ -26,15 +26,14 @@ public class SampleTests
         await using var cluster = QuorateInMemory.Start(out string address);
         var quorate = ("quorate", address + ";sessionTimeout=00:00:02");
         using var one = new Sample("ShardedWorker", quorate);
-        Assert.Equal("0 1 2 3 4 5 6 7", await one.HearAsync("1 instances; this one owns shards"));
+        Assert.Equal("0 1 2 3 4 5 6 7", await one.ReadAfterAsync("1 instances; this one owns shards"));
         using var two = new Sample("ShardedWorker", quorate);
-        string[] shares = await Task.WhenAll(new[] { one, two }.Select(s => s.HearAsync("2 instances; this one owns shards")));
+        string[] shares = await Task.WhenAll(new[] { one, two }.Select(s => s.ReadAfterAsync("2 instances; this one owns shards")));
         Assert.Equal(["0 2 4 6", "1 3 5 7"], shares.Order());
         two.Dispose();
-        Assert.Equal("0 1 2 3 4 5 6 7", await one.HearAsync("1 instances; this one owns shards"));
+        Assert.Equal("0 1 2 3 4 5 6 7", await one.ReadAfterAsync("1 instances; this one owns shards"));
         var positions = cluster.GetMap<int, long>("importers:positions");
-        while (await positions.CountAsync() < 8)
-            await Task.Delay(20);
+        await Wait.UntilAsync(async () => await positions.CountAsync() >= 8);
     }
 
     [Fact]
@@ -44,14 +43,14 @@ public class SampleTests
         var quorate = ("quorate", address + ";sessionTimeout=00:00:02");
         using var ann = new Sample("Chat", ["Ann"], quorate);
         using var bob = new Sample("Chat", ["Bob"], quorate);
-        await ann.HearAsync("Bob is online");
-        await bob.HearAsync("Ann is online");
-        ann.Type("Hello");
-        Assert.Equal("Hello", await bob.HearAsync("Ann:"));
-        bob.Type("Good morning");
-        Assert.Equal("Good morning", await ann.HearAsync("Bob:"));
+        await ann.ReadAfterAsync("Bob is online");
+        await bob.ReadAfterAsync("Ann is online");
+        ann.WriteLine("Hello");
+        Assert.Equal("Hello", await bob.ReadAfterAsync("Ann:"));
+        bob.WriteLine("Good morning");
+        Assert.Equal("Good morning", await ann.ReadAfterAsync("Bob:"));
         bob.Dispose();
-        await ann.HearAsync("Bob left");
+        await ann.ReadAfterAsync("Bob left");
     }
 
     [Fact]
@@ -61,19 +60,18 @@ public class SampleTests
         string[] anyPort = ["--urls", "http://127.0.0.1:0"];
         using var one = new Sample("Shop", anyPort, ("quorate", address));
         using var two = new Sample("Shop", anyPort, ("quorate", address));
-        using var here = new HttpClient { BaseAddress = new Uri(await one.HearAsync("Now listening on:")) };
-        using var there = new HttpClient { BaseAddress = new Uri(await two.HearAsync("Now listening on:")) };
+        using var here = new HttpClient { BaseAddress = new Uri(await one.ReadAfterAsync("Now listening on:")) };
+        using var there = new HttpClient { BaseAddress = new Uri(await two.ReadAfterAsync("Now listening on:")) };
 
         Assert.Equal("""{"id":"tea","price":12.00}""", await here.GetStringAsync("products/tea"));
         await cluster.GetMap<string, decimal>("settings").SetAsync("Shop:Discount", 0.25m);
-        while (await there.GetStringAsync("products/tea") != """{"id":"tea","price":9.0000}""")
-            await Task.Delay(20);
+        await Wait.UntilAsync(async () => await there.GetStringAsync("products/tea") == """{"id":"tea","price":9.0000}""");
 
         var ordered = await here.PostAsync("orders?customer=Ann&product=tea", null);
         string order = await ordered.Content.ReadAsStringAsync();
         using var read = System.Text.Json.JsonDocument.Parse(order);
         Assert.Equal(order, await there.GetStringAsync($"orders/{read.RootElement.GetProperty("id").GetString()}"));
-        var mails = new[] { one, two }.Select(shop => shop.HearAsync("to Ann: thank you for ordering")).ToArray();
+        var mails = new[] { one, two }.Select(shop => shop.ReadAfterAsync("to Ann: thank you for ordering")).ToArray();
         Assert.Equal("tea", await await Task.WhenAny(mails));
 
         int taken = 1;
@@ -87,21 +85,22 @@ public class SampleTests
     public async Task Interest_is_paid_once_and_only_by_the_holder_of_the_lock()
     {
         await using var cluster = QuorateInMemory.Start(out string address);
-        string file = Path.Combine(Directory.CreateTempSubdirectory("quorate-samples-tests-").FullName, "bank.db");
+        using var directory = new TemporaryDirectory();
+        string file = directory.PathOf("bank.db");
         var connections = new[] { ("quorate", address + ";sessionTimeout=00:00:02"), ("bank", "Data Source=" + file) };
         using var one = new Sample("ScheduledJob", connections);
         using var two = new Sample("ScheduledJob", connections);
-        Task<string> first = one.HearAsync("the balance is"),
-            second = two.HearAsync("the balance is");
+        Task<string> first = one.ReadAfterAsync("the balance is"),
+            second = two.ReadAfterAsync("the balance is");
         var balances = new List<string>();
         for (int i = 0; i < 4; i++)
         {
             var paid = await Task.WhenAny(first, second);
             balances.Add(await paid);
             if (paid == first)
-                first = one.HearAsync("the balance is");
+                first = one.ReadAfterAsync("the balance is");
             else
-                second = two.HearAsync("the balance is");
+                second = two.ReadAfterAsync("the balance is");
         }
         // If one instance overwrote the other's payment, it would report a balance twice.
         Assert.Equal(["1010", "1020", "1030", "1040"], balances.Order());
@@ -116,8 +115,6 @@ public class SampleTests
             command.CommandText = "UPDATE account SET fence = 9223372036854775807";
             command.ExecuteNonQuery();
         }
-        Assert.Equal("A later holder of the lock has used the account.", await two.HearAsync("Skipped this run:"));
-        two.Dispose();
-        Directory.Delete(Path.GetDirectoryName(file)!, recursive: true);
+        Assert.Equal("A later holder of the lock has used the account.", await two.ReadAfterAsync("Skipped this run:"));
     }
 }

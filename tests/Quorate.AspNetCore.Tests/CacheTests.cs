@@ -1,4 +1,3 @@
-using System.Buffers;
 using System.Diagnostics;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.DataProtection;
@@ -51,10 +50,8 @@ public class CacheTests(Instances instances) : IClassFixture<Instances>
         var forever = new Expiring { AbsoluteExpiration = DateTimeOffset.MaxValue, SlidingExpiration = TimeSpan.MaxValue };
         await cache.SetStringAsync("kept", "x", forever);
         foreach (string name in new[] { "at a time", "after a time", "unread" })
-            while (await instances.Member.GetMap<string, byte[]>("cache").GetAsync(name) is not null)
-                await Task.Delay(10);
-        while (await cache.GetAsync("read") is not null)
-            await Task.Delay(10);
+            await Wait.UntilAsync(async () => await instances.Member.GetMap<string, byte[]>("cache").GetAsync(name) is null);
+        await Wait.UntilAsync(async () => await cache.GetAsync("read") is null);
         Assert.Equal("x", await cache.GetStringAsync("kept"));
         var past = new Expiring { AbsoluteExpiration = DateTimeOffset.UtcNow.AddSeconds(-1) };
         await Assert.ThrowsAsync<ArgumentOutOfRangeException>(() => cache.SetStringAsync("past", "x", past));
@@ -110,8 +107,11 @@ public class CacheTests(Instances instances) : IClassFixture<Instances>
             Assert.Equal("x", await cache.GetStringAsync("a"));
         Assert.Equal(0, renewed);
         await cache.SetStringAsync("a", "x", new Expiring { SlidingExpiration = TimeSpan.FromSeconds(10) });
-        while (renewed == 0)
-            await cache.RefreshAsync("a"); // within a second
+        await Wait.UntilAsync(async () =>
+        {
+            await cache.RefreshAsync("a");
+            return renewed > 0;
+        }); // within a second
     }
 
     [Fact]
@@ -123,8 +123,7 @@ public class CacheTests(Instances instances) : IClassFixture<Instances>
         ValueTask<string> Ask(CancellationToken cancellationToken) => new($"answer {++asked}");
         Assert.Equal("answer 1", await here.GetOrCreateAsync("rates", Ask));
         // HybridCache returns the value before it stores it.
-        while (await instances.Member.GetMap<string, byte[]>("cache").GetAsync("rates") is null)
-            await Task.Delay(1);
+        await Wait.UntilAsync(async () => await instances.Member.GetMap<string, byte[]>("cache").GetAsync("rates") is not null);
         Assert.Equal("answer 1", await there.GetOrCreateAsync("rates", Ask));
         await here.RemoveAsync("rates");
         var third = (await StartAsync()).GetRequiredService<HybridCache>();
@@ -169,27 +168,5 @@ public class CacheTests(Instances instances) : IClassFixture<Instances>
         Assert.Equal(("one", "two"), (await cache.GetStringAsync(key), await cache.GetStringAsync(key + "x")));
         await cache.RemoveAsync(key);
         Assert.Equal((null, "two"), (await cache.GetStringAsync(key), await cache.GetStringAsync(key + "x")));
-    }
-
-    [Fact]
-    public async Task The_synchronous_members_need_no_thread_of_the_pool()
-    {
-        var services = await StartAsync();
-        await services.GetRequiredService<QuorateClient>().ConnectAsync();
-        var cache = (IBufferDistributedCache)services.GetRequiredService<IDistributedCache>();
-        await StarvedPool.RunAsync(() =>
-        {
-            var parts = new ArrayBufferWriter<byte>();
-            Assert.Null(cache.Get("starved"));
-            cache.Set("starved", [1, 2, 3], new Expiring { SlidingExpiration = TimeSpan.FromMilliseconds(400) });
-            Assert.Equal([1, 2, 3], cache.Get("starved"));
-            Thread.Sleep(50); // long enough for the refresh to renew the entry
-            cache.Refresh("starved");
-            cache.Set("starved", new ReadOnlySequence<byte>([4, 5]), s_forAnHour);
-            Assert.True(cache.TryGet("starved", parts));
-            Assert.Equal([4, 5], parts.WrittenSpan.ToArray());
-            cache.Remove("starved");
-            Assert.False(cache.TryGet("starved", parts));
-        });
     }
 }

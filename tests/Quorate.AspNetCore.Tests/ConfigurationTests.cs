@@ -81,8 +81,7 @@ public class ConfigurationTests : IAsyncLifetime
         await map.SetAsync("Rate", "2");
         await failed.Task;
         await map.SetAsync("Rate", "3");
-        while (configuration["Rate"] != "3")
-            await Task.Delay(10);
+        await Wait.UntilAsync(() => configuration["Rate"] == "3");
         await builder.Build().DisposeAsync();
     }
 

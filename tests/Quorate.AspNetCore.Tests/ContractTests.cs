@@ -19,8 +19,7 @@ public sealed class ContractTests(Instances instances) : IClassFixture<Instances
         // The layout that 0.1.1 reads: a 1, no sliding time, the absolute end, and the value.
         Assert.Equal([1, .. new byte[8], .. BitConverter.GetBytes(end.ToUnixTimeMilliseconds()), 7], stored);
         await map.SetAsync("code", stored, TimeSpan.FromHours(1)); // as if the members' clock had been paused
-        while (DateTimeOffset.UtcNow <= end)
-            await Task.Delay(50);
+        await Wait.UntilAsync(() => DateTimeOffset.UtcNow > end);
         Assert.Null(await cache.GetAsync("code"));
     }
 

@@ -1,11 +1,9 @@
 using System.Security.Cryptography;
-using System.Xml.Linq;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.DataProtection;
 using Microsoft.AspNetCore.DataProtection.KeyManagement;
 using Microsoft.AspNetCore.Http;
 using Microsoft.Extensions.DependencyInjection;
-using Microsoft.Extensions.Options;
 
 namespace Quorate.AspNetCore.Tests;
 
@@ -96,20 +94,5 @@ public class KeyTests : IAsyncLifetime
         Assert.Equal("1", await browser.GetStringAsync(one));
         Assert.Equal("2", await browser.GetStringAsync(two));
         Assert.Equal("3", await browser.GetStringAsync(one));
-    }
-
-    [Fact]
-    public async Task A_large_key_ring_is_read_while_the_thread_pool_is_starved()
-    {
-        var app = await _instances.StartAsync(Begin());
-        var repository = app.Services.GetRequiredService<IOptions<KeyManagementOptions>>().Value.XmlRepository!;
-        await StarvedPool.RunAsync(() =>
-        {
-            int before = repository.GetAllElements().Count;
-            string large = new('x', 2000);
-            for (int i = 0; i < 600; i++)
-                repository.StoreElement(new XElement("key", large, i), "key-" + i);
-            Assert.Equal(before + 600, repository.GetAllElements().Count);
-        });
     }
 }

@@ -1,3 +1,3 @@
-// These tests start members and a browser, so they run one at a time, and only with ./test --all.
+// These tests start members and a browser, so only ./test --all runs them. Two classes run at a time and share the browser.
 [assembly: AssemblyTrait("Tier", "Slow")]
-[assembly: CollectionBehavior(DisableTestParallelization = true)]
+[assembly: CollectionBehavior(MaxParallelThreads = 2)]

@@ -3,7 +3,7 @@ using System.Buffers.Binary;
 using System.Globalization;
 using System.Net.Sockets;
 using System.Text;
-using Microsoft.Extensions.Logging.Abstractions;
+using Microsoft.Extensions.Logging.Testing;
 using Quorate.Cli.Dev;
 using Quorate.Commands;
 using Quorate.Lab.Bench;
@@ -20,78 +20,49 @@ namespace Quorate.Cli.Tests;
 /// signed but false protocol messages to the other members.
 /// </summary>
 [Trait("Category", "Mutants")]
-public sealed class ByzantineMemberTests : IDisposable
+public sealed class ByzantineMemberTests
 {
     private const int Members = 4;
     private static readonly TimeSpan s_timeout = TimeSpan.FromSeconds(60); // for each step
-    private readonly string _root = Directory.CreateTempSubdirectory("quorate-byzantine-").FullName;
-
-    public void Dispose() => Directory.Delete(_root, true);
 
     [Theory]
     [InlineData]
     [InlineData("fastReads=true", "rotateEvery=128")]
     public async Task Clients_of_the_correct_members_see_no_false_data_from_a_Byzantine_member(params string[] rules)
     {
-        string keys = Path.Join(_root, "group.keys");
-        int peer = LocalCluster.FreePorts(Members).Peer;
-        LocalKeys.Create(
-            keys,
-            Members,
-            "disk",
-            i => Path.Join(_root, i.ToString(CultureInfo.InvariantCulture)),
-            i => new Address("127.0.0.1", peer + i),
-            rules
-        );
-        var members = Enumerable
-            .Range(0, Members)
-            .Select(i => new QuorateMember(
-                new QuorateOptions
-                {
-                    Id = i + 1,
-                    Data = Path.Join(_root, i.ToString(CultureInfo.InvariantCulture)),
-                    Keys = keys,
-                    Protocol = "pbft",
-                    ZooKeeper = "127.0.0.1:0",
-                    SegmentBytes = 32 * 1024 * 1024,
-                },
-                NullLogger.Instance
-            )
-            {
-                Lies = i == 0,
-            })
-            .ToArray();
-        try
+        await using var cluster = new EmbeddedCluster();
+        string keys = cluster.PathOf("group.keys");
+        LocalKeys.Create(keys, Members, "disk", i => cluster.PathOf($"{i + 1}"), _ => new Address("127.0.0.1", Ports.Free()), rules);
+        for (int id = 1; id <= Members; id++)
         {
-            foreach (var m in members)
-                m.Start();
-            foreach (var m in members.Skip(1))
-                await m.Serving.WaitAsync(s_timeout);
-            Address[] all = [.. members.Select(m => Address.Parse(m.ZooKeeper, out _)!.Value)];
-            await Task.Run(() => WriteAndRead(all[1..])).WaitAsync(s_timeout);
-            Assert.Equal("z", await Task.Run(() => ReadFromFaultyMember(all[0])).WaitAsync(s_timeout));
+            var options = cluster.Options($"{id}", id);
+            (options.Protocol, options.Keys) = ("pbft", keys);
+            cluster.Add(new QuorateMember(options, new FakeLogger(cluster.Log)) { Lies = id == 1 });
+        }
+        QuorateMember[] members = [.. cluster.Members];
+        foreach (var member in members)
+            member.Start();
+        await cluster.WaitUntilServingAsync(members[1..]);
 
-            var group = KeysFile.Parse(await File.ReadAllTextAsync(keys), "pbft", out _)!;
-            foreach (var mode in new[] { LoadMode.Set, LoadMode.Get })
-            {
-                var direct = await Task.Run(() => RunDirectLoad(group, all, mode)).WaitAsync(s_timeout);
-                Assert.True(
-                    direct.Ops > 0 && direct.Clean,
-                    $"{mode}: {direct.Ops} operations, {direct.Errors} errors, the first {direct.FirstError}, other data {direct.SizeBreaches} times"
-                );
-            }
-            await CaughtAsync(members[1..]).WaitAsync(s_timeout); // it also sent false messages to the other members
-            await Task.Run(() => SignBadly(group, all[1])).WaitAsync(s_timeout);
+        Address[] all = [.. members.Select(m => Address.Parse(m.ZooKeeper, out _)!.Value)];
+        await Task.Run(() => WriteAndRead(all[1..])).WaitAsync(s_timeout);
+        Assert.Equal("z", await Task.Run(() => ReadFromFaultyMember(all[0])).WaitAsync(s_timeout));
+
+        var group = KeysFile.Parse(await File.ReadAllTextAsync(keys), "pbft", out _)!;
+        foreach (var mode in new[] { LoadMode.Set, LoadMode.Get })
+        {
+            var direct = await Task.Run(() => RunDirectLoad(group, all, mode)).WaitAsync(s_timeout);
             Assert.True(
-                (await Task.Run(() => TrustTheFirstResponse(group, all)).WaitAsync(s_timeout)).SizeBreaches > 0,
-                "no member returned false data to direct clients"
+                direct.Ops > 0 && direct.Clean,
+                $"{mode}: {direct.Ops} operations, {direct.Errors} errors, the first {direct.FirstError}, other data {direct.SizeBreaches} times"
             );
         }
-        finally
-        {
-            foreach (var m in members)
-                await m.StopAsync();
-        }
+        await CaughtAsync(members[1..]).WaitAsync(s_timeout); // it also sent false messages to the other members
+        await Task.Run(() => SignBadly(group, all[1])).WaitAsync(s_timeout);
+        Assert.True(
+            (await Task.Run(() => TrustTheFirstResponse(group, all)).WaitAsync(s_timeout)).SizeBreaches > 0,
+            "no member returned false data to direct clients"
+        );
     }
 
     /// <summary>Writes at each member, and reads the value at the next one.</summary>
@@ -132,11 +103,10 @@ public sealed class ByzantineMemberTests : IDisposable
     }
 
     /// <summary>Waits until a correct member reports member 1 as faulty. The metric is refreshed once per second.</summary>
-    private static async Task CaughtAsync(QuorateMember[] correct)
-    {
-        while (!correct.Any(m => m.Metrics.ProtocolValues.Any(w => w.Name == "caught" && w.Text!.Contains("1 (", StringComparison.Ordinal))))
-            await Task.Delay(100);
-    }
+    private static Task CaughtAsync(QuorateMember[] correct) =>
+        Wait.UntilAsync(() =>
+            correct.Any(m => m.Metrics.ProtocolValues.Any(w => w.Name == "caught" && w.Text!.Contains("1 (", StringComparison.Ordinal)))
+        );
 
     /// <summary>
     /// Sends a request with a bad signature. The member disconnects the client, which therefore costs only one verification.
@@ -154,18 +124,8 @@ public sealed class ByzantineMemberTests : IDisposable
     /// <summary>
     /// Runs the same clients with a planted bug that trusts a single response. This proves that a member has returned false data.
     /// </summary>
-    private static LoadResult TrustTheFirstResponse(KeyedGroup group, Address[] servers)
-    {
-        Mutants.Planted = Mutant.PbftClientBelievesOne;
-        try
-        {
-            return RunDirectLoad(group, servers, LoadMode.Get);
-        }
-        finally
-        {
-            Mutants.Planted = Mutant.None;
-        }
-    }
+    private static LoadResult TrustTheFirstResponse(KeyedGroup group, Address[] servers) =>
+        PlantedBug.With(Mutant.PbftClientBelievesOne, () => RunDirectLoad(group, servers, LoadMode.Get));
 
     /// <summary>Reads from the faulty member, to prove that it falsifies data.</summary>
     private static string ReadFromFaultyMember(Address faulty)

@@ -3,7 +3,6 @@ using System.Net.Sockets;
 
 namespace Quorate.Cli.Tests;
 
-[Trait("Tier", "Slow")]
 public class CommandLineTests
 {
     [Theory]
@@ -35,7 +34,7 @@ public class CommandLineTests
     [InlineData("groups create")]
     public void Help_ends_with_an_example(string command)
     {
-        var (code, output, error) = Command.Run([.. command.Split(' ', StringSplitOptions.RemoveEmptyEntries), "--help"]);
+        var (code, output, error) = InProcessCommand.Run([.. command.Split(' ', StringSplitOptions.RemoveEmptyEntries), "--help"]);
         Assert.Equal((0, ""), (code, error));
         string last = command.Split(' ')[0];
         Assert.Contains("quorate " + last, output[output.IndexOf("Example:", StringComparison.Ordinal)..], StringComparison.Ordinal);
@@ -89,7 +88,7 @@ public class CommandLineTests
         using var directory = new TemporaryDirectory();
         string[] args = arguments.Split(' ');
         string data = Path.Combine(directory.Path, "data");
-        var (code, output, error) = Command.Run(args[0] == "serve" ? [.. args, "--data", data] : args);
+        var (code, output, error) = InProcessCommand.Run(args[0] == "serve" ? [.. args, "--data", data] : args);
         Assert.Equal((2, ""), (code, output));
         Assert.Equal(1, error.Count(c => c == '\n'));
         Assert.StartsWith("quorate: ", error, StringComparison.Ordinal);
@@ -114,7 +113,7 @@ public class CommandLineTests
             "http" => ["--zookeeper", "127.0.0.1:0"],
             _ => ["--zookeeper", "127.0.0.1:0", "--http", "none", "--members", "1=" + address],
         };
-        var (code, _, error) = Command.Run(["serve", "--data", data, "--" + setting, address, .. rest]);
+        var (code, _, error) = TestedCommand.Run(["serve", "--data", data, "--" + setting, address, .. rest]);
         taken.Stop();
         Assert.Equal((2, $"quorate: {setting}: {address} is in use by another process\n"), (code, error));
         Assert.False(Directory.Exists(data));
@@ -123,11 +122,11 @@ public class CommandLineTests
     [Fact]
     public void An_unreachable_member_is_one_line_and_exit_code_1()
     {
-        var (code, _, error) = Command.Run("status", "--http", "127.0.0.1:1");
+        var (code, _, error) = InProcessCommand.Run("status", "--http", $"127.0.0.1:{Ports.Free()}");
         Assert.Equal(1, code);
         Assert.Contains("is a member running there?", error, StringComparison.Ordinal);
     }
 
     [Fact]
-    public void The_version_is_one_line() => Assert.Equal((0, "quorate 0.3.0\n", ""), Command.Run("--version"));
+    public void The_version_is_one_line() => Assert.Equal(new ProcessResult(0, "quorate 0.3.0\n", ""), TestedCommand.Run("--version"));
 }

@@ -17,10 +17,7 @@ public class CommandsPageTests
     [Fact]
     public void The_reference_page_matches_the_command_tree()
     {
-        string root = AppContext.BaseDirectory;
-        while (!File.Exists(Path.Combine(root, "Quorate.slnx")))
-            root = Path.GetDirectoryName(root)!;
-        string path = Path.Combine(root, "docs", "reference", "commands.md"),
+        string path = Checkout.PathOf("docs/reference/commands.md"),
             page = Generate();
         if (Environment.GetEnvironmentVariable("QUORATE_REWRITE") == "1")
             File.WriteAllText(path, page);
@@ -31,7 +28,7 @@ public class CommandsPageTests
     public void Root_help_lists_every_command_once_in_four_groups()
     {
         var root = Program.Root();
-        var (code, output, _) = Command.Run("--help");
+        var (code, output, _) = TestedCommand.Run("--help");
         string[] lines = output.Split('\n');
         Assert.Equal(0, code);
         Assert.Equal(["Usage:", "Run:", "Data:", "Operate:", "Test:", "Options:", "Example:"], lines.Where(l => l.EndsWith(':')));
@@ -41,7 +38,7 @@ public class CommandsPageTests
             Assert.InRange(line.Length, 30, 100);
         }
         Assert.DoesNotContain("123", output, StringComparison.Ordinal);
-        Assert.Contains("123", Command.Run("lock", "--help").Out, StringComparison.Ordinal);
+        Assert.Contains("123", InProcessCommand.Run("lock", "--help").Output, StringComparison.Ordinal);
     }
 
     [Fact]

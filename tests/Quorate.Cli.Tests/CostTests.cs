@@ -1,7 +1,6 @@
 using System.Diagnostics;
 using System.Globalization;
 using System.Text.RegularExpressions;
-using Quorate.Commands;
 using Quorate.Lab.Bench;
 using Xunit.Abstractions;
 
@@ -21,27 +20,12 @@ public sealed class CostTests(ITestOutputHelper output)
     [Fact]
     public async Task A_read_allocates_nothing_and_a_write_its_payload_and_at_most_64_bytes()
     {
-        using var directory = new TemporaryDirectory();
-        var (zookeeper, peer, http) = LocalCluster.FreePorts(3);
-        using var dev = Command.Start(
-            "dev",
-            "--nodes",
-            "3",
-            "--data",
-            directory.Path,
-            "--zookeeper-port",
-            Text(zookeeper),
-            "--peer-port",
-            Text(peer),
-            "--http-port",
-            Text(http)
-        );
-        dev.WaitFor(output => Regex.Count(output, @"^n\d +\| ready: ", RegexOptions.Multiline) == 3);
-        var servers = Enumerable.Range(0, 3).Select(i => new Address("127.0.0.1", zookeeper + i)).ToArray();
+        await using var cluster = await ProcessCluster.StartAsync(3);
+        Address[] servers = [.. cluster.Members.Select(member => new Address("127.0.0.1", member.Port))];
 
         foreach (
             var (before, after) in await CostsAsync(
-                http,
+                cluster,
                 new LoadOptions
                 {
                     Servers = servers,
@@ -66,11 +50,11 @@ public sealed class CostTests(ITestOutputHelper output)
         }
         // Heartbeats, metrics and a snapshot that the writes made due allocate a little, independently of reads. The first two are measured
         // while the cluster is idle, and subtracted. The snapshot ends eventually, so several windows are tried.
-        var idle = await CountsAsync(http);
+        var idle = await CountsAsync(cluster);
         await Task.Delay(3000);
         double[] idleRates =
         [
-            .. (await CountsAsync(http)).Zip(idle, (after, before) =>
+            .. (await CountsAsync(cluster)).Zip(idle, (after, before) =>
                 (after.Allocated - before.Allocated) / (after.Seconds - before.Seconds)
             ),
         ];
@@ -78,7 +62,7 @@ public sealed class CostTests(ITestOutputHelper output)
         for (int window = 0; window < 5 && quietest.Max() > 1; window++)
         {
             var costs = await CostsAsync(
-                http,
+                cluster,
                 new LoadOptions
                 {
                     Servers = servers,
@@ -104,23 +88,22 @@ public sealed class CostTests(ITestOutputHelper output)
         }
         // One small object per turn would add at least 2.
         Assert.All(quietest, allocated => Assert.True(allocated <= 1, $"{allocated} bytes per read"));
-        dev.Signal(2);
-        Assert.Equal(0, dev.WaitForEnd(12));
+        Assert.All(cluster.Members, member => Assert.Equal(0, member.Stop(12)));
     }
 
     /// <summary>Warms up the members, and returns their counts before and after each has served the minimum number of requests.</summary>
-    private static async Task<(Count Before, Count After)[]> CostsAsync(int http, LoadOptions options)
+    private static async Task<(Count Before, Count After)[]> CostsAsync(ProcessCluster cluster, LoadOptions options)
     {
         new Load(options).Prepare();
         await RunAsync(options, Requests);
-        var before = await CountsAsync(http);
+        var before = await CountsAsync(cluster);
         var after = before;
 
         // The members share the load unevenly, so one round may give one of them too few requests.
         for (int round = 0; round < 3 && after.Zip(before, static (a, b) => a.Requests - b.Requests).Min() < Requests; round++)
         {
             await RunAsync(options, 4 * Requests);
-            after = await CountsAsync(http);
+            after = await CountsAsync(cluster);
         }
         return [.. before.Zip(after)];
     }
@@ -131,25 +114,21 @@ public sealed class CostTests(ITestOutputHelper output)
         load.Open();
         using var stop = new CancellationTokenSource();
         var running = load.RunAsync(stop.Token);
-        for (int tries = 0; load.Done < requests && !running.IsCompleted; tries++)
-        {
-            Assert.True(tries < 6_000, $"{load.Done} of {requests} requests in a minute");
-            await Task.Delay(10);
-        }
+        await Wait.UntilAsync(() => load.Done >= requests || running.IsCompleted, details: () => $"{load.Done} of {requests} are done.");
         await stop.CancelAsync();
         await running;
         Assert.Equal(0, load.Errors);
     }
 
     /// <summary>Reads the counts. The members publish them ten times per second, so they are complete after half a second.</summary>
-    private static async Task<Count[]> CountsAsync(int http)
+    private static async Task<Count[]> CountsAsync(ProcessCluster cluster)
     {
         await Task.Delay(500);
         using var client = new HttpClient();
         var counts = new Count[3];
         for (int i = 0; i < 3; i++)
         {
-            string text = await client.GetStringAsync($"http://127.0.0.1:{Text(http + i)}/metrics");
+            string text = await client.GetStringAsync($"http://{cluster[i].HttpAddress}/metrics");
             double Of(string name) =>
                 double.Parse(
                     Regex.Match(text, $@"^{name}{{[^}}]*}} (\S+)$", RegexOptions.Multiline).Groups[1].Value,
@@ -166,6 +145,4 @@ public sealed class CostTests(ITestOutputHelper output)
         }
         return counts;
     }
-
-    private static string Text(int number) => number.ToString(CultureInfo.InvariantCulture);
 }

@@ -13,17 +13,16 @@ namespace Quorate.Cli.Tests;
 public sealed partial class DemoTests : IDisposable
 {
     private const string Instance = "/search/instances/indexer-1";
-    private readonly TemporaryDirectory _directory = new();
+    private readonly DevCluster _cluster = new(3);
     private readonly CancellationTokenSource _timeout = new(TimeSpan.FromMinutes(2));
-    private readonly (int ZooKeeper, int Peer, int Http) _ports = LocalCluster.FreePorts(4);
 
     private CancellationToken Token => _timeout.Token;
-    private string Server => LocalCluster.Loopback(_ports.ZooKeeper);
+    private string Server => $"{_cluster.ClientAddress(1)}";
 
     public void Dispose()
     {
         _timeout.Dispose();
-        _directory.Dispose();
+        _cluster.Dispose();
     }
 
     [Fact]
@@ -34,10 +33,10 @@ public sealed partial class DemoTests : IDisposable
         Assert.Equal(DemoStorefront.Orders, await client.GetGroup("shop").GetMap<string, byte[]>("orders").CountAsync(Token));
         int[] pids = Pids(KillLine(), dev);
         Assert.True(Signals.Send(pids[1], Signals.Stop) && Signals.Send(pids[2], Signals.Kill));
-        var survivor = new Address("127.0.0.1", _ports.ZooKeeper);
+        var survivor = _cluster.ClientAddress(1);
         try
         {
-            await UntilAsync(() => Task.FromResult(!FourLetterClient.Send(survivor, "srvr").Contains("Mode: ", StringComparison.Ordinal)));
+            await Wait.UntilAsync(() => !FourLetterClient.Send(survivor, "srvr").Contains("Mode: ", StringComparison.Ordinal));
         }
         finally
         {
@@ -57,7 +56,7 @@ public sealed partial class DemoTests : IDisposable
         var deadLetters = client.GetWorkQueue<byte[]>("emails").DeadLetters;
         using (var dev = StartFilled("--nodes", "1", "--set", "maxSessionTimeout=4s"))
         {
-            await UntilAsync(async () => await deadLetters.CountAsync(Token) >= 3);
+            await Wait.UntilAsync(async () => await deadLetters.CountAsync(Token) >= 3);
             await settings.SetAsync("orders-per-second", "many", Token);
             await client.GetGroup("shop").GetMap<string, byte[]>("orders").DeleteAsync(Token);
             var holder = await client.GetLock("sales-report").GetHolderAsync(Token);
@@ -84,8 +83,8 @@ public sealed partial class DemoTests : IDisposable
         Assert.Equal(DemoStorefront.Orders, await client.GetMap<string, byte[]>("orders").CountAsync(Token));
         var queue = client.GetWorkQueue<byte[]>("emails");
         await queue.AddRangeAsync(Enumerable.Repeat<byte[]>([0xff], 2 * DemoWorkers.MaxQueued), Token);
-        await UntilAsync(async () => !await queue.ReadAllAsync(Token).AnyAsync(item => item.Value is [0xff], Token));
-        await UntilAsync(async () => await queue.DeadLetters.CountAsync(Token) == DemoWorkers.MaxDeadLetters);
+        await Wait.UntilAsync(async () => !await queue.ReadAllAsync(Token).AnyAsync(item => item.Value is [0xff], Token));
+        await Wait.UntilAsync(async () => await queue.DeadLetters.CountAsync(Token) == DemoWorkers.MaxDeadLetters);
         Stop(dev);
     }
 
@@ -96,9 +95,9 @@ public sealed partial class DemoTests : IDisposable
     [InlineData("--set requiredAuthSchemes=digest", "the sample clients do not log in")]
     public void Unsuitable_options_are_refused_before_data_is_deleted(string options, string reason)
     {
-        string data = Directory.CreateDirectory(Path.Combine(_directory.Path, "1")).FullName;
+        string data = Directory.CreateDirectory(Path.Combine(_cluster.Data, "1")).FullName;
         using var dev = Start(["--fresh", .. options.Split(' ')]);
-        Assert.Equal(2, dev.WaitForEnd(30));
+        Assert.Equal(2, dev.WaitForExitCode());
         Assert.Contains("--demo: " + reason, dev.Error, StringComparison.Ordinal);
         Assert.True(Directory.Exists(data));
     }
@@ -116,7 +115,7 @@ public sealed partial class DemoTests : IDisposable
     {
         var counter = client.GetCounter("order-updates");
         long before = await counter.GetAsync(Token);
-        await UntilAsync(async () => await counter.GetAsync(Token) > before + 5);
+        await Wait.UntilAsync(async () => await counter.GetAsync(Token) > before + 5);
         (QuoratePrimitiveKind, string)[] contended =
         [
             (QuoratePrimitiveKind.Election, "scheduler"),
@@ -124,39 +123,20 @@ public sealed partial class DemoTests : IDisposable
             (QuoratePrimitiveKind.Semaphore, "payment-gateway"),
         ];
         foreach (var (kind, name) in contended)
-            await UntilAsync(async () => await client.ListLockRequestsAsync(kind, name, Token).CountAsync(Token) == 3);
+            await Wait.UntilAsync(async () => await client.ListLockRequestsAsync(kind, name, Token).CountAsync(Token) == 3);
         await using var znodes = new ZnodeSession(new QuorateClientOptions { ConnectionString = Server }, []);
         await znodes.SendAsync(ZnodeRequest.Delete(Instance));
-        await UntilAsync(async () => (await znodes.SendAsync(ZnodeRequest.Read(OpCode.Exists, Instance))).Error == 0);
+        await Wait.UntilAsync(async () => (await znodes.SendAsync(ZnodeRequest.Read(OpCode.Exists, Instance))).Error == 0);
     }
 
-    private async Task UntilAsync(Func<Task<bool>> condition)
-    {
-        while (!await condition())
-            await Task.Delay(50, Token);
-    }
+    private ChildProcess Start(string[] options) => _cluster.Start(["--demo", "--set", "segmentBytes=33554432", .. options]);
 
-    private Command Start(string[] options) =>
-        Command.Start([
-            "dev",
-            "--demo",
-            "--data",
-            _directory.Path,
-            "--zookeeper-port",
-            $"{_ports.ZooKeeper}",
-            "--peer-port",
-            $"{_ports.Peer}",
-            "--http-port",
-            $"{_ports.Http}",
-            .. options,
-        ]);
-
-    private Command StartFilled(params string[] options)
+    private ChildProcess StartFilled(params string[] options)
     {
         var dev = Start(options);
         try
         {
-            dev.WaitFor(output => output.Contains("kill -CONT", StringComparison.Ordinal), 60);
+            dev.WaitForOutput("kill -CONT");
             return dev;
         }
         catch
@@ -166,19 +146,16 @@ public sealed partial class DemoTests : IDisposable
         }
     }
 
-    private static void Stop(Command dev)
+    private static void Stop(ChildProcess dev)
     {
         dev.Signal(Signals.Term);
-        Assert.Equal((0, ""), (dev.WaitForEnd(30), dev.Error));
-        Assert.DoesNotContain(Pids(StartLine(), dev), pid => Signals.Send(pid, 0));
+        Assert.Equal((0, ""), (dev.WaitForExitCode(), dev.Error));
+        Assert.DoesNotContain(DevCluster.Starts(dev), start => Signals.Send(start.Pid, 0));
     }
 
-    private static int[] Pids(Regex line, Command dev) =>
-        [.. line.Matches(dev.Out).Select(match => int.Parse(match.Groups[1].Value, CultureInfo.InvariantCulture))];
+    private static int[] Pids(Regex line, ChildProcess dev) =>
+        [.. line.Matches(dev.Output).Select(match => int.Parse(match.Groups[1].Value, CultureInfo.InvariantCulture))];
 
     [GeneratedRegex(@"kill -9 (\d+)")]
     private static partial Regex KillLine();
-
-    [GeneratedRegex(@"started, pid (\d+)")]
-    private static partial Regex StartLine();
 }

@@ -10,14 +10,14 @@ namespace Quorate.Cli.Tests;
 [Trait("Tier", "Slow")]
 public partial class DeterminismTests
 {
-    private static readonly Dictionary<string, string> s_unoptimized = new()
-    {
-        ["DOTNET_JITMinOpts"] = "1",
-        ["DOTNET_TieredCompilation"] = "0",
-        ["DOTNET_ReadyToRun"] = "0",
-    };
-    private static readonly Dictionary<string, string> s_withoutIntrinsics = new() { ["DOTNET_EnableHWIntrinsic"] = "0" };
-    private static readonly Dictionary<string, string> s_withoutTiering = new() { ["DOTNET_TieredCompilation"] = "0", ["DOTNET_gcServer"] = "1" };
+    private static readonly (string, string)[] s_unoptimized =
+    [
+        ("DOTNET_JITMinOpts", "1"),
+        ("DOTNET_TieredCompilation", "0"),
+        ("DOTNET_ReadyToRun", "0"),
+    ];
+    private static readonly (string, string)[] s_withoutIntrinsics = [("DOTNET_EnableHWIntrinsic", "0")];
+    private static readonly (string, string)[] s_withoutTiering = [("DOTNET_TieredCompilation", "0"), ("DOTNET_gcServer", "1")];
 
     public static TheoryData<string, string, string> Simulations =>
         new()
@@ -32,29 +32,18 @@ public partial class DeterminismTests
     [MemberData(nameof(Simulations))]
     public void A_seed_gives_the_same_trace_in_every_compilation_mode(string kind, string seeds, string seconds)
     {
-        string usual = HashOf(null, kind, seeds, seconds, "1");
+        string usual = HashOf([], kind, seeds, seconds, "1");
         Assert.Equal(usual, HashOf(s_unoptimized, kind, seeds, seconds, "2"));
         Assert.Equal(usual, HashOf(s_withoutIntrinsics, kind, seeds, seconds, "1"));
         Assert.Equal(usual, HashOf(s_withoutTiering, kind, seeds, seconds, "2"));
     }
 
-    private static string HashOf(Dictionary<string, string>? environment, string kind, string seeds, string seconds, string workers)
+    /// <summary>Runs a simulation. The timeout is long because simulations run at idle priority.</summary>
+    private static string HashOf((string, string)[] environment, string kind, string seeds, string seconds, string workers)
     {
-        using var command = Command.Start(
-            environment,
-            "sim",
-            "--world",
-            kind,
-            "--seeds",
-            seeds,
-            "--fault-seconds",
-            seconds,
-            "--workers",
-            workers
-        );
-        int code = command.WaitForEnd(120);
-        Assert.True(code == 0, command.Out + command.Error);
-        return Hash().Matches(command.Out)[^1].Value;
+        string[] sim = ["sim", "--world", kind, "--seeds", seeds, "--fault-seconds", seconds, "--workers", workers];
+        var result = ChildProcess.Run([TestedCommand.Path, .. sim], seconds: 900, new ChildOptions { Environment = environment });
+        return Hash().Matches(result.AssertSuccess())[^1].Value;
     }
 
     [GeneratedRegex("[0-9a-f]{16}")]

@@ -3,12 +3,11 @@ using Quorate.Runtime.Signatures.Cryptography;
 
 namespace Quorate.Cli.Tests;
 
-[Trait("Tier", "Slow")]
 public class KeysTests
 {
     private static string CreateKey(TemporaryDirectory directory, int id, params string[] more)
     {
-        var (code, line, error) = Command.Run(["keys", "new", "--id", $"{id}", "--data", DataOf(directory, id), .. more]);
+        var (code, line, error) = InProcessCommand.Run(["keys", "new", "--id", $"{id}", "--data", DataOf(directory, id), .. more]);
         Assert.Equal((0, ""), (code, error));
         return line.Trim();
     }
@@ -34,7 +33,7 @@ public class KeysTests
         Assert.NotEqual(group.Domain(0), KeysFile.Parse(string.Join('\n', lines[..3].Append(other)), "pbft", out _)!.Domain(0));
 
         string before = File.ReadAllText(MemberKey.PathIn(DataOf(directory, 1)));
-        var (code, line, error) = Command.Run("keys", "new", "--id", "1", "--data", DataOf(directory, 1));
+        var (code, line, error) = InProcessCommand.Run("keys", "new", "--id", "1", "--data", DataOf(directory, 1));
         Assert.Equal((2, "", 1), (code, line, error.Count(c => c == '\n')));
         Assert.Equal(before, File.ReadAllText(MemberKey.PathIn(DataOf(directory, 1))));
     }
@@ -115,7 +114,7 @@ public class KeysTests
         using var directory = new TemporaryDirectory();
         CreateKey(directory, 1);
         File.Delete(MemberKey.PathIn(DataOf(directory, 1)));
-        var (code, _, error) = Command.Run("keys", "new", "--id", "1", "--data", DataOf(directory, 1));
+        var (code, _, error) = InProcessCommand.Run("keys", "new", "--id", "1", "--data", DataOf(directory, 1));
         Assert.Equal(2, code);
         Assert.Contains("already belongs to a member", error, StringComparison.Ordinal);
         Assert.False(File.Exists(MemberKey.PathIn(DataOf(directory, 1))));

@@ -12,7 +12,7 @@ public sealed class ListeningTests
     [Fact]
     public async Task The_check_accepts_no_connection()
     {
-        var endPoint = new IPEndPoint(IPAddress.Loopback, PortClaims.Claim(1)!.Value);
+        var endPoint = new IPEndPoint(IPAddress.Loopback, Ports.Free());
         var address = new Address("127.0.0.1", endPoint.Port);
         var connects = Task.Run(() =>
         {

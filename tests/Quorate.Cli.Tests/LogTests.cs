@@ -1,9 +1,9 @@
-using System.Collections.Concurrent;
 using System.Text.Json;
 using System.Text.RegularExpressions;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
+using Microsoft.Extensions.Logging.Testing;
 using Quorate.Commands;
 using Quorate.Hosting;
 using Quorate.Shell;
@@ -54,7 +54,7 @@ public partial class LogTests
         );
         Assert.Equal([(int)LogEvent.Stopping, (int)LogEvent.Stopped], lines[^2..].Select(l => l.GetProperty("event").GetInt32()));
 
-        string interrupted = Run(data, 2, "--log-level", "debug");
+        string interrupted = Run(data, ChildProcess.SigInt, "--log-level", "debug");
         Assert.DoesNotContain("did not shut down cleanly", interrupted, StringComparison.Ordinal);
         Assert.Contains(" debug ", interrupted, StringComparison.Ordinal);
         Assert.EndsWith("stopped: Ctrl-C (SIGINT)", interrupted.TrimEnd(), StringComparison.Ordinal);
@@ -62,7 +62,7 @@ public partial class LogTests
 
     private static string Run(string data, int signal, params string[] more)
     {
-        using var member = Command.Start([
+        using var member = TestedCommand.Start([
             "serve",
             "--data",
             data,
@@ -74,18 +74,18 @@ public partial class LogTests
             "segmentBytes=33554432",
             .. more,
         ]);
-        member.WaitFor(output => output.Contains("ready: ", StringComparison.Ordinal));
+        member.WaitForOutput("ready: ");
         member.Signal(signal);
-        member.WaitForEnd(10);
-        return member.Out;
+        member.WaitForExitCode(10);
+        return member.Output;
     }
 
     [Fact]
     public async Task An_embedded_member_logs_through_the_application_with_category_and_event_id()
     {
-        var log = new Kept();
+        var log = new FakeLogCollector();
         var builder = Host.CreateApplicationBuilder(new HostApplicationBuilderSettings { DisableDefaults = true });
-        builder.Logging.AddProvider(log);
+        builder.Logging.AddProvider(new FakeLoggerProvider(log));
         builder.Services.AddQuorate(o => (o.Storage, o.ZooKeeper) = ("memory", "127.0.0.1:0"));
         using (var host = builder.Build())
         {
@@ -93,14 +93,17 @@ public partial class LogTests
             await host.Services.GetRequiredService<QuorateMember>().Serving.WaitAsync(TimeSpan.FromSeconds(30));
             await host.StopAsync();
         }
-        var ours = log.Lines.Where(l => l.Category == "Quorate.Shell.QuorateMember").ToList();
+        var ours = log.GetSnapshot().Where(l => l.Category == "Quorate.Shell.QuorateMember").ToList();
         Assert.StartsWith(
             "quorate 0.3.0 starts: member 1, alone, protocol raft, no persistent data (storage memory), process ",
-            ours[0].Text,
+            ours[0].Message,
             StringComparison.Ordinal
         );
-        Assert.Equal((LogEvent.Started, "Started", 1), ((LogEvent)ours[0].Id.Id, ours[0].Id.Name, ours[0].Member));
-        Assert.Equal("stopped: the application is shutting down", ours[^1].Text);
+        Assert.Equal(
+            (LogEvent.Started, "Started", "1"),
+            ((LogEvent)ours[0].Id.Id, ours[0].Id.Name, ours[0].GetStructuredStateValue("Member"))
+        );
+        Assert.Equal("stopped: the application is shutting down", ours[^1].Message);
     }
 
     [Fact]
@@ -122,35 +125,5 @@ public partial class LogTests
         );
         first.Remove();
         Assert.Null(new RunningFile(directory.Path, "boot 2").PreviousRun);
-    }
-
-    private sealed class Kept : ILoggerProvider
-    {
-        public ConcurrentQueue<(string Category, EventId Id, int Member, string Text)> Lines { get; } = new();
-
-        public ILogger CreateLogger(string categoryName) => new Logger(categoryName, Lines);
-
-        public void Dispose() => Lines.Enqueue(("", default, 0, "disposed"));
-
-        private sealed class Logger(string category, ConcurrentQueue<(string, EventId, int, string)> lines) : ILogger
-        {
-            public IDisposable? BeginScope<TState>(TState state)
-                where TState : notnull => null;
-
-            public bool IsEnabled(LogLevel logLevel) => true;
-
-            public void Log<TState>(
-                LogLevel logLevel,
-                EventId eventId,
-                TState state,
-                Exception? exception,
-                Func<TState, Exception?, string> formatter
-            )
-            {
-                int member =
-                    state is IReadOnlyList<KeyValuePair<string, object?>> values && values[0] is { Key: "Member", Value: int id } ? id : 0;
-                lines.Enqueue((category, eventId, member, formatter(state, exception)));
-            }
-        }
     }
 }

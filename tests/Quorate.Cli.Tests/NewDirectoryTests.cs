@@ -1,4 +1,3 @@
-using Microsoft.Extensions.Logging.Abstractions;
 using Quorate.Hosting;
 using Quorate.Shell;
 using Quorate.Storage.FileSystem;
@@ -26,22 +25,10 @@ public class NewDirectoryTests
     [Fact]
     public async Task A_new_member_allocates_the_disk_space_that_it_required()
     {
-        using var directory = new TemporaryDirectory();
-        const int segment = 32 * 1024 * 1024;
-        await using var member = new QuorateMember(
-            new QuorateOptions
-            {
-                Data = directory.Path,
-                ZooKeeper = "127.0.0.1:0",
-                SegmentBytes = segment,
-            },
-            NullLogger.Instance
-        );
-        member.Start();
-        await member.Serving.WaitAsync(TimeSpan.FromSeconds(30));
-        long Taken() => new DirectoryInfo(directory.Path).EnumerateFiles("*", SearchOption.AllDirectories).Sum(f => f.Length);
-        for (int i = 0; i < 500 && Taken() < NewDirectory.StartBytes(segment); i++)
-            await Task.Delay(20);
+        await using var cluster = await EmbeddedCluster.StartAsync();
+        var (data, segment) = (cluster[1].Options.Data, cluster[1].Options.SegmentBytes);
+        long Taken() => new DirectoryInfo(data).EnumerateFiles("*", SearchOption.AllDirectories).Sum(f => f.Length);
+        await cluster.WaitUntilAsync(() => Taken() >= NewDirectory.StartBytes(segment));
         Assert.InRange(Taken(), NewDirectory.StartBytes(segment), NewDirectory.StartBytes(segment) + 100_000);
     }
 

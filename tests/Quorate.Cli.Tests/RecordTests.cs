@@ -1,6 +1,5 @@
 using System.Net.Sockets;
 using System.Text;
-using Microsoft.Extensions.Logging.Abstractions;
 using Quorate.Lab.Bench;
 using Quorate.Runtime.Recorder;
 using Quorate.Runtime.Recorder.Capture;
@@ -13,48 +12,36 @@ namespace Quorate.Cli.Tests;
 /// Tests that the flight recorder of a real member keeps its inputs, and that a replay gives the same outputs (docs/decisions/0011).
 /// </summary>
 [Trait("Tier", "Slow")]
-public sealed class RecordTests : IDisposable
+public sealed class RecordTests : IAsyncLifetime
 {
-    private readonly string _root = Directory.CreateTempSubdirectory("quorate-record-").FullName;
+    private readonly EmbeddedCluster _cluster = new();
 
-    private string Record => Path.Combine(_root, "record");
+    private string Record => _cluster.PathOf("record");
 
     /// <summary>The segments of earlier runs.</summary>
     private string[] _earlier = [];
 
-    public void Dispose() => Directory.Delete(_root, true);
+    public Task InitializeAsync() => Task.CompletedTask;
+
+    public async Task DisposeAsync() => await _cluster.DisposeAsync();
 
     private QuorateMember Start(string storage = "disk", long recordSize = 256L * 1024 * 1024, string groups = "")
     {
-        var member = new QuorateMember(
-            new QuorateOptions
-            {
-                Data = Path.Combine(_root, "data"),
-                ZooKeeper = "127.0.0.1:0",
-                Storage = storage,
-                SegmentBytes = 20 * 1024 * 1024,
-                Record = Record,
-                RecordSize = recordSize,
-                Groups = groups,
-            },
-            NullLogger.Instance
-        );
+        var options = _cluster.Options("data");
+        (options.Storage, options.SegmentBytes, options.Groups) = (storage, 20 * 1024 * 1024, groups);
+        (options.Record, options.RecordSize) = (Record, recordSize);
         if (Directory.Exists(Record))
             _earlier = Directory.GetFiles(Record, "*.record");
-        member.Start();
-        return member;
+        return _cluster.Start(options);
     }
 
     /// <summary>Waits until the record of this run has started. Its opening needs a turn in which no segment is being created.</summary>
-    private async Task WaitForRecordAsync(QuorateMember member)
-    {
-        using var limit = new CancellationTokenSource(TimeSpan.FromSeconds(60));
-        while (!Directory.GetFiles(Record, "*.record").Except(_earlier).Any(file => new FileInfo(file).Length > 0))
+    private Task WaitForRecordAsync(QuorateMember member) =>
+        _cluster.WaitUntilAsync(async () =>
         {
-            await member.StatusAsync(limit.Token);
-            await Task.Delay(5, limit.Token);
-        }
-    }
+            await member.StatusAsync();
+            return Directory.GetFiles(Record, "*.record").Except(_earlier).Any(file => new FileInfo(file).Length > 0);
+        });
 
     /// <summary>
     /// Sends a workload after the delay or, without one, as soon as the record has started. Returns a client that is still connected.
@@ -143,7 +130,7 @@ public sealed class RecordTests : IDisposable
         var member = Start();
         using (await SendWorkloadAsync(member, 3))
             await member.DisposeAsync();
-        foreach (string file in Directory.GetFiles(Record).Append(Path.Combine(_root, "data", "record.key")))
+        foreach (string file in Directory.GetFiles(Record).Append(_cluster.PathOf("data/record.key")))
         {
             if (!OperatingSystem.IsWindows())
                 Assert.Equal(UnixFileMode.UserRead | UnixFileMode.UserWrite, File.GetUnixFileMode(file));
@@ -152,7 +139,7 @@ public sealed class RecordTests : IDisposable
                 Assert.DoesNotContain(secret, bytes, StringComparison.Ordinal);
         }
         // Credentials are also absent from the decrypted record.
-        using var record = new RecordReader(Record, RecordKeys.Read(Path.Combine(_root, "data", "record.key")));
+        using var record = new RecordReader(Record, RecordKeys.Read(_cluster.PathOf("data/record.key")));
         var all = new StringBuilder();
         all.Append(Encoding.Latin1.GetString(record.Opening().Span));
         for (var piece = record.Piece(); piece.Length > 0; piece = record.Piece())
@@ -199,16 +186,10 @@ public sealed class RecordTests : IDisposable
         var member = Start();
         using (await SendWorkloadAsync(member, 3, delayMillis))
         {
-            Assert.True(
-                SpinWait.SpinUntil(
-                    () => Directory.GetFiles(Record, "*.record") is [var only] && new FileInfo(only).Length > 0,
-                    TimeSpan.FromSeconds(30)
-                ),
-                "no opening"
-            );
+            await _cluster.WaitUntilAsync(() => Directory.GetFiles(Record, "*.record") is [var only] && new FileInfo(only).Length > 0);
             await member.DisposeAsync();
         }
-        using var record = new RecordReader(Record, RecordKeys.Read(Path.Combine(_root, "data", "record.key")));
+        using var record = new RecordReader(Record, RecordKeys.Read(_cluster.PathOf("data/record.key")));
         string opening = Encoding.Latin1.GetString(record.Opening().Span);
         int at = opening.IndexOf("SESAME", StringComparison.Ordinal);
         Assert.True(at < 0, at < 0 ? "" : opening[Math.Max(0, at - 400)..Math.Min(opening.Length, at + 300)]);
@@ -220,7 +201,7 @@ public sealed class RecordTests : IDisposable
         var member = Start();
         using (await SendWorkloadAsync(member, 1))
             await member.DisposeAsync();
-        string key = Path.Combine(_root, "other.key");
+        string key = _cluster.PathOf("other.key");
         await File.WriteAllBytesAsync(key, new byte[32]);
         Assert.Contains(
             "the key is wrong",
@@ -251,11 +232,8 @@ public sealed class RecordTests : IDisposable
                 Assert.Equal(20, reader.Receive(reply));
                 // The recorder's thread has a low priority. If its backlog grows too large, it leaves a gap, which this test must avoid.
                 if (i == 250)
-                    Assert.True(
-                        SpinWait.SpinUntil(
-                            () => Directory.GetFiles(Record, "*.record").Sum(s => new FileInfo(s).Length) > 40_000_000,
-                            TimeSpan.FromSeconds(60)
-                        )
+                    await _cluster.WaitUntilAsync(() =>
+                        Directory.GetFiles(Record, "*.record").Sum(s => new FileInfo(s).Length) > 40_000_000
                     );
             }
             reader.Dispose();
@@ -270,7 +248,7 @@ public sealed class RecordTests : IDisposable
         Assert.True(outcome.Segments > 1);
         Assert.Equal("asked to", outcome.Ended);
         // A password was received before this opening. Neither the member's state nor a stale buffer may contain it.
-        using var record = new RecordReader(Record, RecordKeys.Read(Path.Combine(_root, "data", "record.key")));
+        using var record = new RecordReader(Record, RecordKeys.Read(_cluster.PathOf("data/record.key")));
         Assert.DoesNotContain("SESAME", Encoding.Latin1.GetString(record.Opening().Span), StringComparison.Ordinal);
     }
 
@@ -283,16 +261,7 @@ public sealed class RecordTests : IDisposable
         var member = Start();
         using (await SendWorkloadAsync(member, 50))
             await member.DisposeAsync();
-        Assert.True(Replay().IsClean);
-        try
-        {
-            Mutants.Planted = Mutant.HeaderBehindLeftOut;
-            Assert.False(Replay().IsClean, "the replay must write other bytes than the member did");
-        }
-        finally
-        {
-            Mutants.Planted = Mutant.None;
-        }
+        PlantedBug.AssertCaught(Mutant.HeaderBehindLeftOut, () => Assert.True(Replay().IsClean));
     }
 #endif
 }

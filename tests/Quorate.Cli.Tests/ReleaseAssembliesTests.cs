@@ -12,7 +12,9 @@ public class ReleaseAssembliesTests
     {
         string[] ours =
         [
-            .. Directory.GetFiles(AppContext.BaseDirectory, "Quorate*.dll").Where(f => !f.EndsWith(".Tests.dll", StringComparison.Ordinal)),
+            .. Directory
+                .GetFiles(AppContext.BaseDirectory, "Quorate*.dll")
+                .Where(f => !Path.GetFileName(f).Contains(".Test", StringComparison.Ordinal)),
         ];
         Assert.Contains(ours, f => Path.GetFileName(f) == "Quorate.Kernel.dll");
         Assert.Contains(ours, f => Path.GetFileName(f) == "Quorate.Storage.dll");
@@ -24,7 +26,8 @@ public class ReleaseAssembliesTests
 
     /// <summary>Proves that the check finds these names, with this test's own assembly.</summary>
     [Fact]
-    public void A_use_of_a_planted_bug_is_detected() => Assert.Contains(UsedIn(typeof(ReleaseAssembliesTests).Assembly.Location), IsPlanted);
+    public void A_use_of_a_planted_bug_is_detected() =>
+        Assert.Contains(UsedIn(typeof(ReleaseAssembliesTests).Assembly.Location), IsPlanted);
 
     private const BindingFlags Declared =
         BindingFlags.DeclaredOnly | BindingFlags.Static | BindingFlags.Instance | BindingFlags.Public | BindingFlags.NonPublic;

@@ -1,7 +1,5 @@
-using System.Globalization;
 using System.Text.RegularExpressions;
 using Quorate.Cli.Operate;
-using Quorate.Commands;
 using Quorate.Http;
 
 namespace Quorate.Cli.Tests;
@@ -10,9 +8,6 @@ namespace Quorate.Cli.Tests;
 [Trait("Tier", "Slow")]
 public partial class RingTests
 {
-    [GeneratedRegex(@"^n3 +\| started, pid (\d+)", RegexOptions.Multiline)]
-    private static partial Regex ThirdStarted();
-
     /// <summary>Matches the name of a ring, which differs in every run.</summary>
     [GeneratedRegex(@"ring \d+-[0-9a-f]{16}-\d+")]
     private static partial Regex Name();
@@ -20,42 +15,32 @@ public partial class RingTests
     [Fact]
     public void The_documented_example_prints_the_documented_output()
     {
-        string page = File.ReadAllText(Page());
+        string page = File.ReadAllText(Checkout.PathOf("docs/protocols/totem.md"));
         string dev = Regex.Match(page, @"^    \./quorate (dev .*totem=agreed)$", RegexOptions.Multiline).Groups[1].Value;
-        var shown = Regex.Match(page, @"^    \$ \./quorate (ring --http 127\.0\.0\.1:)8081\n((?:    .+\n)+)", RegexOptions.Multiline);
+        var shown = Regex.Match(page, @"^    \$ \./quorate (ring --http) 127\.0\.0\.1:8081\n((?:    .+\n)+)", RegexOptions.Multiline);
         string[] lines =
         [
             .. shown.Groups[2].Value.Split('\n', StringSplitOptions.RemoveEmptyEntries).Select(l => Name().Replace(l.Trim(), "ring NAME")),
         ];
         Assert.Equal("2: hello", lines[1]);
 
-        using var directory = new TemporaryDirectory();
-        var (zookeeper, peer, http) = LocalCluster.FreePorts(3);
-        using var members = Command.Start([
-            .. dev.Split(' '),
-            "--data",
-            directory.Path,
-            "--zookeeper-port",
-            Text(zookeeper),
-            "--peer-port",
-            Text(peer),
-            "--http-port",
-            Text(http),
-        ]);
-        members.WaitFor(output => Regex.Count(output, @"^n\d +\| ready: ", RegexOptions.Multiline) == 3);
-        using var ring = Command.Start([.. (shown.Groups[1].Value + Text(http + 1)).Split(' ')]);
-        ring.WaitFor(output => ContainsInOrder(output, lines[..1]));
-        ring.Type("hello");
-        ring.WaitFor(output => ContainsInOrder(output, lines[..2]));
-        Assert.True(Signals.Send(int.Parse(ThirdStarted().Match(members.Out).Groups[1].Value, CultureInfo.InvariantCulture), Signals.Kill));
-        ring.WaitFor(output => ContainsInOrder(output, lines));
+        using var cluster = new DevCluster(3);
+        using var members = cluster.Start(dev.Split(' ')[1..]);
+        members.WaitUntil(() => DevCluster.CountReady(members) == 3);
 
-        var status = Command.Run("status", "--http", "127.0.0.1:" + Text(http));
+        using var ring = TestedCommand.Start([.. shown.Groups[1].Value.Split(' '), cluster.HttpAddress(2)]);
+        ring.WaitUntil(() => ContainsInOrder(ring.Output, lines[..1]));
+        ring.WriteLine("hello");
+        ring.WaitUntil(() => ContainsInOrder(ring.Output, lines[..2]));
+        DevCluster.Kill(members, 3);
+        ring.WaitUntil(() => ContainsInOrder(ring.Output, lines));
+
+        var status = TestedCommand.Run("status", "--http", cluster.HttpAddress(1));
         Assert.Equal(0, status.Code);
-        Assert.Contains("standalone ring (totem agreed)", status.Out, StringComparison.Ordinal);
-        members.Signal(2);
-        Assert.Equal(0, members.WaitForEnd(12));
-        Assert.Equal(1, ring.WaitForEnd(12));
+        Assert.Contains("standalone ring (totem agreed)", status.Output, StringComparison.Ordinal);
+        members.Signal(ChildProcess.SigInt);
+        Assert.Equal(0, members.WaitForExitCode(12));
+        Assert.Equal(1, ring.WaitForExitCode(12));
     }
 
     [Fact]
@@ -65,21 +50,8 @@ public partial class RingTests
     [Fact]
     public void A_member_with_a_tree_refuses_the_ring_command()
     {
-        using var directory = new TemporaryDirectory();
-        int port = LocalCluster.FreePorts(1).Http;
-        using var member = Command.Start(
-            "serve",
-            "--data",
-            directory.Path,
-            "--zookeeper",
-            "127.0.0.1:0",
-            "--http",
-            "127.0.0.1:" + Text(port),
-            "--storage",
-            "memory"
-        );
-        member.WaitFor(output => output.Contains("ready: ", StringComparison.Ordinal));
-        var (code, _, error) = Command.Run("ring", "--http", "127.0.0.1:" + Text(port));
+        using var member = new ServedMember();
+        var (code, _, error) = TestedCommand.Run("ring", "--http", member.Http);
         Assert.Equal(1, code);
         Assert.Contains("does not run a standalone ring", error, StringComparison.Ordinal);
     }
@@ -93,14 +65,4 @@ public partial class RingTests
                 next++;
         return next == lines.Length;
     }
-
-    private static string Page()
-    {
-        string at = AppContext.BaseDirectory;
-        while (!File.Exists(Path.Combine(at, "Quorate.slnx")))
-            at = Path.GetDirectoryName(at)!;
-        return Path.Combine(at, "docs", "protocols", "totem.md");
-    }
-
-    private static string Text(int number) => number.ToString(CultureInfo.InvariantCulture);
 }

@@ -1,6 +1,5 @@
 #if MUTANTS
 using Quorate.Cli.Tests.Http;
-using Xunit.Sdk;
 
 namespace Quorate.Cli.Tests;
 
@@ -9,14 +8,14 @@ namespace Quorate.Cli.Tests;
 public class SecurityMutantTests
 {
     [Fact]
-    public void A_test_finds_HTTP_requests_that_skip_the_gate() => Catches(Mutant.HttpSkipsGate, () =>
+    public void A_test_finds_HTTP_requests_that_skip_the_gate() => PlantedBug.AssertCaught(Mutant.HttpSkipsGate, () =>
         {
             using var tests = new HttpAccessTests();
             tests.Each_route_is_allowed_exactly_with_its_permission_and_each_write_is_audited("no key", false, "");
         });
 
     [Fact]
-    public void A_test_finds_an_empty_variable_that_clears_the_users() => Catches(Mutant.EmptySettingClearsSecurity, () =>
+    public void A_test_finds_an_empty_variable_that_clears_the_users() => PlantedBug.AssertCaught(Mutant.EmptySettingClearsSecurity, () =>
         {
             using var tests = new SecuritySettingsTests();
             tests.An_empty_variable_does_not_replace_a_security_setting("users");
@@ -24,20 +23,6 @@ public class SecurityMutantTests
 
     [Fact]
     public void A_test_finds_a_trusted_certificate_of_an_unlisted_authority() =>
-        Catches(Mutant.AnyRootTrusted, new CertificateChainTests().Only_a_chain_through_a_listed_authority_is_trusted);
-
-    private static void Catches(Mutant mutant, Action test)
-    {
-        test();
-        Mutants.Planted = mutant;
-        try
-        {
-            Assert.ThrowsAny<XunitException>(test);
-        }
-        finally
-        {
-            Mutants.Planted = Mutant.None;
-        }
-    }
+        PlantedBug.AssertCaught(Mutant.AnyRootTrusted, new CertificateChainTests().Only_a_chain_through_a_listed_authority_is_trusted);
 }
 #endif

@@ -110,7 +110,7 @@ public sealed partial class SecuritySettingsTests : IDisposable
 
     [Fact]
     public void The_settings_command_fails_for_a_missing_file() =>
-        Assert.Equal(2, Command.Run("settings", "--config", Config("""{ "users": "/nowhere/u" }""")).Code);
+        Assert.Equal(2, InProcessCommand.Run("settings", "--config", Config("""{ "users": "/nowhere/u" }""")).Code);
 
     [Fact]
     public void The_text_log_escapes_control_characters() =>
@@ -135,7 +135,7 @@ public sealed partial class SecuritySettingsTests : IDisposable
     public async Task Every_kind_of_member_asks_for_the_operators_key(string method, string path, params string[] kind)
     {
         using var member = Serve(["--storage", "memory", "--set", "httpChanges=operator", .. kind]);
-        using var http = new HttpClient { BaseAddress = new Uri("http://" + HttpOf().Match(member.Out).Groups[1].Value) };
+        using var http = new HttpClient { BaseAddress = new Uri("http://" + HttpOf().Match(member.Output).Groups[1].Value) };
         async Task<int> ChangeAsync()
         {
             using var request = new HttpRequestMessage(new HttpMethod(method), path) { Content = new StringContent("1") };
@@ -145,9 +145,9 @@ public sealed partial class SecuritySettingsTests : IDisposable
         Assert.Equal(403, await ChangeAsync());
         if (path == "/ring")
         {
-            using var ring = Command.Start("ring", "--http", http.BaseAddress.Authority);
-            ring.Type("hello");
-            ring.WaitFor(static output => output.Contains("1: hello", StringComparison.Ordinal));
+            using var ring = TestedCommand.Start("ring", "--http", http.BaseAddress.Authority);
+            ring.WriteLine("hello");
+            ring.WaitForOutput("1: hello");
         }
         http.DefaultRequestHeaders.Add("Quorate-Key", (await File.ReadAllTextAsync(Path.Join(Data, "operator.key"))).Trim());
         Assert.Equal(200, await ChangeAsync());
@@ -167,10 +167,10 @@ public sealed partial class SecuritySettingsTests : IDisposable
 
     private string Data => Path.Join(_directory.Path, "data");
 
-    private Command Serve(params string[] flags)
+    private ChildProcess Serve(params string[] flags)
     {
-        var member = Command.Start(["serve", "--data", Data, "--zookeeper", "127.0.0.1:0", "--http", "127.0.0.1:0", .. flags]);
-        member.WaitFor(HttpOf().IsMatch);
+        var member = TestedCommand.Start(["serve", "--data", Data, "--zookeeper", "127.0.0.1:0", "--http", "127.0.0.1:0", .. flags]);
+        member.WaitUntil(() => HttpOf().IsMatch(member.Output));
         return member;
     }
 

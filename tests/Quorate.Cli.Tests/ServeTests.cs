@@ -10,9 +10,9 @@ namespace Quorate.Cli.Tests;
 [Trait("Tier", "Slow")]
 public partial class ServeTests
 {
-    private static (Command Member, Address ZooKeeper, Address Http) Serve(string data, params string[] more)
+    private static (ChildProcess Member, Address ZooKeeper, Address Http) Serve(string data, params string[] more)
     {
-        var member = Command.Start([
+        var member = TestedCommand.Start([
             "serve",
             "--data",
             data,
@@ -24,8 +24,8 @@ public partial class ServeTests
             "segmentBytes=33554432",
             .. more,
         ]);
-        member.WaitFor(output => output.Contains("ready: ", StringComparison.Ordinal));
-        var ready = Ready().Match(member.Out);
+        member.WaitForOutput("ready: ");
+        var ready = Ready().Match(member.Output);
         return (member, Address.Parse(ready.Groups[1].Value, out _)!.Value, Address.Parse(ready.Groups[2].Value, out _)!.Value);
     }
 
@@ -50,7 +50,7 @@ public partial class ServeTests
                     Assert.Equal(0, client.Set("/kept"u8, "y"u8).Error);
                 }
                 member.Signal(signal);
-                int code = member.WaitForEnd(5);
+                int code = member.WaitForExitCode(5);
                 if (signal == Signals.Term)
                 {
                     Assert.Equal((0, ""), (code, member.Error));
@@ -71,7 +71,7 @@ public partial class ServeTests
     public void A_single_member_accepts_others_once_it_has_a_peer_address()
     {
         using var directory = new TemporaryDirectory();
-        int peer = LocalCluster.FreePorts(2).Peer;
+        int peer = Ports.FreeRange(2);
         string one = string.Create(System.Globalization.CultureInfo.InvariantCulture, $"1=127.0.0.1:{peer}"),
             two = string.Create(System.Globalization.CultureInfo.InvariantCulture, $"127.0.0.1:{peer + 1}"),
             data = Path.Combine(directory.Path, "data");
@@ -80,16 +80,20 @@ public partial class ServeTests
         {
             using (var client = BenchConnection.Open(zookeeper))
                 Assert.Equal(0, client.Create("/kept", "x"u8).Error);
-            var (code, _, error) = Command.Run("members", "add", "2", two, "--http", http.ToString());
+            var (code, _, error) = TestedCommand.Run("members", "add", "2", two, "--http", http.ToString());
             Assert.Equal(1, code);
             Assert.Contains("start it again with --members 1=HOST:PORT", error, StringComparison.Ordinal);
         }
         (alone, _, http) = Serve(data, "--members", one);
         using (alone)
         {
-            Assert.Equal(0, Command.Run("members", "add", "2", two, "--http", http.ToString()).Code);
-            Assert.Contains("start it", Command.Run("members", "promote", "2", "--http", http.ToString()).Error, StringComparison.Ordinal);
-            using var joiner = Command.Start(
+            Assert.Equal(0, TestedCommand.Run("members", "add", "2", two, "--http", http.ToString()).Code);
+            Assert.Contains(
+                "start it",
+                TestedCommand.Run("members", "promote", "2", "--http", http.ToString()).Error,
+                StringComparison.Ordinal
+            );
+            using var joiner = TestedCommand.Start(
                 "serve",
                 "--id",
                 "2",
@@ -104,9 +108,9 @@ public partial class ServeTests
                 "--set",
                 "segmentBytes=33554432"
             );
-            joiner.WaitFor(output => output.Contains("ready: ", StringComparison.Ordinal));
+            joiner.WaitForOutput("ready: ");
             using var client = BenchConnection.Open(
-                Address.Parse(Regex.Match(joiner.Out, @"zookeeper=(\S+)").Groups[1].Value, out _)!.Value
+                Address.Parse(Regex.Match(joiner.Output, @"zookeeper=(\S+)").Groups[1].Value, out _)!.Value
             );
             Assert.Equal(RawRequests.NodeExists, client.Create("/kept", []).Error);
         }
@@ -121,9 +125,9 @@ public partial class ServeTests
         using var directory = new TemporaryDirectory();
         foreach (int expected in new[] { 0, RawRequests.NodeExists })
         {
-            int peer = LocalCluster.FreePorts(2).Peer;
+            int peer = Ports.FreeRange(2);
             string both = string.Create(System.Globalization.CultureInfo.InvariantCulture, $"1=127.0.0.1:{peer},2=127.0.0.1:{peer + 1}");
-            using var second = Command.Start(
+            using var second = TestedCommand.Start(
                 "serve",
                 "--id",
                 "2",
@@ -143,8 +147,8 @@ public partial class ServeTests
             using (var client = BenchConnection.Open(zookeeper))
                 Assert.Equal(expected, client.Create("/kept", "x"u8).Error);
         }
-        string http = LocalCluster.Loopback(LocalCluster.FreePorts(1).Http);
-        using var left = Command.Start(
+        string http = LocalCluster.Loopback(Ports.Free());
+        using var left = TestedCommand.Start(
             "serve",
             "--data",
             Path.Combine(directory.Path, "1"),
@@ -155,10 +159,8 @@ public partial class ServeTests
             "--set",
             "segmentBytes=33554432"
         );
-        left.WaitFor(output =>
-            output.Contains("cannot be reached: connection refused; 1 of 2 is reachable, which is not a quorum", StringComparison.Ordinal)
-        );
-        string error = Command.Run("transfer-leadership", "--http", http).Error;
+        left.WaitForOutput("cannot be reached: connection refused; 1 of 2 is reachable, which is not a quorum");
+        string error = TestedCommand.Run("transfer-leadership", "--http", http).Error;
         Assert.Contains(
             "there is no leader: 1 of 2 is reachable, which is not a quorum; unreachable: member 2 (127.0.0.1:",
             error,
@@ -209,10 +211,10 @@ public partial class ServeTests
         var (member, _, http) = Serve(Path.Combine(directory.Path, "data"));
         using (member)
         {
-            var (code, table, _) = Command.Run("status", "--http", http.ToString());
+            var (code, table, _) = TestedCommand.Run("status", "--http", http.ToString());
             Assert.Equal(0, code);
             Assert.Contains("standalone, serving", table, StringComparison.Ordinal);
-            var (_, json, _) = Command.Run("status", "--json", "--http", http.ToString());
+            var (_, json, _) = TestedCommand.Run("status", "--json", "--http", http.ToString());
             Assert.Equal(1, JsonDocument.Parse(json).RootElement.GetProperty("id").GetInt32());
         }
     }
@@ -225,12 +227,12 @@ public partial class ServeTests
         var (member, _, _) = Serve(data);
         using (member)
         {
-            var (code, _, error) = Command.Run("serve", "--data", data, "--zookeeper", "127.0.0.1:0", "--http", "none");
+            var (code, _, error) = TestedCommand.Run("serve", "--data", data, "--zookeeper", "127.0.0.1:0", "--http", "none");
             Assert.Equal((2, 1), (code, error.Count(c => c == '\n')));
             member.Signal(Signals.Term);
-            Assert.Equal(0, member.WaitForEnd(5));
+            Assert.Equal(0, member.WaitForExitCode(5));
         }
-        var (other, _, line) = Command.Run("serve", "--id", "2", "--data", data, "--zookeeper", "127.0.0.1:0", "--http", "none");
+        var (other, _, line) = TestedCommand.Run("serve", "--id", "2", "--data", data, "--zookeeper", "127.0.0.1:0", "--http", "none");
         Assert.Equal((2, 1), (other, line.Count(c => c == '\n')));
     }
 
@@ -242,7 +244,7 @@ public partial class ServeTests
         using (member)
             foreach (string mode in new[] { "set100", "get100", "mix1k", "create10" })
             {
-                var (code, json, error) = Command.Run(
+                var (code, json, error) = TestedCommand.Run(
                     "bench",
                     mode,
                     "--servers",

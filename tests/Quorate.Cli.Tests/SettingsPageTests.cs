@@ -10,7 +10,7 @@ public class SettingsPageTests
     [Fact]
     public void The_settings_reference_has_the_table_of_settings()
     {
-        string path = PathOf("docs", "reference", "settings.md"),
+        string path = Checkout.PathOf("docs/reference/settings.md"),
             page = File.ReadAllText(path),
             table = SettingsCommand.Markdown();
         int begin = page.IndexOf(Head, StringComparison.Ordinal);
@@ -26,13 +26,5 @@ public class SettingsPageTests
             "docs/reference/settings.md differs from Settings.cs. To regenerate its table: "
                 + "QUORATE_REWRITE=1 dotnet test tests/Quorate.Cli.Tests --filter SettingsPage"
         );
-    }
-
-    private static string PathOf(params string[] names)
-    {
-        string at = AppContext.BaseDirectory;
-        while (!File.Exists(Path.Combine(at, "Quorate.slnx")))
-            at = Path.GetDirectoryName(at)!;
-        return Path.Combine([at, .. names]);
     }
 }

@@ -319,7 +319,7 @@ public class SettingsTests
         Assert.All(options.Notices, n => Assert.Equal(2, n.Level));
     }
 
-    /// <summary>A user who migrates from ZooKeeper keeps its settings.</summary>
+    /// <summary>Settings that are copied from a ZooKeeper configuration must not keep a member from starting.</summary>
     [Fact]
     public void ZooKeeper_settings_without_effect_are_accepted_with_one_notice()
     {

@@ -1,5 +1,6 @@
 using System.Collections.Concurrent;
 using Microsoft.Extensions.Logging;
+using Microsoft.Extensions.Logging.Testing;
 using Quorate.Commands;
 
 namespace Quorate.Cli.Tests;
@@ -8,9 +9,9 @@ namespace Quorate.Cli.Tests;
 [Trait("Tier", "Slow")]
 public sealed class TwoPhaseCommitTests : IDisposable
 {
-    private readonly DirectoryInfo _folder = Directory.CreateTempSubdirectory("quorate-commit-");
+    private readonly TemporaryDirectory _folder = new();
 
-    public void Dispose() => _folder.Delete(recursive: true);
+    public void Dispose() => _folder.Dispose();
 
     [Fact]
     public async Task All_resources_of_a_process_commit_or_none_does()
@@ -28,7 +29,7 @@ public sealed class TwoPhaseCommitTests : IDisposable
         Assert.Equal(new CommitOutcome(true, ""), await commit.CommitAsync(paid, [1, 2]));
         Assert.Equal(new CommitOutcome(false, "resource 2 cannot commit its part"), await commit.CommitAsync(refused, [1, 2]));
         Assert.False((await commit.CommitAsync(lost, [1, 2])).Committed); // the second resource has no work for it
-        await Until(() => one.Open + two.Open == 0);
+        await Wait.UntilAsync(() => one.Open + two.Open == 0);
         Assert.Equal([paid], one.Committed);
         Assert.Equal([paid], two.Committed);
         await Assert.ThrowsAsync<QuorateOutcomeUnknownException>(() => commit.CommitAsync(paid, [1, 2]));
@@ -39,7 +40,7 @@ public sealed class TwoPhaseCommitTests : IDisposable
     public async Task A_restarted_process_completes_its_prepared_transactions()
     {
         var (one, two) = (new FakeResource(), new FakeResource { Fails = true });
-        int port = LocalCluster.FreePorts(2).Peer;
+        int port = Ports.FreeRange(2);
         string here = $"127.0.0.1:{port}",
             there = $"127.0.0.1:{port + 1}";
         await using var first = Start("a", new() { [1] = one }, here, new() { [2] = there });
@@ -57,7 +58,7 @@ public sealed class TwoPhaseCommitTests : IDisposable
         Assert.Empty(two.Committed);
         two.Fails = false;
         await using var again = Start("b", new() { [2] = two }, there, new() { [1] = here });
-        await Until(() => one.Open + two.Open == 0);
+        await Wait.UntilAsync(() => one.Open + two.Open == 0);
         Assert.Equal([transaction], two.Committed);
         Assert.Equal([transaction], one.Committed);
     }
@@ -72,12 +73,12 @@ public sealed class TwoPhaseCommitTests : IDisposable
         resource.Put(transaction);
         await resource.PrepareAsync(transaction, default);
 
-        var log = new Lines();
+        var log = new FakeLogger();
         await using (Start("another", new() { [1] = resource }, log: log))
-            await Until(() => log.Said.Any(l => l.Contains("roll it back manually", StringComparison.Ordinal)));
+            await Wait.UntilAsync(() => log.Collector.Contains("roll it back manually"));
         Assert.Equal(1, resource.Open);
         await using (Start("a", new() { [1] = resource }))
-            await Until(() => resource.Open == 0);
+            await Wait.UntilAsync(() => resource.Open == 0);
         Assert.Empty(resource.Committed);
     }
 
@@ -86,16 +87,16 @@ public sealed class TwoPhaseCommitTests : IDisposable
     {
         using Authority ours = new(),
             foreign = new("Another authority");
-        var (one, two, log) = (new FakeResource(), new FakeResource(), new Lines());
-        int port = LocalCluster.FreePorts(2).Peer;
+        var (one, two, log) = (new FakeResource(), new FakeResource(), new FakeLogger());
+        int port = Ports.FreeRange(2);
         TwoPhaseCommit Secure(int number, FakeResource resource, string certificate, string authority) =>
             TwoPhaseCommit.Start(
                 new()
                 {
-                    Data = Path.Join(_folder.FullName, $"{number}"),
+                    Data = _folder.PathOf($"{number}"),
                     Here = new Dictionary<int, ICommitResource> { [number] = resource },
                     Address = LocalCluster.Loopback(port + number - 1),
-                    Logger = number == 1 ? log : new Lines(),
+                    Logger = number == 1 ? log : new FakeLogger(),
                     Elsewhere = new Dictionary<int, string> { [3 - number] = LocalCluster.Loopback(port + 2 - number) },
                     TlsCertificate = certificate,
                     TlsAuthority = authority,
@@ -112,14 +113,13 @@ public sealed class TwoPhaseCommitTests : IDisposable
 
         await using (Secure(2, two, foreign.Give("two"), ours.File))
         {
-            await Until(() => log.Said.Any(static l => l.Contains("was refused", StringComparison.Ordinal)));
+            await Wait.UntilAsync(() => log.Collector.Contains("was refused"));
             Assert.False(await CommitsAsync());
         }
         await using (Secure(2, two, ours.Give("two"), ours.File))
         {
-            for (int tries = 0; !await CommitsAsync(); tries++)
-                Assert.True(tries < 50, string.Join('\n', log.Said));
-            await Until(() => two.Committed.Length == 1);
+            await Wait.UntilAsync(CommitsAsync, details: () => string.Join('\n', log.Collector.Messages()));
+            await Wait.UntilAsync(() => two.Committed.Length == 1);
         }
         var refused = Assert.Throws<QuorateConfigurationException>(() => Secure(2, two, "missing.pem", ours.File));
         Assert.Contains("missing.pem", refused.Message, StringComparison.Ordinal);
@@ -136,7 +136,7 @@ public sealed class TwoPhaseCommitTests : IDisposable
         one.Put(transaction);
         two.Put(transaction);
         Assert.False((await commit.CommitAsync(transaction, [1, 2])).Committed);
-        await Until(() => one.Open + two.Open == 0).WaitAsync(TimeSpan.FromSeconds(30));
+        await Wait.UntilAsync(() => one.Open + two.Open == 0);
         await Assert.ThrowsAsync<ArgumentException>(() => commit.CommitAsync(commit.Begin(), [-255]));
         var error = Assert.Throws<QuorateConfigurationException>(() => StartWith(TimeSpan.Zero, [one]));
         Assert.StartsWith("PrepareTimeout", error.Message, StringComparison.Ordinal);
@@ -175,7 +175,7 @@ public sealed class TwoPhaseCommitTests : IDisposable
                     Assert.Fail($"{await commit.Ended}");
                 Assert.Equal(new CommitOutcome(true, ""), await outcome);
             }
-            await Until(() => resources.All(static resource => resource.Open == 0));
+            await Wait.UntilAsync(() => resources.All(static resource => resource.Open == 0));
         }
         var error = Assert.Throws<QuorateConfigurationException>(() => StartWith(timeout, [.. resources, new FakeResource()]));
         Assert.Contains("from 1 to 254", error.Message, StringComparison.Ordinal);
@@ -186,7 +186,7 @@ public sealed class TwoPhaseCommitTests : IDisposable
         TwoPhaseCommit.Start(
             new()
             {
-                Data = Path.Join(_folder.FullName, "a"),
+                Data = _folder.PathOf("a"),
                 PrepareTimeout = prepareTimeout,
                 Here = resources.Index().ToDictionary(static r => r.Index + 1, static r => r.Item),
             }
@@ -202,19 +202,13 @@ public sealed class TwoPhaseCommitTests : IDisposable
         TwoPhaseCommit.Start(
             new TwoPhaseCommitOptions
             {
-                Data = Path.Join(_folder.FullName, data),
+                Data = _folder.PathOf(data),
                 Here = here,
                 Address = address,
                 Elsewhere = elsewhere ?? [],
-                Logger = log ?? new Lines(),
+                Logger = log ?? new FakeLogger(),
             }
         );
-
-    private static async Task Until(Func<bool> condition)
-    {
-        while (!condition())
-            await Task.Delay(5);
-    }
 
     /// <summary>An in-memory resource that survives restarts of its process.</summary>
     private sealed class FakeResource : ICommitResource
@@ -255,23 +249,5 @@ public sealed class TwoPhaseCommitTests : IDisposable
 
         public Task<IReadOnlyCollection<string>> FindPreparedAsync(CancellationToken cancellationToken) =>
             Task.FromResult<IReadOnlyCollection<string>>([.. _prepared.Keys]);
-    }
-
-    private sealed class Lines : ILogger
-    {
-        public ConcurrentQueue<string> Said { get; } = new();
-
-        public IDisposable? BeginScope<TState>(TState state)
-            where TState : notnull => null;
-
-        public bool IsEnabled(LogLevel logLevel) => true;
-
-        public void Log<TState>(
-            LogLevel logLevel,
-            EventId eventId,
-            TState state,
-            Exception? exception,
-            Func<TState, Exception?, string> formatter
-        ) => Said.Enqueue(formatter(state, exception));
     }
 }

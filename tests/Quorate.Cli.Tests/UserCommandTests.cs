@@ -14,16 +14,24 @@ public class UserCommandTests
         File.WriteAllText(target, "# stays\nold certificate read=* # goes with its user\n");
         File.CreateSymbolicLink(link, target);
 
-        using (var add = Command.Start("user", "add", "ann", "--file", link, "--manage", "shop", "--read", "orders/*"))
+        using (var add = TestedCommand.Start("user", "add", "ann", "--file", link, "--manage", "shop", "--read", "orders/*"))
         {
-            add.Type("\uFEFFsecret ");
-            Assert.Equal(0, add.WaitForEnd(60));
+            add.WriteLine("\uFEFFsecret ");
+            Assert.Equal(0, add.WaitForExitCode());
             Assert.Contains("white space", add.Error, StringComparison.Ordinal);
             Assert.Contains("read=orders/* matches only", add.Error, StringComparison.Ordinal);
         }
-        Assert.Equal(0, Command.Run("user", "remove", "old", "--file", link).Code);
-        Assert.Contains("there is no such user", Command.Run("user", "remove", "old", "--file", link).Error, StringComparison.Ordinal);
-        Assert.Contains("reserved", Command.Run("user", "add", "(http)", "--certificate", "--file", link).Error, StringComparison.Ordinal);
+        Assert.Equal(0, InProcessCommand.Run("user", "remove", "old", "--file", link).Code);
+        Assert.Contains(
+            "there is no such user",
+            InProcessCommand.Run("user", "remove", "old", "--file", link).Error,
+            StringComparison.Ordinal
+        );
+        Assert.Contains(
+            "reserved",
+            InProcessCommand.Run("user", "add", "(http)", "--certificate", "--file", link).Error,
+            StringComparison.Ordinal
+        );
 
         var ann = Assert.Single(UsersFile.Read(target)).Value;
         Assert.True(UserLine.Matches(ann.Secret, "secret "));

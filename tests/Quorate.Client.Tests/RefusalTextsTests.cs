@@ -10,12 +10,9 @@ public sealed class RefusalTextsTests
     /// <summary>Returns the sources of the folders, with concatenated string literals joined.</summary>
     private static string ReadSources(params string[] folders)
     {
-        string root = AppContext.BaseDirectory;
-        while (!File.Exists(Path.Combine(root, "Quorate.slnx")))
-            root = Path.GetDirectoryName(root)!;
         string sources = string.Concat(
                 folders
-                    .SelectMany(folder => Directory.EnumerateFiles(Path.Combine(root, "src", folder), "*.cs", SearchOption.AllDirectories))
+                    .SelectMany(folder => Directory.EnumerateFiles(Checkout.PathOf($"src/{folder}"), "*.cs", SearchOption.AllDirectories))
                     .Select(File.ReadAllText)
             )
             .Replace("\\\"", "\"", StringComparison.Ordinal);

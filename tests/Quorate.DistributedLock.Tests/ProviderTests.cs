@@ -5,6 +5,9 @@ using Microsoft.Extensions.Hosting;
 namespace Quorate.DistributedLock.Tests;
 
 /// <summary>Uses the provider through DistributedLock's interfaces, from a host, against a real member.</summary>
+/// <remarks>One test starves the thread pool, which would stall other classes.</remarks>
+[CollectionDefinition(nameof(ProviderTests), DisableParallelization = true)]
+[Collection(nameof(ProviderTests))]
 public sealed class ProviderTests : IAsyncLifetime
 {
     private readonly QuorateClient _member;
@@ -100,63 +103,22 @@ public sealed class ProviderTests : IAsyncLifetime
             Get<IDistributedReaderWriterLockProvider>(),
             Get<IDistributedSemaphoreProvider>()
         );
-        using var over = new ManualResetEventSlim();
         using var late = new CancellationTokenSource();
-        Exception? failure = null;
-        bool isDone = false;
-        int occupied = Occupy(over);
-        // Its own thread, as that of a request in a server whose others all wait.
-        var caller = new Thread(() =>
+        await StarvedPool.RunAsync(() =>
         {
-            try
+            using (var held = locks.AcquireLock("a"))
             {
-                using (var held = locks.AcquireLock("a"))
-                {
-                    Assert.True(held.GetFence().Token > 0);
-                    Assert.Null(locks.TryAcquireLock("a"));
-                    Assert.Throws<TimeoutException>(() => locks.AcquireLock("a", TimeSpan.FromMilliseconds(20)));
-                    new Thread(late.Cancel).Start();
-                    Assert.ThrowsAny<OperationCanceledException>(() => locks.AcquireLock("a", cancellationToken: late.Token));
-                }
-                using (locks.AcquireLock("a"))
-                using (both.AcquireReadLock("a"))
-                using (permits.AcquireSemaphore("a", 1))
-                    Assert.Null(both.TryAcquireWriteLock("a"));
-                using (both.AcquireWriteLock("a"))
-                    isDone = true;
+                Assert.True(held.GetFence().Token > 0);
+                Assert.Null(locks.TryAcquireLock("a"));
+                Assert.Throws<TimeoutException>(() => locks.AcquireLock("a", TimeSpan.FromMilliseconds(20)));
+                new Thread(late.Cancel).Start();
+                Assert.ThrowsAny<OperationCanceledException>(() => locks.AcquireLock("a", cancellationToken: late.Token));
             }
-            catch (Exception thrown)
-            {
-                failure = thrown;
-            }
+            using (locks.AcquireLock("a"))
+            using (both.AcquireReadLock("a"))
+            using (permits.AcquireSemaphore("a", 1))
+                Assert.Null(both.TryAcquireWriteLock("a"));
+            both.AcquireWriteLock("a").Dispose();
         });
-        caller.Start();
-        bool ended = caller.Join(TimeSpan.FromSeconds(20));
-        int waiting = occupied - Volatile.Read(ref _passed);
-        over.Set();
-        while (Volatile.Read(ref _passed) < occupied)
-            await Task.Yield();
-        Assert.Null(failure);
-        Assert.True(ended && isDone);
-        Assert.True(waiting > ThreadPool.ThreadCount, "the pool had a free thread: this test shows nothing");
-    }
-
-    private int _passed;
-
-    /// <summary>More work than the pool gets threads for in the meantime, all of it waiting.</summary>
-    private int Occupy(ManualResetEventSlim over)
-    {
-        ThreadPool.GetMinThreads(out int workers, out _);
-        int count = workers * 100;
-        for (int i = 0; i < count; i++)
-            ThreadPool.UnsafeQueueUserWorkItem(
-                _ =>
-                {
-                    over.Wait();
-                    Interlocked.Increment(ref _passed);
-                },
-                null
-            );
-        return count;
     }
 }

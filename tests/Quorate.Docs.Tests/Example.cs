@@ -1,5 +1,4 @@
 using System.Reflection;
-using System.Runtime.CompilerServices;
 using System.Text.RegularExpressions;
 using Microsoft.CodeAnalysis;
 using Microsoft.CodeAnalysis.CSharp;
@@ -47,8 +46,6 @@ internal sealed partial record Example(string Page, int Line, string Code)
 
     public bool IsWeb => WebNames().IsMatch(Code);
 
-    private static string Root => Path.GetFullPath(Path.Join(FolderOf(), "../.."));
-
     /// <summary>Compiles the block, with the types that earlier blocks of its page declare.</summary>
     /// <param name="localize">Replaces the addresses and directories in it.</param>
     public MethodInfo Compile(Func<string, string> localize)
@@ -78,20 +75,20 @@ internal sealed partial record Example(string Page, int Line, string Code)
 
     public override string ToString() => $"{Page}:{Line}";
 
-    private static string FolderOf([CallerFilePath] string file = "") => Path.GetDirectoryName(file)!;
-
     private static IEnumerable<string> FindPages() =>
         Directory
-            .GetFiles(Path.Join(Root, "docs"), "*.md", SearchOption.AllDirectories)
+            .GetFiles(Path.Join(Checkout.Root, "docs"), "*.md", SearchOption.AllDirectories)
             .Concat(
-                Directory.GetDirectories(Path.Join(Root, "src")).SelectMany(static project => Directory.GetFiles(project, "package.md"))
+                Directory
+                    .GetDirectories(Path.Join(Checkout.Root, "src"))
+                    .SelectMany(static project => Directory.GetFiles(project, "package.md"))
             )
-            .Select(static page => Path.GetRelativePath(Root, page))
+            .Select(static page => Path.GetRelativePath(Checkout.Root, page))
             .Concat(["README.md", "samples/README.md"]);
 
     private static IEnumerable<Example> Read(string page)
     {
-        string text = File.ReadAllText(Path.Join(Root, page));
+        string text = File.ReadAllText(Path.Join(Checkout.Root, page));
         return Blocks()
             .Matches(text)
             .Select(block => new Example(page, text.AsSpan(0, block.Index).Count('\n') + 1, block.Groups[1].Value));

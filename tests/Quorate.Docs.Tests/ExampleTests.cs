@@ -5,7 +5,6 @@ using Microsoft.AspNetCore.Hosting;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
-using Quorate.Commands;
 using Quorate.Shell;
 
 namespace Quorate.Docs.Tests;
@@ -14,7 +13,7 @@ namespace Quorate.Docs.Tests;
 public sealed partial class ExampleTests : IDisposable
 {
     private static readonly TimeSpan s_timeout = TimeSpan.FromSeconds(60);
-    private readonly DirectoryInfo _data = Directory.CreateTempSubdirectory("quorate-docs-tests-");
+    private readonly TemporaryDirectory _data = new();
     private readonly CancellationTokenSource _stopping = new();
 
     public static TheoryData<string> Places => [.. Example.All.Select(static example => example.ToString())];
@@ -51,7 +50,7 @@ public sealed partial class ExampleTests : IDisposable
     public void Dispose()
     {
         _stopping.Dispose();
-        _data.Delete(recursive: true);
+        _data.Dispose();
     }
 
     /// <summary>Creates the groups that the page creates on the command line.</summary>
@@ -78,7 +77,7 @@ public sealed partial class ExampleTests : IDisposable
 
     private WebApplicationBuilder CreateBuilder(string address, string code)
     {
-        var builder = WebApplication.CreateBuilder([$"--ConnectionStrings:quorate={address}", $"--Quorate:data={_data.FullName}"]);
+        var builder = WebApplication.CreateBuilder([$"--ConnectionStrings:quorate={address}", $"--Quorate:data={_data.Path}"]);
         builder.WebHost.UseUrls("http://127.0.0.1:0");
         builder.Logging.ClearProviders();
         builder.Services.PostConfigure<QuorateOptions>(static options => options.ZooKeeper = "127.0.0.1:0");
@@ -93,8 +92,8 @@ public sealed partial class ExampleTests : IDisposable
     private string Localize(string code, string address)
     {
         code = ClientAddresses().Replace(code, address);
-        code = PeerAddress().Replace(code, static _ => $"127.0.0.1:{PortClaims.Claim(1)}");
-        code = Directories().Replace(code, $"\"{_data.FullName}\"");
+        code = PeerAddress().Replace(code, static _ => $"127.0.0.1:{Ports.Free()}");
+        code = Directories().Replace(code, $"\"{_data.Path}\"");
         return code.Replace("new QuorateOptions { Id", "new QuorateOptions { ZooKeeper = \"127.0.0.1:0\", Id", StringComparison.Ordinal);
     }
 

@@ -1,5 +1,3 @@
-using Quorate.AspNetCore.Tests;
-
 namespace Quorate.Net8.Tests;
 
 public sealed class TlsTests

@@ -9,12 +9,7 @@ public sealed class SignInApiTests
     /// <summary>Writes the users file. Each line is a name and its permissions.</summary>
     internal static string WriteUsers(string path, params string[] lines)
     {
-        File.WriteAllLines(
-            path,
-            lines
-                .Select(line => line.Split(' ', 2))
-                .Select(line => $"{line[0]} {UserLine.SecretOf(TestCluster.PasswordOf(line[0]))} {line[1]}")
-        );
+        File.WriteAllLines(path, lines.Select(line => line.Split(' ', 2)).Select(line => TestCluster.UserLineOf(line[0], line[1])));
         return path;
     }
 

@@ -61,11 +61,11 @@ public class ConsoleBenchTests
     [Fact]
     public void A_small_run_reports_every_view()
     {
-        using var bench = Command.Start(
+        using var bench = TestedCommand.Start(
             "bench console --entries 60 --partitions 2 --children 60 --locks 60 --items 60 --rounds 2 --seconds 0.02 --json".Split(' ')
         );
-        Assert.True(bench.WaitForEnd(120) == 0, bench.Error);
-        var figures = JsonSerializer.Deserialize<Dictionary<string, double>>(bench.Out)!;
+        Assert.True(bench.WaitForExitCode(120) == 0, bench.Error);
+        var figures = JsonSerializer.Deserialize<Dictionary<string, double>>(bench.Output)!;
         foreach (var view in ConsoleViews.For(2))
         {
             Assert.Contains($"{view.Name}_first_ms", figures);

@@ -8,8 +8,8 @@ public sealed class CoordinationAccessTests
     public async Task A_user_sees_only_its_names_and_no_clients_and_its_polls_are_not_audited()
     {
         using var cluster = new TestCluster(1);
-        cluster.AddUser("app", "--read", "*", "--write", "*", "--hold", "*");
-        cluster.AddUser("ann", "--read", "mail", "--hold", "jobs/");
+        cluster.AddUser("app", "read=* write=* hold=*");
+        cluster.AddUser("ann", "read=mail hold=jobs/");
         await cluster.StartAsync("auditLog=" + cluster.PathOf("audit"));
         await using var app = QuorateClient.Create(
             new QuorateClientOptions

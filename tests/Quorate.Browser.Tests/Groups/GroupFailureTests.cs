@@ -1,5 +1,4 @@
 using System.Text.Json;
-using Quorate.Commands;
 using Quorate.Http.Topology;
 
 namespace Quorate.Browser.Tests.Groups;
@@ -42,11 +41,11 @@ public sealed class GroupFailureTests : IDisposable
 
     private async Task PauseAsync(ConsoleTab tab, int paused)
     {
-        await using var client = QuorateClient.Create(LocalCluster.Loopback(_cluster.ClientPort(paused % 3 + 1)));
+        await using var client = QuorateClient.Create(_cluster[paused % 3 + 1].Address);
         string[] names = [.. s_protocols, "default"];
         var maps = names.Select(name => client.GetGroup(name).GetMap<int, int>("numbers")).ToArray();
         await Task.WhenAll(maps.Select(static map => map.SetAsync(0, 0)));
-        _cluster[paused].Signal(Signals.Stop);
+        _cluster[paused].Pause();
         await Task.WhenAll(
             maps.Select(static async map =>
             {
@@ -64,7 +63,7 @@ public sealed class GroupFailureTests : IDisposable
         await Expect(tab.Row("Leader").GetByRole(AriaRole.Cell).Nth(paused - 1)).ToContainTextAsync("behind");
         await tab.Main.GetByText("Legend").ClickAsync();
         await tab.CheckAppearanceAsync("groups-paused");
-        _cluster[paused].Signal(Signals.Continue);
+        _cluster[paused].Resume();
         await WaitUntilHealthyAsync();
     }
 
@@ -74,7 +73,7 @@ public sealed class GroupFailureTests : IDisposable
         await Expect(tab.Row("Unavailable")).ToContainTextAsync("No known leader");
         foreach (string name in (string[])["default", "raft", "zab", "multi-paxos"])
             await WaitForAsync(name, static g => g is { Serving: false, Group.Condition: "unavailable", Partitions: [{ Leader: null }] });
-        Assert.Matches(@"raft\W+unavailable", Command.Run("status", "--http", _cluster.HttpAddress(Observer)).Out);
+        Assert.Matches(@"raft\W+unavailable", TestedCommand.Run("status", "--http", _cluster.HttpAddress(Observer)).Output);
         await tab.Main.GetByRole(AriaRole.Link, new() { Name = "Groups" }).ClickAsync();
         await Expect(tab.Row("default")).ToContainTextAsync("Unavailable");
         await Expect(tab.Row("hints")).ToContainTextAsync("Serving");

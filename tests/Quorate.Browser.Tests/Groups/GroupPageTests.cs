@@ -31,7 +31,7 @@ public sealed class GroupPageTests
         int[] before = await ReplicasAsync(cluster);
         Assert.Equal(256, before.Sum());
 
-        using var drain = Command.Start("members", "remove", "3", "--timeout", "600", "--http", cluster.HttpAddress());
+        using var drain = TestedCommand.Start("members", "remove", "3", "--timeout", "600", "--http", cluster.HttpAddress());
         await cluster.WaitUntilAsync(
             async () =>
             {
@@ -50,7 +50,7 @@ public sealed class GroupPageTests
     public async Task The_view_needs_no_permission_and_explains_invalid_requests()
     {
         using var cluster = new TestCluster(1);
-        cluster.AddUser("ann", "--read", "*");
+        cluster.AddUser("ann", "read=*");
         await cluster.StartAsync("groups=a=2,B=1");
         await using var tab = await ConsoleTab.OpenAsync(cluster.Url() + "#/groups");
         await Expect(tab.Row("Serving")).ToHaveCountAsync(3);

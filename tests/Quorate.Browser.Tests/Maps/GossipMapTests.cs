@@ -12,8 +12,8 @@ public sealed class GossipMapTests(MapCluster cluster)
     {
         const string hostile = "<img src=x>/../";
         using var secured = new TestCluster(1);
-        secured.AddUser("admin", "--read", "*", "--write", "*");
-        secured.AddUser("ann", "--read", "loads,numbers");
+        secured.AddUser("admin", "read=* write=*");
+        secured.AddUser("ann", "read=loads,numbers");
         await secured.StartAsync("groups=hints=1:gossip");
         await secured.WaitUntilAsync(
             async () =>

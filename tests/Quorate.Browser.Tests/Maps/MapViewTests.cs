@@ -83,7 +83,14 @@ public sealed class MapViewTests(MapCluster cluster)
             var download = await tab.Page.RunAndWaitForDownloadAsync(() => tab.Button("Export page").ClickAsync());
             await Expect(tab.Page.GetByText("Exported 4 entries. Skipped as ephemeral or deleted: 1.")).ToBeVisibleAsync();
             await tab.CheckAppearanceAsync("maps-entries");
-            var (code, _, error) = Command.Run("load", await download.PathAsync(), "--map", "copy", "--servers", cluster.Members.Servers);
+            var (code, _, error) = TestedCommand.Run(
+                "load",
+                await download.PathAsync(),
+                "--map",
+                "copy",
+                "--servers",
+                cluster.Members.Servers
+            );
             Assert.True(code == 0, error);
         }
         var copy = (await TextMap.OpenAsync(cluster.Client, "copy", "bytes", "", default)).All;
@@ -138,8 +145,8 @@ public sealed class MapViewTests(MapCluster cluster)
     public async Task Permissions_apply_and_changes_are_audited()
     {
         using var secured = new TestCluster(1);
-        secured.AddUser("admin", "--read", "*", "--write", "*");
-        secured.AddUser("ann", "--read", "own,shared", "--write", "own");
+        secured.AddUser("admin", "read=* write=*");
+        secured.AddUser("ann", "read=own,shared write=own");
         await secured.StartAsync("auditLog=" + secured.PathOf("audit"));
         await using var admin = QuorateClient.Create($"{secured.Servers};user=admin;password={TestCluster.PasswordOf("admin")}");
         foreach (string name in (string[])["own", "secret", "shared"])

@@ -12,7 +12,7 @@ public sealed class BackupAgeTests
         using var cluster = new TestCluster(2);
         await cluster.StartAsync();
         await using var tab = await ConsoleTab.OpenAsync(cluster.Url(2));
-        Assert.Equal(0, Command.Run("backup", cluster.PathOf("cluster.qbak"), "--servers", cluster.Servers).Code);
+        Assert.Equal(0, TestedCommand.Run("backup", cluster.PathOf("cluster.qbak"), "--servers", cluster.Servers).Code);
         await Expect(tab.Field("Last backup")).ToContainTextAsync(" ago");
         foreach (int id in cluster.Ids)
         {

@@ -48,7 +48,7 @@ public sealed class OverviewTests
                 ]
         )
         {
-            var (code, _, error) = Command.Run([.. command, "--http", cluster.HttpAddress(own)]);
+            var (code, _, error) = TestedCommand.Run([.. command, "--http", cluster.HttpAddress(own)]);
             Assert.Equal(1, code);
             Assert.Matches(@"there is no leader: 1 of 3 is reachable.*member \d .*member \d ", error);
         }
@@ -137,7 +137,7 @@ public sealed class OverviewTests
     {
         const string hostile = "<img src=x onerror=alert(1)>";
         using var cluster = new TestCluster(2);
-        cluster.AddUser("reader", "--read", "*");
+        cluster.AddUser("reader", "read=*");
         await File.WriteAllTextAsync(cluster.PathOf(hostile + 2), "a file in place of the directory");
         await cluster.StartAsync($"backupDirectory={cluster.PathOf(hostile)}{{id}}");
         await using var tab = await ConsoleTab.OpenAsync(cluster.Url(2));

@@ -14,7 +14,7 @@ public sealed class PeerProblemTests
         await Expect(tab.Page.GetByRole(AriaRole.Banner)).ToContainTextAsync("Needs attention");
         Assert.Contains("backup of member 2 failed", (string)(await cluster.GetAsync("api/status"))["summary"]!, StringComparison.Ordinal);
 
-        var created = Command.Run("groups", "create", "carts", "--partitions", "3", "--replicas", "1", "--servers", cluster.Servers);
+        var created = TestedCommand.Run("groups", "create", "carts", "--partitions", "3", "--replicas", "1", "--servers", cluster.Servers);
         Assert.Equal(0, created.Code);
         cluster.Kill(2);
         await Expect(tab.Main).ToContainTextAsync("It may hold the only copy");

@@ -1,4 +1,3 @@
-using System.Diagnostics;
 using System.Net;
 
 namespace Quorate.Browser.Tests.Shell;
@@ -9,19 +8,8 @@ public sealed class ShellTests
     private const string Background = "getComputedStyle(document.body).backgroundColor";
 
     [NodeFact]
-    public async Task The_code_passes_the_type_checker_and_the_linter()
-    {
-        using var check = Process.Start(
-            new ProcessStartInfo(Path.Join(Programs.Repository, "tests/check-console"))
-            {
-                RedirectStandardOutput = true,
-                RedirectStandardError = true,
-            }
-        )!;
-        string[] output = await Task.WhenAll(check.StandardOutput.ReadToEndAsync(), check.StandardError.ReadToEndAsync());
-        await check.WaitForExitAsync();
-        Assert.True(check.ExitCode == 0, string.Concat(output));
-    }
+    public void The_code_passes_the_type_checker_and_the_linter() =>
+        ChildProcess.Run([Checkout.PathOf("tests/check-console")], seconds: 600).AssertSuccess();
 
     [BrowserFact]
     public async Task The_keyboard_reaches_the_views_and_the_theme_survives_a_reload()
@@ -48,7 +36,7 @@ public sealed class ShellTests
     public async Task The_page_reports_a_lost_member_and_reconnects()
     {
         using var cluster = new TestCluster(1);
-        cluster.AddUser("reader", "--read", "*");
+        cluster.AddUser("reader", "read=*");
         await cluster.StartAsync();
         await using var tab = await ConsoleTab.OpenAsync(cluster.Url() + "#/%zz");
         await Expect(tab.Main).ToContainTextAsync("Page not found");

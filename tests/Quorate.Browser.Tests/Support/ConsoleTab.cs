@@ -41,7 +41,7 @@ internal sealed class ConsoleTab : IAsyncDisposable
                     new()
                     {
                         Path = Path.Join(
-                            Programs.Repository,
+                            Checkout.Root,
                             "src/Quorate/Http/WebConsole/assets",
                             route.Request.Url.Split("/console/")[^1].Split('/', 2)[1]
                         ),

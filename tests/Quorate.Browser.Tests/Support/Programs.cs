@@ -1,13 +1,10 @@
-using System.Runtime.CompilerServices;
-
 namespace Quorate.Browser.Tests.Support;
 
-/// <summary>Finds the programs and files that the tests need.</summary>
+/// <summary>Finds the programs that the tests need.</summary>
 internal static class Programs
 {
     public static string? Chromium { get; } = Find("chromium", "chromium-browser", "google-chrome");
 
-    public static string Repository { get; } = Path.GetFullPath(Path.Join(ThisFile(), "../../../.."));
 
     public static string? Find(params string[] names) =>
         (Environment.GetEnvironmentVariable("PATH") ?? "")
@@ -15,7 +12,6 @@ internal static class Programs
             .SelectMany(folder => names.Select(name => Path.Join(folder, name)))
             .FirstOrDefault(File.Exists);
 
-    private static string ThisFile([CallerFilePath] string path = "") => path;
 }
 
 /// <summary>Marks a test that needs Chromium, which ./test installs where it can.</summary>

@@ -29,7 +29,7 @@ internal static class SignIns
         return (string)(await response.EnsureSuccessStatusCode().Content.ReadFromJsonAsync<JsonNode>())!["token"]!;
     }
 
-    public static string KeyFile(this TestCluster cluster, int id = 1) => cluster.PathOf($"{id}/operator.key");
+    public static string KeyFile(this TestCluster cluster, int id = 1) => Path.Join(cluster[id].Data, "operator.key");
 
     private static async Task SubmitAsync(ConsoleTab tab, string field, string secret)
     {

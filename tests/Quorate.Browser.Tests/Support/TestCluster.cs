@@ -1,52 +1,57 @@
-using System.Diagnostics;
+using System.Collections.Concurrent;
 using System.Text.Json.Nodes;
-using Quorate.Commands;
+using Quorate.Hosting;
 
 namespace Quorate.Browser.Tests.Support;
 
-/// <summary>Runs members as real processes on 127.0.0.1. Member IDs start at 1.</summary>
+/// <summary>Adds users and HTTP access to a <see cref="ProcessCluster"/>, and addresses its members by their IDs, which start at 1.</summary>
 internal sealed class TestCluster(int count) : IDisposable
 {
-    private readonly TemporaryDirectory _directory = new();
-    private readonly (int ZooKeeper, int Peer, int Http) _ports = LocalCluster.FreePorts(count);
-    private readonly Dictionary<int, Command> _members = [];
+    /// <summary>Hashing a password is slow, so all tests share the secret of each user.</summary>
+    private static readonly ConcurrentDictionary<string, string> s_secrets = [];
+
+    private readonly ProcessCluster _cluster = ProcessCluster.Create(count, new ClusterOptions { ElectionTimeoutMs = null });
+    private readonly List<string> _settings = ["segmentBytes=20971520"];
 
     public HttpClient Http { get; } = new();
 
-    /// <summary>Gets the NAME=VALUE settings for members that start from now on. {id} stands for the member's ID.</summary>
-    public List<string> Settings { get; } = ["segmentBytes=20971520"];
-
-    public string Servers => string.Join(',', Ids.Select(id => LocalCluster.Loopback(ClientPort(id))));
+    public string Servers => _cluster.Servers;
 
     public IEnumerable<int> Ids => Enumerable.Range(1, count);
 
-    public Command this[int id] => _members[id];
-
-    public int ClientPort(int id = 1) => _ports.ZooKeeper + id - 1;
-
-    public string Url(int id = 1) => $"http://{HttpAddress(id)}/";
-
-    public string HttpAddress(int id = 1) => LocalCluster.Loopback(_ports.Http + id - 1);
-
-    /// <summary>Returns a path in the cluster's directory. A member's data is in the folder that is named for its ID.</summary>
-    public string PathOf(string name) => Path.Join(_directory.Path, name);
+    public ClusterMember this[int id] => _cluster[id - 1];
 
     public static string PasswordOf(string user) => "password-of-" + user;
 
-    /// <summary>Adds a user with the flags of <c>quorate user add</c>. The first user must be added before the members start.</summary>
-    public void AddUser(string name, params string[] permissions)
+    /// <summary>Returns the line of a users file for a user whose password is <see cref="PasswordOf"/>.</summary>
+    public static string UserLineOf(string user, string permissions) =>
+        $"{user} {s_secrets.GetOrAdd(user, static name => UserLine.SecretOf(PasswordOf(name)))} {permissions}";
+
+    public int ClientPort(int id = 1) => this[id].Port;
+
+    public string Url(int id = 1) => $"http://{HttpAddress(id)}/";
+
+    public string HttpAddress(int id = 1) => this[id].HttpAddress;
+
+    /// <summary>Returns a path in the cluster's directory.</summary>
+    public string PathOf(string name) => Path.Join(_cluster.Directory, name);
+
+    /// <summary>Adds a user to the users file. The first user must be added before the members start.</summary>
+    public void AddUser(string name, string permissions)
     {
-        using var command = Command.Start(["user", "add", name, "--file", PathOf("users"), .. permissions]);
-        command.Type(PasswordOf(name));
-        Assert.True(command.WaitForEnd(60) == 0, command.Error);
-        if (!Settings.Contains("users=" + PathOf("users")))
-            Settings.Add("users=" + PathOf("users"));
+        if (!File.Exists(PathOf("users")))
+            _settings.Add("users=" + PathOf("users"));
+        File.AppendAllLines(PathOf("users"), [UserLineOf(name, permissions)]);
     }
 
     /// <summary>Starts all members, and waits until they are ready.</summary>
+    /// <param name="settings">NAME=VALUE settings for this and all later starts. {id} stands for the member's ID.</param>
     public async Task StartAsync(params string[] settings)
     {
-        Settings.AddRange(settings);
+        // A long election timeout keeps the leader stable on a busy machine. The other protocols in these tests have none.
+        if (count > 1 && !settings.Any(static setting => setting.StartsWith("protocol=", StringComparison.Ordinal)))
+            _settings.Add("electionTimeoutMs=500");
+        _settings.AddRange(settings);
         foreach (int id in Ids)
             Start(id);
         foreach (int id in Ids)
@@ -55,65 +60,34 @@ internal sealed class TestCluster(int count) : IDisposable
 
     public void Start(int id)
     {
-        List<string> arguments =
-        [
-            "serve",
-            "--id",
-            $"{id}",
-            "--data",
-            PathOf($"{id}"),
-            "--zookeeper",
-            LocalCluster.Loopback(ClientPort(id)),
-            "--http",
-            HttpAddress(id),
-            "--until-input-ends",
-        ];
-        if (count > 1)
-            arguments.AddRange("--members", string.Join(',', Ids.Select(i => $"{i}={LocalCluster.Loopback(_ports.Peer + i - 1)}")));
-        foreach (string setting in Settings)
-            arguments.AddRange("--set", setting.Replace("{id}", $"{id}", StringComparison.Ordinal));
-        _members.Add(id, Command.Start([.. arguments]));
+        this[id].Arguments = [.. _settings.SelectMany(setting => new[] { "--set", setting.Replace("{id}", $"{id}") })];
+        this[id].Start();
     }
 
-    public void Kill(int id)
-    {
-        using var member = _members[id];
-        _members.Remove(id);
-        Signals.Send(member.Pid, 9);
-        member.WaitForEnd(60);
-    }
+    public void Kill(int id) => this[id].Kill();
 
     public async Task<JsonNode> GetAsync(string path, int id = 1) => JsonNode.Parse(await Http.GetStringAsync(Url(id) + path))!;
 
-    public Task WaitUntilReadyAsync(int id) =>
-        WaitUntilAsync(
-            async () =>
-            {
-                try
-                {
-                    using var response = await Http.GetAsync(Url(id) + "health/ready");
-                    return response.IsSuccessStatusCode;
-                }
-                catch (HttpRequestException)
-                {
-                    return false; // the member is not listening yet
-                }
-            },
-            $"member {id} is ready"
-        );
+    public Task WaitUntilReadyAsync(int id) => WaitUntilAsync(() => IsReadyAsync(id), $"member {id} is ready");
 
-    public async Task WaitUntilAsync(Func<Task<bool>> condition, string description)
-    {
-        for (long start = Stopwatch.GetTimestamp(); !await condition(); await Task.Delay(100))
-            if (Stopwatch.GetElapsedTime(start).TotalSeconds > 60)
-                Assert.Fail($"Timed out waiting until {description}.\n{string.Join('\n', _members.Values.Select(m => m.Out + m.Error))}");
-    }
+    public Task WaitUntilAsync(Func<Task<bool>> condition, string description) => _cluster.WaitUntilAsync(condition, description);
 
     public void Dispose()
     {
-        foreach (int id in _members.Keys.ToArray())
-            Kill(id);
         Http.Dispose();
-        _directory.Dispose();
+        _cluster.Dispose();
+    }
+
+    private async Task<bool> IsReadyAsync(int id)
+    {
+        try
+        {
+            using var response = await Http.GetAsync(Url(id) + "health/ready");
+            return response.IsSuccessStatusCode;
+        }
+        catch (HttpRequestException)
+        {
+            return false; // the member is not listening yet
+        }
     }
 }

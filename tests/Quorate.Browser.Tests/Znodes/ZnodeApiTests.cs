@@ -26,7 +26,10 @@ public sealed class ZnodeApiTests(ZnodeMember member) : IClassFixture<ZnodeMembe
         member.Create("/zookeeper/quota/w");
         member.Create("/zookeeper/quota/w/zookeeper_limits", "count=-1,bytes=-1=;countHardLimit=2");
         await Api.SendAsync(409, "POST", "?path=/w/over");
-        await member.Cluster.WaitUntilAsync(async () => (int)(await member.Cluster.GetAsync("api/status"))["sessions"]! == 1, "the temporary sessions are closed");
+        await member.Cluster.WaitUntilAsync(
+            async () => (int)(await member.Cluster.GetAsync("api/status"))["sessions"]! == 1,
+            "the temporary sessions are closed"
+        );
     }
 
     [Fact]

@@ -1,4 +1,3 @@
-using Quorate.Commands;
 using Quorate.Http;
 using Quorate.Http.Znodes;
 using Quorate.TestKit.Jute;
@@ -14,7 +13,7 @@ public sealed class ZnodeClusterTests
         using var cluster = new TestCluster(3);
         await cluster.StartAsync();
         foreach (int id in cluster.Ids)
-            await CreateAsync(cluster, new ZnodeClient(cluster.Http, cluster.Url(id)), $"/n{id}");
+            await CreateAsync(new ZnodeClient(cluster.Http, cluster.Url(id)), $"/n{id}");
         var api = new ZnodeClient(cluster.Http, cluster.Url(3));
         cluster.Kill(1);
         cluster.Kill(2);
@@ -24,33 +23,12 @@ public sealed class ZnodeClusterTests
             Assert.Contains("no quorum", $"{await api.SendAsync(503, method, "?path=/n1")}", StringComparison.Ordinal);
     }
 
-    [Theory]
-    [InlineData("totem")]
-    [InlineData("pbft")]
-    public async Task Protocols_in_which_every_member_validates_a_write_accept_it(string protocol)
-    {
-        using var tools = new TestCluster(1);
-        var (clients, peers, http) = LocalCluster.FreePorts(4);
-        using var dev = Command.Start(
-            "dev",
-            "--protocol",
-            protocol,
-            "--data",
-            tools.PathOf("dev"),
-            "--zookeeper-port",
-            $"{clients}",
-            "--peer-port",
-            $"{peers}",
-            "--http-port",
-            $"{http}",
-            "--set",
-            "segmentBytes=33554432"
-        );
-        dev.WaitFor(static output => output.Contains("console: ", StringComparison.Ordinal), 60);
-        await CreateAsync(tools, new ZnodeClient(tools.Http, $"http://{LocalCluster.Loopback(http)}/"), "/n");
-        dev.Signal(15);
-        dev.WaitForEnd(60);
-    }
+    [Fact]
+    public Task A_Totem_ring_accepts_a_write() => AssertWriteIsAcceptedAsync("totem", 3);
+
+    [Fact]
+    [Trait("Category", "Exclusive")]
+    public Task A_PBFT_group_accepts_a_write() => AssertWriteIsAcceptedAsync("pbft", 4);
 
     [Fact]
     public async Task Required_SASL_and_user_permissions_apply_and_changes_are_audited()
@@ -60,9 +38,9 @@ public sealed class ZnodeClusterTests
             cluster.PathOf("jaas"),
             """Server { org.apache.zookeeper.server.auth.DigestLoginModule required user_kafka="secret1" user_boss="secret2"; };"""
         );
-        cluster.AddUser("ann", "--read", "*", "--write", "*");
-        cluster.AddUser("reader", "--read", "*");
-        cluster.AddUser("shop", "--read", "shop", "--write", "shop");
+        cluster.AddUser("ann", "read=* write=*");
+        cluster.AddUser("reader", "read=*");
+        cluster.AddUser("shop", "read=shop write=shop");
         await cluster.StartAsync(
             "jaasFile=" + cluster.PathOf("jaas"),
             "requiredAuthSchemes=sasl",
@@ -80,7 +58,7 @@ public sealed class ZnodeClusterTests
             ann.As("digest", "kafka:secret1"),
             ann.As("sasl", "kafka:secret2"),
             ann.As("sasl", "unknown:"),
-            api.With(OperatorKey.Header, new OperatorKey(cluster.PathOf("1")).Open()),
+            api.With(OperatorKey.Header, new OperatorKey(cluster[1].Data).Open()),
             (await SignInAsync("shop")).As("sasl", "boss:secret2"),
         ];
         foreach (var caller in refused)
@@ -101,7 +79,7 @@ public sealed class ZnodeClusterTests
         );
         Assert.Matches("\"who\":\"ann as sasl:boss\".*\"what\":\"setData\",\"name\":\"/other\",\"outcome\":\"done\"", log);
         Assert.Matches("\"who\":\"ann\".*\"what\":\"login\".*refused: the SASL user kafka", log);
-        Assert.DoesNotContain("secret", log + cluster[1].Out + cluster[1].Error, StringComparison.Ordinal);
+        Assert.DoesNotContain("secret", log + cluster[1].Process.Output + cluster[1].Process.Error, StringComparison.Ordinal);
 
         for (int i = 1; i < GuessLimit.MaxPerCaller; i++)
             await reader.As("digest", $"a:{i}").GetAsync("/identities");
@@ -129,8 +107,7 @@ public sealed class ZnodeClusterTests
             "the member is full"
         );
         await api.SendAsync(200, "DELETE", "/subtree?path=/n&zxid=any");
-        cluster[1].Signal(15);
-        cluster[1].WaitForEnd(60);
+        cluster[1].Stop(Wait.Seconds);
         int writes = 0;
         var outcome = Quorate.Shell.MemberReplay.Run(cluster.PathOf("record"), "", line =>
             writes += line.Contains("WriteInSession", StringComparison.Ordinal) ? 1 : 0
@@ -139,7 +116,17 @@ public sealed class ZnodeClusterTests
         Assert.NotEqual(0, writes);
     }
 
+    /// <summary>In these protocols, every member validates a write.</summary>
+    private static async Task AssertWriteIsAcceptedAsync(string protocol, int members)
+    {
+        var options = new ClusterOptions { Protocol = protocol, Settings = ["segmentBytes=33554432"] };
+        await using var cluster = await ProcessCluster.StartAsync(members, options);
+        await cluster[0].Process.WaitForOutputAsync("ready: ");
+        using var http = new HttpClient();
+        await CreateAsync(new ZnodeClient(http, $"http://{cluster[0].HttpAddress}/"), "/n");
+    }
+
     /// <summary>Creates a znode, also if an election interrupts an attempt.</summary>
-    private static Task CreateAsync(TestCluster cluster, ZnodeClient api, string path) =>
-        cluster.WaitUntilAsync(async () => (await api.TrySendAsync("POST", "?path=" + path)).Status is 200 or 409, path + " is created");
+    private static Task CreateAsync(ZnodeClient api, string path) =>
+        Wait.UntilAsync(async () => (await api.TrySendAsync("POST", "?path=" + path)).Status is 200 or 409, path + " is created");
 }

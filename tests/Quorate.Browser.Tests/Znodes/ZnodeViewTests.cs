@@ -128,7 +128,7 @@ public sealed class ZnodeViewTests(ZnodeMember member) : IClassFixture<ZnodeMemb
         await Expect(tab.Link("zookeeper")).ToBeVisibleAsync();
         Assert.Null(member.Read("/app"));
 
-        var (code, _, error) = Command.Run("load", await export.PathAsync(), "--servers", member.Cluster.Servers);
+        var (code, _, error) = TestedCommand.Run("load", await export.PathAsync(), "--servers", member.Cluster.Servers);
         Assert.True(code == 0, error);
         Assert.Equal(("7", null), (member.Read("/app/sequential0000000002"), member.Read("/app/leader")));
     }

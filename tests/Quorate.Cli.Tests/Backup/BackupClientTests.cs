@@ -37,7 +37,7 @@ public class BackupClientTests
     [Fact]
     public async Task A_cluster_whose_memory_is_full_can_be_backed_up()
     {
-        using var member = new Typed.ServedMember("--set", "memoryBudget=4194304");
+        using var member = new ServedMember("memoryBudget=4194304");
         await using var client = QuorateClient.Create(member.Servers);
         int key = 0;
         var full = await Assert.ThrowsAnyAsync<QuorateException>(async () =>

@@ -1,16 +1,22 @@
-using System.Text.RegularExpressions;
 using Quorate.Commands;
 
 namespace Quorate.Cli.Tests.Backup;
 
 /// <summary>Backs up real members, and restores the file.</summary>
 [Trait("Tier", "Slow")]
-public sealed partial class OnlineBackupTests : IDisposable
+public sealed class OnlineBackupTests : IDisposable
 {
     private const int Accounts = 40;
 
+    /// <summary>A restored cluster waits for the longest session timeout before it serves.</summary>
+    private static readonly ClusterOptions s_shortSessions = new()
+    {
+        Settings = ["maxSessionTimeout=4000", "segmentBytes=33554432"],
+        ElectionTimeoutMs = 500,
+    };
+
     private readonly TemporaryDirectory _directory = new();
-    private readonly List<Command> _members = [];
+
     private readonly CancellationTokenSource _limit = new(TimeSpan.FromMinutes(2));
     private int _transfers;
     private volatile bool _isStopped;
@@ -20,13 +26,9 @@ public sealed partial class OnlineBackupTests : IDisposable
     [Fact]
     public async Task A_backup_during_transfers_and_a_leader_kill_restores_with_the_sum_intact()
     {
-        int ports = LocalCluster.FreePorts(3).Peer,
-            acknowledged;
-        string list = string.Join(',', Enumerable.Range(1, 3).Select(id => $"{id}=127.0.0.1:{ports + id - 1}"));
-        for (int id = 1; id <= 3; id++)
-            Serve($"m{id}", "--id", $"{id}", "--members", list);
-        string[] servers = [.. _members.Select(AddressOf)];
-        await using (var client = QuorateClient.Create(string.Join(',', servers)))
+        int acknowledged;
+        await using (var cluster = await ProcessCluster.StartAsync(3, s_shortSessions))
+        await using (var client = QuorateClient.Create(cluster.Servers))
         {
             await client.Groups.CreateAsync("a", new() { Partitions = 3, PartitionBy = QuoratePartitionBy.Key }, _limit.Token);
             await client.Groups.CreateAsync(
@@ -42,20 +44,19 @@ public sealed partial class OnlineBackupTests : IDisposable
             await client.Groups.CreateAsync("loose", new QuorateGroupOptions { Protocol = "gossip" }, _limit.Token);
             await client.GetGossip("loose").GetCounter("visits").AddAsync(7, _limit.Token);
             var load = Task.WhenAll(Enumerable.Range(0, 4).Select(teller => TransferAsync(client, teller)));
-            while ((acknowledged = Volatile.Read(ref _transfers)) < 100 && !load.IsCompleted)
-                await Task.Delay(10, _limit.Token);
-            int leader = int.Parse(RootLeader().Matches(_members[0].Error + _members[0].Out)[^1].Groups[1].Value, provider: null);
+            await Wait.UntilAsync(() => Volatile.Read(ref _transfers) >= 100 || load.IsCompleted);
+            acknowledged = Volatile.Read(ref _transfers);
+            var leader = await cluster.LeaderAsync();
             await using var file = File.Create(BackupFile);
-            var result = await client.BackupAsync(file, new OnFirstProgress(() => _members[leader - 1].Signal(Signals.Kill)), _limit.Token);
-            Assert.Equal([leader], result.MissingGossipMembers);
+            var result = await client.BackupAsync(file, new OnFirstProgress(leader.Kill), _limit.Token);
+            Assert.Equal([leader.Id], result.MissingGossipMembers);
             _isStopped = true;
             await load;
         }
-        StopMembers();
-
-        var (code, _, error) = Command.Run("restore", BackupFile, "--data", Path.Combine(_directory.Path, "new"));
-        Assert.True(code == 0, error);
-        await using var restored = QuorateClient.Create(AddressOf(Serve("new")));
+        await using var single = ProcessCluster.Create(1, s_shortSessions);
+        TestedCommand.Run("restore", BackupFile, "--data", single[0].Data).AssertSuccess();
+        await single.StartAllAsync();
+        await using var restored = QuorateClient.Create(single.Servers);
         long taken = await SumAsync(restored.GetGroup("a"));
         Assert.Equal(-taken, await SumAsync(restored.GetGroup("b")));
         Assert.Equal(-taken, 2 * await SumAsync(restored));
@@ -66,21 +67,19 @@ public sealed partial class OnlineBackupTests : IDisposable
     [Fact]
     public async Task An_interrupted_command_keeps_the_previous_file_and_leaves_no_other()
     {
-        using var member = new Typed.ServedMember();
+        using var member = new ServedMember();
         Assert.Equal(0, member.Run("backup", BackupFile).Code);
         byte[] previous = await File.ReadAllBytesAsync(BackupFile);
         member.Kill();
-        using var backup = Command.Start(member.WithServers(["backup", BackupFile]));
-        while (Directory.GetFiles(_directory.Path).Length < 2)
-            await Task.Delay(10, _limit.Token);
+        using var backup = TestedCommand.Start(member.WithServers(["backup", BackupFile]));
+        await Wait.UntilAsync(() => Directory.GetFiles(_directory.Path).Length >= 2);
         backup.Signal(Signals.Term);
-        Assert.Equal(130, backup.WaitForEnd(30));
+        Assert.Equal(130, backup.WaitForExitCode());
         Assert.Equal(previous, await File.ReadAllBytesAsync(Assert.Single(Directory.GetFiles(_directory.Path))));
     }
 
     public void Dispose()
     {
-        StopMembers();
         _directory.Dispose();
         _limit.Dispose();
     }
@@ -116,43 +115,6 @@ public sealed partial class OnlineBackupTests : IDisposable
 
     private async Task<long> SumAsync(QuorateGroup group) =>
         (await Task.WhenAll(Enumerable.Range(0, Accounts).Select(account => AccountsOf(group).GetAsync(account, _limit.Token)))).Sum();
-
-    private Command Serve(string name, params string[] more)
-    {
-        _members.Add(
-            Command.Start([
-                "serve",
-                "--data",
-                Path.Combine(_directory.Path, name),
-                "--zookeeper",
-                "127.0.0.1:0",
-                "--http",
-                "127.0.0.1:0",
-                "--set",
-                "maxSessionTimeout=4000",
-                .. more,
-            ])
-        );
-        return _members[^1];
-    }
-
-    private void StopMembers()
-    {
-        _members.ForEach(static member => member.Dispose());
-        _members.Clear();
-    }
-
-    private static string AddressOf(Command member)
-    {
-        member.WaitFor(Ready().IsMatch, 60);
-        return Ready().Match(member.Out).Groups[1].Value;
-    }
-
-    [GeneratedRegex(@"ready: id=\d zookeeper=(\S+) ")]
-    private static partial Regex Ready();
-
-    [GeneratedRegex(@"info +serving clients: term \d+, leader n(\d)")]
-    private static partial Regex RootLeader();
 }
 
 /// <summary>Runs an action when a backup has read its first bytes, and makes the backup wait for it.</summary>

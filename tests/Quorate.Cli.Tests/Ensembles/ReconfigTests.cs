@@ -1,5 +1,5 @@
 using Quorate.TestKit.Jute;
-using static Quorate.Cli.Tests.Ensembles.TestEnsemble;
+using static Quorate.Cli.Tests.Ensembles.ServerLineCluster;
 using static Quorate.ZooKeeper.ErrorCode;
 
 namespace Quorate.Cli.Tests.Ensembles;
@@ -13,70 +13,77 @@ public sealed class ReconfigTests
     [InlineData("multi-paxos")]
     public async Task An_ensemble_grows_restarts_with_stale_lines_and_shrinks(string protocol)
     {
-        await using var e = new TestEnsemble(o => o.Protocol = protocol);
-        e.StartAll(1);
-        var first = await e.ConnectAsync(1);
-        Assert.Equal(NewConfigNoQuorum, first.Call(Reconfig, Body(e.Line(2))).Err);
-        e.Start(2, e.Line(1), e.Line(2));
-        await e.UntilAsync(() => first.Call(Reconfig, Body(e.Line(2))).Err == Ok);
-        var second = await e.ConnectAsync(2);
-        second.Must(Reconfig, Body(e.Line(1001, "observer")));
-        string[] joining = [e.Line(1), e.Line(2), e.Line(1001, "observer")];
-        e.Start(1001, joining);
-        var third = await e.ConnectAsync(1001);
-        Assert.True(e.HasMode(1001, "observer"));
-        string text = TextOf(third.Must(Reconfig, Body(all: $"{e.Line(1)},{e.Line(2)},{e.Line(1001)}")));
-        Assert.Equal($"{e.Line(1)}\n{e.Line(2)}\n{e.Line(1001)}\nversion=4", text);
-        Assert.Equal(3, await e[1001].QueryAsync(m => m.Sessions.Configuration.VoterCount));
+        await using var cluster = new ServerLineCluster(o => o.Protocol = protocol);
+        cluster.StartAll(1);
+        var first = await cluster.ConnectAsync(1);
+        Assert.Equal(NewConfigNoQuorum, first.Call(Reconfig, Body(cluster.Line(2))).Err);
+        cluster.Start(2, cluster.Line(1), cluster.Line(2));
+        await cluster.WaitUntilAsync(() => first.Call(Reconfig, Body(cluster.Line(2))).Err == Ok);
+        var second = await cluster.ConnectAsync(2);
+        second.Must(Reconfig, Body(cluster.Line(1001, "observer")));
+        string[] joining = [cluster.Line(1), cluster.Line(2), cluster.Line(1001, "observer")];
+        cluster.Start(1001, joining);
+        var third = await cluster.ConnectAsync(1001);
+        Assert.True(cluster.HasMode(1001, "observer"));
+        string text = TextOf(third.Must(Reconfig, Body(all: $"{cluster.Line(1)},{cluster.Line(2)},{cluster.Line(1001)}")));
+        Assert.Equal($"{cluster.Line(1)}\n{cluster.Line(2)}\n{cluster.Line(1001)}\nversion=4", text);
+        Assert.Equal(3, await cluster[1001].QueryAsync(m => m.Sessions.Configuration.VoterCount));
 
-        await Task.WhenAll(e.StopAsync(1), e.StopAsync(2), e.StopAsync(1001));
-        e.StartAll(1);
-        e.Start(1001, joining);
-        first = await e.ConnectAsync(1);
+        await Task.WhenAll(cluster.StopAsync(1), cluster.StopAsync(2), cluster.StopAsync(1001));
+        cluster.StartAll(1);
+        cluster.Start(1001, joining);
+        first = await cluster.ConnectAsync(1);
         Assert.Equal(text, Read(first));
         Assert.Equal(NewConfigNoQuorum, first.Call(Reconfig, Body(remove: "1001")).Err);
         first.Must(Reconfig, Body(remove: "2"));
-        var (leader, other) = e.HasMode(1, "leader") ? (1, 1001) : (1001, 1);
-        (await e.ConnectAsync(other)).Must(Reconfig, Body(e.Line(leader, "observer")));
-        await e.UntilAsync(() => e.HasMode(leader, "observer") && e.HasMode(other, "leader"));
-        Assert.Equal(e.Line(other) + "\nversion=7", TextOf((await e.ConnectAsync(other)).Must(Reconfig, Body(remove: $"{leader}"))));
+        var (leader, other) = cluster.HasMode(1, "leader") ? (1, 1001) : (1001, 1);
+        (await cluster.ConnectAsync(other)).Must(Reconfig, Body(cluster.Line(leader, "observer")));
+        await cluster.WaitUntilAsync(() => cluster.HasMode(leader, "observer") && cluster.HasMode(other, "leader"));
+        Assert.Equal(
+            cluster.Line(other) + "\nversion=7",
+            TextOf((await cluster.ConnectAsync(other)).Must(Reconfig, Body(remove: $"{leader}")))
+        );
     }
 
     [Fact]
     public async Task A_Totem_ring_accepts_the_change_although_it_may_disconnect_its_clients()
     {
-        await using var e = new TestEnsemble(o => o.Protocol = "totem");
-        e.Start(3, [.. e.StartAll(1, 2), e.Line(3)]);
-        (await e.ConnectAsync(2)).Connection.Send(RawConnection.Request(100, Reconfig, Body(e.Line(3))));
-        await e.UntilAsync(() => e[3].QueryAsync(m => m.Sessions.Configuration.VoterCount == 3));
+        await using var cluster = new ServerLineCluster(o => o.Protocol = "totem");
+        cluster.Start(3, [.. cluster.StartAll(1, 2), cluster.Line(3)]);
+        (await cluster.ConnectAsync(2)).Connection.Send(RawConnection.Request(100, Reconfig, Body(cluster.Line(3))));
+        await cluster.WaitUntilAsync(() => cluster[3].QueryAsync(m => m.Sessions.Configuration.VoterCount == 3));
     }
 
     [Fact]
     public async Task Of_concurrent_changes_from_one_version_exactly_one_succeeds()
     {
-        await using var e = new TestEnsemble();
-        e.StartAll(0, 1, 2);
-        RawSession[] clients = [await e.ConnectAsync(0), await e.ConnectAsync(1), await e.ConnectAsync(2)];
+        await using var cluster = new ServerLineCluster();
+        cluster.StartAll(0, 1, 2);
+        RawSession[] clients = [await cluster.ConnectAsync(0), await cluster.ConnectAsync(1), await cluster.ConnectAsync(2)];
         long version = clients.Select(c => VersionOf(Read(c))).Distinct().Single();
-        byte[][] requests = [.. clients.Select((_, i) => RawConnection.Request(100, Reconfig, Body(e.Line(10 + i), from: version)))];
+        byte[][] requests = [.. clients.Select((_, i) => RawConnection.Request(100, Reconfig, Body(cluster.Line(10 + i), from: version)))];
         for (int i = 0; i < clients.Length; i++)
             clients[i].Connection.Send(requests[i]);
         Assert.Equal([BadVersion, BadVersion, Ok], clients.Select(c => c.Read(100).Err).Order());
         Assert.All(clients, c => Assert.Equal(version + 1, VersionOf(Read(c))));
         Assert.All(clients, c => Assert.Equal((3, Node), Assert.Single(c.Events)));
-        Assert.Equal(version + 1, VersionOf(TextOf(clients[0].Must(Reconfig, Body(e.Line(1))))));
-        Assert.Equal(3, await e[0].QueryAsync(m => m.Sessions.Configuration.VoterCount)); // the absent participant has no vote
-        int leader = Enumerable.Range(0, 3).Single(id => e.HasMode(id, "leader"));
-        Assert.DoesNotContain(e.Line(leader), TextOf(clients[leader].Must(Reconfig, Body(remove: $"{leader}"))), StringComparison.Ordinal);
+        Assert.Equal(version + 1, VersionOf(TextOf(clients[0].Must(Reconfig, Body(cluster.Line(1))))));
+        Assert.Equal(3, await cluster[0].QueryAsync(m => m.Sessions.Configuration.VoterCount)); // the absent participant has no vote
+        int leader = Enumerable.Range(0, 3).Single(id => cluster.HasMode(id, "leader"));
+        Assert.DoesNotContain(
+            cluster.Line(leader),
+            TextOf(clients[leader].Must(Reconfig, Body(remove: $"{leader}"))),
+            StringComparison.Ordinal
+        );
     }
 
     [Fact]
     public async Task Requests_keep_their_order_and_ZooKeepers_errors()
     {
-        await using var e = new TestEnsemble();
-        e.StartAll(1);
-        var (admin, client) = (await e.ConnectAsync(1), await e.ConnectAsync(1, isSuper: false));
-        string line = e.Line(100, "observer", "0.0.0.0");
+        await using var cluster = new ServerLineCluster();
+        cluster.StartAll(1);
+        var (admin, client) = (await cluster.ConnectAsync(1), await cluster.ConnectAsync(1, isSuper: false));
+        string line = cluster.Line(100, "observer", "0.0.0.0");
         Assert.Equal(NoAuth, client.Call(Reconfig, Body(line)).Err);
         Assert.Equal(BadVersion, client.Call(Reconfig, Body(line, from: 9)).Err);
         Assert.Equal(MarshallingError, client.Call(Reconfig, []).Err);
@@ -109,32 +116,32 @@ public sealed class ReconfigTests
         string users = Path.Join(files.Path, "users"),
             audit = Path.Join(files.Path, "audit");
         await File.WriteAllTextAsync(users, user + "\n");
-        await using var e = new TestEnsemble(o => (o.Users, o.AuditLog) = (users, audit));
-        e.StartAll(1);
-        Assert.Equal(error, (await e.ConnectAsync(1)).Call(Reconfig, Body(e.Line(2, "observer"))).Err);
-        await e.StopAsync(1);
+        await using var cluster = new ServerLineCluster(o => (o.Users, o.AuditLog) = (users, audit));
+        cluster.StartAll(1);
+        Assert.Equal(error, (await cluster.ConnectAsync(1)).Call(Reconfig, Body(cluster.Line(2, "observer"))).Err);
+        await cluster.StopAsync(1);
         Assert.Matches($"reconfig.*add server.2=.*{outcome}", Assert.Single(await File.ReadAllLinesAsync(audit)));
     }
 
     [Fact]
     public async Task A_cluster_without_lines_drains_a_server_before_it_removes_it()
     {
-        await using var e = new TestEnsemble(o => (o.Compatibility.Servers, o.Groups) = ([], "g=3:replicas=1"));
-        e.StartAll(1, 2, 3);
-        var client = await e.ConnectAsync(1);
-        await e.UntilAsync(() => e[3].QueryAsync(m => m.Groups!.All.Any(p => p.Sessions.Serving)));
+        await using var cluster = new ServerLineCluster(o => (o.Compatibility.Servers, o.Groups) = ([], "g=3:replicas=1"));
+        cluster.StartAll(1, 2, 3);
+        var client = await cluster.ConnectAsync(1);
+        await cluster.WaitUntilAsync(() => cluster[3].QueryAsync(m => m.Groups!.All.Any(p => p.Sessions.Serving)));
         string before = Read(client),
             kept = string.Join(',', before.Split('\n')[..2]);
         Assert.Equal(ReconfigInProgress, client.Call(Reconfig, Body(all: kept)).Err);
-        await e.UntilAsync(() => client.Call(Reconfig, Body(all: kept, from: VersionOf(before))).Err == Ok);
+        await cluster.WaitUntilAsync(() => client.Call(Reconfig, Body(all: kept, from: VersionOf(before))).Err == Ok);
         Assert.Equal($"{kept},version={VersionOf(before) + 1:x}", Read(client).Replace('\n', ','));
     }
 
     [Fact]
     public async Task A_standalone_server_cannot_be_reconfigured()
     {
-        await using var e = new TestEnsemble();
-        e.Start(1);
-        Assert.Equal(Unimplemented, (await e.ConnectAsync(1)).Call(Reconfig, Body(e.Line(2))).Err);
+        await using var cluster = new ServerLineCluster();
+        cluster.Start(1);
+        Assert.Equal(Unimplemented, (await cluster.ConnectAsync(1)).Call(Reconfig, Body(cluster.Line(2))).Err);
     }
 }

@@ -18,32 +18,32 @@ public sealed class DirectoryExportTests
     [Trait("Tier", "Slow")]
     public async Task A_running_member_is_exported_through_a_backup_and_a_stopped_one_from_its_unchanged_directory()
     {
-        await using var members = new TestMembers();
-        var options = members.Options("zk/quorate");
+        await using var cluster = SampleData.CreateCluster();
+        var options = cluster.Options("zk/quorate");
         options.JuteMaxBuffer = 2_000_000;
-        var member = members.Start(options);
-        var (live, target, zooCfg) = (members.PathOf("live"), members.PathOf("zk"), members.PathOf("zoo.cfg"));
+        var member = cluster.Start(options);
+        var (live, target, zooCfg) = (cluster.PathOf("live"), cluster.PathOf("zk"), cluster.PathOf("zoo.cfg"));
         await File.WriteAllTextAsync(zooCfg, $"dataDir={target.Replace('\\', '/')}\nclientPort=2181\n");
-        await using (var client = await members.ConnectAsync(member))
+        await using (var client = await cluster.ConnectAsync(member))
         {
             await client.GetMap<string, int>("m").SetAsync("k", 1);
             await client.Groups.CreateAsync("orders", new() { Partitions = 1 }, CancellationToken.None);
             await CreateAsync(client, "/a", TreeExport.DefaultMaxBuffer - 2);
-            var (code, _, warnings) = Command.Run("export", "--zookeeper-dir", live, "--servers", member.ZooKeeper);
+            var (code, _, warnings) = TestedCommand.Run("export", "--zookeeper-dir", live, "--servers", member.ZooKeeper);
             Assert.True(code == 0, warnings);
             Assert.Contains("are missing", warnings);
             Assert.DoesNotContain("jute.maxbuffer", warnings);
             await CreateAsync(client, "/b", TreeExport.DefaultMaxBuffer - 1);
         }
-        Assert.Contains("Stop all members", Command.Run("export", "--zookeeper-dir", target, "--zoo-cfg", zooCfg).Error);
+        Assert.Contains("Stop all members", TestedCommand.Run("export", "--zookeeper-dir", target, "--zoo-cfg", zooCfg).Error);
         await member.DisposeAsync();
 
         string[] files = Hashes(options.Data);
-        var result = Command.Run("export", "--zookeeper-dir", target, "--zoo-cfg", zooCfg, "--json");
+        var result = TestedCommand.Run("export", "--zookeeper-dir", target, "--zoo-cfg", zooCfg, "--json");
         Assert.True(result.Code == 0, result.Error);
         Assert.Equal(files, Hashes(options.Data));
         Assert.Contains("jute.maxbuffer=1049600", result.Error);
-        using var json = JsonDocument.Parse(result.Out);
+        using var json = JsonDocument.Parse(result.Output);
         Assert.Equal(1, json.RootElement.GetProperty("skippedEntries").GetInt32());
         Assert.Equal("orders", json.RootElement.GetProperty("skippedGroups")[0].GetString());
         var (early, complete) = (ZooKeeperImage.Read(live, live), ZooKeeperImage.Read(target, target));
@@ -52,7 +52,7 @@ public sealed class DirectoryExportTests
 
         Directory.Delete(Path.Join(target, "version-2"), recursive: true);
         await File.AppendAllTextAsync(zooCfg, "digest.enabled=false\n");
-        Assert.Equal(0, Command.Run("export", "--zookeeper-dir", target, "--zoo-cfg", zooCfg).Code);
+        Assert.Equal(0, TestedCommand.Run("export", "--zookeeper-dir", target, "--zoo-cfg", zooCfg).Code);
         Assert.Equal((true, false), (complete.DigestVerified, ZooKeeperImage.Read(target, target).DigestVerified));
     }
 
@@ -110,8 +110,8 @@ public sealed class DirectoryExportTests
     [InlineData("b:2888:3888:observer", true)]
     public void Members_that_differ_from_zoo_cfg_are_reported(string second, bool differs)
     {
-        var members = new ClusterConfiguration([new(new(1), 1, true, "a:2888"), new(new(2), 2, true, "b:2888")]);
-        var source = new ExportSource(new PartitionStateMachine(), new SessionTable(), members, default, new ReplicaId(1), []);
+        var cluster = new ClusterConfiguration([new(new(1), 1, true, "a:2888"), new(new(2), 2, true, "b:2888")]);
+        var source = new ExportSource(new PartitionStateMachine(), new SessionTable(), cluster, default, new ReplicaId(1), []);
         ServerLine[] lines = [ServerLine.Parse(1, "0.0.0.0:2888:3888", out _)!, ServerLine.Parse(2, second, out _)!];
         var report = new DirectoryExportReport(
             source,
@@ -134,7 +134,7 @@ public sealed class DirectoryExportTests
     [InlineData("--zookeeper-dir z --data d", "contains no member data")]
     public void An_invalid_command_line_is_refused(string arguments, string error)
     {
-        var result = Command.Run(["export", .. arguments.Split(' ')]);
+        var result = InProcessCommand.Run(["export", .. arguments.Split(' ')]);
         Assert.Contains(error, result.Error);
         Assert.Equal(2, result.Code);
     }

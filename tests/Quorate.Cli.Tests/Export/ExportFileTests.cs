@@ -79,13 +79,13 @@ public sealed class ExportFileTests
         await using var client = QuorateInMemory.Start(out string servers);
         using var directory = new TemporaryDirectory();
         string file = Path.Combine(directory.Path, "m.jsonl");
-        (int Code, string Out, string Error) Run(params string[] arguments) => Command.Run([.. arguments, "--servers", servers]);
+        ProcessResult Run(params string[] arguments) => TestedCommand.Run([.. arguments, "--servers", servers]);
         await client.LoadAsync(s_file, "default");
-        Assert.Equal((0, "{\"entries\":1,\"skipped\":0}\n", ""), Run("export", file, "--map", "m", "--json"));
+        Assert.Equal(new ProcessResult(0, "{\"entries\":1,\"skipped\":0}\n", ""), Run("export", file, "--map", "m", "--json"));
         Assert.Equal(3, Run("export", file, "--map", "mistyped").Code);
         Assert.Equal([file], Directory.GetFiles(directory.Path));
         Assert.Equal(0, Run("load", file, "--map", "n", "--dry-run").Code);
-        Assert.Equal((0, "loaded 1 entry into the group \"default\"\n", ""), Run("load", file, "--map", "n"));
-        Assert.Equal((0, s_file.Replace("\"m\"", "\"n\""), "exported 1 entry\n"), Run("export", "-", "--map", "n"));
+        Assert.Equal(new ProcessResult(0, "loaded 1 entry into the group \"default\"\n", ""), Run("load", file, "--map", "n"));
+        Assert.Equal(new ProcessResult(0, s_file.Replace("\"m\"", "\"n\""), "exported 1 entry\n"), Run("export", "-", "--map", "n"));
     }
 }

@@ -145,11 +145,11 @@ public sealed partial class GroupExportTests
     }
 
     [Fact]
-    public async Task A_user_with_few_permissions_is_told_so_and_deletes_nothing()
+    public async Task A_user_with_few_permissions_gets_a_warning_and_deletes_nothing()
     {
         using var directory = new TemporaryDirectory();
         string users = Path.Combine(directory.Path, "users");
-        Assert.Equal(0, Command.Run("user", "add", "anyone", "--file", users, "--read", "m,n", "--write", "m").Code);
+        InProcessCommand.Run("user", "add", "anyone", "--file", users, "--read", "m,n", "--write", "m").AssertSuccess();
         await using var client = QuorateInMemory.Start(o => o.ConfigureMember = member => member.Users = users);
         await client.GetMap<string, int>("m").SetAsync("kept", 1);
         string file = Lines(GroupHeader, Map, """{"kind":"counter","name":"n"}""", """{"value":1}""", End);

@@ -43,7 +43,8 @@ public class ClusterSummaryTests
             Members = members,
         };
 
-    private static void AssertSummary(string level, string text, MemberStatus status) => Assert.Equal((level, text), (status.Level, status.Summary));
+    private static void AssertSummary(string level, string text, MemberStatus status) =>
+        Assert.Equal((level, text), (status.Level, status.Summary));
 
     [Fact]
     public void A_healthy_cluster_is_up_to_date()

@@ -1,6 +1,4 @@
-using System.Collections.Concurrent;
 using System.Text.RegularExpressions;
-using Microsoft.Extensions.Logging;
 using Quorate.Cli.Operate;
 using Quorate.Shell;
 
@@ -13,17 +11,16 @@ public class ConfiguredGroupsTests
     [Fact]
     public async Task Configured_groups_are_created_and_members_report_their_partitions()
     {
-        var log = new Heard();
-        await using var members = new MembersInProcess(3, log);
-        for (int i = 0; i < 3; i++)
-            members.All[i].Options.Groups = $"Orders={i + 2}:replicas=2:label=disk=ssd"; // the members disagree
-        for (int i = 0; i < 2; i++)
-            members.All[i].Options.Labels = "disk=ssd";
-        await members.StartAsync();
+        await using var cluster = await EmbeddedCluster.StartAsync(3, options =>
+        {
+            options.Storage = "memory";
+            options.Groups = $"Orders={options.Id + 1}:replicas=2:label=disk=ssd"; // the members disagree
+            options.Labels = options.Id < 3 ? "disk=ssd" : "";
+        });
         var seen = new List<GroupStatus>();
         for (int i = 0; i < 3; i++)
         {
-            var status = await members.WaitForAsync(i, s => s.Groups is [{ State: "serving", Silent: 0 }] && s.Level == "ok");
+            var status = await cluster.WaitForStatusAsync(i + 1, s => s.Groups is [{ State: "serving", Silent: 0 }] && s.Level == "ok");
             Assert.Equal(("Orders", "raft", ""), (status.Groups[0].Name, status.Groups[0].Protocol, status.Groups[0].Trouble));
             seen.Add(status.Groups[0]);
         }
@@ -38,46 +35,30 @@ public class ConfiguredGroupsTests
         Assert.Equal("unavailable", StatusText.Row(seen[0] with { Partitions = 2, Unavailable = 2 })[1]);
 
         int holder = seen.FindIndex(g => g.Held > 0);
-        await members.WaitForAsync(holder, _ =>
+        await cluster.WaitUntilAsync(() =>
             Lines(holder, "quorate_partition_serving") is { Length: > 0 } lines
             && lines.Length == seen[holder].Held
             && lines.All(line => Regex.IsMatch(line, "group=\"Orders\",partition=\"[0-9]+\"} 1$"))
         );
-        await members.WaitForAsync(holder, _ => Lines(holder, "quorate_groups_troubled")[0].EndsWith(" 0", StringComparison.Ordinal));
+        await cluster.WaitUntilAsync(() => Lines(holder, "quorate_groups_troubled")[0].EndsWith(" 0", StringComparison.Ordinal));
 
         // The next leader has other settings. It logs the difference, and changes nothing.
-        int leader = (await members.WaitForAsync(0, s => s.Leader > 0)).Leader;
-        await members.All[leader - 1].DisposeAsync();
+        int leader = (await cluster.WaitForStatusAsync(1, s => s.Leader > 0)).Leader;
+        await cluster[leader].DisposeAsync();
         int left = leader % 3;
-        await members.WaitForAsync(left, _ => log.Lines.Any(line => line.EndsWith("is left unchanged", StringComparison.Ordinal)));
+        await cluster.WaitUntilAsync(() =>
+            cluster.Log.Messages().Any(line => line.EndsWith("is left unchanged", StringComparison.Ordinal))
+        );
         string other = $"groups: the group \"Orders\" exists with {partitions} partitions instead of ";
-        Assert.Contains(log.Lines, line => line.StartsWith(other, StringComparison.Ordinal));
-        Assert.Equal(partitions, (await members.All[left].StatusAsync()).Groups[0].Partitions);
+        Assert.Contains(cluster.Log.Messages(), line => line.StartsWith(other, StringComparison.Ordinal));
+        Assert.Equal(partitions, (await cluster.Members[left].StatusAsync()).Groups[0].Partitions);
 
         string[] Lines(int index, string metric) =>
             [
                 .. QuorateMetrics
-                    .Prometheus(members.All[index])
+                    .Prometheus(cluster.Members[index])
                     .Split('\n')
                     .Where(line => line.StartsWith(metric + "{", StringComparison.Ordinal)),
             ];
-    }
-
-    private sealed class Heard : ILogger
-    {
-        public ConcurrentQueue<string> Lines { get; } = new();
-
-        public IDisposable? BeginScope<TState>(TState state)
-            where TState : notnull => null;
-
-        public bool IsEnabled(LogLevel logLevel) => true;
-
-        public void Log<TState>(
-            LogLevel logLevel,
-            EventId eventId,
-            TState state,
-            Exception? exception,
-            Func<TState, Exception?, string> formatter
-        ) => Lines.Enqueue(formatter(state, exception));
     }
 }

@@ -7,7 +7,6 @@ using Microsoft.AspNetCore.Authentication;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
-using Microsoft.Extensions.Logging.Abstractions;
 using Microsoft.Extensions.Options;
 using Quorate.Commands;
 using Quorate.Shell;
@@ -57,7 +56,7 @@ public class MapQuorateTests
     public async Task An_embedded_member_serves_the_same_routes_as_a_standalone_one()
     {
         using var directory = new TemporaryDirectory();
-        int peer = LocalCluster.FreePorts(2).Peer;
+        int peer = Ports.FreeRange(2);
         var builder = Builder();
         builder.Services.AddQuorate(o =>
             (o.Storage, o.ZooKeeper, o.Data, o.Members) = ("memory", "127.0.0.1:0", directory.Path, "1=" + LocalCluster.Loopback(peer))
@@ -94,11 +93,11 @@ public class MapQuorateTests
             Assert.Equal(address + "/quorate", member.Http);
 
             // The command finds the member below the default prefix, and presents the key that it can read.
-            var (code, output, error) = Command.Run("status", "--http", address);
+            var (code, output, error) = TestedCommand.Run("status", "--http", address);
             Assert.Equal((0, ""), (code, error));
             Assert.StartsWith("this member is alone and up to date\n", output, StringComparison.Ordinal);
             string[] add = ["members", "add", "2", LocalCluster.Loopback(peer + 1), "--http", address + "/quorate"];
-            Assert.Equal((0, "done\n", ""), Command.Run(add));
+            Assert.Equal(new ProcessResult(0, "done\n", ""), TestedCommand.Run(add));
 
             await ChangesNeedTheKeyAsync(client, directory.Path);
             await DataNeedTheKeyAsync(client, directory.Path);
@@ -172,30 +171,17 @@ public class MapQuorateTests
             Assert.Equal(200, await CodeAsync(client, HttpMethod.Get, "/ops/cluster/api/status", token));
             // The request reaches the member, which refuses to remove the last member.
             Assert.Equal(409, await CodeAsync(client, HttpMethod.Post, "/ops/cluster/api/members/remove?id=1", token));
-            var (code, _, error) = Command.Run("status", "--http", address + "/ops/cluster");
+            var (code, _, error) = TestedCommand.Run("status", "--http", address + "/ops/cluster");
             Assert.Equal((1, true), (code, error.Contains("requires authorization (see --header)", StringComparison.Ordinal)));
-            Assert.Equal(0, Command.Run("status", "--http", address + "/ops/cluster", "--header", "Authorization: Bearer ours").Code);
+            Assert.Equal(0, TestedCommand.Run("status", "--http", address + "/ops/cluster", "--header", "Authorization: Bearer ours").Code);
         }
     }
 
     [Fact]
     public async Task Several_members_of_one_process_have_a_prefix_each_and_the_application_s_routes_win()
     {
-        using var directory = new TemporaryDirectory();
-        QuorateMember Make(int id) =>
-            new(
-                new QuorateOptions
-                {
-                    Id = id,
-                    Storage = "memory",
-                    ZooKeeper = "127.0.0.1:0",
-                    Data = Path.Combine(directory.Path, $"{id}"),
-                },
-                NullLogger.Instance
-            );
-        QuorateMember[] members = [Make(1), Make(2)];
-        foreach (var member in members)
-            member.Start();
+        await using var cluster = new EmbeddedCluster { Configure = options => options.Storage = "memory" };
+        QuorateMember[] members = [cluster.Start(cluster.Options("1", id: 1)), cluster.Start(cluster.Options("2", id: 2))];
         var (app, client, _) = await StartAsync(Builder(), app =>
         {
             app.MapQuorate(members[0], "");
@@ -205,8 +191,7 @@ public class MapQuorateTests
         await using (app)
         using (client)
         {
-            foreach (var member in members)
-                await member.Serving.WaitAsync(TimeSpan.FromSeconds(30));
+            await cluster.WaitUntilServingAsync();
             Assert.Equal("mine", await client.GetStringAsync("/health"));
             Assert.Equal("serving\n", await client.GetStringAsync("/two/health"));
             foreach (var (prefix, id) in new[] { ("", 1), ("/two", 2) })
@@ -215,8 +200,6 @@ public class MapQuorateTests
                 Assert.Equal(id, status.GetProperty("id").GetInt32());
             }
         }
-        foreach (var member in members)
-            await member.DisposeAsync();
     }
 
     [Fact]
@@ -231,7 +214,7 @@ public class MapQuorateTests
         using (client)
             foreach (string[] command in new string[][] { ["status"], ["members", "remove", "2"], ["transfer-leadership"] })
             {
-                var (code, _, error) = Command.Run([.. command, "--http", address]);
+                var (code, _, error) = InProcessCommand.Run([.. command, "--http", address]);
                 Assert.Equal(1, code);
                 Assert.StartsWith($"quorate: {address}: not the HTTP address of a member: 404; ", error, StringComparison.Ordinal);
             }

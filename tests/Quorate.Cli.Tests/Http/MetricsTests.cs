@@ -75,8 +75,8 @@ public class MetricsTests
     [Fact]
     public async Task The_meter_can_be_read_before_the_start_and_has_the_histograms_afterwards()
     {
-        await using var members = new MembersInProcess(1);
-        using var metrics = new QuorateMetrics(members.All[0]);
+        await using var cluster = EmbeddedCluster.Create(1, options => options.Storage = "memory");
+        using var metrics = new QuorateMetrics(cluster[1]);
         var positive = new HashSet<string>();
         using var listener = new MeterListener();
         listener.InstrumentPublished = static (instrument, subscriber) =>
@@ -93,8 +93,8 @@ public class MetricsTests
         );
         listener.Start();
         listener.RecordObservableInstruments();
-        await members.StartAsync();
-        await members.WaitForAsync(0, _ =>
+        await cluster.StartAllAsync();
+        await cluster.WaitUntilAsync(() =>
         {
             listener.RecordObservableInstruments();
             return positive.IsSupersetOf(["quorate.commit.duration.bucket", "quorate.commit.duration.sum", "quorate.group.size"]);

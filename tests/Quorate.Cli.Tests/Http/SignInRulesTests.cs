@@ -1,5 +1,6 @@
 using System.Net;
 using Microsoft.AspNetCore.Http;
+using Microsoft.Extensions.Time.Testing;
 using Quorate.Client;
 using Quorate.Hosting;
 using Quorate.Http;
@@ -15,7 +16,7 @@ namespace Quorate.Cli.Tests.Http;
 public sealed class SignInRulesTests : IDisposable
 {
     private readonly TemporaryDirectory _directory = new();
-    private readonly ManualTime _time = new();
+    private readonly FakeTimeProvider _time = new();
 
     private OperatorKey Key => new(_directory.Path);
 
@@ -31,9 +32,9 @@ public sealed class SignInRulesTests : IDisposable
             string[] changed = [token[..i], token[(i + 1)..], token.Remove(i, 1), token.Insert(i, "0"), token.Insert(i, "=")];
             Assert.All(changed, other => Assert.Null(tokens.Verify(other)));
         }
-        _time.Now = expires.AddTicks(-1);
+        _time.SetUtcNow(expires.AddTicks(-1));
         Assert.Equal("ann", tokens.Verify(token)?.Name);
-        _time.Now = expires;
+        _time.SetUtcNow(expires);
         Assert.Null(tokens.Verify(token));
     }
 
@@ -88,7 +89,7 @@ public sealed class SignInRulesTests : IDisposable
         Assert.True(clients.Rent(UserOf("ann")).Client.CanRead);
         leases[1].Dispose();
         leases[5].Dispose();
-        _time.Now += TimeSpan.FromMinutes(UserClients<MemoryStream>.IdleMinutes);
+        _time.Advance(TimeSpan.FromMinutes(UserClients<MemoryStream>.IdleMinutes));
         leases[3].Dispose();
         clients.Sweep(name => name == "2" ? null : UserOf(name));
         Assert.Equal(leases[..3], leases.Where(lease => !lease.Client.CanRead));
@@ -237,12 +238,5 @@ public sealed class SignInRulesTests : IDisposable
         prepare(context);
         await route.Handler(context);
         return context.Response.StatusCode;
-    }
-
-    private sealed class ManualTime : TimeProvider
-    {
-        public DateTimeOffset Now { get; set; } = DateTimeOffset.UnixEpoch;
-
-        public override DateTimeOffset GetUtcNow() => Now;
     }
 }

@@ -1,5 +1,8 @@
 using System.Net.Http;
+using Quorate.Cli.Http;
 using Quorate.Cli.Operate;
+using Quorate.Http;
+using Quorate.Shell;
 
 namespace Quorate.Cli.Tests.Http;
 
@@ -9,34 +12,35 @@ public class StatusTests
     [Fact]
     public async Task Every_member_reports_all_members_and_a_removed_one_reports_its_removal()
     {
-        await using var members = new MembersInProcess(3);
-        await members.StartAsync();
-        for (int i = 0; i < 3; i++)
+        await using var cluster = await EmbeddedCluster.StartAsync(3, options => options.Storage = "memory");
+        for (int id = 1; id <= 3; id++)
         {
-            var status = await members.WaitForAsync(i, s => s.Members.All(m => m is { Applied: > 0, FreeBytes: > 0, Connections: 0 }));
+            var status = await cluster.WaitForStatusAsync(id, s =>
+                s.Members.All(m => m is { Applied: > 0, FreeBytes: > 0, Connections: 0 })
+            );
             Assert.Equal(("ok", 1, 2, 5), (status.Level, status.MayFail, status.VotersNeeded, status.Nodes));
             Assert.Null(StatusText.Hint(status));
         }
-        int leader = (await members.WaitForAsync(0, s => s.Leader > 0)).Leader,
-            gone = leader % 3;
-        await members.All[leader - 1].RemoveAsync((byte)(gone + 1));
-        var removed = await members.WaitForAsync(gone, s => s.Role == "removed");
+        int leader = (await cluster.WaitForStatusAsync(1, s => s.Leader > 0)).Leader,
+            gone = (leader % 3) + 1;
+        await cluster[leader].RemoveAsync((byte)gone);
+        var removed = await cluster.WaitForStatusAsync(gone, s => s.Role == "removed");
         Assert.Equal(("error", "this member was removed from the cluster: stop it, or add it again"), (removed.Level, removed.Summary));
-        Assert.Equal(2, (await members.WaitForAsync(leader - 1, s => s.Members.Count == 2)).VotersNeeded);
+        Assert.Equal(2, (await cluster.WaitForStatusAsync(leader, s => s.Members.Count == 2)).VotersNeeded);
     }
 
     /// <summary>The HTTP port of <c>quorate serve</c> is for operators, whose programs change the cluster through it.</summary>
     [Fact]
     public async Task A_program_can_change_the_cluster_and_a_page_of_another_site_cannot()
     {
-        await using var members = new MembersInProcess(1);
-        members.All[0].Options.HttpChanges = "anyone";
-        await members.StartAsync();
-        await members.AnswerAsync(0);
+        await using var cluster = await EmbeddedCluster.StartAsync(1, o => (o.Storage, o.HttpChanges) = ("memory", "anyone"));
+        var address = new Address("127.0.0.1", Ports.Free());
+        var router = new PlainRouter(MemberHttp.RoutesOf(cluster[1]));
+        await using var server = await HttpServer.StartAsync(new HttpEndpoint(false, address, ""), router.AnswerAsync);
         using var client = new HttpClient();
         async Task<int> PostAsync(string host, params (string Name, string Value)[] headers)
         {
-            using var request = new HttpRequestMessage(HttpMethod.Post, $"http://{members.HttpOf(0)}/api/members/remove?id=1");
+            using var request = new HttpRequestMessage(HttpMethod.Post, $"http://{address}/api/members/remove?id=1");
             request.Headers.Host = host;
             foreach (var (name, value) in headers)
                 request.Headers.TryAddWithoutValidation(name, value);
@@ -45,7 +49,7 @@ public class StatusTests
 
         const int reached = 409,
             forbidden = 403; // the member refuses to remove the last member
-        string own = members.HttpOf(0);
+        string own = address.ToString();
         Assert.Equal(reached, await PostAsync(own));
         Assert.Equal(reached, await PostAsync("quorate.internal:8080"));
         Assert.Equal(forbidden, await PostAsync(own, ("Origin", "https://example.com")));

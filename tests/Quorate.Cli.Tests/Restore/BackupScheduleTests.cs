@@ -48,18 +48,18 @@ public sealed class BackupScheduleTests
     [Trait("Tier", "Slow")]
     public async Task A_failure_is_reported_until_a_backup_succeeds_and_a_restart_finds_that_backup()
     {
-        await using var members = new TestMembers();
-        var options = members.Options("data");
-        (options.BackupDirectory, options.BackupIntervalMs, options.BackupRetention) = (members.PathOf("backups"), 1_000, 1);
+        await using var cluster = SampleData.CreateCluster();
+        var options = cluster.Options("data");
+        (options.BackupDirectory, options.BackupIntervalMs, options.BackupRetention) = (cluster.PathOf("backups"), 1_000, 1);
         File.WriteAllText(options.BackupDirectory, "a file is in the way");
-        var member = members.Start(options);
-        await members.UntilAsync(() => member.Backups!.Failures > 0);
+        var member = cluster.Start(options);
+        await cluster.WaitUntilAsync(() => member.Backups!.Failures > 0);
         Assert.Contains("scheduled backup of member 1 failed", (await member.StatusAsync()).Summary);
         Assert.Matches("""quorate_backup_age_seconds{id="1"} \d{10}""", QuorateMetrics.Prometheus(member));
         Assert.Matches("""quorate_backup_failures_total{id="1"} [1-9]""", QuorateMetrics.Prometheus(member));
         Assert.Contains("""quorate_backup_interval_seconds{id="1"} 1""", QuorateMetrics.Prometheus(member));
         File.Delete(options.BackupDirectory);
-        await members.UntilAsync(() => Written(members) >= 2);
+        await cluster.WaitUntilAsync(() => Written(cluster) >= 2);
         Assert.Null((await member.StatusAsync()).BackupFailure);
         await member.StopAsync();
         string file = Assert.Single(Directory.GetFiles(options.BackupDirectory));
@@ -72,8 +72,8 @@ public sealed class BackupScheduleTests
         }
         File.Delete(file);
         options.BackupIntervalMs = 3_600_000;
-        var restarted = members.Start(options);
-        await members.UntilAsync(() => restarted.Backups!.Age.TotalMinutes is >= 30 and < 60);
+        var restarted = cluster.Start(options);
+        await cluster.WaitUntilAsync(() => restarted.Backups!.Age.TotalMinutes is >= 30 and < 60);
     }
 
     [Fact]
@@ -81,28 +81,28 @@ public sealed class BackupScheduleTests
     public async Task Backups_use_TLS_with_users_and_continue_without_the_leader()
     {
         using var authority = new Authority();
-        await using var members = new TestMembers();
-        string list = TestMembers.ListOf(1, 2, 3),
-            users = members.PathOf("users");
-        Assert.Equal(0, Command.Run("user", "add", "reader", "--file", users, "--certificate", "--read", "a").Code);
+        await using var cluster = SampleData.CreateCluster();
+        string list = EmbeddedCluster.MemberList(1, 2, 3),
+            users = cluster.PathOf("users");
+        await File.WriteAllTextAsync(users, "reader certificate read=a\n");
         var started = Enumerable
             .Range(1, 3)
             .Select(id =>
             {
-                var options = members.Options($"data{id}", id, list);
+                var options = cluster.Options($"data{id}", id, list);
                 (options.TlsCertificate, options.TlsAuthority) = (authority.Give($"CN=member{id}"), authority.File);
                 (options.SecureClientPort, options.TlsMembers, options.Users) = ("127.0.0.1:0", "true", users);
-                (options.BackupDirectory, options.BackupIntervalMs) = (members.PathOf("backups"), 1_000);
-                return members.Start(options);
+                (options.BackupDirectory, options.BackupIntervalMs) = (cluster.PathOf("backups"), 1_000);
+                return cluster.Start(options);
             })
             .ToArray();
-        await members.UntilAsync(() => Written(members) >= 3);
-        Assert.DoesNotContain(members.Lines, static line => line.Contains("backup failed", StringComparison.Ordinal));
+        await cluster.WaitUntilAsync(() => Written(cluster) >= 3);
+        Assert.DoesNotContain(cluster.Log.Messages(), static line => line.Contains("backup failed", StringComparison.Ordinal));
         await started[Math.Max(0, started[0].Leader - 1)].StopAsync();
-        int before = Written(members);
-        await members.UntilAsync(() => Written(members) >= before + 3);
+        int before = Written(cluster);
+        await cluster.WaitUntilAsync(() => Written(cluster) >= before + 3);
     }
 
-    private static int Written(TestMembers members) =>
-        members.Lines.Count(static line => line.Contains("wrote the scheduled backup", StringComparison.Ordinal));
+    private static int Written(EmbeddedCluster cluster) =>
+        cluster.Log.Messages().Count(static line => line.Contains("wrote the scheduled backup", StringComparison.Ordinal));
 }

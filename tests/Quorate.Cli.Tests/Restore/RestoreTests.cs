@@ -13,51 +13,51 @@ public sealed class RestoreTests
     [Fact]
     public async Task A_backup_becomes_a_cluster_of_other_members_that_survives_the_loss_of_the_first()
     {
-        await using var members = new TestMembers();
+        await using var cluster = SampleData.CreateCluster();
         using var backup = new MemoryStream();
-        var old = members.Start(members.Options("old"));
-        await using (var writer = await members.ConnectAsync(old))
+        var old = cluster.Start(cluster.Options("old"));
+        await using (var writer = await cluster.ConnectAsync(old))
             await SampleData.WriteAndBackUpAsync(writer, old.ZooKeeper, backup);
         await old.StopAsync();
         backup.Position = 0;
-        string list = TestMembers.ListOf(4, 5, 6);
-        QuorateMember[] empty = [members.Start(members.Options("5", 5, list)), members.Start(members.Options("6", 6, list))];
-        var (contents, cluster) = new ClusterRestore(members.Options("4", 4, list)).Run(backup);
-        Assert.NotEqual(contents.Header.ClusterId, cluster);
-        var first = members.Start(members.Options("4", 4, list));
-        await members.UntilAsync(async () =>
+        string list = EmbeddedCluster.MemberList(4, 5, 6);
+        QuorateMember[] empty = [cluster.Start(cluster.Options("5", 5, list)), cluster.Start(cluster.Options("6", 6, list))];
+        var (contents, clusterId) = new ClusterRestore(cluster.Options("4", 4, list)).Run(backup);
+        Assert.NotEqual(contents.Header.ClusterId, clusterId);
+        var first = cluster.Start(cluster.Options("4", 4, list));
+        await cluster.WaitUntilAsync(async () =>
             await first.StatusAsync() is { Serving: true, ClusterMayFail: 1, SafeToStop: true } status
             && status.Groups.All(static g => g is { Moving: 0, Trouble: "" })
         );
         await first.StopAsync();
-        await using var client = await members.ConnectAsync(empty[0]);
+        await using var client = await cluster.ConnectAsync(empty[0]);
         await SampleData.CheckAsync(client, empty[0].ZooKeeper);
     }
 
     [Fact]
     public async Task The_first_format_is_served_after_a_reboot_and_a_failed_start_and_its_seeds_are_used_once()
     {
-        await using var members = new TestMembers();
-        var options = members.Options("data");
+        await using var cluster = SampleData.CreateCluster();
+        var options = cluster.Options("data");
         Restore(new ClusterRestore(options));
         using (var disk = new FileDisk(static () => { }))
-        using (var identity = IdentityFile.Open(disk, members.PathOf("data/disk/identity"))!)
+        using (var identity = IdentityFile.Open(disk, cluster.PathOf("data/disk/identity"))!)
             identity.RewindRun(RestoreDirectory.RestoreRun, "an earlier boot");
-        foreach (string seed in Directory.GetFiles(members.PathOf("data/restore.seeds")).Order().Take(2)) // gossip and memory
+        foreach (string seed in Directory.GetFiles(cluster.PathOf("data/restore.seeds")).Order().Take(2)) // gossip and memory
         {
             byte[] intact = File.ReadAllBytes(seed);
             File.WriteAllBytes(seed, intact[..^8]);
-            AssertStartFails(members, options, "restored data is damaged");
+            AssertStartFails(cluster, options, "restored data is damaged");
             File.Delete(seed);
-            AssertStartFails(members, options, "lacks files");
+            AssertStartFails(cluster, options, "lacks files");
             File.WriteAllBytes(seed, intact);
         }
-        var member = members.Start(options);
-        await using (var client = await members.ConnectAsync(member))
+        var member = cluster.Start(options);
+        await using (var client = await cluster.ConnectAsync(member))
             await SampleData.CheckAsync(client, member.ZooKeeper);
         await member.StopAsync();
-        Assert.Empty(Directory.GetFiles(members.PathOf("data/restore.seeds")));
-        await using var later = await members.ConnectAsync(members.Start(options));
+        Assert.Empty(Directory.GetFiles(cluster.PathOf("data/restore.seeds")));
+        await using var later = await cluster.ConnectAsync(cluster.Start(options));
         Assert.False(await later.GetGossip("gossip").GetSet<string>("set").ContainsAsync("item"));
         Assert.Equal(SampleData.Entries, await later.GetGroup("mapped").GetMap<int, string>("map").CountAsync());
     }
@@ -65,22 +65,22 @@ public sealed class RestoreTests
     [Fact]
     public async Task The_status_explains_the_wait_after_a_restore()
     {
-        await using var members = new TestMembers();
-        Restore(new ClusterRestore(members.Options("data")) { MaxLeaseMillis = 600_000 });
-        var member = members.Start(members.Options("data"));
-        await members.UntilAsync(async () => await member.StatusAsync() is { Leader: 1 });
+        await using var cluster = SampleData.CreateCluster();
+        Restore(new ClusterRestore(cluster.Options("data")) { MaxLeaseMillis = 600_000 });
+        var member = cluster.Start(cluster.Options("data"));
+        await cluster.WaitUntilAsync(async () => await member.StatusAsync() is { Leader: 1 });
         Assert.Contains("waits for the locks of the old cluster", (await member.StatusAsync()).Summary, StringComparison.Ordinal);
     }
 
     [Fact]
     public async Task A_second_restore_continues_above_the_first()
     {
-        await using var members = new TestMembers();
+        await using var cluster = SampleData.CreateCluster();
         async Task<List<long>> IssueAsync(string data, long above)
         {
-            Restore(new ClusterRestore(members.Options(data)) { Above = above });
-            await using var member = members.Start(members.Options(data));
-            await using var client = await members.ConnectAsync(member);
+            Restore(new ClusterRestore(cluster.Options(data)) { Above = above });
+            await using var member = cluster.Start(cluster.Options(data));
+            await using var client = await cluster.ConnectAsync(member);
             await client.Groups.CreateAsync("later", new QuorateGroupOptions { Partitions = 1 });
             List<long> issued = [SampleData.CreateZnode(member.ZooKeeper).Zxid];
             foreach (var group in SampleData.GroupsOf(client).Append(client.GetGroup("later")))
@@ -99,10 +99,10 @@ public sealed class RestoreTests
     [Fact]
     public async Task Every_partition_waits_for_the_longest_lease_and_known_leases_begin_again()
     {
-        await using var members = new TestMembers();
-        Restore(new ClusterRestore(members.Options("data")) { MaxLeaseMillis = 600_000 });
-        var member = members.Start(members.Options("data"));
-        await members.UntilAsync(() =>
+        await using var cluster = SampleData.CreateCluster();
+        Restore(new ClusterRestore(cluster.Options("data")) { MaxLeaseMillis = 600_000 });
+        var member = cluster.Start(cluster.Options("data"));
+        await cluster.WaitUntilAsync(() =>
             member.QueryAsync(static m =>
                 m.Groups!.All.Count == 7
                 && m.Groups.All.Select(static p => p.Sessions)
@@ -123,33 +123,33 @@ public sealed class RestoreTests
     [Fact]
     public async Task An_interrupted_restore_is_not_served_and_can_be_repeated()
     {
-        await using var members = new TestMembers();
-        var restore = new ClusterRestore(members.Options("data"));
+        await using var cluster = SampleData.CreateCluster();
+        var restore = new ClusterRestore(cluster.Options("data"));
         byte[] file = File.ReadAllBytes(SampleData.FirstFormat);
         foreach (int length in new[] { 0, file.Length * 3 / 4, file.Length - 1 })
         {
             using var failing = new ShortenedOnRewind([.. file], length);
             Assert.Throws<InvalidDataException>(() => restore.Run(failing));
-            AssertStartFails(members, restore.Settings, "has not finished");
+            AssertStartFails(cluster, restore.Settings, "has not finished");
         }
         Restore(restore);
         Assert.Contains("is not empty", Assert.Throws<StorageRefusal>(() => Restore(restore)).Message);
-        AssertStartFails(members, members.Options("data", 1, TestMembers.ListOf(1, 2, 3)), "without member 2");
+        AssertStartFails(cluster, cluster.Options("data", 1, EmbeddedCluster.MemberList(1, 2, 3)), "without member 2");
         restore.Settings.Storage = "memory";
-        AssertStartFails(members, restore.Settings, "restored with storage=disk");
+        AssertStartFails(cluster, restore.Settings, "restored with storage=disk");
     }
 
     [Fact]
     public async Task Unsuitable_settings_are_refused_before_anything_is_written()
     {
-        await using var members = new TestMembers();
+        await using var cluster = SampleData.CreateCluster();
         string Refusal(QuorateOptions options) => Assert.Throws<StorageRefusal>(() => Restore(new ClusterRestore(options))).Message;
-        Assert.Contains("Restore only member 1", Refusal(members.Options("data", 2, TestMembers.ListOf(1, 2))));
-        Assert.Contains("at most 9", Refusal(members.Options("data", 1, TestMembers.ListOf([.. Enumerable.Range(1, 10)]))));
-        new ClusterRestore(members.Options("data", 1, TestMembers.ListOf([.. Enumerable.Range(1, 9)]))).Validate();
-        Assert.Contains("not zab", Refusal(new QuorateOptions { Data = members.PathOf("data"), Protocol = "zab" }));
-        Assert.Contains("not 'memory'", Refusal(new QuorateOptions { Data = members.PathOf("data"), Storage = "memory" }));
-        Assert.False(Directory.Exists(members.PathOf("data")));
+        Assert.Contains("Restore only member 1", Refusal(cluster.Options("data", 2, EmbeddedCluster.MemberList(1, 2))));
+        Assert.Contains("at most 9", Refusal(cluster.Options("data", 1, EmbeddedCluster.MemberList([.. Enumerable.Range(1, 10)]))));
+        new ClusterRestore(cluster.Options("data", 1, EmbeddedCluster.MemberList([.. Enumerable.Range(1, 9)]))).Validate();
+        Assert.Contains("not zab", Refusal(new QuorateOptions { Data = cluster.PathOf("data"), Protocol = "zab" }));
+        Assert.Contains("not 'memory'", Refusal(new QuorateOptions { Data = cluster.PathOf("data"), Storage = "memory" }));
+        Assert.False(Directory.Exists(cluster.PathOf("data")));
     }
 
     [Theory]
@@ -157,19 +157,29 @@ public sealed class RestoreTests
     [InlineData("totem", true)]
     public async Task The_commands_verify_restore_and_serve_without_further_settings(string protocol, bool asRaft)
     {
-        await using var members = new TestMembers();
-        var (options, file, data) = (members.Options("old"), members.PathOf("cluster.qbak"), members.PathOf("new"));
+        await using var cluster = SampleData.CreateCluster();
+        var (options, file, data) = (cluster.Options("old"), cluster.PathOf("cluster.qbak"), cluster.PathOf("new"));
         options.Protocol = protocol;
-        var old = members.Start(options);
-        await using (var client = await members.ConnectAsync(old))
+        var old = cluster.Start(options);
+        await using (var client = await cluster.ConnectAsync(old))
             await client.GetMap<string, string>("map").SetAsync("key", "value");
-        Assert.Equal(0, Command.Run("backup", file, "--servers", old.ZooKeeper).Code);
-        using var verified = JsonDocument.Parse(Command.Run("backup", "verify", file, "--json").Out);
+        Assert.Equal(0, InProcessCommand.Run("backup", file, "--servers", old.ZooKeeper).Code);
+        using var verified = JsonDocument.Parse(TestedCommand.Run("backup", "verify", file, "--json").Output);
         Assert.Equal(1, verified.RootElement.GetProperty("groups")[0].GetProperty("entries").GetInt32());
-        Assert.Equal("", Command.Run(["restore", file, "--data", data, "--id", "7", asRaft ? "--as-raft" : "--json"]).Error);
-        using var serve = Command.Start("serve", "--data", data, "--zookeeper", "127.0.0.1:0", "--http", "none", "--set", "tickTime=100");
-        serve.WaitFor(static output => output.Contains("ready: id=7", StringComparison.Ordinal));
-        await using var reader = QuorateClient.Create(serve.Out.Split("ready: id=7 zookeeper=")[1].Split(' ')[0]);
+        Assert.Equal("", TestedCommand.Run(["restore", file, "--data", data, "--id", "7", asRaft ? "--as-raft" : "--json"]).Error);
+        using var serve = TestedCommand.Start(
+            "serve",
+            "--data",
+            data,
+            "--zookeeper",
+            "127.0.0.1:0",
+            "--http",
+            "none",
+            "--set",
+            "tickTime=100"
+        );
+        serve.WaitForOutput("ready: id=7");
+        await using var reader = QuorateClient.Create(serve.Output.Split("ready: id=7 zookeeper=")[1].Split(' ')[0]);
         Assert.Equal("value", await reader.GetMap<string, string>("map").GetValueOrDefaultAsync("key"));
     }
 
@@ -179,8 +189,8 @@ public sealed class RestoreTests
         restore.Run(file);
     }
 
-    private static void AssertStartFails(TestMembers members, QuorateOptions options, string reason) =>
-        Assert.Contains(reason, Assert.Throws<QuorateConfigurationException>(() => members.Start(options)).Message);
+    private static void AssertStartFails(EmbeddedCluster cluster, QuorateOptions options, string reason) =>
+        Assert.Contains(reason, Assert.Throws<QuorateConfigurationException>(() => cluster.Start(options)).Message);
 
     /// <summary>Passes the verification, and ends early when it is read again.</summary>
     private sealed class ShortenedOnRewind(byte[] bytes, int length) : MemoryStream(bytes)

@@ -2,6 +2,7 @@ using System.Buffers.Binary;
 using System.Net;
 using System.Net.Sockets;
 using Quorate.Client;
+using Quorate.Shell;
 using Quorate.Wire;
 using Quorate.ZooKeeper;
 
@@ -35,6 +36,14 @@ internal static class SampleData
 
     /// <summary>Gets the path of a backup in the first format. Every later release must restore it, so never replace the file.</summary>
     public static string FirstFormat { get; } = Path.Join(AppContext.BaseDirectory, "Restore", "format-1.qbak");
+
+    /// <summary>Creates an empty cluster whose members have the sample's custom primitive, and short sessions.</summary>
+    public static EmbeddedCluster CreateCluster() =>
+        new()
+        {
+            Configure = static options => (options.MinSessionTimeout, options.MaxSessionTimeout) = (2_000, 2_000),
+            BeforeStart = static member => member.AddPrimitive("once", new Once()),
+        };
 
     public static IEnumerable<QuorateGroup> GroupsOf(QuorateClient client) => s_groups.Keys.Select(client.GetGroup).Append(client);
 
@@ -156,5 +165,16 @@ internal static class SampleData
         arguments(call.Arguments);
         Assert.True(await call.Start((DataOperation)operation, operation.ToString(), CancellationToken.None));
         return call.Bytes.Written.ToArray();
+    }
+
+    /// <summary>Returns true only for the first request with a key.</summary>
+    private sealed class Once : CustomPrimitive<string, bool>
+    {
+        public override bool Answer(string request, CustomRows rows)
+        {
+            bool isNew = rows.Get<string>(request) is null;
+            rows.Set(request, "seen");
+            return isNew;
+        }
     }
 }

@@ -7,7 +7,8 @@ namespace Quorate.Cli.Tests.Typed;
 [Trait("Tier", "Slow")]
 public class DataCommandTests(ServedMember member) : IClassFixture<ServedMember>
 {
-    private void AssertOutput(string expected, params string[] arguments) => Assert.Equal((0, expected, ""), member.Run(arguments));
+    private void AssertOutput(string expected, params string[] arguments) =>
+        Assert.Equal(new ProcessResult(0, expected, ""), member.Run(arguments));
 
     [Fact]
     public async Task Values_are_compatible_with_the_dotnet_client()
@@ -24,7 +25,7 @@ public class DataCommandTests(ServedMember member) : IClassFixture<ServedMember>
         AssertOutput("5\n", "map", "get", "values", "limit");
         AssertOutput("Jörg \"J\"\n", "map", "get", "values", "name");
         AssertOutput("colour\tblue\nlimit\t5\nlist\t[1,·2]\nname\tJörg \"J\"\nraw\t\ufffd·\n", "map", "list", "values");
-        string[] lines = member.Run("map", "list", "values", "--prefix", "l", "--json").Out.Split('\n');
+        string[] lines = member.Run("map", "list", "values", "--prefix", "l", "--json").Output.Split('\n');
         Assert.Equal(3, lines.Length);
         Assert.Equal("[1, 2]", JsonDocument.Parse(lines[1]).RootElement.GetProperty("value").GetRawText());
     }
@@ -32,11 +33,11 @@ public class DataCommandTests(ServedMember member) : IClassFixture<ServedMember>
     [Fact]
     public void A_missing_entry_is_exit_code_3()
     {
-        string put = member.Run("map", "put", "gone", "a", "true").Out.Trim();
+        string put = member.Run("map", "put", "gone", "a", "true").Output.Trim();
         AssertOutput($"{{\"key\":\"a\",\"version\":\"{put}\",\"value\":true}}\n", "map", "get", "gone", "a", "--json");
         AssertOutput("", "map", "remove", "gone", "a");
-        Assert.Equal((3, "", "quorate: key a does not exist in map gone\n"), member.Run("map", "get", "gone", "a"));
-        Assert.Equal((3, "", "quorate: key a does not exist in map gone\n"), member.Run("map", "remove", "gone", "a"));
+        Assert.Equal(new ProcessResult(3, "", "quorate: key a does not exist in map gone\n"), member.Run("map", "get", "gone", "a"));
+        Assert.Equal(new ProcessResult(3, "", "quorate: key a does not exist in map gone\n"), member.Run("map", "remove", "gone", "a"));
         AssertOutput("", "map", "list", "gone");
     }
 
@@ -44,16 +45,16 @@ public class DataCommandTests(ServedMember member) : IClassFixture<ServedMember>
     public void A_watch_prints_existing_entries_and_then_each_change()
     {
         member.Run("map", "put", "seen", "a", "1");
-        using var watch = Command.Start(member.WithServers(["map", "watch", "seen"]));
-        using var json = Command.Start(member.WithServers(["map", "watch", "seen", "--json"]));
-        watch.WaitFor(output => output == "a\t1\n");
-        json.WaitFor(output => output.Contains("\"value\":1}\n", StringComparison.Ordinal));
+        using var watch = TestedCommand.Start(member.WithServers(["map", "watch", "seen"]));
+        using var json = TestedCommand.Start(member.WithServers(["map", "watch", "seen", "--json"]));
+        watch.WaitUntil(() => watch.Output == "a\t1\n");
+        json.WaitForOutput("\"value\":1}\n");
         member.Run("map", "put", "seen", "b", "x\ny");
         member.Run("map", "remove", "seen", "a");
-        watch.WaitFor(output => output == "a\t1\nb\tx·y\na\n");
-        json.WaitFor(output => output.EndsWith("\"value\":\"x\\ny\"}\n{\"key\":\"a\",\"removed\":true}\n", StringComparison.Ordinal));
+        watch.WaitUntil(() => watch.Output == "a\t1\nb\tx·y\na\n");
+        json.WaitUntil(() => json.Output.EndsWith("\"value\":\"x\\ny\"}\n{\"key\":\"a\",\"removed\":true}\n", StringComparison.Ordinal));
         watch.Signal(Signals.Term);
-        Assert.Equal(130, watch.WaitForEnd(12));
+        Assert.Equal(130, watch.WaitForExitCode(12));
     }
 
     [Fact]
@@ -72,7 +73,7 @@ public class DataCommandTests(ServedMember member) : IClassFixture<ServedMember>
         AssertOutput($"{ids[0]}\tready\t1\tada\tline 1·line 2\n{ids[1]}\tready\t1\tbob\tdown\n", "queue", "dead", "list", "mails");
         AssertOutput($"{{\"id\":\"{ids[1]}\",\"retried\":true}}\n", "queue", "dead", "retry", "mails", ids[1], "--json");
         Assert.Equal(
-            (3, "", $"quorate: dead letter {ids[1]} of queue mails does not exist\n"),
+            new ProcessResult(3, "", $"quorate: dead letter {ids[1]} of queue mails does not exist\n"),
             member.Run("queue", "dead", "remove", "mails", ids[1], ids[0])
         );
         Assert.Equal(0, await queue.DeadLetters.CountAsync());
@@ -105,8 +106,8 @@ public class DataCommandTests(ServedMember member) : IClassFixture<ServedMember>
     [InlineData("lock a --servers 127.0.0.1:1;sessionTimeout=00:00:01 -- true", 125, "No member answered for 1 s; tried 127.0.0.1:1")]
     public void A_failure_is_one_line_and_an_exit_code(string arguments, int code, string message)
     {
-        var result = Command.Run(arguments.Split(' '));
-        Assert.Equal((code, "", 1), (result.Code, result.Out, result.Error.Count(c => c == '\n')));
+        var result = InProcessCommand.Run(arguments.Split(' '));
+        Assert.Equal((code, "", 1), (result.Code, result.Output, result.Error.Count(c => c == '\n')));
         Assert.Contains(message, result.Error, StringComparison.Ordinal);
     }
 }

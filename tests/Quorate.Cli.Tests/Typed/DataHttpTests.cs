@@ -2,7 +2,6 @@ using System.Net.Http;
 using System.Text;
 using System.Text.Json;
 using Microsoft.AspNetCore.Http;
-using Quorate.Cli.Tests.Http;
 using Quorate.Http;
 using Quorate.Http.Data;
 
@@ -91,8 +90,7 @@ public sealed class DataHttpTests(ServedMember member) : IClassFixture<ServedMem
     {
         var created = await SendAsync(HttpMethod.Put, "/api/maps/lives/a?ttl=1h", "1", ("If-None-Match", "*"));
         Assert.Equal(200, (await SendAsync(HttpMethod.Put, "/api/maps/lives/a?ttl=10ms", "2", ("If-Match", created.Tag))).Code);
-        while ((await SendAsync(HttpMethod.Get, "/api/maps/lives/a")).Code != 404)
-            await Task.Delay(10);
+        await Wait.UntilAsync(async () => (await SendAsync(HttpMethod.Get, "/api/maps/lives/a")).Code == 404);
     }
 
     [Fact]
@@ -279,8 +277,8 @@ public sealed class DataHttpTests(ServedMember member) : IClassFixture<ServedMem
                     .Select(o => (Path: path.Name, Method: o.Name.ToUpperInvariant()))
             )
             .ToArray();
-        await using var members = new MembersInProcess(1);
-        var routes = MemberHttp.RoutesOf(members.All[0]).Where(r => r.Path != "/" && r.Folder != "/console/").ToArray();
+        await using var cluster = EmbeddedCluster.Create();
+        var routes = MemberHttp.RoutesOf(cluster[1]).Where(r => r.Path != "/" && r.Folder != "/console/").ToArray();
         static bool Matches(HttpRoute route, string path) =>
             route.Folder is { } folder ? path.StartsWith(folder, StringComparison.Ordinal) : route.Path == path;
         Assert.All(described, one => Assert.Contains(routes, r => Matches(r, one.Path) && r.Methods.Contains(one.Method)));

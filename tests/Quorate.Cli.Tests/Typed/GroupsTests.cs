@@ -1,58 +1,23 @@
-using System.Globalization;
-using Quorate.Commands;
-
 namespace Quorate.Cli.Tests.Typed;
 
 /// <summary>Tests partition groups on three real members, with the command and the .NET client.</summary>
 [Trait("Tier", "Slow")]
 public sealed class GroupsTests : IDisposable
 {
-    private readonly TemporaryDirectory _directory = new();
-    private readonly Command[] _members = new Command[3];
-    private readonly (int ZooKeeper, int Peer, int Http) _ports = LocalCluster.FreePorts(3);
+    private readonly ProcessCluster _cluster = ProcessCluster.Start(
+        3,
+        new ClusterOptions
+        {
+            Settings = ["minSessionTimeout=3000", "maxSessionTimeout=5000", "segmentBytes=33554432"],
+            ElectionTimeoutMs = 375,
+        }
+    );
 
-    public GroupsTests()
-    {
-        for (int i = 0; i < _members.Length; i++)
-            Serve(i);
-        foreach (var member in _members)
-            member.WaitFor(output => output.Contains("ready: ", StringComparison.Ordinal));
-    }
+    private string Servers => _cluster.Servers;
 
-    private string Servers => string.Join(',', Enumerable.Range(0, 3).Select(i => LocalCluster.Loopback(_ports.ZooKeeper + i)));
+    public void Dispose() => _cluster.Dispose();
 
-    public void Dispose()
-    {
-        foreach (var member in _members)
-            member.Dispose();
-        _directory.Dispose();
-    }
-
-    private void Serve(int i)
-    {
-        string peers = string.Join(',', Enumerable.Range(0, 3).Select(p => $"{p + 1}={LocalCluster.Loopback(_ports.Peer + p)}"));
-        _members[i] = Command.Start(
-            "serve",
-            "--id",
-            (i + 1).ToString(CultureInfo.InvariantCulture),
-            "--members",
-            peers,
-            "--data",
-            Path.Combine(_directory.Path, "d" + i),
-            "--zookeeper",
-            LocalCluster.Loopback(_ports.ZooKeeper + i),
-            "--http",
-            "none",
-            "--set",
-            "minSessionTimeout=500",
-            "--set",
-            "maxSessionTimeout=5000",
-            "--set",
-            "segmentBytes=33554432"
-        );
-    }
-
-    private (int Code, string Out, string Error) Run(params string[] arguments) => Command.Run([.. arguments, "--servers", Servers]);
+    private ProcessResult Run(params string[] arguments) => _cluster.Run(arguments);
 
     /// <summary>
     /// Transfers between two partitions of a group, and counts the payment in the default group. Some transactions have an id.
@@ -78,7 +43,7 @@ public sealed class GroupsTests : IDisposable
     {
         // On a slow machine, it also prints its progress.
         var created = Run("groups", "create", " orders ", "--protocol", "Raft", "--storage", "DISK");
-        Assert.Equal((0, "created group orders\n"), (created.Code, created.Out));
+        Assert.Equal((0, "created group orders\n"), (created.Code, created.Output));
         var options = new QuorateClientOptions { ConnectionString = Servers };
         await using var one = QuorateClient.Create(options);
         await using var two = QuorateClient.Create(options);
@@ -98,7 +63,7 @@ public sealed class GroupsTests : IDisposable
             }
         }
         await UseAsync(0);
-        _members[0].Signal(Signals.Kill);
+        _cluster[0].Kill();
         await UseAsync(50);
         Assert.True(grant.IsHeld);
         Assert.False(next.IsCompleted);
@@ -110,8 +75,7 @@ public sealed class GroupsTests : IDisposable
         Assert.Equal((0, 40), (accounts.Sum(), await two.GetCounter("payments").GetAsync()));
         foreach (string id in named.Where(static id => id.Length > 0))
             Assert.Equal(TransactionOutcome.Happened, await two.GetOutcomeAsync(id));
-        _members[0].Dispose();
-        Serve(0);
+        _cluster[0].Start();
 
         var lost = new TaskCompletionSource();
         await using var registration = grant.Lost.Register(lost.SetResult);
@@ -122,16 +86,16 @@ public sealed class GroupsTests : IDisposable
         Assert.Equal(1, await others.GetCounter("sold-1").IncrementAsync());
         await using var again = await others.GetLock("night").AcquireAsync();
         Assert.True(again.Fence.Token > grant.Fence.Token);
-        Assert.Contains("orders", Run("groups").Out, StringComparison.Ordinal);
+        Assert.Contains("orders", Run("groups").Output, StringComparison.Ordinal);
     }
 
     [Fact]
     public async Task An_isolated_member_serves_a_gossip_group()
     {
-        Assert.Equal((0, "created group presence\n", ""), Run("groups", "create", "presence", "--protocol", "Gossip"));
-        Assert.Equal((0, "", ""), Run("gossip", "put", "rooms", "kitchen", "Ada", "--group", "presence"));
+        Assert.Equal(new ProcessResult(0, "created group presence\n", ""), Run("groups", "create", "presence", "--protocol", "Gossip"));
+        Assert.Equal(new ProcessResult(0, "", ""), Run("gossip", "put", "rooms", "kitchen", "Ada", "--group", "presence"));
         WaitForAt(2, "Ada\n", "gossip", "get", "rooms", "kitchen");
-        Assert.Equal((0, "Ada\n", ""), Run("gossip", "get", "rooms", "kitchen", "--group", " Presence "));
+        Assert.Equal(new ProcessResult(0, "Ada\n", ""), Run("gossip", "get", "rooms", "kitchen", "--group", " Presence "));
         await using var client = QuorateClient.Create(
             new QuorateClientOptions { ConnectionString = Servers, SessionTimeout = TimeSpan.FromSeconds(3) }
         );
@@ -140,19 +104,19 @@ public sealed class GroupsTests : IDisposable
         Assert.True(await rooms.MoveNextAsync());
         Assert.Equal(("kitchen", "Ada"), (rooms.Current.Key, rooms.Current.Value!.Newest));
         await FollowAsync(client.GetGossip("presence"), end.Token);
-        foreach (var member in _members[..2])
-            member.Signal(Signals.Stop);
+        foreach (var member in _cluster.Members.Take(2))
+            member.Pause();
 
         // Two of the three addresses accept connections but never respond.
-        Assert.Equal((0, "", ""), Run("gossip", "put", "rooms", "hall", "Grace", "--group", "presence"));
-        Assert.Equal((0, "5\n", ""), Run("gossip", "count", "visits", "5", "--group", "presence"));
-        Assert.Equal((0, "hall\tGrace\nkitchen\tAda\n", ""), Run("gossip", "list", "rooms", "--group", "presence"));
+        Assert.Equal(new ProcessResult(0, "", ""), Run("gossip", "put", "rooms", "hall", "Grace", "--group", "presence"));
+        Assert.Equal(new ProcessResult(0, "5\n", ""), Run("gossip", "count", "visits", "5", "--group", "presence"));
+        Assert.Equal(new ProcessResult(0, "hall\tGrace\nkitchen\tAda\n", ""), Run("gossip", "list", "rooms", "--group", "presence"));
 
         Assert.True(await rooms.MoveNextAsync()); // regardless of the member that served the watch
         Assert.Equal(("hall", "Grace"), (rooms.Current.Key, rooms.Current.Value!.Newest));
 
-        foreach (var member in _members[..2])
-            member.Signal(Signals.Continue);
+        foreach (var member in _cluster.Members.Take(2))
+            member.Resume();
         for (int i = 0; i < 2; i++)
         {
             WaitForAt(i, "Grace\n", "gossip", "get", "rooms", "hall");
@@ -160,10 +124,9 @@ public sealed class GroupsTests : IDisposable
         }
 
         // The member's disk is replaced, so its run number restarts at one. Its writes must still count as new.
-        _members[2].Signal(Signals.Kill);
-        _members[2].Dispose();
-        Directory.Delete(Path.Combine(_directory.Path, "d2"), recursive: true);
-        Serve(2);
+        _cluster[2].Kill();
+        Directory.Delete(_cluster[2].Data, recursive: true);
+        _cluster[2].Start();
         WaitForAt(2, "", "gossip", "put", "rooms", "attic", "Alan");
         WaitForAt(0, "Alan\n", "gossip", "get", "rooms", "attic");
     }
@@ -172,49 +135,32 @@ public sealed class GroupsTests : IDisposable
     private async Task FollowAsync(QuorateGossip presence, CancellationToken end)
     {
         await using var sums = presence.GetCounter("calls").FollowAsync(end).GetAsyncEnumerator(end);
-        Assert.Equal(0, await NextAsync(sums));
+        Assert.Equal(0, await sums.NextAsync());
         foreach (var (member, sum) in new[] { (0, 7), (1, 14) })
         {
-            Assert.Equal(
-                0,
-                Command
-                    .Run(
-                        "gossip",
-                        "count",
-                        "calls",
-                        "7",
-                        "--group",
-                        "presence",
-                        "--servers",
-                        LocalCluster.Loopback(_ports.ZooKeeper + member)
-                    )
-                    .Code
-            );
-            Assert.Equal(sum, await NextAsync(sums));
+            RunAt(member, "gossip", "count", "calls", "7").AssertSuccess();
+            Assert.Equal(sum, await sums.NextAsync());
         }
         var flag = presence.GetFlag("open");
         await using var states = flag.FollowAsync(end).GetAsyncEnumerator(end);
-        Assert.False(await NextAsync(states));
+        Assert.False(await states.NextAsync());
         await flag.RaiseAsync(end);
-        Assert.True(await NextAsync(states));
-        var next = NextAsync(states);
+        Assert.True(await states.NextAsync());
+        var next = states.NextAsync();
         await flag.RaiseAsync(end);
         await flag.LowerAsync(end);
         Assert.False(await next);
-
-        static async Task<T> NextAsync<T>(IAsyncEnumerator<T> all) =>
-            await all.MoveNextAsync() ? all.Current : throw new InvalidOperationException("The stream ended.");
     }
 
     private void WaitForAt(int member, string expected, params string[] arguments)
     {
-        string server = LocalCluster.Loopback(_ports.ZooKeeper + member);
-        for (var end = DateTime.UtcNow.AddSeconds(30); ; Thread.Sleep(100))
-        {
-            var (code, output, error) = Command.Run([.. arguments, "--group", "presence", "--servers", server]);
-            if ((code, output) == (0, expected))
-                return;
-            Assert.True(DateTime.UtcNow < end, $"member {member + 1}: exit code {code}, {output}{error}");
-        }
+        ProcessResult result = default;
+        Wait.Until(
+            () => (result = RunAt(member, arguments)).Code == 0 && result.Output == expected,
+            details: () => $"Member {member + 1} returned {result}."
+        );
     }
+
+    private ProcessResult RunAt(int member, params string[] arguments) =>
+        TestedCommand.Run([.. arguments, "--group", "presence", "--servers", _cluster[member].Address]);
 }

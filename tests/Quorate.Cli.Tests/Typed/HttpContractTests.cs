@@ -74,7 +74,10 @@ public sealed class HttpContractTests(ServedMember member) : IClassFixture<Serve
     public async Task A_counter_that_JavaScript_would_round_is_also_a_string()
     {
         Assert.Equal("{\"value\":9007199254740991}\n", (await SendAsync("POST", "/api/counters/large?add=9007199254740991")).Body);
-        Assert.Equal("{\"value\":9007199254740992,\"exact\":\"9007199254740992\"}\n", (await SendAsync("POST", "/api/counters/large")).Body);
+        Assert.Equal(
+            "{\"value\":9007199254740992,\"exact\":\"9007199254740992\"}\n",
+            (await SendAsync("POST", "/api/counters/large")).Body
+        );
     }
 
     [Theory]

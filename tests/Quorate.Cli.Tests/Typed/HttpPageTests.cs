@@ -1,5 +1,3 @@
-using System.Diagnostics;
-using System.Text;
 using System.Text.RegularExpressions;
 
 namespace Quorate.Cli.Tests.Typed;
@@ -29,7 +27,7 @@ public partial class HttpPageTests
     public void The_documented_commands_print_the_documented_output()
     {
         using var member = new ServedMember();
-        var examples = Example().Matches(File.ReadAllText(Page()));
+        var examples = Example().Matches(File.ReadAllText(Checkout.PathOf("docs/http.md")));
         Assert.True(examples.Count >= 14, $"{examples.Count} lines were found");
         foreach (Match example in examples)
         {
@@ -48,34 +46,11 @@ public partial class HttpPageTests
     private static string Run(string script, ServedMember member, int lines)
     {
         bool isWatch = script.StartsWith("curl -N", StringComparison.Ordinal);
-        var start = new ProcessStartInfo("sh", ["-c", Function + (isWatch ? "exec " : "") + script])
-        {
-            RedirectStandardOutput = true,
-            RedirectStandardError = true,
-            StandardOutputEncoding = Encoding.UTF8,
-        };
-        (start.Environment["COMMAND"], start.Environment["SERVERS"]) = (Command.Program, member.Servers);
-        using var process = Process.Start(start)!;
-        process.ErrorDataReceived += (_, _) => { }; // curl's progress
-        process.BeginErrorReadLine();
-        var output = new StringBuilder();
-        for (int i = 0; !isWatch || i < lines; i++)
-        {
-            if (process.StandardOutput.ReadLine() is not { } line)
-                break;
-            output.AppendLine(line);
-        }
-        if (isWatch)
-            process.Kill();
-        process.WaitForExit();
-        return output.ToString();
-    }
-
-    private static string Page()
-    {
-        string at = AppContext.BaseDirectory;
-        while (!File.Exists(Path.Combine(at, "Quorate.slnx")))
-            at = Path.GetDirectoryName(at)!;
-        return Path.Combine(at, "docs", "http.md");
+        var options = new ChildOptions { Environment = [("COMMAND", TestedCommand.Path), ("SERVERS", member.Servers)] };
+        if (!isWatch)
+            return ChildProcess.Run(["sh", "-c", Function + script], options: options).Output;
+        using var watch = ChildProcess.Start(["sh", "-c", "exec " + script], options);
+        watch.WaitUntil(() => watch.Output.Count(c => c == '\n') >= lines);
+        return string.Join('\n', watch.Output.Split('\n')[..lines]);
     }
 }

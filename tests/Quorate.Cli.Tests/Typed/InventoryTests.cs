@@ -68,11 +68,11 @@ public sealed class InventoryTests(ServedMember member) : IClassFixture<ServedMe
         int partition = (await group.ListLockRequestsAsync(QuoratePrimitiveKind.Lock, "l").FirstAsync()).Partition;
         string labels = $$"""{id="1",group="g",partition="{{partition}}"}""",
             metrics = "";
-        while (!metrics.Contains($"quorate_lock_waiters{labels} 2\n", StringComparison.Ordinal))
+        await Wait.UntilAsync(async () =>
         {
-            await Task.Delay(100, end.Token);
-            metrics = await _http.GetStringAsync($"http://{member.Http}/metrics", end.Token);
-        }
+            metrics = await _http.GetStringAsync($"http://{member.Http}/metrics");
+            return metrics.Contains($"quorate_lock_waiters{labels} 2\n", StringComparison.Ordinal);
+        });
         Assert.Contains($"quorate_locks_held{labels} 1\n", metrics, StringComparison.Ordinal);
         Assert.Contains("""quorate_locks_held{id="1",group="default",partition="0"}""", metrics, StringComparison.Ordinal);
         await end.CancelAsync();

@@ -77,8 +77,7 @@ public sealed class SessionsTests(ServedMember member) : IClassFixture<ServedMem
             worker = Connect(name, seconds: 20);
         var taking = worker.GetWorkQueue<int>(name).TakeAsync(Limit);
         var waiting = admin.Sessions.ListAsync("default").Where(s => s.ClientName == name && s.Resources.Count > 0);
-        while (!await waiting.AnyAsync(Limit))
-            await Task.Delay(10, Limit);
+        await Wait.UntilAsync(async () => await waiting.AnyAsync(Limit));
         await admin.Sessions.EndAsync((await waiting.SingleAsync(Limit)).Id, Limit);
 
         await admin.GetWorkQueue<int>(name).AddAsync(7, TimeSpan.FromMilliseconds(delayMillis), Limit);
@@ -109,8 +108,9 @@ public sealed class SessionsTests(ServedMember member) : IClassFixture<ServedMem
             two = Connect("two");
         var writer = await admin.GetReaderWriterLock("rw").AcquireWriteLockAsync(Limit);
         var reading = Task.WhenAll(new[] { one, two }.Select(client => client.GetReaderWriterLock("rw").AcquireReadLockAsync(Limit)));
-        while (await admin.Sessions.ListAsync("default").CountAsync(s => s.Resources is [{ Name: "rw", IsWaiting: true }]) < 2)
-            await Task.Delay(10, Limit);
+        await Wait.UntilAsync(async () =>
+            await admin.Sessions.ListAsync("default").CountAsync(s => s.Resources is [{ Name: "rw", IsWaiting: true }]) >= 2
+        );
         await writer.DisposeAsync();
         var readers = await reading;
         var session = await admin.Sessions.ListAsync("default").SingleAsync(s => s.ClientName == "two");
@@ -119,7 +119,7 @@ public sealed class SessionsTests(ServedMember member) : IClassFixture<ServedMem
         );
         Assert.Contains("several holders", member.Run("break", "reader-writer-lock", "rw", "--yes").Error);
         var broken = member.Run("break", "reader-writer-lock", "rw", "--session", session.Id, "--yes", "--json");
-        Assert.True((bool)JsonNode.Parse(broken.Out)!["released"]!, broken.Error);
+        Assert.True((bool)JsonNode.Parse(broken.Output)!["released"]!, broken.Error);
         Assert.Equal([true, false], readers.Select(reader => reader.IsHeld));
     }
 
@@ -137,16 +137,18 @@ public sealed class SessionsTests(ServedMember member) : IClassFixture<ServedMem
         var second = await SendAsync("GET", $"/api/sessions/{id}?after={first["next"]}", 200);
         Assert.Equal(1_000, first["resources"]!.AsArray().Count);
         Assert.Equal(("work-queue", null), ((string)second["resources"]![0]!["kind"]!, second["next"]));
-        Assert.Contains("typed \"worker\" from 127.0.0.1:", member.Run("sessions").Out);
-        Assert.Contains($"holds work-queue mail [{item.Id}]", member.Run("sessions", "show", id.Split('@')[0], "--group", "default").Out);
+        Assert.Contains("typed \"worker\" from 127.0.0.1:", member.Run("sessions").Output);
+        Assert.Contains(
+            $"holds work-queue mail [{item.Id}]",
+            member.Run("sessions", "show", id.Split('@')[0], "--group", "default").Output
+        );
 
         var unconfirmed = member.Run("sessions", "end", id);
-        Assert.Equal((2, true, true), (unconfirmed.Code, unconfirmed.Out.Contains("holds map services [s0]"), item.IsHeld));
-        Assert.Contains("released after", member.Run("sessions", "end", id, "--yes").Out);
+        Assert.Equal((2, true, true), (unconfirmed.Code, unconfirmed.Output.Contains("holds map services [s0]"), item.IsHeld));
+        Assert.Contains("released after", member.Run("sessions", "end", id, "--yes").Output);
         Assert.False(item.IsHeld);
         await SendAsync("DELETE", "/api/sessions/" + id, 404);
-        while (await map.CountAsync(Limit) < registered.Length)
-            await Task.Delay(10, Limit);
+        await Wait.UntilAsync(async () => await map.CountAsync(Limit) >= registered.Length);
     }
 
     [Fact]
@@ -161,10 +163,9 @@ public sealed class SessionsTests(ServedMember member) : IClassFixture<ServedMem
             var holder = (await SendAsync("GET", $"/api/break/{kind}/boss", 200))["holders"]![0]!;
             Assert.Equal(3, member.Run("break", kind, "boss", "--token", "1", "--yes").Code);
             var broken = member.Run("break", kind, "boss", "--token", (string)holder["token"]!, "--yes", "--no-wait");
-            Assert.Contains($"session {holder["session"]} is revoked; what it holds is released in about 21.2 s", broken.Out);
+            Assert.Contains($"session {holder["session"]} is revoked; what it holds is released in about 21.2 s", broken.Output);
         }
-        while (leadership.IsHeld || permit.IsHeld)
-            await Task.Delay(10, Limit);
+        await Wait.UntilAsync(() => !leadership.IsHeld && !permit.IsHeld);
     }
 
     [Fact]

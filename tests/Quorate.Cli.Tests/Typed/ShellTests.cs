@@ -8,11 +8,11 @@ public class ShellTests(ServedMember member) : IClassFixture<ServedMember>
     [Fact]
     public void Commands_over_HTTP_go_to_the_address_of_the_shell()
     {
-        using var shell = Command.Start(["shell", "--servers", member.Servers, "--http", member.Http]);
-        shell.Type("status --json");
-        shell.Type("exit");
-        Assert.Equal(0, shell.WaitForEnd(30));
-        Assert.Contains(member.Http, shell.Out, StringComparison.Ordinal);
+        using var shell = TestedCommand.Start(["shell", "--servers", member.Servers, "--http", member.Http]);
+        shell.WriteLine("status --json");
+        shell.WriteLine("exit");
+        Assert.Equal(0, shell.WaitForExitCode());
+        Assert.Contains(member.Http, shell.Output, StringComparison.Ordinal);
     }
 
     [Fact]
@@ -26,8 +26,8 @@ public class ShellTests(ServedMember member) : IClassFixture<ServedMember>
     [Fact]
     public void Lines_from_a_pipe_are_commands()
     {
-        using var shell = Command.Start(["shell", "--servers", member.Servers]);
-        shell.Type(
+        using var shell = TestedCommand.Start(["shell", "--servers", member.Servers]);
+        shell.WriteLine(
             """
             # a remark
 
@@ -43,11 +43,11 @@ public class ShellTests(ServedMember member) : IClassFixture<ServedMember>
             counter add piped 3 --json
             """
         );
-        shell.WaitFor(output => output.EndsWith("}\n", StringComparison.Ordinal));
-        shell.Type("map get piped none");
-        shell.Type("exit");
-        Assert.Equal(3, shell.WaitForEnd(30));
-        string[] output = [.. shell.Out.Split('\n').Where(l => !l.All(char.IsAsciiDigit))]; // without versions
+        shell.WaitUntil(() => shell.Output.EndsWith("}\n", StringComparison.Ordinal));
+        shell.WriteLine("map get piped none");
+        shell.WriteLine("exit");
+        Assert.Equal(3, shell.WaitForExitCode());
+        string[] output = [.. shell.Output.Split('\n').Where(l => !l.All(char.IsAsciiDigit))]; // without versions
         Assert.Equal(["it's blue", "a key\tit's blue", "brief\t1", "held", "{\"value\":3}"], output);
         Assert.Equal(
             [

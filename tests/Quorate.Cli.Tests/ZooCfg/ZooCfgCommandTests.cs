@@ -15,13 +15,13 @@ public class ZooCfgCommandTests : ZooCfgFixture
                 + "secureClientPort=2281\nssl.keyStore.location=~/missing.p12\nssl.keyStore.password=hunter\n"
                 + "ssl.keyStore.pasword=hunter\nDigestAuthenticationProvider.superDigest=a:hunter\nssl.ocsp=true\naudit.enable=true"
         );
-        var text = Command.Run("settings", "--zoo-cfg", path);
-        var json = Command.Run("settings", "--zoo-cfg", path, "--json");
-        var serve = Command.Run("serve", "--zoo-cfg", path);
+        var text = TestedCommand.Run("settings", "--zoo-cfg", path);
+        var json = TestedCommand.Run("settings", "--zoo-cfg", path, "--json");
+        var serve = TestedCommand.Run("serve", "--zoo-cfg", path);
         Assert.Equal((2, 2, 2), (text.Code, json.Code, serve.Code));
         Assert.Matches("revocation.*\n.*missing.p12.*\n.*Kerberos", text.Error);
         Assert.DoesNotContain("hunter", $"{text}{json}{serve}", StringComparison.Ordinal);
-        Assert.Equal(11, JsonNode.Parse(json.Out)!["lines"]!.AsArray().Count);
+        Assert.Equal(11, JsonNode.Parse(json.Output)!["lines"]!.AsArray().Count);
         Assert.False(Directory.Exists(Expand("~/d")));
     }
 
@@ -41,15 +41,15 @@ public class ZooCfgCommandTests : ZooCfgFixture
             "zoo.cfg",
             "dataDir=~/d\nclientPort=0\nclientPortAddress=127.0.0.1\nadmin.enableServer=false\naudit.enable=true\ninitLimit=5"
         );
-        Assert.Equal(0, Command.Run("settings", "--zoo-cfg", path).Code);
-        using var member = Command.Start("serve", "--zoo-cfg", path);
-        member.WaitFor(static output => output.Contains("ready: id=", StringComparison.Ordinal));
-        var status = Command.Run("status", "--servers", member.Out.Split("ready: id=1 zookeeper=")[1].Split(' ')[0]);
+        Assert.Equal(0, TestedCommand.Run("settings", "--zoo-cfg", path).Code);
+        using var member = TestedCommand.Start("serve", "--zoo-cfg", path);
+        member.WaitForOutput("ready: id=");
+        var status = TestedCommand.Run("status", "--servers", member.Output.Split("ready: id=1 zookeeper=")[1].Split(' ')[0]);
         Assert.True(status.Code == 0, status.Error);
-        Assert.Equal(2, member.Out.Split("initLimit").Length);
+        Assert.Equal(2, member.Output.Split("initLimit").Length);
         Assert.True(File.Exists(Expand("~/d/quorate/audit.log")));
-        Assert.Contains("did not import", Command.Run("settings", "--zoo-cfg", path, "--import").Error, StringComparison.Ordinal);
-        member.Signal(15);
-        Assert.Equal(0, member.WaitForEnd(30));
+        Assert.Contains("did not import", TestedCommand.Run("settings", "--zoo-cfg", path, "--import").Error, StringComparison.Ordinal);
+        member.Signal(ChildProcess.SigTerm);
+        Assert.Equal(0, member.WaitForExitCode());
     }
 }

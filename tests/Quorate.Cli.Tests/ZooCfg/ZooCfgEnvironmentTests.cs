@@ -80,7 +80,7 @@ public class ZooCfgEnvironmentTests : ZooCfgFixture
     [Fact]
     public void The_container_image_accepts_the_variables_of_the_official_one()
     {
-        string[] image = [.. File.ReadLines(InRepository("deploy/Dockerfile")).Where(static l => l is ['E', 'N', 'V', ..])];
+        string[] image = [.. File.ReadLines(Checkout.PathOf("deploy/Dockerfile")).Where(static l => l is ['E', 'N', 'V', ..])];
         foreach (string[] pair in image.Select(static line => line[4..].Split('=')))
             Variables[pair[0]] = pair[1];
         Assert.All(ImageVariables.OwnDefaults, line => Assert.Contains("ENV " + line, image));

@@ -186,7 +186,7 @@ public class ZooCfgFileTests : ZooCfgFixture
     [Fact]
     public void The_documentation_has_the_table_of_keys()
     {
-        string path = InRepository("docs/zoo-cfg.md"),
+        string path = Checkout.PathOf("docs/zoo-cfg.md"),
             page = File.ReadAllText(path);
         string expected = page[..page.IndexOf("| key | class |", StringComparison.Ordinal)] + ZooKeys.Markdown();
         if (Environment.GetEnvironmentVariable("QUORATE_REWRITE") == "1")
@@ -245,9 +245,9 @@ public class ZooCfgFileTests : ZooCfgFixture
                 server.1={host}:2888:3888
                 server.2=127.0.0.3:2888:3888
                 sslQuorum=true
-                ssl.quorum.keyStore.location={InRepository("tests/KeyStores/chain.jks")}
+                ssl.quorum.keyStore.location={Checkout.PathOf("tests/KeyStores/chain.jks")}
                 ssl.quorum.keyStore.password=secret
-                ssl.quorum.trustStore.location={InRepository("tests/KeyStores/root.jks")}
+                ssl.quorum.trustStore.location={Checkout.PathOf("tests/KeyStores/root.jks")}
                 ssl.quorum.allowReverseDnsLookup=false
                 ssl.quorum.hostnameVerification={verifies}
                 """

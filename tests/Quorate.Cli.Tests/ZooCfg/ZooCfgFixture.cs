@@ -18,14 +18,6 @@ public abstract partial class ZooCfgFixture : IDisposable
         GC.SuppressFinalize(this);
     }
 
-    private protected static string InRepository(string path)
-    {
-        string root = AppContext.BaseDirectory;
-        while (!File.Exists(Path.Join(root, "Quorate.slnx")))
-            root = Path.GetDirectoryName(root)!;
-        return Path.Join(root, path);
-    }
-
     private protected static void AssertRefused(string text, LoadedSettings loaded) =>
         Assert.Contains(text, string.Join('\n', loaded.Problems), StringComparison.Ordinal);
 
@@ -56,7 +48,7 @@ public abstract partial class ZooCfgFixture : IDisposable
     /// <summary>Copies a sample with absolute paths, and returns the path of its zoo.cfg.</summary>
     private protected string Sample(string number)
     {
-        string samples = InRepository("tests/Quorate.Cli.Tests/ZooCfg/Samples");
+        string samples = Checkout.PathOf("tests/Quorate.Cli.Tests/ZooCfg/Samples");
         foreach (string path in Directory.GetFiles(samples, "*", SearchOption.AllDirectories))
         {
             string name = Path.GetRelativePath(samples, path);

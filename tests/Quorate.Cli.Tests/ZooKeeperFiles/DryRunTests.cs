@@ -13,7 +13,7 @@ public sealed class DryRunTests
         using var files = new ServerFiles("3.9.4");
         string config = Configure(files);
         var before = Listing(files);
-        var (code, output, error) = Command.Run("import", "--zoo-cfg", config, "--dry-run", "--json", "--scratch", files.Root);
+        var (code, output, error) = TestedCommand.Run("import", "--zoo-cfg", config, "--dry-run", "--json", "--scratch", files.Root);
         Assert.True(code == 0, output + error);
         var report = JsonElement.Parse(output);
         Assert.Equal(files.Expected.Count(line => line[0] == '/'), report.GetProperty("nodes").GetInt32());
@@ -33,7 +33,7 @@ public sealed class DryRunTests
     [Fact]
     public void Without_the_flag_the_command_points_to_serve()
     {
-        var (code, _, error) = Command.Run("import");
+        var (code, _, error) = InProcessCommand.Run("import");
         Assert.Equal(2, code);
         Assert.Contains("quorate serve --zoo-cfg FILE --import", error);
     }
@@ -43,7 +43,12 @@ public sealed class DryRunTests
     {
         using var files = new ServerFiles();
         files.WriteLog(Create(1, "/large", new string('x', 2 << 20)));
-        var (code, output, _) = Command.Run("import", "--dry-run", "--zoo-cfg", Configure(files, "authProvider.1=com.example.Provider"));
+        var (code, output, _) = TestedCommand.Run(
+            "import",
+            "--dry-run",
+            "--zoo-cfg",
+            Configure(files, "authProvider.1=com.example.Provider")
+        );
         Assert.Equal(1, code);
         Assert.Matches("problem: .*authProvider", output);
         Assert.Contains("problem: The node /large", output);

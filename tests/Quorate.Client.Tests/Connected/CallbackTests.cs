@@ -1,6 +1,6 @@
 using System.Diagnostics;
 using System.Runtime.CompilerServices;
-using Microsoft.Extensions.Logging;
+using Microsoft.Extensions.Logging.Testing;
 
 namespace Quorate.Client.Tests.Connected;
 
@@ -18,14 +18,22 @@ public sealed class CallbackTests(MemberFixture member) : IClassFixture<MemberFi
     {
         await using var proxy = new FaultyProxy(member.Address);
         var (called, released) = (new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously), new TaskCompletionSource());
-        using var logger = new HookedLog(() =>
-        {
-            called.TrySetResult();
-            if (throws)
-                throw new InvalidOperationException("The test's output is closed.");
-            released.Task.Wait();
-        });
-        await using var client = QuorateClient.Create(new QuorateClientOptions { ConnectionString = proxy.Address, LoggerFactory = logger });
+        var log = FakeLogCollector.Create(
+            new FakeLogCollectorOptions
+            {
+                OutputSink = _ =>
+                {
+                    called.TrySetResult();
+                    if (throws)
+                        throw new InvalidOperationException("The test's output is closed.");
+                    released.Task.Wait();
+                },
+            }
+        );
+        using var logger = log.CreateLoggerFactory();
+        await using var client = QuorateClient.Create(
+            new QuorateClientOptions { ConnectionString = proxy.Address, LoggerFactory = logger }
+        );
         var counter = client.GetCounter($"logger-{throws}");
         for (int i = 1; i <= 3; i++)
         {
@@ -62,12 +70,12 @@ public sealed class CallbackTests(MemberFixture member) : IClassFixture<MemberFi
         await using var other = member.Connect();
         var lost = await Task.Run(() => AbandonAsync(client));
         var next = other.GetLock("collected").AcquireAsync(Stop);
-        while (!next.IsCompleted)
+        await Wait.UntilAsync(() =>
         {
             GC.Collect();
             GC.WaitForPendingFinalizers();
-            await Task.WhenAny(next, Task.Delay(50, Stop));
-        }
+            return next.IsCompleted;
+        });
         await using var grant = await next;
         Assert.True(lost.IsCancellationRequested);
     }
@@ -111,26 +119,4 @@ public sealed class CallbackTests(MemberFixture member) : IClassFixture<MemberFi
     [MethodImpl(MethodImplOptions.NoInlining)]
     private static async Task<CancellationToken> AbandonAsync(QuorateClient client) =>
         (await client.GetLock("collected").AcquireAsync()).Lost;
-
-    private sealed class HookedLog(Action onLog) : ILoggerFactory, ILogger
-    {
-        public ILogger CreateLogger(string categoryName) => this;
-
-        public void AddProvider(ILoggerProvider provider) => throw new NotSupportedException();
-
-        public IDisposable? BeginScope<TState>(TState state)
-            where TState : notnull => null;
-
-        public bool IsEnabled(LogLevel logLevel) => true;
-
-        public void Log<TState>(
-            LogLevel logLevel,
-            EventId eventId,
-            TState state,
-            Exception? exception,
-            Func<TState, Exception?, string> formatter
-        ) => onLog();
-
-        public void Dispose() { }
-    }
 }

@@ -8,7 +8,8 @@ public class ConnectionStringTests
     [InlineData("10.0.0.1:2181, 10.0.0.2:2182", "10.0.0.1:2181,10.0.0.2:2182")]
     [InlineData("quorate", "quorate:2181")]
     [InlineData("[::1]:99,[::1],::1", "[::1]:99,[::1]:2181,[::1]:2181")]
-    public void An_address_without_a_port_gets_the_default_port(string text, string addresses) => Assert.Equal(addresses, Apply(text).ConnectionString);
+    public void An_address_without_a_port_gets_the_default_port(string text, string addresses) =>
+        Assert.Equal(addresses, Apply(text).ConnectionString);
 
     [Fact]
     public void Options_follow_the_addresses()

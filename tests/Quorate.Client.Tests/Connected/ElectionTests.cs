@@ -62,9 +62,9 @@ public sealed class ElectionTests(MemberFixture member) : IClassFixture<MemberFi
         var (second, third) = (client.GetElection("evict", "b").CampaignAsync(), client.GetElection("evict", "c").CampaignAsync());
         Assert.False(await election.EvictAsync("d"));
         Assert.True(await election.EvictAsync("b"));
-        await UntilAsync(election, "a", "c", "b");
+        await WaitForCandidatesAsync(election, "a", "c", "b");
         Assert.True(await election.EvictAsync("a"));
-        await UntilAsync(election, "c", "b", "a");
+        await WaitForCandidatesAsync(election, "c", "b", "a");
         await (await third).DisposeAsync();
         await (await second.WaitAsync(s_timeout)).DisposeAsync();
         await running.WaitAsync(s_timeout);
@@ -94,10 +94,6 @@ public sealed class ElectionTests(MemberFixture member) : IClassFixture<MemberFi
         Assert.False(leadership.IsHeld);
     }
 
-    private static async Task UntilAsync(QuorateElection election, params string[] names)
-    {
-        using var timeout = new CancellationTokenSource(s_timeout);
-        while (!(await election.GetCandidatesAsync(timeout.Token)).Select(candidate => candidate.Name).SequenceEqual(names))
-            await Task.Delay(5, timeout.Token);
-    }
+    private static Task WaitForCandidatesAsync(QuorateElection election, params string[] names) =>
+        Wait.UntilAsync(async () => (await election.GetCandidatesAsync()).Select(candidate => candidate.Name).SequenceEqual(names));
 }

@@ -6,11 +6,7 @@ public class FollowTests(MemberFixture member) : IClassFixture<MemberFixture>
 {
     private static readonly TimeSpan s_timeout = TimeSpan.FromSeconds(30);
 
-    private static async Task<T> Next<T>(IAsyncEnumerator<T> from)
-    {
-        Assert.True(await from.MoveNextAsync().AsTask().WaitAsync(s_timeout));
-        return from.Current;
-    }
+    private static Task<T> Next<T>(IAsyncEnumerator<T> stream) => stream.NextAsync().WaitAsync(s_timeout);
 
     [Fact]
     public async Task Following_a_map_yields_complete_immutable_states()

@@ -27,7 +27,7 @@ public class FullDisksTests(MemberFixture member) : IClassFixture<MemberFixture>
             },
             stopping.Token
         );
-        Assert.True(SpinWait.SpinUntil(() => disks.Refusals >= 4, s_timeout));
+        await Wait.UntilAsync(() => disks.Refusals >= 4);
         Assert.False(leading.IsCompleted || working.IsCompleted);
         disks.AreFull = false;
         await leading.WaitAsync(s_timeout);

@@ -112,12 +112,12 @@ public class LockTests(MemberFixture member) : IClassFixture<MemberFixture>
         await using var client = member.Connect();
         await Forget(client);
         var free = client.GetLock("forgotten").AcquireAsync();
-        while (!free.IsCompleted)
+        await Wait.UntilAsync(() =>
         {
             GC.Collect();
             GC.WaitForPendingFinalizers();
-            await Task.Delay(10);
-        }
+            return free.IsCompleted;
+        });
         await (await free).DisposeAsync();
     }
 
@@ -125,34 +125,12 @@ public class LockTests(MemberFixture member) : IClassFixture<MemberFixture>
     private static async Task Forget(QuorateClient client) => await client.GetLock("forgotten").AcquireAsync();
 
     [Fact]
-    public async Task Pings_need_no_thread_pool()
-    {
-        await using var client = member.Connect(seconds: 2);
-        await using var grant = await client.GetLock("starved").AcquireAsync();
-        var over = new ManualResetEventSlim(); // not disposed: some of the waiters are late
-        Starve(over);
-        var core = ((ConnectedClient)client).Root.Core;
-        long until = core.LostAt;
-        bool pinged = SpinWait.SpinUntil(() => core.LostAt > until, s_timeout);
-        over.Set();
-        Assert.True(pinged);
-    }
-
-    /// <summary>Every thread of the pool waits, and those that it would add.</summary>
-    internal static void Starve(ManualResetEventSlim over)
-    {
-        ThreadPool.GetMinThreads(out int workers, out _);
-        for (int i = 0; i < workers * 40; i++)
-            ThreadPool.UnsafeQueueUserWorkItem(_ => over.Wait(), null);
-    }
-
-    [Fact]
     public async Task The_member_counts_its_typed_clients()
     {
         await using var client = member.Connect();
         await using var held = await client.GetLock("counted").AcquireAsync();
         var waiting = client.GetLock("counted").AcquireAsync();
-        Assert.True(SpinWait.SpinUntil(() => member.Figures is { Connections: > 0, Watches: > 0, Received: > 2, Sent: > 2 }, s_timeout));
+        await Wait.UntilAsync(() => member.Metrics is { Connections: > 0, Watches: > 0, Received: > 2, Sent: > 2 });
         await held.DisposeAsync();
         await (await waiting).DisposeAsync();
     }

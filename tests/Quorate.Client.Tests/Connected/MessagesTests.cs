@@ -44,8 +44,7 @@ public class MessagesTests(MemberFixture member) : IClassFixture<MemberFixture>
             },
             answering.Token
         );
-        while (await AskAsync(requester, 4) != 2)
-            await Task.Delay(10, stop.Token); // until the handler is registered
+        await Wait.UntilAsync(async () => await AskAsync(requester, 4) == 2); // until the handler is registered
         var odd = await Assert.ThrowsAsync<QuorateException>(() => requester.Messages.AskAsync<int, int>("half", 5));
         Assert.EndsWith("failed: 5 is odd", odd.Message, StringComparison.Ordinal);
         var late = requester.Messages.AskAsync<int, int>("half", -1, null, TimeSpan.FromMilliseconds(20));

@@ -14,7 +14,10 @@ public class OverrideTests
     [Fact]
     public void The_client_overrides_every_method_that_throws_by_default()
     {
-        var real = typeof(QuorateClient).Assembly.GetTypes().Where(t => t is { IsAbstract: false, IsPublic: false } && DerivesFromPublicClass(t)).ToArray();
+        var real = typeof(QuorateClient)
+            .Assembly.GetTypes()
+            .Where(t => t is { IsAbstract: false, IsPublic: false } && DerivesFromPublicClass(t))
+            .ToArray();
         Assert.True(real.Length > 20, $"{real.Length} classes were found");
         Assert.Contains(typeof(QuorateGroup).GetMethods(), OnlyThrows); // a fake inherits such methods
         Assert.Empty(real.SelectMany(t => t.GetMethods().Where(OnlyThrows).Select(m => $"{t.Name}.{m.Name}")));

@@ -33,7 +33,7 @@ public class ReadmeExampleTests(MemberFixture member) : IClassFixture<MemberFixt
         string[] lines = [.. File.ReadAllLines(here).Select(line => line.Trim())];
         int from = Array.IndexOf(lines, $"// <{mark}>") + 1,
             to = Array.IndexOf(lines, $"// </{mark}>");
-        string[] printed = [.. File.ReadAllLines(Path.Combine(Path.GetDirectoryName(here)!, "../../..", page)).Select(line => line.Trim())];
+        string[] printed = [.. File.ReadAllLines(Checkout.PathOf(page)).Select(line => line.Trim())];
         Assert.True(from > 0 && to > from, $"no snippet is marked {mark}");
         string[] snippet =
         [

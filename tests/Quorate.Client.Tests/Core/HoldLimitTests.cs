@@ -9,7 +9,8 @@ namespace Quorate.Client.Tests.Core;
 /// </summary>
 public class HoldLimitTests
 {
-    private static RecordingWaiter NewWaiter() => new() { MaxHoldMicros = 10 * CoreHarness.Second, ReassignAfterMicros = 12 * CoreHarness.Second };
+    private static RecordingWaiter NewWaiter() =>
+        new() { MaxHoldMicros = 10 * CoreHarness.Second, ReassignAfterMicros = 12 * CoreHarness.Second };
 
     /// <summary>Advances the time and answers every ping.</summary>
     private static void KeepAlive(CoreHarness harness, long micros)

@@ -1,6 +1,5 @@
 #if MUTANTS
 using Quorate.Client.Tests.Queues;
-using Xunit.Sdk;
 
 namespace Quorate.Client.Tests.Core;
 
@@ -13,12 +12,15 @@ public class MutantTests
     private static readonly Dictionary<Mutant, Action> s_tests = new()
     {
         [Mutant.LostCountsFromAnyAnswer] = () => new LostTests().Other_responses_do_not_extend_the_timeout(),
-        [Mutant.SharedPlaceUnnamed] = () => new SharingTests().A_reader_that_was_a_writer_leaves_by_the_number_of_its_join(),
-        [Mutant.LeavesOnlyWhatWasAnswered] = () => new WaitQueueTests().A_waiter_that_cancels_before_the_response_leaves_by_the_number_of_its_join(),
-        [Mutant.QueueItemHeldFromHearing] = () => new HoldLimitTests().A_grant_that_arrives_late_restarts_its_limit_and_measures_it_from_the_request(),
+        [Mutant.SharedPlaceUnnamed] = () => new DowngradeTests().A_reader_that_was_a_writer_leaves_by_the_number_of_its_join(),
+        [Mutant.LeavesOnlyWhatWasAnswered] = () =>
+            new WaitQueueTests().A_waiter_that_cancels_before_the_response_leaves_by_the_number_of_its_join(),
+        [Mutant.QueueItemHeldFromHearing] = () =>
+            new HoldLimitTests().A_grant_that_arrives_late_restarts_its_limit_and_measures_it_from_the_request(),
         [Mutant.BarrierEnteredAgain] = () => new BarrierTests(null!).A_participant_that_loses_its_session_does_not_arrive_again(), // needs no member
         [Mutant.MessageHeardTwice] = () => new AtMostOnceTests().A_client_that_moves_to_a_lagging_member_receives_no_message_twice(),
-        [Mutant.MessageSaidTwice] = () => new AtMostOnceTests().An_unrepeatable_query_fails_with_its_connection_and_other_queries_are_sent_again(),
+        [Mutant.MessageSaidTwice] = () =>
+            new AtMostOnceTests().An_unrepeatable_query_fails_with_its_connection_and_other_queries_are_sent_again(),
         [Mutant.CountdownKnownByNumber] = () => new Data.CountdownTrackerTests().A_zero_between_two_equal_counts_ends_the_wait(),
         [Mutant.FollowShowsOlderPage] = () => new FollowCoreTests().No_page_is_older_than_what_was_seen(),
     };
@@ -27,18 +29,6 @@ public class MutantTests
 
     [Theory]
     [MemberData(nameof(Planted))]
-    public void A_planted_bug_fails_a_test_that_passes_without_it(Mutant mutant)
-    {
-        s_tests[mutant]();
-        Mutants.Planted = mutant;
-        try
-        {
-            Assert.ThrowsAny<XunitException>(s_tests[mutant]);
-        }
-        finally
-        {
-            Mutants.Planted = Mutant.None;
-        }
-    }
+    public void A_planted_bug_fails_a_test_that_passes_without_it(Mutant mutant) => PlantedBug.AssertCaught(mutant, s_tests[mutant]);
 }
 #endif

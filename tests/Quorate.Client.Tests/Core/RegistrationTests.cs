@@ -67,7 +67,7 @@ public class RegistrationTests
         harness.Accept();
         harness.Expect(ClientFrame.Hello);
         harness.Refuse(HandshakeResult.NotAllowed, "no such user");
-        Assert.Contains(fresh.Events, static heard => heard.StartsWith("unavailable", StringComparison.Ordinal));
+        Assert.Contains(fresh.Events, static text => text.StartsWith("unavailable", StringComparison.Ordinal));
 
         harness.Connect(last: creation.Id);
         harness.Answer(harness.Expect(ClientFrame.Command).Id, AnswerCode.Done);

@@ -99,8 +99,8 @@ public class CounterTests(MemberFixture member) : IClassFixture<MemberFixture>
     {
         await using var client = member.Connect();
         var roles = client.GetMultimap<string, string>("roles");
-        foreach (var (who, role) in new[] { ("ann", "writer"), ("ann", "admin"), ("ann\0", "x"), ("an", "reader") })
-            Assert.True(await roles.AddAsync(who, role));
+        foreach (var (user, role) in new[] { ("ann", "writer"), ("ann", "admin"), ("ann\0", "x"), ("an", "reader") })
+            Assert.True(await roles.AddAsync(user, role));
         Assert.False(await roles.AddAsync("ann", "admin"));
         Assert.Equal(["admin", "writer"], await roles.GetAsync("ann"));
         Assert.Equal(

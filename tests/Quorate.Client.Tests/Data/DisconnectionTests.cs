@@ -92,7 +92,6 @@ public class DisconnectionTests(MemberFixture member) : IClassFixture<MemberFixt
         proxy.Cut();
         Assert.True(held.Lost.WaitHandle.WaitOne(TimeSpan.FromSeconds(30)));
         proxy.IsOpen = true;
-        while (await map.GetAsync("a") is not { } again || again.Version == first)
-            await Task.Delay(10);
+        await Wait.UntilAsync(async () => await map.GetAsync("a") is { } again && again.Version != first);
     }
 }

@@ -120,12 +120,15 @@ public class FenceTests(MemberFixture member) : IClassFixture<MemberFixture>
             ShouldListenTo = source => source.Name == QuorateClient.TelemetryName,
             Sample = (ref ActivityCreationOptions<ActivityContext> _) => ActivitySamplingResult.AllData,
             ActivityStopped = span =>
-                Interlocked.Add(ref fenceRequests, span.DisplayName == "map.fence" && span.GetTagItem("db.collection.name") is "told once" ? 1 : 0),
+                Interlocked.Add(
+                    ref fenceRequests,
+                    span.DisplayName == "map.fence" && span.GetTagItem("db.collection.name") is "sent once" ? 1 : 0
+                ),
         };
         ActivitySource.AddActivityListener(listener);
         await using var client = member.Connect();
-        await using var grant = await client.GetLock("told once").AcquireAsync();
-        var adding = Enumerable.Range(0, 50).Select(i => client.GetMap<int, int>("told once").FencedBy(grant).SetAsync(i, i));
+        await using var grant = await client.GetLock("sent once").AcquireAsync();
+        var adding = Enumerable.Range(0, 50).Select(i => client.GetMap<int, int>("sent once").FencedBy(grant).SetAsync(i, i));
         await Task.WhenAll(adding);
         Assert.Equal(1, fenceRequests);
     }

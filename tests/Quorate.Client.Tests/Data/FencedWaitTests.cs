@@ -126,8 +126,7 @@ public sealed class FencedWaitTests(MemberFixture member) : IClassFixture<Member
         Assert.Equal(1, await counter.IncrementAsync(Limit));
         proxy.IsOpen = false;
         proxy.Cut();
-        while (client.Root.Core.IsServed)
-            await Task.Delay(10, Limit);
+        await Wait.UntilAsync(() => !client.Root.Core.IsServed);
         var committing = client.TransactAsync(
             (transaction, _) =>
             {

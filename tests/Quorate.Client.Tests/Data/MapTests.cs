@@ -196,8 +196,7 @@ public class MapTests(MemberFixture member) : IClassFixture<MemberFixture>
         Assert.True(await map.ExpireAfterAsync("long", hour));
         await map.SetAsync("kept", 1, hour);
         await map.SetAsync("kept", 2);
-        while (await map.GetAsync("short") is not null)
-            await Task.Delay(10);
+        await Wait.UntilAsync(async () => await map.GetAsync("short") is null);
         Assert.Equal((1, 2), (await map.GetValueOrDefaultAsync("long"), await map.GetValueOrDefaultAsync("kept")));
         Assert.False(await map.ExpireAfterAsync("short", hour));
         await Assert.ThrowsAsync<ArgumentOutOfRangeException>(() => map.SetAsync("never", 1, TimeSpan.Zero));

@@ -16,7 +16,7 @@ public partial class ExampleSourceTests
 
     private static IEnumerable<string> Pages()
     {
-        string docs = Path.Combine(Here(), "../../../docs");
+        string docs = Checkout.PathOf("docs");
         return Directory.GetFiles(Path.Combine(docs, "primitives"), "*.md").Append(Path.Combine(docs, "client.md"));
     }
 

@@ -1,5 +1,4 @@
 using System.Security.Cryptography.X509Certificates;
-using Quorate.Shell;
 
 namespace Quorate.Client.Tests.Gossip;
 
@@ -72,25 +71,12 @@ public sealed class GossipClientTests
     public async Task A_gossip_connection_uses_the_callers_TLS_options()
     {
         using var authority = new Authority();
-        await using var member = new QuorateMember(
-            new QuorateOptions
-            {
-                Data = Path.Join(authority.Directory, "data"),
-                Storage = "memory",
-                ZooKeeper = "127.0.0.1:0",
-                SecureClientPort = "0",
-                TlsCertificate = authority.Give("member"),
-                TlsAuthority = authority.File,
-            },
-            Microsoft.Extensions.Logging.Abstractions.NullLogger.Instance
-        );
-        member.Start();
-        await member.Serving.WaitAsync(TimeSpan.FromSeconds(60));
+        await using var cluster = await SecureMember.StartAsync(authority);
         using var own = X509CertificateLoader.LoadPkcs12FromFile(authority.AsPkcs12(authority.Give("client"), "s3"), "s3");
         await using var client = QuorateClient.Create(
             new QuorateClientOptions
             {
-                ConnectionString = member.SecureClients,
+                ConnectionString = cluster[1].SecureClients,
                 Tls = new()
                 {
                     RemoteCertificateValidationCallback = (_, shown, _, _) => shown?.Issuer == own.Issuer,

@@ -136,8 +136,8 @@ public class GroupTests(MemberFixture member) : IClassFixture<MemberFixture>
             );
         var waits = maps[1].First().SetAsync(1, 17);
         await maps[0].First().SetAsync(1, 18);
-        for (int asked = cluster.GroupQueries; cluster.GroupQueries < asked + 2; )
-            await Task.Delay(10);
+        int queries = cluster.GroupQueries;
+        await Wait.UntilAsync(() => cluster.GroupQueries >= queries + 2);
         Assert.Equal((false, 7), (waits.IsCompleted, Assert.Single(cluster.RequestedPartitions)));
         cluster.Put("cache", 7, 9);
         await waits.WaitAsync(s_timeout);
@@ -166,8 +166,7 @@ public class GroupTests(MemberFixture member) : IClassFixture<MemberFixture>
         var writes = Enumerable.Range(1, 50).Select(i => value.SetAsync(i)).ToArray();
         using var cancellation = new CancellationTokenSource();
         var abandoned = client.GetGroup("young").GetLock("given-up").AcquireAsync(cancellation.Token);
-        while (cluster.GroupQueries < 2)
-            await Task.Delay(1);
+        await Wait.UntilAsync(() => cluster.GroupQueries >= 2);
         Assert.All(writes, write => Assert.False(write.IsCompleted));
         await cancellation.CancelAsync();
         await Assert.ThrowsAnyAsync<OperationCanceledException>(() => abandoned);

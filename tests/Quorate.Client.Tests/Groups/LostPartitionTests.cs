@@ -36,11 +36,11 @@ public class LostPartitionTests(MemberFixture member) : IClassFixture<MemberFixt
                 }
             ),
         ];
-        await UntilAsync(() => cluster.RequestedPartitions.Count > 1);
+        await Wait.UntilAsync(() => cluster.RequestedPartitions.Count > 1);
 
         cluster.Refuse(Old, HandshakeResult.Deleted); // the root still lists the partition
         int asked = cluster.GroupQueries;
-        await UntilAsync(() =>
+        await Wait.UntilAsync(() =>
         {
             if (sums.Count < 500)
                 sums.Add(counter.IncrementAsync());
@@ -68,7 +68,7 @@ public class LostPartitionTests(MemberFixture member) : IClassFixture<MemberFixt
         await counter.GetAsync();
         int asked = cluster.RequestedPartitions.Count;
         cluster.Refuse(Old, HandshakeResult.NotServing);
-        await UntilAsync(() => cluster.RequestedPartitions.Count > asked);
+        await Wait.UntilAsync(() => cluster.RequestedPartitions.Count > asked);
         var (fenced, plain) = (counter.FencedBy(lost).AddAsync(100), counter.IncrementAsync());
 
         RestartPartition(cluster);
@@ -89,8 +89,7 @@ public class LostPartitionTests(MemberFixture member) : IClassFixture<MemberFixt
         await counter.GetAsync();
         cluster.DropsAnswers = true;
         var sent = counter.IncrementAsync();
-        while (await client.GetCounter("sent").GetAsync() == 0)
-            await Task.Delay(1);
+        await Wait.UntilAsync(async () => await client.GetCounter("sent").GetAsync() != 0);
 
         RestartPartition(cluster);
 
@@ -110,7 +109,7 @@ public class LostPartitionTests(MemberFixture member) : IClassFixture<MemberFixt
         await using var client = cluster.Connect();
         using var cancellation = new CancellationTokenSource();
         var waiting = client.GetGroup("cache").GetLock("ends").AcquireAsync(cancellation.Token).WaitAsync(s_timeout);
-        await UntilAsync(() => cluster.GroupQueries > 2);
+        await Wait.UntilAsync(() => cluster.GroupQueries > 2);
         Assert.False(waiting.IsCompleted);
         if (how == "deleted")
         {
@@ -143,13 +142,6 @@ public class LostPartitionTests(MemberFixture member) : IClassFixture<MemberFixt
         await foreach (var all in map.FollowAsync())
             if (all.ContainsKey(key))
                 return;
-    }
-
-    private static async Task UntilAsync(Func<bool> condition)
-    {
-        using var end = new CancellationTokenSource(s_timeout);
-        while (!condition())
-            await Task.Delay(1, end.Token);
     }
 
     private FakeGroups NewCluster()

@@ -1,6 +1,4 @@
-using Microsoft.Extensions.Logging.Abstractions;
 using Quorate.Hosting;
-using Quorate.Shell;
 using Quorate.Testing;
 
 namespace Quorate.Client.Tests.Groups;
@@ -66,27 +64,13 @@ public sealed class SharedConnectionTests
     {
         using var authority = new Authority();
         using var limit = new CancellationTokenSource(s_limit);
-        string ann = $"ann {UserLine.SecretOf("right")} read=* write=*\n",
+        string ann = $"ann {SecureMember.Secret} read=* write=*\n",
             audit = Path.Join(authority.Directory, "audit");
         string users = authority.Write("users", ann + "machine certificate read=* write=*\n");
-        await using var member = new QuorateMember(
-            new QuorateOptions
-            {
-                Data = Path.Join(authority.Directory, "data"),
-                Storage = "memory",
-                ZooKeeper = "127.0.0.1:0",
-                Users = users,
-                AuditLog = audit,
-                SecureClientPort = "0",
-                TlsCertificate = authority.Give("member"),
-                TlsAuthority = authority.File,
-                Groups = "orders=4",
-                MaxClientCnxns = 4,
-            },
-            NullLogger.Instance
+        await using var cluster = await SecureMember.StartAsync(authority, o =>
+            (o.Users, o.AuditLog, o.Groups, o.MaxClientCnxns) = (users, audit, "orders=4", 4)
         );
-        member.Start();
-        await member.Ready.WaitAsync(limit.Token);
+        var member = cluster[1];
         string secure = $"{member.SecureClients};tlsAuthority={authority.File};sessionTimeout=00:00:06";
         await using var byPassword = QuorateClient.Create($"{secure};tlsCertificate={authority.Give("other")};user=ann;password=right");
         await using var byCertificate = QuorateClient.Create($"{secure};tlsCertificate={authority.Give("machine")}");
@@ -95,18 +79,15 @@ public sealed class SharedConnectionTests
             await Task.WhenAll(Maps(client).Select(map => map.SetAsync(1, large, limit.Token)));
         foreach (var map in Maps(byCertificate))
             Assert.Equal(large, (await map.GetAsync(1, limit.Token))!.Value);
-        while (member.Metrics.Connections != 2)
-            await Task.Delay(10, limit.Token);
+        await Wait.UntilAsync(() => member.Metrics.Connections == 2);
 
         await File.WriteAllTextAsync(users, ann, limit.Token);
         await Task.WhenAll(
             Maps(byCertificate)
                 .Select(map =>
-                    Assert.ThrowsAsync<QuorateNotAllowedException>(async () =>
-                    {
-                        while (await map.CountAsync(limit.Token) == 1)
-                            await Task.Delay(20, limit.Token);
-                    })
+                    Assert.ThrowsAsync<QuorateNotAllowedException>(() =>
+                        Wait.UntilAsync(async () => await map.CountAsync(limit.Token) != 1)
+                    )
                 )
         );
         foreach (var map in Maps(byPassword))

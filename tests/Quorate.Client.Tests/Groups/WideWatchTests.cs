@@ -23,8 +23,7 @@ public sealed class WideWatchTests
 
         foreach (int[] keys in Enumerable.Range(0, Keys).Chunk(1_024))
             await Task.WhenAll(keys.Select(key => map.SetAsync(key, new byte[ValueBytes], limit.Token)));
-        while (follow.Parts.Count(static part => part.Backlog.IsPaused) < 256)
-            await Task.Delay(10, limit.Token);
+        await Wait.UntilAsync(() => follow.Parts.Count(static part => part.Backlog.IsPaused) >= 256);
         Assert.Equal(Keys, await map.CountAsync(limit.Token));
         Assert.InRange(follow.Parts.Sum(static part => part.Backlog.Bytes), 1 << 20, 2 << 20);
 

@@ -48,8 +48,7 @@ public class ClientServiceTests
         await client.ConnectAsync();
         var grant = await client.GetLock("a").AcquireAsync();
         await member.DisposeAsync();
-        while ((await health.CheckHealthAsync()).Status == HealthStatus.Healthy)
-            await Task.Delay(20);
+        await Wait.UntilAsync(async () => (await health.CheckHealthAsync()).Status != HealthStatus.Healthy);
         Assert.False(grant.IsHeld); // the grant is lost by the time the check fails
         var entry = (await health.CheckHealthAsync()).Entries["quorate"];
         Assert.Equal(HealthStatus.Unhealthy, entry.Status);

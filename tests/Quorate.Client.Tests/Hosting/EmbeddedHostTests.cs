@@ -1,9 +1,8 @@
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Diagnostics.HealthChecks;
 using Microsoft.Extensions.Hosting;
-using Microsoft.Extensions.Logging.Abstractions;
+using Microsoft.Extensions.Logging.Testing;
 using Quorate.Client.Tests.Connected;
-using Quorate.Commands;
 using Quorate.Shell;
 
 namespace Quorate.Client.Tests.Hosting;
@@ -12,8 +11,8 @@ namespace Quorate.Client.Tests.Hosting;
 public sealed class EmbeddedHostTests : IDisposable
 {
     private readonly CancellationTokenSource _timeout = new(TimeSpan.FromSeconds(60));
-    private readonly DirectoryInfo _data = Directory.CreateTempSubdirectory("quorate-client-tests-");
-    private readonly string _address = $"127.0.0.1:{PortClaims.Claim(1)}";
+    private readonly TemporaryDirectory _data = new();
+    private readonly string _address = $"127.0.0.1:{Ports.Free()}";
 
     [Fact]
     public async Task A_container_can_be_disposed_synchronously()
@@ -31,7 +30,7 @@ public sealed class EmbeddedHostTests : IDisposable
         for (int run = 0; run < 2; run++)
         {
             var builder = Hosts.With($"{_address};sessionTimeout=40s");
-            builder.Services.AddQuorate(o => (o.Data, o.ZooKeeper) = (_data.FullName, _address));
+            builder.Services.AddQuorate(o => (o.Data, o.ZooKeeper) = (_data.Path, _address));
             using var host = builder.Build();
             await host.Services.GetRequiredService<QuorateMember>().Serving.WaitAsync(_timeout.Token);
             await host.StartAsync(_timeout.Token);
@@ -46,19 +45,19 @@ public sealed class EmbeddedHostTests : IDisposable
     [Fact]
     public async Task A_session_in_a_wiped_cluster_is_valid_although_it_has_the_id_of_the_lost_one()
     {
-        using var log = new HeardLog();
-        var client = QuorateClient.Create(new QuorateClientOptions { ConnectionString = _address, LoggerFactory = log });
+        var log = new FakeLogCollector();
+        using var loggers = log.CreateLoggerFactory();
+        var client = QuorateClient.Create(new QuorateClientOptions { ConnectionString = _address, LoggerFactory = loggers });
         for (int run = 0; run < 2; run++)
         {
-            await using var member = new QuorateMember(new() { Storage = "memory", ZooKeeper = _address }, NullLogger.Instance);
-            member.Start();
+            await using var cluster = await EmbeddedCluster.StartAsync(1, o => (o.Storage, o.ZooKeeper) = ("memory", _address));
             await client.GetCounter("n").GetAsync(_timeout.Token);
             await (await client.GetLock("a").AcquireAsync(_timeout.Token)).DisposeAsync();
         }
         await client.DisposeAsync();
 
-        Assert.Contains(log.Lines, line => line.Event == 2007);
-        Assert.DoesNotContain(log.Lines, line => line.Text.Contains("the session timeout elapsed", StringComparison.Ordinal));
+        Assert.Contains(log.GetSnapshot(), line => line.Id == 2007);
+        Assert.DoesNotContain(log.Messages(), line => line.Contains("the session timeout elapsed", StringComparison.Ordinal));
     }
 
     [Fact]
@@ -106,7 +105,7 @@ public sealed class EmbeddedHostTests : IDisposable
     public void Dispose()
     {
         _timeout.Dispose();
-        _data.Delete(recursive: true);
+        _data.Dispose();
     }
 
     private sealed class Twice : CustomPrimitive<int, int>

@@ -113,17 +113,20 @@ public class LeaderServiceTests
     [Fact]
     public async Task A_lost_term_stops_the_service_and_the_next_term_starts_when_members_return()
     {
-        var member = new OneMemberForAWhile();
+        await using var cluster = await EmbeddedCluster.StartAsync(1, o =>
+        {
+            MemberFixture.Configure(o);
+            o.ZooKeeper = $"127.0.0.1:{Ports.Free()}";
+        });
         var events = new Events();
-        using var host = await StartAsync(await member.StartAsync() + ";sessionTimeout=00:00:00.6", events);
+        using var host = await StartAsync(cluster.ConnectionString + ";sessionTimeout=00:00:00.6", events);
         var (_, term) = await events.NextAsync();
-        await member.StopAsync();
+        await cluster[1].DisposeAsync();
         Assert.Equal(("ends", term), await events.NextAsync());
         Assert.Equal(("disposed", term), await events.NextAsync());
-        await member.StartAsync();
+        cluster.Start(cluster[1].Options); // without a disk, this is a new cluster
         Assert.Equal("begins", (await events.NextAsync()).What);
         await host.StopAsync();
-        await member.StopAsync();
     }
 
     [Fact]

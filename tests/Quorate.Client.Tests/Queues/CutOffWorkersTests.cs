@@ -23,8 +23,7 @@ public class CutOffWorkersTests(MemberFixture member) : IClassFixture<MemberFixt
         await Task.WhenAll(Enumerable.Range(0, Items).Select(i => queue.AddAsync(i)));
         using var stop = new CancellationTokenSource();
         var workers = Enumerable.Range(0, Workers).Select(i => WorkAsync(new Random(i), stop.Token)).ToArray();
-        for (var until = DateTime.UtcNow.AddMinutes(1); await queue.CountAsync() > 0 && DateTime.UtcNow < until; )
-            await Task.Delay(20);
+        await Wait.UntilAsync(async () => await queue.CountAsync() == 0);
         await stop.CancelAsync();
         await Task.WhenAll(workers);
         Assert.Equal((0, 0), (await queue.CountAsync(), await queue.DeadLetters.CountAsync()));

@@ -7,11 +7,7 @@ public class LogTests(MemberFixture member) : IClassFixture<MemberFixture>
 {
     private static readonly TimeSpan s_timeout = TimeSpan.FromSeconds(30);
 
-    private static async Task<T> Next<T>(IAsyncEnumerator<T> from)
-    {
-        Assert.True(await from.MoveNextAsync().AsTask().WaitAsync(s_timeout));
-        return from.Current;
-    }
+    private static Task<T> Next<T>(IAsyncEnumerator<T> stream) => stream.NextAsync().WaitAsync(s_timeout);
 
     [Fact]
     public async Task A_log_is_read_from_any_position_and_then_follows_appends()

@@ -1,3 +1,4 @@
+using Microsoft.Extensions.Logging.Testing;
 using Quorate.Client.Tests.Connected;
 
 namespace Quorate.Client.Tests.Queues;
@@ -91,8 +92,11 @@ public class WorkQueueTests(MemberFixture member) : IClassFixture<MemberFixture>
     [Fact]
     public async Task An_item_that_fails_too_often_becomes_a_dead_letter_and_can_be_retried()
     {
-        using var log = new HeardLog();
-        await using var client = QuorateClient.Create(new QuorateClientOptions { ConnectionString = member.Address, LoggerFactory = log });
+        var log = new FakeLogCollector();
+        using var loggers = log.CreateLoggerFactory();
+        await using var client = QuorateClient.Create(
+            new QuorateClientOptions { ConnectionString = member.Address, LoggerFactory = loggers }
+        );
         var queue = client.GetWorkQueue<byte[]>("dead", s_twoQuickAttempts);
         byte[] large = new byte[100_000];
         large[^1] = 9;
@@ -105,7 +109,10 @@ public class WorkQueueTests(MemberFixture member) : IClassFixture<MemberFixture>
         }
         Assert.Equal((0, 1), (await queue.CountAsync(), await queue.DeadLetters.CountAsync()));
         var dead = await queue.DeadLetters.TakeAsync().WaitAsync(s_timeout);
-        Assert.Contains((2004, $"item {dead.Id} of the WorkQueue \"dead\" was moved to the dead-letter queue after attempt 2"), log.Lines);
+        Assert.Contains(
+            (2004, $"item {dead.Id} of the WorkQueue \"dead\" was moved to the dead-letter queue after attempt 2"),
+            log.GetSnapshot().Select(line => (line.Id.Id, line.Message))
+        );
         Assert.Equal(large, dead.Value);
         await dead.RetryAsync(TimeSpan.FromMilliseconds(1));
         await using var again = await queue.TakeAsync().WaitAsync(s_timeout);

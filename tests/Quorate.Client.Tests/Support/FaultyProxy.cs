@@ -45,15 +45,14 @@ internal sealed class FaultyProxy : IAsyncDisposable
     }
 
     /// <summary>Waits until a client is connected, and cuts the connection.</summary>
-    public async Task CutAgainAsync()
+    public Task CutAgainAsync()
     {
-        for (int before = Cuts; ; )
+        int before = Cuts;
+        return Wait.UntilAsync(() =>
         {
             Cut();
-            if (Cuts > before)
-                return;
-            await Task.Delay(1);
-        }
+            return Cuts > before;
+        });
     }
 
     public async ValueTask DisposeAsync()

@@ -1,37 +1,24 @@
-using Microsoft.Extensions.Logging.Abstractions;
 using Quorate.Hosting;
 using Quorate.Shell;
 
 namespace Quorate.Client.Tests.Support;
 
-/// <summary>A real member in this process, without a disk, on a free port. Sessions may be as short as half a second.</summary>
+/// <summary>Runs one member in memory for the tests of a class. Its sessions may be as short as half a second.</summary>
 public sealed class MemberFixture : IAsyncLifetime
 {
-    private readonly QuorateMember _member = new(
-        new()
-        {
-            Storage = "memory",
-            ZooKeeper = "127.0.0.1:0",
-            TickTime = 1000,
-            MinSessionTimeout = 500,
-        },
-        NullLogger.Instance
-    );
+    private readonly EmbeddedCluster _cluster = EmbeddedCluster.Create(1, Configure);
 
-    public string Address => _member.ZooKeeper;
+    public string Address => _cluster[1].ZooKeeper;
 
-    internal MemberMetrics Figures => _member.Metrics;
+    internal MemberMetrics Metrics => _cluster[1].Metrics;
 
-    public QuorateClient Connect(double seconds = 10) =>
-        QuorateClient.Create(new QuorateClientOptions { ConnectionString = Address, SessionTimeout = TimeSpan.FromSeconds(seconds) });
+    /// <summary>Selects storage in memory, and allows short sessions.</summary>
+    public static void Configure(QuorateOptions options) =>
+        (options.Storage, options.TickTime, options.MinSessionTimeout) = ("memory", 1000, 500);
 
-    public async Task InitializeAsync()
-    {
-        _member.Start();
-        await _member.Serving;
-    }
+    public QuorateClient Connect(double seconds = 10) => _cluster.Connect(o => o.SessionTimeout = TimeSpan.FromSeconds(seconds));
 
-    public Task StopAsync() => _member.StopAsync();
+    public Task InitializeAsync() => _cluster.StartAllAsync();
 
-    public async Task DisposeAsync() => await _member.DisposeAsync();
+    public async Task DisposeAsync() => await _cluster.DisposeAsync();
 }

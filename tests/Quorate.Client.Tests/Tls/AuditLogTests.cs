@@ -31,22 +31,25 @@ public sealed class AuditLogTests : IEventLog, IDisposable
         File.Delete(file);
         Directory.CreateDirectory(file); // simulates a full disk: the file cannot be written for a while
         log.Changed(new AuditedChange("ann", "", "create", "/a", IAudit.Done, 1));
-        while (LogLines().Length == 0)
-            await Task.Delay(5);
+        await Wait.UntilAsync(() => LogLines().Length != 0);
         log.Changed(new AuditedChange("ann", "", "create", "/b", IAudit.Done, 2));
         Directory.Delete(file);
-        while (LogLines().Length == 1)
+        await Wait.UntilAsync(() =>
         {
             log.Changed(new AuditedChange("ann", "", "create", "/c", IAudit.Done, 3));
-            await Task.Delay(5);
-        }
+            return LogLines().Length > 1;
+        });
         await log.EndAsync();
         Assert.StartsWith(
             "the audit log cannot be written, so changes continue without being audited: ",
             LogLines()[0],
             StringComparison.Ordinal
         );
-        Assert.StartsWith("the audit log is being written again; changes that were not recorded: ", LogLines()[1], StringComparison.Ordinal);
+        Assert.StartsWith(
+            "the audit log is being written again; changes that were not recorded: ",
+            LogLines()[1],
+            StringComparison.Ordinal
+        );
         Assert.Equal(2, LogLines().Length);
         Assert.Contains("\"name\":\"/c\"", File.ReadAllText(file), StringComparison.Ordinal);
     }

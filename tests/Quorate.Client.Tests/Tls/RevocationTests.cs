@@ -1,6 +1,4 @@
-using Microsoft.Extensions.Logging.Abstractions;
 using Quorate.Hosting;
-using Quorate.Shell;
 
 namespace Quorate.Client.Tests.Tls;
 
@@ -14,13 +12,13 @@ public sealed class RevocationTests
     public async Task A_removed_user_loses_its_lock_before_it_passes_on_and_a_narrowed_user_loses_only_its_follow()
     {
         using var authority = new Authority();
-        string secret = UserLine.SecretOf("right"),
+        string secret = SecureMember.Secret,
             others = "anyone - read=* write=* hold=*\n";
         string file = authority.Write("users", $"{others}ann {secret} hold=*\nbob {secret} read=* hold=*\n");
-        await using var member = await StartAsync(authority, file);
-        await using var ann = QuorateClient.Create(member.ZooKeeper + ";user=ann;password=right;sessionTimeout=00:00:04");
-        await using var bob = QuorateClient.Create(member.ZooKeeper + ";user=bob;password=right;sessionTimeout=00:00:30");
-        await using var anyone = QuorateClient.Create(member.ZooKeeper);
+        await using var cluster = await SecureMember.StartAsync(authority, o => o.Users = file);
+        await using var ann = QuorateClient.Create(cluster.ConnectionString + ";user=ann;password=right;sessionTimeout=00:00:04");
+        await using var bob = QuorateClient.Create(cluster.ConnectionString + ";user=bob;password=right;sessionTimeout=00:00:30");
+        await using var anyone = QuorateClient.Create(cluster.ConnectionString);
         using var limit = new CancellationTokenSource(s_limit);
         await using var ofAnn = await ann.GetLock("a").AcquireAsync(limit.Token);
         await using var ofBob = await bob.GetLock("b").AcquireAsync(limit.Token);
@@ -43,14 +41,14 @@ public sealed class RevocationTests
     public async Task A_removed_certificate_user_cannot_keep_its_lock_or_its_entry_as_anyone()
     {
         using var authority = new Authority();
-        string others = $"anyone - read=* hold=open\nann {UserLine.SecretOf("right")} read=* hold=*\n";
+        string others = $"anyone - read=* hold=open\nann {SecureMember.Secret} read=* hold=*\n";
         string file = authority.Write("users", $"{others}machine certificate write=* read=* hold=*\n");
-        await using var member = await StartAsync(authority, file);
-        string secure = $"{member.SecureClients};tlsAuthority={authority.File};tlsCertificate={authority.Give("machine")}";
+        await using var cluster = await SecureMember.StartAsync(authority, o => o.Users = file);
+        string secure = $"{cluster[1].SecureClients};tlsAuthority={authority.File};tlsCertificate={authority.Give("machine")}";
         await using var holder = QuorateClient.Create(secure + ";sessionTimeout=00:00:06");
         await using var writer = QuorateClient.Create(secure + ";sessionTimeout=00:00:06");
         await using var modest = QuorateClient.Create(secure + ";sessionTimeout=00:00:30");
-        await using var ann = QuorateClient.Create(member.ZooKeeper + ";user=ann;password=right");
+        await using var ann = QuorateClient.Create(cluster.ConnectionString + ";user=ann;password=right");
         using var limit = new CancellationTokenSource(s_limit);
         await using var closed = await holder.GetLock("closed").AcquireAsync(limit.Token);
         await using var open = await modest.GetLock("open").AcquireAsync(limit.Token);
@@ -60,8 +58,7 @@ public sealed class RevocationTests
 
         await using (await ann.GetLock("closed").AcquireAsync(limit.Token))
             Assert.False(closed.IsHeld);
-        while (await ann.GetMap<string, string>("hosts").GetAsync("k", limit.Token) is not null)
-            await Task.Delay(50, limit.Token);
+        await Wait.UntilAsync(async () => await ann.GetMap<string, string>("hosts").GetAsync("k", limit.Token) is null);
         Assert.Null(await holder.GetMap<string, string>("hosts").GetAsync("k", limit.Token)); // it continues in a new session
         Assert.True(open.IsHeld);
     }
@@ -71,19 +68,18 @@ public sealed class RevocationTests
     {
         using var authority = new Authority();
         string others = "anyone - read=*\n",
-            file = authority.Write("users", $"{others}ann {UserLine.SecretOf("right")} write=*\n");
-        await using var member = await StartAsync(authority, file);
-        await using var proxy = new Connected.FaultyProxy(member.ZooKeeper);
+            file = authority.Write("users", $"{others}ann {SecureMember.Secret} write=*\n");
+        await using var cluster = await SecureMember.StartAsync(authority, o => o.Users = file);
+        await using var proxy = new FaultyProxy(cluster.ConnectionString);
         await using var ann = QuorateClient.Create(proxy.Address + ";user=ann;password=right;sessionTimeout=00:00:40");
-        await using var anyone = QuorateClient.Create(member.ZooKeeper);
+        await using var anyone = QuorateClient.Create(cluster.ConnectionString);
         using var limit = new CancellationTokenSource(s_limit);
         await ann.ConnectAsync(limit.Token);
 
         proxy.DropsAnswers = true;
         var write = ann.GetMap<int, int>("orders").SetAsync(1, 1, limit.Token);
         var registration = ann.GetMap<int, int>("orders").RegisterAsync(2, 2, limit.Token);
-        while (await anyone.GetMap<int, int>("orders").CountAsync(limit.Token) < 2)
-            await Task.Delay(10, limit.Token);
+        await Wait.UntilAsync(async () => await anyone.GetMap<int, int>("orders").CountAsync(limit.Token) >= 2);
         await File.WriteAllTextAsync(file, others);
         proxy.DropsAnswers = false;
 
@@ -95,10 +91,10 @@ public sealed class RevocationTests
     public async Task The_follows_and_watches_of_a_removed_user_end_with_an_error()
     {
         using var authority = new Authority();
-        string secret = UserLine.SecretOf("right"),
+        string secret = SecureMember.Secret,
             file = authority.Write("users", $"ann {secret} read=* write=*\n");
-        await using var member = await StartAsync(authority, file);
-        await using var ann = QuorateClient.Create(member.ZooKeeper + ";user=ann;password=right");
+        await using var cluster = await SecureMember.StartAsync(authority, o => o.Users = file);
+        await using var ann = QuorateClient.Create(cluster.ConnectionString + ";user=ann;password=right");
         using var limit = new CancellationTokenSource(s_limit);
         var (map, log) = (ann.GetMap<string, string>("orders"), ann.GetLog<string>("events"));
         await map.SetAsync("k", "v");
@@ -119,10 +115,10 @@ public sealed class RevocationTests
     public async Task The_waiting_calls_of_a_removed_user_do_not_report_that_nothing_happened()
     {
         using var authority = new Authority();
-        string secret = UserLine.SecretOf("right"),
+        string secret = SecureMember.Secret,
             file = authority.Write("users", $"ann {secret} read=* write=*\n");
-        await using var member = await StartAsync(authority, file);
-        await using var ann = QuorateClient.Create(member.ZooKeeper + ";user=ann;password=right");
+        await using var cluster = await SecureMember.StartAsync(authority, o => o.Users = file);
+        await using var ann = QuorateClient.Create(cluster.ConnectionString + ";user=ann;password=right");
         using var limit = new CancellationTokenSource(s_limit);
         var full = ann.GetQueue<int>("full", capacity: 1);
         await full.EnqueueAsync(1, limit.Token);
@@ -139,12 +135,12 @@ public sealed class RevocationTests
     public async Task The_waiting_calls_of_a_user_that_keeps_only_read_permission_are_withdrawn()
     {
         using var authority = new Authority();
-        string secret = UserLine.SecretOf("right"),
+        string secret = SecureMember.Secret,
             others = "anyone - read=* write=* hold=*\n";
         string file = authority.Write("users", $"{others}ann {secret} read=* write=* hold=*\n");
-        await using var member = await StartAsync(authority, file);
-        await using var ann = QuorateClient.Create(member.ZooKeeper + ";user=ann;password=right");
-        await using var anyone = QuorateClient.Create(member.ZooKeeper);
+        await using var cluster = await SecureMember.StartAsync(authority, o => o.Users = file);
+        await using var ann = QuorateClient.Create(cluster.ConnectionString + ";user=ann;password=right");
+        await using var anyone = QuorateClient.Create(cluster.ConnectionString);
         using var limit = new CancellationTokenSource(s_limit);
         await using var held = await anyone.GetLock("w").AcquireAsync(limit.Token);
         await using var leads = await anyone.GetElection("w").CampaignAsync(cancellationToken: limit.Token);
@@ -171,12 +167,12 @@ public sealed class RevocationTests
     public async Task A_user_that_lost_its_permission_can_remove_its_registered_entry_and_no_other()
     {
         using var authority = new Authority();
-        string secret = UserLine.SecretOf("right"),
+        string secret = SecureMember.Secret,
             others = "anyone - read=* write=*\n";
         string file = authority.Write("users", $"{others}ann {secret} read=* write=*\n");
-        await using var member = await StartAsync(authority, file);
-        await using var ann = QuorateClient.Create(member.ZooKeeper + ";user=ann;password=right;sessionTimeout=00:00:30");
-        await using var anyone = QuorateClient.Create(member.ZooKeeper + ";sessionTimeout=00:00:30");
+        await using var cluster = await SecureMember.StartAsync(authority, o => o.Users = file);
+        await using var ann = QuorateClient.Create(cluster.ConnectionString + ";user=ann;password=right;sessionTimeout=00:00:30");
+        await using var anyone = QuorateClient.Create(cluster.ConnectionString + ";sessionTimeout=00:00:30");
         using var limit = new CancellationTokenSource(s_limit);
         var (ofAnn, hosts) = (ann.GetMap<string, string>("hosts"), anyone.GetMap<string, string>("hosts"));
         var own = await ofAnn.RegisterAsync("own", "v", limit.Token);
@@ -189,8 +185,7 @@ public sealed class RevocationTests
         long version = (await hosts.GetAsync("foreign", limit.Token))!.Version;
         await Assert.ThrowsAsync<QuorateNotAllowedException>(() => ofAnn.TryRemoveAsync("foreign", version, limit.Token));
         await own.DisposeAsync();
-        while (await hosts.GetAsync("own", limit.Token) is not null)
-            await Task.Delay(50, limit.Token);
+        await Wait.UntilAsync(async () => await hosts.GetAsync("own", limit.Token) is null);
     }
 
     private static Task<QuorateNotAllowedException> EndsNotAllowedAsync<T>(IAsyncEnumerator<T> stream) =>
@@ -198,24 +193,4 @@ public sealed class RevocationTests
         {
             while (await stream.MoveNextAsync()) { }
         });
-
-    private static async Task<QuorateMember> StartAsync(Authority authority, string users)
-    {
-        var member = new QuorateMember(
-            new QuorateOptions
-            {
-                Data = Path.Join(authority.Directory, "data"),
-                Storage = "memory",
-                ZooKeeper = "127.0.0.1:0",
-                Users = users,
-                SecureClientPort = "0",
-                TlsCertificate = authority.Give("member"),
-                TlsAuthority = authority.File,
-            },
-            NullLogger.Instance
-        );
-        member.Start();
-        await member.Serving.WaitAsync(s_limit);
-        return member;
-    }
 }

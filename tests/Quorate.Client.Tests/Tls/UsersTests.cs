@@ -1,4 +1,3 @@
-using Microsoft.Extensions.Logging.Abstractions;
 using Quorate.Hosting;
 using Quorate.Shell;
 using Quorate.Typed;
@@ -8,9 +7,9 @@ namespace Quorate.Client.Tests.Tls;
 /// <summary>Tests the authentication and the permissions of typed clients against a real member.</summary>
 public sealed class UsersTests : IAsyncLifetime
 {
-    private static readonly string s_secret = UserLine.SecretOf("right");
+    private static readonly string s_secret = SecureMember.Secret;
     private readonly Authority _authority = new();
-    private QuorateMember _member = null!;
+    private EmbeddedCluster _cluster = null!;
     private string _file = "";
 
     public async Task InitializeAsync()
@@ -20,27 +19,14 @@ public sealed class UsersTests : IAsyncLifetime
             $"# comments stay\nann {s_secret} read=orders write=orders hold=jobs\nmachine certificate read=*\n"
                 + $"admin {s_secret} read=* write=* hold=*\nreport {s_secret} read=*\nintake {s_secret} write=orders hold=jobs\n"
         );
-        _member = new QuorateMember(
-            new QuorateOptions
-            {
-                Data = Path.Join(_authority.Directory, "data"),
-                Storage = "memory",
-                ZooKeeper = "127.0.0.1:0",
-                SecureClientPort = "0",
-                TlsCertificate = _authority.Give("member"),
-                TlsAuthority = _authority.File,
-                Users = _file,
-                AuditLog = Path.Join(_authority.Directory, "audit"),
-            },
-            NullLogger.Instance
+        _cluster = await SecureMember.StartAsync(_authority, o =>
+            (o.Users, o.AuditLog) = (_file, Path.Join(_authority.Directory, "audit"))
         );
-        _member.Start();
-        await _member.Serving.WaitAsync(TimeSpan.FromSeconds(30));
     }
 
     public async Task DisposeAsync()
     {
-        await _member.DisposeAsync();
+        await _cluster.DisposeAsync();
         _authority.Dispose();
     }
 
@@ -49,9 +35,9 @@ public sealed class UsersTests : IAsyncLifetime
     [Fact]
     public async Task A_user_lists_only_readable_primitives_and_deletes_only_writable_ones()
     {
-        await using var admin = QuorateClient.Create(_member.ZooKeeper + ";user=admin;password=right");
-        await using var ann = QuorateClient.Create(_member.ZooKeeper + ";user=ann;password=right");
-        await using var intake = QuorateClient.Create(_member.ZooKeeper + ";user=intake;password=right");
+        await using var admin = QuorateClient.Create(_cluster.ConnectionString + ";user=admin;password=right");
+        await using var ann = QuorateClient.Create(_cluster.ConnectionString + ";user=ann;password=right");
+        await using var intake = QuorateClient.Create(_cluster.ConnectionString + ";user=intake;password=right");
         await admin.Groups.CreateAsync("g", new QuorateGroupOptions { Protocol = "gossip" });
         foreach (string name in new[] { "jobs", "orders-1", "prices" })
             await Task.WhenAll(admin.GetCounter(name).AddAsync(1), admin.GetGossip("g").GetCounter(name).AddAsync(1));
@@ -68,7 +54,7 @@ public sealed class UsersTests : IAsyncLifetime
     [Fact]
     public async Task A_user_can_do_what_its_permissions_allow_and_errors_name_the_missing_permission()
     {
-        await using var ann = QuorateClient.Create(_member.ZooKeeper + ";user=ann;password=right");
+        await using var ann = QuorateClient.Create(_cluster.ConnectionString + ";user=ann;password=right");
         await ann.GetMap<string, string>("orders-2").SetAsync("k", "v");
         Assert.Equal("v", (await ann.GetMap<string, string>("orders-2").GetAsync("k"))!.Value);
         await using (await ann.GetLock("jobs").AcquireAsync()) { }
@@ -104,25 +90,16 @@ public sealed class UsersTests : IAsyncLifetime
 
         // The member reloads the file, and applies it to the connected client.
         await File.WriteAllTextAsync(_file, $"ann {s_secret} read=prices\n");
-        while (true)
-        {
-            try
-            {
-                Assert.Null(await ann.GetMap<string, string>("prices").GetAsync("k"));
-                break;
-            }
-            catch (QuorateNotAllowedException)
-            {
-                await Task.Delay(10);
-            }
-        }
+        var prices = ann.GetMap<string, string>("prices");
+        await Wait.UntilAsync(async () => await Record.ExceptionAsync(() => prices.GetAsync("k")) is not QuorateNotAllowedException);
+        Assert.Null(await prices.GetAsync("k"));
         await Refusal(() => ann.GetMap<string, string>("orders").SetAsync("k", "v"));
     }
 
     [Fact]
     public async Task A_write_only_user_cannot_learn_a_stored_counter_or_entry()
     {
-        await using var intake = QuorateClient.Create(_member.ZooKeeper + ";user=intake;password=right");
+        await using var intake = QuorateClient.Create(_cluster.ConnectionString + ";user=intake;password=right");
         var (counters, map) = (intake.GetCounterMap<string>("orders"), intake.GetMap<string, int>("orders"));
         await counters.SetAsync("k", 1);
         Assert.False(await counters.SetIfAbsentAsync("k", 2));
@@ -138,7 +115,7 @@ public sealed class UsersTests : IAsyncLifetime
     [Fact]
     public async Task A_transaction_needs_permission_for_each_of_its_parts()
     {
-        await using var ann = QuorateClient.Create(_member.ZooKeeper + ";user=ann;password=right");
+        await using var ann = QuorateClient.Create(_cluster.ConnectionString + ";user=ann;password=right");
         Task<bool> Write(string first, string second) =>
             ann.TransactAsync(
                 (transaction, _) =>
@@ -150,7 +127,7 @@ public sealed class UsersTests : IAsyncLifetime
             );
         Assert.True(await Write("orders", "orders-2"));
         Assert.Equal("user ann does not have permission to write map \"prices\"", await Refusal(() => Write("orders", "prices")));
-        await _member.StopAsync(); // flushes the audit log
+        await _cluster[1].StopAsync(); // flushes the audit log
         string[] lines = await File.ReadAllLinesAsync(Path.Join(_authority.Directory, "audit"));
         Assert.Contains(
             "\"what\":\"transaction run\",\"name\":\"orders, orders-2\",\"outcome\":\"done\"",
@@ -164,8 +141,8 @@ public sealed class UsersTests : IAsyncLifetime
     public async Task A_read_only_user_runs_a_transaction_across_partitions()
     {
         using var stop = new CancellationTokenSource(TimeSpan.FromSeconds(60));
-        await using var admin = QuorateClient.Create(_member.ZooKeeper + ";user=admin;password=right");
-        await using var report = QuorateClient.Create(_member.ZooKeeper + ";user=report;password=right");
+        await using var admin = QuorateClient.Create(_cluster.ConnectionString + ";user=admin;password=right");
+        await using var report = QuorateClient.Create(_cluster.ConnectionString + ";user=report;password=right");
         await admin.Groups.CreateAsync("far", new QuorateGroupOptions { Partitions = 1 }, stop.Token);
         await admin.GetCounter("n").AddAsync(1, stop.Token);
         await admin.GetGroup("far").GetCounter("n").AddAsync(2, stop.Token);
@@ -191,7 +168,7 @@ public sealed class UsersTests : IAsyncLifetime
     [Fact]
     public async Task A_user_without_read_permission_writes_one_entry_through_a_fenced_and_a_plain_view()
     {
-        await using var intake = QuorateClient.Create(_member.ZooKeeper + ";user=intake;password=right");
+        await using var intake = QuorateClient.Create(_cluster.ConnectionString + ";user=intake;password=right");
         await using var grant = await intake.GetLock("jobs").AcquireAsync();
         var orders = intake.GetMap<string, int>("orders");
         await intake.TransactAsync(
@@ -202,7 +179,7 @@ public sealed class UsersTests : IAsyncLifetime
                 return Task.FromResult(true);
             }
         );
-        await using var report = QuorateClient.Create(_member.ZooKeeper + ";user=report;password=right");
+        await using var report = QuorateClient.Create(_cluster.ConnectionString + ";user=report;password=right");
         Assert.Equal(2, await report.GetMap<string, int>("orders").GetValueOrDefaultAsync("k"));
     }
 
@@ -210,14 +187,14 @@ public sealed class UsersTests : IAsyncLifetime
     public async Task A_registration_with_a_cancellation_token_reports_a_refused_login()
     {
         using var stop = new CancellationTokenSource(TimeSpan.FromSeconds(60));
-        await using var ann = QuorateClient.Create(_member.ZooKeeper + ";user=ann;password=wrong");
+        await using var ann = QuorateClient.Create(_cluster.ConnectionString + ";user=ann;password=wrong");
         await Assert.ThrowsAsync<QuorateNotAllowedException>(() => ann.GetMap<int, int>("orders").RegisterAsync(1, 1, stop.Token));
     }
 
     [Fact]
     public async Task The_quick_topic_of_a_group_is_permitted_by_its_name_with_the_group()
     {
-        await using var ann = QuorateClient.Create(_member.ZooKeeper + ";user=ann;password=right");
+        await using var ann = QuorateClient.Create(_cluster.ConnectionString + ";user=ann;password=right");
         var topic = ann.GetGroup("far").GetTopic<int>("orders", TopicKind.Quick);
         Assert.Equal("far/orders", topic.Name);
         Assert.Equal("user ann does not have permission to write topic \"far/orders\"", await Refusal(() => topic.PublishAsync(1)));
@@ -228,7 +205,7 @@ public sealed class UsersTests : IAsyncLifetime
     {
         using var stop = new CancellationTokenSource(TimeSpan.FromSeconds(60));
         string id;
-        await using (var admin = QuorateClient.Create(_member.ZooKeeper + ";user=admin;password=right"))
+        await using (var admin = QuorateClient.Create(_cluster.ConnectionString + ";user=admin;password=right"))
         {
             await admin.Groups.CreateAsync("far", new QuorateGroupOptions { Partitions = 1 }, stop.Token);
             id = await admin.TransactAsync(
@@ -241,7 +218,7 @@ public sealed class UsersTests : IAsyncLifetime
                 stop.Token
             );
         }
-        await _member.StopAsync(); // flushes the audit log
+        await _cluster[1].StopAsync(); // flushes the audit log
         string lines = await File.ReadAllTextAsync(Path.Join(_authority.Directory, "audit"));
         string done = "\"outcome\":\"done\",\"zxid\":\"0x[0-9a-f]+\"",
             end = $"\"transaction\":\"{id[..id.LastIndexOf('-')]}\"}}";
@@ -253,13 +230,13 @@ public sealed class UsersTests : IAsyncLifetime
     public async Task The_mark_of_a_fence_from_another_partition_is_audited_as_done()
     {
         using var stop = new CancellationTokenSource(TimeSpan.FromSeconds(60));
-        await using (var admin = QuorateClient.Create(_member.ZooKeeper + ";user=admin;password=right"))
+        await using (var admin = QuorateClient.Create(_cluster.ConnectionString + ";user=admin;password=right"))
         {
             await admin.Groups.CreateAsync("far", new QuorateGroupOptions { Partitions = 1 }, stop.Token);
             await using var grant = await admin.GetGroup("far").GetLock("night").AcquireAsync(stop.Token);
             Assert.Null(await admin.GetMap<string, string>("orders").FencedBy(grant).GetAsync("k", stop.Token));
         }
-        await _member.StopAsync(); // flushes the audit log
+        await _cluster[1].StopAsync(); // flushes the audit log
         string lines = await File.ReadAllTextAsync(Path.Join(_authority.Directory, "audit"));
         Assert.Contains("\"what\":\"map mark\",\"name\":\"orders\",\"outcome\":\"done\",\"zxid\"", lines, StringComparison.Ordinal);
         Assert.DoesNotContain("unconfirmed", lines, StringComparison.Ordinal);
@@ -271,7 +248,7 @@ public sealed class UsersTests : IAsyncLifetime
     [InlineData(";user=bob;password=right", "the user does not exist or the password is wrong: bob")]
     public async Task A_failed_login_is_reported_at_once_even_to_calls_that_would_wait_indefinitely(string options, string message)
     {
-        await using var client = QuorateClient.Create(_member.ZooKeeper + options);
+        await using var client = QuorateClient.Create(_cluster.ConnectionString + options);
         using var cancellation = new CancellationTokenSource();
         Assert.Equal(message, await Refusal(() => client.GetLock("jobs").AcquireAsync(cancellation.Token)));
         Assert.Equal(message, await Refusal(() => client.GetMap<string, string>("orders").SetAsync("k", "v", cancellation.Token)));
@@ -280,12 +257,12 @@ public sealed class UsersTests : IAsyncLifetime
     [Fact]
     public async Task The_audit_log_records_the_user_and_the_change()
     {
-        await using (var ann = QuorateClient.Create(_member.ZooKeeper + ";user=ann;password=right"))
+        await using (var ann = QuorateClient.Create(_cluster.ConnectionString + ";user=ann;password=right"))
         {
             await ann.GetMap<string, string>("orders").SetAsync("k", "v");
             await Refusal(() => ann.GetMap<string, string>("prices").SetAsync("k", "v"));
         }
-        await _member.StopAsync(); // flushes the audit log
+        await _cluster[1].StopAsync(); // flushes the audit log
         string[] lines = await File.ReadAllLinesAsync(Path.Join(_authority.Directory, "audit"));
         Assert.Equal(2, lines.Length);
         Assert.Contains("\"who\":\"ann\"", lines[0], StringComparison.Ordinal);
@@ -305,7 +282,7 @@ public sealed class UsersTests : IAsyncLifetime
     public async Task A_certificate_names_its_user()
     {
         string own = _authority.Give("machine");
-        await using var client = QuorateClient.Create($"{_member.SecureClients};tlsAuthority={_authority.File};tlsCertificate={own}");
+        await using var client = QuorateClient.Create($"{_cluster[1].SecureClients};tlsAuthority={_authority.File};tlsCertificate={own}");
         Assert.Null(await client.GetMap<string, string>("any").GetAsync("k"));
         Assert.Equal(
             "user machine does not have permission to write map \"any\"",

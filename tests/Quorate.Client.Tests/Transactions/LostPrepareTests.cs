@@ -31,8 +31,7 @@ public class LostPrepareTests(MemberFixture member) : IClassFixture<MemberFixtur
             },
             end.Token
         );
-        while (cluster.DroppedAnswers == 0)
-            await Task.Delay(1, end.Token);
+        await Wait.UntilAsync(() => cluster.DroppedAnswers != 0);
 
         cluster.Refuse(Partition, HandshakeResult.UnknownSession);
 

@@ -1,24 +1,22 @@
-using System.Collections.Concurrent;
+using System.Runtime.CompilerServices;
 using System.Text;
-using Microsoft.Extensions.Logging;
-using Quorate.Commands;
 using Quorate.Shell;
 using Quorate.TestKit.Jute;
 
 namespace Quorate.Cli.Tests.Ensembles;
 
-/// <summary>Runs members in this process that are configured by server lines.</summary>
-internal sealed class TestEnsemble(Action<QuorateOptions>? configure = null) : ILogger, IAsyncDisposable
+/// <summary>Runs embedded members that are configured by ZooKeeper's server lines, and opens sessions at them.</summary>
+internal sealed class ServerLineCluster(Action<QuorateOptions>? configure = null) : IAsyncDisposable
 {
     public const string Node = "/zookeeper/config";
     public const int Reconfig = 16;
 
-    private readonly TemporaryDirectory _directory = new();
+    private readonly EmbeddedCluster _cluster = new();
     private readonly Dictionary<long, int> _ports = [];
     private readonly Dictionary<long, QuorateMember> _members = [];
     private readonly List<RawSession> _sessions = [];
 
-    public ConcurrentQueue<string> Lines { get; } = new();
+    public IReadOnlyList<string> LogMessages => _cluster.Log.Messages();
 
     public QuorateMember this[long id] => _members[id];
 
@@ -50,7 +48,8 @@ internal sealed class TestEnsemble(Action<QuorateOptions>? configure = null) : I
     {
         var options = new QuorateOptions
         {
-            Data = Path.Join(_directory.Path, $"{id}"),
+            Data = _cluster.PathOf($"{id}"),
+            SegmentBytes = 32 * 1024 * 1024,
             ZooKeeper = $"127.0.0.1:{PortOf(id)}",
             SuperDigest = Quorate.ZooKeeper.ZooKeeperConnection.DigestOf("super:test"),
             Compatibility =
@@ -63,7 +62,7 @@ internal sealed class TestEnsemble(Action<QuorateOptions>? configure = null) : I
         Assert.Null(EnsembleSettings.Apply(options, listenOnAllAddresses: false));
         options.Peer = $"127.0.0.1:{PortOf(id) + 1}";
         configure?.Invoke(options);
-        (_members[id] = new QuorateMember(options, this)).Start();
+        _members[id] = _cluster.Start(options);
     }
 
     public async Task StopAsync(long id)
@@ -74,7 +73,7 @@ internal sealed class TestEnsemble(Action<QuorateOptions>? configure = null) : I
 
     public async Task<RawSession> ConnectAsync(long id, bool isSuper = true)
     {
-        await UntilAsync(() => this[id].IsServing);
+        await _cluster.WaitUntilServingAsync(this[id]);
         var session = new RawSession(PortOf(id), timeOut: 30_000);
         _sessions.Add(session);
         if (isSuper)
@@ -82,46 +81,26 @@ internal sealed class TestEnsemble(Action<QuorateOptions>? configure = null) : I
         return session;
     }
 
-    public string Ask(long id, string word)
+    public string FourLetterWord(long id, string word)
     {
         using var connection = new RawConnection(PortOf(id));
         connection.Send(Encoding.ASCII.GetBytes(word));
         return Encoding.UTF8.GetString(connection.ReadToEnd());
     }
 
-    public bool HasMode(long id, string mode) => Ask(id, "srvr").Contains("Mode: " + mode, StringComparison.Ordinal);
+    public bool HasMode(long id, string mode) => FourLetterWord(id, "srvr").Contains("Mode: " + mode, StringComparison.Ordinal);
 
-    public Task UntilAsync(Func<bool> condition) => UntilAsync(() => Task.FromResult(condition()));
+    public Task WaitUntilAsync(Func<bool> condition, [CallerArgumentExpression(nameof(condition))] string what = "") =>
+        _cluster.WaitUntilAsync(condition, what);
 
-    public async Task UntilAsync(Func<Task<bool>> condition)
-    {
-        for (int tries = 0; !await condition(); tries++)
-        {
-            if (tries == 1000)
-                Assert.Fail(string.Join('\n', Lines.TakeLast(30)));
-            await Task.Delay(20);
-        }
-    }
+    public Task WaitUntilAsync(Func<Task<bool>> condition, [CallerArgumentExpression(nameof(condition))] string what = "") =>
+        _cluster.WaitUntilAsync(condition, what);
 
     public async ValueTask DisposeAsync()
     {
         _sessions.ForEach(static session => session.Dispose());
-        await Task.WhenAll(_members.Values.Select(static member => member.DisposeAsync().AsTask()));
-        _directory.Dispose();
+        await _cluster.DisposeAsync();
     }
 
-    public IDisposable? BeginScope<TState>(TState state)
-        where TState : notnull => null;
-
-    public bool IsEnabled(LogLevel logLevel) => logLevel >= LogLevel.Information;
-
-    public void Log<TState>(
-        LogLevel logLevel,
-        EventId eventId,
-        TState state,
-        Exception? exception,
-        Func<TState, Exception?, string> formatter
-    ) => Lines.Enqueue(formatter(state, exception));
-
-    private int PortOf(long id) => _ports.TryGetValue(id, out int port) ? port : _ports[id] = PortClaims.Claim(2)!.Value;
+    private int PortOf(long id) => _ports.TryGetValue(id, out int port) ? port : _ports[id] = Ports.FreeRange(2);
 }

@@ -1,0 +1,19 @@
+using Quorate.Hosting;
+
+namespace Quorate.Client.Tests.Support;
+
+/// <summary>Starts members that have a TLS port and optionally a users file.</summary>
+internal static class SecureMember
+{
+    /// <summary>The secret of the password "right" in a users file. Hashing a password is slow, so all tests share it.</summary>
+    public static readonly string Secret = UserLine.SecretOf("right");
+
+    /// <summary>Starts one member in memory, with a plain port and with a TLS port that requires a certificate of the authority.</summary>
+    public static Task<EmbeddedCluster> StartAsync(Authority authority, Action<QuorateOptions>? configure = null) =>
+        EmbeddedCluster.StartAsync(1, options =>
+        {
+            (options.Storage, options.SecureClientPort) = ("memory", "0");
+            (options.TlsCertificate, options.TlsAuthority) = (authority.Give("member"), authority.File);
+            configure?.Invoke(options);
+        });
+}
