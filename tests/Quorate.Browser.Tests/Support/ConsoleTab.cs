@@ -1,5 +1,5 @@
 using System.Collections.Concurrent;
-using Deque.AxeCore.Playwright;
+using Deque.AxeCore.Commons;
 
 namespace Quorate.Browser.Tests.Support;
 
@@ -10,6 +10,13 @@ internal sealed class ConsoleTab : IAsyncDisposable
 {
     /// <summary>The browser that all tests share. It exits with the test process.</summary>
     private static readonly Lazy<Task<IBrowser>> s_browser = new(LaunchAsync);
+
+    /// <summary>Runs axe-core, and describes each violation. It skips the details of passed checks, which are expensive.</summary>
+    private const string FindViolations = """
+        async () => (await axe.run({ resultTypes: ['violations'] })).violations.map(v => `${v.id}: ${v.help}: ${v.nodes[0].html}`)
+        """;
+
+    private static readonly string s_axe = new BundledAxeScriptProvider().GetScript();
 
     private readonly ConcurrentQueue<string> _errors = new();
 
@@ -96,11 +103,13 @@ internal sealed class ConsoleTab : IAsyncDisposable
         await SaveScreenshotAsync(name + "-narrow");
         await Page.WaitForFunctionAsync("() => document.documentElement.scrollWidth <= innerWidth");
         await Page.SetViewportSizeAsync(1280, 800);
+        if (!await Page.EvaluateAsync<bool>("'axe' in window"))
+            await Page.EvaluateAsync(s_axe);
         foreach (var (theme, scheme) in new[] { ("dark", ColorScheme.Dark), ("light", ColorScheme.Light) })
         {
             await Page.EmulateMediaAsync(new() { ColorScheme = scheme });
             await SaveScreenshotAsync($"{name}-{theme}");
-            string[] problems = [.. (await Page.RunAxe()).Violations.Select(v => $"{v.Id}: {v.Help}: {v.Nodes[0].Html}")];
+            string[] problems = await Page.EvaluateAsync<string[]>(FindViolations);
             Assert.True(problems.Length == 0, $"{name} is not accessible in the {theme} theme:\n{string.Join('\n', problems)}");
         }
     }

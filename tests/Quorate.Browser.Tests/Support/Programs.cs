@@ -3,15 +3,14 @@ namespace Quorate.Browser.Tests.Support;
 /// <summary>Finds the programs that the tests need.</summary>
 internal static class Programs
 {
-    public static string? Chromium { get; } = Find("chromium", "chromium-browser", "google-chrome");
-
+    /// <summary>Gets the browser. The headless shell is preferred, because it opens a tab at a fraction of the cost.</summary>
+    public static string? Chromium { get; } = Find("chromium-headless-shell") ?? Find("chromium", "chromium-browser", "google-chrome");
 
     public static string? Find(params string[] names) =>
         (Environment.GetEnvironmentVariable("PATH") ?? "")
             .Split(Path.PathSeparator)
             .SelectMany(folder => names.Select(name => Path.Join(folder, name)))
             .FirstOrDefault(File.Exists);
-
 }
 
 /// <summary>Marks a test that needs Chromium, which ./test installs where it can.</summary>

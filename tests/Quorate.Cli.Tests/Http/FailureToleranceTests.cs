@@ -38,10 +38,7 @@ public class FailureToleranceTests
     /// <summary>Three zones of three: a zone is lost with two of its members, and two zones must be lost.</summary>
     [Fact]
     public void A_zone_quorum_tolerates_the_loss_of_one_zone() =>
-        Assert.Equal(
-            3,
-            MayFail(Voters(9, new QuorumRule(QuorumKind.Zones), i => (1, (byte)((i - 1) / 3))))
-        );
+        Assert.Equal(3, MayFail(Voters(9, new QuorumRule(QuorumKind.Zones), i => (1, (byte)((i - 1) / 3)))));
 
     [Fact]
     public void Byzantine_and_flexible_quorums_use_their_own_thresholds() =>
