@@ -256,10 +256,7 @@ internal sealed class FollowTracker(SessionChannel channel, CallTimeouts timeout
         }
         follow.EndList(zxid);
         timeouts.Stop(follow);
-#if MUTANTS
-        if (Mutants.On(Mutant.FollowListsFirst))
-            reads.Enqueue(follow.Id);
-#endif
+        Mutants.Run(Mutant.FollowListsFirst, () => reads.Enqueue(follow.Id));
         return true;
     }
 

@@ -11,11 +11,10 @@ namespace Quorate.Lab.Sim;
 internal static class PlantedBuild
 {
     /// <summary>Gets whether the running build is that configuration.</summary>
-    public static bool IsThis =>
 #if MUTANTS
-        true;
+    public static bool IsThis => true;
 #else
-        false;
+    public static bool IsThis => false;
 #endif
 
     /// <summary>Builds the configuration, runs <c>sim</c> in it with these arguments, and returns the exit code.</summary>

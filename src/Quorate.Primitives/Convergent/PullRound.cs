@@ -110,10 +110,7 @@ internal sealed class PullRound(ConvergentCore core, PeerState peer, ulong seed)
     private bool ReadSummary(long replica, ref ByteReader r)
     {
         _source = (replica, r.Int64(), CausalContext.ReadRanges(ref r));
-#if MUTANTS
-        if (Mutants.On(Mutant.ContextOvertakesData))
-            State.Seen.TakeOver(_source.Value.Seen);
-#endif
+        Mutants.Run(Mutant.ContextOvertakesData, () => State.Seen.TakeOver(_source.Value.Seen));
         if (!r.Bool())
             return r.Ok;
 

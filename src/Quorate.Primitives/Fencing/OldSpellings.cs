@@ -46,12 +46,10 @@ internal sealed class OldSpellings(FenceMarks marks)
         byte letter = restOfGroup[0];
         _key.Byte(letter);
         long highest = TakeAll(restOfGroup[1..], name, asker);
-        if (!char.IsAsciiLetter((char)letter))
+        bool hasOtherCase = char.IsAsciiLetter((char)letter);
+        Mutants.Swap(Mutant.FenceSpellingsUnmerged, ref hasOtherCase, false);
+        if (!hasOtherCase)
             return highest;
-#if MUTANTS
-        if (Mutants.On(Mutant.FenceSpellingsUnmerged))
-            return highest;
-#endif
         _key.Length = length;
         _key.Byte((byte)(letter ^ 0x20));
         return Math.Max(highest, TakeAll(restOfGroup[1..], name, asker));

@@ -113,9 +113,13 @@ internal sealed partial class WaitQueue(PrimitiveKind kind) : IPrimitive
         RemoveEntry(ref head, row, rows);
         rows.Delete(key);
 #if MUTANTS
-        if (!Mutants.On(Mutant.LineGivesUpUnheard) || Decode(row.Value).Token != 0)
+        if (Mutants.On(Mutant.LineGivesUpUnheard) && Decode(row.Value).Token == 0)
+        {
+            WriteHead(before, head, rows);
+            return AnswerCode.Done;
+        }
 #endif
-            GrantWaiters(ref head, rows);
+        GrantWaiters(ref head, rows);
         WriteHead(before, head, rows);
         return AnswerCode.Done;
     }

@@ -154,13 +154,14 @@ internal sealed partial class RowStore
 
     private void Refuse(string reason)
     {
-#if MUTANTS
-        if (!Mutants.On(Mutant.SpaceRefusedKeepsChanges))
-#endif
-            _pending.Rollback();
         _answer.Clear();
         _answer.Byte((byte)AnswerCode.Invalid);
         _answer.Text(reason);
+#if MUTANTS
+        if (Mutants.On(Mutant.SpaceRefusedKeepsChanges))
+            return;
+#endif
+        _pending.Rollback();
     }
 
     /// <param name="due">The due list entry to remove. It is removed even if its function failed, or it would repeat forever.</param>

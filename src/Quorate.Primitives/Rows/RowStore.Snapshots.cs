@@ -38,11 +38,9 @@ internal sealed partial class RowStore : IEncodedRows
 
     private void CreatedDuringSnapshot(int row)
     {
-#if MUTANTS
-        if (Mutants.On(Mutant.SpaceBornRowEncoded))
-            return;
-#endif
-        if (_frozen.Count == 0)
+        bool isFrozen = _frozen.Count > 0;
+        Mutants.Swap(Mutant.SpaceBornRowEncoded, ref isFrozen, false);
+        if (!isFrozen)
             return;
         foreach (var view in _frozen)
             view.OnCreated(row);

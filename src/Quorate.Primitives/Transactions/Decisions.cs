@@ -58,10 +58,7 @@ internal sealed class Decisions(TransactionParts parts)
         Mutants.Swap(Mutant.DecisionNamesAnyPartition, ref checks, false);
         bool isGone = checks && !partitions.IsEmpty && IsAnyGone(partitions, rows);
         _value.Bytes(partitions);
-#if MUTANTS
-        if (Mutants.On(Mutant.DecisionNamesFirstOnly))
-            _value.Length = Math.Min(_value.Length, 1 + sizeof(int));
-#endif
+        Mutants.Run(Mutant.DecisionNamesFirstOnly, () => _value.Length = Math.Min(_value.Length, 1 + sizeof(int)));
         Span<byte> key = stackalloc byte[IdBytes];
         WriteKey(key, id);
         rows.SwitchTo(PrimitiveKind.Transaction, TransactionLog.Key);
@@ -181,9 +178,10 @@ internal sealed class Decisions(TransactionParts parts)
         Mutants.Swap(Mutant.ForgottenIsNever, ref isForgotten, false);
         answer.Bool(isForgotten);
 #if MUTANTS
-        if (!Mutants.On(Mutant.NeverSaidUnwritten))
+        if (Mutants.On(Mutant.NeverSaidUnwritten))
+            return AnswerCode.No;
 #endif
-            Abort(id, AbortRecord(isForgotten, lastForgotten, rows.Level), rows);
+        Abort(id, AbortRecord(isForgotten, lastForgotten, rows.Level), rows);
         return AnswerCode.No;
     }
 

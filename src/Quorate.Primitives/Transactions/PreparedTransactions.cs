@@ -63,9 +63,10 @@ internal sealed class PreparedTransactions(TransactionParts parts)
             return AnswerCode.No;
         }
 #if MUTANTS
-        if (!Mutants.On(Mutant.FinishedTwice))
+        if (Mutants.On(Mutant.FinishedTwice))
+            return AnswerCode.Done;
 #endif
-            rows.Locks.Forget(rows, id);
+        rows.Locks.Forget(rows, id);
         return AnswerCode.Done;
     }
 

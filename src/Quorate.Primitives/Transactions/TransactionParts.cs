@@ -78,12 +78,13 @@ internal sealed class TransactionParts(Dictionary<PrimitiveKind, IPrimitive> pri
             var code = RunPart(part, i, rows, waits);
             if (code == AnswerCode.Done)
                 continue;
-#if MUTANTS
-            if (!Mutants.On(Mutant.TransactionKeepsPart))
-#endif
-                rows.Rollback();
             for (int next = i + 1; next < count && !r.Failed; next++)
                 TransactionPart.Read(ref r);
+#if MUTANTS
+            if (Mutants.On(Mutant.TransactionKeepsPart))
+                return answer.FailPart(i, code);
+#endif
+            rows.Rollback();
             return answer.FailPart(i, code);
         }
         return AnswerCode.Done;

@@ -44,10 +44,7 @@ internal sealed partial class TwoPhaseCore
         if (!S.Coordinated.TryGetValue(m.Id, out var t) || t.Phase != CoordinatorPhase.Collecting)
             return;
         int at = Array.IndexOf(t.Participants, from);
-#if MUTANTS
-        if (Mutants.On(Mutant.CommitVotesCountedTwice) && at >= 0 && t.Votes[at] != Vote.None)
-            at = Array.IndexOf(t.Votes, Vote.None);
-#endif
+        Mutants.Swap(Mutant.CommitVotesCountedTwice, ref at, Array.IndexOf(t.Votes, Vote.None), when: at >= 0 && t.Votes[at] != Vote.None);
         if (at < 0 || t.Votes[at] != Vote.None)
             return;
         if (m.Vote == Vote.No)
@@ -114,10 +111,7 @@ internal sealed partial class TwoPhaseCore
         if (!S.Coordinated.TryGetValue(id, out var t) || t.Phase != CoordinatorPhase.Committed)
             return;
         t.Participants = [.. t.Participants.Where(p => p != from)];
-#if MUTANTS
-        if (Mutants.On(Mutant.CommitForgottenByFirst))
-            t.Participants = [];
-#endif
+        Mutants.Run(Mutant.CommitForgottenByFirst, () => t.Participants = []);
         if (t.Participants.Length > 0)
             return;
         Close(RecordKind.Ended, id, t.Record);

@@ -205,10 +205,7 @@ internal sealed partial class TwoPhaseCore
         }
         else if (!S.Outcomes.TryGetValue(id, out var outcome))
         {
-#if MUTANTS
-            if (Mutants.On(Mutant.CommitUnknownIsAborted))
-                Send(from, new Decision(id, false));
-#endif
+            Mutants.Run(Mutant.CommitUnknownIsAborted, () => Send(from, new Decision(id, false)));
             SendToResource(ResourceCommand.Abort, id);
         }
         else if (outcome != Outcome.ReadOnly)

@@ -91,12 +91,15 @@ internal sealed partial class TwoPhaseCore
             SendCommit(t);
         foreach (var t in S.Joined.Values)
         {
+#if MUTANTS
+            if (Mutants.On(Mutant.CommitDoubtForgottenAtRestart) && t.Phase != ParticipantPhase.Committed)
+            {
+                Undo(t);
+                continue;
+            }
+#endif
             if (t.Phase == ParticipantPhase.Committed)
                 SendToResource(ResourceCommand.Commit, t.Id);
-#if MUTANTS
-            else if (Mutants.On(Mutant.CommitDoubtForgottenAtRestart))
-                Undo(t);
-#endif
             else
                 Inquire(t);
         }

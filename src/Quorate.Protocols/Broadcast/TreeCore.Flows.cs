@@ -165,11 +165,9 @@ internal sealed partial class TreeCore
         Mutants.Swap(Mutant.TreeSourceForgone, ref stays, false);
         flow.Parent = stays ? from : first;
         var goes = stays ? first : from;
-#if MUTANTS
-        if (Mutants.On(Mutant.TreeDoublesKept))
-            return;
-#endif
-        if (S.Up.Has(goes))
+        bool prunes = S.Up.Has(goes);
+        Mutants.Swap(Mutant.TreeDoublesKept, ref prunes, false);
+        if (prunes)
             Send(goes, new TreePrune(flow.Source, flow.Incarnation));
     }
 

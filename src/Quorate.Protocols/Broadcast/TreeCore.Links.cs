@@ -19,10 +19,7 @@ internal sealed partial class TreeCore
         foreach (var flow in S.Flows)
             if (flow == S.Own ? flow.Last > 0 : flow.Kept.Count > 0 && LazyPeers(flow).Has(peer))
                 ranges.Add(RangeOf(flow, peer));
-#if MUTANTS
-        if (Mutants.On(Mutant.TreeUpUntold))
-            return;
-#endif
+        Mutants.Run(Mutant.TreeUpUntold, ranges.Clear);
         if (ranges.Count > 0)
             Send(peer, new TreeHave(ranges)); // rule 8
     }
@@ -55,12 +52,10 @@ internal sealed partial class TreeCore
     public void Unsent(Instant now, ReplicaId to, TreeMessage message, TreeOutbox into)
     {
         Enter(now, into);
-        if (!S.Up.Has(to))
+        bool isUp = S.Up.Has(to);
+        Mutants.Swap(Mutant.TreeUnsentForgotten, ref isUp, false);
+        if (!isUp)
             return;
-#if MUTANTS
-        if (Mutants.On(Mutant.TreeUnsentForgotten))
-            return;
-#endif
         switch (message)
         {
             case TreeGossip m when S.Find(m.Source) is { } flow && flow.Incarnation == m.Incarnation:

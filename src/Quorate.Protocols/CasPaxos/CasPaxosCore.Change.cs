@@ -56,13 +56,9 @@ internal sealed partial class CasPaxosCore
 
     private static bool IsRemembered(RegisterState current, ulong client, out ClientChange before)
     {
-#if MUTANTS
-        before = default;
-        if (Mutants.On(Mutant.RegisterRetriedBlindly) && client >= RegisterChange.FirstProposer)
-            return false;
-        if (Mutants.On(Mutant.RegisterClientForgotten) && client < RegisterChange.FirstProposer)
-            return false;
-#endif
-        return current.TryFind(client, out before);
+        bool isFound = current.TryFind(client, out before);
+        Mutants.Swap(Mutant.RegisterRetriedBlindly, ref isFound, false, when: client >= RegisterChange.FirstProposer);
+        Mutants.Swap(Mutant.RegisterClientForgotten, ref isFound, false, when: client < RegisterChange.FirstProposer);
+        return isFound;
     }
 }

@@ -39,11 +39,9 @@ internal sealed partial class CasPaxosCore
             RescanRequest m => m.Epoch,
             _ => S.Epoch.Number,
         };
-#if MUTANTS
-        if (Mutants.On(Mutant.RegisterOlderEpochAnswered))
-            return epoch <= S.Epoch.Number;
-#endif
-        return epoch == S.Epoch.Number;
+        bool isCurrent = epoch == S.Epoch.Number;
+        Mutants.Swap(Mutant.RegisterOlderEpochAnswered, ref isCurrent, epoch <= S.Epoch.Number);
+        return isCurrent;
     }
 
     /// <summary>Rule 11: accepts a sender only if the current epoch names its (member, directory) pair.</summary>
@@ -51,12 +49,10 @@ internal sealed partial class CasPaxosCore
     {
         if (S.InactiveReason is not null)
             return false;
-        if (S.Epoch.Configuration.Names(from.Id, from.Directory))
+        bool isMember = S.Epoch.Configuration.Names(from.Id, from.Directory);
+        Mutants.Swap(Mutant.RegisterWipedCounts, ref isMember, true);
+        if (isMember)
             return true;
-#if MUTANTS
-        if (Mutants.On(Mutant.RegisterWipedCounts))
-            return true;
-#endif
         _out.Log("message dropped: its sender's directory is not the configuration's", from.Id.Value);
         return false;
     }

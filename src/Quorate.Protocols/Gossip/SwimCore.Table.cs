@@ -34,6 +34,7 @@ internal sealed partial class SwimCore
         Mutants.Swap(Mutant.SwimRefutesAtSame, ref next, own);
         Mutants.Swap(Mutant.SwimRefutesByOne, ref next, own.Next);
 #if MUTANTS
+        // Only SwimReturnsWhileLeaving gets here after this peer has left.
         if (!S.Own.IsLive)
             S.Participants++;
         S.SetState(S.Own, PeerState.Alive);

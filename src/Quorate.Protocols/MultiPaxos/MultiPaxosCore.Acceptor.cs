@@ -162,12 +162,11 @@ internal sealed partial class MultiPaxosCore
     /// <summary>Updates the ballot, role and timers for a message from a leader.</summary>
     private void FollowLeader(Sender from, Ballot ballot, bool connected)
     {
-        if (ballot > S.Promised)
+        bool isHigher = ballot > S.Promised;
+        Mutants.Swap(Mutant.SlotsAcceptKeepsPromise, ref isHigher, false);
+        if (isHigher)
         {
-#if MUTANTS
-            if (!Mutants.On(Mutant.SlotsAcceptKeepsPromise))
-#endif
-                PromiseTo(ballot);
+            PromiseTo(ballot);
             Rules.Reached(Rule.PromisedByAccepting);
         }
         // Session activity was reported to the previous leader (sessions.md §6.1).
@@ -259,10 +258,7 @@ internal sealed partial class MultiPaxosCore
     private void PersistBatch(long first, ulong stamp)
     {
         var entries = _batch.Entries;
-#if MUTANTS
-        if (Mutants.On(Mutant.SlotsAppendedOverVotes))
-            ForgetFrom(first);
-#endif
+        Mutants.Run(Mutant.SlotsAppendedOverVotes, () => ForgetFrom(first));
         int over = (int)Math.Clamp(S.Log.Last - first + 1, 0, entries.Length);
         if (over > 0)
         {
@@ -352,10 +348,8 @@ internal sealed partial class MultiPaxosCore
     /// </summary>
     private bool IsLeased(ReplicaId asker, Ballot handedOverBy)
     {
-#if MUTANTS
-        if (Mutants.On(Mutant.SlotsLeaseIgnored))
-            return false;
-#endif
-        return S.LastNow < S.LeasedUntil && S.LeaseOf.Owner != asker && (handedOverBy.IsNone || handedOverBy != S.LeaseOf);
+        bool isLeased = S.LastNow < S.LeasedUntil && S.LeaseOf.Owner != asker && (handedOverBy.IsNone || handedOverBy != S.LeaseOf);
+        Mutants.Swap(Mutant.SlotsLeaseIgnored, ref isLeased, false);
+        return isLeased;
     }
 }

@@ -88,11 +88,9 @@ internal sealed partial class MultiPaxosCore
 
     private static bool IsComplete(Report r)
     {
-#if MUTANTS
-        if (Mutants.On(Mutant.SlotsPartOfReportCounted))
-            return true;
-#endif
-        return r.Last <= r.Chosen.Index || (r.Runs.Length > 0 && r.Runs[^1].Last >= r.Last);
+        bool isComplete = r.Last <= r.Chosen.Index || (r.Runs.Length > 0 && r.Runs[^1].Last >= r.Last);
+        Mutants.Swap(Mutant.SlotsPartOfReportCounted, ref isComplete, true);
+        return isComplete;
     }
 
     private void RequestRestOfReport(Report r) =>

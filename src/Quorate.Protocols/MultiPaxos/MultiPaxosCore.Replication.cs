@@ -391,11 +391,9 @@ internal sealed partial class MultiPaxosCore
     {
         get
         {
-#if MUTANTS
-            if (Mutants.On(Mutant.SlotsPhasesSwapped))
-                return QuorumPhase.Election;
-#endif
-            return QuorumPhase.Write;
+            var phase = QuorumPhase.Write;
+            Mutants.Swap(Mutant.SlotsPhasesSwapped, ref phase, QuorumPhase.Election);
+            return phase;
         }
     }
 }

@@ -56,11 +56,10 @@ internal static class OpenRange
         for (long slot = from; slot <= max; )
         {
             var choice = ChooseAt(reports, self, slot, max);
-#if MUTANTS
-            if (!Mutants.On(Mutant.SlotsLostVoteIgnored))
-#endif
-                if (!Suffice(configuration, reports, slot, choice.Ballot))
-                    return null;
+            bool isEnough = Suffice(configuration, reports, slot, choice.Ballot);
+            Mutants.Swap(Mutant.SlotsLostVoteIgnored, ref isEnough, true);
+            if (!isEnough)
+                return null;
             slot = choice.Last + 1;
             if (choices.Count > 0 && choices[^1] is var before && before.Ballot == choice.Ballot && before.Holder == choice.Holder)
                 choices[^1] = before with { Last = choice.Last };
@@ -108,21 +107,20 @@ internal static class OpenRange
     }
 #endif
 
-    private static bool Suffice(ClusterConfiguration configuration, IReadOnlyList<Report> reports, long slot, ulong best) =>
-#if MUTANTS
-        Mutants.On(Mutant.SlotsLossByMajority) && slot != long.MaxValue
-            ? Majorities.Reached(configuration, new PromiseValues(reports, slot, best)) >= 1
-            :
-#endif
-            QuorumSystem.Reached(configuration, QuorumPhase.Election, new PromiseValues(reports, slot, best)) >= 1;
+    private static bool Suffice(ClusterConfiguration configuration, IReadOnlyList<Report> reports, long slot, ulong best)
+    {
+        var promises = new PromiseValues(reports, slot, best);
+        long reached = QuorumSystem.Reached(configuration, QuorumPhase.Election, promises);
+        Mutants.Swap(Mutant.SlotsLossByMajority, ref reached, Majorities.Reached(configuration, promises), when: slot != long.MaxValue);
+        return reached >= 1;
+    }
 
     /// <summary>Compares directories. Promises and votes from a member's other directories do not count (storage.md §6.3).</summary>
-    internal static bool SameDirectory(ulong counted, ulong configured) =>
-        counted == configured
-#if MUTANTS
-        || Mutants.On(Mutant.SlotsDirectoryIgnored)
-#endif
-    ;
+    internal static bool SameDirectory(ulong counted, ulong configured)
+    {
+        Mutants.Swap(Mutant.SlotsDirectoryIgnored, ref counted, configured);
+        return counted == configured;
+    }
 
     /// <summary>
     /// Supplies 1 for each voter whose promise counts for a slot in which the highest known ballot is <paramref name="best"/>.

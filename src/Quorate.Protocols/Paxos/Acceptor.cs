@@ -18,11 +18,9 @@ internal struct Acceptor
     /// <summary>Phase 2b: returns whether no higher ballot was promised (P1a).</summary>
     public readonly bool MayAccept(Ballot ballot)
     {
-#if MUTANTS
-        if (Mutants.On(Mutant.PaxosAcceptBelowPromise))
-            return ballot > Accepted;
-#endif
-        return ballot >= Promised;
+        bool may = ballot >= Promised;
+        Mutants.Swap(Mutant.PaxosAcceptBelowPromise, ref may, ballot > Accepted);
+        return may;
     }
 
     /// <summary>
@@ -33,11 +31,9 @@ internal struct Acceptor
     {
         Accepted = ballot;
         Value = value;
-#if MUTANTS
-        if (Mutants.On(Mutant.PaxosAcceptKeepsPromise))
-            return;
-#endif
-        Promised = next > ballot ? next : ballot;
+        var promised = next > ballot ? next : ballot;
+        Mutants.Swap(Mutant.PaxosAcceptKeepsPromise, ref promised, Promised);
+        Promised = promised;
     }
 
     public readonly void Write(ByteWriter into)

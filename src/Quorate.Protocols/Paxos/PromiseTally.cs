@@ -24,12 +24,13 @@ internal sealed class PromiseTally
     /// <summary>Adds a promise, or returns false if this acceptor was already counted.</summary>
     public bool Add(ReplicaId from, Ballot accepted, in Payload value)
     {
-#if MUTANTS
-        if (!Mutants.On(Mutant.PaxosMessagesCounted))
-#endif
-            foreach (var g in _given)
-                if (g.From == from)
-                    return false;
+        foreach (var g in _given)
+        {
+            bool isRepeated = g.From == from;
+            Mutants.Swap(Mutant.PaxosMessagesCounted, ref isRepeated, false);
+            if (isRepeated)
+                return false;
+        }
         int at = 0;
         while (at < _given.Count && _given[at].From <= from)
             at++;

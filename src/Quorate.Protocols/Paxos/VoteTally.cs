@@ -14,11 +14,10 @@ internal sealed class VoteTally
 
     public void Add(ReplicaId from)
     {
-#if MUTANTS
-        if (!Mutants.On(Mutant.PaxosMessagesCounted))
-#endif
-            if (_from.Contains(from))
-                return;
+        bool isRepeated = _from.Contains(from);
+        Mutants.Swap(Mutant.PaxosMessagesCounted, ref isRepeated, false);
+        if (isRepeated)
+            return;
         int at = 0;
         while (at < _from.Count && _from[at] < from)
             at++;

@@ -74,11 +74,9 @@ internal sealed class MembershipTable(Membership membership, int checkpointEvery
     /// <summary>Returns the first checkpoint at or after s + L. Any replica that may vote on a later slot has executed s.</summary>
     private long Boundary(long slot)
     {
-#if MUTANTS
-        if (Mutants.On(Mutant.PbftChangeAtNextCheckpoint))
-            return (slot + checkpointEvery) / checkpointEvery * checkpointEvery;
-#endif
-        return (slot + window + checkpointEvery - 1) / checkpointEvery * checkpointEvery;
+        long boundary = (slot + window + checkpointEvery - 1) / checkpointEvery * checkpointEvery;
+        Mutants.Swap(Mutant.PbftChangeAtNextCheckpoint, ref boundary, (slot + checkpointEvery) / checkpointEvery * checkpointEvery);
+        return boundary;
     }
 
     /// <summary>Returns whether the change adds one voter, removes one, or replaces the directory of one.</summary>

@@ -24,13 +24,13 @@ internal sealed class PreparedCertificate(View view, long slot, Digest digest, S
     {
         if (View.Configuration != electorate.Number || Primary.By != electorate.PrimaryOf(View))
             return false;
-#if MUTANTS
-        if (Mutants.On(Mutant.PbftPrimaryPrepares))
-            return electorate.CountOf(Backups) >= electorate.Quorum - 1;
-#endif
         foreach (var b in Backups)
-            if (b.By == Primary.By)
+        {
+            bool isPrimary = b.By == Primary.By;
+            Mutants.Swap(Mutant.PbftPrimaryPrepares, ref isPrimary, false);
+            if (isPrimary)
                 return false;
+        }
         return electorate.CountOf(Backups) >= electorate.Quorum - 1;
     }
 

@@ -215,13 +215,10 @@ internal sealed class PbftClient(PublicKey key, Electorate members, long firstSe
     {
         get
         {
-#if MUTANTS
-            if (Mutants.On(Mutant.PbftClientBelievesOne))
-                return 1;
-            if (Mutants.On(Mutant.PbftWeakAnswersBesideReads) && _read is null)
-                return _members.WeakQuorum;
-#endif
-            return options.FastReads ? _members.Quorum : _members.WeakQuorum;
+            int replies = options.FastReads ? _members.Quorum : _members.WeakQuorum;
+            Mutants.Swap(Mutant.PbftClientBelievesOne, ref replies, 1);
+            Mutants.Swap(Mutant.PbftWeakAnswersBesideReads, ref replies, _members.WeakQuorum, when: _read is null);
+            return replies;
         }
     }
 

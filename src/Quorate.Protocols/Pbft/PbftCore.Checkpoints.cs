@@ -91,11 +91,9 @@ internal sealed partial class PbftCore
 
     private bool IsCertified(StableCheckpoint m)
     {
-#if MUTANTS
-        if (Mutants.On(Mutant.PbftStableUnchecked))
-            return true;
-#endif
-        return S.ElectorateAt(m.State.Slot) is { } ruling && m.IsValid(ruling);
+        bool isValid = S.ElectorateAt(m.State.Slot) is { } ruling && m.IsValid(ruling);
+        Mutants.Swap(Mutant.PbftStableUnchecked, ref isValid, true);
+        return isValid;
     }
 
     /// <summary>
@@ -115,12 +113,10 @@ internal sealed partial class PbftCore
     /// <summary>Marks the local state as diverged. It stays hidden until a certified snapshot replaces it (pbft.md §17 H9).</summary>
     private void LoseState(string reason, long slot)
     {
-        if (S.StateLost)
+        bool isAlreadyLost = S.StateLost;
+        Mutants.Swap(Mutant.PbftKeepsDifferentState, ref isAlreadyLost, true);
+        if (isAlreadyLost)
             return;
-#if MUTANTS
-        if (Mutants.On(Mutant.PbftKeepsDifferentState))
-            return;
-#endif
         Rules.Reached(Rule.PbftStateDiffers);
         S.StateLost = true;
         S.Reached.Clear();
@@ -228,11 +224,10 @@ internal sealed partial class PbftCore
     /// </summary>
     private void BeginLog()
     {
-#if MUTANTS
-        if (!Mutants.On(Mutant.PbftLogBeginsUncertified))
-#endif
-            if (S.Stable is null || S.Stable.State.SnapshotSlot != S.Stored.Index)
-                return;
+        bool isCertified = S.Stable is not null && S.Stable.State.SnapshotSlot == S.Stored.Index;
+        Mutants.Swap(Mutant.PbftLogBeginsUncertified, ref isCertified, true);
+        if (!isCertified)
+            return;
         if (S.Stored.Index <= S.Snapshot.Index)
             return;
         Rules.Reached(Rule.PbftLogBegins);

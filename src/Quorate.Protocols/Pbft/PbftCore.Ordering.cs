@@ -88,17 +88,13 @@ internal sealed partial class PbftCore
         var order = m.Order.Statement;
         if (order.View != S.View || m.Order.By != S.Primary || order.Digest != m.Batch.Digest || At(order.Slot) is not { } slot)
             return;
-        if ((slot.Order ?? slot.Early?.Order) is { } first && first.Statement.Digest != order.Digest)
+        bool conflicts = (slot.Order ?? slot.Early?.Order) is { } first && first.Statement.Digest != order.Digest;
+        Mutants.Swap(Mutant.PbftTakesSecondOrder, ref slot.Order, null, when: conflicts);
+        Mutants.Swap(Mutant.PbftTakesSecondOrder, ref conflicts, false);
+        if (conflicts)
         {
-#if MUTANTS
-            if (Mutants.On(Mutant.PbftTakesSecondOrder))
-                slot.Order = null;
-            else
-#endif
-            {
-                Blame("two batches for one slot", slot.Number);
-                return;
-            }
+            Blame("two batches for one slot", slot.Number);
+            return;
         }
         if (!IsWellFormed(m.Batch))
         {
@@ -139,11 +135,10 @@ internal sealed partial class PbftCore
         int place = S.Electorate.IndexOf(m.By);
         if (m.Statement.View != S.View || place < 0 || At(m.Statement.Slot) is not { } slot)
             return;
-#if MUTANTS
-        if (!Mutants.On(Mutant.PbftPrimaryPrepares))
-#endif
-            if (m.By == S.Primary)
-                return; // its PRE-PREPARE is its vote (pbft.md §14.5)
+        bool isFromPrimary = m.By == S.Primary;
+        Mutants.Swap(Mutant.PbftPrimaryPrepares, ref isFromPrimary, false);
+        if (isFromPrimary)
+            return; // its PRE-PREPARE is its vote (pbft.md §14.5)
         if (slot.Prepares[place] is { } first)
         {
             if (first.Statement.Digest != m.Statement.Digest)
@@ -336,11 +331,9 @@ internal sealed partial class PbftCore
     {
         get
         {
-#if MUTANTS
-            if (Mutants.On(Mutant.PbftViewIsPosition))
-                return S.View.Packed + 1;
-#endif
-            return 1;
+            ulong term = 1;
+            Mutants.Swap(Mutant.PbftViewIsPosition, ref term, S.View.Packed + 1);
+            return term;
         }
     }
 

@@ -28,11 +28,10 @@ internal sealed partial class PbftCore
     {
         if (!_options.FastReads || S.InactiveReason is not null || S.StateLost)
             return null;
-#if MUTANTS
-        if (!Mutants.On(Mutant.PbftReadsBehindItsAnswers))
-#endif
-            if (applied < S.ReadsFrom)
-                return null;
+        bool isBehind = applied < S.ReadsFrom;
+        Mutants.Swap(Mutant.PbftReadsBehindItsAnswers, ref isBehind, false);
+        if (isBehind)
+            return null;
         return
             membership.ElectorateAt(applied) is { } ruling && ruling == membership.ElectorateAt(applied + 1) && ruling.IndexOf(S.Self) >= 0
             ? AnswersIn(membership, applied)

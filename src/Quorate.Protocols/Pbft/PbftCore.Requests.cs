@@ -147,12 +147,10 @@ internal sealed partial class PbftCore
             long waited = S.CountedNow - queue.HeadSince;
             queue.IsSlow |= waited >= timeout;
             passedOver |= waited >= timeout && IsPassedOver(queue, timeout);
-            if (waited < timeout / 2 || queue.Spread)
+            bool spreads = waited >= timeout / 2 && !queue.Spread;
+            Mutants.Swap(Mutant.PbftRequestsNotSpread, ref spreads, false);
+            if (!spreads)
                 continue;
-#if MUTANTS
-            if (Mutants.On(Mutant.PbftRequestsNotSpread))
-                continue;
-#endif
             queue.Spread = true;
             // Allow for envelopes that the primary received first, including those that were sent only to it.
             queue.DueAt = S.Queues.Executed + S.Queues.Count + S.Electorate.Voters.Length;

@@ -37,10 +37,8 @@ internal sealed partial class PbftCore
     {
         if (S.Active || !S.Planned || S.IsPrimary)
             return false;
-#if MUTANTS
-        if (Mutants.On(Mutant.PbftWaitsForTheGone))
-            return false;
-#endif
-        return S.Peer(S.Primary) is not { Lost: false } next || S.CountedNow - next.LastContact >= S.Timeout;
+        bool isUnreachable = S.Peer(S.Primary) is not { Lost: false } next || S.CountedNow - next.LastContact >= S.Timeout;
+        Mutants.Swap(Mutant.PbftWaitsForTheGone, ref isUnreachable, false);
+        return isUnreachable;
     }
 }

@@ -192,11 +192,9 @@ internal sealed partial class PbftCore
             return false; // no ordering message was sent in this view
         if (unrecorded == Unrecorded.Votes)
             (S.AbstainsIn, S.AbstainsUpTo) = (S.View, S.Low + _options.Window);
-#if MUTANTS
-        if (Mutants.On(Mutant.PbftProposesAgainAfterRestart))
-            return false;
-#endif
-        return S.IsPrimary;
+        bool mayHaveProposed = S.IsPrimary;
+        Mutants.Swap(Mutant.PbftProposesAgainAfterRestart, ref mayHaveProposed, false);
+        return mayHaveProposed;
     }
 
     /// <summary>Resumes a NEW-VIEW that was recorded but not yet accepted. The primary resends it, and a backup accepts it.</summary>

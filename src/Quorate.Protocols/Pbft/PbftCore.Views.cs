@@ -56,12 +56,8 @@ internal sealed partial class PbftCore
     {
         Rules.Reached(Rule.PbftLeftView);
         bool planned = IsTurnOver || PassesOver();
-#if MUTANTS
-        if (Mutants.On(Mutant.PbftTurnTouchesTimeout))
-            S.Progressed &= !planned;
-        else
-#endif
-            S.Progressed |= planned;
+        S.Progressed |= planned;
+        Mutants.Swap(Mutant.PbftTurnTouchesTimeout, ref S.Progressed, false, when: planned);
         // T3: each view without progress doubles the timeout of the next one.
         if (!S.Progressed)
             S.Timeout = Math.Min(2 * S.Timeout, _options.MaxTimeoutMicros);
@@ -83,10 +79,7 @@ internal sealed partial class PbftCore
         foreach (var slot in S.Slots)
         {
             slot?.LeaveView(S.Electorate.Voters.Length, S.CountedNow);
-#if MUTANTS
-            if (Mutants.On(Mutant.PbftForgetsPrepared) && slot is not null)
-                slot.Certificate = null;
-#endif
+            Mutants.Run(Mutant.PbftForgetsPrepared, () => slot!.Certificate = null, when: slot is not null);
         }
         (S.Opened, S.OpensView, S.OpenedUpTo) = (null, false, 0);
         SettleInView();
@@ -268,11 +261,9 @@ internal sealed partial class PbftCore
         if (m.Changes.Length < S.Electorate.Quorum)
             return null;
         var plan = NewViewPlan.Of(m.Changes);
-#if MUTANTS
-        if (Mutants.On(Mutant.PbftPlanUnchecked))
-            return plan;
-#endif
-        return plan.Matches(m.Orders, m.View, S.Electorate.PrimaryOf(m.View)) ? plan : null;
+        bool matches = plan.Matches(m.Orders, m.View, S.Electorate.PrimaryOf(m.View));
+        Mutants.Swap(Mutant.PbftPlanUnchecked, ref matches, true);
+        return matches ? plan : null;
     }
 
     /// <summary>V9: runs the plan's slots through the normal phases, without checking their old timestamps (pbft.md §17 H10).</summary>

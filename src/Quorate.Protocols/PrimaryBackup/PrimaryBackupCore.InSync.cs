@@ -11,21 +11,18 @@ internal sealed partial class PrimaryBackupCore
     {
         foreach (var p in S.Peers)
         {
-            bool inSync = S.View.IsInSync(p.Identity),
-                asked = S.PendingRequest is { Kind: ViewRequestKind.Add } add && add.Of == p.Identity;
-#if MUTANTS
-            bool leaves = S.PendingRequest is { Kind: ViewRequestKind.Remove } removal && removal.Of == p.Identity;
-            if (Mutants.On(Mutant.ShrunkUnconfirmed) && leaves)
-                inSync = false;
-            if (Mutants.On(Mutant.GrownLate))
-                asked = false;
-            if (Mutants.On(Mutant.RemovedStillGates) && p.GatesCommits)
-                inSync = true;
-#endif
+            bool inSync = S.View.IsInSync(p.Identity);
+            bool asked = IsRequested(ViewRequestKind.Add, p);
+            Mutants.Swap(Mutant.ShrunkUnconfirmed, ref inSync, false, when: IsRequested(ViewRequestKind.Remove, p));
+            Mutants.Swap(Mutant.GrownLate, ref asked, false);
+            Mutants.Swap(Mutant.RemovedStillGates, ref inSync, true, when: p.GatesCommits);
             p.GatesCommits = inSync || asked;
             p.Electable = p.GatesCommits || S.View.IsEligible(p.Identity);
         }
     }
+
+    private bool IsRequested(ViewRequestKind kind, PeerProgress peer) =>
+        S.PendingRequest is { } request && request.Kind == kind && request.Of == peer.Identity;
 
     /// <summary>Requests the removal of a lagging peer or the addition of one that has caught up. It runs at every heartbeat.</summary>
     private void MaintainInSyncSet()

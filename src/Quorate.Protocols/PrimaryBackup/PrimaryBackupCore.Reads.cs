@@ -55,11 +55,7 @@ internal sealed partial class PrimaryBackupCore
         foreach (var p in S.Peers)
             if (p.Electable)
                 round = Math.Min(round, p.AckedRound);
-#if MUTANTS
-        if (Mutants.On(Mutant.OneEchoIsEnough))
-            foreach (var p in S.Peers)
-                round = Math.Max(round, p.AckedRound);
-#endif
+        Mutants.Run(Mutant.OneEchoIsEnough, () => round = S.Peers.Select(static p => p.AckedRound).Append(round).Max());
         if (!S.Reads.Confirm(round, S.Peers, _options.ServeWithoutLeaderMicros, ref S.MayServeUntil))
             return;
         if (S.Reads.AnswerConfirmed(_out))

@@ -19,13 +19,8 @@ internal sealed partial class PrimaryBackupCore
         (S.DiskMarkIndex, S.DiskMarkAt) = (S.DurableIndex, S.CountedNow);
         SyncPeers();
         S.HeartbeatDeadline = S.CountedNow + _options.HeartbeatMicros;
-#if MUTANTS
-        if (Mutants.On(Mutant.PromotionCutsToDelivered) && S.Log.Last > S.Commit)
-        {
-            _out.PersistCut(S.Commit);
-            TruncateFrom(S.Commit + 1);
-        }
-#endif
+        Mutants.Run(Mutant.PromotionCutsToDelivered, () => _out.PersistCut(S.Commit), when: S.Log.Last > S.Commit);
+        Mutants.Run(Mutant.PromotionCutsToDelivered, () => TruncateFrom(S.Commit + 1), when: S.Log.Last > S.Commit);
         Rules.Reached(Rule.BackupTookOver);
         Rules.Reached(Rule.BackupWaitedForLease, S.GrantUntil > S.LastNow);
         _out.Log("takes over in term, behind, waits", (long)S.Term, S.Log.Last, Math.Max(0, S.GrantUntil - S.LastNow), level: 1);
@@ -88,11 +83,8 @@ internal sealed partial class PrimaryBackupCore
             MarkIndex = S.Log.Last,
             MarkAt = S.CountedNow,
         };
-#if MUTANTS
-        // The new incarnation inherits the progress of the previous one.
-        if (Mutants.On(Mutant.AckByNamesake) && S.Peer(incarnation.Id) is { } former)
-            (p.Match, p.Next) = (former.Match, former.Match + 1);
-#endif
+        Mutants.Swap(Mutant.AckByNamesake, ref p.Match, S.Peer(incarnation.Id)?.Match ?? p.Match);
+        Mutants.Swap(Mutant.AckByNamesake, ref p.Next, (S.Peer(incarnation.Id)?.Match + 1) ?? p.Next);
         return p;
     }
 

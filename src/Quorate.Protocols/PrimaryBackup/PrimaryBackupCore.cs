@@ -50,10 +50,7 @@ internal sealed partial class PrimaryBackupCore(PrimaryBackupOptions options) : 
         S.IsIntact = _options.IsDurable && S.DamagedFrom == 0 && !S.NeedsState;
         S.Term = Math.Max(recovered.Promise.Term, S.Log.LastTerm);
         S.Commit = S.Applied = S.NeedsState ? 0 : Math.Max(S.Snapshot.Index, S.Log.BeginIndex);
-#if MUTANTS
-        if (Mutants.On(Mutant.CutToCommitAtStart) && S.Log.Last > S.Commit)
-            TruncateFrom(S.Commit + 1);
-#endif
+        Mutants.Run(Mutant.CutToCommitAtStart, () => TruncateFrom(S.Commit + 1), when: S.Log.Last > S.Commit);
         // A lease granted before the restart is not remembered, so assume that one was granted just now (§5.2).
         S.GrantUntil = S.LastNow + _options.GrantMicros;
         Mutants.Swap(Mutant.GrantForgottenAtRestart, ref S.GrantUntil, 0);

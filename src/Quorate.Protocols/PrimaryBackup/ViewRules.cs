@@ -28,13 +28,10 @@ internal static class ViewRules
 
     private static bool NamesCurrentView(View now, ViewRequest r)
     {
-#if MUTANTS
-        if (Mutants.On(Mutant.ChangeWithoutVersion) && r.Kind is ViewRequestKind.Add or ViewRequestKind.Remove)
-            return true;
-        if (Mutants.On(Mutant.ElectedByCachedView) && r.Kind == ViewRequestKind.Elect)
-            return true;
-#endif
-        return r.Term == now.Term && r.Version == now.Version;
+        bool isCurrent = r.Term == now.Term && r.Version == now.Version;
+        Mutants.Swap(Mutant.ChangeWithoutVersion, ref isCurrent, true, when: r.Kind is ViewRequestKind.Add or ViewRequestKind.Remove);
+        Mutants.Swap(Mutant.ElectedByCachedView, ref isCurrent, true, when: r.Kind == ViewRequestKind.Elect);
+        return isCurrent;
     }
 
     /// <summary>Refuses a request and increments the version, so that a delayed duplicate cannot be granted later (§12, race 26).</summary>

@@ -15,11 +15,9 @@ internal static class Byzantine
     /// <summary>Returns the quorum size. Any two quorums share f + 1 voters, and the correct voters can always form one.</summary>
     public static int Quorum(int voters)
     {
-#if MUTANTS
-        if (Mutants.On(Mutant.PbftQuorumTwoFPlusOne))
-            return 2 * Faults(voters) + 1;
-#endif
-        return (voters + Faults(voters)) / 2 + 1;
+        int quorum = (voters + Faults(voters)) / 2 + 1;
+        Mutants.Swap(Mutant.PbftQuorumTwoFPlusOne, ref quorum, 2 * Faults(voters) + 1);
+        return quorum;
     }
 
     /// <summary>

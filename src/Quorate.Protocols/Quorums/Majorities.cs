@@ -67,12 +67,9 @@ internal static class Majorities
         }
         if (voters == 0)
             return Nothing;
-#if MUTANTS
-        if (Mutants.On(Mutant.EvenMajorityIsHalf))
-            return sorted[voters - (voters + 1) / 2];
-        if (Mutants.On(Mutant.QuorumIsTheRest))
-            return sorted[voters - Math.Max(1, voters - Of(voters))];
-#endif
-        return sorted[voters - Of(voters)];
+        int needed = Of(voters);
+        Mutants.Swap(Mutant.EvenMajorityIsHalf, ref needed, (voters + 1) / 2);
+        Mutants.Swap(Mutant.QuorumIsTheRest, ref needed, Math.Max(1, voters - needed));
+        return sorted[voters - needed];
     }
 }

@@ -23,13 +23,16 @@ internal sealed partial class RaftCore
     }
 
     /// <summary>Gets whether the replica may campaign: it is electable, has no damaged entries, and is not shutting down.</summary>
-    private bool MayCampaign =>
-        S.Electable && S.Damaged.Count == 0 && !S.Retiring
-#if MUTANTS
-        || (Mutants.On(Mutant.MarkedStands) && S.Electable)
-        || (Mutants.On(Mutant.NonVoterCampaigns) && S.Damaged.Count == 0 && !S.Retiring)
-#endif
-    ;
+    private bool MayCampaign
+    {
+        get
+        {
+            bool may = S.Electable && S.Damaged.Count == 0 && !S.Retiring;
+            Mutants.Swap(Mutant.MarkedStands, ref may, S.Electable);
+            Mutants.Swap(Mutant.NonVoterCampaigns, ref may, S.Damaged.Count == 0 && !S.Retiring);
+            return may;
+        }
+    }
 
     private void BecomeFollower(ReplicaId leader, string reason)
     {
@@ -60,9 +63,7 @@ internal sealed partial class RaftCore
         S.TransferTarget = ReplicaId.None;
         S.TransferSent = false;
         S.HeartbeatDeadline = S.QuorumDeadline = S.TransferDeadline = Instant.Never;
-#if MUTANTS
-        _formerPeers = S.Peers;
-#endif
+        KeepPeersForMutant();
         S.Peers = [];
         S.Leader = ReplicaId.None;
     }
@@ -210,16 +211,10 @@ internal sealed partial class RaftCore
     /// </summary>
     private bool IsUpToDate(ulong lastTerm, long lastIndex)
     {
-#if MUTANTS
-        if (Mutants.On(Mutant.LogNotComparedInVotes))
-            return true;
-#endif
+        Mutants.Swap(Mutant.LogNotComparedInVotes, ref lastTerm, ulong.MaxValue);
         if (IsBehind(lastTerm, lastIndex, S.Log.LastTerm, S.Log.Last))
             return false;
-#if MUTANTS
-        if (Mutants.On(Mutant.MarkIgnoredInVotes))
-            return true;
-#endif
+        Mutants.Swap(Mutant.MarkIgnoredInVotes, ref lastTerm, ulong.MaxValue);
         Rules.Reached(Rule.MarkJudgedInVote, S.Damaged.Count > 0);
         foreach (var d in S.Damaged)
             if (IsBehind(lastTerm, lastIndex, d.Term, d.Index))
@@ -233,14 +228,9 @@ internal sealed partial class RaftCore
     private void OnPreVote(Sender from, PreVote m)
     {
         bool granted = m.NextTerm > S.Term && IsUpToDate(m.LastTerm, m.LastIndex) && !IsSticky(from.Id);
-#if MUTANTS
-        if (Mutants.On(Mutant.LearnerRefusesVotes) && !S.SelfVotes)
-            granted = false;
-        if (Mutants.On(Mutant.PreVoteGrantIsContact) && granted)
-            S.LeaderContactAt = S.CountedNow;
-        if (Mutants.On(Mutant.TimerResetByRefusedVote) && !granted)
-            ArmElection();
-#endif
+        Mutants.Swap(Mutant.LearnerRefusesVotes, ref granted, false, when: !S.SelfVotes);
+        Mutants.Swap(Mutant.PreVoteGrantIsContact, ref S.LeaderContactAt, S.CountedNow, when: granted);
+        Mutants.Run(Mutant.TimerResetByRefusedVote, ArmElection, when: !granted);
         Rules.Reached(Rule.PreVoteGranted, granted);
         Rules.Reached(Rule.PreVoteRefusedSticky, IsSticky(from.Id));
         Rules.Reached(Rule.PreVoteRefusedBehind, IsBehind(m.LastTerm, m.LastIndex, S.Log.LastTerm, S.Log.Last));
@@ -277,12 +267,8 @@ internal sealed partial class RaftCore
         AdoptIfHigher(m.Term);
         bool free = S.VotedFor.IsNone || (S.VotedFor == from.Id && S.VotedForDirectory == from.Directory);
         bool granted = m.Term == S.Term && free && S.Role != Role.Leader && IsUpToDate(m.LastTerm, m.LastIndex);
-#if MUTANTS
-        if (Mutants.On(Mutant.LearnerRefusesVotes) && !S.SelfVotes)
-            granted = false;
-        if (Mutants.On(Mutant.TimerResetByRefusedVote) && !granted)
-            ArmElection();
-#endif
+        Mutants.Swap(Mutant.LearnerRefusesVotes, ref granted, false, when: !S.SelfVotes);
+        Mutants.Run(Mutant.TimerResetByRefusedVote, ArmElection, when: !granted);
         if (!granted)
         {
             Rules.Reached(Rule.VoteRefusedTaken, m.Term == S.Term && !free);
@@ -356,11 +342,8 @@ internal sealed partial class RaftCore
         S.QuorumDeadline = S.CountedNow + _options.ElectionTimeoutMicros;
         S.HeartbeatDeadline = S.CountedNow + _options.HeartbeatMicros;
         SyncPeers();
-#if MUTANTS
-        RememberFormerPeers();
-        if (Mutants.On(Mutant.LeaderBeginsAtCommit) && S.Log.Last > S.Commit)
-            TruncateFrom(S.Commit + 1);
-#endif
+        RestorePeersForMutant();
+        Mutants.Run(Mutant.LeaderBeginsAtCommit, () => TruncateFrom(S.Commit + 1), when: S.Log.Last > S.Commit);
         _out.Log("leader in term", (long)S.Term);
         OpenTerm();
     }

@@ -84,10 +84,7 @@ internal sealed partial class RaftCore
         if (S.Log.BeginIndex > 0 && entry.Index <= S.Log.BeginIndex)
             return LossEvidence.Had;
         bool had = S.Log.Matches(entry.Index, entry.Term) || S.Damaged.Contains(entry);
-#if MUTANTS
-        if (Mutants.On(Mutant.LossAnswerForgetsPending))
-            had &= entry.Index <= S.DurableIndex;
-#endif
+        Mutants.Swap(Mutant.LossAnswerForgetsPending, ref had, false, when: entry.Index > S.DurableIndex);
         if (had)
             return LossEvidence.Had;
         bool ofItsTerm = S.Log.BeginIndex > 0 && S.Log.BeginTerm >= entry.Term; // compacted entries may have had this term
@@ -130,16 +127,10 @@ internal sealed partial class RaftCore
     {
         var never = new NeverHadValues(S, entry, LossEvidence.NotThisEntry);
         var nothing = new NeverHadValues(S, entry, LossEvidence.NothingOfItsTerm);
+        Mutants.Swap(Mutant.LossByBareQuorum, ref nothing, never);
         foreach (var at in ConfigurationsFrom(entry.Index))
-        {
-            if (Majorities.Reached(at.Configuration, never) >= 1 || Majorities.IntersectsEveryMajority(at.Configuration, nothing))
-                continue;
-#if MUTANTS
-            if (Mutants.On(Mutant.LossByBareQuorum) && Majorities.IntersectsEveryMajority(at.Configuration, never))
-                continue;
-#endif
-            return false;
-        }
+            if (Majorities.Reached(at.Configuration, never) < 1 && !Majorities.IntersectsEveryMajority(at.Configuration, nothing))
+                return false;
         return true;
     }
 

@@ -85,10 +85,7 @@ internal sealed partial class RaftCore
     /// <summary>Removes truncated configurations and reverts to the last one that remains in the log (bug 46).</summary>
     private void RollBackConfigurations(long first)
     {
-#if MUTANTS
-        if (Mutants.On(Mutant.ConfigurationNotRolledBack))
-            return;
-#endif
+        Mutants.Swap(Mutant.ConfigurationNotRolledBack, ref first, long.MaxValue);
         if (!S.RollBackConfigurations(first))
             return;
         Rules.Reached(Rule.ConfigurationRolledBack);
@@ -167,12 +164,10 @@ internal sealed partial class RaftCore
         }
         if (leaving)
             SyncPeers();
-        if (S.SelfVotes)
+        bool staysLeader = S.SelfVotes;
+        Mutants.Swap(Mutant.RemovedLeaderStays, ref staysLeader, true);
+        if (staysLeader)
             return;
-#if MUTANTS
-        if (Mutants.On(Mutant.RemovedLeaderStays))
-            return;
-#endif
         foreach (var p in S.Peers)
             SendHeartbeat(p);
         if (ChooseTarget(ReplicaId.None) is { } heir)

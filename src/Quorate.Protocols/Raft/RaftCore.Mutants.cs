@@ -1,35 +1,47 @@
 #if MUTANTS
 using Quorate.Protocols.Leading;
+#endif
 
 namespace Quorate.Protocols.Raft;
 
-/// <summary>State that some planted bugs need. It exists only in the mutation testing build.</summary>
+/// <summary>
+/// Implements the planted bugs that need state. Without -p:Mutants=true, the methods have no body and the compiler removes their calls.
+/// </summary>
 internal sealed partial class RaftCore
 {
-    private readonly List<(WriteSpan Span, ulong Term)> _ghosts = [];
+    partial void KeepTruncatedWritesForMutant(long first);
+
+    partial void CompleteTruncatedWritesForMutant(Ticket upTo);
+
+    partial void KeepPeersForMutant();
+
+    partial void RestorePeersForMutant();
+
+#if MUTANTS
+    private readonly List<(WriteSpan Span, ulong Term)> _truncatedWrites = [];
     private PeerProgress[] _formerPeers = [];
 
     /// <summary>
     /// Remembers truncated writes for DurableByIndexNotTicket (raft.md, bug 16), which mistakes their completion for that of a later write
     /// with the same index and term.
     /// </summary>
-    private void KeepGhosts(long first)
+    partial void KeepTruncatedWritesForMutant(long first)
     {
         if (!Mutants.On(Mutant.DurableByIndexNotTicket))
             return;
         foreach (var w in S.Spans)
             if (w.Last >= first && S.Log.TryTermOf(w.Last, out ulong term))
-                _ghosts.Add((w, term));
+                _truncatedWrites.Add((w, term));
     }
 
-    private void CompleteGhosts(Ticket upTo)
+    partial void CompleteTruncatedWritesForMutant(Ticket upTo)
     {
-        for (int i = _ghosts.Count - 1; i >= 0; i--)
+        for (int i = _truncatedWrites.Count - 1; i >= 0; i--)
         {
-            var (span, term) = _ghosts[i];
+            var (span, term) = _truncatedWrites[i];
             if (span.Ticket > upTo)
                 continue;
-            _ghosts.RemoveAt(i);
+            _truncatedWrites.RemoveAt(i);
             if (!S.Log.Matches(span.Last, term))
                 continue;
             while (S.Spans.Count > 0 && S.Spans[0].Last <= span.Last)
@@ -37,8 +49,10 @@ internal sealed partial class RaftCore
         }
     }
 
+    partial void KeepPeersForMutant() => _formerPeers = S.Peers;
+
     /// <summary>Restores the match indexes of an earlier term for MatchKeptAcrossTerms (raft.md, bug 34).</summary>
-    private void RememberFormerPeers()
+    partial void RestorePeersForMutant()
     {
         if (!Mutants.On(Mutant.MatchKeptAcrossTerms))
             return;
@@ -49,5 +63,5 @@ internal sealed partial class RaftCore
                 p.Next = Math.Max(p.Next, p.Match + 1);
             }
     }
-}
 #endif
+}

@@ -227,11 +227,10 @@ internal sealed partial class RaftCore
             Invariant.That(S.Leader.IsNone, "ElectionSafety", $"{from.Id} and {S.Leader} both lead term {term}");
             S.EchoedRound = S.AckedMatch = 0;
             S.AckedGate = Ticket.None;
-#if MUTANTS
-            if (!Mutants.On(Mutant.ClaimKeptAcrossLeaders))
-#endif
-                // Session activity was reported to the previous leader, not to this one (sessions.md §6.1).
-                S.AnsweredUpTo = Math.Min(S.AnsweredUpTo, 0);
+            // Session activity was reported to the previous leader, not to this one (sessions.md §6.1).
+            long answeredUpTo = Math.Min(S.AnsweredUpTo, 0);
+            Mutants.Swap(Mutant.ClaimKeptAcrossLeaders, ref answeredUpTo, S.AnsweredUpTo);
+            S.AnsweredUpTo = answeredUpTo;
         }
         if (S.Role != Role.Follower || S.Leader != from.Id)
             BecomeFollower(from.Id, "a leader speaks"); // keeps this term's vote (bug 3)
@@ -301,9 +300,7 @@ internal sealed partial class RaftCore
     {
         Invariant.That(first > S.Commit, "NoTruncateBelowCommit", $"cut from {first}, committed {S.Commit}");
         _out.Log("cut: from, last", first, S.Log.Last, S.Leader.Value);
-#if MUTANTS
-        KeepGhosts(first);
-#endif
+        KeepTruncatedWritesForMutant(first);
         S.Log.TruncateAfter(first - 1);
         S.Spans.TruncateFrom(first);
         S.AckedMatch = Math.Min(S.AckedMatch, first - 1);
@@ -437,10 +434,7 @@ internal sealed partial class RaftCore
 
     private void TakeRejection(PeerProgress p, AppendReply m)
     {
-#if MUTANTS
-        if (Mutants.On(Mutant.MatchFromRejection))
-            TakeMatch(p, Math.Min(m.HintIndex, S.Log.Last));
-#endif
+        Mutants.Run(Mutant.MatchFromRejection, () => TakeMatch(p, Math.Min(m.HintIndex, S.Log.Last)));
         if (m.Match > p.Match)
             TakeMatch(p, m.Match); // this is committed at the peer; it also ends a transfer whose reply was lost
         bool stale = p.IsStaleRejection(m.RejectedPrev, S.Log);

@@ -145,9 +145,7 @@ internal sealed partial class RaftCore(RaftOptions options) : IProtocolCore
         if (upTo <= S.Durable)
             return;
         S.Durable = upTo;
-#if MUTANTS
-        CompleteGhosts(upTo);
-#endif
+        CompleteTruncatedWritesForMutant(upTo);
         S.Spans.RemoveDurable(upTo);
         S.AnswerAcceptedLoss(_out);
         if (S.Role == Role.Candidate)
@@ -267,9 +265,14 @@ internal sealed partial class RaftCore(RaftOptions options) : IProtocolCore
             return false;
         Rules.Reached(Rule.LeaderDeposed, S.Role == Role.Leader);
 #if MUTANTS
-        if (!(Mutants.On(Mutant.DeposedLeaderAppends) && S.Role == Role.Leader))
+        if (Mutants.On(Mutant.DeposedLeaderAppends) && S.Role == Role.Leader)
+        {
+            S.Term = term;
+            PersistPromise(ReplicaId.None, 0);
+            return true;
+        }
 #endif
-            BecomeFollower(ReplicaId.None, "a higher term");
+        BecomeFollower(ReplicaId.None, "a higher term");
         S.Term = term;
         PersistPromise(ReplicaId.None, 0);
         return true;
@@ -295,13 +298,8 @@ internal sealed partial class RaftCore(RaftOptions options) : IProtocolCore
         {
             Rules.Reached(Rule.BaseLost);
             S.LoseBase("BoundaryKnown");
-#if MUTANTS
-            if (Mutants.On(Mutant.LostBaseForgotten))
-            {
-                S.Log.Reset(0, 0);
-                S.BaseLost = false;
-            }
-#endif
+            Mutants.Run(Mutant.LostBaseForgotten, () => S.Log.Reset(0, 0));
+            Mutants.Swap(Mutant.LostBaseForgotten, ref S.BaseLost, false);
         }
     }
 
@@ -310,12 +308,8 @@ internal sealed partial class RaftCore(RaftOptions options) : IProtocolCore
         S.Term = recovered.Promise.Term;
         S.VotedFor = new ReplicaId((byte)recovered.Promise.Vote);
         S.VotedForDirectory = recovered.Promise.VoteDirectory;
-#if MUTANTS
-        if (Mutants.On(Mutant.VoteForgottenAtRestart))
-            S.VotedFor = ReplicaId.None;
-        if (Mutants.On(Mutant.TermForgottenAtRestart))
-            (S.Term, S.VotedFor) = (0, ReplicaId.None);
-#endif
+        Mutants.Swap(Mutant.VoteForgottenAtRestart, ref S.VotedFor, ReplicaId.None);
+        Mutants.Run(Mutant.TermForgottenAtRestart, () => (S.Term, S.VotedFor) = (0, ReplicaId.None));
         ulong min = Math.Max(S.Log.LastTerm, S.Snapshot.Term);
         if (min > S.Term)
         {

@@ -146,15 +146,13 @@ internal readonly struct BallotValues(RaftState state, bool granted) : IVoterVal
 {
     public long ValueOf(ConfiguredMember voter)
     {
-#if MUTANTS
-        if (Mutants.On(Mutant.WipedMemberVotes))
-            foreach (var b in state.Ballots)
-                if (b.Id == voter.Id)
-                    return b.Granted ? 1 : 0;
-#endif
         foreach (var b in state.Ballots)
-            if (b.Id == voter.Id && b.Directory == voter.Directory)
+        {
+            bool isFromVoter = b.Id == voter.Id && b.Directory == voter.Directory;
+            Mutants.Swap(Mutant.WipedMemberVotes, ref isFromVoter, b.Id == voter.Id);
+            if (isFromVoter)
                 return b.Granted ? 1 : 0;
+        }
         return granted ? 0 : 1;
     }
 }
@@ -164,12 +162,10 @@ internal readonly struct NeverHadValues(RaftState state, DamagedEntry entry, Los
 {
     public long ValueOf(ConfiguredMember voter)
     {
-#if MUTANTS
-        if (Mutants.On(Mutant.LossCountsItself) && voter.Id == state.Self)
-            return 1;
-#endif
+        long ownValue = 0;
+        Mutants.Swap(Mutant.LossCountsItself, ref ownValue, 1);
         if (voter.Id == state.Self)
-            return 0;
+            return ownValue;
         foreach (var a in state.LossAnswers)
         {
             if (a.Id != voter.Id || a.Directory != voter.Directory)

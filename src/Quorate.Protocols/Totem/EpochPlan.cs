@@ -83,12 +83,8 @@ internal sealed record EpochPlan(ReplicaId Best, LogClaim Claim, ClusterConfigur
         foreach (var w in reports)
         {
             bool better = best is null || w.Claim > best.Claim || (w.Claim == best.Claim && w.Id < best.Id);
-#if MUTANTS
-            if (Mutants.On(Mutant.LongestLogIsBest))
-                better = best is null || w.Claim.Last > best.Claim.Last;
-            if (Mutants.On(Mutant.MarkedLogIsBest) && better)
-                best = w;
-#endif
+            Mutants.Swap(Mutant.LongestLogIsBest, ref better, best is null || w.Claim.Last > best.Claim.Last);
+            Mutants.Swap(Mutant.MarkedLogIsBest, ref best, w, when: better);
             if (w.IsIntact && better)
                 best = w;
         }
@@ -96,13 +92,10 @@ internal sealed record EpochPlan(ReplicaId Best, LogClaim Claim, ClusterConfigur
             return null;
         var configuration = best.Newest.Configuration;
         var counted = new CountedReports(reports, best);
-#if MUTANTS
-        if (Mutants.On(Mutant.MinorityPlans) && reports.Count > 0)
-            return new EpochPlan(best.Id, best.Claim, configuration);
-#endif
         bool enough =
             QuorumSystem.Reached(configuration, QuorumPhase.Election, counted) >= 1
             && QuorumSystem.Reached(configuration, QuorumPhase.Write, counted) >= 1;
+        Mutants.Swap(Mutant.MinorityPlans, ref enough, true);
         return enough ? new EpochPlan(best.Id, best.Claim, configuration) : null;
     }
 
@@ -113,21 +106,17 @@ internal sealed record EpochPlan(ReplicaId Best, LogClaim Claim, ClusterConfigur
     /// </summary>
     private static bool Counts(LogReport report, IReadOnlyList<LogReport> reports, LogReport best)
     {
-#if MUTANTS
-        if (Mutants.On(Mutant.MarkedMemberCounts))
-            return true;
-#endif
-        if (report.Claim <= best.Claim)
+        bool isCovered = report.Claim <= best.Claim;
+        Mutants.Swap(Mutant.MarkedMemberCounts, ref isCovered, true);
+        if (isCovered)
             return true;
         bool denied = report.Configurations.Length > 0 && report.Base <= best.Claim;
         var whole = new IntactReports(reports);
         foreach (var c in report.Configurations)
         {
-#if MUTANTS
-            if (Mutants.On(Mutant.DeniedByTheNewestVoters) && c != report.Configurations[^1])
-                continue;
-#endif
-            denied &= c.Rule.Kind == QuorumKind.Majority && Majorities.IntersectsEveryMajority(c, whole);
+            bool intersects = c.Rule.Kind == QuorumKind.Majority && Majorities.IntersectsEveryMajority(c, whole);
+            Mutants.Swap(Mutant.DeniedByTheNewestVoters, ref intersects, true, when: c != report.Configurations[^1]);
+            denied &= intersects;
         }
         Rules.Reached(Rule.LostEntryDenied, denied);
         Rules.Reached(Rule.MarkedTookNoSeat, !denied);

@@ -46,12 +46,9 @@ internal sealed partial class TotemCore
         if (message.Origin == S.Self && closes >= 0)
             RecordChange(first + closes);
         Place(first, entries, message.Origin);
+        Mutants.Swap(Mutant.OrderedBehindConfiguration, ref closes, -1);
         if (closes < 0)
             return;
-#if MUTANTS
-        if (Mutants.On(Mutant.OrderedBehindConfiguration))
-            return;
-#endif
         Rules.Reached(Rule.EpochClosedByChange);
         S.Closed = true;
         S.ReformDue = IsOnEpoch;

@@ -227,16 +227,14 @@ internal sealed partial class ZabCore
         Mutants.Swap(Mutant.ZabSelfAcksEarly, ref own, S.Log.Last);
         var match = new LearnerValues(S, VoterValue.Match, own);
         long index = QuorumSystem.Reached(S.Configuration, QuorumPhase.Write, match);
-#if MUTANTS
-        if (Mutants.On(Mutant.ZabNewQuorumAlone))
-            return index;
-        if (Mutants.On(Mutant.ZabOldQuorumAlone) && S.Outgoing is { } alone)
-            return QuorumSystem.Reached(alone, QuorumPhase.Write, match);
-#endif
-        if (S.Outgoing is not { } outgoing)
+        var outgoing = S.Outgoing;
+        Mutants.Swap(Mutant.ZabNewQuorumAlone, ref outgoing, null);
+        if (outgoing is null)
             return index;
         long byOld = QuorumSystem.Reached(outgoing, QuorumPhase.Write, match);
-        return Math.Min(index, byOld) >= Math.Max(S.Latest.Index, S.EpochStart) ? index : Math.Min(byOld, S.Latest.Index - 1);
+        long byBoth = Math.Min(index, byOld) >= Math.Max(S.Latest.Index, S.EpochStart) ? index : Math.Min(byOld, S.Latest.Index - 1);
+        Mutants.Swap(Mutant.ZabOldQuorumAlone, ref byBoth, byOld);
+        return byBoth;
     }
 
     /// <summary>Enters the broadcast phase once the initial history is committed.</summary>

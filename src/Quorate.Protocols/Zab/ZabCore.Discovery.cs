@@ -12,16 +12,15 @@ internal sealed partial class ZabCore
     /// Gets whether the member may lead: it is a voter with weight, knows all active configurations, has no damaged entries, and is not
     /// shutting down.
     /// </summary>
-    private bool MayCampaign =>
-        S.SelfVotes
-        && S.Outgoing is null or { VoterCount: > 0 }
-        && (S.Damaged.Count == 0
-#if MUTANTS
-            || Mutants.On(Mutant.ZabMarkedStands)
-#endif
-        )
-        && !S.Retiring
-        && Electors().MayLead(S.Self);
+    private bool MayCampaign
+    {
+        get
+        {
+            bool isIntact = S.Damaged.Count == 0;
+            Mutants.Swap(Mutant.ZabMarkedStands, ref isIntact, true);
+            return S.SelfVotes && S.Outgoing is null or { VoterCount: > 0 } && isIntact && !S.Retiring && Electors().MayLead(S.Self);
+        }
+    }
 
     private Electorate Electors() =>
         S.Outgoing is { } outgoing
@@ -282,10 +281,8 @@ internal sealed partial class ZabCore
             return;
         bool counts = m.Answer == EpochAnswer.Promised && !S.End.IsBehind(m.End);
         Rules.Reached(Rule.ZabUncountedAck, !counts);
-#if MUTANTS
-        if (Mutants.On(Mutant.ZabUncountedAckCounted) || (Mutants.On(Mutant.ZabLeadsFromBehind) && m.Answer == EpochAnswer.Promised))
-            counts = true;
-#endif
+        Mutants.Swap(Mutant.ZabUncountedAckCounted, ref counts, true);
+        Mutants.Swap(Mutant.ZabLeadsFromBehind, ref counts, m.Answer == EpochAnswer.Promised);
         if (m.Answer == EpochAnswer.PromisedToAnother && !counts && p.IsVoter)
         {
             ChooseHigherEpoch();
@@ -302,10 +299,7 @@ internal sealed partial class ZabCore
     /// </summary>
     private bool YieldToNewerHistory(ReplicaId id, bool stands, in LogEnd end)
     {
-#if MUTANTS
-        if (Mutants.On(Mutant.ZabLeadsFromBehind))
-            return false;
-#endif
+        Mutants.Swap(Mutant.ZabLeadsFromBehind, ref stands, false);
         if (!S.End.IsBehind(end) || !stands)
             return false;
         Rules.Reached(Rule.ZabYieldedToWhoIsAhead);

@@ -30,12 +30,10 @@ internal sealed partial class ZabCore
             : marked ? EpochAnswer.Marked
             : EpochAnswer.Promised;
         var end = S.End;
-#if MUTANTS
-        if (Mutants.On(Mutant.ZabMarkPromises) && mine)
-            (answer, end) = (EpochAnswer.Promised, new LogEnd(S.Log.TryTermOf(whole, out ulong readable) ? readable : 0, whole));
-        if (Mutants.On(Mutant.ZabClaimsWhatItApplied))
-            (end, whole) = (new LogEnd(S.Log.TryTermOf(S.Commit, out ulong applied) ? applied : 0, S.Commit), S.Commit);
-#endif
+        Mutants.Swap(Mutant.ZabMarkPromises, ref answer, EpochAnswer.Promised, when: mine);
+        Mutants.Swap(Mutant.ZabMarkPromises, ref end, new LogEnd(S.Log.TryTermOf(whole, out ulong term) ? term : 0, whole), when: mine);
+        Mutants.Swap(Mutant.ZabClaimsWhatItApplied, ref end, new LogEnd(S.Log.TryTermOf(S.Commit, out term) ? term : 0, S.Commit));
+        Mutants.Swap(Mutant.ZabClaimsWhatItApplied, ref whole, S.Commit);
         _out.Send(
             S.Leader,
             new AckEpoch
@@ -74,23 +72,9 @@ internal sealed partial class ZabCore
     /// </summary>
     private bool IsCurrentStream(Sender from, StreamMessage m)
     {
-        bool mine =
-            S.Role == Role.Follower
-            && S.Phase >= ZabPhase.Synchronisation
-            && S.Leader == from.Id
-            && m.Epoch == S.Accepted
-            && m.Run == S.Run
-            && m.Attempt == S.Attempt;
-#if MUTANTS
-        if (
-            Mutants.On(Mutant.ZabAttemptIgnored)
-            && S.Role == Role.Follower
-            && S.Phase >= ZabPhase.Synchronisation
-            && S.Leader == from.Id
-            && m.Run == S.Run
-        )
-            mine = true;
-#endif
+        bool isFromLeader = S.Role == Role.Follower && S.Phase >= ZabPhase.Synchronisation && S.Leader == from.Id;
+        bool mine = isFromLeader && m.Epoch == S.Accepted && m.Run == S.Run && m.Attempt == S.Attempt;
+        Mutants.Swap(Mutant.ZabAttemptIgnored, ref mine, isFromLeader && m.Run == S.Run);
         if (!mine)
         {
             OnForeignStream(from, m);
@@ -158,13 +142,12 @@ internal sealed partial class ZabCore
     /// Checks the entry before the attempt's first one. An equal index and epoch imply equal logs up to there, so later messages need no
     /// check.
     /// </summary>
-    private bool OpensHere(Propose m) =>
-        m.PrevIndex <= S.Commit
-        || (S.Log.Matches(m.PrevIndex, m.PrevEpoch) && m.PrevIndex <= S.IntactUpTo)
-#if MUTANTS
-        || (Mutants.On(Mutant.ZabSyncLooksForward) && m.PrevIndex <= S.Log.Last)
-#endif
-    ;
+    private bool OpensHere(Propose m)
+    {
+        bool opens = m.PrevIndex <= S.Commit || (S.Log.Matches(m.PrevIndex, m.PrevEpoch) && m.PrevIndex <= S.IntactUpTo);
+        Mutants.Swap(Mutant.ZabSyncLooksForward, ref opens, true, when: m.PrevIndex <= S.Log.Last);
+        return opens;
+    }
 
     private void OnPing(Sender from, Ping m)
     {

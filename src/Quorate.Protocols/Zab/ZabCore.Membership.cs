@@ -59,10 +59,7 @@ internal sealed partial class ZabCore
     /// </summary>
     private void RollBackConfigurations(long first)
     {
-#if MUTANTS
-        if (Mutants.On(Mutant.ZabConfigurationNotRolledBack))
-            return;
-#endif
+        Mutants.Swap(Mutant.ZabConfigurationNotRolledBack, ref first, long.MaxValue);
         if (!S.RollBackConfigurations(first))
             return;
         Rules.Reached(Rule.ZabConfigurationRolledBack);
@@ -173,12 +170,10 @@ internal sealed partial class ZabCore
             if (p.Leaving && p.State == LearnerState.Streaming)
                 SendPing(p, heartbeats: false);
         SyncLearners();
-        if (S.SelfVotes)
+        bool staysLeader = S.SelfVotes;
+        Mutants.Swap(Mutant.ZabRemovedLeaderStays, ref staysLeader, true);
+        if (staysLeader)
             return;
-#if MUTANTS
-        if (Mutants.On(Mutant.ZabRemovedLeaderStays))
-            return;
-#endif
         if (ChooseSuccessor(ReplicaId.None) is { } heir)
             BeginHandOver(heir);
         else

@@ -218,13 +218,10 @@ internal sealed partial class ZabCore(ZabOptions options, IElection? election = 
     /// </summary>
     private int MayPropose()
     {
-#if MUTANTS
-        if (Mutants.On(Mutant.ZabProposesEarly) && S.Role == Role.Leader && S.Successor.IsNone)
-            return _options.MaxEntryBytes;
-        if (Mutants.On(Mutant.ZabCounterOverflows) && S.IsEstablished && S.Successor.IsNone)
-            return _options.MaxEntryBytes;
-#endif
-        return S.Counter < _options.CounterLimit ? (int)Math.Clamp(ProposalCapacity(), 0, int.MaxValue) : 0;
+        int bytes = S.Counter < _options.CounterLimit ? (int)Math.Clamp(ProposalCapacity(), 0, int.MaxValue) : 0;
+        Mutants.Swap(Mutant.ZabProposesEarly, ref bytes, _options.MaxEntryBytes, when: S.Role == Role.Leader && S.Successor.IsNone);
+        Mutants.Swap(Mutant.ZabCounterOverflows, ref bytes, _options.MaxEntryBytes, when: S.IsEstablished && S.Successor.IsNone);
+        return bytes;
     }
 
     private long ProposalCapacity()
@@ -324,10 +321,7 @@ internal sealed partial class ZabCore(ZabOptions options, IElection? election = 
         S.PromisedTo = new ReplicaId((byte)promise.Vote);
         S.PromisedToDirectory = promise.VoteDirectory;
         S.Activated = (long)promise.Extra;
-#if MUTANTS
-        if (Mutants.On(Mutant.ZabAcceptedForgotten))
-            (S.Accepted, S.PromisedTo) = (0, ReplicaId.None);
-#endif
+        Mutants.Run(Mutant.ZabAcceptedForgotten, () => (S.Accepted, S.PromisedTo) = (0, ReplicaId.None));
         S.HighestAccepted = S.Accepted;
 
         // Writes complete in order, so an accepted epoch is durable before its entries. Only a damaged log can violate this.

@@ -326,11 +326,15 @@ internal sealed class ClusterBootstrap(
         return $"{string.Join("; ", there)}, but this member was started with {string.Join("; ", here)}";
     }
 
-    private bool WithQuorum => options.FormWithQuorum
-#if MUTANTS
-        || Mutants.On(Mutant.FormedByQuorum)
-#endif
-    ;
+    private bool WithQuorum
+    {
+        get
+        {
+            bool withQuorum = options.FormWithQuorum;
+            Mutants.Swap(Mutant.FormedByQuorum, ref withQuorum, true);
+            return withQuorum;
+        }
+    }
 
     private BootstrapRecord NextOffer(ClusterConfiguration configuration) =>
         new((_offer?.Number ?? 0) + 1, configuration, _protocol) { LargeRequests = options.LargeRequests, Import = options.Import };

@@ -30,11 +30,9 @@ internal sealed record ImportedState(ReplicaId Source, uint Epoch, long Zxid, ui
     /// <summary>Compares two histories as ZooKeeper's leader election does.</summary>
     public bool IsNewerThan(ImportedState other)
     {
-#if MUTANTS
-        if (Mutants.On(Mutant.ImportIgnoresEpoch))
-            return (HasData, Zxid).CompareTo((other.HasData, other.Zxid)) > 0;
-#endif
-        return (HasData, Epoch, Zxid).CompareTo((other.HasData, other.Epoch, other.Zxid)) > 0;
+        int order = (HasData, Epoch, Zxid).CompareTo((other.HasData, other.Epoch, other.Zxid));
+        Mutants.Swap(Mutant.ImportIgnoresEpoch, ref order, (HasData, Zxid).CompareTo((other.HasData, other.Zxid)));
+        return order > 0;
     }
 
     /// <summary>Explains that ZooKeeper has run after this state was imported, and what the operator can do.</summary>

@@ -21,10 +21,12 @@ internal sealed class PartitionReads
         _pending.Enqueue(pending);
 #if MUTANTS
         if (Mutants.On(Mutant.FenceFloorUnsynced))
+        {
             pending.OnSynced(0);
-        else
+            return true;
+        }
 #endif
-            sessions.Sync(pending);
+        sessions.Sync(pending);
         return true;
     }
 

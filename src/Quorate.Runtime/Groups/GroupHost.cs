@@ -105,12 +105,10 @@ internal sealed partial class GroupHost
             return;
         }
         CountWindows();
-        if (now.Micros < _servesUntil)
+        bool isProven = now.Micros < _servesUntil;
+        Mutants.Swap(Mutant.PartitionsReadUnproven, ref isProven, true);
+        if (isProven)
             return;
-#if MUTANTS
-        if (Mutants.On(Mutant.PartitionsReadUnproven))
-            return;
-#endif
         _servesUntil = Instant.Never;
         for (int i = 0; i < All.Count; i++)
         {

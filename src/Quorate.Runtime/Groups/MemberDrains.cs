@@ -31,10 +31,7 @@ internal sealed class MemberDrains(Member member, ICatalog catalog, InternalClie
         string? trouble = holding.Find(static g => g.Trouble.Length > 0)?.Trouble;
         if (!holding.TrueForAll(g => g.Drained.Contains(id.Value)))
         {
-#if MUTANTS
-            if (Mutants.On(Mutant.RefusedRemovalDrains))
-                Drain(id, true);
-#endif
+            Mutants.Run(Mutant.RefusedRemovalDrains, () => Drain(id, true));
             _starting.RemoveAll(drain => !client.IsPending(drain.Command));
             if (admission.ValidateDrain(id, _starting.ConvertAll(static drain => drain.Id)) is { } reason)
                 return $"member {id.Value} cannot be removed, and nothing was changed: {reason}";

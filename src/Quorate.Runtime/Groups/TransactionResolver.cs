@@ -152,10 +152,7 @@ internal sealed class TransactionResolver(Member member, ICatalog catalog, Inter
 
     private long Ask(Partition partition, TransactionId id)
     {
-#if MUTANTS
-        if (Mutants.On(Mutant.GivenUpUnasked) && !_decided.Contains(new Decided(id, partition.Number)))
-            Resolve(partition, id, false);
-#endif
+        Mutants.Run(Mutant.GivenUpUnasked, () => Resolve(partition, id, false), when: !_decided.Contains(new(id, partition.Number)));
         return root.Enqueue(TransactionOperation.Ask, id.Write, code =>
         {
             if (code is AnswerCode.Done or AnswerCode.No)

@@ -58,12 +58,10 @@ internal sealed class DiskSpaceMonitor(SessionHost sessions, PeerFacts facts, IE
     private void HandOver(Instant now, ReplicaHost host)
     {
         var heir = sessions.BestVoterWithSpace();
-#if MUTANTS
-        if (Mutants.On(Mutant.FullLeaderStays))
-            heir = ReplicaId.None;
-        if (Mutants.On(Mutant.FullLeaderHandsOverToAnybody))
-            heir = sessions.Configuration.Members.First(m => m.Voter && m.Id != sessions.Self).Id;
-#endif
+        Mutants.Swap(Mutant.FullLeaderStays, ref heir, ReplicaId.None);
+        Mutants.Run(Mutant.FullLeaderHandsOverToAnybody, () =>
+            heir = sessions.Configuration.Members.First(m => m.Voter && m.Id != sessions.Self).Id
+        );
         if (heir.IsNone)
         {
             _next = now.Micros + CheckIntervalMicros;

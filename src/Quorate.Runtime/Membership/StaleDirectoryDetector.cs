@@ -335,11 +335,9 @@ internal sealed class StaleDirectoryDetector(
     /// </summary>
     private bool HasAsked(Instant now, ClusterConfiguration configuration)
     {
-#if MUTANTS
-        if (Mutants.On(Mutant.BeganUnasked))
-            return true;
-#endif
-        if (!Votes || now.Micros - _began >= StartTimeoutMicros)
+        bool mustAsk = Votes && now.Micros - _began < StartTimeoutMicros;
+        Mutants.Swap(Mutant.BeganUnasked, ref mustAsk, false);
+        if (!mustAsk)
             return true;
 
         // With learners or more than three voters, a quorum of the root can miss all other replicas of a partition.

@@ -29,9 +29,10 @@ internal sealed class LeaderExpiry(
         _sweeps.RestartInterval();
         _epochProposed = false;
 #if MUTANTS
-        if (!Mutants.On(Mutant.SpanKeptAcrossLeaders))
+        if (Mutants.On(Mutant.SpanKeptAcrossLeaders))
+            return;
 #endif
-            context.RenewAll();
+        context.RenewAll();
     }
 
     public void OnEpochApplied() => _epochProposed = false;

@@ -166,9 +166,8 @@ internal sealed class LeaderSessions(
 #if MUTANTS
         if (Mutants.On(Mutant.VerdictsLeftOut))
             return true;
-        if (Mutants.On(Mutant.VerdictOfWhoLags))
-            reporterApplied = 0;
 #endif
+        Mutants.Swap(Mutant.VerdictOfWhoLags, ref reporterApplied, 0);
         if (context.AppliedIndex < reporterApplied || stream.StaleConnections.Count >= MaxStaleConnections)
             return false;
         Rules.Reached(Rule.VerdictGiven);
@@ -187,15 +186,13 @@ internal sealed class LeaderSessions(
     {
         if (!prepare.IsOpen || !context.MayPrepare)
             return;
-        Rules.Reached(Rule.NothingPreparedOverConfiguration, context.Status.ConfigurationIndex > context.AppliedIndex);
         long budget = Budget;
-#if MUTANTS
-        if (Mutants.On(Mutant.ExpireBeforeQueuedAttach))
-            expiry.Propose(ref budget);
-        if (!Mutants.On(Mutant.PreparedOverConfiguration))
-#endif
-            if (context.Status.ConfigurationIndex > context.AppliedIndex)
-                return;
+        Mutants.Run(Mutant.ExpireBeforeQueuedAttach, () => expiry.Propose(ref budget));
+        bool isReconfiguring = context.Status.ConfigurationIndex > context.AppliedIndex;
+        Rules.Reached(Rule.NothingPreparedOverConfiguration, isReconfiguring);
+        Mutants.Swap(Mutant.PreparedOverConfiguration, ref isReconfiguring, false);
+        if (isReconfiguring)
+            return;
         Rules.Reached(Rule.NumbersTaken);
         if (!expiry.EndSessionsAfterLoss(ref budget))
             return;

@@ -85,9 +85,10 @@ internal sealed class MemberStreams(SessionContext context, SessionPrepare prepa
     public void Clear()
     {
 #if MUTANTS
-        if (!Mutants.On(Mutant.QueueKeptAcrossTerms))
+        if (Mutants.On(Mutant.QueueKeptAcrossTerms))
+            return;
 #endif
-            Array.Clear(_streams);
+        Array.Clear(_streams);
     }
 
     /// <summary>Returns a member's stream. A new one starts at the last number that was applied or prepared.</summary>

@@ -69,12 +69,10 @@ internal sealed class RequestWindow(SessionContext context) : RequestRing
     /// </summary>
     public void EmptyIfAbandoned(ref RequestSlot slot)
     {
-        if (slot.Kind is not (CommandKind.Open or CommandKind.Attach) || slot.Connection is not { IsGone: true })
+        bool isAbandoned = slot.Kind is CommandKind.Open or CommandKind.Attach && slot.Connection is { IsGone: true };
+        Mutants.Swap(Mutant.EmptiedAttachResentWhole, ref isAbandoned, false);
+        if (!isAbandoned)
             return;
-#if MUTANTS
-        if (Mutants.On(Mutant.EmptiedAttachResentWhole))
-            return;
-#endif
         Rules.Reached(Rule.AttachSentEmpty);
         slot.Kind = CommandKind.Empty;
         SetFirstByte(slot, (byte)CommandKind.Empty);

@@ -173,10 +173,7 @@ internal sealed class ServingGate(SessionContext context, SessionClients clients
             _caughtUpOnce = _proofCount > 0 && applied >= proven && (context.Table.OpenedTerm > 0 || context.Table.Settings.Length > 0);
             return _caughtUpOnce;
         }
-#if MUTANTS
-        if (Mutants.On(Mutant.ApplyLagIgnored))
-            return true;
-#endif
+        Mutants.Swap(Mutant.ApplyLagIgnored, ref proven, applied);
         for (int i = 0; i < _proofCount; i++)
             if (context.NowMicros - _proofs[i].At <= context.Options.MaxApplyLagMicros && applied >= _proofs[i].Commit)
                 return true;

@@ -537,11 +537,10 @@ internal sealed class SessionHost : ISessions, IReplicaState
         }
         Rules.Reached(Rule.FenceSkipped, command.Term != Table.OpenedTerm);
         bool prepared = _prepare.IsOpen && command.Term == _prepare.Term;
-#if MUTANTS
-        if (!Mutants.On(Mutant.FenceUnchecked))
-#endif
-            if (command.Term != Table.OpenedTerm)
-                return; // the fence (sessions.md §3.2): every member skips it, and it takes no zxid or number
+        bool isFenced = command.Term != Table.OpenedTerm;
+        Mutants.Swap(Mutant.FenceUnchecked, ref isFenced, false);
+        if (isFenced)
+            return; // the fence (sessions.md §3.2): every member skips it, and it takes no zxid or number
         Table.Stamp(command.Stamp);
         switch (command.Kind)
         {

@@ -329,11 +329,9 @@ internal sealed class SessionPrepare(SessionTable table, IStateMachine machine, 
     {
         if (_pending.TryGetValue(session, out var p))
             return !p.Ended && p.Attached == connection;
-#if MUTANTS
-        if (Mutants.On(Mutant.StaleAttachmentServed))
-            return table.Find(session) is not null;
-#endif
-        return table.Find(session) is { } s && s.Attached == connection;
+        bool isAttached = table.Find(session) is { } s && s.Attached == connection;
+        Mutants.Swap(Mutant.StaleAttachmentServed, ref isAttached, table.Find(session) is not null);
+        return isAttached;
     }
 
     private void End(long session)

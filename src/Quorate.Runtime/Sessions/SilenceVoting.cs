@@ -107,11 +107,9 @@ internal sealed class SilenceVoting(
     private bool HasQuorum(Session session)
     {
         var votes = new RecentVotes(_table.VotesOn(session.Id), _table.LogTimeMillis - session.TimeoutMillis / 2);
-#if MUTANTS
-        if (Mutants.On(Mutant.PbftSilenceByFewer))
-            return QuorumSystem.Witnessed(context.Configuration, votes) >= 1;
-#endif
-        return QuorumSystem.Reached(context.Configuration, QuorumPhase.Election, votes) >= 1;
+        long reached = QuorumSystem.Reached(context.Configuration, QuorumPhase.Election, votes);
+        Mutants.Swap(Mutant.PbftSilenceByFewer, ref reached, QuorumSystem.Witnessed(context.Configuration, votes));
+        return reached >= 1;
     }
 
     private readonly struct RecentVotes(IReadOnlyList<SilenceVote> votes, long since) : IVoterValues

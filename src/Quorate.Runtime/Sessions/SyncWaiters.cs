@@ -37,10 +37,7 @@ internal sealed class SyncWaiters(SessionContext context, SessionProposals propo
             }
         );
         _hasUnrequested = true;
-#if MUTANTS
-        if (Mutants.On(Mutant.SyncAnsweredLocally))
-            CollectionsMarshal.AsSpan(_syncs)[^1].Position = context.AppliedIndex;
-#endif
+        Mutants.Swap(Mutant.SyncAnsweredLocally, ref CollectionsMarshal.AsSpan(_syncs)[^1].Position, context.AppliedIndex);
         return _lastToken;
     }
 

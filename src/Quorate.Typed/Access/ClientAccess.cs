@@ -143,10 +143,7 @@ internal sealed class ClientAccess(AccessGate gate, IGatedClient client, Connect
     /// <summary>Takes the place of <see cref="AuditOutcome"/> for a command that waits until its fence is confirmed.</summary>
     public void AuditLater(long number)
     {
-#if MUTANTS
-        if (Mutants.On(Mutant.FenceAuditedEarly))
-            AuditOutcome(AnswerCode.Unconfirmed, 0);
-#endif
+        Mutants.Run(Mutant.FenceAuditedEarly, () => AuditOutcome(AnswerCode.Unconfirmed, 0));
         _audited?.Postpone(number);
     }
 

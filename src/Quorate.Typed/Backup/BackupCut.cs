@@ -132,10 +132,7 @@ internal sealed class BackupCut(Member member, PartitionReads reads)
         foreach (var target in _targets)
         {
             target.IsRequested = reads.TryBegin(member.Now, target.Partition, _ => target.IsCurrent = true);
-#if MUTANTS
-            if (Mutants.On(Mutant.BackupFreezesStaleReplica))
-                target.IsCurrent = true;
-#endif
+            Mutants.Run(Mutant.BackupFreezesStaleReplica, () => target.IsCurrent = true);
         }
     }
 

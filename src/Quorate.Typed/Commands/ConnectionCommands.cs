@@ -28,10 +28,7 @@ internal sealed class ConnectionCommands(TypedConnection client)
     {
         var rows = client.Frontend.Store;
         LastNumber = rows.LastNumberOf(client.SessionId);
-#if MUTANTS
-        if (Mutants.On(Mutant.TypedNumberUnknown))
-            LastNumber = 0;
-#endif
+        Mutants.Run(Mutant.TypedNumberUnknown, () => LastNumber = 0);
         for (long number = 0; number < LastNumber && rows.TryFindAnswer(client.SessionId, number + 1, out number, out int bytes); )
             _responses.Add(number, UnconfirmedResponses.RowBytes + bytes);
     }

@@ -227,20 +227,16 @@ internal sealed class TypedConnection(TypedFrontend frontend, Connection connect
         _stage = Stage.Handshaking;
         Access.AuditIn(Frontend.Cluster.Fences?.GroupOf(_sessions));
         _timeout = _shares.Limits.Negotiate(timeout);
+        int resumedTimeout = 0; // a session keeps its first timeout
+        Mutants.Swap(Mutant.TypedTimeoutOfMember, ref resumedTimeout, _timeout);
         if (session == 0)
             _sessions.Open(this, _timeout);
         else
-            _sessions.Attach(this, session, password, ResumedTimeout); // a session keeps its first timeout
+            _sessions.Attach(this, session, password, resumedTimeout);
         return true;
     }
 
     private bool IsOperator => ClientAddress.IsLocal(Address) || Access.ManagesEverything;
-
-#if MUTANTS
-    private int ResumedTimeout => Mutants.On(Mutant.TypedTimeoutOfMember) ? _timeout : 0;
-#else
-    private const int ResumedTimeout = 0;
-#endif
 
     /// <summary>Answers the Hello with a refusal and closes the connection.</summary>
     private void RefuseHello(HandshakeResult result, int level, string reason, string detail = "")
@@ -260,11 +256,9 @@ internal sealed class TypedConnection(TypedFrontend frontend, Connection connect
     {
         get
         {
-#if MUTANTS
-            if (Mutants.On(Mutant.TypedBeforeAllKnow))
-                return null;
-#endif
-            return Frontend.Store.WasUsed ? null : Frontend.Cluster.TypedUnsupportedReason;
+            string? reason = Frontend.Store.WasUsed ? null : Frontend.Cluster.TypedUnsupportedReason;
+            Mutants.Swap(Mutant.TypedBeforeAllKnow, ref reason, null);
+            return reason;
         }
     }
 

@@ -104,9 +104,14 @@ internal sealed class ConnectionReads(TypedConnection client)
         _synced = token;
         client.BeginOutput();
 #if MUTANTS
-        if (!Mutants.On(Mutant.TypedReplyPassesChanges))
+        if (Mutants.On(Mutant.TypedReplyPassesChanges))
+        {
+            AnswerWaiting();
+            client.FlushOutput();
+            return;
+        }
 #endif
-            client.Frontend.Feed.CompleteVersion();
+        client.Frontend.Feed.CompleteVersion();
         AnswerWaiting();
         client.FlushOutput();
     }

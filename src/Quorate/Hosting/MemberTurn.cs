@@ -41,7 +41,7 @@ internal sealed class MemberTurn(Member member, TurnClock clock, IMetricsSource 
 
 #if MUTANTS
     /// <summary>Whether the member behaves as a Byzantine one.</summary>
-    public bool IsByzantine { get; init; }
+    public bool IsByzantine { get; set; }
 #endif
 
     /// <summary>The flight recorder; null for none.</summary>

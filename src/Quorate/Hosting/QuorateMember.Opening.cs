@@ -104,14 +104,15 @@ public sealed partial class QuorateMember : IRunnable
             recording.Name("clock", _clock);
             recording.Of(member, static owner => owner is ZooKeeperConnection or UnroutedConnection, MemberReplay.DeterministicTypes);
         }
-        return new MemberTurn(member, _clock, new MemberMetricsSource(member, _frontends!, _tree!, _recording), Describe)
+        var turn = new MemberTurn(member, _clock, new MemberMetricsSource(member, _frontends!, _tree!, _recording), Describe)
         {
             Syncs = new SyncScheduler(member, _frontends!, disk, _signatures),
             Recording = _recording,
-#if MUTANTS
-            IsByzantine = Lies,
-#endif
         };
+#if MUTANTS
+        turn.IsByzantine = Lies;
+#endif
+        return turn;
     }
 
     void IRunnable.Started()

@@ -252,11 +252,9 @@ internal sealed partial class TotemRing
     {
         if (S.Peer(id) is not { JoinedIn: true, Greeting: Join join } peer || !Hears(peer) || join.Members != ring)
             return false;
-#if MUTANTS
-        if (Mutants.On(Mutant.OneWayLinksIgnored))
-            return true;
-#endif
-        return ring.IsWithin(join.Heard | id);
+        bool hearsAll = ring.IsWithin(join.Heard | id);
+        Mutants.Swap(Mutant.OneWayLinksIgnored, ref hearsAll, true);
+        return hearsAll;
     }
 
     /// <summary>
@@ -266,12 +264,9 @@ internal sealed partial class TotemRing
     /// </summary>
     private void EndRound()
     {
-        var best = S.Proposed - S.Failed;
         S.FailedRounds++;
-#if MUTANTS
-        if (!Mutants.On(Mutant.OneWayLinksIgnored))
-#endif
-            best = Clique.Best(S.Proposed, S.Self, HeardBy, IsQuorate);
+        var best = Clique.Best(S.Proposed, S.Self, HeardBy, IsQuorate);
+        Mutants.Swap(Mutant.OneWayLinksIgnored, ref best, S.Proposed - S.Failed);
         Rules.Reached(Rule.LeftOutByHearing, best != S.Proposed);
         Rules.Reached(Rule.WentAlone, S.FailedRounds > MaxFailedRounds);
         if (S.FailedRounds > MaxFailedRounds)

@@ -35,10 +35,7 @@ internal sealed partial class TotemRing
             return;
         }
         bool known = S.Committed is not { } last || token.Ring != last.Ring || token.Hop <= last.Hop;
-#if MUTANTS
-        if (Mutants.On(Mutant.CommitCopyTaken) && S.Committed is { } seen && token.Ring == seen.Ring)
-            known = false;
-#endif
+        Mutants.Swap(Mutant.CommitCopyTaken, ref known, false, when: token.Ring == S.Committed?.Ring);
         Rules.Reached(Rule.CommitCopyDropped, known);
         if (known)
             return;
@@ -286,13 +283,10 @@ internal sealed partial class TotemRing
     private void MakeToken()
     {
         var ring = S.ActiveRing!;
-        if (ring.TokenNumber > 0)
-        {
-#if MUTANTS
-            if (!Mutants.On(Mutant.CommitCopyTaken))
-#endif
-                return;
-        }
+        bool hasToken = ring.TokenNumber > 0;
+        Mutants.Swap(Mutant.CommitCopyTaken, ref hasToken, false);
+        if (hasToken)
+            return;
         S.Committed = null;
         var fields = new TokenFields
         {

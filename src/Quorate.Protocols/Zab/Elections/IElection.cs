@@ -62,12 +62,14 @@ internal readonly record struct Vote(ReplicaId Leader, LogEnd End)
     /// <summary>Compares (current epoch, last index, id), never the last zxid alone or the accepted epoch (zab.md §1.1).</summary>
     public bool Outranks(in Vote other)
     {
-#if MUTANTS
-        if (Mutants.On(Mutant.ZabRankedByLength) && !Leader.IsNone && !other.Leader.IsNone)
-            return End.Index != other.End.Index ? End.Index > other.End.Index : Leader > other.Leader;
-#endif
         if (Leader.IsNone || other.Leader.IsNone)
             return !Leader.IsNone && other.Leader.IsNone;
-        return End != other.End ? other.End.IsBehind(End) : Leader > other.Leader;
+        bool outranks = End != other.End ? other.End.IsBehind(End) : Leader > other.Leader;
+        Mutants.Swap(
+            Mutant.ZabRankedByLength,
+            ref outranks,
+            (End.Index, Leader.Value).CompareTo((other.End.Index, other.Leader.Value)) > 0
+        );
+        return outranks;
     }
 }

@@ -84,10 +84,9 @@ internal readonly struct FollowersOf(ReceivedVotes heard, VoterState voterState,
     {
         if (heard.Of(voter.Id, voter.Directory) is not { } w || w.Vote.Leader != voterState.Vote.Leader)
             return 0;
-#if MUTANTS
-        if (Mutants.On(Mutant.ElectionWholeVotesCompared))
-            return w.Vote == voterState.Vote && w.Round == voterState.Round && w.Epoch == voterState.Epoch ? 1 : 0;
-#endif
-        return anyEpoch || w.Epoch == voterState.Epoch ? 1 : 0;
+        bool agrees = anyEpoch || w.Epoch == voterState.Epoch;
+        Mutants.Swap(Mutant.ElectionWholeVotesCompared, ref agrees, w.Epoch == voterState.Epoch);
+        Mutants.Swap(Mutant.ElectionWholeVotesCompared, ref agrees, false, when: w.Vote != voterState.Vote || w.Round != voterState.Round);
+        return agrees ? 1 : 0;
     }
 }
