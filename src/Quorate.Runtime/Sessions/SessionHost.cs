@@ -1,4 +1,3 @@
-using System.Buffers.Binary;
 using Quorate.Runtime.Frontends;
 using Quorate.Runtime.Memory;
 using Quorate.Runtime.Replica;
@@ -32,6 +31,7 @@ internal sealed class SessionHost : ISessions, IReplicaState
     private readonly OrderedSessions _ordered;
     private readonly PulseExchange _pulses;
     private readonly SessionVouching _vouching;
+    private readonly EntryDispatcher _entries;
     private SpareSessions? _spareSessions;
 
     public SessionHost(
@@ -73,6 +73,7 @@ internal sealed class SessionHost : ISessions, IReplicaState
         var voting = new SilenceVoting(_context, _streams, _proposals, _holdBack, _applier);
         _ordered = new OrderedSessions(_context, atApply, _window, _proposals, _applier, settings, voting, _vouching);
         _pulses = new PulseExchange(_context, _reports, _streams, settings, _vouching);
+        _entries = new EntryDispatcher(_context, _prepare, _applier, _ordered, _leader, _expiry, _holdBack, _syncs);
     }
 
     // ---- Identity, setup and applied state
@@ -86,13 +87,13 @@ internal sealed class SessionHost : ISessions, IReplicaState
     public SessionInspector Inspector { get; }
     public IStateMachine Machine => _context.Machine;
     public long AppliedIndex => _context.AppliedIndex;
-    public ulong AppliedTerm { get; private set; }
+    public ulong AppliedTerm => _entries.AppliedTerm;
 
     /// <summary>Gets the latest applied configuration.</summary>
     public ClusterConfiguration Configuration => _context.Configuration;
 
-    /// <summary>Gets the log index of <see cref="Configuration"/>, or 0 for the initial one.</summary>
-    public long ConfigurationIndex { get; private set; }
+    /// <inheritdoc cref="EntryDispatcher.ConfigurationIndex"/>
+    public long ConfigurationIndex => _entries.ConfigurationIndex;
 
     /// <summary>Gets the time of the current turn. Other partitions share the root's instance.</summary>
     public TurnTime Time
@@ -176,8 +177,8 @@ internal sealed class SessionHost : ISessions, IReplicaState
         set => _clients.HasNewRequests = value;
     }
 
-    /// <summary>Gets the time, in microseconds, at which the current leadership or ordered term opened at this member.</summary>
-    public long LeaderSince { get; private set; }
+    /// <inheritdoc cref="EntryDispatcher.LeaderSince"/>
+    public long LeaderSince => _entries.LeaderSince;
 
     /// <summary>Gets the number of sessions that this member has expired since it started.</summary>
     public long ExpiredCount => _expiry.ExpiredCount + _ordered.ExpiredCount;
@@ -232,7 +233,10 @@ internal sealed class SessionHost : ISessions, IReplicaState
 
     public string? RefuseSession(SessionConnection connection, int timeoutMillis, bool isOperator)
     {
-        if (HasReserve || (_spareSessions ??= new SpareSessions(this)).TryTake(connection, timeoutMillis, isOperator))
+        if (HasReserve)
+            return null;
+        _spareSessions ??= new SpareSessions(this);
+        if (_spareSessions.TryTake(connection, timeoutMillis, isOperator))
             return null;
         return $"no new sessions: {RefuseForMemory(CapacityNeed.Reserve)}. To free memory, connect to 127.0.0.1 on a member's machine: "
             + "a few extra sessions are reserved for local clients";
@@ -476,119 +480,19 @@ internal sealed class SessionHost : ISessions, IReplicaState
 
     public bool Continue() => _prepare.IsEnding ? _prepare.ContinueEnding() : _applier.ContinueEnding();
 
-    public void Apply(in EntryView entry)
-    {
-        BeginEntry(entry.Index, entry.Term);
-        switch (entry.Kind)
-        {
-            case EntryKind.TermOpened:
-                OpenTerm(entry);
-                break;
-            case EntryKind.Noop:
-                Table.CloseTerm();
-                break;
-            case EntryKind.Configuration:
-                ApplyConfiguration(
-                    ClusterConfiguration.Decode(entry.Payload)
-                        ?? throw new InvariantException("ConfigurationReadable", $"index {entry.Index}")
-                );
-                break;
-            default:
-                ApplyCommand(Command.Read(entry.Payload));
-                break;
-        }
-    }
+    public void Apply(in EntryView entry) => _entries.Apply(entry);
 
-    /// <summary>Advances the applied index. The caller applies the entry, which may hold many commands (pbft.md §17 H2).</summary>
-    public void BeginEntry(long index, ulong term)
-    {
-        Invariant.That(index == AppliedIndex + 1, "ApplyInOrder", $"entry {index} after {AppliedIndex}");
-        _context.AppliedIndex = index;
-        AppliedTerm = term;
-    }
-
-    private void OpenTerm(in EntryView entry)
-    {
-        bool raises = entry.Payload.Length > 0 && entry.Payload[0] == 1;
-        ulong term = entry.Payload.Length > 1 ? BinaryPrimitives.ReadUInt64LittleEndian(entry.Payload[1..]) : entry.Term;
-        Mutants.Swap(Mutant.EpochBitFromConfiguration, ref raises, Configuration.VoterCount > 1);
-        Rules.Reached(Rule.EpochRaised, raises);
-        Rules.Reached(Rule.LoneTermOpened, !raises);
-        var loss = entry.Payload.Length > 9 ? (HistoryLoss)entry.Payload[9] : HistoryLoss.None;
-        _holdBack.CountWaitWithoutLeader(loss);
-        Table.OpenTerm(term, raises);
-        Table.ContinueAfterLoss(loss);
-        if (OrdersRequests)
-            _ordered.BeginTerm();
-        else if (_context.Status.Role == Role.Leader && _context.Status.Term == term)
-            _leader.Open(term, loss);
-        else
-            return;
-        LeaderSince = Now.Micros;
-        _syncs.RequestAgain();
-    }
-
-    private void ApplyCommand(in Command command)
-    {
-        if (command.Kind >= CommandKind.Request)
-        {
-            ApplyOrdered(command);
-            return;
-        }
-        Rules.Reached(Rule.FenceSkipped, command.Term != Table.OpenedTerm);
-        bool prepared = _prepare.IsOpen && command.Term == _prepare.Term;
-        bool isFenced = command.Term != Table.OpenedTerm;
-        Mutants.Swap(Mutant.FenceUnchecked, ref isFenced, false);
-        if (isFenced)
-            return; // the fence (sessions.md §3.2): every member skips it, and it takes no zxid or number
-        Table.Stamp(command.Stamp);
-        switch (command.Kind)
-        {
-            case CommandKind.Epoch:
-                Table.RaiseEpoch();
-                _expiry.OnEpochApplied();
-                break;
-            case CommandKind.Expire:
-                Rules.Reached(Rule.SessionExpired);
-                _applier.ExpireSession(command.Session);
-                break;
-            case CommandKind.Sweep:
-                _applier.ApplyToMachine(command, false);
-                break;
-            default:
-                _applier.ApplyRequest(command);
-                break;
-        }
-        if (prepared)
-            _prepare.OnApplied();
-    }
+    /// <inheritdoc cref="EntryDispatcher.BeginEntry"/>
+    public void BeginEntry(long index, ulong term) => _entries.BeginEntry(index, term);
 
     /// <summary>Validates and applies an ordered command at the current position (sessions.md §8).</summary>
     public void ApplyOrdered(in Command command) => _ordered.Apply(command);
 
-    /// <summary>Applies a configuration at the current position.</summary>
-    public void ApplyConfiguration(ClusterConfiguration configuration)
-    {
-        SetUnloggedConfiguration(configuration);
-        ConfigurationIndex = AppliedIndex;
-        Table.ForgetVotes();
-#if MUTANTS
-        for (byte m = 1; m < 255 && Mutants.On(Mutant.PositionResetByRemoval); m++)
-            if (Configuration.Find(new ReplicaId(m)) is null)
-                Table.Advance(m, default);
-#endif
-        _context.Log.Log(LogEvent.Configuration, 1, $"configuration at index {AppliedIndex}: {Configuration}");
-    }
+    /// <inheritdoc cref="EntryDispatcher.ApplyConfiguration"/>
+    public void ApplyConfiguration(ClusterConfiguration configuration) => _entries.ApplyConfiguration(configuration);
 
-    /// <summary>
-    /// Sets the members of a partition whose log does not record them (partitions.md §7). This changes whom the member sends to and
-    /// accepts frames from, but no replicated state.
-    /// </summary>
-    public void SetUnloggedConfiguration(ClusterConfiguration configuration)
-    {
-        _expiry.OnConfiguration(configuration);
-        _context.Configuration = configuration;
-    }
+    /// <inheritdoc cref="EntryDispatcher.SetUnloggedConfiguration"/>
+    public void SetUnloggedConfiguration(ClusterConfiguration configuration) => _entries.SetUnloggedConfiguration(configuration);
 
     /// <summary>Ends a batch of applied entries: answers the syncs whose index was reached, and resumes waiting connections.</summary>
     public void EndApply()
@@ -613,8 +517,7 @@ internal sealed class SessionHost : ISessions, IReplicaState
 
     public void EndInstall(in SnapshotIdentity snapshot, ConfigurationAt configuration)
     {
-        (_context.AppliedIndex, AppliedTerm) = (snapshot.Index, snapshot.Term);
-        (_context.Configuration, ConfigurationIndex) = (configuration.Configuration, configuration.Index);
+        _entries.SkipTo(snapshot, configuration);
         _window.ResumeAfterSnapshot();
         _gate.EndInstall();
         _context.RenewAll();

@@ -2,41 +2,6 @@ using System.Buffers.Binary;
 
 namespace Quorate.Runtime.Sessions;
 
-/// <summary>The replicated state of one session.</summary>
-internal sealed class Session
-{
-    public required long Id { get; init; }
-    public required UInt128 Password { get; init; }
-
-    /// <summary>Gets the locks that replace the password in a Byzantine group (pbft.md §17 H4). Empty in other groups.</summary>
-    public SessionLock[] Locks { get; internal set; } = [];
-
-    /// <summary>Gets the timeout. Change it only through <see cref="SessionTable.Attach"/>, which maintains the digest.</summary>
-    public int TimeoutMillis { get; internal set; }
-
-    public Attachment Attached { get; internal set; }
-
-    /// <summary>Gets a value indicating whether the session only waits for its expiry (sessions.md §9).</summary>
-    public bool IsRevoked { get; internal set; }
-
-    /// <summary>When this member last saw a keep-alive, on the clock of <see cref="TurnTime.TimeoutClockMicros"/>. Not replicated.</summary>
-    internal long TouchedAt;
-
-    /// <summary>Whether this replica has applied the session's opening, and none of its writes. Not replicated.</summary>
-    internal bool HasOnlyRead;
-
-    internal int Slot;
-}
-
-/// <summary>The hash of one member's key to a session (<see cref="SessionKeys"/>).</summary>
-internal readonly record struct SessionLock(byte Member, UInt128 Lock);
-
-/// <summary>A pending move of a session to another member, and the members that have vouched for it so far.</summary>
-internal sealed record SessionClaim(Attachment For, int TimeoutMillis, byte[] VouchedBy);
-
-/// <summary>A member's vote that a session is silent, with its log time and its position among that member's votes.</summary>
-internal readonly record struct SilenceVote(byte Member, long AtMillis, ulong Run, long Number);
-
 /// <summary>
 /// The state that is replicated in addition to the state machine (sessions.md §1): sessions and their attachments, stream positions, the
 /// last opened term, the zxid and the log time. Only apply changes it.
@@ -49,7 +14,6 @@ internal sealed class SessionTable
     private readonly List<Session> _sessions = [];
     private readonly StreamPosition[] _positions = new StreamPosition[256];
     private int _lastPosition; // the highest member id with a position; bounds the digest, which may be read after every entry
-    private readonly SortedDictionary<long, List<SilenceVote>> _votes = []; // by session; only if requests are ordered
 
     // the sum of all session fingerprints, kept incrementally so that a snapshot of 100,000 starts in one turn
     private ulong _fingerprintSum;
@@ -79,7 +43,7 @@ internal sealed class SessionTable
     public void OpenTerm(ulong term, bool raisesEpoch)
     {
         OpenedTerm = term;
-        _votes.Clear(); // a session that was unreachable in an earlier term may be reachable in this one
+        Votes.Discard(); // a session that was unreachable in an earlier term may be reachable in this one
         if (!raisesEpoch)
             return;
         Epoch = (uint)Math.Max(_firstEpoch + term, Epoch + 1UL);
@@ -131,7 +95,13 @@ internal sealed class SessionTable
     public byte[] Settings { get; private set; } = [];
 
     private readonly SortedDictionary<byte, byte[]> _proposedSettings = []; // the settings that each member proposes
-    private readonly SortedDictionary<byte, (ulong Run, long Number)> _lastVotes = [];
+
+    public SilenceVotes Votes { get; } = new();
+    public SessionClaims Claims { get; } = new();
+
+    public IReadOnlyList<SilenceVote> VotesOn(long session) => Votes.On(session);
+
+    public SessionClaim? ClaimOn(long session) => Claims.On(session);
 
     /// <summary>Replaces the settings, including the counter at which a new epoch starts automatically.</summary>
     public void SetSettings(byte[] settings, uint counterLimit)
@@ -144,9 +114,8 @@ internal sealed class SessionTable
     public void ForgetOrderedState()
     {
         SetSettings([], uint.MaxValue);
-        _votes.Clear();
-        _lastVotes.Clear();
-        _claims.Clear();
+        Votes.Reset();
+        Claims.Clear();
         foreach (var session in _sessions)
         {
             _fingerprintSum -= FingerprintOf(session);
@@ -160,40 +129,6 @@ internal sealed class SessionTable
     {
         _proposedSettings[member] = settings;
         return _proposedSettings.Count(w => w.Value.AsSpan().SequenceEqual(settings));
-    }
-
-    /// <summary>Records a vote's position. Returns false if that vote or a later one of the member was already seen.</summary>
-    public bool IsNewVote(byte member, ulong run, long number)
-    {
-        if (_lastVotes.TryGetValue(member, out var last) && (run, number).CompareTo(last) <= 0)
-            return false;
-        _lastVotes[member] = (run, number);
-        return true;
-    }
-
-    /// <summary>Returns the current votes that the session is silent.</summary>
-    public IReadOnlyList<SilenceVote> VotesOn(long session) => _votes.TryGetValue(session, out var votes) ? votes : [];
-
-    /// <summary>Discards all votes when the configuration changes, because a member id may now belong to another machine.</summary>
-    public void ForgetVotes() => _votes.Clear();
-
-    /// <summary>Records a member's vote in place of its previous one.</summary>
-    public void Vote(long session, byte member, ulong run, long number)
-    {
-        if (!_votes.TryGetValue(session, out var votes))
-            _votes.Add(session, votes = []);
-        votes.RemoveAll(v => v.Member == member);
-        votes.Add(new SilenceVote(member, LogTimeMillis, run, number));
-    }
-
-    /// <summary>Withdraws a member's vote, unless the vote is newer than the withdrawal.</summary>
-    public void WithdrawVote(long session, byte member, ulong run, long number)
-    {
-        if (!_votes.TryGetValue(session, out var votes))
-            return;
-        votes.RemoveAll(v => v.Member == member && (v.Run, v.Number).CompareTo((run, number)) < 0);
-        if (votes.Count == 0)
-            _votes.Remove(session);
     }
 
     /// <summary>The id of the hold-back session, which belongs to no member or client. See <see cref="BeginRecovery"/>.</summary>
@@ -278,29 +213,12 @@ internal sealed class SessionTable
         return table;
     }
 
-    private readonly SortedDictionary<long, SessionClaim> _claims = [];
-
-    public SessionClaim? ClaimOn(long session) => _claims.GetValueOrDefault(session);
-
-    /// <summary>Records a claim in place of any earlier one. The claiming member counts as the first to vouch.</summary>
-    public void Claim(long session, in Attachment attachment, int timeoutMillis) =>
-        _claims[session] = new SessionClaim(attachment, timeoutMillis, [attachment.Member]);
-
-    /// <summary>Records that a member vouches for the session's claim, and returns how many members do.</summary>
-    public int Vouch(long session, byte member)
-    {
-        var claim = _claims[session];
-        if (!claim.VouchedBy.Contains(member))
-            _claims[session] = claim = claim with { VouchedBy = [.. claim.VouchedBy, member] };
-        return claim.VouchedBy.Length;
-    }
-
     /// <summary>Attaches the session to another connection and sets its timeout.</summary>
     public void Attach(Session session, in Attachment attachment, int timeoutMillis)
     {
         _fingerprintSum -= FingerprintOf(session);
-        _votes.Remove(session.Id); // they were about another attachment
-        _claims.Remove(session.Id);
+        Votes.Remove(session.Id); // they were about another attachment
+        Claims.Remove(session.Id);
         session.Attached = attachment;
         session.TimeoutMillis = timeoutMillis;
         _fingerprintSum += FingerprintOf(session);
@@ -313,7 +231,7 @@ internal sealed class SessionTable
     public void Revoke(Session session)
     {
         _fingerprintSum -= FingerprintOf(session);
-        _claims.Remove(session.Id);
+        Claims.Remove(session.Id);
         _revoked.Add(session.Id);
         session.IsRevoked = true;
         _fingerprintSum += FingerprintOf(session);
@@ -323,8 +241,8 @@ internal sealed class SessionTable
     {
         _revoked.Remove(session.Id);
         _fingerprintSum -= FingerprintOf(session);
-        _votes.Remove(session.Id);
-        _claims.Remove(session.Id);
+        Votes.Remove(session.Id);
+        Claims.Remove(session.Id);
         _byId.Remove(session.Id);
         var last = _sessions[^1];
         _sessions[session.Slot] = last;
@@ -352,33 +270,13 @@ internal sealed class SessionTable
             }
             if (Settings.Length > 0)
                 rest.Add(Settings);
-            foreach (var (session, votes) in _votes)
-            foreach (var vote in votes)
-            {
-                rest.Add(session);
-                rest.Add((ulong)vote.Member);
-                rest.Add(vote.AtMillis);
-                rest.Add(vote.Run);
-                rest.Add(vote.Number);
-            }
-            foreach (var (member, last) in _lastVotes)
+            Votes.AddTo(ref rest);
+            foreach (var (member, proposed) in _proposedSettings)
             {
                 rest.Add((ulong)member);
-                rest.Add(last.Run);
-                rest.Add(last.Number);
+                rest.Add(proposed);
             }
-            foreach (var (member, wish) in _proposedSettings)
-            {
-                rest.Add((ulong)member);
-                rest.Add(wish);
-            }
-            foreach (var (session, claim) in _claims)
-            {
-                rest.Add(session);
-                rest.Add((ulong)claim.For.Member);
-                rest.Add(claim.For.Connection);
-                rest.Add(claim.VouchedBy);
-            }
+            Claims.AddTo(ref rest);
             return _fingerprintSum + rest.Value;
         }
     }
@@ -422,30 +320,15 @@ internal sealed class SessionTable
     {
         w.Sized(Settings);
         w.UInt32(_counterLimit);
-        w.Int32(_votes.Sum(v => v.Value.Count));
-        foreach (var (session, votes) in _votes)
-        foreach (var vote in votes)
-        {
-            w.Int64(session);
-            w.Byte(vote.Member);
-            w.Int64(vote.AtMillis);
-            w.UInt64(vote.Run);
-            w.Int64(vote.Number);
-        }
-        w.Int32(_lastVotes.Count);
-        foreach (var (member, last) in _lastVotes)
-        {
-            w.Byte(member);
-            w.UInt64(last.Run);
-            w.Int64(last.Number);
-        }
+        Votes.WriteTo(w);
         w.Int32(_proposedSettings.Count);
-        foreach (var (member, wish) in _proposedSettings)
+        foreach (var (member, proposed) in _proposedSettings)
         {
             w.Byte(member);
-            w.Sized(wish);
+            w.Sized(proposed);
         }
         WriteLocks(w);
+        Claims.WriteTo(w);
     }
 
     private void WriteLocks(ByteWriter w)
@@ -462,16 +345,6 @@ internal sealed class SessionTable
                 BinaryPrimitives.WriteUInt128LittleEndian(w.Take(16), l.Lock);
             }
         }
-        w.Int32(_claims.Count);
-        foreach (var (session, claim) in _claims)
-        {
-            w.Int64(session);
-            w.Byte(claim.For.Member);
-            w.UInt64(claim.For.Run);
-            w.Int64(claim.For.Connection);
-            w.Int32(claim.TimeoutMillis);
-            w.Sized(claim.VouchedBy);
-        }
     }
 
     private void ReadLocks(ref ByteReader r)
@@ -487,27 +360,17 @@ internal sealed class SessionTable
             else
                 session.Locks = locks;
         }
-        for (int left = r.Count(33); left > 0; left--)
-            _claims[r.Int64()] = new SessionClaim(new Attachment(r.Byte(), r.UInt64(), r.Int64()), r.Int32(), r.Sized().ToArray());
     }
 
     private void ReadOrdered(ref ByteReader r)
     {
         Settings = r.Sized().ToArray();
         _counterLimit = r.UInt32();
-        for (int left = r.Count(33); left > 0; left--)
-        {
-            long session = r.Int64();
-            var vote = new SilenceVote(r.Byte(), r.Int64(), r.UInt64(), r.Int64());
-            if (!_votes.TryGetValue(session, out var votes))
-                _votes.Add(session, votes = []);
-            votes.Add(vote);
-        }
-        for (int left = r.Count(17); left > 0; left--)
-            _lastVotes[r.Byte()] = (r.UInt64(), r.Int64());
+        Votes.ReadFrom(ref r);
         for (int left = r.Count(5); left > 0; left--)
             _proposedSettings[r.Byte()] = r.Sized().ToArray();
         ReadLocks(ref r);
+        Claims.ReadFrom(ref r);
         while (r.Ok && !r.AtEnd)
         {
             if (Find(r.Int64()) is { } revoked)
@@ -576,11 +439,10 @@ internal sealed class SessionTable
     {
         _byId.Clear();
         _sessions.Clear();
-        _votes.Clear();
+        Votes.Reset();
         (Settings, _counterLimit) = ([], uint.MaxValue);
         _proposedSettings.Clear();
-        _lastVotes.Clear();
-        _claims.Clear();
+        Claims.Clear();
         _revoked.Clear();
         Array.Clear(_positions);
         _lastPosition = 0;

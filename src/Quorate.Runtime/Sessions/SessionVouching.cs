@@ -23,7 +23,7 @@ internal sealed class SessionVouching(SessionContext context, SessionClients cli
 
     public void ApplyClaim(long session, in Attachment claimant, int timeout, SessionConnection? connection)
     {
-        _table.Claim(session, claimant, timeout);
+        _table.Claims.Add(session, claimant, timeout);
         if (connection is null)
             return;
         _claiming.Add(connection);
@@ -57,7 +57,7 @@ internal sealed class SessionVouching(SessionContext context, SessionClients cli
         foreach (var c in _claiming.ToArray())
         {
             // A key counts as a keep-alive, so resending keys for a superseded claim would keep the session alive forever.
-            if (_table.ClaimOn(c.Claims)?.For == context.AttachmentOf(c))
+            if (_table.Claims.On(c.Claims)?.For == context.AttachmentOf(c))
                 SendKeys(c, c.Claims);
             else
                 clients.Disconnect(c, "the session was claimed by another connection");
@@ -88,7 +88,7 @@ internal sealed class SessionVouching(SessionContext context, SessionClients cli
         {
             if (!proposals.Fits(budget))
                 return;
-            var claim = _table.ClaimOn(session);
+            var claim = _table.Claims.On(session);
             if (context.NowMicros - key.ReceivedAt > KeyTimeoutMicros || claim?.VouchedBy.Contains(context.Self.Value) == true)
                 _keys.Remove(session);
             else if (claim?.For == key.For && context.NowMicros - key.ProposedAt > OrderedSessions.ProposeAgainMicros)
@@ -113,12 +113,12 @@ internal sealed class SessionVouching(SessionContext context, SessionClients cli
         _table.Stamp(command.Stamp);
         if (command.Body.Length != 1 || _table.Find(command.Session) is null)
             return null;
-        var claim = _table.ClaimOn(command.Session);
+        var claim = _table.Claims.On(command.Session);
         if (claim?.For != new Attachment(command.Body[0], command.Position.Run, command.Connection))
             return null;
         if (!context.Configuration.IsVoter(new ReplicaId(command.Member), command.Position.Directory))
             return null;
-        int vouched = _table.Vouch(command.Session, command.Member);
+        int vouched = _table.Claims.Vouch(command.Session, command.Member);
         Mutants.Swap(Mutant.PbftVouchedByItself, ref vouched, int.MaxValue);
         return vouched < QuorumSystem.Witnesses(context.Configuration) ? null : claim;
     }

@@ -74,7 +74,7 @@ internal sealed class SilenceVoting(
         if (command.Body.Length != VoteBytes)
             return;
         var (silent, run, number) = (command.Body[1] == 1, BitConverter.ToUInt64(command.Body[2..]), command.Position.Number);
-        bool isNewest = _table.IsNewVote(command.Member, run, number);
+        bool isNewest = _table.Votes.TryAdvance(command.Member, run, number);
         if (_table.Find(command.Session) is not { } session)
             return;
         if (session.Attached != new Attachment(command.Body[0], command.Position.Run, command.Connection))
@@ -87,12 +87,12 @@ internal sealed class SilenceVoting(
             if (Mutants.On(Mutant.PbftTakesBackInOrderOnly) && !isNewest)
                 return;
 #endif
-            _table.WithdrawVote(command.Session, command.Member, run, number); // counts even if later votes were ordered before it
+            _table.Votes.Withdraw(command.Session, command.Member, run, number); // counts even if later votes were ordered before it
             return;
         }
         if (!isNewest)
             return; // a replay of an old vote
-        _table.Vote(command.Session, command.Member, run, number);
+        _table.Votes.Cast(command.Session, new SilenceVote(command.Member, _table.LogTimeMillis, run, number));
         bool mine = command.Member == context.Self.Value;
         if (mine && run != context.Origin.Run)
             _votedAt.TryAdd(command.Session, long.MinValue / 2); // this run may have to withdraw it
@@ -106,7 +106,7 @@ internal sealed class SilenceVoting(
 
     private bool HasQuorum(Session session)
     {
-        var votes = new RecentVotes(_table.VotesOn(session.Id), _table.LogTimeMillis - session.TimeoutMillis / 2);
+        var votes = new RecentVotes(_table.Votes.On(session.Id), _table.LogTimeMillis - session.TimeoutMillis / 2);
         long reached = QuorumSystem.Reached(context.Configuration, QuorumPhase.Election, votes);
         Mutants.Swap(Mutant.PbftSilenceByFewer, ref reached, QuorumSystem.Witnessed(context.Configuration, votes));
         return reached >= 1;
