@@ -9,8 +9,8 @@ namespace Quorate.AspNetCore;
 /// </summary>
 internal readonly record struct CacheExpiration
 {
-    private const byte Never = 0,
-        Expiring = 1;
+    private const byte Never = 0;
+    private const byte Expiring = 1;
 
     /// <summary>A hundred years. It caps expirations that use the maximum date to mean "never".</summary>
     private const long MaxMillis = 100L * 365 * 24 * 60 * 60 * 1000;

@@ -16,8 +16,8 @@ internal sealed record MapConfigurationSource(QuorateClientOptions Client, strin
 /// </summary>
 internal sealed class MapConfigurationProvider : ConfigurationProvider, IDisposable
 {
-    private static readonly TimeSpan s_pause = TimeSpan.FromSeconds(5),
-        s_optionalWait = TimeSpan.FromSeconds(1.5);
+    private static readonly TimeSpan s_pause = TimeSpan.FromSeconds(5);
+    private static readonly TimeSpan s_optionalWait = TimeSpan.FromSeconds(1.5);
     private readonly MapConfigurationSource _source;
     private readonly CancellationTokenSource _disposal = new();
     private readonly ConnectedClient _client;

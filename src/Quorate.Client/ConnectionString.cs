@@ -7,8 +7,8 @@ namespace Quorate.Client;
 /// <summary>Parses connection strings of the form "HOST:PORT,HOST:PORT;name=value;name=value".</summary>
 internal static partial class ConnectionString
 {
-    private const int DefaultPort = 2181,
-        MaxNameBytes = 512;
+    private const int DefaultPort = 2181;
+    private const int MaxNameBytes = 512;
     private const string Example = "\"10.0.0.1:2181,10.0.0.2:2181;sessionTimeout=10s\"";
 
     /// <summary>Returns a validated copy of the options, with the values from their connection string applied.</summary>
@@ -52,8 +52,8 @@ internal static partial class ConnectionString
     private static string Address(string text)
     {
         // A colon outside of brackets begins the port; several are an IPv6 address without one.
-        int colon = text.LastIndexOf(':'),
-            bracket = text.LastIndexOf(']');
+        int colon = text.LastIndexOf(':');
+        int bracket = text.LastIndexOf(']');
         bool hasPort = colon > bracket && (bracket >= 0 || text.IndexOf(':', StringComparison.Ordinal) == colon);
         string host = hasPort ? text[..colon] : text;
         int port = DefaultPort;
@@ -102,8 +102,8 @@ internal static partial class ConnectionString
     private static bool TrySet(QuorateClientOptions options, TlsOptions tls, string part)
     {
         int equals = part.IndexOf('=', StringComparison.Ordinal);
-        string name = equals < 0 ? part : part[..equals].Trim(),
-            value = equals < 0 ? "" : part[(equals + 1)..].Trim();
+        string name = equals < 0 ? part : part[..equals].Trim();
+        string value = equals < 0 ? "" : part[(equals + 1)..].Trim();
         value = Unquoted(name, value, part);
         // Messages and the log show other values, so a password must not end up in one.
         if (!Secret().IsMatch(name) && MisplacedPassword().IsMatch(value))

@@ -6,9 +6,9 @@ namespace Quorate.Commands;
 /// <summary>Sends signals to other processes by process ID.</summary>
 internal static partial class Signals
 {
-    public const int HangUp = 1,
-        Term = 15,
-        Kill = 9;
+    public const int HangUp = 1;
+    public const int Term = 15;
+    public const int Kill = 9;
 
     /// <summary>SIGSTOP, whose number differs between Linux and the BSD family, which includes macOS.</summary>
     public static int Stop => OperatingSystem.IsLinux() ? 19 : 17;

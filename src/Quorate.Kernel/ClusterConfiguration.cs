@@ -65,10 +65,10 @@ internal sealed class ClusterConfiguration
     /// <summary>Gets the empty configuration, which a replica has before bootstrap.</summary>
     public static ClusterConfiguration None { get; } = new([]);
 
-    private const byte PlainFormat = 1,
-        QuorumFormat = 2,
-        KeyedFormat = 3,
-        ServersFormat = 4;
+    private const byte PlainFormat = 1;
+    private const byte QuorumFormat = 2;
+    private const byte KeyedFormat = 3;
+    private const byte ServersFormat = 4;
 
     public ClusterConfiguration(
         IEnumerable<ConfiguredMember> members,
@@ -126,8 +126,8 @@ internal sealed class ClusterConfiguration
     public byte[] Encode()
     {
         // Unweighted majorities keep the original format.
-        bool ruled = Rule != default || Members.Concat(Outgoing).Any(m => m.Weight != 1 || m.Zone != 0),
-            keyed = Members.Concat(Outgoing).Any(m => !m.Key.IsNone);
+        bool ruled = Rule != default || Members.Concat(Outgoing).Any(m => m.Weight != 1 || m.Zone != 0);
+        bool keyed = Members.Concat(Outgoing).Any(m => !m.Key.IsNone);
         byte format =
             keyed ? KeyedFormat
             : HasServerLines ? ServersFormat

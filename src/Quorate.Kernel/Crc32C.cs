@@ -13,11 +13,11 @@ namespace Quorate.Kernel;
 /// </summary>
 internal static class Crc32C
 {
-    private const int Lane = 128,
-        LaneWords = Lane / sizeof(ulong);
+    private const int Lane = 128;
+    private const int LaneWords = Lane / sizeof(ulong);
 
-    private static readonly Vector128<ulong> s_overOne = Vector128.CreateScalar((ulong)Ahead(Lane)),
-        s_overTwo = Vector128.CreateScalar((ulong)Ahead(2 * Lane));
+    private static readonly Vector128<ulong> s_overOne = Vector128.CreateScalar((ulong)Ahead(Lane));
+    private static readonly Vector128<ulong> s_overTwo = Vector128.CreateScalar((ulong)Ahead(2 * Lane));
 
     public static uint Of(ReadOnlySpan<byte> bytes) => ~Continue(~0u, bytes);
 
@@ -31,7 +31,8 @@ internal static class Crc32C
     {
         if (Pclmulqdq.IsSupported && Sse42.X64.IsSupported && bytes.Length >= 3 * Lane)
         {
-            var (overOne, overTwo) = (s_overOne, s_overTwo);
+            var overOne = s_overOne;
+            var overTwo = s_overTwo;
             for (; bytes.Length >= 3 * Lane; bytes = bytes[(3 * Lane)..])
                 state = ThreeLanes(state, bytes, overOne, overTwo);
         }
@@ -53,9 +54,9 @@ internal static class Crc32C
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
     private static uint ThreeLanes(uint state, ReadOnlySpan<byte> bytes, Vector128<ulong> overOne, Vector128<ulong> overTwo)
     {
-        ulong first = state,
-            second = 0,
-            third = 0;
+        ulong first = state;
+        ulong second = 0;
+        ulong third = 0;
         var words = MemoryMarshal.Cast<byte, ulong>(bytes[..(3 * Lane)]); // its length is constant, so the loop needs no bounds checks
         for (int i = 0; i < LaneWords; i++)
         {

@@ -6,13 +6,13 @@ namespace Quorate.Kernel;
 /// </summary>
 internal sealed class LogBytes
 {
-    private const int PageBits = 9,
-        PageSize = 1 << PageBits;
+    private const int PageBits = 9;
+    private const int PageSize = 1 << PageBits;
     private readonly Stack<uint[]> _free = new();
     private uint[][] _pages = new uint[8][];
     private long[] _before = new long[8]; // the sum before each page's first entry
-    private int _firstPage,
-        _pageCount; // a window of _pages
+    private int _firstPage;
+    private int _pageCount; // a window of _pages
     private int _skip; // slots of the first page that are gone
 
     public long Count { get; private set; }
@@ -52,10 +52,10 @@ internal sealed class LogBytes
     {
         if (more == 0)
             return;
-        long slot = at + _skip,
-            end = Count + _skip;
-        int page = _firstPage + (int)(slot >> PageBits),
-            last = _firstPage + (int)((end - 1) >> PageBits);
+        long slot = at + _skip;
+        long end = Count + _skip;
+        int page = _firstPage + (int)(slot >> PageBits);
+        int last = _firstPage + (int)((end - 1) >> PageBits);
         int used = page == last ? (int)((end - 1) & (PageSize - 1)) + 1 : PageSize;
         for (int i = (int)(slot & (PageSize - 1)); i < used; i++)
             _pages[page][i] = checked((uint)(_pages[page][i] + more));
@@ -129,6 +129,8 @@ internal sealed class LogBytes
         Array.Copy(_before, _firstPage, before, 0, _pageCount);
         if (fits)
             Array.Clear(pages, _pageCount, pages.Length - _pageCount);
-        (_pages, _before, _firstPage) = (pages, before, 0);
+        _pages = pages;
+        _before = before;
+        _firstPage = 0;
     }
 }

@@ -13,8 +13,8 @@ internal sealed class LogMap
     private TermRun[] _runs = new TermRun[4];
     private int _runCount;
     private LogBytes _upTo = new(); // payload bytes of the entries up to and including BeginIndex + 1 + i, from an arbitrary base
-    private long _base,
-        _total; // the same of BeginIndex and of Last
+    private long _base;
+    private long _total; // the same of BeginIndex and of Last
 
     public long BeginIndex { get; private set; }
     public ulong BeginTerm { get; private set; }
@@ -139,8 +139,8 @@ internal sealed class LogMap
     /// <summary>Returns the lowest start of the log that keeps at most the given payload bytes up to an index.</summary>
     public long TrailingBegin(long index, long bytes)
     {
-        long low = BeginIndex,
-            high = index;
+        long low = BeginIndex;
+        long high = index;
         while (low < high)
         {
             long middle = low + (high - low) / 2;
@@ -191,9 +191,9 @@ internal sealed class LogMap
     /// <summary>Gets the last index of the longest range within a payload limit. The range has at least its first entry.</summary>
     public long LastWithin(long first, long maxBytes)
     {
-        long limit = BytesUpTo(first - 1) + maxBytes,
-            low = first,
-            high = Last;
+        long limit = BytesUpTo(first - 1) + maxBytes;
+        long low = first;
+        long high = Last;
         while (low < high)
         {
             long middle = low + (high - low + 1) / 2;
@@ -249,8 +249,8 @@ internal sealed class LogMap
 
     private int RunOf(long index)
     {
-        int low = 0,
-            high = _runCount - 1;
+        int low = 0;
+        int high = _runCount - 1;
         while (low < high)
         {
             int middle = (low + high + 1) / 2;

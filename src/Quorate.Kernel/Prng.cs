@@ -6,10 +6,10 @@ namespace Quorate.Kernel;
 /// </summary>
 internal struct Prng
 {
-    private ulong _a,
-        _b,
-        _c,
-        _d;
+    private ulong _a;
+    private ulong _b;
+    private ulong _c;
+    private ulong _d;
 
     public Prng(ulong seed)
     {
@@ -21,8 +21,8 @@ internal struct Prng
 
     public ulong Next()
     {
-        ulong result = ulong.RotateLeft(_b * 5, 7) * 9,
-            t = _b << 17;
+        ulong result = ulong.RotateLeft(_b * 5, 7) * 9;
+        ulong t = _b << 17;
         _c ^= _a;
         _d ^= _b;
         _b ^= _c;

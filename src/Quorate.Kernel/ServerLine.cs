@@ -11,9 +11,9 @@ internal sealed record ServerLine(long Id, string Host, int QuorumPort, int Elec
     private const string Form = "the line must have the form HOST:QUORUMPORT:ELECTIONPORT[:participant|observer][;[HOST:]CLIENTPORT]";
     private const int MaxHostChars = 253;
 
-    /// <summary>The member ids for large server ids. The count is prime, so that evenly spaced server ids get different ones.</summary>
-    private const int FirstMappedId = 120,
-        MappedIds = 131;
+    // The member ids for large server ids. The count is prime, so that evenly spaced server ids get different ones.
+    private const int FirstMappedId = 120;
+    private const int MappedIds = 131;
 
     /// <summary>Gets whether the line had further addresses after a vertical bar. Only the first address is used.</summary>
     public bool HasMoreAddresses { get; init; }
@@ -92,7 +92,8 @@ internal sealed record ServerLine(long Id, string Host, int QuorumPort, int Elec
                 reason = error;
                 return null;
             }
-            (first, role) = (first is null ? line : first with { HasMoreAddresses = true }, named);
+            first = first is null ? line : first with { HasMoreAddresses = true };
+            role = named;
         }
         reason = "";
         return first! with { IsObserver = role == "observer" };

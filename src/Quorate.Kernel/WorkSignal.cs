@@ -12,7 +12,11 @@ internal sealed class WorkSignal
     private long[]? _visitAt;
     private int _index;
 
-    public void Attach(long[] visitAt, int index) => (_visitAt, _index) = (visitAt, index);
+    public void Attach(long[] visitAt, int index)
+    {
+        _visitAt = visitAt;
+        _index = index;
+    }
 
     public void Raise()
     {

@@ -26,8 +26,13 @@ internal sealed partial class PartitionStateMachine : IBucketedMachine, IDirectM
     {
         var r = new ByteReader(rows);
         int trees = 0;
-        while (!r.AtEnd && r.Int32() is var length && length != RowStore.SliceMark && r.Bytes(length).Length == length && r.Ok)
+        while (!r.AtEnd)
+        {
+            int length = r.Int32();
+            if (length == RowStore.SliceMark || r.Bytes(length).Length != length || !r.Ok)
+                break;
             trees = r.Position;
+        }
         var rest = new ByteReader(rows[trees..]);
         bool isSpaces = rest.Int32() == RowStore.SliceMark && rest.Ok;
         if (isSpaces)

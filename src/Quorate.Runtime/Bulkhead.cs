@@ -34,7 +34,10 @@ internal sealed class Bulkhead(int partition, MemberStore store, Mesh mesh, IFro
             return true;
 #endif
         if (Failure is null)
-            (Failure, FailureDetails) = (Describe(broken), broken.ToString());
+        {
+            Failure = Describe(broken);
+            FailureDetails = broken.ToString();
+        }
         return true;
     }
 

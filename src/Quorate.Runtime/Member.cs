@@ -33,12 +33,19 @@ internal sealed partial class Member : IBootstrapStore, IDisposable
     private Instant _now;
     private long _wakeAsked;
     private DiskException? _unsaved;
-    private bool _stopping,
-        _closing,
-        _wasFormed;
+    private bool _stopping;
+    private bool _closing;
+    private bool _wasFormed;
 
-    public Member(MemberOptions options, IDisk disk, INetwork network, IRandomSource source, IEventLog eventLog, IMemberKind kind) =>
-        (_options, Disk, Network, Seed, Notes, _kind) = (options, disk, network, source, eventLog, kind);
+    public Member(MemberOptions options, IDisk disk, INetwork network, IRandomSource source, IEventLog eventLog, IMemberKind kind)
+    {
+        _options = options;
+        Disk = disk;
+        Network = network;
+        Seed = source;
+        Notes = eventLog;
+        _kind = kind;
+    }
 
     /// <summary>Creates a member that serves clients.</summary>
     public Member(MemberOptions options, IDisk disk, INetwork network, IRandomSource source, IEventLog eventLog, IFrontendFactory frontends)
@@ -292,7 +299,9 @@ internal sealed partial class Member : IBootstrapStore, IDisposable
 
     private ReplicaHost MakeHost()
     {
-        var (core, codec, frames) = (_options.Protocol.MakeCore(), _options.Protocol.MakeCodec(), new PeerFrames(_mesh!));
+        var core = _options.Protocol.MakeCore();
+        var codec = _options.Protocol.MakeCodec();
+        var frames = new PeerFrames(_mesh!);
         return core is PbftCore signing
             ? new CertifiedHost(signing, codec, Network, frames, _store!, Sessions, Notes, _options.Signatures!, _options.Group!)
             {

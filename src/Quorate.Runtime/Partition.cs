@@ -30,11 +30,11 @@ internal sealed partial class Partition(
     /// <summary>How long a new leader keeps the full heartbeat rate.</summary>
     private const long SettleMicros = 1_000_000;
 
-    private long _due,
-        _wake,
-        _polledAt;
-    private bool _linksNotified,
-        _needsPoll;
+    private long _due;
+    private long _wake;
+    private long _polledAt;
+    private bool _linksNotified;
+    private bool _needsPoll;
     private CommitTimer? _commits;
 
     public int Number => number;
@@ -128,7 +128,8 @@ internal sealed partial class Partition(
         _needsPoll = sessions.HasNewRequests = false;
         _polledAt = now.Micros;
         _linksNotified = _linksNotified || linked.TryNotifyLinks(now, Host!);
-        var (applied, hadWork) = (sessions.AppliedIndex, Host!.IsReshaping);
+        var applied = sessions.AppliedIndex;
+        var hadWork = Host!.IsReshaping;
         Host.Poll(now);
         Host.NeedsPoll = false;
         if (hadWork || Host.IsReshaping || applied != sessions.AppliedIndex)
@@ -175,8 +176,8 @@ internal sealed partial class Partition(
         // A follower's near deadline is its election timeout. Aligning it would make all followers campaign at once and split the vote.
         if (wanted <= now || wanted == Instant.Never || (!leads && wanted - now < grid / 2))
             return (wanted, wanted);
-        long step = rests ? 2 * grid : grid,
-            line = (wanted + step - 1) / step * step;
+        long step = rests ? 2 * grid : grid;
+        long line = (wanted + step - 1) / step * step;
         return (line, line + grid / 2);
     }
 
@@ -194,8 +195,11 @@ internal sealed partial class Partition(
     private void FollowIncarnations(Instant now)
     {
         foreach (var m in sessions.Configuration.Members)
-            if (linked.IncarnationIn(m) is var named && named > linked.IncarnationOf(m.Id))
+        {
+            var named = linked.IncarnationIn(m);
+            if (named > linked.IncarnationOf(m.Id))
                 OnIncarnation(now, m.Id, named);
+        }
     }
 
     public void OnLinkUp(Instant now, ReplicaId peer, ulong directory, ulong run) =>

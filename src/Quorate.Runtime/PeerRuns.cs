@@ -17,11 +17,18 @@ internal sealed class PeerRuns
 
     public PeerRuns(Mesh mesh)
     {
-        (_mesh, _runs, _level) = (mesh, new (ulong, ulong)[256], StorageLevel.Disk);
+        _mesh = mesh;
+        _runs = new (ulong, ulong)[256];
+        _level = StorageLevel.Disk;
         (Mapped, InMemory) = (new PeerRuns(this, StorageLevel.Mapped), new PeerRuns(this, StorageLevel.Memory));
     }
 
-    private PeerRuns(PeerRuns own, StorageLevel level) => (_mesh, _runs, _level) = (own._mesh, own._runs, level);
+    private PeerRuns(PeerRuns own, StorageLevel level)
+    {
+        _mesh = own._mesh;
+        _runs = own._runs;
+        _level = level;
+    }
 
     /// <summary>Gets the view for storage level mapped. It is <see langword="null"/> in a derived view.</summary>
     public PeerRuns? Mapped { get; }

@@ -4,11 +4,11 @@ namespace Quorate.Transport;
 internal sealed class BulkReceiver
 {
     private uint _number;
-    private long _length,
-        _received,
-        _confirmed;
-    private bool _active,
-        _wholeDue;
+    private long _length;
+    private long _received;
+    private long _confirmed;
+    private bool _active;
+    private bool _wholeDue;
 
     /// <summary>Gets whether a confirmation should be sent as soon as the handler's backlog allows.</summary>
     public bool ConfirmDue => _wholeDue || (_active && _received - _confirmed >= LinkLimits.BulkConfirmBytes);

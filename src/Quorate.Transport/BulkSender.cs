@@ -20,8 +20,8 @@ internal sealed class BulkSender
     private IBulkSource? _current;
     private uint _number;
     private int _passed; // how many times in a row the oldest transfer was overtaken
-    private long _offset,
-        _confirmed;
+    private long _offset;
+    private long _confirmed;
     private bool _ended;
 
     public bool Idle => _current == null && _waiting.Count == 0;
@@ -126,8 +126,8 @@ internal sealed class BulkSender
         var output = link.Connection!.Output;
         int start = Start(output, BulkStep.Bytes);
         output.Int64(_offset);
-        int wanted = (int)Math.Min(Limits.BulkChunkBytes, source.Length - _offset),
-            head = output.Length;
+        int wanted = (int)Math.Min(Limits.BulkChunkBytes, source.Length - _offset);
+        int head = output.Length;
         int read = source.Read(_offset, output.Take(wanted));
         later = read == 0;
         if (later)

@@ -10,8 +10,8 @@ internal sealed class ClientLink : IDisposable
     /// <summary>Gets the first four bytes that a direct client sends to the client port.</summary>
     public static ReadOnlySpan<byte> Magic => "pbft"u8;
 
-    private const int ProofBytes = 32,
-        MaxHandshakeBytes = 1024;
+    private const int ProofBytes = 32;
+    private const int MaxHandshakeBytes = 1024;
     private readonly ByteWriter _opened = new();
     private byte[] _hello = [];
     private LinkSeal? _seal;

@@ -75,11 +75,11 @@ internal readonly record struct HandshakeMessage(
         ulong cluster = reader.UInt64();
         var id = new ReplicaId(reader.Byte());
         var target = new ReplicaId(reader.Byte());
-        ulong directory = reader.UInt64(),
-            run = reader.UInt64();
+        ulong directory = reader.UInt64();
+        ulong run = reader.UInt64();
         long link = reader.Int64();
-        string address = ReadText(ref reader),
-            http = ReadText(ref reader);
+        string address = ReadText(ref reader);
+        string http = ReadText(ref reader);
         message = new HandshakeMessage(format, cluster, id, target, directory, run, link, address, http);
         return reader.Ok && reader.AtEnd && id.Value is > 0 and < 255;
     }

@@ -8,10 +8,10 @@ namespace Quorate.Transport;
 internal sealed class LinkPace
 {
     private readonly Queue<(ulong Ping, long Upto, long At)> _marks = new();
-    private long _written,
-        _read,
-        _marked,
-        _window = LinkLimits.FirstWindowBytes;
+    private long _written;
+    private long _read;
+    private long _marked;
+    private long _window = LinkLimits.FirstWindowBytes;
     private bool _wasFull;
 
     /// <summary>Gets the bytes that the peer has not confirmed reading.</summary>

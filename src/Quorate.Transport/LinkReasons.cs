@@ -3,8 +3,8 @@ namespace Quorate.Transport;
 /// <summary>Normalizes the reasons why a link is down across operating systems. Reasons are compared, and each new one is logged.</summary>
 internal static class LinkReasons
 {
-    public const string NoHost = "no such host",
-        NoAnswer = "no answer";
+    public const string NoHost = "no such host";
+    public const string NoAnswer = "no answer";
 
     public static string Normalize(string reason)
     {

@@ -10,8 +10,8 @@ namespace Quorate.Transport;
 internal sealed class LinkSeal : IDisposable
 {
     public const int TagBytes = 16;
-    private const int KeyBytes = 32,
-        NonceBytes = 12;
+    private const int KeyBytes = 32;
+    private const int NonceBytes = 12;
 
     private readonly AesGcm _cipher;
     private readonly byte[] _proofKey;

@@ -171,8 +171,8 @@ internal sealed partial class Mesh
             Reject(link, "did not begin with a handshake");
             return;
         }
-        ReadOnlySpan<byte> handshake = body,
-            card = default;
+        ReadOnlySpan<byte> handshake = body;
+        ReadOnlySpan<byte> card = default;
         if (kind == FrameKind.SealedHello)
             ReadSealed(body, out handshake, out card);
         if (!HandshakeMessage.TryRead(handshake, _identity.FormatNumber, out link.RemoteHandshake))

@@ -9,8 +9,8 @@ internal sealed partial class Mesh
 
     private void SendSealedHello(ILinkKeys keys, OutgoingLink link, ByteWriter output)
     {
-        int start = Frame.Begin(output, FrameKind.SealedHello),
-            from = output.Length;
+        int start = Frame.Begin(output, FrameKind.SealedHello);
+        int from = output.Length;
         WriteSealed(output, LocalHandshake(link.Peer.Id, link.Number), keys);
         link.Hello = output.Written[from..].ToArray();
         Frame.End(output, start);
@@ -83,8 +83,8 @@ internal sealed partial class Mesh
     {
         GetOrAddPeer(card.Id).Card = card;
         var output = link.Connection.Output;
-        int start = Frame.Begin(output, FrameKind.SealedWelcome),
-            from = output.Length;
+        int start = Frame.Begin(output, FrameKind.SealedWelcome);
+        int from = output.Length;
         WriteSealed(output, LocalHandshake(card.Id, ++_answers), keys);
         link.Seal = new LinkSeal(card.Secret!, link.Hello, output.Written[from..]);
         output.Bytes(link.Seal.Proof);

@@ -18,10 +18,10 @@ internal sealed partial class Mesh
     private readonly List<IncomingLink> _pendingHandshakes = [];
     private MeshIdentity _identity;
     private Prng _jitter;
-    private long _links,
-        _now,
-        _turn,
-        _nextWake;
+    private long _links;
+    private long _now;
+    private long _turn;
+    private long _nextWake;
 
     /// <summary>Creates a mesh without peers. Without keys, links are not encrypted and all peers are trusted.</summary>
     public Mesh(INetwork network, IEventLog eventLog, MeshIdentity identity, IMeshHandler handler, ILinkKeys? keys = null)

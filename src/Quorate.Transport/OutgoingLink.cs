@@ -14,9 +14,9 @@ internal sealed class OutgoingLink(Mesh mesh, Peer peer, long number, long deadl
     public Connection? Connection;
     public LinkStage Stage = LinkStage.Connecting;
 
-    /// <summary>The peer's directory id and run, from its response.</summary>
-    public ulong Directory,
-        Run;
+    // The peer's directory id and run, from its response.
+    public ulong Directory;
+    public ulong Run;
 
     /// <summary>Encrypts the frames of an established link in a group with keys. Otherwise it is null.</summary>
     public LinkSeal? Seal;

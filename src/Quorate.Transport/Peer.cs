@@ -26,9 +26,9 @@ internal sealed class Peer(ReplicaId id)
     public long RedialAt = Instant.Never;
     public int Failures;
 
-    /// <summary>Why the link is down and which address was dialed. The reason is empty if the link is up or it is unknown.</summary>
-    public string DownReason = "",
-        DownAddress = "";
+    // Why the link is down and which address was dialed. The reason is empty if the link is up or it is unknown.
+    public string DownReason = "";
+    public string DownAddress = "";
 
     /// <summary>The time at which a poll first found the link down.</summary>
     public long DownAt = Instant.Never;

@@ -19,16 +19,17 @@ internal sealed class SharedRateLimiter : RateLimiter
     private readonly LinkedList<Waiter> _queue = [];
 
     private readonly long _createdAt = ClientClock.Micros();
-    private long _queued,
-        _granted,
-        _rejected;
+    private long _queued;
+    private long _granted;
+    private long _rejected;
     private int _running;
     private bool _isServingQueue;
     private volatile bool _isDisposed;
 
     public SharedRateLimiter(QuorateMap<string, byte[]> map, string name, TokenBucketRateLimiterOptions options, RateLimiterOutage outage)
     {
-        (_options, _outage) = (options, outage);
+        _options = options;
+        _outage = outage;
         _bucket = new SharedBucket(map, name, options);
         _supply = new TokenSupply(_bucket, options);
     }

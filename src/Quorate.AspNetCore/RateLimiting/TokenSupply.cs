@@ -19,15 +19,15 @@ internal sealed class TokenSupply(SharedBucket bucket, TokenBucketRateLimiterOpt
 
     private readonly Lock _gate = new();
 
-    /// <summary>Blocking callers have their own semaphore, so that they never wait for a caller that needs the thread pool.</summary>
-    private readonly SemaphoreSlim _blockingTurn = new(1),
-        _awaitingTurn = new(1);
+    // Blocking callers have their own semaphore, so that they never wait for a caller that needs the thread pool.
+    private readonly SemaphoreSlim _blockingTurn = new(1);
+    private readonly SemaphoreSlim _awaitingTurn = new(1);
 
     private readonly LinkedList<int> _wanted = [];
     private readonly bool _refillsFast = options.TokensPerPeriod / options.ReplenishmentPeriod.TotalSeconds > ExactReserve;
-    private long _held,
-        _prefetch,
-        _fetchedAt;
+    private long _held;
+    private long _prefetch;
+    private long _fetchedAt;
     private bool _isReturning;
 
     public long Held => Volatile.Read(ref _held);
@@ -75,7 +75,11 @@ internal sealed class TokenSupply(SharedBucket bucket, TokenBucketRateLimiterOpt
     {
         long held;
         lock (_gate)
-            (held, _held, _isReturning) = (_held, 0, false);
+        {
+            held = _held;
+            _held = 0;
+            _isReturning = false;
+        }
         if (held > 0)
             await ((Task)bucket.TakeAsync(_ => -held)).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
     }
@@ -95,15 +99,19 @@ internal sealed class TokenSupply(SharedBucket bucket, TokenBucketRateLimiterOpt
 
     private async Task<bool> FetchAsync(int tokens)
     {
-        long own,
-            ahead,
-            now = ClientClock.Micros();
+        long own;
+        long ahead;
+        long now = ClientClock.Micros();
         int[] others;
         lock (_gate)
         {
             _prefetch =
                 now - _fetchedAt < PrefetchLifetime.TotalMicroseconds / 2 ? Math.Min(2 * _prefetch + 1, options.TokenLimit) : _prefetch / 4;
-            (own, _held, ahead, others, _fetchedAt) = (_held, 0, _prefetch, [.. _wanted], now);
+            own = _held;
+            _held = 0;
+            ahead = _prefetch;
+            others = [.. _wanted];
+            _fetchedAt = now;
         }
         try
         {

@@ -28,11 +28,12 @@ internal static class BreakCommand
         var revoking = new RevocationOptions(command, options);
         options.SetAction(command, new TimeoutOption(command, SessionsCommand.TimeoutHelp), async (parsed, client, cancelled) =>
         {
-            var (kind, name) = (SessionJson.ParseKind(parsed.GetValue(kindName)!), parsed.GetValue(lockName)!);
+            var kind = SessionJson.ParseKind(parsed.GetValue(kindName)!);
+            var name = parsed.GetValue(lockName)!;
             if (parsed.GetValue(token) <= 0)
                 throw new CommandException("--token: must be a number above 0");
-            string group = options.GroupOf(parsed, client).Name,
-                subject = $"{parsed.GetValue(kindName)} {name}";
+            string group = options.GroupOf(parsed, client).Name;
+            string subject = $"{parsed.GetValue(kindName)} {name}";
             var sessions = (ConnectedSessions)client.Sessions;
             var holders = await sessions.ListHoldersAsync(
                 kind,

@@ -85,8 +85,8 @@ internal sealed class ClientCommandOptions
         }
         catch (ArgumentException wrong)
         {
-            string message = wrong.Message.ReplaceLineEndings(" "),
-                named = $" (Parameter '{wrong.ParamName}')";
+            string message = wrong.Message.ReplaceLineEndings(" ");
+            string named = $" (Parameter '{wrong.ParamName}')";
             if (message.EndsWith(named, StringComparison.Ordinal))
                 message = $"{wrong.ParamName}: {message[..^named.Length]}";
             throw new CommandException(message);

@@ -30,9 +30,9 @@ internal static class GossipCommand
 
     private static Command Put()
     {
-        Argument<string> name = Name("Name of the map"),
-            key = Key(),
-            value = new("VALUE") { Description = "Value as JSON; anything else is stored as a string" };
+        Argument<string> name = Name("Name of the map");
+        Argument<string> key = Key();
+        Argument<string> value = new("VALUE") { Description = "Value as JSON; anything else is stored as a string" };
         var command = new Command(
             "put",
             "Set the value of an entry. The new value replaces all values that the responding member has for the key."
@@ -53,8 +53,8 @@ internal static class GossipCommand
 
     private static Command Get()
     {
-        Argument<string> name = Name("Name of the map"),
-            key = Key();
+        Argument<string> name = Name("Name of the map");
+        Argument<string> key = Key();
         var command = new Command(
             "get",
             "Print the value of an entry as one member sees it. Concurrently written values are all printed, newest first. Exits with 3 "
@@ -82,8 +82,8 @@ internal static class GossipCommand
 
     private static Command Remove()
     {
-        Argument<string> name = Name("Name of the map"),
-            key = Key();
+        Argument<string> name = Name("Name of the map");
+        Argument<string> key = Key();
         var command = new Command("remove", "Remove an entry. A value that is written concurrently with the removal is kept.")
         {
             name,

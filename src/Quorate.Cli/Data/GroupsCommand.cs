@@ -282,8 +282,8 @@ internal static class GroupsCommand
         options.SetAction(command, timeout, async (parsed, client, cancelled) =>
         {
             string group = parsed.GetValue(name)!;
-            int number = parsed.GetValue(partition),
-                next = parsed.GetValue(member);
+            int number = parsed.GetValue(partition);
+            int next = parsed.GetValue(member);
             if (next is < 1 or > byte.MaxValue)
                 throw new CommandException("--member: must be the ID of a member (see: quorate members)");
             string lost =

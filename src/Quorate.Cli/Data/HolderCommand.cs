@@ -25,7 +25,9 @@ internal static class HolderCommand
         var options = new ClientCommandOptions(command, hasGroup: true);
         options.SetAction(command, new TimeoutOption(command), async (parsed, client, cancelled) =>
         {
-            var (group, asked, isJson) = (options.GroupOf(parsed, client), parsed.GetValue(name)!, options.IsJson(parsed));
+            var group = options.GroupOf(parsed, client);
+            var asked = parsed.GetValue(name)!;
+            var isJson = options.IsJson(parsed);
             bool isFound =
                 kind == QuoratePrimitiveKind.Lock && !parsed.GetValue(all)
                     ? PrintHolder(await group.GetLock(asked).GetHolderAsync(cancelled), isJson)

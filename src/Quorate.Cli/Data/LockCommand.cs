@@ -6,10 +6,10 @@ namespace Quorate.Cli.Data;
 /// <summary>Implements <c>quorate lock</c>, which runs a command while holding a distributed lock.</summary>
 internal static class LockCommand
 {
-    /// <summary>Exit codes that are unlikely to collide with those of the child command, in the range that env and timeout use.</summary>
-    public const int Lost = 123,
-        Taken = 124,
-        Failed = 125;
+    // Exit codes that are unlikely to collide with those of the child command, in the range that env and timeout use.
+    public const int Lost = 123;
+    public const int Taken = 124;
+    public const int Failed = 125;
 
     private const double MaxSeconds = 1e9;
 

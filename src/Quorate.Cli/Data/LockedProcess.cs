@@ -11,9 +11,9 @@ internal static class LockedProcess
 {
     public const string FenceVariable = EnvironmentSettings.Fence;
 
-    private const int NotFound = 127,
-        NotStarted = 126,
-        NoSuchFile = 2;
+    private const int NotFound = 127;
+    private const int NotStarted = 126;
+    private const int NoSuchFile = 2;
 
     /// <summary>Runs the command and returns its exit code, or 128 plus the signal number if a signal terminated it.</summary>
     public static async Task<int> RunAsync(string[] words, ExclusiveGrant grant, CancellationToken cancelled)

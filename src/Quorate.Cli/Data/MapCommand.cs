@@ -7,8 +7,8 @@ namespace Quorate.Cli.Data;
 /// <summary>Implements <c>quorate map</c>, which accesses the maps of the .NET client with keys written as text.</summary>
 internal static class MapCommand
 {
-    private const string KeyType = "--key-type",
-        RecordedType = "the map's recorded key type, if any, otherwise string";
+    private const string KeyType = "--key-type";
+    private const string RecordedType = "the map's recorded key type, if any, otherwise string";
     private const string ValueText = "Value as JSON; anything else is stored as a string (5 is a number, '\"5\"' is a string)";
 
     public static Command Create() => new("map", "Read, write and watch a sorted map.") { Put(), Get(), Remove(), List(), Watch() };
@@ -38,9 +38,9 @@ internal static class MapCommand
 
     private static Command Put()
     {
-        Argument<string> name = Name(),
-            key = Key(),
-            value = new("VALUE") { Description = ValueText };
+        Argument<string> name = Name();
+        Argument<string> key = Key();
+        Argument<string> value = new("VALUE") { Description = ValueText };
         var life = Flag.Optional<string?>("--ttl", "TIME", "Time to live of the entry, such as 30s, 5m, 2h or 7d");
         life.Validators.Add(static given => ParseTimeToLive(given.Tokens[^1].Value)); // before connecting
         var command = new Command("put", "Create or replace an entry and print its new version.") { name, key, value, life };
@@ -69,8 +69,8 @@ internal static class MapCommand
 
     private static Command Get()
     {
-        Argument<string> name = Name(),
-            key = Key();
+        Argument<string> name = Name();
+        Argument<string> key = Key();
         var command = new Command(
             "get",
             "Print the value of an entry. Strings are printed without quotes, other values as JSON. Exits "
@@ -95,8 +95,8 @@ internal static class MapCommand
 
     private static Command Remove()
     {
-        Argument<string> name = Name(),
-            key = Key();
+        Argument<string> name = Name();
+        Argument<string> key = Key();
         var command = new Command("remove", "Remove an entry. Exits with 3 if the key does not exist.") { name, key };
         return WithAction(command, name, async (map, parsed, json, cancelled) =>
         {

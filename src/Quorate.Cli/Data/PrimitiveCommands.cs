@@ -26,8 +26,8 @@ internal static class PrimitiveCommands
         options.SetAction(command, new TimeoutOption(command), async (parsed, client, cancelled) =>
         {
             QuoratePrimitiveKind? only = parsed.GetValue(kind) is { } given ? KindNames.Parse(given) : null;
-            long count = 0,
-                max = parsed.GetResult(limit) is null ? long.MaxValue : parsed.GetPositive(limit);
+            long count = 0;
+            long max = parsed.GetResult(limit) is null ? long.MaxValue : parsed.GetPositive(limit);
             await foreach (var one in options.GroupOf(parsed, client).ListPrimitivesAsync(parsed.GetValue(prefix) ?? "", only, cancelled))
             {
                 if (count == 0 && !options.IsJson(parsed))
@@ -63,7 +63,8 @@ internal static class PrimitiveCommands
         options.SetAction(command, new TimeoutOption(command), async (parsed, client, cancelled) =>
         {
             var group = options.GroupOf(parsed, client);
-            var (kind, given) = (KindNames.Parse(parsed.GetValue(kindName)!), parsed.GetValue(name)!);
+            var kind = KindNames.Parse(parsed.GetValue(kindName)!);
+            var given = parsed.GetValue(name)!;
             string subject = $"{KindNames.Of(kind)} {DataOutput.Sanitize(given)} in group {group.Name}";
             if (!parsed.GetValue(yes) && PrimitiveDeletion.RemovesData(kind))
             {

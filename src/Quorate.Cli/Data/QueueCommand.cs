@@ -48,8 +48,8 @@ internal static class QueueCommand
         options.SetAction(command, new TimeoutOption(command), async (parsed, client, cancelled) =>
         {
             var queue = options.GroupOf(parsed, client).GetWorkQueue<byte[]>(parsed.GetValue(name)!);
-            long items = await queue.CountAsync(cancelled),
-                dead = await queue.DeadLetters.CountAsync(cancelled);
+            long items = await queue.CountAsync(cancelled);
+            long dead = await queue.DeadLetters.CountAsync(cancelled);
             if (options.IsJson(parsed))
                 DataOutput.WriteLine(json => InventoryJson.WriteDepth(json, items, dead));
             else

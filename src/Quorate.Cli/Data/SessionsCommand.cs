@@ -24,7 +24,8 @@ internal sealed class SessionsCommand
     {
         var command = new Command("sessions", "List the sessions of clients with what they hold, or end a session.");
         var sessions = new SessionsCommand(command);
-        var (options, timeout) = (sessions._options, new TimeoutOption(command, TimeoutHelp, isRecursive: true));
+        var options = sessions._options;
+        var timeout = new TimeoutOption(command, TimeoutHelp, isRecursive: true);
         var list = new Command("list", "List the sessions, each with the first things that it holds or waits for.");
         var show = new Command("show", "Show everything that a session holds or waits for. Exits with 3 if it does not exist.")
         {

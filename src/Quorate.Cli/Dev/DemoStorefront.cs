@@ -7,15 +7,15 @@ namespace Quorate.Cli.Dev;
 /// <summary>The demo's web servers, which update a fixed set of orders at a rate that they read from the map of settings.</summary>
 internal sealed class DemoStorefront(DemoClients clients, QuorateOptions cluster)
 {
-    public const int Orders = 300,
-        DefaultRate = 10,
-        MaxRate = 200;
-    private const int WebServers = 2,
-        Partitions = 8,
-        WaveSeconds = 90;
+    public const int Orders = 300;
+    public const int DefaultRate = 10;
+    public const int MaxRate = 200;
+    private const int WebServers = 2;
+    private const int Partitions = 8;
+    private const int WaveSeconds = 90;
     private const double StepSeconds = 0.25;
-    private const string Group = "shop",
-        RateKey = "orders-per-second";
+    private const string Group = "shop";
+    private const string RateKey = "orders-per-second";
     private static readonly string[] s_states = ["placed", "paid", "packed", "shipped", "delivered"];
     private static readonly Dictionary<string, string> s_settings = new()
     {

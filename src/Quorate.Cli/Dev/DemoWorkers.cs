@@ -5,13 +5,13 @@ namespace Quorate.Cli.Dev;
 /// <summary>The demo's workers, which share an election, locks, a semaphore and a work queue.</summary>
 internal sealed class DemoWorkers(DemoClients clients)
 {
-    public const int MaxQueued = 12,
-        MaxDeadLetters = 5;
-    private const int Workers = 3,
-        Customers = 500,
-        MaxAttempts = 2,
-        EarlyFailures = 3,
-        EmailsPerFailure = 60;
+    public const int MaxQueued = 12;
+    public const int MaxDeadLetters = 5;
+    private const int Workers = 3;
+    private const int Customers = 500;
+    private const int MaxAttempts = 2;
+    private const int EarlyFailures = 3;
+    private const int EmailsPerFailure = 60;
     private static readonly string[] s_templates = ["order-confirmation", "shipping-notice", "invoice"];
 
     /// <summary>The recipients whose email fails until it is a dead letter. A retry from the console then succeeds.</summary>

@@ -34,7 +34,8 @@ internal static class DemoZnodes
             var created = await session.SendAsync([.. persistent.Select(ZnodeRequest.Create), ZnodeRequest.CreateEphemeral(instance)]);
             foreach (var request in created.Where(static request => request.Error != ErrorCode.NodeExists))
                 request.Checked();
-            (isRegistered, persistent) = (true, s_parents);
+            isRegistered = true;
+            persistent = s_parents;
         });
     }
 

@@ -9,8 +9,8 @@ namespace Quorate.Cli.Dev;
 /// </summary>
 internal sealed class DevSession(LocalCluster cluster, Demo? demo)
 {
-    private static readonly TimeSpan s_grace = TimeSpan.FromSeconds(6),
-        s_demoGrace = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan s_grace = TimeSpan.FromSeconds(6);
+    private static readonly TimeSpan s_demoGrace = TimeSpan.FromSeconds(1);
 
     /// <summary>The time until a member restarts. In a demo it is long enough to see the failure in the console.</summary>
     private readonly TimeSpan _restartDelay = TimeSpan.FromSeconds(demo is null ? 2 : 10);

@@ -10,9 +10,9 @@ namespace Quorate.Cli.Export;
 /// <summary>The options with which <c>export</c> names its source, and <c>load</c> its destination.</summary>
 internal sealed class DataSelection
 {
-    private readonly Option<string?> _map,
-        _group,
-        _path;
+    private readonly Option<string?> _map;
+    private readonly Option<string?> _group;
+    private readonly Option<string?> _path;
 
     private readonly Option<string[]> _auth = Flag.Repeated(
         "--auth",
@@ -31,7 +31,9 @@ internal sealed class DataSelection
 
     public (string? Map, string? Group, string? Path) Of(ParseResult parsed)
     {
-        var (map, group, path) = (parsed.GetValue(_map), parsed.GetValue(_group), parsed.GetValue(_path));
+        var map = parsed.GetValue(_map);
+        var group = parsed.GetValue(_group);
+        var path = parsed.GetValue(_path);
         if (map is not null && !RowKeys.IsName(Encoding.UTF8.GetBytes(map)))
             throw new CommandException($"--map: a name must have 1 to {PrimitiveRequest.MaxNameBytes} bytes");
         if (path is null)

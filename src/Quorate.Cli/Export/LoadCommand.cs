@@ -54,8 +54,8 @@ internal sealed class LoadCommand
     {
         if (parsed.GetValue(_replace) && parsed.GetValue(_merge))
             throw new CommandException("--replace cannot be combined with --merge");
-        string name = parsed.GetValue(_file)!,
-            shown = name == "-" ? "standard input" : name;
+        string name = parsed.GetValue(_file)!;
+        string shown = name == "-" ? "standard input" : name;
         await using var input = await OpenAsync(name, shown, interrupted);
         string incomplete = $"The load is incomplete: run it again with {(parsed.GetValue(_merge) ? "--merge" : "--replace")}";
         bool isWriting = false;

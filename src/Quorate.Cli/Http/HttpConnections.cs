@@ -14,8 +14,8 @@ namespace Quorate.Cli.Http;
 /// <param name="isProbe">Recognizes the probes of a port whose paths are not those of the operation table.</param>
 internal sealed class HttpConnections(Action<string> warn, Func<PathString, bool>? isProbe = null)
 {
-    public const int Max = 512,
-        MaxBusy = 480;
+    public const int Max = 512;
+    public const int MaxBusy = 480;
 
     private const long WarningPauseMillis = 60_000;
 
@@ -24,9 +24,9 @@ internal sealed class HttpConnections(Action<string> warn, Func<PathString, bool
     /// <summary>Oldest first. A connection that runs a probe stays here, so that a client cannot pin it by not reading the reply.</summary>
     private readonly LinkedList<ConnectionContext> _idle = new();
     private int _busy;
-    private long _closed,
-        _refused,
-        _warnAt;
+    private long _closed;
+    private long _refused;
+    private long _warnAt;
 
     /// <summary>The feature by which a request finds its connection. Its node is in the list only while it is idle.</summary>
     private sealed record Tracked(LinkedListNode<ConnectionContext> Node);

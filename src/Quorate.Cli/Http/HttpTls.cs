@@ -58,8 +58,8 @@ internal sealed class HttpTls(Certificates certificates)
     /// <summary>Adapts a duplex pipe to the stream that TLS requires.</summary>
     private sealed class DuplexPipeStream(IDuplexPipe pipes) : Stream
     {
-        private readonly Stream _in = pipes.Input.AsStream(leaveOpen: true),
-            _out = pipes.Output.AsStream(leaveOpen: true);
+        private readonly Stream _in = pipes.Input.AsStream(leaveOpen: true);
+        private readonly Stream _out = pipes.Output.AsStream(leaveOpen: true);
 
         public override bool CanRead => true;
         public override bool CanWrite => true;

@@ -15,12 +15,13 @@ internal sealed class MonitoringPorts : IAsyncDisposable
     private readonly QuorateMember _member;
     private readonly ServerReports _reports;
     private readonly AdminCommands _commands;
-    private HttpServer? _admin,
-        _prometheus;
+    private HttpServer? _admin;
+    private HttpServer? _prometheus;
 
     public MonitoringPorts(QuorateMember member)
     {
-        (_member, _reports) = (member, new ServerReports(member));
+        _member = member;
+        _reports = new ServerReports(member);
         _commands = new AdminCommands(_reports, new PathString(member.Options.Compatibility.AdminServerPath.TrimEnd('/')));
     }
 
@@ -40,7 +41,8 @@ internal sealed class MonitoringPorts : IAsyncDisposable
     /// <summary>Opens the configured ports. Like a server of a ZooKeeper ensemble, the member can run without its AdminServer.</summary>
     public async Task StartAsync()
     {
-        var (options, metrics) = (_member.Options.Compatibility, new ZooKeeperMetrics(_member, _reports));
+        var options = _member.Options.Compatibility;
+        var metrics = new ZooKeeperMetrics(_member, _reports);
         _prometheus = await OpenAsync("prometheus", options.Prometheus, metrics.AnswerAsync, static path => path == ZooKeeperMetrics.Route);
         try
         {

@@ -49,7 +49,8 @@ internal sealed class ServerReports(QuorateMember member) : IDisposable
         if (!running.Sessions.Serving)
             return null;
         var frontend = member.Frontends.Frontend;
-        var (words, leader) = (frontend.FourLetters, running.Sessions.Configuration.Find(running.Status.Leader));
+        var words = frontend.FourLetters;
+        var leader = running.Sessions.Configuration.Find(running.Status.Leader);
         return new ServerReport(words.MonitorValues(), running.Sessions.LastZxid, words.SnapshotBytes, words.JournalBytes)
         {
             LeaderId = leader is null ? -1 : ServerLine.Of(leader).Id,

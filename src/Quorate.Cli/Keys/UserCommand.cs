@@ -45,8 +45,8 @@ internal static class UserCommand
         }
         command.SetAction(parsed =>
         {
-            string user = parsed.GetValue(name)!,
-                path = parsed.GetValue(file)!;
+            string user = parsed.GetValue(name)!;
+            string path = parsed.GetValue(file)!;
             var given = rights.SelectMany(r => Prefixes(r.Option.Name, parsed.GetValue(r.Option)).Select(p => (p, r.Right))).ToArray();
             var line = new UserLine(user, SecretOf(user, parsed.GetValue(certificate)), given);
             Replace(path, user, line);
@@ -70,8 +70,8 @@ internal static class UserCommand
         };
         command.SetAction(parsed =>
         {
-            string user = parsed.GetValue(name)!,
-                path = parsed.GetValue(file)!;
+            string user = parsed.GetValue(name)!;
+            string path = parsed.GetValue(file)!;
             Replace(path, user, null);
             Console.WriteLine($"{user} was removed from {path}");
             return 0;

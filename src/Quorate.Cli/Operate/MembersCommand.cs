@@ -101,8 +101,8 @@ internal static class MembersCommand
         };
         command.SetAction(parsed =>
         {
-            string number = IdText(parsed.GetValue(id)),
-                where = parsed.GetValue(address)!;
+            string number = IdText(parsed.GetValue(id));
+            string where = parsed.GetValue(address)!;
             if (Address.Parse(where, out string reason) is null)
                 throw new CommandException($"'{where}' is not HOST:PORT: {reason}");
             return Post(http.Of(parsed), $"{Members}add?id={number}&address={Uri.EscapeDataString(where)}");
@@ -128,8 +128,8 @@ internal static class MembersCommand
         );
         command.SetAction(parsed =>
         {
-            string path = $"{Members}remove?id={IdText(parsed.GetValue(id))}",
-                last = "no member has answered";
+            string path = $"{Members}remove?id={IdText(parsed.GetValue(id))}";
+            string last = "no member has answered";
             if (!timeout.IsGiven(parsed))
                 return Post(http.Of(parsed), path);
             return timeout.Run(
@@ -147,7 +147,9 @@ internal static class MembersCommand
                         catch (CommandException notYet)
                             when (drains || notYet.Message.Contains(MemberDrains.InProgress, StringComparison.Ordinal))
                         {
-                            (drains, last) = (true, notYet.Message); // from now on, also retry during a leader change
+                            // From now on, also retry during a leader change.
+                            drains = true;
+                            last = notYet.Message;
                         }
                     }
                 },

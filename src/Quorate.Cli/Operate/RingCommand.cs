@@ -90,8 +90,12 @@ internal static class RingCommand
             while (Console.In.ReadLine() is { } line)
             {
                 var (code, body) = Post(client, where, line, key);
-                if (key is null && (key = MemberHttpClient.RequiredOperatorKey(code, body)) is not null)
-                    (code, body) = Post(client, where, line, key);
+                if (key is null)
+                {
+                    key = MemberHttpClient.RequiredOperatorKey(code, body);
+                    if (key is not null)
+                        (code, body) = Post(client, where, line, key);
+                }
                 if (code != HttpStatusCode.OK)
                     Program.Fail($"the line was not sent: {body.Trim()}");
             }

@@ -104,8 +104,8 @@ internal static class StatusText
             "http",
         ];
 
-    private static readonly string[] s_freeSpace = ["free space"],
-        s_labels = ["labels"];
+    private static readonly string[] s_freeSpace = ["free space"];
+    private static readonly string[] s_labels = ["labels"];
 
     private static bool HasLabels(MemberStatus s) => s.Members.Any(m => m.Labels.Length > 0);
 

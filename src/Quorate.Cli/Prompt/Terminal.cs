@@ -49,8 +49,8 @@ internal sealed class Terminal(string prompt, Func<string, IReadOnlyList<string>
     private void Draw(LineEdit line)
     {
         int room = Math.Max((Console.WindowWidth > 0 ? Console.WindowWidth : 80) - prompt.Length - 1, 10);
-        int first = Math.Max(line.Cursor - room + 1, 0),
-            length = Math.Min(line.Text.Length - first, room);
+        int first = Math.Max(line.Cursor - room + 1, 0);
+        int length = Math.Min(line.Text.Length - first, room);
         Console.Write($"\r{prompt}{line.Text.Substring(first, length)}{ClearRest}\r\e[{prompt.Length + line.Cursor - first}C");
     }
 }

@@ -26,7 +26,8 @@ internal static class RecoverCommand
         var empty = Flag.Switch("--begin-empty", "If no copy of a partition survives, restart that partition empty");
         var storage = Flag.Optional<string?>("--storage", "disk|mapped", "Storage level to recover, if DIR contains both");
         var damage = Flag.Switch("--accept-damage", "Continue even if the log is damaged; all entries after the damage are lost");
-        var (above, high) = (AboveOption(), HighTokenOption());
+        var above = AboveOption();
+        var high = HighTokenOption();
         var group = Flag.Optional<string?>(
             "--group",
             "NAME",

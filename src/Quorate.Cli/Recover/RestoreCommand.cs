@@ -20,7 +20,8 @@ internal static class RestoreCommand
         var data = Flag.Optional<string?>("--data", "DIR", "Data directory to create, missing or empty; required without a zoo.cfg");
         var id = Flag.Optional<string?>("--id", "N", "This member's ID, which must be the lowest in --members; default: 1");
         var members = Flag.Optional<string?>("--members", "ID=HOST:PORT,...", "Members of the new cluster; default: only this member");
-        var (above, high) = (RecoverCommand.AboveOption(), RecoverCommand.HighTokenOption());
+        var above = RecoverCommand.AboveOption();
+        var high = RecoverCommand.HighTokenOption();
         var lease = Flag.Optional<int>(
             "--max-lease",
             "SECONDS",

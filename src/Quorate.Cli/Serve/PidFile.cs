@@ -11,8 +11,8 @@ internal sealed class PidFile(string path) : IDisposable
     {
         if (path.Length == 0)
             return null;
-        string id = Environment.ProcessId.ToString(CultureInfo.InvariantCulture),
-            part = path + "." + id;
+        string id = Environment.ProcessId.ToString(CultureInfo.InvariantCulture);
+        string part = path + "." + id;
         try
         {
             File.WriteAllText(part, id + "\n");

@@ -42,8 +42,8 @@ internal static class ServeSettings
         {
             var layers = new Layers(configFile, configFile is null or "" ? null : ReadFile(configFile), [.. sets], [.. flags]);
             var chosen = variables.Where(variable => !image.IsOwnDefault(variable)).ToArray();
-            bool hasFile = zooCfg is not (null or "" or "none"),
-                hasVariables = zooCfg is null or "" && image.DescribesServer;
+            bool hasFile = zooCfg is not (null or "" or "none");
+            bool hasVariables = zooCfg is null or "" && image.DescribesServer;
             string? conflict = hasVariables ? FindOwnCluster(layers, variables, chosen) : null;
             var zoo =
                 hasFile || (hasVariables && conflict is null)

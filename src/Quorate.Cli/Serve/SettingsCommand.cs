@@ -63,8 +63,8 @@ internal static class SettingsCommand
         var page = new StringBuilder("| setting | default | what it is for |\n|---|---|---|\n");
         foreach (var setting in Settings.All)
         {
-            string value = setting.Get(ServeSettings.Defaults),
-                about = setting.About + FormatHint(setting);
+            string value = setting.Get(ServeSettings.Defaults);
+            string about = setting.About + FormatHint(setting);
             page.Append(CultureInfo.InvariantCulture, $"| {setting.Name} | {(value.Length > 0 ? $"`{value}`" : "none")} | ");
             page.Append(about.Replace("|", "\\|", StringComparison.Ordinal)).Append(" |\n");
         }

@@ -17,8 +17,8 @@ internal sealed record SettingsReport(LoadedSettings Loaded, ZooEntry[] Lines, S
             Console.WriteLine(file.Key + ":");
             foreach (var line in file)
             {
-                string number = line.Source[file.Key.Length..].Split(' ')[^1],
-                    text = $"{line.Name}={line.ShownValue}";
+                string number = line.Source[file.Key.Length..].Split(' ')[^1];
+                string text = $"{line.Name}={line.ShownValue}";
                 Console.WriteLine(ZooEntry.Printable($"{number, 4}  {StatusOf(line), -10}  {text, -44}  {line.Meaning}"));
             }
         }

@@ -3,8 +3,8 @@ namespace Quorate.Cli.ZooCfg;
 /// <summary>Applies the keys for authentication, ACLs and auditing.</summary>
 internal static class AccessKeys
 {
-    private const string Providers = "org.apache.zookeeper.server.auth.",
-        Sasl = Providers + "SASLAuthenticationProvider";
+    private const string Providers = "org.apache.zookeeper.server.auth.";
+    private const string Sasl = Providers + "SASLAuthenticationProvider";
 
     public static void Apply(ZooConfiguration zoo)
     {
@@ -75,9 +75,9 @@ internal static class AccessKeys
 
     private static void ApplyRequiredSchemes(ZooConfiguration zoo)
     {
-        const string sasl = "sessionRequireClientSASLAuth",
-            enabled = "enforce.auth.enabled",
-            schemes = "enforce.auth.schemes";
+        const string sasl = "sessionRequireClientSASLAuth";
+        const string enabled = "enforce.auth.enabled";
+        const string schemes = "enforce.auth.schemes";
         if (zoo.Flag(sasl))
             zoo.Set("requiredAuthSchemes", "sasl", sasl, enabled, schemes);
         else if (!zoo.Flag(enabled))

@@ -21,8 +21,8 @@ internal static class EnsembleKeys
             compatibility.ConfigVersion = JavaNumbers.ParseHex(zoo["version"]?.Value ?? "") ?? 0;
         zoo.Try(() => compatibility.ServerId = ReadId(zoo, fallbackId));
         var servers = ReadServers(zoo);
-        bool mayStandAlone = zoo.Flag("standaloneEnabled", true),
-            onAllAddresses = zoo.Flag("quorumListenOnAllIPs");
+        bool mayStandAlone = zoo.Flag("standaloneEnabled", true);
+        bool onAllAddresses = zoo.Flag("quorumListenOnAllIPs");
         zoo.Set("allowReconfig", zoo.Flag("reconfigEnabled"), "reconfigEnabled");
         var own = servers.Find(server => server.Id == compatibility.ServerId);
         if (zoo.Problems.Count() > problems || (mayStandAlone && servers is [] or [{ IsObserver: false }]))
@@ -54,8 +54,8 @@ internal static class EnsembleKeys
 
     private static long? ReadId(ZooConfiguration zoo, ZooEntry? fallback)
     {
-        string directory = zoo.Options.Compatibility.DataDir,
-            path = Path.Join(directory, "myid");
+        string directory = zoo.Options.Compatibility.DataDir;
+        string path = Path.Join(directory, "myid");
         var entry = directory.Length > 0 && File.Exists(path) ? new ZooEntry("myid", ConfigText.FirstLine(path).Trim(), path) : fallback;
         if (entry is null)
             return null;

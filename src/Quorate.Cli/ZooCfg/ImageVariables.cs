@@ -4,10 +4,10 @@ namespace Quorate.Cli.ZooCfg;
 internal sealed class ImageVariables(Dictionary<string, string> environment)
 {
     public const string Origin = "the ZOO_* variables";
-    private const string Id = "ZOO_MY_ID",
-        Servers = "ZOO_SERVERS",
-        Extra = "ZOO_CFG_EXTRA",
-        Directory = "ZOO_CONF_DIR";
+    private const string Id = "ZOO_MY_ID";
+    private const string Servers = "ZOO_SERVERS";
+    private const string Extra = "ZOO_CFG_EXTRA";
+    private const string Directory = "ZOO_CONF_DIR";
 
     /// <summary>The variables that stand for one key, with the image's defaults.</summary>
     public static readonly (string Variable, string Key, string? Default)[] Keys =

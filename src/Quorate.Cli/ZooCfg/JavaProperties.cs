@@ -42,8 +42,8 @@ internal static class JavaProperties
         string rest = line[end..].TrimStart(s_blanks);
         if (rest is ['=' or ':', ..])
             rest = rest[1..];
-        string? key = Unescape(line[..end]),
-            value = Unescape(rest);
+        string? key = Unescape(line[..end]);
+        string? value = Unescape(rest);
         var entry = new ZooEntry(key ?? line[..end], value ?? "", source) { RawValue = rest };
         if (key is null || value is null)
             entry.Refuse(@"\u must be followed by four hexadecimal digits; write a backslash as \\");

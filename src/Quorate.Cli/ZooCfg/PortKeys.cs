@@ -3,8 +3,8 @@ namespace Quorate.Cli.ZooCfg;
 /// <summary>Applies the addresses of the client ports, the AdminServer and the Prometheus port.</summary>
 internal static class PortKeys
 {
-    private const string AllInterfaces = "0.0.0.0",
-        Metrics = "org.apache.zookeeper.metrics.";
+    private const string AllInterfaces = "0.0.0.0";
+    private const string Metrics = "org.apache.zookeeper.metrics.";
 
     public static void Apply(ZooConfiguration zoo, ServerLine? own)
     {
@@ -88,8 +88,8 @@ internal static class PortKeys
 
     private static void ApplyMetrics(ZooConfiguration zoo)
     {
-        const string host = "metricsProvider.httpHost",
-            port = "metricsProvider.httpPort";
+        const string host = "metricsProvider.httpHost";
+        const string port = "metricsProvider.httpPort";
         var provider = zoo["metricsProvider.className"];
         if (provider?.Value == Metrics + "prometheus.PrometheusMetricsProvider")
         {

@@ -14,8 +14,8 @@ internal sealed partial class ShellLexer(string text, Func<string, string?> valu
     public const string Unset = "\uE001";
 
     private const string Operators = "\n;&|()";
-    private int _at,
-        _counted;
+    private int _at;
+    private int _counted;
 
     /// <summary>Gets the line on which the latest token begins.</summary>
     public int Line { get; private set; } = 1;

@@ -44,8 +44,8 @@ internal sealed partial class ShellVariables(Dictionary<string, string> values)
     private void ReadCommands(ShellLexer lexer, string path, int depth)
     {
         string? command = null;
-        bool isChained = false,
-            hasWords = false;
+        bool isChained = false;
+        bool hasWords = false;
         int parentheses = 0;
         while (lexer.Next() is var (word, isOperator))
         {

@@ -3,8 +3,8 @@ namespace Quorate.Cli.ZooCfg;
 /// <summary>Applies the <c>ssl.</c> keys for clients, and the <c>ssl.quorum.</c> keys for members.</summary>
 internal static class TlsKeys
 {
-    private const string Clients = "ssl.",
-        Quorum = "ssl.quorum.";
+    private const string Clients = "ssl.";
+    private const string Quorum = "ssl.quorum.";
 
     public static void Apply(ZooConfiguration zoo)
     {
@@ -39,8 +39,8 @@ internal static class TlsKeys
 
     private static void ApplyClients(ZooConfiguration zoo, bool verifiesHosts)
     {
-        const string any = Clients + "hostnameVerification",
-            callers = Clients + "clientHostnameVerification";
+        const string any = Clients + "hostnameVerification";
+        const string callers = Clients + "clientHostnameVerification";
         ApplyStore(zoo, Clients + "keyStore.", "tlsCertificate", "tlsPassword");
         ApplyStore(zoo, Clients + "trustStore.", "tlsAuthority", "tlsAuthorityPassword");
         ApplyPolicy(zoo, Clients, "tls", "tlsClients");
@@ -50,8 +50,8 @@ internal static class TlsKeys
 
     private static void ApplyQuorum(ZooConfiguration zoo, bool verifiesHosts)
     {
-        const string any = Quorum + "hostnameVerification",
-            callers = Quorum + "clientHostnameVerification";
+        const string any = Quorum + "hostnameVerification";
+        const string callers = Quorum + "clientHostnameVerification";
         zoo.Set("tlsMembers", "true", "sslQuorum");
         ApplyStore(zoo, Quorum + "keyStore.", "tlsMembersCertificate", "tlsMembersPassword");
         ApplyStore(zoo, Quorum + "trustStore.", "tlsMembers", "tlsMembersAuthorityPassword");
@@ -80,8 +80,8 @@ internal static class TlsKeys
 
     private static void ApplyPolicy(ZooConfiguration zoo, string prefix, string settingPrefix, string clientAuthSetting)
     {
-        string clientAuth = prefix + "clientAuth",
-            reverse = prefix + "allowReverseDnsLookup";
+        string clientAuth = prefix + "clientAuth";
+        string reverse = prefix + "allowReverseDnsLookup";
         zoo.Set(clientAuthSetting, zoo[clientAuth] is { Value.Length: > 0 } mode ? mode.Value.ToLowerInvariant() : "need", clientAuth);
         zoo.Set(settingPrefix + "ReverseDns", zoo.Flag(reverse, true), reverse);
         zoo.Copy(prefix + "ciphersuites", settingPrefix + "CipherSuites");

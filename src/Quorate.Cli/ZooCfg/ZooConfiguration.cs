@@ -55,7 +55,8 @@ internal sealed class ZooConfiguration(string origin, QuorateOptions options)
         _entries.Add(entry);
         if (!Classify(entry))
             return;
-        var (winner, loser) = (entry, this[entry.Key]);
+        var winner = entry;
+        var loser = this[entry.Key];
         if (loser is { IsOption: false } && entry.Name.StartsWith(ZooEntry.PropertyPrefix, StringComparison.Ordinal))
             (winner, loser) = (loser, winner);
         _effective[entry.Key] = winner;

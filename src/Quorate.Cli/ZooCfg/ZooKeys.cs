@@ -7,8 +7,8 @@ namespace Quorate.Cli.ZooCfg;
 internal static class ZooKeys
 {
     public const string Jaas = "java.security.auth.login.config";
-    private const ZooKeyScope InFile = ZooKeyScope.File,
-        InJvm = ZooKeyScope.Jvm;
+    private const ZooKeyScope InFile = ZooKeyScope.File;
+    private const ZooKeyScope InJvm = ZooKeyScope.Jvm;
 
     private static readonly ZooKey[] s_honored =
     [
@@ -158,8 +158,8 @@ internal static class ZooKeys
     public static string? Suggest(string key)
     {
         const int longest = 100;
-        string plain = ZooKeeperSettings.WithoutPrefix(key),
-            number = string.Concat(key.Where(char.IsAsciiDigit).DefaultIfEmpty('1'));
+        string plain = ZooKeeperSettings.WithoutPrefix(key);
+        string number = string.Concat(key.Where(char.IsAsciiDigit).DefaultIfEmpty('1'));
         return key.Length > longest ? null
             : Find(plain) is not null ? plain
             : Settings.Nearest(plain, All.SelectMany(static r => r.Names).Select(n => n.Replace("*", number, StringComparison.Ordinal)));

@@ -47,8 +47,8 @@ internal sealed class ZooLayer(string? file, Dictionary<string, string> environm
     /// <summary>An ensemble may rely on ZooKeeper's tolerance of slow links and pauses, so the default of 150 ms is raised.</summary>
     private void ConcludeSyncLimit(SettingsReader higher)
     {
-        const string key = "syncLimit",
-            setting = "electionTimeoutMs";
+        const string key = "syncLimit";
+        const string setting = "electionTimeoutMs";
         const int longestMillis = 1000;
         if (Zoo.Number(key) is not { } ticks)
             return;
@@ -62,8 +62,8 @@ internal sealed class ZooLayer(string? file, Dictionary<string, string> environm
 
     private void ApplyLimits()
     {
-        const string words = "4lw.commands.whitelist",
-            buffer = "jute.maxbuffer";
+        const string words = "4lw.commands.whitelist";
+        const string buffer = "jute.maxbuffer";
         (string Key, long? Default)[] numbers =
         [
             ("tickTime", 3000),

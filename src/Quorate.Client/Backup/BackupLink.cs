@@ -16,8 +16,8 @@ internal delegate T BackupDecoder<out T>(ref ByteReader response);
 /// </summary>
 internal sealed class BackupLink(string address) : IAsyncDisposable
 {
-    private const int ConnectMillis = 5_000,
-        ResponseMillis = 2 * BackupWire.SyncMillis;
+    private const int ConnectMillis = 5_000;
+    private const int ResponseMillis = 2 * BackupWire.SyncMillis;
 
     private readonly Socket _socket = new(SocketType.Stream, ProtocolType.Tcp) { NoDelay = true };
     private readonly SemaphoreSlim _oneRequest = new(1);
@@ -49,7 +49,9 @@ internal sealed class BackupLink(string address) : IAsyncDisposable
                 },
                 (ref r) =>
                 {
-                    (ClusterId, Member, Protocol) = (r.UInt64(), r.Byte(), r.Text());
+                    ClusterId = r.UInt64();
+                    Member = r.Byte();
+                    Protocol = r.Text();
                     for (int left = r.Count(5); left > 0; left--)
                         Members.Add((r.Byte(), r.Text()));
                     SupportsComplete = !r.AtEnd && r.Bool();

@@ -5,8 +5,8 @@ namespace Quorate.Client;
 /// <summary>Takes one backup, and starts it again after failures for as long as that can help (backup.md §6).</summary>
 internal sealed class BackupRun(QuorateClientOptions options, IEnumerable<string> servers, Stream destination)
 {
-    private const int MaxRewinds = 5,
-        RetryMillis = 500;
+    private const int MaxRewinds = 5;
+    private const int RetryMillis = 500;
 
     /// <summary>How long a partition may be unavailable, in session timeouts.</summary>
     private const int OutageTimeouts = 3;

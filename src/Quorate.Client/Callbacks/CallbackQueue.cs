@@ -7,11 +7,11 @@ namespace Quorate.Client;
 /// <param name="name">Names the thread, and what has failed.</param>
 internal sealed class CallbackQueue(string name)
 {
-    private const int Capacity = 16 * 1024,
-        IdleMillis = 1_000;
+    private const int Capacity = 16 * 1024;
+    private const int IdleMillis = 1_000;
     private readonly Queue<Action> _calls = new();
-    private bool _isRunning,
-        _hasFailed;
+    private bool _isRunning;
+    private bool _hasFailed;
 
     /// <summary>Queues a call. Returns false, and drops it, if the queue is full.</summary>
     public bool TryPost(Action call)

@@ -31,7 +31,8 @@ internal sealed class LossNotifier(IEventLog eventLog)
         {
             lock (_pending)
             {
-                if (!(_isSupervised = _pending.Count > 0))
+                _isSupervised = _pending.Count > 0;
+                if (!_isSupervised)
                     return;
                 if (seen == -1 || seen == _taken)
                     Start(CancelAll);

@@ -78,8 +78,8 @@ internal sealed class AnsweredTurn(ClientLoop loop) : IThreadPoolWorkItem
 
     private int _next;
     private bool _owesWakeup;
-    private volatile bool _isLate,
-        _isDone;
+    private volatile bool _isLate;
+    private volatile bool _isDone;
 
     public List<IThreadPoolWorkItem> Calls { get; } = [];
 

@@ -14,8 +14,8 @@ internal sealed class BlockingMap
     /// <summary>The time after which the calls of an adapter fail, unless it is configured otherwise.</summary>
     public static readonly TimeSpan DefaultTimeout = TimeSpan.FromSeconds(1);
 
-    private const int MaxKeyBytes = 1024,
-        KeptChars = 64;
+    private const int MaxKeyBytes = 1024;
+    private const int KeptChars = 64;
     private readonly DataRows _rows;
     private readonly KeyFormat<string> _keys = KeyFormats.Of<string>();
 

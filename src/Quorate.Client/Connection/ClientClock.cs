@@ -9,8 +9,8 @@ namespace Quorate.Client;
 /// </summary>
 internal static unsafe partial class ClientClock
 {
-    private const int LinuxBootTime = 7,
-        MacMonotonic = 6;
+    private const int LinuxBootTime = 7;
+    private const int MacMonotonic = 6;
 
     private static readonly int s_clock =
         OperatingSystem.IsLinux() || OperatingSystem.IsAndroid() ? LinuxBootTime
@@ -32,8 +32,8 @@ internal static unsafe partial class ClientClock
 
     private struct Time
     {
-        public nint Seconds,
-            Nanos;
+        public nint Seconds;
+        public nint Nanos;
     }
 
     [LibraryImport("libc")]

@@ -125,12 +125,12 @@ internal interface ILoopClient
 /// <summary>The sockets that one thread waits for. Callers must query their sockets in the order in which they added them.</summary>
 internal sealed class PolledSockets
 {
-    private readonly List<Socket> _reads = [],
-        _writes = [],
-        _errors = [];
-    private int _read,
-        _write,
-        _error;
+    private readonly List<Socket> _reads = [];
+    private readonly List<Socket> _writes = [];
+    private readonly List<Socket> _errors = [];
+    private int _read;
+    private int _write;
+    private int _error;
 
     public void Begin(Socket wakeup)
     {

@@ -116,7 +116,12 @@ internal sealed class ClientConnection : Connection
     private string? _closeReason;
 
     /// <summary>If a name has several addresses, as a headless service does, each attempt starts with the next one.</summary>
-    public ClientConnection(string address, IConnectionOwner owner, uint turn) => (RemoteAddress, Owner, _attempt) = (address, owner, turn);
+    public ClientConnection(string address, IConnectionOwner owner, uint turn)
+    {
+        RemoteAddress = address;
+        Owner = owner;
+        _attempt = turn;
+    }
 
     public Socket? Socket { get; private set; }
 
@@ -223,7 +228,9 @@ internal sealed class ClientConnection : Connection
     /// <summary>Takes the socket back after the TLS handshake.</summary>
     private void OnHandshakeEnded(Socket socket, string? failure)
     {
-        (Socket, IsConnecting, _closeReason) = (socket, false, failure);
+        Socket = socket;
+        IsConnecting = false;
+        _closeReason = failure;
         if (failure is null)
         {
             Owner!.OnConnected(this);
@@ -295,8 +302,8 @@ internal sealed class ClientConnection : Connection
     /// <summary>Keeps unsent bulk data out of the kernel, where a Ping could not overtake it (TCP_NOTSENT_LOWAT).</summary>
     private static void LimitUnsent(Socket socket)
     {
-        const int NotSentLowWater = 25,
-            Bytes = 128 * 1024;
+        const int NotSentLowWater = 25;
+        const int Bytes = 128 * 1024;
         if (!OperatingSystem.IsLinux())
             return;
         try

@@ -13,9 +13,9 @@ namespace Quorate.Client;
 [SuppressMessage("Design", "CA1001", Justification = "Close disposes the streams.")]
 internal sealed class ClientTlsConnection(SslClientAuthenticationOptions options, Action<Action> post)
 {
-    /// <summary>What a read or write returns instead of a number of bytes.</summary>
-    public const int WouldBlock = -1,
-        Failed = -2;
+    // What a read or write returns instead of a number of bytes.
+    public const int WouldBlock = -1;
+    public const int Failed = -2;
 
     private const int MaxWrittenBytes = 64 * 1024;
     private Socket? _handshaking;
@@ -94,7 +94,10 @@ internal sealed class ClientTlsConnection(SslClientAuthenticationOptions options
     {
         _handshaking?.Dispose();
         _stream?.Dispose();
-        (_handshaking, _transport, _stream, _reading) = (null, null, null, null);
+        _handshaking = null;
+        _transport = null;
+        _stream = null;
+        _reading = null;
     }
 
     private void RunHandshake(Socket socket, string host, Action<Socket, string?> onEnded)
@@ -118,7 +121,10 @@ internal sealed class ClientTlsConnection(SslClientAuthenticationOptions options
                 stream?.Dispose();
                 return;
             }
-            (_handshaking, _transport, _stream, _hasReceived) = (null, transport, stream, false);
+            _handshaking = null;
+            _transport = transport;
+            _stream = stream;
+            _hasReceived = false;
             onEnded(socket, failure);
         });
     }

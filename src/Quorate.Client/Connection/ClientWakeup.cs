@@ -15,8 +15,8 @@ internal sealed class ClientWakeup : IDisposable
 {
     private static readonly byte[] s_datagram = [1];
     private readonly byte[] _discard = new byte[8];
-    private int _signaled,
-        _asleep;
+    private int _signaled;
+    private int _asleep;
 
     public ClientWakeup()
     {

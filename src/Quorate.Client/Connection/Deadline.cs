@@ -15,12 +15,12 @@ internal sealed class Deadline : IDisposable
         Comparer<Deadline>.Create(static (a, b) => (a._at, a._order).CompareTo((b._at, b._order)))
     );
 
-    private static long s_order,
-        s_wakeAt;
+    private static long s_order;
+    private static long s_wakeAt;
     private static bool s_isRunning;
     private readonly CancellationTokenSource _source = new();
-    private readonly long _at,
-        _order;
+    private readonly long _at;
+    private readonly long _order;
 
     private Deadline(TimeSpan timeout)
     {

@@ -33,7 +33,10 @@ internal sealed class PartitionClient
 
     public PartitionClient(ConnectedClient client, ConnectedGroup group, int slot, KeyLayout? layout = null)
     {
-        (_client, _slot, Layout, Group) = (client, slot, layout, group);
+        _client = client;
+        _slot = slot;
+        Layout = layout;
+        Group = group;
         Calls = new DataCalls(this);
     }
 

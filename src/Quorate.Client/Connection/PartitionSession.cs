@@ -23,8 +23,8 @@ internal sealed class PartitionSession
 
     private readonly Queue<Action> _whenEnded = new();
     private Lease _lease = new(0);
-    private long _session,
-        _unservedSince = ClientClock.Micros();
+    private long _session;
+    private long _unservedSince = ClientClock.Micros();
     private volatile Exception? _failure;
     private volatile bool _hasEnded;
     private bool _wasOutputFull;
@@ -32,7 +32,8 @@ internal sealed class PartitionSession
     /// <summary>Creates the session and passes it to the client's driver. If the driver has ended, so does the session.</summary>
     public PartitionSession(ClientSettings settings, IEventLog log, SessionDriver driver)
     {
-        (_log, _driver) = (log, driver);
+        _log = log;
+        _driver = driver;
         Partition = settings.Partition;
         Core = new ClientCore(driver.Network, settings, log) { OnBroken = Fail };
         if (driver.TryAdd(this))
@@ -223,7 +224,10 @@ internal sealed class PartitionSession
         _lease.End();
         _session = 0; // a cluster that replaces this one may issue the same id again
         if (until != Instant.Never)
-            (_session, _lease) = (Core.SessionId, new Lease(until));
+        {
+            _session = Core.SessionId;
+            _lease = new Lease(until);
+        }
         return true;
     }
 

@@ -8,10 +8,10 @@ internal sealed class TlsOptions
 {
     public const string Names = "tls, tlsAuthority, tlsCertificate, tlsKey and tlsPassword";
     private bool? _wanted;
-    private string _authority = "",
-        _certificate = "",
-        _key = "",
-        _password = "";
+    private string _authority = "";
+    private string _certificate = "";
+    private string _key = "";
+    private string _password = "";
 
     /// <summary>Records an option. Returns false if it is not a TLS option.</summary>
     public bool TrySet(string name, string value)

@@ -9,8 +9,8 @@ namespace Quorate.Client;
 /// </summary>
 internal sealed class TlsTransport(Socket socket) : Stream, IValueTaskSource<int>
 {
-    private const int PollMicros = 100_000,
-        HandshakeMicros = 10_000_000;
+    private const int PollMicros = 100_000;
+    private const int HandshakeMicros = 10_000_000;
     private readonly long _handshakeEndsAt = ClientClock.Micros() + HandshakeMicros;
     private readonly ByteWriter _unsent = new();
     private ManualResetValueTaskSourceCore<int> _read;

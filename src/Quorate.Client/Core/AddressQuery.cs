@@ -14,7 +14,9 @@ internal sealed class AddressQuery(QueryTracker queries, MemberSession session)
     {
         if (_isOpen)
             return;
-        (_isOpen, WaitsIndefinitely, IsLinearizable) = (true, true, false);
+        _isOpen = true;
+        WaitsIndefinitely = true;
+        IsLinearizable = false;
         queries.Submit(this);
     }
 

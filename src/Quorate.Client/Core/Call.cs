@@ -5,9 +5,9 @@ namespace Quorate.Client.Core;
 /// <summary>An operation that a caller waits for. Its callbacks run inside the core's turns and may start new calls.</summary>
 internal abstract class Call
 {
-    /// <summary>Values of <see cref="KeySlot"/>: the call goes to the partition that it is posted to, or covers a range of keys.</summary>
-    public const int NoKey = -1,
-        AllKeys = -2;
+    // Values of KeySlot: the call goes to the partition that it is posted to, or covers a range of keys.
+    public const int NoKey = -1;
+    public const int AllKeys = -2;
 
     /// <summary>Gets or sets the slot of the call's key, which places the call in a group partitioned by key (keys.md §4).</summary>
     public int KeySlot { get; set; } = NoKey;

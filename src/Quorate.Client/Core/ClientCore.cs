@@ -165,7 +165,8 @@ internal sealed class ClientCore : IConnectionOwner, ISessionOwner
     {
         if (connection != _channel.Connection)
             return;
-        (NextWake, _channel.Connection) = (0, null);
+        NextWake = 0;
+        _channel.Connection = null;
         _session.Disconnect(reason);
     }
 
@@ -234,8 +235,8 @@ internal sealed class ClientCore : IConnectionOwner, ISessionOwner
 
     private bool ReceiveAnswer(ref ByteReader r)
     {
-        long number = r.Int64(),
-            zxid = r.Int64();
+        long number = r.Int64();
+        long zxid = r.Int64();
         var code = (AnswerCode)r.Byte();
         if (r.Failed)
             return false;
@@ -247,8 +248,8 @@ internal sealed class ClientCore : IConnectionOwner, ISessionOwner
 
     private bool ReceiveReply(ref ByteReader r)
     {
-        long id = r.Int64(),
-            zxid = r.Int64();
+        long id = r.Int64();
+        long zxid = r.Int64();
         var code = (AnswerCode)r.Byte();
         if (r.Failed)
             return false;

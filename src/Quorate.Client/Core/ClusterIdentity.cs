@@ -103,7 +103,9 @@ internal sealed class ClusterIdentity
     /// <summary>Begins a new generation. The id stays the same if the cluster was restored from a copy of its directories.</summary>
     public void Replace(ulong id)
     {
-        (Id, _mismatched, Mismatch) = (id, "", "");
+        Id = id;
+        _mismatched = "";
+        Mismatch = "";
         Generation++;
         _reached.Clear();
         _others.Clear();

@@ -11,8 +11,8 @@ internal sealed class CommandWindow(SessionChannel channel, CallTimeouts timeout
 {
     private readonly Command?[] _inFlight = new Command?[ClientLimits.MaxOpenCommands];
     private readonly Queue<Command> _unsent = [];
-    private long _firstInFlight = 1,
-        _nextNumber = 1;
+    private long _firstInFlight = 1;
+    private long _nextNumber = 1;
 
     /// <summary>The value of <see cref="AnsweredThrough"/> that was last sent to a member.</summary>
     private long _acknowledged;
@@ -107,8 +107,8 @@ internal sealed class CommandWindow(SessionChannel channel, CallTimeouts timeout
     {
         for (int left = r.Count(20); left > 0 && r.Ok; left--)
         {
-            long number = r.Int64(),
-                zxid = r.Int64();
+            long number = r.Int64();
+            long zxid = r.Int64();
             var answer = new ByteReader(r.Sized());
             var code = (AnswerCode)answer.Byte();
             bool hasAnswer = answer.Ok;
@@ -150,7 +150,10 @@ internal sealed class CommandWindow(SessionChannel channel, CallTimeouts timeout
     public void OnSessionEnded()
     {
         FailInFlight("the session ended before a response was received");
-        (_firstInFlight, _nextNumber, _acknowledged, IdleAt) = (1, 1, 0, Instant.Never);
+        _firstInFlight = 1;
+        _nextNumber = 1;
+        _acknowledged = 0;
+        IdleAt = Instant.Never;
     }
 
     public void OnLoginRefused(string reason)

@@ -77,7 +77,9 @@ internal abstract class Follow(PrimitiveKind kind, byte[] name, byte[] from, byt
             return;
         foreach (var (key, row) in _rows.ToArray())
             _rows[key] = row with { Version = -1 };
-        (CompleteVersion, NextKeyToList, _hasChanges) = (0, From, true);
+        CompleteVersion = 0;
+        NextKeyToList = From;
+        _hasChanges = true;
         ListNumber++;
     }
 

@@ -14,8 +14,8 @@ internal sealed class FollowTracker(SessionChannel channel, CallTimeouts timeout
     /// <summary>The maximum number of rows in a page. A member sends fewer if they are large.</summary>
     private const int PageRows = 4096;
 
-    private readonly SortedDictionary<long, Follow> _follows = [],
-        _pages = [];
+    private readonly SortedDictionary<long, Follow> _follows = [];
+    private readonly SortedDictionary<long, Follow> _pages = [];
 
     /// <summary>
     /// Gets or sets the version of the newest reply on this connection. All changes up to that version were sent before the reply, so a
@@ -66,7 +66,8 @@ internal sealed class FollowTracker(SessionChannel channel, CallTimeouts timeout
     {
         if (follow.IsConfirmed && LastReplyVersion > follow.ReplyVersionAtConfirmation)
             follow.CompleteVersion = Math.Max(follow.CompleteVersion, LastReplyVersion);
-        (follow.IsConfirmed, follow.PageId) = (false, 0);
+        follow.IsConfirmed = false;
+        follow.PageId = 0;
     }
 
     /// <summary>Queues all follows for a new connection. Each resumes from its last complete version.</summary>
@@ -146,20 +147,18 @@ internal sealed class FollowTracker(SessionChannel channel, CallTimeouts timeout
 
     public bool ReceiveFollowing(ref ByteReader r)
     {
-        long id = r.Int64(),
-            version = r.Int64();
+        long id = r.Int64();
+        long version = r.Int64();
         bool continues = r.Bool();
         if (r.Failed)
             return false;
         channel.Observe(version);
         if (!_follows.TryGetValue(id, out var follow))
             return true;
-        (follow.IsConfirmed, follow.WasAnswered, follow.ReplyVersionAtConfirmation, follow.CompleteVersion) = (
-            true,
-            true,
-            LastReplyVersion,
-            version
-        );
+        follow.IsConfirmed = true;
+        follow.WasAnswered = true;
+        follow.ReplyVersionAtConfirmation = LastReplyVersion;
+        follow.CompleteVersion = version;
         Mutants.Swap(Mutant.FollowListsFirst, ref continues, true);
         if (!continues && follow.HasBegun)
             LogGap(follow);
@@ -197,8 +196,8 @@ internal sealed class FollowTracker(SessionChannel channel, CallTimeouts timeout
 
     public bool ReceiveEvent(ref ByteReader r)
     {
-        long id = r.Int64(),
-            version = r.Int64();
+        long id = r.Int64();
+        long version = r.Int64();
         bool isLast = r.Bool();
         var key = r.Sized();
         bool exists = r.Bool();

@@ -42,12 +42,12 @@ internal sealed class GossipCore(INetwork network, ClientSettings settings, stri
 {
     private const long ConnectMicros = 2_000_000;
     private readonly MemberDialer _dialer = new(network, settings);
-    private readonly SortedDictionary<long, GossipCall> _unsent = [],
-        _sent = [];
+    private readonly SortedDictionary<long, GossipCall> _unsent = [];
+    private readonly SortedDictionary<long, GossipCall> _sent = [];
     private Connection? _connection;
-    private long _now,
-        _id,
-        _handshakeDeadline;
+    private long _now;
+    private long _id;
+    private long _handshakeDeadline;
     private long _clockRequestedAt = Instant.Never;
     private ulong _cluster;
     private RulesLevel _memberLevel;
@@ -77,7 +77,8 @@ internal sealed class GossipCore(INetwork network, ClientSettings settings, stri
 
     public void Submit(GossipCall call)
     {
-        (call.Id, call.Deadline) = (++_id, call.WaitsIndefinitely ? Instant.Never : _now + settings.SessionTimeoutMicros);
+        call.Id = ++_id;
+        call.Deadline = call.WaitsIndefinitely ? Instant.Never : _now + settings.SessionTimeoutMicros;
         if (IsClosed)
             call.OnUnavailable("");
         else
@@ -231,7 +232,10 @@ internal sealed class GossipCore(INetwork network, ClientSettings settings, stri
         if (!IsServed)
             ReceiveHandshake(code, r);
         else if (kind == GossipWire.ClockFrame)
-            (_clock, _clockRequestedAt) = ((r.Int64(), _now), Instant.Never);
+        {
+            _clock = (r.Int64(), _now);
+            _clockRequestedAt = Instant.Never;
+        }
         else if (code == AnswerCode.Busy)
         {
             // The member has answered every write that it applied, and applies no further ones from this connection.
@@ -262,7 +266,10 @@ internal sealed class GossipCore(INetwork network, ClientSettings settings, stri
         else if (identity.Id == 0 && _cluster != 0 && cluster != 0 && cluster != _cluster)
             Disconnect("the member is in another cluster");
         else if (code == AnswerCode.Done)
-            (IsServed, _cluster) = (true, cluster);
+        {
+            IsServed = true;
+            _cluster = cluster;
+        }
         else
         {
             Disconnect(reason);
@@ -279,7 +286,9 @@ internal sealed class GossipCore(INetwork network, ClientSettings settings, stri
     private void Disconnect(string reason)
     {
         _connection?.Abort();
-        (_connection, IsServed, LastError) = (null, false, $"{_dialer.Server}: {reason}");
+        _connection = null;
+        IsServed = false;
+        LastError = $"{_dialer.Server}: {reason}";
         _clockRequestedAt = Instant.Never;
         _dialer.ScheduleRetry(_now, failed: true);
         foreach (var call in TakeAll(_sent))

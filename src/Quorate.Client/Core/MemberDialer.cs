@@ -12,7 +12,10 @@ internal sealed class MemberDialer
 
     public MemberDialer(INetwork network, ClientSettings settings)
     {
-        (_network, _root, _identity, _prng) = (network, settings.Root, settings.Identity, new Prng(settings.Seed));
+        _network = network;
+        _root = settings.Root;
+        _identity = settings.Identity;
+        _prng = new Prng(settings.Seed);
         Servers = new ServerList(settings.Servers, (int)_prng.Below(settings.Servers.Count)) { RankSeed = settings.Seed };
         _replicas = new ReplicaRoute((_root ?? Servers).RankSeed);
     }
@@ -88,7 +91,11 @@ internal sealed class MemberDialer
         RetryImmediately(now);
     }
 
-    public void RetryImmediately(long now) => (Failures, DialAt) = (0, now);
+    public void RetryImmediately(long now)
+    {
+        Failures = 0;
+        DialAt = now;
+    }
 
     /// <summary>Returns a random delay between half of <paramref name="pause"/> and all of it.</summary>
     public long Jitter(long pause) => pause / 2 + _prng.Below(pause / 2 + 1);

@@ -43,22 +43,22 @@ internal sealed class MemberSession(
     private readonly int _generation = settings.Identity.Generation;
 
     private long _timeoutMicros = settings.SessionTimeoutMicros;
-    private ulong _passwordLow,
-        _passwordHigh;
-    private bool _isLost,
-        _isEndConfirmed,
-        _isPingPending,
-        _hasLeftPlain;
+    private ulong _passwordLow;
+    private ulong _passwordHigh;
+    private bool _isLost;
+    private bool _isEndConfirmed;
+    private bool _isPingPending;
+    private bool _hasLeftPlain;
 
     /// <summary>The time at which the last answered ping or Hello was sent. The leader heard of the session after that.</summary>
     private long _confirmedAt;
 
-    private long _helloSentAt,
-        _pingSentAt,
-        _pingNumber;
-    private long _pingAt = Instant.Never,
-        _responseDeadline = Instant.Never,
-        _closeDeadline = Instant.Never;
+    private long _helloSentAt;
+    private long _pingSentAt;
+    private long _pingNumber;
+    private long _pingAt = Instant.Never;
+    private long _responseDeadline = Instant.Never;
+    private long _closeDeadline = Instant.Never;
 
     /// <summary>Gets the session id, or 0 if there is no session.</summary>
     public long Id { get; private set; }
@@ -161,8 +161,8 @@ internal sealed class MemberSession(
         var connection = channel.Connection;
         channel.Connection = null;
         connection?.Abort();
-        bool wasServed = channel.IsServed,
-            hasEnded = channel.Phase == SessionPhase.Ending && _isEndConfirmed;
+        bool wasServed = channel.IsServed;
+        bool hasEnded = channel.Phase == SessionPhase.Ending && _isEndConfirmed;
         LastError = $"{dialer.Server}: {reason}";
         _responseDeadline = _pingAt = Instant.Never;
         if (wasServed)
@@ -227,11 +227,11 @@ internal sealed class MemberSession(
             return true;
         }
         long session = r.Int64();
-        ulong low = r.UInt64(),
-            high = r.UInt64();
+        ulong low = r.UInt64();
+        ulong high = r.UInt64();
         long timeout = r.Int32() * Instant.MicrosPerMilli;
-        long zxid = r.Int64(),
-            lastApplied = r.Int64();
+        long zxid = r.Int64();
+        long lastApplied = r.Int64();
         var answers = r;
         for (int left = r.Count(20); left > 0 && r.Ok; left--)
         {
@@ -249,7 +249,10 @@ internal sealed class MemberSession(
             return false;
         if (zxid < channel.Zxid)
             OnStateWentBack(cluster);
-        (Id, _passwordLow, _passwordHigh, _timeoutMicros) = (session, low, high, timeout);
+        Id = session;
+        _passwordLow = low;
+        _passwordHigh = high;
+        _timeoutMicros = timeout;
         channel.Observe(zxid);
         bool ends = _isLost || channel.IsClosed;
         Mutants.Swap(Mutant.LostSessionKept, ref ends, channel.IsClosed);
@@ -309,7 +312,8 @@ internal sealed class MemberSession(
         _isPingPending = _hasLeftPlain = false;
         dialer.Failures = 0;
         _confirmedAt = _pingSentAt;
-        (_pingAt, _responseDeadline) = (NextPing, Instant.Never);
+        _pingAt = NextPing;
+        _responseDeadline = Instant.Never;
         return true;
     }
 #if MUTANTS
@@ -411,8 +415,11 @@ internal sealed class MemberSession(
     {
         if (_isPingPending)
             return;
-        (_isPingPending, _pingSentAt, _pingNumber) = (true, channel.Now, _pingNumber + 1);
-        (_pingAt, _responseDeadline) = (Instant.Never, channel.Now + ResponseTimeout);
+        _isPingPending = true;
+        _pingSentAt = channel.Now;
+        _pingNumber = _pingNumber + 1;
+        _pingAt = Instant.Never;
+        _responseDeadline = channel.Now + ResponseTimeout;
         var w = channel.Begin(ClientFrame.Ping, out int frame);
         w.Int64(_pingNumber);
         channel.Send(w, frame);

@@ -10,13 +10,13 @@ internal sealed class PageCursor(int partition, int share)
 {
     private byte[] _buffer = [];
 
-    /// <summary>Positions in the buffer: the current row, the row after it, and the end of all rows.</summary>
-    private int _row,
-        _next,
-        _end;
+    // Positions in the buffer: the current row, the row after it, and the end of all rows.
+    private int _row;
+    private int _next;
+    private int _end;
 
-    private int _keyLength,
-        _valueLength;
+    private int _keyLength;
+    private int _valueLength;
 
     public int Partition => partition;
     public int Capacity => _buffer.Length;
@@ -83,25 +83,35 @@ internal sealed class PageCursor(int partition, int share)
         if (!HasRow)
         {
             if (!HasMore || _buffer.Length > share)
-                (_buffer, _row, _end) = ([], 0, 0);
+            {
+                _buffer = [];
+                _row = 0;
+                _end = 0;
+            }
             return false;
         }
         var r = new ByteReader(_buffer.AsSpan(_row));
-        (_keyLength, Version, _valueLength) = (r.Sized().Length, r.Int64(), r.Sized().Length);
+        _keyLength = r.Sized().Length;
+        Version = r.Int64();
+        _valueLength = r.Sized().Length;
         _next = _row + r.Position;
         return true;
     }
 
     private void KeepKey(ReadOnlySpan<byte> key)
     {
-        (_buffer, _keyLength, _row, _end) = (new byte[sizeof(int) + key.Length], key.Length, 0, 0);
+        _buffer = new byte[sizeof(int) + key.Length];
+        _keyLength = key.Length;
+        _row = 0;
+        _end = 0;
         key.CopyTo(_buffer.AsSpan(sizeof(int)));
     }
 
     private void Append(ReadOnlySpan<byte> rows)
     {
         var unread = _buffer.AsSpan(_row.._end);
-        (_next, _end) = (0, unread.Length + rows.Length);
+        _next = 0;
+        _end = unread.Length + rows.Length;
         if (_end > _buffer.Length)
             _buffer = new byte[Math.Max(_end, Math.Min(share, _end + (_end / 2)))];
         unread.CopyTo(_buffer);

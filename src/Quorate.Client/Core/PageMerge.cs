@@ -19,7 +19,8 @@ internal sealed class PageMerge
 
     public PageMerge(int partitions, KeyRange range, bool withValues, int bytes = DefaultBytes)
     {
-        (_withValues, _pageBytes) = (withValues, bytes / partitions);
+        _withValues = withValues;
+        _pageBytes = bytes / partitions;
         int sign = range.IsBackwards ? -1 : 1;
         _byKey = new(Comparer<PageCursor>.Create((a, b) => sign * a.Key.SequenceCompareTo(b.Key)));
         _cursors = [.. Enumerable.Range(0, partitions).Select(index => new PageCursor(index, _pageBytes) { Rest = range })];
@@ -61,7 +62,8 @@ internal sealed class PageMerge
             return false;
         if (!cursor.HasRow)
         {
-            (cursor.Rest, cursor.AwaitsRow) = (cursor.Rest.StartingAt(cursor.Key), true);
+            cursor.Rest = cursor.Rest.StartingAt(cursor.Key);
+            cursor.AwaitsRow = true;
             Request(cursor, new PageRequest(cursor.Rest, _withValues, MaxRows: 1));
             return false;
         }

@@ -33,7 +33,8 @@ internal sealed class QueryTracker(SessionChannel channel, CallTimeouts timeouts
             query.OnUnavailable("");
             return;
         }
-        (query.Id, query.IsSent) = (reads.EnqueueNew(), false);
+        query.Id = reads.EnqueueNew();
+        query.IsSent = false;
         _byId.Add(query.Id, query);
         _inOrder.AddLast(query.PendingNode ??= new LinkedListNode<Query>(query));
         timeouts.Start(query);

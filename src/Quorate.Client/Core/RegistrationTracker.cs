@@ -61,11 +61,14 @@ internal sealed class RegistrationTracker(SessionChannel channel, CallTimeouts t
             Discard(registration);
             return;
         }
-        (registration.IsCreated, registration.WasCreated, registration.Version) = (true, true, version);
+        registration.IsCreated = true;
+        registration.WasCreated = true;
+        registration.Version = version;
         if (registration.IsUnregistering)
+        {
             Remove(registration);
-        if (registration.IsUnregistering)
             return;
+        }
         timeouts.Stop(registration);
         registration.OnCreated();
     }

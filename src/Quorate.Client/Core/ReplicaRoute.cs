@@ -12,11 +12,11 @@ internal sealed class ReplicaRoute(ulong seed)
     /// <summary>While some replicas answer, only one round in this many also tries the silent ones and another member.</summary>
     private const int FullRoundInterval = 4;
 
-    private readonly List<string> _tried = [],
-        _answered = [];
+    private readonly List<string> _tried = [];
+    private readonly List<string> _answered = [];
     private string[] _replicas = [];
-    private int _round,
-        _searches;
+    private int _round;
+    private int _searches;
     private bool _isFullRound;
 
     /// <summary>Gets the number of known replicas.</summary>
@@ -42,7 +42,9 @@ internal sealed class ReplicaRoute(ulong seed)
     public void OnServed(string server)
     {
         OnAnswered(server);
-        (_round, _searches, _isFullRound) = (0, 0, false);
+        _round = 0;
+        _searches = 0;
+        _isFullRound = false;
         _answered.Clear();
         _tried.Clear();
         _tried.Add(server);

@@ -51,7 +51,11 @@ internal sealed class SessionChannel(ClusterIdentity identity)
 
     public void Observe(long zxid) => Zxid = Math.Max(Zxid, zxid);
 
-    public void ResetHistory() => (Zxid, History) = (0, new object());
+    public void ResetHistory()
+    {
+        Zxid = 0;
+        History = new object();
+    }
 
     /// <summary>Determines whether a call depends on the data of a cluster that has been replaced.</summary>
     public bool IsOutdated(Call call) => call.Generation != 0 && call.Generation != identity.Generation;

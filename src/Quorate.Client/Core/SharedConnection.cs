@@ -163,7 +163,9 @@ internal sealed class SharedConnection : Multiplexer
             OnClosed(Socket, ClientLimits.UnreadableFrame);
             return;
         }
-        (Window, Member, IsExtra) = (window, member, false);
+        Window = window;
+        Member = member;
+        IsExtra = false;
         _all.OnIdentified(this, _dialed);
     }
 }

@@ -37,7 +37,11 @@ internal sealed class SharedConnections(INetwork network, int pingSlot) : INetwo
     /// <summary>Starts sharing connections, because the client has a second session.</summary>
     public void Share() => _isSharing = true;
 
-    public void BeginTurn(Instant now) => (Now, HasNewConnection) = (now.Micros, false);
+    public void BeginTurn(Instant now)
+    {
+        Now = now.Micros;
+        HasNewConnection = false;
+    }
 
     /// <summary>
     /// Determines whether a connection to <paramref name="address"/> has had a session. Until then, its member may refuse channels.

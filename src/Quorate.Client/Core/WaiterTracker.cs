@@ -91,7 +91,10 @@ internal sealed class WaiterTracker(
         writer.State = WaiterState.Out;
         long number = writer.JoinNumber;
         Mutants.Swap(Mutant.SharedPlaceUnnamed, ref number, 0);
-        (reader.Order, reader.JoinNumber, reader.Token, reader.State) = (writer.Order, number, writer.Token, WaiterState.Held);
+        reader.Order = writer.Order;
+        reader.JoinNumber = number;
+        reader.Token = writer.Token;
+        reader.State = WaiterState.Held;
         _waiters.Add(reader);
         commands.Enqueue(new ShareCommand(this, reader));
     }
@@ -172,8 +175,8 @@ internal sealed class WaiterTracker(
     /// <summary>Handles the current state of a watched entry.</summary>
     public bool ReceiveChange(ref ByteReader r)
     {
-        long id = r.Int64(),
-            zxid = r.Int64();
+        long id = r.Int64();
+        long zxid = r.Int64();
         bool exists = r.Bool();
         r.Int64(); // the row's version
         var value = r.Sized();
@@ -239,8 +242,8 @@ internal sealed class WaiterTracker(
     {
         foreach (var waiter in _waiters.ToArray())
         {
-            bool held = waiter.State == WaiterState.Held,
-                waited = waiter.State is WaiterState.Joining or WaiterState.Waiting;
+            bool held = waiter.State == WaiterState.Held;
+            bool waited = waiter.State is WaiterState.Joining or WaiterState.Waiting;
             StopWaiting(waiter);
             Remove(waiter);
             if (held)
@@ -259,7 +262,8 @@ internal sealed class WaiterTracker(
 
     private void WriteJoin(Waiter waiter, long number, ByteWriter into)
     {
-        (waiter.JoinNumber, waiter.SentAt) = (number, channel.Now);
+        waiter.JoinNumber = number;
+        waiter.SentAt = channel.Now;
         waiter.WriteJoin(into, settings.Name);
     }
 
@@ -341,7 +345,8 @@ internal sealed class WaiterTracker(
     private void Displace(Waiter leader)
     {
         Unwatch(leader);
-        (leader.IsDisplaced, leader.HeldUntil) = (true, channel.Now + settings.SessionTimeoutMicros);
+        leader.IsDisplaced = true;
+        leader.HeldUntil = channel.Now + settings.SessionTimeoutMicros;
         _holdDeadlines.Add(leader);
         leader.OnDisplaced();
     }

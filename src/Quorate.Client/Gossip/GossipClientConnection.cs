@@ -23,7 +23,9 @@ internal sealed class GossipClientConnection : ILoopClient
 
     public GossipClientConnection(ConnectedClient client, QuorateClientOptions options, ClientSettings settings, string group)
     {
-        (_client, _group, WatchMillis) = (client, group, settings.SessionTimeoutMillis / 6);
+        _client = client;
+        _group = group;
+        WatchMillis = settings.SessionTimeoutMillis / 6;
         _network = new ClientNetwork(Post, options.Tls);
         _core = new GossipCore(options.WrapNetwork?.Invoke(_network, Post) ?? _network, settings, group);
         _loop = ClientLoop.Reserve();

@@ -81,7 +81,8 @@ internal sealed partial class GossipRows
     private static List<(byte[] Key, byte[] Siblings)> ReadChanges(byte[] answer, out long position, out bool isLost)
     {
         var r = new ByteReader(answer);
-        (position, isLost) = (r.Int64(), r.Bool());
+        position = r.Int64();
+        isLost = r.Bool();
         var changes = new List<(byte[], byte[])>();
         for (int left = r.Count(2 * sizeof(int)); left > 0; left--)
             changes.Add((r.Sized().ToArray(), r.Sized().ToArray()));

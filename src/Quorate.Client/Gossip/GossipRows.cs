@@ -14,7 +14,9 @@ internal sealed partial class GossipRows
 
     public GossipRows(ConnectedGossip group, PrimitiveKind kind, string name)
     {
-        (_group, _kind, _name) = (group, kind, Encoding.UTF8.GetBytes(name));
+        _group = group;
+        _kind = kind;
+        _name = Encoding.UTF8.GetBytes(name);
         Primitive = new DataRows(group.Client.DefaultGroup.PartitionOf(name), kind, name); // also validates the name
     }
 

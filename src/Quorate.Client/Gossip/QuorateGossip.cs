@@ -62,7 +62,11 @@ public abstract class QuorateGossip
 /// <remarks>To replace exactly these values, pass this object as the <c>over</c> argument of a write.</remarks>
 public sealed class Seen<T>
 {
-    internal Seen(IReadOnlyList<T> values, byte[] dots) => (Values, Dots) = (values, dots);
+    internal Seen(IReadOnlyList<T> values, byte[] dots)
+    {
+        Values = values;
+        Dots = dots;
+    }
 
     /// <summary>Gets the entry's values, newest first. An entry has several values only after concurrent writes.</summary>
     /// <remarks>The order is based on timestamps from clocks that may disagree.</remarks>

@@ -14,19 +14,22 @@ internal sealed partial class ConnectedGroup : QuorateGroup
     /// <summary>The clients by slot (partitions.md §1). Names in one slot always share a partition.</summary>
     private readonly PartitionClient?[] _bySlot;
 
-    private volatile KeyLayout? _layout,
-        _formerLayout;
+    private volatile KeyLayout? _layout;
+    private volatile KeyLayout? _formerLayout;
 
     /// <summary>Creates the default group, whose names are all in the root partition.</summary>
     public ConnectedGroup(ConnectedClient client)
     {
-        (_client, Name) = (client, GroupRow.DefaultName);
+        _client = client;
+        Name = GroupRow.DefaultName;
         _bySlot = [new PartitionClient(client, this)];
     }
 
     public ConnectedGroup(ConnectedClient client, string name)
     {
-        (_client, Name, Route) = (client, name, new GroupRoute(name));
+        _client = client;
+        Name = name;
+        Route = new GroupRoute(name);
         _bySlot = new PartitionClient?[GroupRow.Slots];
     }
 

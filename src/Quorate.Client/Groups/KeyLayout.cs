@@ -6,12 +6,13 @@ namespace Quorate.Client;
 internal sealed class KeyLayout
 {
     private uint _epoch;
-    private int _generation,
-        _routing;
+    private int _generation;
+    private int _routing;
 
     public KeyLayout(ConnectedClient client, ConnectedGroup group, GroupRow row)
     {
-        (_epoch, _generation) = (row.Epoch, client.Identity.Generation);
+        _epoch = row.Epoch;
+        _generation = client.Identity.Generation;
         Partitions = new PartitionClient[row.PartitionCount];
         for (int index = 0; index < Partitions.Length; index++)
             Partitions[index] = new PartitionClient(client, group, GroupRow.FirstSlotOf(index, Partitions.Length), this);
@@ -37,7 +38,8 @@ internal sealed class KeyLayout
     {
         if (!row.IsByKey || row.PartitionCount != Partitions.Length || (row.Epoch != _epoch && generation == _generation))
             return false;
-        (_epoch, _generation) = (row.Epoch, generation);
+        _epoch = row.Epoch;
+        _generation = generation;
         return true;
     }
 }

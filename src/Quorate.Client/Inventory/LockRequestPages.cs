@@ -42,8 +42,8 @@ internal sealed class LockRequestPages(ConnectedGroup group, QuoratePrimitiveKin
         var page = new List<(long, LockRequestInfo)>();
         for (int left = r.Count(2 * sizeof(long)); left > 0; left--)
         {
-            long position = r.Int64(),
-                session = r.Int64();
+            long position = r.Int64();
+            long session = r.Int64();
             var value = new ByteReader(r.Sized());
             var entry = WaiterEntry.Read(ref value);
             page.Add(

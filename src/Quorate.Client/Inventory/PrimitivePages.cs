@@ -7,9 +7,9 @@ namespace Quorate.Client;
 /// <summary>Lists the primitives of a group, by merging the pages of its partitions.</summary>
 internal sealed class PrimitivePages(ConnectedClient client, string group, bool isKnownGossip = false)
 {
-    /// <summary>The number of primitives that a listing requests from all partitions together, and at least from each.</summary>
-    private const int Buffered = 4_096,
-        MinPage = 32;
+    // The number of primitives that a listing requests from all partitions together, and at least from each.
+    private const int Buffered = 4_096;
+    private const int MinPage = 32;
 
     private static readonly Comparer<byte[]> s_order = Comparer<byte[]>.Create(static (a, b) => a.AsSpan().SequenceCompareTo(b));
 
@@ -57,12 +57,13 @@ internal sealed class PrimitivePages(ConnectedClient client, string group, bool 
         );
         while (waiting.TryPeek(out _, out byte[]? position))
         {
-            long count = 0,
-                bytes = 0;
+            long count = 0;
+            long bytes = 0;
             while (waiting.TryPeek(out var cursor, out byte[]? other) && s_order.Compare(position, other) == 0)
             {
                 var part = waiting.Dequeue().Page.Dequeue();
-                (count, bytes) = (count + part.Count, bytes + part.Bytes);
+                count = count + part.Count;
+                bytes = bytes + part.Bytes;
                 await cursor.FillAsync(cancellationToken).ConfigureAwait(false);
                 if (cursor.Page.TryPeek(out var next))
                     waiting.Enqueue(cursor, next.Position);
@@ -110,7 +111,8 @@ internal sealed class PrimitivePages(ConnectedClient client, string group, bool 
             var call = partition.Calls.Begin(rows);
             query.Write(call.Arguments);
             await call.Start((DataOperation)InventoryOperation.List, "list", cancellationToken).ConfigureAwait(false);
-            if ((first ??= call.Session) != call.Session)
+            first ??= call.Session;
+            if (first != call.Session)
                 throw partition.Closed(); // it has begun again without its data
             byte[] page = call.Bytes.Written.ToArray();
             call.Recycle();

@@ -75,7 +75,10 @@ internal sealed class ConnectedList<T>(DataRows rows) : QuorateList<T>
             var (length, revision) = ReadPage(call.Bytes, index, items);
             call.Recycle();
             if (first is null)
-                (first, count) = (revision, (int)Math.Clamp(length - index, 0, count));
+            {
+                first = revision;
+                count = (int)Math.Clamp(length - index, 0, count);
+            }
             // A list loses its last items without a new revision only if its group loses acknowledged writes.
             else if (revision != first || items.Count == before)
                 return null;
@@ -87,8 +90,8 @@ internal sealed class ConnectedList<T>(DataRows rows) : QuorateList<T>
     private (long Length, long Revision) ReadPage(ByteWriter page, long index, List<Decoded<T>> items)
     {
         var r = new ByteReader(page.Written);
-        long length = r.Int64(),
-            revision = r.Int64();
+        long length = r.Int64();
+        long revision = r.Int64();
         for (int left = r.Count(sizeof(int)); left > 0; left--)
             items.Add(rows.Values.Read<T, long>(r.Sized(), rows, "index", index + items.Count));
         return r.Ok ? (length, revision) : throw rows.Unreadable();

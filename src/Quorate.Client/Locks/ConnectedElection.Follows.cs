@@ -31,7 +31,10 @@ internal sealed partial class ConnectedElection
             var events = await follow.TakeAsync(cancellationToken).ConfigureAwait(false);
             bool isReplaced = generation != client.Generation; // the terms of the new cluster may be lower
             if (isReplaced)
-                (generation, tracker) = (client.Generation, new LeaderTracker());
+            {
+                generation = client.Generation;
+                tracker = new LeaderTracker();
+            }
             bool mustAsk = isReplaced || tracker.Read(events, leaders);
             foreach (var leader in leaders)
                 yield return leader;
@@ -50,8 +53,8 @@ internal sealed class LeaderTracker
 {
     /// <summary>The key of the leader's entry, or null if there is no leader or it was learned from a query.</summary>
     private byte[]? _key;
-    private Holder? _leader,
-        _reported;
+    private Holder? _leader;
+    private Holder? _reported;
     private long _highest;
     private bool _hasBegun;
 
@@ -73,7 +76,10 @@ internal sealed class LeaderTracker
                 if (_key is null)
                     mustAsk = true; // the removed entry may be the leader's
                 else if (one.Key.SequenceEqual(_key))
-                    (_leader, _key) = (null, null);
+                {
+                    _leader = null;
+                    _key = null;
+                }
             }
         }
         return mustAsk;
@@ -83,7 +89,10 @@ internal sealed class LeaderTracker
     public bool Learn(Holder? leader)
     {
         if (leader is null || leader.Token != _leader?.Token)
-            (_leader, _key) = (leader, null);
+        {
+            _leader = leader;
+            _key = null;
+        }
         _highest = Math.Max(_highest, leader?.Token ?? 0);
         return IsChanged(leader);
     }
@@ -107,7 +116,8 @@ internal sealed class LeaderTracker
     {
         if (_hasBegun && leader?.Token == _reported?.Token)
             return false;
-        (_hasBegun, _reported) = (true, leader);
+        _hasBegun = true;
+        _reported = leader;
         return true;
     }
 }

@@ -22,7 +22,8 @@ internal sealed class FenceRegistration
 
     public FenceRegistration(Fence fence, int generation)
     {
-        (Fence, Generation) = (fence, generation);
+        Fence = fence;
+        Generation = generation;
         (_kind, _lockName, _name) = FenceNames.Read(fence);
         _registering = new SharedWork(SendAsync);
     }
@@ -74,7 +75,8 @@ internal sealed class FenceRegistration
         var parts = await _first!.SplitAsync(default).ConfigureAwait(false);
         var sessions = await Task.WhenAll(parts.Select(MarkAsync)).ConfigureAwait(false);
         var layout = parts[0].Client.Layout;
-        (_registeredAt, _registeredIn) = (layout is null ? sessions[0] : null, layout);
+        _registeredAt = layout is null ? sessions[0] : null;
+        _registeredIn = layout;
     }
 
     private async Task<PartitionSession?> MarkAsync(DataRows rows)

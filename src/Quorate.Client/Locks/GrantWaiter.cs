@@ -98,7 +98,8 @@ internal class GrantWaiter(PartitionClient client, PrimitiveKind kind, string na
     {
         if (!MayRestart || !client.TryRepost(_at, this, BeginAt))
             return false;
-        (_at, WatchId) = (null, 0);
+        _at = null;
+        WatchId = 0;
         return true;
     }
 
@@ -183,7 +184,8 @@ internal class GrantWaiter(PartitionClient client, PrimitiveKind kind, string na
     protected internal override void OnGranted()
     {
         _lease = _at!.Lease;
-        (Group, GrantedIn) = (client.GroupName, client.Generation);
+        Group = client.GroupName;
+        GrantedIn = client.Generation;
         var grant = CreateGrant(this);
         Telemetry.Held(1);
         bool isTaken = _granted!.TrySetResult(grant);

@@ -9,9 +9,9 @@ internal sealed class WaitQueueClient(PartitionClient client, PrimitiveKind kind
     private static readonly Func<GrantWaiter, Grant> s_shared = static waiter => new SharedGrant(waiter);
     private static readonly Func<GrantWaiter, Grant> s_leadership = static waiter => new HeldLeadership(waiter);
 
-    private readonly string _acquire = operations + ".acquire",
-        _holders = operations + ".get_holders",
-        _downgrade = operations + ".downgrade";
+    private readonly string _acquire = operations + ".acquire";
+    private readonly string _holders = operations + ".get_holders";
+    private readonly string _downgrade = operations + ".downgrade";
 
     public string Name => name;
 

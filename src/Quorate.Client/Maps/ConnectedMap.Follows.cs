@@ -57,9 +57,10 @@ internal sealed partial class ConnectedMap<TKey, TValue>
         {
             bool isWhole = ReadChanges(await follow.TakeAsync(cancellationToken).ConfigureAwait(false), changes);
             if (isWhole)
+            {
                 yield return changes.Count > 0 ? changes[^1].Entry : null;
-            if (isWhole)
                 changes.Clear();
+            }
         }
     }
 

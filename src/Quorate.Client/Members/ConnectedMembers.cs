@@ -108,7 +108,9 @@ internal sealed class PeersQuery(PartitionClient root, ulong table, long version
 
     protected override PeerUpdate? Read(ref ByteReader reply)
     {
-        (ulong newTable, long newVersion, bool isComplete) = (reply.UInt64(), reply.Int64(), reply.Bool());
+        ulong newTable = reply.UInt64();
+        long newVersion = reply.Int64();
+        bool isComplete = reply.Bool();
         return PeerRecord.ReadAll(ref reply) is { } peers ? new PeerUpdate(newTable, newVersion, isComplete, peers) : null;
     }
 

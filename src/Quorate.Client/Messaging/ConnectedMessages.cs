@@ -116,8 +116,8 @@ internal sealed class ConnectedMessages(ConnectedClient client) : QuorateMessage
         var r = new ByteReader(answer);
         for (int left = r.Int32(); left > 0 && r.Ok; left--)
         {
-            long missed = r.Int64(),
-                time = r.Int64();
+            long missed = r.Int64();
+            long time = r.Int64();
             r.UInt64();
             bool isNew = duplicates.IsNew(MessageId.Read(ref r));
             var value = r.Sized();

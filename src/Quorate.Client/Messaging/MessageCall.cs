@@ -43,7 +43,9 @@ internal class MessageCall(ConnectedClient client, string topic, MessageOperatio
     public async Task<byte[]> RunAsync(MessageWindow? window, CancellationToken cancellationToken)
     {
         cancellationToken.ThrowIfCancellationRequested();
-        (IsLinearizable, WaitsIndefinitely, Window) = (false, cancellationToken.CanBeCanceled, window);
+        IsLinearizable = false;
+        WaitsIndefinitely = cancellationToken.CanBeCanceled;
+        Window = window;
         if (!client.Root.TryPost(Begin))
             _answer.TrySetException(client.Closed());
         using var canceling = cancellationToken.UnsafeRegister(static (call, token) => ((MessageCall)call!).Cancel(token), this);

@@ -116,7 +116,8 @@ internal sealed class ConnectedCounterMap<TKey>(DataRows rows) : QuorateCounterM
 
     private Decoded<KeyValuePair<TKey, long>> ReadCounter(ReadOnlySpan<byte> key, long version, ReadOnlySpan<byte> value)
     {
-        var (name, number) = (rows.ReadKey(Keys, key), NumberOf(value));
+        var name = rows.ReadKey(Keys, key);
+        var number = NumberOf(value);
         return (name.Error ?? number.Error) is { } error
             ? Decoded<KeyValuePair<TKey, long>>.Failed(error)
             : new(new(name.Value, number.Value));

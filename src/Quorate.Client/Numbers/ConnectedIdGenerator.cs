@@ -8,18 +8,18 @@ namespace Quorate.Client;
 /// </summary>
 internal sealed class ConnectedIdGenerator : QuorateIdGenerator
 {
-    private const long MinBlock = 16,
-        MaxBlock = 1 << 20;
-    private static readonly TimeSpan s_short = TimeSpan.FromSeconds(1),
-        s_long = TimeSpan.FromSeconds(10);
+    private const long MinBlock = 16;
+    private const long MaxBlock = 1 << 20;
+    private static readonly TimeSpan s_short = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan s_long = TimeSpan.FromSeconds(10);
 
     private readonly Lock _gate = new();
     private readonly DataRows _rows;
     private readonly SharedWork _fetching;
-    private Block _current,
-        _spare;
-    private long _size = MinBlock,
-        _fetchedAt;
+    private Block _current;
+    private Block _spare;
+    private long _size = MinBlock;
+    private long _fetchedAt;
     private bool _isAhead;
 
     public ConnectedIdGenerator(DataRows rows)
@@ -52,7 +52,10 @@ internal sealed class ConnectedIdGenerator : QuorateIdGenerator
         {
             DropOutdated();
             if (_current.IsEmpty)
-                (_current, _spare) = (_spare, default);
+            {
+                _current = _spare;
+                _spare = default;
+            }
             id = _current.Next;
             if (_current.IsEmpty)
                 return false;
@@ -86,7 +89,8 @@ internal sealed class ConnectedIdGenerator : QuorateIdGenerator
                 _size = Math.Min(_size * 4, MaxBlock);
             else if (since > s_long)
                 _size = Math.Max(_size / 4, MinBlock);
-            (size, _fetchedAt) = (_size, Stopwatch.GetTimestamp());
+            size = _size;
+            _fetchedAt = Stopwatch.GetTimestamp();
         }
         int generation = _rows.Client.Generation;
         long last = await ConnectedCounter.AddAsync(_rows.WithoutTimeout(), size, "next", default).ConfigureAwait(false);
@@ -112,8 +116,8 @@ internal sealed class ConnectedIdGenerator : QuorateIdGenerator
     /// <summary>A reserved range of ids.</summary>
     private struct Block
     {
-        public long Next,
-            Last;
+        public long Next;
+        public long Last;
         public int Generation;
 
         public readonly bool IsEmpty => Left <= 0;

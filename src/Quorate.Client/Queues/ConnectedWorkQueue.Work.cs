@@ -37,8 +37,8 @@ internal sealed partial class ConnectedWorkQueue<T>
     {
         if (waiter.IsDone)
             return;
-        bool wasSent = waiter.MayBeCompleted,
-            done;
+        bool wasSent = waiter.MayBeCompleted;
+        bool done;
         waiter.MayBeCompleted = true;
         try
         {

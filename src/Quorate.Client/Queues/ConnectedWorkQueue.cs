@@ -41,8 +41,8 @@ internal sealed partial class ConnectedWorkQueue<T>(PartitionClient client, Data
         if (part != QueuePart.Items)
             throw new InvalidOperationException($"Cannot add several items to the dead letters of {rows}.");
         var call = rows.Begin();
-        int at = call.Arguments.Length,
-            count = 0;
+        int at = call.Arguments.Length;
+        int count = 0;
         call.Arguments.Int32(0);
         foreach (var value in values)
         {

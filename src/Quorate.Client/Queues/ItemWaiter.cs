@@ -56,7 +56,8 @@ internal sealed class ItemWaiter(PartitionClient client, DataRows rows, TakeTerm
     protected internal override void ReadEntry(long token, ref ByteReader rest)
     {
         var taken = TakenItem.ReadAfterToken(token, ref rest);
-        (Id, Attempt) = (taken.Id, taken.Attempt);
+        Id = taken.Id;
+        Attempt = taken.Attempt;
         if (!taken.HasValue)
             return;
         Value = new ByteWriter(taken.Value.Length);

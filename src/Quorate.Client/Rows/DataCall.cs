@@ -14,14 +14,14 @@ internal sealed class DataCall : IValueTaskSource<bool>, IThreadPoolWorkItem
     private readonly PartitionClient _client;
     private readonly WriteCommand _write;
     private readonly ReadQuery _read;
-    private readonly Action<PartitionSession> _sendCommand,
-        _sendQuery;
+    private readonly Action<PartitionSession> _sendCommand;
+    private readonly Action<PartitionSession> _sendQuery;
     private ManualResetValueTaskSourceCore<bool> _answer;
     private Exception? _failure;
     private bool _isDone;
-    private CancellationTokenRegistration _canceling,
-        _fenceEnding,
-        _expiring;
+    private CancellationTokenRegistration _canceling;
+    private CancellationTokenRegistration _fenceEnding;
+    private CancellationTokenRegistration _expiring;
     private Deadline? _deadline;
     private Telemetry.Measurement? _measurement;
     private DataRows _rows;
@@ -34,7 +34,8 @@ internal sealed class DataCall : IValueTaskSource<bool>, IThreadPoolWorkItem
 
     public DataCall(PartitionClient client, DataRows rows)
     {
-        (_client, _rows) = (client, rows);
+        _client = client;
+        _rows = rows;
         (_write, _read) = (new WriteCommand(this), new ReadQuery(this));
         _sendCommand = SendCommand;
         _sendQuery = SendQuery;
@@ -69,7 +70,9 @@ internal sealed class DataCall : IValueTaskSource<bool>, IThreadPoolWorkItem
         _rows = rows;
         Session = null;
         Parts = null;
-        (Generation, Timeout, KeySlot) = (rows.Generation, rows.Timeout, rows.KeySlot);
+        Generation = rows.Generation;
+        Timeout = rows.Timeout;
+        KeySlot = rows.KeySlot;
         Arguments.Clear();
         Bytes.Clear();
     }
@@ -98,10 +101,11 @@ internal sealed class DataCall : IValueTaskSource<bool>, IThreadPoolWorkItem
         if (_rows.FailsFast)
             _client.ClientOf(KeySlot).Guard.ThrowIfDown(_rows, Timeout!.Value);
         _measurement = Telemetry.HasListeners ? Telemetry.Begin(_rows.OperationName(verb), _rows.Name, _client) : null;
-        bool isRead = _isReading = IsRead(operation),
-            isWaitedFor = _isWaitedFor = Blocking.IsActive;
+        bool isRead = _isReading = IsRead(operation);
+        bool isWaitedFor = _isWaitedFor = Blocking.IsActive;
         Call call = isRead ? _read.Prepare(_rows, operation) : _write.Prepare(_rows, operation);
-        (call.WaitsIndefinitely, call.Generation) = (cancellationToken.CanBeCanceled || Timeout is not null, Generation);
+        call.WaitsIndefinitely = cancellationToken.CanBeCanceled || Timeout is not null;
+        call.Generation = Generation;
         call.KeySlot = KeySlot;
         if (!_client.TryPost(call, isRead ? _sendQuery : _sendCommand))
             Fail(_client.Closed());
@@ -325,7 +329,10 @@ internal sealed class DataCall : IValueTaskSource<bool>, IThreadPoolWorkItem
 
         public WriteCommand Prepare(DataRows rows, DataOperation operation)
         {
-            (Kind, Name, Operation, Number) = (rows.Kind, rows.NameBytes, (byte)operation, 0);
+            Kind = rows.Kind;
+            Name = rows.NameBytes;
+            Operation = (byte)operation;
+            Number = 0;
             return this;
         }
 
@@ -344,7 +351,9 @@ internal sealed class DataCall : IValueTaskSource<bool>, IThreadPoolWorkItem
     {
         public ReadQuery Prepare(DataRows rows, DataOperation operation)
         {
-            (Kind, Name, Operation) = (rows.Kind, rows.NameBytes, (byte)operation);
+            Kind = rows.Kind;
+            Name = rows.NameBytes;
+            Operation = (byte)operation;
             IsLinearizable = rows.Reads == ReadConsistency.Linearizable;
             return this;
         }

@@ -121,7 +121,8 @@ internal sealed class DataRows(PartitionClient client, PrimitiveKind kind, strin
     {
         if (KeySlot != Call.AllKeys)
             return this;
-        var (slot, length) = (KeySlots.Of(key), kind == PrimitiveKind.Multimap ? key.Length : 0);
+        var slot = KeySlots.Of(key);
+        var length = kind == PrimitiveKind.Multimap ? key.Length : 0;
         return With(view => (view.KeySlot, view.KeyLength) = (slot, length));
     }
 

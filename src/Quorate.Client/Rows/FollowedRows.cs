@@ -21,13 +21,13 @@ internal sealed class FollowedRows : IRowFollow
     private readonly PartitionClient _client;
     private readonly Receiver _receiver;
     private readonly Lock _gate = new();
-    private ByteWriter _received = new(),
-        _read = new();
+    private ByteWriter _received = new();
+    private ByteWriter _read = new();
     private TaskCompletionSource _signal = NewSignal();
     private Exception? _end;
     private bool _isPaused;
-    private DataRows? _fenced,
-        _limited;
+    private DataRows? _fenced;
+    private DataRows? _limited;
     private CancellationTokenRegistration _fenceEnding;
 
     /// <summary>The partition's session, or null while the follow is being routed.</summary>
@@ -37,7 +37,8 @@ internal sealed class FollowedRows : IRowFollow
 
     private FollowedRows(PartitionClient client, Receiver receiver)
     {
-        (_client, _receiver) = (client, receiver);
+        _client = client;
+        _receiver = receiver;
         receiver.Rows = this;
     }
 

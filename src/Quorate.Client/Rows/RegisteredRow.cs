@@ -35,7 +35,8 @@ internal sealed class RegisteredRow(PartitionClient client, DataRows rows, KeyFa
         var arguments = new ByteWriter();
         WriteCreate(arguments);
         RequestSize.Check(arguments.Length, "The key and value have");
-        (WaitsIndefinitely, KeySlot) = (cancellationToken.CanBeCanceled, rows.SlotOf(key));
+        WaitsIndefinitely = cancellationToken.CanBeCanceled;
+        KeySlot = rows.SlotOf(key);
         if (!client.TryPost(this, Begin))
             _created.TrySetException(client.Closed());
         using var canceling = cancellationToken.UnsafeRegister(static (row, token) => ((RegisteredRow)row!).Cancel(token), this);

@@ -46,7 +46,8 @@ internal static class RowPages
     private static void ThrowIfEmptied(DataRows part, ref PartitionSession? first)
     {
         var client = part.Client.ClientOf(part.KeySlot);
-        if ((first ??= client.Session) != client.Session)
+        first ??= client.Session;
+        if (first != client.Session)
             throw client.Closed();
     }
 

@@ -71,7 +71,9 @@ internal sealed class Contention(ReservationGate gate)
         if (Ticket != 0)
             foreach (var share in _reserved)
                 CrossPartitionTransactions.Observe(SendAsync(share, TransactionOperation.Release, Ticket, default));
-        (Ticket, _ticketAttempts, _reserved) = (0, 0, []);
+        Ticket = 0;
+        _ticketAttempts = 0;
+        _reserved = [];
         _rows?.Clear();
     }
 

@@ -21,8 +21,8 @@ internal sealed class CrossPartitionTransactions(ConnectedClient client)
     private readonly Lock _gate = new();
     private readonly List<TransactionId> _finished = [];
     private Task<long>? _session;
-    private long _number,
-        _newest;
+    private long _number;
+    private long _newest;
     private bool _isSettling;
 
     /// <summary>
@@ -38,7 +38,8 @@ internal sealed class CrossPartitionTransactions(ConnectedClient client)
     )
     {
         var known = name ?? Next(await BeginAsync(cancellationToken).ConfigureAwait(false));
-        var (id, ticket) = (known.Id, contention.Ticket);
+        var id = known.Id;
+        var ticket = contention.Ticket;
         var inRoot = shares.FirstOrDefault(s => s.Client.IsRoot);
         TransactionShare[] others = [.. shares.Where(static s => !s.Client.IsRoot)];
         AnswerCode code;
@@ -190,7 +191,8 @@ internal sealed class CrossPartitionTransactions(ConnectedClient client)
     )
     {
         var call = BeginRootCall();
-        (call.Generation, call.Timeout) = (generation, null);
+        call.Generation = generation;
+        call.Timeout = null;
         call.Parts = inRoot?.Parts;
         id.Write(call.Arguments);
         call.Arguments.Bool(isAsked);
@@ -251,7 +253,8 @@ internal sealed class CrossPartitionTransactions(ConnectedClient client)
         while (true)
         {
             var call = BeginRootCall();
-            (call.Generation, call.Timeout) = (generation, null);
+            call.Generation = generation;
+            call.Timeout = null;
             name.Id.Write(call.Arguments);
             call.Arguments.Int64(name.Since);
             try

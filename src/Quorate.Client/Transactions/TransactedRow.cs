@@ -54,19 +54,34 @@ internal sealed class TransactedRow(byte[] key)
     public void Read(DataRows by, long version, byte[]? value)
     {
         if (!IsKnown)
-            (ReadBy, ReadVersion, Value) = (by, version, value);
+        {
+            ReadBy = by;
+            ReadVersion = version;
+            Value = value;
+        }
     }
 
     public void Set(DataRows by, byte[] value, KeyFamily family = default, long ttlMillis = DataChange.KeepTtl)
     {
-        (WrittenBy, Action, Value, Family, Added) = (by, DataAction.Set, value, family, 0);
+        WrittenBy = by;
+        Action = DataAction.Set;
+        Value = value;
+        Family = family;
+        Added = 0;
         if (ttlMillis != DataChange.KeepTtl)
             TtlMillis = ttlMillis;
     }
 
     public void SetNumber(DataRows by, long number, KeyFamily family) => Set(by, BytesOf(number), family);
 
-    public void Remove(DataRows by) => (WrittenBy, Action, Value, Added, TtlMillis) = (by, DataAction.Remove, null, 0, 0);
+    public void Remove(DataRows by)
+    {
+        WrittenBy = by;
+        Action = DataAction.Remove;
+        Value = null;
+        Added = 0;
+        TtlMillis = 0;
+    }
 
     /// <summary>Adds to a counter. After a set or a removal, the stored value no longer matters, so the sum is set.</summary>
     public void Add(DataRows by, long amount, KeyFamily family = default)
@@ -78,7 +93,12 @@ internal sealed class TransactedRow(byte[] key)
         if (isReplaced)
             SetNumber(by, before + amount, family);
         else
-            (WrittenBy, Action, Added, Family) = (by, DataAction.Add, before + amount, family);
+        {
+            WrittenBy = by;
+            Action = DataAction.Add;
+            Added = before + amount;
+            Family = family;
+        }
     }
 
     /// <summary>Gets the value of a counter that was read, including this transaction's additions.</summary>

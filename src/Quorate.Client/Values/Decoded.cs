@@ -12,7 +12,11 @@ internal readonly record struct Decoded<T>
 
     public Decoded(T value) => _value = value;
 
-    private Decoded(T value, Exception error) => (_value, Error) = (value, error);
+    private Decoded(T value, Exception error)
+    {
+        _value = value;
+        Error = error;
+    }
 
     public Exception? Error { get; }
 

@@ -75,13 +75,13 @@ internal static class HiddenMembers
     /// <summary>Finds the field that a getter returns: as it is, created on first use, or as a read-only view.</summary>
     public static FieldInfo? FindField(PropertyInfo property)
     {
-        const byte LoadThis = 0x02,
-            LoadField = 0x7B,
-            Call = 0x28,
-            CallVirtual = 0x6F,
-            Return = 0x2A,
-            Duplicate = 0x25,
-            IfSet = 0x2D;
+        const byte LoadThis = 0x02;
+        const byte LoadField = 0x7B;
+        const byte Call = 0x28;
+        const byte CallVirtual = 0x6F;
+        const byte Return = 0x2A;
+        const byte Duplicate = 0x25;
+        const byte IfSet = 0x2D;
         var owner = property.DeclaringType!;
         if (owner.GetField($"<{property.Name}>k__BackingField", Instance) is { } backing)
             return backing;

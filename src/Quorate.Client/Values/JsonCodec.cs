@@ -52,7 +52,11 @@ internal sealed class JsonCodec(JsonSerializerOptions options)
 
     private sealed class Writer
     {
-        public Writer(JsonCodec codec) => (Codec, Json) = (codec, new Utf8JsonWriter(Buffer, codec._writing));
+        public Writer(JsonCodec codec)
+        {
+            Codec = codec;
+            Json = new Utf8JsonWriter(Buffer, codec._writing);
+        }
 
         public JsonCodec Codec { get; }
         public ByteBuffer Buffer { get; } = new();

@@ -10,8 +10,8 @@ namespace Quorate.Client;
 internal sealed class JsonContracts
 {
     private const string OnlyWithReflection = "Only called where IsReflectionEnabledByDefault, which trimming turns off.";
-    private readonly Lazy<JsonSerializerOptions> _withoutFields,
-        _strict;
+    private readonly Lazy<JsonSerializerOptions> _withoutFields;
+    private readonly Lazy<JsonSerializerOptions> _strict;
 
     public JsonContracts(JsonSerializerOptions given)
     {

@@ -35,9 +35,9 @@ internal sealed class JsonDifference(bool isOrdered)
 
     private string? FindInObject(JsonElement expected, JsonElement again, JsonElement actual, string path)
     {
-        Dictionary<string, JsonElement> first = MembersOf(expected),
-            second = MembersOf(again),
-            other = MembersOf(actual);
+        Dictionary<string, JsonElement> first = MembersOf(expected);
+        Dictionary<string, JsonElement> second = MembersOf(again);
+        Dictionary<string, JsonElement> other = MembersOf(actual);
         return first
             .Keys.Union(other.Keys)
             .Select(name =>

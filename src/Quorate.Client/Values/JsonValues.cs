@@ -10,8 +10,8 @@ namespace Quorate.Client;
 /// </summary>
 internal sealed class JsonValues(JsonSerializerOptions options, bool allowsLoss = false)
 {
-    private static readonly JsonDifference s_unordered = new(isOrdered: false),
-        s_ordered = new(isOrdered: true);
+    private static readonly JsonDifference s_unordered = new(isOrdered: false);
+    private static readonly JsonDifference s_ordered = new(isOrdered: true);
     private readonly JsonContracts _contracts = new(options);
     private readonly JsonCodec _codec = new(options);
     private readonly ConcurrentDictionary<Type, object> _types = new();

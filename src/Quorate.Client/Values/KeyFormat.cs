@@ -138,8 +138,8 @@ internal static class KeyFormats
 
     private sealed class StringKeys() : KeyFormat<string>(KeyPart.String)
     {
-        private const byte End = 1,
-            Escape = 255;
+        private const byte End = 1;
+        private const byte Escape = 255;
         private static readonly UTF8Encoding s_strict = new(false, throwOnInvalidBytes: true);
 
         public override IComparer<string> Order => StringComparer.Ordinal;

@@ -73,7 +73,9 @@ internal sealed class ValueInspection : IDisposable
     public static ValueInspection Begin(ConcurrentDictionary<Type, bool> tried)
     {
         var inspection = t_free ?? new ValueInspection();
-        (inspection._tried, inspection._outer, inspection.NeedsTrial) = (tried, t_current, false);
+        inspection._tried = tried;
+        inspection._outer = t_current;
+        inspection.NeedsTrial = false;
         t_free = null;
         return t_current = inspection;
     }
@@ -131,7 +133,11 @@ internal sealed class ValueInspection : IDisposable
             .FirstOrDefault(static loss => loss is not null);
     }
 
-    public void BeginTrial() => (_writtenDerived, _writtenShadowed) = (_derived.Count, _shadowed.Count);
+    public void BeginTrial()
+    {
+        _writtenDerived = _derived.Count;
+        _writtenShadowed = _shadowed.Count;
+    }
 
     /// <summary>Refuses a shadowed member whose value differs in the value that was read back.</summary>
     public void ThrowIfShadowedMemberIsLost()
@@ -153,8 +159,8 @@ internal sealed class ValueInspection : IDisposable
         {
             if (_writtenDerived + i < _derived.Count && _derived[_writtenDerived + i] == _derived[i])
                 continue;
-            string derived = _derived[i].Actual.Name,
-                declared = _derived[i].Declared.Name;
+            string derived = _derived[i].Actual.Name;
+            string declared = _derived[i].Declared.Name;
             throw new NotSupportedException(
                 $"An object of type {derived} would be read back as {declared}. Declare it as {derived}, "
                     + $"or add [JsonDerivedType(typeof({derived}), \"{derived}\")] to {declared}."
@@ -175,7 +181,10 @@ internal sealed class ValueInspection : IDisposable
         _derived.Clear();
         _shadowed.Clear();
         _isInShadowedMember = false;
-        (t_current, t_free, _tried, _outer) = (_outer, this, null, null);
+        t_current = _outer;
+        t_free = this;
+        _tried = null;
+        _outer = null;
     }
 
     private void AddShadowed(MemberInfo member, object owner, JsonSerializerOptions options)

@@ -9,9 +9,9 @@ namespace Quorate.Commands;
 /// </summary>
 internal static class PortClaims
 {
-    /// <summary>The range lies below the ephemeral ports, so an outgoing connection cannot take a killed member's port.</summary>
-    private const int First = 10_000,
-        End = 32_000;
+    // The range lies below the ephemeral ports, so an outgoing connection cannot take a killed member's port.
+    private const int First = 10_000;
+    private const int End = 32_000;
 
     private static readonly List<Socket> s_held = [];
 
@@ -19,8 +19,11 @@ internal static class PortClaims
     public static int? Claim(int count)
     {
         for (int tries = 0; tries < 1000; tries++)
-            if (Random.Shared.Next(First, End - count) is var at && TryClaim(at, count))
+        {
+            int at = Random.Shared.Next(First, End - count);
+            if (TryClaim(at, count))
                 return at;
+        }
         return null;
     }
 

@@ -73,9 +73,9 @@ internal struct OutboxAction
     public AnswerKind Answer;
     public Payload Result; // Answer: Value's bytes. Ask: the request
     public string? Text; // Answer: reason. Note: the fact
-    public long A,
-        B,
-        C; // Note; Answer: A is the read position
+    public long A;
+    public long B;
+    public long C; // Note; Answer: A is the read position
     public int Level; // Note: as defined by IEventLog
 }
 
@@ -87,8 +87,8 @@ internal sealed class Outbox
 {
     private OutboxAction[] _actions = new OutboxAction[32];
     private Entry[] _entries = new Entry[64];
-    private int _count,
-        _entryCount;
+    private int _count;
+    private int _entryCount;
 
     /// <summary>Gets or sets the last ticket issued. It is part of the replica's state, so a fork continues its own sequence.</summary>
     public Ticket LastTicket { get; set; }

@@ -9,9 +9,9 @@ namespace Quorate.Lab.Bench;
 /// <summary>Implements <c>quorate bench backup</c>, which runs the real commands against a local cluster under write load.</summary>
 internal sealed class BackupBench(LocalBenchCluster members, int entries, int partitions, int transactions)
 {
-    private const int ValueBytes = 100,
-        Writers = 64,
-        BatchEntries = 5_000;
+    private const int ValueBytes = 100;
+    private const int Writers = 64;
+    private const int BatchEntries = 5_000;
     private const double Mebibyte = 1024 * 1024;
 
     private volatile WriteTimeline _timeline = new();
@@ -33,8 +33,10 @@ internal sealed class BackupBench(LocalBenchCluster members, int entries, int pa
         command.SetAction(parsed =>
             Interrupt.Run(async cancelled =>
             {
-                (int count, int spread) = (parsed.GetPositive(entries), parsed.GetInRange(partitions, 1, GroupRow.MaxPartitions));
-                (int transacting, double duration) = (parsed.GetInRange(transactions, 0, Writers), parsed.GetInRange(seconds, 2, 3_600));
+                int count = parsed.GetPositive(entries);
+                int spread = parsed.GetInRange(partitions, 1, GroupRow.MaxPartitions);
+                int transacting = parsed.GetInRange(transactions, 0, Writers);
+                double duration = parsed.GetInRange(seconds, 2, 3_600);
                 await using var members = new LocalBenchCluster("raft");
                 await new BackupBench(members, count, spread, transacting).RunAsync(TimeSpan.FromSeconds(duration), cancelled);
                 return 0;

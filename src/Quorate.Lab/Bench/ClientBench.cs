@@ -17,9 +17,9 @@ internal sealed class ClientBench(
 )
 {
     public const int WarmSeconds = 1;
-    private const int Bytes = 100,
-        Keys = 1000,
-        Followers = 10_000;
+    private const int Bytes = 100;
+    private const int Keys = 1000;
+    private const int Followers = 10_000;
     private readonly string _connection = string.Join(',', servers);
     private readonly byte[] _value = new byte[Bytes];
 
@@ -99,8 +99,8 @@ internal sealed class ClientBench(
         CancellationToken cancelled
     )
     {
-        long done = 0,
-            began = Stopwatch.GetTimestamp() + WarmSeconds * Stopwatch.Frequency;
+        long done = 0;
+        long began = Stopwatch.GetTimestamp() + WarmSeconds * Stopwatch.Frequency;
         await Task.WhenAll(
             Enumerable
                 .Range(0, maps.Count * callers)

@@ -36,8 +36,8 @@ internal static class ClientCommand
         command.SetAction(parsed =>
             Interrupt.Run(async cancelled =>
             {
-                int count = parsed.GetValue(clients),
-                    each = parsed.GetValue(callers);
+                int count = parsed.GetValue(clients);
+                int each = parsed.GetValue(callers);
                 double length = parsed.GetPositive(seconds);
                 if (count < 2 || each < 1)
                     throw new CommandException("--clients and --callers: at least 2 clients with 1 caller each are needed");

@@ -13,19 +13,19 @@ internal sealed class ConsoleBench(
     CancellationToken cancelled
 ) : IDisposable
 {
-    private const int Clients = 30,
-        Callers = 16,
-        LaterPage = 4,
-        WarmUpTurns = 25,
-        WriteTurnsPerTurn = 5,
-        IdleTurns = 3,
-        PauseMillis = 5;
+    private const int Clients = 30;
+    private const int Callers = 16;
+    private const int LaterPage = 4;
+    private const int WarmUpTurns = 25;
+    private const int WriteTurnsPerTurn = 5;
+    private const int IdleTurns = 3;
+    private const int PauseMillis = 5;
 
     private readonly HttpClient _http = new();
     private readonly IReadOnlyList<ConsoleView> _views = ConsoleViews.For(data.Partitions);
     private int _leader;
-    private long _requests,
-        _writes;
+    private long _requests;
+    private long _writes;
 
     private IEnumerable<ConsolePoll> Polls => ConsoleViews.Shell.Concat(_views.SelectMany(static view => view.Polls)).Distinct();
 
@@ -73,8 +73,8 @@ internal sealed class ConsoleBench(
         var maps = clients.ConvertAll(static client => client.GetMap<string, byte[]>(ConsoleData.Map));
         for (int i = 0; i < WarmUpTurns; i++)
             await WriteAsync(maps, open);
-        List<(long Writes, double Seconds)> without = [],
-            with = [];
+        List<(long Writes, double Seconds)> without = [];
+        List<(long Writes, double Seconds)> with = [];
         long requests = _requests;
         for (int round = 0; round < rounds; round++)
         {
@@ -88,8 +88,8 @@ internal sealed class ConsoleBench(
         }
         double baseline = RatesOf(without).Average();
         double[] losses = [.. RatesOf(without).Zip(RatesOf(with), (alone, watched) => 100 * (alone - watched) / baseline)];
-        double mean = losses.Average(),
-            variance = losses.Sum(loss => Math.Pow(loss - mean, 2)) / (rounds - 1);
+        double mean = losses.Average();
+        double variance = losses.Sum(loss => Math.Pow(loss - mean, 2)) / (rounds - 1);
         report("writes_per_s", new("writes without consoles", baseline, "/s"));
         report("writes_with_consoles_per_s", new("writes with ten consoles", RatesOf(with).Average(), "/s"));
         report("console_requests", new("    the consoles sent", _requests - requests, "requests"));
@@ -101,8 +101,8 @@ internal sealed class ConsoleBench(
     /// <summary>Gets the rate of each turn, with its deviation weighted by its duration, so that their mean is the overall rate.</summary>
     private static IEnumerable<double> RatesOf(List<(long Writes, double Seconds)> turns)
     {
-        double seconds = turns.Average(static one => one.Seconds),
-            rate = turns.Average(static one => one.Writes) / seconds;
+        double seconds = turns.Average(static one => one.Seconds);
+        double rate = turns.Average(static one => one.Writes) / seconds;
         return turns.Select(one => rate + ((one.Writes - (rate * one.Seconds)) / seconds));
     }
 
@@ -110,7 +110,8 @@ internal sealed class ConsoleBench(
     private async Task<(long, double)> WriteAsync(List<QuorateMap<string, byte[]>> maps, List<OpenPoll> polls)
     {
         long before = _writes;
-        var (clock, length) = (Stopwatch.StartNew(), turn / WriteTurnsPerTurn);
+        var clock = Stopwatch.StartNew();
+        var length = turn / WriteTurnsPerTurn;
         var polling = Task.WhenAll([Task.Delay(length, cancelled), .. polls.Select(poll => poll.RunAsync(GetAsync, length, cancelled))]);
         await Task.WhenAll(
             Enumerable

@@ -41,7 +41,8 @@ internal static class ConsoleCommand
                     parsed.GetPositive(locks),
                     parsed.GetPositive(items)
                 );
-                var (count, turn) = (parsed.GetInRange(rounds, 2, 10_000), TimeSpan.FromSeconds(parsed.GetInRange(seconds, 0.01, 3_600)));
+                var count = parsed.GetInRange(rounds, 2, 10_000);
+                var turn = TimeSpan.FromSeconds(parsed.GetInRange(seconds, 0.01, 3_600));
                 Dictionary<string, double> figures = [];
                 await using var members = new LocalBenchCluster("raft");
                 using var bench = new ConsoleBench(

@@ -8,8 +8,8 @@ namespace Quorate.Lab.Bench;
 internal sealed record ConsoleData(int Entries, int Partitions, int Children, int Locks, int Items)
 {
     public const string Map = "entries";
-    private const int BatchEntries = 5_000,
-        InFlight = 500;
+    private const int BatchEntries = 5_000;
+    private const int InFlight = 500;
 
     public static byte[] Value { get; } = new byte[100];
 

@@ -11,10 +11,10 @@ internal sealed record PollResult(JsonNode Body, double RefreshSeconds)
 /// <summary>Sends the requests of one <c>usePoll</c> call of the web console.</summary>
 internal sealed record ConsolePoll(string Url)
 {
-    private const int DefaultSeconds = 2,
-        PageSize = 50,
-        MaxCost = 30,
-        PartitionsPerCost = 16;
+    private const int DefaultSeconds = 2;
+    private const int PageSize = 50;
+    private const int MaxCost = 30;
+    private const int PartitionsPerCost = 16;
 
     /// <summary>Gets the parameter in which a refresh repeats a value of the previous response.</summary>
     public (string Parameter, Func<JsonNode, JsonNode?> Value)? Echo { get; init; }

@@ -40,18 +40,18 @@ internal sealed class DirectLoad : IDisposable
     private readonly byte[] _payload;
     private readonly LatencyTable _latencies = new();
     private Prng _prng = new(1);
-    private readonly int _size,
-        _needed;
-    private long _done,
-        _errors,
-        _otherData,
-        _lastDone,
-        _longestGap,
-        _from;
-    private int _firstError,
-        _prepared,
-        _creating,
-        _lost;
+    private readonly int _size;
+    private readonly int _needed;
+    private long _done;
+    private long _errors;
+    private long _otherData;
+    private long _lastDone;
+    private long _longestGap;
+    private long _from;
+    private int _firstError;
+    private int _prepared;
+    private int _creating;
+    private int _lost;
     private bool _measuring;
 
     public DirectLoad(LoadOptions options, KeyedGroup group)
@@ -284,7 +284,8 @@ internal sealed class DirectLoad : IDisposable
 
     private void Send(LoadClient loadClient, byte[] operation)
     {
-        (loadClient.SentAt, loadClient.Asked) = (Stopwatch.GetTimestamp(), (DirectKind)operation[0]);
+        loadClient.SentAt = Stopwatch.GetTimestamp();
+        loadClient.Asked = (DirectKind)operation[0];
         loadClient.Core.Submit(Now(), 1, operation, loadClient.Outbox, reads: loadClient.Asked == DirectKind.Read);
         Process(loadClient);
     }

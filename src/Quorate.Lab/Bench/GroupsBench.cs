@@ -9,10 +9,10 @@ namespace Quorate.Lab.Bench;
 /// <summary>Benchmarks partition groups through Quorate.Client on a local cluster.</summary>
 internal sealed class GroupsBench(double seconds, Action<BenchMeasurement> report)
 {
-    private const int Clients = 30,
-        Callers = 16,
-        Idle = 10,
-        Rounds = 5;
+    private const int Clients = 30;
+    private const int Callers = 16;
+    private const int Idle = 10;
+    private const int Rounds = 5;
 
     /// <summary>The seconds until tiered compilation has finished with periodic code, which must not count as idle cost.</summary>
     private const int Compiling = 35;
@@ -129,8 +129,8 @@ internal sealed class GroupsBench(double seconds, Action<BenchMeasurement> repor
         var before = await CountAsync();
         await Task.Delay(TimeSpan.FromSeconds(seconds * 0.9), cancelled); // count before the load ends
         var after = await CountAsync();
-        double rate = await sets,
-            span = Stopwatch.GetElapsedTime(before.At, after.At).TotalSeconds;
+        double rate = await sets;
+        double span = Stopwatch.GetElapsedTime(before.At, after.At).TotalSeconds;
         return new Loaded(rate, (after.Syncs - before.Syncs) / span, 1e6 * (after.Worked - before.Worked) / span / rate);
 
         async Task<(double Syncs, double Worked, long At)> CountAsync() =>
@@ -167,12 +167,10 @@ internal sealed class GroupsBench(double seconds, Action<BenchMeasurement> repor
     private async Task TransactAsync(LocalBenchCluster members, string group, int partitions, CancellationToken cancelled)
     {
         await using var client = members.Connect();
-        var (one, other) = (
-            client.GetGroup(group).GetCounter(NameIn(0, partitions)),
-            client.GetGroup(group).GetCounter(NameIn(1, partitions))
-        );
-        List<double> writes = [],
-            transactions = [];
+        var one = client.GetGroup(group).GetCounter(NameIn(0, partitions));
+        var other = client.GetGroup(group).GetCounter(NameIn(1, partitions));
+        List<double> writes = [];
+        List<double> transactions = [];
         for (var all = Stopwatch.StartNew(); all.Elapsed.TotalSeconds < 2 * seconds; ) // alternate, so that noise affects both
         {
             await TimeAsync(writes, () => one.AddAsync(1, cancelled));

@@ -33,7 +33,8 @@ internal sealed class ImportBench(string folder, int nodes, int members, bool is
         command.SetAction(parsed =>
             Interrupt.Run(async cancelled =>
             {
-                (int count, int servers) = (parsed.GetInRange(nodes, 1, 100_000_000), parsed.GetInRange(members, 1, 7));
+                int count = parsed.GetInRange(nodes, 1, 100_000_000);
+                int servers = parsed.GetInRange(members, 1, 7);
                 var folder = Directory.CreateTempSubdirectory("quorate-import-");
                 try
                 {
@@ -69,8 +70,8 @@ internal sealed class ImportBench(string folder, int nodes, int members, bool is
     /// <summary>Writes the files of one server, and returns the path of its zoo.cfg.</summary>
     private string CreateServer(int index)
     {
-        string data = Path.Combine(folder, $"{index + 1}"),
-            file = Path.Combine(data, "zoo.cfg");
+        string data = Path.Combine(folder, $"{index + 1}");
+        string file = Path.Combine(data, "zoo.cfg");
         SampleDirectory.Write(data, nodes);
         File.WriteAllText(Path.Combine(data, "myid"), $"{index + 1}");
         File.WriteAllLines(

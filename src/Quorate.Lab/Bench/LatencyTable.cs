@@ -33,8 +33,11 @@ internal sealed class LatencyTable
     {
         long rank = Math.Min(Count - 1, (long)(part * Count));
         for (int i = 0; i < _buckets.Length && Count > 0; i++)
-            if ((rank -= _buckets[i]) < 0)
+        {
+            rank -= _buckets[i];
+            if (rank < 0)
                 return Math.Min(MiddleOf(i), Max);
+        }
         return 0;
     }
 

@@ -37,14 +37,18 @@ internal sealed class Load(LoadOptions options)
     public void Prepare()
     {
         using var connection = BenchConnection.Open(options.Servers[0], tls: options.Tls);
-        if (connection.Create(options.Root, []) is var root && root.Error != RawRequests.NodeExists)
+        var root = connection.Create(options.Root, []);
+        if (root.Error != RawRequests.NodeExists)
             Expect(root);
         if (options.Mode != LoadMode.Create)
             for (int k = 0; k < options.Keys; k++)
-                if (connection.Create(KeyOf(k), _payload) is var made && made.Error == RawRequests.NodeExists)
+            {
+                var created = connection.Create(KeyOf(k), _payload);
+                if (created.Error == RawRequests.NodeExists)
                     Expect(connection.Set(Encoding.UTF8.GetBytes(KeyOf(k)), _payload));
                 else
-                    Expect(made);
+                    Expect(created);
+            }
     }
 
     /// <summary>Opens and syncs all connections. If one fails, all are closed.</summary>
@@ -88,8 +92,8 @@ internal sealed class Load(LoadOptions options)
         using var stop = CancellationTokenSource.CreateLinkedTokenSource(cancelled);
         var running = RunAsync(stop.Token);
         await Task.WhenAny(running, Task.Delay(TimeSpan.FromSeconds(options.WarmSeconds), cancelled));
-        long before = Done,
-            start = Stopwatch.GetTimestamp();
+        long before = Done;
+        long start = Stopwatch.GetTimestamp();
         _measuring = true;
         double elapsed;
         while (
@@ -180,12 +184,12 @@ internal sealed class Load(LoadOptions options)
 
     private sealed class Loop(Load load, LoadOptions options, BenchConnection connection, ulong number)
     {
-        public long Replies,
-            Errors,
-            OrderBreaches,
-            ZxidBreaches,
-            SizeBreaches,
-            LongestGap;
+        public long Replies;
+        public long Errors;
+        public long OrderBreaches;
+        public long ZxidBreaches;
+        public long SizeBreaches;
+        public long LongestGap;
         public int FirstError;
         public bool Lost;
         public readonly LatencyTable Latencies = new();
@@ -194,10 +198,10 @@ internal sealed class Load(LoadOptions options)
         private readonly byte[] _path = new byte[256];
         private byte[] _in = new byte[256 * 1024];
         private Prng _prng = new(number + 1);
-        private int _have,
-            _xid = 1_000_000;
-        private long _lastZxid,
-            _lastReceived;
+        private int _have;
+        private int _xid = 1_000_000;
+        private long _lastZxid;
+        private long _lastReceived;
 
         public Socket Socket => connection.Socket;
 

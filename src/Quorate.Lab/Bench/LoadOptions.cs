@@ -32,8 +32,8 @@ internal sealed record LoadOptions
     /// <summary>Parses a mode with an optional size, such as "set100" or "mix". Returns null if the text is invalid.</summary>
     public static (LoadMode Mode, int? Size)? Parse(string text)
     {
-        string word = text.TrimEnd("0123456789k".ToCharArray()),
-            size = text[word.Length..];
+        string word = text.TrimEnd("0123456789k".ToCharArray());
+        string size = text[word.Length..];
         if (!Enum.TryParse<LoadMode>(word, ignoreCase: true, out var mode) || !Enum.IsDefined(mode))
             return null;
         if (size.Length == 0)

@@ -8,8 +8,8 @@ namespace Quorate.Lab.Bench;
 /// <summary>Implements <c>quorate bench members</c>, which measures the latency and cost of membership notifications.</summary>
 internal sealed class MembersBench(int clients)
 {
-    private const int Members = 3,
-        IdleSeconds = 10;
+    private const int Members = 3;
+    private const int IdleSeconds = 10;
     private const string Traffic = "quorate_peers_sent_bytes_total";
 
     public static Command Create()
@@ -71,7 +71,8 @@ internal sealed class MembersBench(int clients)
     private static async Task MeasureIdleAsync(LocalBenchCluster members, string what, CancellationToken cancelled)
     {
         await Task.Delay(TimeSpan.FromSeconds(IdleSeconds), cancelled); // wait for tiered compilation
-        var (bytes, times) = (await members.MetricAsync(Traffic, cancelled), members.ProcessorSeconds());
+        var bytes = await members.MetricAsync(Traffic, cancelled);
+        var times = members.ProcessorSeconds();
         await Task.Delay(TimeSpan.FromSeconds(IdleSeconds), cancelled);
         double sent = (await members.MetricAsync(Traffic, cancelled)).Zip(bytes, static (now, then) => now - then).Max();
         double worked = members.ProcessorSeconds().Zip(times, static (now, then) => now - then).Max();

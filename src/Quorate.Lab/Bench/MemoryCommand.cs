@@ -9,8 +9,8 @@ namespace Quorate.Lab.Bench;
 /// <summary>Implements <c>quorate bench memory</c>, which fills a map and reports each member's memory use.</summary>
 internal static class MemoryCommand
 {
-    private const int Clients = 8,
-        Callers = 64;
+    private const int Clients = 8;
+    private const int Callers = 64;
 
     public static Command Create()
     {
@@ -26,14 +26,14 @@ internal static class MemoryCommand
         command.SetAction(parsed =>
             Interrupt.Run(async cancelled =>
             {
-                int count = parsed.GetPositive(entries),
-                    bytes = parsed.GetInRange(size, 0, Limits.MaxEntryBytes / 2);
+                int count = parsed.GetPositive(entries);
+                int bytes = parsed.GetInRange(size, 0, Limits.MaxEntryBytes / 2);
                 await using var members = new LocalBenchCluster("raft");
                 await Failover.WaitUntilAllServeAsync(members.Servers, 0, cancelled);
                 long[] empty = Each(members, process => process.WorkingSet64);
                 await FillAsync(members.Servers, count, bytes, cancelled);
-                long[] full = Each(members, process => process.WorkingSet64),
-                    most = Each(members, process => process.PeakWorkingSet64);
+                long[] full = Each(members, process => process.WorkingSet64);
+                long[] most = Each(members, process => process.PeakWorkingSet64);
                 if (parsed.GetValue(json))
                     Console.WriteLine(
                         JsonSerializer.Serialize(

@@ -8,17 +8,17 @@ namespace Quorate.Lab.Bench;
 /// <summary>Implements <c>quorate bench messages</c>, which measures publish-subscribe latency and throughput.</summary>
 internal sealed class MessagesBench(int clients, int messages)
 {
-    private const int WarmUpMessages = 200,
-        Stream = 20_000,
-        MaxInFlight = 256;
+    private const int WarmUpMessages = 200;
+    private const int Stream = 20_000;
+    private const int MaxInFlight = 256;
     private const string Topic = "bench";
 
     private readonly double[] _latencies = new double[messages];
-    private int _received,
-        _wanted;
-    private long _began,
-        _ended,
-        _lost;
+    private int _received;
+    private int _wanted;
+    private long _began;
+    private long _ended;
+    private long _lost;
     private TaskCompletionSource _all = new();
 
     public static Command Create()
@@ -75,7 +75,8 @@ internal sealed class MessagesBench(int clients, int messages)
 
     private async Task PublishAsync(QuorateClient client, int number, CancellationToken cancelled)
     {
-        (_received, _all) = (0, new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously));
+        _received = 0;
+        _all = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
         _began = Stopwatch.GetTimestamp();
         await client.Messages.PublishAsync(Topic, number, cancelled);
         await _all.Task.WaitAsync(TimeSpan.FromSeconds(10), cancelled);
@@ -86,7 +87,9 @@ internal sealed class MessagesBench(int clients, int messages)
     /// <summary>Measures the throughput of one publisher with many messages in flight.</summary>
     private async Task StreamAsync(QuorateClient client, CancellationToken cancelled)
     {
-        (_received, _wanted, _lost) = (0, Stream * clients, 0);
+        _received = 0;
+        _wanted = Stream * clients;
+        _lost = 0;
         _all = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
         _began = Stopwatch.GetTimestamp();
         var open = new Queue<Task>();

@@ -11,12 +11,12 @@ namespace Quorate.Lab.Bench;
 /// <summary>Implements <c>quorate bench partition</c>, which compares a Raft map and a gossip map during a network partition.</summary>
 internal sealed class PartitionBench(double seconds, CancellationToken cancelled)
 {
-    private const int Members = 3,
-        Timeout = 1_000,
-        Pause = 100;
-    private const string Group = "gossip",
-        Name = "bench",
-        Shared = "who";
+    private const int Members = 3;
+    private const int Timeout = 1_000;
+    private const int Pause = 100;
+    private const string Group = "gossip";
+    private const string Name = "bench";
+    private const string Shared = "who";
 
     public static Command Create()
     {
@@ -103,8 +103,8 @@ internal sealed class PartitionBench(double seconds, CancellationToken cancelled
     /// <summary>Repeats a call while the partition lasts. A call that takes more than a second counts as unanswered.</summary>
     private async Task<(int Answered, int Asked)> ProbeAsync(Func<CancellationToken, Task> call)
     {
-        int answered = 0,
-            asked = 0;
+        int answered = 0;
+        int asked = 0;
         var last = TimeSpan.FromSeconds(seconds) - TimeSpan.FromMilliseconds(Timeout + Pause);
         for (var all = Stopwatch.StartNew(); all.Elapsed < last; await Task.Delay(Pause, cancelled))
         {

@@ -87,10 +87,11 @@ internal static class ProtocolsBench
         var before = await CountsAsync(group, cancelled);
         await Task.Delay(TimeSpan.FromSeconds(10), cancelled);
         var idle = await CountsAsync(group, cancelled);
-        double quiet = idle.Seconds - before.Seconds,
-            framesASecond = (idle.Frames - before.Frames) / quiet,
-            batchesASecond = (idle.Batches - before.Batches) / quiet;
-        (row.IdleFrames, row.IdleCpu) = (framesASecond / group.Servers.Count, (idle.Cpu - before.Cpu) / quiet / group.Servers.Count * 100);
+        double quiet = idle.Seconds - before.Seconds;
+        double framesASecond = (idle.Frames - before.Frames) / quiet;
+        double batchesASecond = (idle.Batches - before.Batches) / quiet;
+        row.IdleFrames = framesASecond / group.Servers.Count;
+        row.IdleCpu = (idle.Cpu - before.Cpu) / quiet / group.Servers.Count * 100;
 
         var one = new LoadOptions
         {
@@ -109,7 +110,10 @@ internal static class ProtocolsBench
             row.Single.Add(result.P50Us);
             double took = after.Seconds - before.Seconds;
             if (i == 0)
-                (row.FramesPerWrite, row.SyncsPerWrite) = (0, 0);
+            {
+                row.FramesPerWrite = 0;
+                row.SyncsPerWrite = 0;
+            }
             row.FramesPerWrite += (after.Frames - before.Frames - (took * framesASecond)) / load.Done / group.Servers.Count;
             row.SyncsPerWrite += (after.Batches - before.Batches - (took * batchesASecond)) / load.Done / group.Servers.Count;
         }
@@ -121,8 +125,8 @@ internal static class ProtocolsBench
     private static async Task InjectFaultsAsync(ProtocolRow row, double seconds, int kills, CancellationToken cancelled)
     {
         await using var group = new LocalBenchCluster(row.Name);
-        int leader = await Failover.WaitUntilAllServeAsync(group.Servers, 0, cancelled),
-            follower = (leader + 1) % group.Servers.Count;
+        int leader = await Failover.WaitUntilAllServeAsync(group.Servers, 0, cancelled);
+        int follower = (leader + 1) % group.Servers.Count;
         Address[] others = [.. group.Servers.Where((_, i) => i != follower)];
         Signals.Send(group.PidOf(follower), Signals.Stop);
         try
@@ -138,7 +142,10 @@ internal static class ProtocolsBench
         group.Restart(follower);
         var results = await new Failover(group, 6, _ => { }).RunAsync(kills, cancelled);
         if (results.Count > 0)
-            (row.LeaderKilledMillis, row.LeaderKilledWorst) = (LatencyTable.Median(results), results.Max());
+        {
+            row.LeaderKilledMillis = LatencyTable.Median(results);
+            row.LeaderKilledWorst = results.Max();
+        }
     }
 
     /// <summary>Measures writes with one slow disk, then with all disks slow. It uses few nodes, because each costs a write.</summary>
@@ -182,7 +189,8 @@ internal static class ProtocolsBench
             Address[] servers = [.. Enumerable.Range(0, members).Select(ensemble.ClientOf)];
             int leader = await Failover.WaitUntilAllServeAsync(servers, 0, cancelled);
             var delays = await DelaysAsync(servers, proxies, cancelled);
-            (row.DelaysNear, row.DelaysFar) = (delays.Min(), delays.Max());
+            row.DelaysNear = delays.Min();
+            row.DelaysFar = delays.Max();
             leader = await Failover.WaitUntilAllServeAsync(servers, 0, cancelled);
             row.OneWayMillis = await LongestGapAsync(
                 [.. servers.Where((_, i) => i != leader)],

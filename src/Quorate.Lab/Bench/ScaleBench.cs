@@ -14,16 +14,16 @@ internal sealed partial class ScaleBench(ScaleOptions options, Action<string, Be
     /// <summary>The number of ports that the two clusters of a comparison use.</summary>
     public const int Ports = 3 * (Few + Many);
 
-    private const int Few = 3,
-        Many = 9,
-        SetPartitions = 8,
-        ListPartitions = 16,
-        IdlePartitions = 64;
+    private const int Few = 3;
+    private const int Many = 9;
+    private const int SetPartitions = 8;
+    private const int ListPartitions = 16;
+    private const int IdlePartitions = 64;
 
-    /// <summary>Durations in turns. Tiered compilation must finish first, or it would count as the cost of the work.</summary>
-    private const int WarmTurns = 4,
-        SettleTurns = 10,
-        IdleTurns = 5;
+    // Durations in turns. Tiered compilation must finish first, or it would count as the cost of the work.
+    private const int WarmTurns = 4;
+    private const int SettleTurns = 10;
+    private const int IdleTurns = 5;
 
     /// <summary>The write loads: the prefix of their JSON names, and the concurrent callers of each client.</summary>
     private static readonly (string Prefix, int Callers)[] s_loads = [("", ScaleMap.Callers), ("peak_", ScaleMap.PeakCallers)];

@@ -12,12 +12,12 @@ internal readonly record struct WriteCost(double PerSecond, double Micros);
 /// <summary>One map in a group of its own, with clients that stay connected between the turns of a comparison.</summary>
 internal sealed class ScaleMap : IAsyncDisposable
 {
-    /// <summary>The concurrent callers of each client at a moderate load, and at a load that forms large batches.</summary>
-    public const int Callers = 16,
-        PeakCallers = 128;
+    // The concurrent callers of each client at a moderate load, and at a load that forms large batches.
+    public const int Callers = 16;
+    public const int PeakCallers = 128;
 
-    private const int Clients = 30,
-        WrittenKeys = 20_000;
+    private const int Clients = 30;
+    private const int WrittenKeys = 20_000;
     private const string Name = "scale";
     private static readonly byte[] s_value = new byte[100];
     private static readonly string[] s_keys = [.. Enumerable.Range(0, WrittenKeys).Select(KeyOf)];
@@ -29,7 +29,8 @@ internal sealed class ScaleMap : IAsyncDisposable
 
     private ScaleMap(LocalBenchCluster members, string group, CancellationToken cancelled)
     {
-        (_members, _cancelled) = (members, cancelled);
+        _members = members;
+        _cancelled = cancelled;
         _clients = new BenchClients(Clients, _ => string.Join(',', members.Servers));
         _maps = _clients.ConvertAll(client => MapOf(client, group));
     }

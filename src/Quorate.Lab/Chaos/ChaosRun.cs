@@ -69,7 +69,9 @@ internal sealed class ChaosRun(Ensemble ensemble, ChaosOptions options, Action<s
         }
         finally
         {
-            (FaultCount, SignalCount, SkippedFaults) = (injector.FaultCount, injector.SignalCount, injector.SkippedFaults);
+            FaultCount = injector.FaultCount;
+            SignalCount = injector.SignalCount;
+            SkippedFaults = injector.SkippedFaults;
         }
         Finish(clients, probes);
         Check(clients, ReadAllTrees(clients));

@@ -13,9 +13,9 @@ internal sealed class ChaosStatistics
     private readonly SortedDictionary<string, int> _faults = new(StringComparer.Ordinal);
     private readonly SortedDictionary<string, (int Count, string First)> _breaches = new(StringComparer.Ordinal);
     private readonly List<FailoverTime> _failovers = [];
-    private long _acknowledged,
-        _unknown,
-        _refused;
+    private long _acknowledged;
+    private long _unknown;
+    private long _refused;
 
     public long Acknowledged => Volatile.Read(ref _acknowledged);
     public long Unknown => Volatile.Read(ref _unknown);

@@ -77,9 +77,9 @@ internal sealed class NetworkFaultInjector(Proxies proxies, ChaosWorkload client
     /// <summary>Injects a random fault, and returns its duration in milliseconds, or 0 if it is instantaneous.</summary>
     private int Inject()
     {
-        int members = proxies.Links.Members,
-            one = 1 + (int)_prng.Below(members),
-            other = 1 + (int)_prng.Below(members - 1);
+        int members = proxies.Links.Members;
+        int one = 1 + (int)_prng.Below(members);
+        int other = 1 + (int)_prng.Below(members - 1);
         if (other >= one)
             other++;
         switch (_prng.Below(11))
@@ -127,8 +127,8 @@ internal sealed class NetworkFaultInjector(Proxies proxies, ChaosWorkload client
     private int Slow(string what, int one, int other)
     {
         statistics.RecordFault(what);
-        long there = _prng.Between(1_000, 60_000),
-            back = _prng.Between(1_000, 60_000);
+        long there = _prng.Between(1_000, 60_000);
+        long back = _prng.Between(1_000, 60_000);
         proxies.Post(links =>
         {
             links.Delay(one, other, there);
@@ -161,8 +161,8 @@ internal sealed class NetworkFaultInjector(Proxies proxies, ChaosWorkload client
     private int Isolate(int member)
     {
         statistics.RecordFault("a member with its clients cut off from the others");
-        int millis = (int)_prng.Between(100, 3_000),
-            members = proxies.Links.Members;
+        int millis = (int)_prng.Between(100, 3_000);
+        int members = proxies.Links.Members;
         proxies.Post(links =>
         {
             for (int other = 1; other <= members; other++)

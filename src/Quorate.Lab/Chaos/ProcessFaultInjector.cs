@@ -66,8 +66,8 @@ internal sealed class ProcessFaultInjector(
     {
         for (long start = Stopwatch.GetTimestamp(); ; Thread.Sleep(20))
         {
-            int leaders = 0,
-                followers = 0;
+            int leaders = 0;
+            int followers = 0;
             for (int i = 0; i < ensemble.Count; i++)
             {
                 if (ensemble.ExitCodeOf(i) is { } code)
@@ -179,7 +179,12 @@ internal sealed class ProcessFaultInjector(
         FaultCount++;
         SignalCount += members.Length;
         foreach (int member in members)
-            _ = kill ? ensemble.Kill(member) : ensemble.Stop(member);
+        {
+            if (kill)
+                ensemble.Kill(member);
+            else
+                ensemble.Stop(member);
+        }
         Thread.Sleep(millis > 0 ? millis : (int)_prng.Between(0, 1_200));
         foreach (int member in members)
         {

@@ -107,8 +107,8 @@ internal static class ExploreCommand
 
     private static ExploreBounds Bounds(Options o, ParseResult parsed)
     {
-        string protocol = parsed.GetValue(o.Protocol)!,
-            reduction = parsed.GetValue(o.Reduction)!;
+        string protocol = parsed.GetValue(o.Protocol)!;
+        string reduction = parsed.GetValue(o.Reduction)!;
         CommandException.ThrowIfNotAllowed(ExploreBounds.Protocols, "--protocol", protocol);
         CommandException.ThrowIfNotAllowed([.. s_reductions.Keys], "--reduction", reduction);
         int UpTo(Option<int> option) => parsed.GetInRange(option, 0, ExploreBounds.Most);

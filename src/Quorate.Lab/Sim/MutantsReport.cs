@@ -40,11 +40,11 @@ internal static class MutantsReport
         long start = Stopwatch.GetTimestamp();
         var caught = new (DetectionResult? Catch, double Seconds)[bugs.Count];
         var gate = new Lock();
-        int next = -1,
-            shown = 0,
-            missed = 0,
-            simulated = 0,
-            scripted = 0;
+        int next = -1;
+        int shown = 0;
+        int missed = 0;
+        int simulated = 0;
+        int scripted = 0;
         Console.WriteLine($"{"mutant", -28} {"seeds", 5} {"seconds", 7}  {"caught by", -42} {"violated invariant; origin of the bug"}");
         void Work()
         {

@@ -20,16 +20,16 @@ internal sealed class SimBatch(
     private readonly Queue<string> _lines = [];
     private readonly FaultTally _faultsByKind = new();
     private readonly long _start = Stopwatch.GetTimestamp();
-    private readonly ulong _to = to,
-        _wanted = to - from;
-    private ulong _next = from,
-        _worlds,
-        _broken,
-        _hash;
-    private long _operations,
-        _faults,
-        _undecided,
-        _micros;
+    private readonly ulong _to = to;
+    private readonly ulong _wanted = to - from;
+    private ulong _next = from;
+    private ulong _worlds;
+    private ulong _broken;
+    private ulong _hash;
+    private long _operations;
+    private long _faults;
+    private long _undecided;
+    private long _micros;
     private string _doing = "";
 
     /// <summary>Gets the function that runs one world. Tests replace it.</summary>

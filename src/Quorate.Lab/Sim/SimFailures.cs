@@ -13,8 +13,8 @@ namespace Quorate.Lab.Sim;
 /// </summary>
 internal sealed class SimFailures(DirectoryInfo folder, double seconds, CancellationToken cancelled)
 {
-    private const int MaxTries = 20_000,
-        MaxShrunk = 5;
+    private const int MaxTries = 20_000;
+    private const int MaxShrunk = 5;
     private readonly Lock _lock = new();
     private readonly SortedSet<string> _seen = new(StringComparer.Ordinal);
 
@@ -82,15 +82,13 @@ internal sealed class SimFailures(DirectoryInfo folder, double seconds, Cancella
             return;
         }
         long start = Stopwatch.GetTimestamp();
-        var (shrunk, name) = (
-            Shrink(
-                outcome,
-                options,
-                () => cancelled.IsCancellationRequested || Stopwatch.GetElapsedTime(start).TotalSeconds > seconds,
-                Progress
-            ),
-            NameOf(outcome, options)
+        var shrunk = Shrink(
+            outcome,
+            options,
+            () => cancelled.IsCancellationRequested || Stopwatch.GetElapsedTime(start).TotalSeconds > seconds,
+            Progress
         );
+        var name = NameOf(outcome, options);
         if (shrunk is null)
         {
             print("  the run could not be shrunk: the equivalent scenario does not violate the same invariant");

@@ -9,8 +9,8 @@ namespace Quorate.Lab.Sim;
 /// </summary>
 internal sealed class SimProgress(SimBatch batch)
 {
-    private const int BarWidth = 32,
-        KindsShown = 10;
+    private const int BarWidth = 32;
+    private const int KindsShown = 10;
 
     public void Watch(Func<bool> done)
     {

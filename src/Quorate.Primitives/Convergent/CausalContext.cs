@@ -104,7 +104,8 @@ internal sealed class CausalContext
         while (_beyond.TryGetValue(new DotRange(replica, first - 1, last + 1), out var touching))
         {
             _beyond.Remove(touching);
-            (first, last) = (Math.Min(first, touching.First), Math.Max(last, touching.Last));
+            first = Math.Min(first, touching.First);
+            last = Math.Max(last, touching.Last);
         }
         bool isNext = first <= all + 1;
         Mutants.Swap(Mutant.GapCountsAsSeen, ref isNext, true);

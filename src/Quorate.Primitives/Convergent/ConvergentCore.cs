@@ -14,18 +14,18 @@ internal sealed class ConvergentCore(long replica, ulong seed)
     /// <summary>A stopping replica asks its peers to pull from it at this interval.</summary>
     private const long HandOverMicros = 250_000;
 
-    /// <summary>Estimates of heap bytes: the hash tree and buffers, an entry without its key and siblings, a range of dots.</summary>
-    private const int FixedBytes = 256 * 1024,
-        BytesPerEntry = 128,
-        BytesPerRange = 64;
+    // Estimates of heap bytes: the hash tree and buffers, an entry without its key and siblings, a range of dots.
+    private const int FixedBytes = 256 * 1024;
+    private const int BytesPerEntry = 128;
+    private const int BytesPerRange = 64;
 
     private readonly ByteWriter _changes = new(1024);
     private readonly List<PeerState> _peers = [];
     private Prng _random = new(seed);
-    private long _wake,
-        _handOverVersion,
-        _versionAtPeerLoss,
-        _askToPullAt = Instant.Never;
+    private long _wake;
+    private long _handOverVersion;
+    private long _versionAtPeerLoss;
+    private long _askToPullAt = Instant.Never;
 
     public GossipLimits Limits { get; init; } = GossipLimits.Default;
 
@@ -82,7 +82,12 @@ internal sealed class ConvergentCore(long replica, ulong seed)
     }
 
     /// <summary>Begins to hand the data over. The owner makes no local change after this.</summary>
-    public void Retire() => (_handOverVersion, _askToPullAt, _wake) = (State.Version, 0, 0);
+    public void Retire()
+    {
+        _handOverVersion = State.Version;
+        _askToPullAt = 0;
+        _wake = 0;
+    }
 
     public void Poll(Instant now)
     {
@@ -119,7 +124,8 @@ internal sealed class ConvergentCore(long replica, ulong seed)
                 return peer.Pull.Receive(kind, ref r);
             case GossipMessage.Confirm:
                 peer.Observe(r.Int64());
-                (long source, long version) = (r.Int64(), r.Int64());
+                long source = r.Int64();
+                long version = r.Int64();
                 if (r.Ok && source == State.Replica)
                     peer.Confirm(version);
                 return r.Ok;

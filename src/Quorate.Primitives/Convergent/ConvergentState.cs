@@ -23,8 +23,8 @@ internal sealed class ConvergentState(long replica, long firstPosition = 1)
 
     private readonly RowTable _rows = CreateRows();
     private readonly List<Dot> _replaced = [];
-    private readonly ByteWriter _value = new(256),
-        _change = new(256);
+    private readonly ByteWriter _value = new(256);
+    private readonly ByteWriter _change = new(256);
 
     public long Replica => replica;
 
@@ -74,8 +74,8 @@ internal sealed class ConvergentState(long replica, long firstPosition = 1)
         var here = Sibling.DotsOf(Find(key));
         var replaced = over ?? here;
         Mutants.Swap(Mutant.WriteReplacesUnseen, ref replaced, here);
-        long number = Seen.LastOf(replica) + 1,
-            above = Math.Max(stamp, NewestOf(Find(key)) + 1);
+        long number = Seen.LastOf(replica) + 1;
+        long above = Math.Max(stamp, NewestOf(Find(key)) + 1);
         Mutants.Swap(Mutant.DotsCountedByEntry, ref number, here.LastOrDefault(d => d.Replica == replica).Number + 1);
         Mutants.Swap(Mutant.StampByClockAlone, ref above, stamp);
         BeginChange(key, replaced);
@@ -127,8 +127,8 @@ internal sealed class ConvergentState(long replica, long firstPosition = 1)
     /// <summary>Returns whether an addition would overflow neither this replica's sum nor the counter's value.</summary>
     public bool CanAdd(ReadOnlySpan<byte> key, long amount)
     {
-        Int128 own = (Int128)OwnShare(key, []) + amount,
-            total = GossipCounters.ExactValue(Find(key)) + amount;
+        Int128 own = (Int128)OwnShare(key, []) + amount;
+        Int128 total = GossipCounters.ExactValue(Find(key)) + amount;
         return amount == 0 || (amount > 0 ? Int128.Max(own, total) <= long.MaxValue : Int128.Min(own, total) >= long.MinValue);
     }
 

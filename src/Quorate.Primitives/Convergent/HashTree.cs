@@ -11,8 +11,8 @@ internal sealed class HashTree
 
     public const int Leaves = Width * Width;
 
-    private readonly ulong[] _leaves = new ulong[Leaves],
-        _branches = new ulong[Width];
+    private readonly ulong[] _leaves = new ulong[Leaves];
+    private readonly ulong[] _branches = new ulong[Width];
 
     public ulong Sum { get; private set; }
 

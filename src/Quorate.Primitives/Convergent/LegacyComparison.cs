@@ -18,8 +18,8 @@ internal sealed class LegacyComparison(ConvergentCore core, PeerState peer) : Pe
     private ByteWriter? _leaves;
     private GossipMessage _expected;
     private long _version;
-    private bool _isStarted,
-        _wasCut;
+    private bool _isStarted;
+    private bool _wasCut;
 
     /// <summary>Handles a message of the comparison. Returns false if it is malformed.</summary>
     public bool Receive(GossipMessage kind, ref ByteReader r)
@@ -51,7 +51,8 @@ internal sealed class LegacyComparison(ConvergentCore core, PeerState peer) : Pe
             return Start();
         if (_leaves is { } leaves)
         {
-            (_leaves, _expected) = (null, GossipMessage.Prints);
+            _leaves = null;
+            _expected = GossipMessage.Prints;
             return leaves;
         }
         while (_differing.TryPeek(out ulong hash) && !Fits(hash))
@@ -79,7 +80,10 @@ internal sealed class LegacyComparison(ConvergentCore core, PeerState peer) : Pe
     /// <summary>Sends a wrong sum with an empty context, because only a sum that differs is answered.</summary>
     private ByteWriter Start()
     {
-        (_isStarted, _wasCut, _version, _expected) = (true, false, State.Version, GossipMessage.Branches);
+        _isStarted = true;
+        _wasCut = false;
+        _version = State.Version;
+        _expected = GossipMessage.Branches;
         var w = GossipMessage.Sum.Begin();
         w.UInt64(~State.Tree.Sum);
         new CausalContext().WriteDots(w, 0, []);
@@ -134,8 +138,8 @@ internal sealed class LegacyComparison(ConvergentCore core, PeerState peer) : Pe
     private void WritePrints(int leaf, ByteWriter into)
     {
         into.Int32(leaf);
-        int at = into.Length,
-            count = 0;
+        int at = into.Length;
+        int count = 0;
         into.Int32(0);
         for (var entries = State.EntriesOf(leaf, []); entries.MoveNext(); count++)
         {
@@ -170,15 +174,16 @@ internal sealed class LegacyComparison(ConvergentCore core, PeerState peer) : Pe
 
     private void ReadItems(ref ByteReader r)
     {
-        bool wantsAnswer = r.Bool(),
-            isAnswer = !wantsAnswer && Expects(GossipMessage.Items);
+        bool wantsAnswer = r.Bool();
+        bool isAnswer = !wantsAnswer && Expects(GossipMessage.Items);
         var seen = CausalContext.ReadDots(ref r);
-        var (hashes, removedHere) = (new List<ulong>(), new List<Dot>());
+        var hashes = new List<ulong>();
+        var removedHere = new List<Dot>();
         for (int left = r.Count(sizeof(ulong) + 2 * sizeof(int)); left > 0; left--)
         {
             ulong hash = r.UInt64();
-            ReadOnlySpan<byte> key = r.Sized(),
-                theirs = r.Sized();
+            ReadOnlySpan<byte> key = r.Sized();
+            ReadOnlySpan<byte> theirs = r.Sized();
             if (key.Length > ConvergentState.MaxKeyBytes || !Sibling.AreWellFormed(theirs))
                 r.Fail();
             if (r.Failed)
@@ -211,8 +216,8 @@ internal sealed class LegacyComparison(ConvergentCore core, PeerState peer) : Pe
         var w = GossipMessage.Items.Begin();
         w.Bool(wantsAnswer);
         State.Seen.WriteDots(w, Core.Limits.ContextBytes, removedHere);
-        int at = w.Length,
-            count = 0;
+        int at = w.Length;
+        int count = 0;
         w.Int32(0);
         foreach (ulong hash in hashes.Where(Fits))
         {

@@ -103,7 +103,8 @@ internal sealed class PageRequest(PagePosition from)
     public bool Apply(ConvergentState state, scoped ref ByteReader r, out int leavesDone, out PagePosition next)
     {
         var changes = new ByteReader(r.Sized());
-        (leavesDone, next) = (r.Int32(), PagePosition.Read(ref r));
+        leavesDone = r.Int32();
+        next = PagePosition.Read(ref r);
         var marks = r.Sized();
         if (
             r.Failed

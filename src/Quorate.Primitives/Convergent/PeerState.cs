@@ -9,13 +9,14 @@ internal sealed class PeerState
     private const long Nothing = -1;
 
     private readonly ConvergentCore _core;
-    private long _replica,
-        _confirmed = Nothing,
-        _confirmedAt;
+    private long _replica;
+    private long _confirmed = Nothing;
+    private long _confirmedAt;
 
     public PeerState(ConvergentCore core, byte id, ulong seed)
     {
-        (_core, Id) = (core, id);
+        _core = core;
+        Id = id;
         Pull = new PullRound(core, this, seed);
         Legacy = new LegacyComparison(core, this);
     }
@@ -43,18 +44,25 @@ internal sealed class PeerState
             return;
         if (_replica != 0)
             _core.OnPeerLost();
-        (_replica, _confirmed, IsStopping) = (replica, Nothing, false);
+        _replica = replica;
+        _confirmed = Nothing;
+        IsStopping = false;
     }
 
     public void ObserveAbsence()
     {
         if (!IsAbsent)
             _core.OnPeerLost();
-        (IsAbsent, _confirmed) = (true, Nothing);
+        IsAbsent = true;
+        _confirmed = Nothing;
     }
 
     /// <summary>Records that the peer has everything that this replica held at that version.</summary>
-    public void Confirm(long version) => (_confirmed, _confirmedAt) = (Math.Max(_confirmed, version), _core.NowMicros);
+    public void Confirm(long version)
+    {
+        _confirmed = Math.Max(_confirmed, version);
+        _confirmedAt = _core.NowMicros;
+    }
 
     public bool Has(long version) => _confirmed >= version;
 

@@ -6,16 +6,16 @@ namespace Quorate.Primitives.Convergent;
 /// </summary>
 internal abstract class PeerSync(ConvergentCore core, byte peer)
 {
-    private const long MinRetryMicros = 500_000,
-        MaxRetryMicros = 4_000_000,
-        SilentMicros = 10_000_000;
+    private const long MinRetryMicros = 500_000;
+    private const long MaxRetryMicros = 4_000_000;
+    private const long SilentMicros = 10_000_000;
 
     private byte[]? _unanswered;
-    private long _askedAt,
-        _retryMicros = MinRetryMicros;
-    private bool _isIdle = true,
-        _isHurried,
-        _wasRepeated;
+    private long _askedAt;
+    private long _retryMicros = MinRetryMicros;
+    private bool _isIdle = true;
+    private bool _isHurried;
+    private bool _wasRepeated;
 
     public long NextWake { get; private set; }
 
@@ -49,11 +49,16 @@ internal abstract class PeerSync(ConvergentCore core, byte peer)
         if (_unanswered is not null)
         {
             IsSilent = now - _askedAt >= SilentMicros;
-            (_retryMicros, _wasRepeated) = (Math.Min(2 * _retryMicros, MaxRetryMicros), true);
+            _retryMicros = Math.Min(2 * _retryMicros, MaxRetryMicros);
+            _wasRepeated = true;
             _unanswered = Repeat(_unanswered);
         }
         else
-            (_unanswered, _askedAt, _wasRepeated) = (NextRequest()?.Written.ToArray(), now, false);
+        {
+            _unanswered = NextRequest()?.Written.ToArray();
+            _askedAt = now;
+            _wasRepeated = false;
+        }
         _isIdle = _unanswered is null;
         if (_unanswered is not null)
         {
@@ -77,6 +82,8 @@ internal abstract class PeerSync(ConvergentCore core, byte peer)
     {
         if (!_wasRepeated)
             _retryMicros = MinRetryMicros;
-        (_unanswered, IsSilent, NextWake) = (null, false, 0);
+        _unanswered = null;
+        IsSilent = false;
+        NextWake = 0;
     }
 }

@@ -29,7 +29,8 @@ internal sealed class PullRound(ConvergentCore core, PeerState peer, ulong seed)
     /// <summary>Handles the answer to a request. Returns false if it is malformed.</summary>
     public bool Receive(GossipMessage kind, ref ByteReader r)
     {
-        (ulong id, long replica) = (r.UInt64(), r.Int64());
+        ulong id = r.UInt64();
+        long replica = r.Int64();
         if (r.Failed || !IsWaiting || id != _id)
             return r.Ok;
         if (kind != _expected && kind != GossipMessage.Absent)
@@ -83,7 +84,9 @@ internal sealed class PullRound(ConvergentCore core, PeerState peer, ulong seed)
 
     private void Reset()
     {
-        (_source, _page, _from) = (null, null, PagePosition.Start);
+        _source = null;
+        _page = null;
+        _from = PagePosition.Start;
         _branches.Clear();
         _leaves.Clear();
         _leaves.TrimExcess();
@@ -93,7 +96,8 @@ internal sealed class PullRound(ConvergentCore core, PeerState peer, ulong seed)
 
     private ByteWriter Begin(GossipMessage request, GossipMessage answer)
     {
-        (_id, _expected) = (_random.Next(), answer);
+        _id = _random.Next();
+        _expected = answer;
         var w = request.Begin();
         w.UInt64(_id);
         return w;
@@ -132,8 +136,11 @@ internal sealed class PullRound(ConvergentCore core, PeerState peer, ulong seed)
     {
         foreach (byte branch in _branches.Take(BranchesPerRequest))
             for (int leaf = branch * HashTree.Width; leaf < (branch + 1) * HashTree.Width; leaf++)
-                if (r.UInt64() is var sum && sum != State.Tree.Leaf(leaf))
+            {
+                ulong sum = r.UInt64();
+                if (sum != State.Tree.Leaf(leaf))
                     _leaves.Push((leaf, sum));
+            }
         _branches.RemoveRange(0, BranchesPerRequest);
         return r.Ok;
     }

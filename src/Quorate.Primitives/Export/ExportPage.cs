@@ -64,8 +64,8 @@ internal sealed class ExportPage(Rows rows, ByteWriter answer, int max)
     {
         var list = new ListTree(ListHead.Of(rows), rows);
         var r = new ByteReader(cursor);
-        long index = Math.Max(r.Int64(), 0),
-            revision = r.Int64();
+        long index = Math.Max(r.Int64(), 0);
+        long revision = r.Int64();
         if (index > 0 && revision != list.Head.Revision)
             throw new FunctionException("The list was changed during its export. Stop its writers, and export it again.");
         for (; index < list.Head.Count; index++)

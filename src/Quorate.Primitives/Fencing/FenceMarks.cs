@@ -36,11 +36,11 @@ internal readonly record struct EvictedMarks(long HighestToken, long NewestVersi
 /// <param name="own">A view that ignores row locks. This class checks them where they matter.</param>
 internal sealed class FenceMarks(Rows own, RowLocks locks)
 {
-    private const byte Mark = 1,
-        Age = 2,
-        Alias = 3;
-    private const byte Confirmed = 1,
-        Held = 2;
+    private const byte Mark = 1;
+    private const byte Age = 2;
+    private const byte Alias = 3;
+    private const byte Confirmed = 1;
+    private const byte Held = 2;
     private const int AgeBytes = 1 + 8 + 1;
     private readonly ByteWriter _value = new(32);
 

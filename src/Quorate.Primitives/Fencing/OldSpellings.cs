@@ -9,20 +9,21 @@ namespace Quorate.Primitives.Fencing;
 /// </summary>
 internal sealed class OldSpellings(FenceMarks marks)
 {
-    /// <summary>Bounds on the work and on the size of one log entry. Real programs use one or two spellings.</summary>
-    internal const int MaxSpellings = 16,
-        MaxLookups = 4096;
+    // Bounds on the work and on the size of one log entry. Real programs use one or two spellings.
+    internal const int MaxSpellings = 16;
+    internal const int MaxLookups = 4096;
 
     private static readonly byte[] s_default = Encoding.UTF8.GetBytes(GroupRow.DefaultName);
     private readonly ByteWriter _key = new(128);
-    private int _spellings,
-        _lookups;
+    private int _spellings;
+    private int _lookups;
 
     /// <summary>Removes the marks of a lock that has no confirmed mark.</summary>
     /// <returns>Their highest token; 0 if there are none; <see cref="long.MaxValue"/> if there are too many to visit.</returns>
     public long Take(in FenceMark fence, Rows asker)
     {
-        (_spellings, _lookups) = (0, 0);
+        _spellings = 0;
+        _lookups = 0;
         var group = FenceName.GroupOf(fence.Name);
         var name = FenceName.LockOf(fence.Name);
         FenceMarks.BeginKey(_key, fence.Kind);

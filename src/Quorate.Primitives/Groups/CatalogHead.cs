@@ -62,13 +62,14 @@ internal sealed class CatalogHead
 
     public void AddGone(int first, int count)
     {
-        int last = first + count - 1,
-            at = 0;
+        int last = first + count - 1;
+        int at = 0;
         while (at < _gone.Count && _gone[at].Last < first - 1)
             at++;
         while (at < _gone.Count && _gone[at].First <= last + 1)
         {
-            (first, last) = (Math.Min(first, _gone[at].First), Math.Max(last, _gone[at].Last));
+            first = Math.Min(first, _gone[at].First);
+            last = Math.Max(last, _gone[at].Last);
             _gone.RemoveAt(at);
         }
         _gone.Insert(at, (first, last));

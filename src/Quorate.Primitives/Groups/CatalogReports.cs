@@ -14,8 +14,8 @@ internal sealed class CatalogReports(Rows rows)
     public AnswerCode Apply(GroupOperation operation, ref ByteReader r)
     {
         rows.LiftBudget(); // only members report, and at most once for each partition of a group
-        bool isAccepted = true,
-            isOver = operation == GroupOperation.Over;
+        bool isAccepted = true;
+        bool isOver = operation == GroupOperation.Over;
         do
         {
             int partition = r.Int32();
@@ -38,7 +38,11 @@ internal sealed class CatalogReports(Rows rows)
         return _group = CatalogRows.Find(rows, partition);
     }
 
-    private void Change(GroupRow group) => (_group, _isChanged) = (group, true);
+    private void Change(GroupRow group)
+    {
+        _group = group;
+        _isChanged = true;
+    }
 
     private void Store()
     {
@@ -80,8 +84,8 @@ internal sealed class CatalogReports(Rows rows)
             throw new FunctionException($"{epoch} is no epoch");
         if ((RecordReport(group, partition, member, directory) ?? RecordEmptied(group, partition, member)) is not { } updated)
             return false;
-        uint highest = CatalogRows.HighestEpoch(rows, group.Name),
-            named = Math.Max(epoch, group.Epoch);
+        uint highest = CatalogRows.HighestEpoch(rows, group.Name);
+        uint named = Math.Max(epoch, group.Epoch);
         if (named > highest)
             CatalogRows.PutEpoch(rows, group.Name, named);
         if (named > highest || !ReferenceEquals(updated, group))

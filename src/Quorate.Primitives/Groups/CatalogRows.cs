@@ -18,10 +18,10 @@ internal static class CatalogRows
 {
     public const string NewerRelease = "a newer release wrote the catalogue of groups: upgrade this member";
 
-    private const byte Group = 1,
-        Epoch = 2,
-        Numbers = 3,
-        Views = 4;
+    private const byte Group = 1;
+    private const byte Epoch = 2;
+    private const byte Numbers = 3;
+    private const byte Views = 4;
 
     public static CatalogHead Head(Rows rows) => rows.TryGet(default, out var head) ? CatalogHead.Read(head.Value) : new CatalogHead();
 

@@ -65,8 +65,8 @@ internal sealed partial class GroupCatalog
 
     private static AnswerCode Moved(ref ByteReader r, Rows rows)
     {
-        int partition = r.Int32(),
-            move = r.Int32();
+        int partition = r.Int32();
+        int move = r.Int32();
         long index = r.Int64();
         var present = ClusterConfiguration.Decode(r.Sized());
         if (r.Failed || present is null)

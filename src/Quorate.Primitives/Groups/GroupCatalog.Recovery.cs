@@ -53,8 +53,8 @@ internal sealed partial class GroupCatalog
 
     private static AnswerCode RecoverCounters(ref ByteReader r, Rows rows, int leftOut, ByteWriter answer)
     {
-        uint highest = r.UInt32(),
-            epochs = r.UInt32();
+        uint highest = r.UInt32();
+        uint epochs = r.UInt32();
         if (r.Failed || leftOut < 0)
             return AnswerCode.Invalid; // the caller reports it
         foreach (var group in CatalogRows.All(rows))

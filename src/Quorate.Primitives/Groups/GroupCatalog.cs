@@ -61,8 +61,8 @@ internal sealed partial class GroupCatalog(IViewRules? views = null) : IPrimitiv
         var arguments = r;
         if (GroupRow.ReadCreate(ref r) is not { } wanted)
             return AnswerCode.Invalid; // the caller reports it
-        string name = wanted.Name,
-            protocol = wanted.Protocol;
+        string name = wanted.Name;
+        string protocol = wanted.Protocol;
         var head = CatalogRows.Head(rows);
         string? invalid = ValidateGroup(name, protocol, wanted.PartitionCount, wanted.Replicas, rows.Level);
         if ((invalid ?? ValidateStorage(wanted.Storage)) is { } refusal)
@@ -238,8 +238,8 @@ internal sealed partial class GroupCatalog(IViewRules? views = null) : IPrimitiv
         if (!isForced)
             throw new FunctionException($"\"{group.Name}\" was not deleted by force: its members must end it");
         // Its epochs are no longer reported, and replicas that are cut off may still start new ones.
-        uint recorded = CatalogRows.HighestEpoch(rows, group.Name),
-            reserved = group.Partitions.Max(group.LastEpochOf);
+        uint recorded = CatalogRows.HighestEpoch(rows, group.Name);
+        uint reserved = group.Partitions.Max(group.LastEpochOf);
         if (rows.Level < Since.SingleEpochJump || recorded < reserved + UnknownEpochs) // one jump covers all partitions of the group
             CatalogRows.PutEpoch(rows, group.Name, Math.Min(Math.Max(recorded, reserved) + UnknownEpochs, MaxEpoch));
         Change(rows, group, CatalogRows.PartitionOf(group, partition).Abandoned);

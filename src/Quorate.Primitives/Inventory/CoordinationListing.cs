@@ -169,7 +169,8 @@ internal sealed class CoordinationListing(RowStore store, CoordinationQuery quer
 
     private static QueueRecord DescribeQueue(Rows rows)
     {
-        var (items, dead) = (QueueItems.HeadOf(QueuePart.Items, rows), QueueItems.HeadOf(QueuePart.DeadLetters, rows));
+        var items = QueueItems.HeadOf(QueuePart.Items, rows);
+        var dead = QueueItems.HeadOf(QueuePart.DeadLetters, rows);
         return new(rows.Kind, Encoding.UTF8.GetString(rows.Name), items.Items, items.Ready, items.Waiting, dead.Items);
     }
 

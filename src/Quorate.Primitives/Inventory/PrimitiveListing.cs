@@ -41,9 +41,9 @@ internal sealed class PrimitiveListing(RowTable table, RowStore? store)
             return;
         }
         answer.Byte((byte)AnswerCode.Done);
-        int start = answer.Length,
-            count = 0,
-            left = query.Max;
+        int start = answer.Length;
+        int count = 0;
+        int left = query.Max;
         long visitedLimit = Sizes.VisitedRows + MaxVisitedRows;
         ReadOnlySpan<byte> next = default;
         answer.Int32(0);
@@ -90,7 +90,8 @@ internal sealed class PrimitiveListing(RowTable table, RowStore? store)
     /// <summary>Appends a primitive, unless it is a cleared list whose rows are still being removed.</summary>
     private bool TryDescribe(ReadOnlySpan<byte> scope, ByteWriter answer)
     {
-        var (kind, size) = ((PrimitiveKind)scope[0], Sizes.Of(scope));
+        var kind = (PrimitiveKind)scope[0];
+        var size = Sizes.Of(scope);
         long entries = store is null ? size.Rows : CountEntries(store.RowsOf(kind, scope[1..^1]), size.Rows);
         if (kind == PrimitiveKind.List && entries == 0)
             return false;

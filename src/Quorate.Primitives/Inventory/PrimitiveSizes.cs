@@ -39,10 +39,13 @@ internal sealed class PrimitiveSizes(RowTable table)
     {
         if (RecordOf(scope) is not 0 and var record)
             return Read(record);
-        long rows = 0,
-            bytes = 0;
+        long rows = 0;
+        long bytes = 0;
         for (var at = table.Seek(scope); table.At(at) is not 0 and var row && table.Key(row).StartsWith(scope); at = table.Next(at))
-            (rows, bytes) = (rows + 1, bytes + table[row].KeyLength + table[row].ValueLength);
+        {
+            rows = rows + 1;
+            bytes = bytes + table[row].KeyLength + table[row].ValueLength;
+        }
         VisitedRows += rows;
         return new(rows, bytes);
     }
@@ -66,7 +69,13 @@ internal sealed class PrimitiveSizes(RowTable table)
     /// <summary>Runs one step of releasing the memory of removed records. Returns false if there was nothing to do.</summary>
     public bool Compact() => Compact(_large) || Compact(Contended);
 
-    public void Clear() => (_large, Contended, LocksHeld, LockWaiters) = (null, null, 0, 0);
+    public void Clear()
+    {
+        _large = null;
+        Contended = null;
+        LocksHeld = 0;
+        LockWaiters = 0;
+    }
 
     private static bool Compact(RowTable? records) => records is not null && (records.Compact() || records.Shrink());
 
@@ -74,7 +83,8 @@ internal sealed class PrimitiveSizes(RowTable table)
     {
         if (key is [>= (byte)PrimitiveKind.Lock and <= (byte)PrimitiveKind.Semaphore, .., 0] && RowKeys.ScopeOf(key).Length == key.Length)
         {
-            var (old, head) = (WaitQueueHead.Read(before), WaitQueueHead.Read(after));
+            var old = WaitQueueHead.Read(before);
+            var head = WaitQueueHead.Read(after);
             LocksHeld += Math.Sign(head.Holders) - Math.Sign(old.Holders);
             LockWaiters += head.Waiting - old.Waiting;
             if (old.Waiting == 0 && head.Waiting != 0)

@@ -21,9 +21,9 @@ internal struct ListHead
     /// <summary>The highest id that a node or an item has had.</summary>
     public long LastId;
 
-    /// <summary>The id of the root, and the number of levels of nodes. At height 0, the root is the only item.</summary>
-    public long Root,
-        Height;
+    // The id of the root, and the number of levels of nodes. At height 0, the root is the only item.
+    public long Root;
+    public long Height;
 
     public static ListHead Of(Rows rows)
     {

@@ -111,8 +111,8 @@ internal sealed class ListPrimitive : IPrimitive
     private static void ReadPage(in ListTree list, long index, int max, Rows rows, ByteWriter answer)
     {
         answer.Int64(list.Head.Revision);
-        int start = answer.Length,
-            count = 0;
+        int start = answer.Length;
+        int count = 0;
         answer.Int32(0);
         for (; count < Math.Min(max, MaxPageItems) && Has(list, index + count); count++)
         {

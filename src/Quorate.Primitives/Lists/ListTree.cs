@@ -8,8 +8,8 @@ namespace Quorate.Primitives.Lists;
 /// </summary>
 internal struct ListTree(ListHead head, Rows rows)
 {
-    private const int MaxChildren = 32,
-        ChildBytes = 16;
+    private const int MaxChildren = 32;
+    private const int ChildBytes = 16;
 
     public ListHead Head = head;
 
@@ -30,7 +30,8 @@ internal struct ListTree(ListHead head, Rows rows)
             root = WriteNode(++Head.LastId, [root, sibling]);
             Head.Height++;
         }
-        (Head.Root, Head.Count) = (root.Id, root.Count);
+        Head.Root = root.Id;
+        Head.Count = root.Count;
     }
 
     public void Remove(long index)
@@ -59,8 +60,8 @@ internal struct ListTree(ListHead head, Rows rows)
         if (height == 0)
             return index == 0 ? (item, tree) : (tree, item);
         Span<Child> children = stackalloc Child[MaxChildren + 1];
-        int count = ReadNode(tree.Id, children),
-            at = Locate(children[..count], ref index);
+        int count = ReadNode(tree.Id, children);
+        int at = Locate(children[..count], ref index);
         (children[at], var sibling) = Insert(children[at], height - 1, index, item);
         if (sibling != default)
         {
@@ -78,8 +79,8 @@ internal struct ListTree(ListHead head, Rows rows)
         if (height > 0)
         {
             Span<Child> children = stackalloc Child[MaxChildren];
-            int count = ReadNode(tree.Id, children),
-                at = Locate(children[..count], ref index);
+            int count = ReadNode(tree.Id, children);
+            int at = Locate(children[..count], ref index);
             Remove(children[at], height - 1, index);
             if (children[at].Count > 1)
                 children[at] = children[at] with { Count = children[at].Count - 1 };

@@ -12,8 +12,8 @@ internal sealed partial class WaitQueue
 
     private static AnswerCode Candidates(Rows rows, ByteWriter answer)
     {
-        int at = answer.Length,
-            count = 0;
+        int at = answer.Length;
+        int count = 0;
         answer.Int32(0);
         TryReadHead(rows, out var head);
         if (TryFindLeader(rows, out var leader))

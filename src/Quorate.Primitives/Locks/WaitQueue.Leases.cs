@@ -12,9 +12,9 @@ internal sealed partial class WaitQueue
 
     private static AnswerCode Lease(ref ByteReader r, Rows rows)
     {
-        long number = r.Int64(),
-            token = r.Int64(),
-            millis = LeaseOf(ref r);
+        long number = r.Int64();
+        long token = r.Int64();
+        long millis = LeaseOf(ref r);
         Span<byte> key = stackalloc byte[WaitQueueKeys.EntryBytes];
         WaitQueueKeys.WriteEntry(key, rows.Session, number);
         if (!rows.TryGet(key, out var row) || token == 0 || Decode(row.Value).Token != token || IsRevoked(row))
@@ -27,8 +27,8 @@ internal sealed partial class WaitQueue
 
     private static AnswerCode Renew(ref ByteReader r, Rows rows)
     {
-        long token = r.Int64(),
-            millis = LeaseOf(ref r);
+        long token = r.Int64();
+        long millis = LeaseOf(ref r);
         if (!TryFindLeased(token, rows, out var key, out var row) || IsRevoked(row))
             return AnswerCode.No;
         rows.SetTtl(key, millis);

@@ -59,10 +59,10 @@ internal sealed partial class WaitQueue(PrimitiveKind kind) : IPrimitive
 
     private AnswerCode Join(ref ByteReader r, Rows rows, ByteWriter answer)
     {
-        int permits = r.Int32(),
-            capacity = r.Int32();
-        bool shared = r.Bool(),
-            waits = r.Bool();
+        int permits = r.Int32();
+        int capacity = r.Int32();
+        bool shared = r.Bool();
+        bool waits = r.Bool();
         var who = r.Sized();
         if (Validate(permits, capacity, shared, who) is { } refusal)
             return answer.Refuse(refusal);
@@ -78,8 +78,8 @@ internal sealed partial class WaitQueue(PrimitiveKind kind) : IPrimitive
             WriteHead(before, head, rows);
             return AnswerCode.No;
         }
-        Span<byte> key = stackalloc byte[WaitQueueKeys.EntryBytes],
-            place = stackalloc byte[WaitQueueKeys.PositionBytes];
+        Span<byte> key = stackalloc byte[WaitQueueKeys.EntryBytes];
+        Span<byte> place = stackalloc byte[WaitQueueKeys.PositionBytes];
         WaitQueueKeys.WriteEntry(key, rows.Session, rows.Number);
         WaitQueueKeys.WritePosition(place, rows.Version);
         var entry = new WaiterEntry
@@ -136,8 +136,8 @@ internal sealed partial class WaitQueue(PrimitiveKind kind) : IPrimitive
         if (entry.Shared)
             return AnswerCode.Done;
         var before = head;
-        long writer = WeightOf(entry.Permits, shared: false),
-            reader = WeightOf(entry.Permits, shared: true);
+        long writer = WeightOf(entry.Permits, shared: false);
+        long reader = WeightOf(entry.Permits, shared: true);
         Mutants.Swap(Mutant.LineFreeWhileSharing, ref reader, 0);
         Mutants.Swap(Mutant.LineSharedForOneOnly, ref reader, writer);
         head.Held += reader - writer;
@@ -150,8 +150,8 @@ internal sealed partial class WaitQueue(PrimitiveKind kind) : IPrimitive
 
     private static AnswerCode Holders(Rows rows, ByteWriter answer)
     {
-        int at = answer.Length,
-            count = 0;
+        int at = answer.Length;
+        int count = 0;
         answer.Int32(0);
         if (!TryReadHead(rows, out var head))
             return AnswerCode.Done;

@@ -17,9 +17,9 @@ internal record struct WaitQueueHead
     /// <summary>The total weight of the holders. It never exceeds the capacity at the time of the last grant.</summary>
     public long Held;
 
-    /// <summary>The number of holders and of waiters.</summary>
-    public long Holders,
-        Waiting;
+    // The number of holders and of waiters.
+    public long Holders;
+    public long Waiting;
 
     /// <summary>The version that separates holders, which arrived earlier, from waiters.</summary>
     public long FirstWaiting;
@@ -67,8 +67,8 @@ internal static class WaitQueueKeys
 {
     public const int EntryBytes = 1 + 8 + 8;
     public const int PositionBytes = 1 + 8;
-    private const byte Entry = 1,
-        Position = 2;
+    private const byte Entry = 1;
+    private const byte Position = 2;
 
     /// <summary>The key of position 0, which precedes all arrivals. Only a <see cref="Wire.EntryFlags.Promoted"/> leader has it.</summary>
     public static ReadOnlySpan<byte> FirstPosition => [Position, 0, 0, 0, 0, 0, 0, 0, 0];

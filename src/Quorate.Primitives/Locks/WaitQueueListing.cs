@@ -18,9 +18,9 @@ internal static class WaitQueueListing
     {
         byte[] first = new byte[WaitQueueKeys.PositionBytes];
         WaitQueueKeys.WritePosition(first, Math.Max(from, 0));
-        int start = answer.Length,
-            count = 0,
-            visited = 0;
+        int start = answer.Length;
+        int count = 0;
+        int visited = 0;
         long next = 0;
         answer.Int32(0);
         for (var scan = rows.Scan(first); scan.TryNext(out var place); visited++)

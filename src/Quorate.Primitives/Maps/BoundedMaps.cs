@@ -49,8 +49,8 @@ internal sealed class BoundedMaps(Rows own)
     /// <summary>Samples the entries after the cursor, wrapping around once. Returns false if there is none but the kept one.</summary>
     private static bool TryChoose(Rows map, scoped ReadOnlySpan<byte> kept, scoped ref ReadOnlySpan<byte> cursor, out Row victim)
     {
-        Row oldest = default,
-            idlest = default;
+        Row oldest = default;
+        Row idlest = default;
         var start = cursor;
         int count = 0;
         for (int pass = 0; pass < 2; pass++)

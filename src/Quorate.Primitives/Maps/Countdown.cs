@@ -19,13 +19,14 @@ internal sealed class Countdown(KeyedData data) : IPrimitive
         if (count < 0)
             return answer.Refuse("a countdown begins at 0 or more");
         var before = rows.TryGet(default, out var row) ? CountdownRow.Read(row.Value) : new(count, 0);
-        bool isSignal = (CountdownOperation)operation == CountdownOperation.Signal,
-            isOver = before.Left == 0;
+        bool isSignal = (CountdownOperation)operation == CountdownOperation.Signal;
+        bool isOver = before.Left == 0;
         Mutants.Swap(Mutant.CountdownPassesZero, ref isOver, false);
-        long left = !isSignal ? count
+        long left =
+            !isSignal ? count
             : isOver ? 0
-            : before.Left - 1,
-            zeroAt = left == 0 && before.Left > 0 ? rows.Version : before.ZeroAt;
+            : before.Left - 1;
+        long zeroAt = left == 0 && before.Left > 0 ? rows.Version : before.ZeroAt;
         Mutants.Swap(Mutant.CountdownForgetsZero, ref zeroAt, 0);
         Span<byte> value = stackalloc byte[CountdownRow.Bytes];
         new CountdownRow(left, zeroAt).Write(value);

@@ -51,8 +51,8 @@ internal sealed class KeyFamilies(Rows own)
     /// <summary>Answers <see cref="DataOperation.Family"/>.</summary>
     public void Describe(Rows map, ByteWriter answer)
     {
-        bool hasEntries = TryGetFirstKey(map, map.Name, out var first),
-            isText = Utf8.IsValid(first);
+        bool hasEntries = TryGetFirstKey(map, map.Name, out var first);
+        bool isText = Utf8.IsValid(first);
         answer.Int64(hasEntries ? RecordOf(map).Code : 0);
         answer.Bool(isText);
     }

@@ -41,13 +41,13 @@ internal sealed partial class KeyedData
 
     private static AnswerCode ReadPage(ref ByteReader r, Rows rows, ByteWriter answer)
     {
-        ReadOnlySpan<byte> first = r.Sized(),
-            until = r.Sized();
-        bool backwards = r.Bool(),
-            values = r.Bool();
-        int max = r.Int32(),
-            start = answer.Length,
-            count = 0;
+        ReadOnlySpan<byte> first = r.Sized();
+        ReadOnlySpan<byte> until = r.Sized();
+        bool backwards = r.Bool();
+        bool values = r.Bool();
+        int max = r.Int32();
+        int start = answer.Length;
+        int count = 0;
         bool isLimited = r.Remaining == sizeof(int);
         int maxBytes = Math.Min(isLimited ? r.Int32() : int.MaxValue, rows.StoreLimits.PageBytes);
         if (max < 1)
@@ -87,9 +87,9 @@ internal sealed partial class KeyedData
         if (!query.IsValid)
             return answer.Refuse("A limit of the search, or the length of its text, is out of range.");
         families.Describe(rows, answer);
-        int start = answer.Length,
-            count = 0,
-            work = 0;
+        int start = answer.Length;
+        int count = 0;
+        int work = 0;
         answer.Int32(0);
         ReadOnlySpan<byte> next = default;
         var scan = rows.Scan(query.First);

@@ -79,8 +79,8 @@ internal sealed partial class KeyedData : IPrimitive
     {
         int count = r.Int32();
         var change = DataChange.Read(ref r);
-        long limit = r.Int64(),
-            size = BoundedMaps.SizeOf(rows, change.Key, change.Value);
+        long limit = r.Int64();
+        long size = BoundedMaps.SizeOf(rows, change.Key, change.Value);
         if (count != 1 || change is not { Action: DataAction.Set, Condition: DataCondition.Always } || limit < 0)
             return answer.Refuse("A write with a size limit sets one entry without a condition, and its limit is not negative.");
         if (size > limit)
@@ -176,8 +176,8 @@ internal sealed partial class KeyedData : IPrimitive
             number = BinaryPrimitives.ReadInt64LittleEndian(row.Value);
         }
         number = Math.Max(number, rows.IdFloor.For(rows));
-        long more = BinaryPrimitives.ReadInt64LittleEndian(change.Value),
-            sum = unchecked(number + more);
+        long more = BinaryPrimitives.ReadInt64LittleEndian(change.Value);
+        long sum = unchecked(number + more);
         if (((number ^ sum) & (more ^ sum)) < 0)
             return $"{number} and {more} come to more than a number of 8 bytes holds";
         number = sum;

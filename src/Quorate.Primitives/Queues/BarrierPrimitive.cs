@@ -12,12 +12,12 @@ internal sealed class BarrierPrimitive : IPrimitive
     /// <summary>The maximum number of participants. One transaction releases a whole phase, so none can leave partway through.</summary>
     private const int MaxParticipants = 1_000;
 
-    private const byte Head = 1,
-        Arrival = 2,
-        Position = 3;
-    private const int HeadBytes = sizeof(long) + sizeof(int),
-        ArrivalBytes = 1 + 8 + 8,
-        PositionBytes = 1 + 8;
+    private const byte Head = 1;
+    private const byte Arrival = 2;
+    private const byte Position = 3;
+    private const int HeadBytes = sizeof(long) + sizeof(int);
+    private const int ArrivalBytes = 1 + 8 + 8;
+    private const int PositionBytes = 1 + 8;
 
     public AnswerCode Command(byte operation, ref ByteReader arguments, Rows rows, ByteWriter answer) =>
         (BarrierOperation)operation switch
@@ -48,9 +48,9 @@ internal sealed class BarrierPrimitive : IPrimitive
     {
         if (participants is < 1 or > MaxParticipants)
             return answer.Refuse($"a barrier has 1 to {MaxParticipants} participants");
-        Span<byte> key = stackalloc byte[ArrivalBytes],
-            place = stackalloc byte[PositionBytes],
-            phase = stackalloc byte[sizeof(long)];
+        Span<byte> key = stackalloc byte[ArrivalBytes];
+        Span<byte> place = stackalloc byte[PositionBytes];
+        Span<byte> phase = stackalloc byte[sizeof(long)];
         RowKeys.Tagged(key, Arrival, rows.Session, rows.Number);
         RowKeys.Tagged(place, Position, rows.Version);
         phase.Clear();
@@ -99,8 +99,8 @@ internal sealed class BarrierPrimitive : IPrimitive
         Mutants.Swap(Mutant.BarrierCountsWhoLeft, ref isComplete, waiting > 0);
         if (!isComplete)
             return;
-        Span<byte> place = stackalloc byte[PositionBytes],
-            phase = stackalloc byte[sizeof(long)];
+        Span<byte> place = stackalloc byte[PositionBytes];
+        Span<byte> phase = stackalloc byte[sizeof(long)];
         RowKeys.Tagged(place, Position, 0);
         BinaryPrimitives.WriteInt64LittleEndian(phase, rows.Version);
         bool found = rows.TryGetFrom(place, out var next);

@@ -121,8 +121,12 @@ internal static class QueueItems
     public static bool TryFind(long id, long token, Rows rows, out QueuePart part, out ItemState state)
     {
         part = QueuePart.Items;
-        if (!TryGetState(part, id, rows, out state) && !TryGetState(part = QueuePart.DeadLetters, id, rows, out state))
-            return false;
+        if (!TryGetState(part, id, rows, out state))
+        {
+            part = QueuePart.DeadLetters;
+            if (!TryGetState(part, id, rows, out state))
+                return false;
+        }
         bool isIts = token > 0 && state.Token == token;
         Mutants.Swap(Mutant.QueueCompletedByAnybody, ref isIts, true);
         return isIts;
@@ -149,8 +153,8 @@ internal static class QueueItems
 
     public static void SetState(QueuePart part, long id, in ItemState state, Rows rows)
     {
-        Span<byte> key = stackalloc byte[QueueKeys.NumberedBytes],
-            value = stackalloc byte[ItemState.Bytes];
+        Span<byte> key = stackalloc byte[QueueKeys.NumberedBytes];
+        Span<byte> value = stackalloc byte[ItemState.Bytes];
         QueueKeys.Write(key, QueueRow.State, part, id);
         state.Write(value);
         rows.SetValue(key, value);
@@ -167,8 +171,8 @@ internal static class QueueItems
     {
         if (head == HeadOf(part, rows))
             return;
-        Span<byte> key = stackalloc byte[QueueKeys.HeadBytes],
-            value = stackalloc byte[QueueHead.Bytes];
+        Span<byte> key = stackalloc byte[QueueKeys.HeadBytes];
+        Span<byte> value = stackalloc byte[QueueHead.Bytes];
         QueueKeys.WriteHead(key, part);
         head.Write(value);
         if (head.IsEmpty)

@@ -12,8 +12,8 @@ internal static class QueueListing
     {
         if (part == QueuePart.Items)
             rows.ThrowIfAdding();
-        int start = answer.Length,
-            count = 0;
+        int start = answer.Length;
+        int count = 0;
         answer.Int32(0);
         long id = FindFrom(part, Math.Max(from, 0), rows);
         for (; id != None && count < MaxItems; id = FindFrom(part, id + 1, rows), count++)
@@ -40,8 +40,8 @@ internal static class QueueListing
 
     public static ListedItem Describe(QueuePart part, long id, Rows rows)
     {
-        Span<byte> key = stackalloc byte[QueueKeys.ValueBytes],
-            taker = stackalloc byte[QueueKeys.TakerBytes];
+        Span<byte> key = stackalloc byte[QueueKeys.ValueBytes];
+        Span<byte> taker = stackalloc byte[QueueKeys.TakerBytes];
         QueueItems.TryGetState(part, id, rows, out var state);
         QueueKeys.WriteTaker(taker, state.Session, state.Number);
         var status =

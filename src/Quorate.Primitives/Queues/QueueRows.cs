@@ -11,18 +11,16 @@ internal record struct QueueHead
 {
     public const int Bytes = 40;
 
-    /// <summary>
-    /// The number of uncompleted items, and of those available now. In the part for waiting producers: 0, and the queue's capacity.
-    /// </summary>
-    public long Items,
-        Ready;
+    // The number of uncompleted items, and of those available now. In the part for waiting producers: 0, and the queue's capacity.
+    public long Items;
+    public long Ready;
 
     /// <summary>The number of waiting consumers.</summary>
     public long Waiting;
 
-    /// <summary>Lower bounds for the id of an available item, and for the arrival version of a waiting consumer.</summary>
-    public long FirstReady,
-        FirstWaiting;
+    // Lower bounds for the id of an available item, and for the arrival version of a waiting consumer.
+    public long FirstReady;
+    public long FirstWaiting;
 
     public readonly bool IsEmpty => Items == 0 && Waiting == 0;
 
@@ -100,12 +98,16 @@ internal enum QueueRow : byte
 /// <summary>Encodes the keys within a queue. Numbers are big-endian, so keys sort in numeric order.</summary>
 internal static class QueueKeys
 {
-    public const int HeadBytes = 2,
-        ValueBytes = 1 + 8,
-        NumberedBytes = 2 + 8,
-        TakerBytes = 1 + 8 + 8;
+    public const int HeadBytes = 2;
+    public const int ValueBytes = 1 + 8;
+    public const int NumberedBytes = 2 + 8;
+    public const int TakerBytes = 1 + 8 + 8;
 
-    public static void WriteHead(Span<byte> into, QueuePart part) => (into[0], into[1]) = ((byte)QueueRow.Head, (byte)part);
+    public static void WriteHead(Span<byte> into, QueuePart part)
+    {
+        into[0] = (byte)QueueRow.Head;
+        into[1] = (byte)part;
+    }
 
     public static void WriteTaker(Span<byte> into, long session, long number) =>
         RowKeys.Tagged(into, (byte)QueueRow.Taker, session, number);
@@ -119,7 +121,8 @@ internal static class QueueKeys
 
     public static void Write(Span<byte> into, QueueRow row, QueuePart part, long number)
     {
-        (into[0], into[1]) = ((byte)row, (byte)part);
+        into[0] = (byte)row;
+        into[1] = (byte)part;
         BinaryPrimitives.WriteInt64BigEndian(into[2..], number);
     }
 

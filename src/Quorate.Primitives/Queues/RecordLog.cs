@@ -36,8 +36,8 @@ internal sealed class RecordLog(KeyedData data, bool keepsAll) : IPrimitive
     private long Append(ReadOnlySpan<byte> value, Rows rows)
     {
         long position = NextPosition(LastPositionKey, rows);
-        Span<byte> key = stackalloc byte[1 + NumberBytes],
-            number = stackalloc byte[NumberBytes];
+        Span<byte> key = stackalloc byte[1 + NumberBytes];
+        Span<byte> number = stackalloc byte[NumberBytes];
         key[0] = 1;
         BinaryPrimitives.WriteInt64BigEndian(key[1..], position);
         BinaryPrimitives.WriteInt64LittleEndian(number, position);

@@ -11,8 +11,8 @@ internal sealed partial class WorkQueue
 
     private AnswerCode Dequeue(long number, long token, Rows rows, ByteWriter answer)
     {
-        Span<byte> taker = stackalloc byte[QueueKeys.TakerBytes],
-            key = stackalloc byte[QueueKeys.ValueBytes];
+        Span<byte> taker = stackalloc byte[QueueKeys.TakerBytes];
+        Span<byte> key = stackalloc byte[QueueKeys.ValueBytes];
         QueueKeys.WriteTaker(taker, rows.Session, number);
         if (token == 0 || !rows.TryGet(taker, out var row))
             return AnswerCode.No;

@@ -134,9 +134,10 @@ internal sealed partial class WorkQueue
             return;
         }
         if (!hasFailed)
+        {
             SetState(part, taken.Id, state with { Attempts = state.Attempts - 1 }, rows);
-        if (!hasFailed)
             delayMillis = 0;
+        }
         else if (delayMillis < 0)
             delayMillis = BackoffBefore(state.Attempts + 1, taken.Terms.RetryMillis);
         if (delayMillis > 0 && QueueOrder.IsKept(rows))

@@ -224,9 +224,9 @@ internal sealed partial class WorkQueue : IPrimitive
 
     private AnswerCode Retry(ref ByteReader r, Rows rows, ByteWriter answer)
     {
-        long id = r.Int64(),
-            token = r.Int64(),
-            delay = r.Int64();
+        long id = r.Int64();
+        long token = r.Int64();
+        long delay = r.Int64();
         if (delay is < 0 or > MaxMillis)
             return answer.Refuse($"a delay has 0 to {MaxMillis} milliseconds");
         Span<byte> key = stackalloc byte[QueueKeys.TakerBytes];
@@ -243,8 +243,8 @@ internal sealed partial class WorkQueue : IPrimitive
 
     private static AnswerCode Report(ref ByteReader r, Rows rows, ByteWriter answer)
     {
-        long id = r.Int64(),
-            token = r.Int64();
+        long id = r.Int64();
+        long token = r.Int64();
         var error = r.Sized();
         if (error.Length > QueueLimits.MaxErrorBytes)
             return answer.Refuse($"An error may have at most {QueueLimits.MaxErrorBytes} bytes.");

@@ -16,10 +16,10 @@ internal sealed class RegisterTable
     private readonly PayloadChunks _chunks = new();
     private readonly ByteWriter _early = new(256);
     private Row[] _rows = new Row[64];
-    private int _used,
-        _live,
-        _next,
-        _end;
+    private int _used;
+    private int _live;
+    private int _next;
+    private int _end;
     private uint _snapshot;
     private bool _frozen;
 

@@ -68,8 +68,8 @@ internal sealed class AnswerIndex
             return 0;
         if ((ulong)all[^1].Number < (ulong)number)
             return all.Length;
-        int low = 1,
-            high = all.Length - 1;
+        int low = 1;
+        int high = all.Length - 1;
         while (low < high)
         {
             int middle = low + high >> 1;
@@ -85,8 +85,8 @@ internal sealed class AnswerIndex
     private sealed class SessionAnswers
     {
         private KeptAnswer[] _items = [];
-        private int _first,
-            _count;
+        private int _first;
+        private int _count;
 
         public Span<KeptAnswer> All => _items.AsSpan(_first, _count);
 
@@ -124,7 +124,8 @@ internal sealed class AnswerIndex
         private void MoveTo(KeptAnswer[] items)
         {
             All.CopyTo(items);
-            (_items, _first) = (items, 0);
+            _items = items;
+            _first = 0;
         }
     }
 }

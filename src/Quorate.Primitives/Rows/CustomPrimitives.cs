@@ -41,7 +41,10 @@ internal sealed class CustomPrimitives(IReadOnlyDictionary<string, CustomFunctio
 
         // A small request can write megabytes, so the requests that were admitted together with this one may have filled the memory.
         if (growth is null && rows.Level >= Since.CustomGrowthChecks && rows.MemoryRefusal?.Invoke() is { } full)
-            (growth, refusal) = (new(), full);
+        {
+            growth = new();
+            refusal = full;
+        }
         byte[] response = Run(kind, function, request, rows, growth);
         rows.Spend(0); // the function may have caught the exception for exceeding its budget
         growth?.AddResponse(response.Length);

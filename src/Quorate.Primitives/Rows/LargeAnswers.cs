@@ -60,7 +60,8 @@ internal sealed class LargeAnswers
         if (_bytes >= InFlightBytes)
             return false;
         _inFlight.Enqueue((sequence, bytes));
-        (_bytes, _hasCounted) = (_bytes + bytes, true);
+        _bytes = _bytes + bytes;
+        _hasCounted = true;
         return true;
     }
 

@@ -10,12 +10,15 @@ internal static class OfflineRows
     /// <summary>Adds up the entries and bytes of all primitives, as a listing shows them.</summary>
     public static (long Entries, long Bytes) Measure(RowStore store)
     {
-        var (rows, entries, bytes) = (store.Stored, 0L, 0L);
+        var rows = store.Stored;
+        var entries = 0L;
+        var bytes = 0L;
         for (byte[] from = [(byte)PrimitiveKind.Lock]; rows.At(rows.Seek(from)) is not 0 and var row; )
         {
             var scope = RowKeys.ScopeOf(rows.Key(row));
             from = [.. scope[..^1], 1]; // the lowest key after all of its rows
-            var (kind, size) = ((PrimitiveKind)scope[0], rows.Sizes!.Of(scope));
+            var kind = (PrimitiveKind)scope[0];
+            var size = rows.Sizes!.Of(scope);
             if (!PrimitiveListing.Lists(kind))
                 continue;
             entries += PrimitiveListing.CountEntries(store.RowsOf(kind, scope[1..^1]), size.Rows);
@@ -27,7 +30,8 @@ internal static class OfflineRows
     /// <summary>Gives each leased lock its full time again, because its holder may have renewed it after the backup.</summary>
     public static void RestartLeases(RowStore store)
     {
-        var (rows, leases) = (store.Stored, new List<int>());
+        var rows = store.Stored;
+        var leases = new List<int>();
         for (var at = rows.FirstExpiring; rows.AtExpiring(at) is not 0 and var row; at = rows.NextExpiring(at))
             if ((PrimitiveKind)rows.Key(row)[0] is >= PrimitiveKind.Lock and <= PrimitiveKind.Election)
                 leases.Add(row);

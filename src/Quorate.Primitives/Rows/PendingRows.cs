@@ -21,11 +21,11 @@ internal sealed class PendingRows(RowTable applied)
     private readonly Queue<(long Sequence, long Session)> _ends = new();
     private Touched[] _touched = new Touched[16];
     private (uint Piece, int Length)[] _aside = new (uint, int)[16];
-    private int _touchedCount,
-        _asideCount,
-        _oldest,
-        _newest,
-        _unordered;
+    private int _touchedCount;
+    private int _asideCount;
+    private int _oldest;
+    private int _newest;
+    private int _unordered;
 
     /// <summary>
     /// The bookkeeping for a row: its last change, its neighbors in that order, and its 1-based index among the current request's changes.
@@ -33,9 +33,9 @@ internal sealed class PendingRows(RowTable applied)
     private struct Side
     {
         public long Sequence;
-        public int Older,
-            Newer,
-            Touched;
+        public int Older;
+        public int Newer;
+        public int Touched;
         public bool IsOrdered;
     }
 
@@ -43,8 +43,8 @@ internal sealed class PendingRows(RowTable applied)
     private struct Touched
     {
         public int Row;
-        public bool IsNew,
-            Existed;
+        public bool IsNew;
+        public bool Existed;
         public RowChanges What;
         public StoredRow Before;
     }
@@ -127,8 +127,8 @@ internal sealed class PendingRows(RowTable applied)
     /// <summary>Keeps a row beyond the end of its session. Apply does the same independently, so nothing is logged.</summary>
     public void Disown(ReadOnlySpan<byte> key, long session)
     {
-        int above = _rows.Find(key),
-            below = above == 0 ? applied.Find(key) : 0;
+        int above = _rows.Find(key);
+        int below = above == 0 ? applied.Find(key) : 0;
         if (above == 0 && below == 0)
             return;
         ref var last = ref above != 0 ? ref _rows[above] : ref applied[below];
@@ -248,8 +248,8 @@ internal sealed class PendingRows(RowTable applied)
     {
         if (_unordered == MaxUnordered)
             InKeyOrder();
-        int below = applied.Find(key),
-            row = _rows.Add(key, default, 0, isOrdered: false);
+        int below = applied.Find(key);
+        int row = _rows.Add(key, default, 0, isOrdered: false);
         _unordered++;
         _sides.Cover(row);
         _sides[row] = default;
@@ -259,7 +259,12 @@ internal sealed class PendingRows(RowTable applied)
         else
         {
             ref var a = ref applied[below];
-            (r.Owner, r.Version, r.Created, r.Flags, r.ExpiresAt, r.Ttl) = (a.Owner, a.Version, a.Created, a.Flags, a.ExpiresAt, a.Ttl);
+            r.Owner = a.Owner;
+            r.Version = a.Version;
+            r.Created = a.Created;
+            r.Flags = a.Flags;
+            r.ExpiresAt = a.ExpiresAt;
+            r.Ttl = a.Ttl;
         }
         Queue(row);
         _sides[row].Sequence = long.MaxValue;
@@ -278,7 +283,9 @@ internal sealed class PendingRows(RowTable applied)
         }
         SetAside(r.Value, r.ValueLength);
         _rows.SetValueAside(row, value);
-        (r.Owner, r.Flags, r.Version) = (owner, RowFlags.InUse | marks, version);
+        r.Owner = owner;
+        r.Flags = RowFlags.InUse | marks;
+        r.Version = version;
         touched.What |= what;
         RequestBytes += value.Length;
     }
@@ -287,8 +294,8 @@ internal sealed class PendingRows(RowTable applied)
     {
         ref var row = ref _rows[touched.Row];
         var what = touched.What;
-        bool isGone = (what & RowChanges.Deleted) != 0,
-            isNew = (what & RowChanges.New) != 0;
+        bool isGone = (what & RowChanges.Deleted) != 0;
+        bool isNew = (what & RowChanges.New) != 0;
         var end = isNew ? default : (touched.Before.ExpiresAt, touched.Before.Ttl);
         if (!isGone && (row.ExpiresAt, row.Ttl) != end)
             what |= RowChanges.Expiry;
@@ -341,7 +348,8 @@ internal sealed class PendingRows(RowTable applied)
     private void Queue(int row)
     {
         ref var side = ref _sides[row];
-        (side.Older, side.Newer) = (_newest, 0);
+        side.Older = _newest;
+        side.Newer = 0;
         if (_newest != 0)
             _sides[_newest].Newer = row;
         else
@@ -351,7 +359,8 @@ internal sealed class PendingRows(RowTable applied)
 
     private void Unqueue(int row)
     {
-        var (older, newer) = (_sides[row].Older, _sides[row].Newer);
+        var older = _sides[row].Older;
+        var newer = _sides[row].Newer;
         if (older != 0)
             _sides[older].Newer = newer;
         else

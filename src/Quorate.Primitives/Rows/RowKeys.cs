@@ -15,17 +15,17 @@ internal static class RowKeys
     /// <summary>Bytes of the longest key below <see cref="Locks"/>: a tag, and the kind, name, zero and key of the locked row.</summary>
     public const int MaxLockKeyBytes = 1 + 1 + PrimitiveRequest.MaxNameBytes + 1 + MaxKeyBytes;
 
-    private const byte Internal = 0,
-        Used = 0,
-        Due = 1,
-        Session = 2,
-        Fence = 3,
-        Time = 4,
-        Lock = 5,
-        Reservation = 9,
-        Recovery = 16,
-        Family = 17,
-        ItemId = 24;
+    private const byte Internal = 0;
+    private const byte Used = 0;
+    private const byte Due = 1;
+    private const byte Session = 2;
+    private const byte Fence = 3;
+    private const byte Time = 4;
+    private const byte Lock = 5;
+    private const byte Reservation = 9;
+    private const byte Recovery = 16;
+    private const byte Family = 17;
+    private const byte ItemId = 24;
 
     /// <summary>Marks the row store as used and is never deleted. Its value is empty, or one byte: the <see cref="RulesLevel"/>.</summary>
     public static ReadOnlySpan<byte> WasUsed => [Internal, Used];
@@ -47,8 +47,8 @@ internal static class RowKeys
     /// <summary>Gets the prefix of the rows that order contending transactions.</summary>
     public static ReadOnlySpan<byte> Reservations => [Internal, Reservation];
 
-    private const byte CounterMapFamily = 21,
-        BoundedMap = 48;
+    private const byte CounterMapFamily = 21;
+    private const byte BoundedMap = 48;
 
     /// <summary>Gets the prefix of the eviction records of maps with a size limit.</summary>
     public static ReadOnlySpan<byte> BoundedMaps => [Internal, BoundedMap];
@@ -134,7 +134,8 @@ internal static class RowKeys
 
     public static void WriteSession(Span<byte> into, long session)
     {
-        (into[0], into[1]) = (Internal, Session);
+        into[0] = Internal;
+        into[1] = Session;
         BinaryPrimitives.WriteInt64BigEndian(into[2..], session);
     }
 

@@ -11,14 +11,17 @@ internal ref struct RowScan
     private readonly RowTable? _pending;
     private readonly bool _backwards;
     private readonly ReadOnlySpan<byte> _locked;
-    private SortedRows<AllRows>.Cursor _a,
-        _p;
+    private SortedRows<AllRows>.Cursor _a;
+    private SortedRows<AllRows>.Cursor _p;
 
     /// <param name="pending">The pending rows, or null to see only applied rows.</param>
     /// <param name="key">The full key at which a forward scan begins. A backward scan begins just before it.</param>
     internal RowScan(Rows rows, RowTable applied, PendingRows? pending, ReadOnlySpan<byte> key, bool backwards)
     {
-        (_rows, _applied, _pending, _backwards) = (rows, applied, pending?.InKeyOrder(), backwards);
+        _rows = rows;
+        _applied = applied;
+        _pending = pending?.InKeyOrder();
+        _backwards = backwards;
         _a = applied.Seek(key);
         if (_pending is not null)
             _p = _pending.Seek(key);
@@ -42,8 +45,8 @@ internal ref struct RowScan
         while (true)
         {
             _rows.Spend(1);
-            int applied = _applied.At(_a),
-                pending = _pending?.At(_p) ?? 0;
+            int applied = _applied.At(_a);
+            int pending = _pending?.At(_p) ?? 0;
             if (applied == 0 && pending == 0)
                 return EndsAtLock(out row);
             int order =

@@ -19,14 +19,14 @@ internal sealed partial class RowStore
     {
         var r = new ByteReader(transaction);
         r.Byte();
-        long version = r.Int64(),
-            number = r.Int64(),
-            confirmed = r.Int64();
+        long version = r.Int64();
+        long number = r.Int64();
+        long confirmed = r.Int64();
         var answer = r.Sized();
         var scope = r.Sized();
-        bool counts = version == context.Zxid,
-            waits = version == PostponedVersion,
-            changes = !r.AtEnd;
+        bool counts = version == context.Zxid;
+        bool waits = version == PostponedVersion;
+        bool changes = !r.AtEnd;
         Mutants.Swap(Mutant.SpaceVersionUnchecked, ref counts, true);
         if (counts && !WasUsed)
             Insert(RowKeys.WasUsed, default, context.Zxid, context.Zxid, 0, RowFlags.None);
@@ -163,7 +163,8 @@ internal sealed partial class RowStore
         int row = _rows.Add(key, value, owner);
         CreatedDuringSnapshot(row);
         ref var r = ref _rows[row];
-        (r.Version, r.Created) = (version, created);
+        r.Version = version;
+        r.Created = created;
         r.Flags |= marks;
         if (end != default)
             _rows.SetExpiry(row, end);

@@ -30,8 +30,8 @@ internal sealed partial class RowStore
 
     private readonly Dictionary<long, (long Number, long Sequence)> _numbers = []; // of the sessions that have commands under way
     private readonly Queue<(long Sequence, long Session)> _numbered = new();
-    private readonly ByteWriter _answer = new(256),
-        _dueTaken = new(64);
+    private readonly ByteWriter _answer = new(256);
+    private readonly ByteWriter _dueTaken = new(64);
 
     public LargeAnswers LargeAnswers { get; } = new();
 

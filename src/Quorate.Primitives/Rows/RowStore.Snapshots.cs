@@ -65,9 +65,9 @@ internal sealed partial class RowStore : IEncodedRows
 
     // ---- Restoring
 
-    private bool _restoreBegun,
-        _restoreBad,
-        _restoredBuckets;
+    private bool _restoreBegun;
+    private bool _restoreBad;
+    private bool _restoredBuckets;
     private ulong _restoreDigest;
     private int _restoreCount;
 
@@ -113,9 +113,9 @@ internal sealed partial class RowStore : IEncodedRows
     {
         var key = r.Sized();
         var value = r.Sized();
-        long version = r.Int64(),
-            created = r.Int64(),
-            owner = r.Int64();
+        long version = r.Int64();
+        long created = r.Int64();
+        long owner = r.Int64();
         var marks = (RowFlags)r.Byte();
         var end = (marks & RowFlags.HasExpiry) != 0 ? new RowExpiry(r.Int64(), r.Int64()) : default;
         if (r.Failed || key.IsEmpty || key.Length > Limits.MaxEntryBytes)

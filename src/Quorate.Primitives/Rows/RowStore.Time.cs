@@ -13,8 +13,8 @@ namespace Quorate.Primitives;
 /// </summary>
 internal sealed partial class RowStore
 {
-    private const long WriteMillis = 30_000,
-        StepMillis = 1_000;
+    private const long WriteMillis = 30_000;
+    private const long StepMillis = 1_000;
 
     /// <summary>
     /// The largest step without a leader. A new time to live is extended by this much, because the logged value may be that old.
@@ -26,9 +26,9 @@ internal sealed partial class RowStore
 
     private const int EndedBytes = 16;
 
-    /// <summary>The layout of the running time row: the time, then each member's id and report since it was written.</summary>
-    private const int TimeBytes = 8,
-        TimeReportBytes = 1 + 8;
+    // The layout of the running time row: the time, then each member's id and report since it was written.
+    private const int TimeBytes = 8;
+    private const int TimeReportBytes = 1 + 8;
 
     private (long Running, long Clock) _seen; // the logged value, and the local clock at that time; the clock is 0 after a reset
     private (long Running, long Clock) _asked; // this member's last request
@@ -97,8 +97,8 @@ internal sealed partial class RowStore
     private const long LockedMillis = 50;
 
     private readonly ByteWriter _resumeKey = new(64);
-    private long _endsAgainAt,
-        _resumeEnds;
+    private long _endsAgainAt;
+    private long _resumeEnds;
 
     private bool IsTimeDue(long running) =>
         _timeTaken == 0
@@ -130,8 +130,8 @@ internal sealed partial class RowStore
     private void PrepareTime(in PrepareContext context, long asked, long before)
     {
         _hasLeader = context.ClockMillis != 0;
-        long written = WrittenRunning,
-            now = asked;
+        long written = WrittenRunning;
+        long now = asked;
         if (!_hasLeader && before != written)
             now = written;
         else if (!_hasLeader)

@@ -17,8 +17,8 @@ internal sealed partial class RowStore
     private readonly RowLocks _locks;
     private readonly Rows _view;
     private readonly Dictionary<PrimitiveKind, IPrimitive> _primitives;
-    private readonly ByteWriter _key = new(256),
-        _due = new(256);
+    private readonly ByteWriter _key = new(256);
+    private readonly ByteWriter _due = new(256);
 
     /// <summary>The member may read through this view in the middle of a function, which uses the other one.</summary>
     private readonly Rows _memberView;

@@ -8,17 +8,17 @@ namespace Quorate.Primitives;
 /// <summary>Stores rows and their bytes, with a hash index, a key order, and optional orders by owner, expiry and bucket.</summary>
 internal sealed class RowTable : IMeasuredState
 {
-    /// <summary>Bytes of a row's slot, of its share of the index and the orders, and of both.</summary>
-    private const int SlotMemory = 64,
-        IndexMemory = 24,
-        RowMemory = SlotMemory + IndexMemory;
+    // Bytes of a row's slot, of its share of the index and the orders, and of both.
+    private const int SlotMemory = 64;
+    private const int IndexMemory = 24;
+    private const int RowMemory = SlotMemory + IndexMemory;
 
     /// <summary>Shrinking begins when the free slots exceed a quarter of the rows by this number.</summary>
     private const int MinFreeSlots = 1_024;
 
-    /// <summary>The slots that one step of shrinking releases, and the most rows whose indexes it rebuilds.</summary>
-    private const int SlotsPerStep = 2_048,
-        MaxReindexed = 8_192;
+    // The slots that one step of shrinking releases, and the most rows whose indexes it rebuilds.
+    private const int SlotsPerStep = 2_048;
+    private const int MaxReindexed = 8_192;
 
     /// <summary>The bytes that a table takes for its first row.</summary>
     private const int FirstBytes = 128 * 1024;
@@ -416,7 +416,8 @@ internal sealed class RowTable : IMeasuredState
     {
         ref var r = ref _rows[row];
         Bytes += length - r.ValueLength;
-        (r.Value, r.ValueLength) = (piece, length);
+        r.Value = piece;
+        r.ValueLength = length;
     }
 
     public void Free(uint piece, int length) => _bytes.Free(piece, length);
@@ -440,7 +441,8 @@ internal sealed class RowTable : IMeasuredState
         ref var r = ref _rows[row];
         if (r.ExpiresAt != 0)
             _expiring?.Remove(row);
-        (r.ExpiresAt, r.Ttl) = (end.AtMillis, end.TtlMillis);
+        r.ExpiresAt = end.AtMillis;
+        r.Ttl = end.TtlMillis;
         if (r.ExpiresAt != 0)
             _expiring?.Add(row);
     }

@@ -15,23 +15,29 @@ internal sealed class Rows
     private readonly PendingRows _pending;
     private readonly Fences? _fences;
     private readonly KeyFamilies? _families;
-    private readonly ByteWriter _key = new(256),
-        _own = new(256);
+    private readonly ByteWriter _key = new(256);
+    private readonly ByteWriter _own = new(256);
     private IdFloor? _idFloor;
     private BoundedMaps? _boundedMaps;
-    private int _scope,
-        _remainingBytes,
-        _finishBytes;
-    private long _remainingBudget,
-        _runningMillis,
-        _locksPassed,
-        _locksPassedLast;
-    private bool _reads,
-        _isBudgeted,
-        _finishes;
+    private int _scope;
+    private int _remainingBytes;
+    private int _finishBytes;
+    private long _remainingBudget;
+    private long _runningMillis;
+    private long _locksPassed;
+    private long _locksPassedLast;
+    private bool _reads;
+    private bool _isBudgeted;
+    private bool _finishes;
 
-    internal Rows(RowTable applied, PendingRows pending, RowStoreLimits limits, RowLocks? locks = null, Fences? fences = null) =>
-        (_applied, _pending, StoreLimits, Locks, _fences) = (applied, pending, limits, locks, fences);
+    internal Rows(RowTable applied, PendingRows pending, RowStoreLimits limits, RowLocks? locks = null, Fences? fences = null)
+    {
+        _applied = applied;
+        _pending = pending;
+        StoreLimits = limits;
+        Locks = locks;
+        _fences = fences;
+    }
 
     public RowStoreLimits StoreLimits { get; }
 
@@ -304,10 +310,17 @@ internal sealed class Rows
     /// <param name="runningMillis">The running time from which a new time to live counts.</param>
     internal void BeginCommand(in PrepareContext context, PrimitiveKind kind, ReadOnlySpan<byte> name, long number, long runningMillis)
     {
-        (_runningMillis, ClockMillis, Sessions) = (runningMillis, context.ClockMillis, context.Sessions);
+        _runningMillis = runningMillis;
+        ClockMillis = context.ClockMillis;
+        Sessions = context.Sessions;
         Begin(kind, name);
-        (_reads, Session, Number, Version, TimeMillis) = (false, context.Session, number, context.Zxid, context.TimeMillis);
-        (_remainingBytes, HasLeader) = (context.MaxBytes / 2, context.ClockMillis != 0);
+        _reads = false;
+        Session = context.Session;
+        Number = number;
+        Version = context.Zxid;
+        TimeMillis = context.TimeMillis;
+        _remainingBytes = context.MaxBytes / 2;
+        HasLeader = context.ClockMillis != 0;
         _finishBytes = Math.Min(context.MaxBytes, StoreLimits.FinishBytes) / 4 * 3; // the rest is for the step that crosses the limit
     }
 
@@ -318,14 +331,26 @@ internal sealed class Rows
     {
         _key.Clear();
         _key.Bytes(scope);
-        (_scope, _remainingBytes, _runningMillis, ReadSince) = (scope.Length, 0, asker._runningMillis, asker.ReadSince);
-        (_reads, Session, Number, Version, TimeMillis) = (asker._reads, asker.Session, asker.Number, asker.Version, asker.TimeMillis);
+        _scope = scope.Length;
+        _remainingBytes = 0;
+        _runningMillis = asker._runningMillis;
+        ReadSince = asker.ReadSince;
+        _reads = asker._reads;
+        Session = asker.Session;
+        Number = asker.Number;
+        Version = asker.Version;
+        TimeMillis = asker.TimeMillis;
     }
 
     internal void BeginRead(PrimitiveKind kind, ReadOnlySpan<byte> name, long since = long.MaxValue)
     {
         Begin(kind, name);
-        (_reads, Session, Number, Version, TimeMillis, ReadSince) = (true, 0, 0, 0, 0, since);
+        _reads = true;
+        Session = 0;
+        Number = 0;
+        Version = 0;
+        TimeMillis = 0;
+        ReadSince = since;
     }
 
     /// <summary>Begins a read by the member itself, which neither a budget nor a lock can stop.</summary>
@@ -342,7 +367,10 @@ internal sealed class Rows
     private void Begin(PrimitiveKind kind, ReadOnlySpan<byte> name)
     {
         SwitchTo(kind, name);
-        (_remainingBudget, _isBudgeted, _finishes, IgnoresLocks) = (StoreLimits.RowBudget, true, false, false);
+        _remainingBudget = StoreLimits.RowBudget;
+        _isBudgeted = true;
+        _finishes = false;
+        IgnoresLocks = false;
         _locksPassed = _locksPassedLast = 0;
     }
 

@@ -15,9 +15,9 @@ internal sealed class SortedRows<TGroup>(StructPool<StoredRow> rows, ByteSlabs b
     private const int Fanout = 32;
     private const int MaxLevels = 16;
     private readonly Nodes _nodes = new();
-    private int _root,
-        _free,
-        _levels;
+    private int _root;
+    private int _free;
+    private int _levels;
 
     /// <summary>The leaf in which the last search ended, or 0. Rows are often removed right after they were found.</summary>
     private int _sought;
@@ -28,9 +28,9 @@ internal sealed class SortedRows<TGroup>(StructPool<StoredRow> rows, ByteSlabs b
     /// <summary>A leaf holds row numbers. An inner node holds children, and from slot <see cref="Fanout"/> on their first rows.</summary>
     private struct Node
     {
-        public int Count,
-            Next,
-            Previous;
+        public int Count;
+        public int Next;
+        public int Previous;
         public Slots Slots;
     }
 
@@ -135,7 +135,8 @@ internal sealed class SortedRows<TGroup>(StructPool<StoredRow> rows, ByteSlabs b
         int root = AllocateNode();
         ref var node = ref _nodes[root];
         node.Count = 2;
-        (node.Slots[0], node.Slots[1]) = (_root, sibling);
+        node.Slots[0] = _root;
+        node.Slots[1] = sibling;
         (node.Slots[Fanout], node.Slots[Fanout + 1]) = (FirstBelow(_root, _levels), FirstBelow(sibling, _levels));
         _root = root;
         _levels++;
@@ -171,7 +172,10 @@ internal sealed class SortedRows<TGroup>(StructPool<StoredRow> rows, ByteSlabs b
     /// <summary>Adds a row without a search if it follows the last one, as in queues and bulk loads, and its leaf has space.</summary>
     private bool TryAddAfterLast(int row)
     {
-        if (_added.Leaf == 0 || _nodes[_added.Leaf].Count is var count && (count == LeafWidth || _added.Slot >= count))
+        if (_added.Leaf == 0)
+            return false;
+        int count = _nodes[_added.Leaf].Count;
+        if (count == LeafWidth || _added.Slot >= count)
             return false;
         long group = TGroup.Of(rows[row]);
         var key = KeyOf(row);
@@ -217,8 +221,8 @@ internal sealed class SortedRows<TGroup>(StructPool<StoredRow> rows, ByteSlabs b
             return left.SequenceCompareTo(right);
         for (int at = 0; ; at = Math.Min(at + sizeof(ulong), last))
         {
-            ulong a = BinaryPrimitives.ReadUInt64BigEndian(left[at..]),
-                b = BinaryPrimitives.ReadUInt64BigEndian(right[at..]);
+            ulong a = BinaryPrimitives.ReadUInt64BigEndian(left[at..]);
+            ulong b = BinaryPrimitives.ReadUInt64BigEndian(right[at..]);
             if (a != b)
                 return a < b ? -1 : 1;
             if (at == last)
@@ -230,8 +234,8 @@ internal sealed class SortedRows<TGroup>(StructPool<StoredRow> rows, ByteSlabs b
     private int LowerBound(ref Node node, int from, long group, ReadOnlySpan<byte> key, bool orEqual)
     {
         Searches++;
-        int low = 0,
-            high = node.Count;
+        int low = 0;
+        int high = node.Count;
         while (low < high)
         {
             int middle = low + high >> 1;
@@ -253,8 +257,8 @@ internal sealed class SortedRows<TGroup>(StructPool<StoredRow> rows, ByteSlabs b
         if (level == 1)
             return Insert(at, LowerBound(ref node, 0, group, key, orEqual: false), row, 0, LeafWidth);
         int i = Math.Max(0, LowerBound(ref node, Fanout, group, key, orEqual: true) - 1);
-        int child = node.Slots[i],
-            sibling = Add(child, level - 1, row, group, key);
+        int child = node.Slots[i];
+        int sibling = Add(child, level - 1, row, group, key);
         node.Slots[Fanout + i] = FirstBelow(child, level - 1);
         return sibling == 0 ? 0 : Insert(at, i + 1, sibling, FirstBelow(sibling, level - 1), Fanout);
     }
@@ -269,7 +273,10 @@ internal sealed class SortedRows<TGroup>(StructPool<StoredRow> rows, ByteSlabs b
             int stays = slot == width && node.Next == 0 ? width : width / 2;
             sibling = Split(at, stays, width);
             if (slot > stays || stays == width)
-                (at, slot) = (sibling, slot - stays);
+            {
+                at = sibling;
+                slot = slot - stays;
+            }
             node = ref _nodes[at];
         }
         Open(ref node, slot, 0);
@@ -302,14 +309,16 @@ internal sealed class SortedRows<TGroup>(StructPool<StoredRow> rows, ByteSlabs b
         int sibling = AllocateNode();
         ref var node = ref _nodes[at];
         ref var next = ref _nodes[sibling];
-        Span<int> from = node.Slots,
-            to = next.Slots;
+        Span<int> from = node.Slots;
+        Span<int> to = next.Slots;
         int moves = node.Count - stays;
         from.Slice(stays, moves).CopyTo(to);
         if (width == Fanout)
             from.Slice(Fanout + stays, moves).CopyTo(to[Fanout..]);
-        (node.Count, next.Count) = (stays, moves);
-        (next.Previous, next.Next) = (at, node.Next);
+        node.Count = stays;
+        next.Count = moves;
+        next.Previous = at;
+        next.Next = node.Next;
         if (node.Next != 0)
             _nodes[node.Next].Previous = sibling;
         node.Next = sibling;
@@ -327,8 +336,8 @@ internal sealed class SortedRows<TGroup>(StructPool<StoredRow> rows, ByteSlabs b
             node.Count--;
             return;
         }
-        int i = Math.Max(0, LowerBound(ref node, Fanout, group, key, orEqual: true) - 1),
-            child = node.Slots[i];
+        int i = Math.Max(0, LowerBound(ref node, Fanout, group, key, orEqual: true) - 1);
+        int child = node.Slots[i];
         Remove(child, level - 1, row, group, key);
         if (_nodes[child].Count > 0)
             node.Slots[Fanout + i] = FirstBelow(child, level - 1);
@@ -351,8 +360,8 @@ internal sealed class SortedRows<TGroup>(StructPool<StoredRow> rows, ByteSlabs b
         ref var right = ref _nodes[node.Slots[i + 1]];
         if (left.Count + right.Count > width * 3 / 4)
             return;
-        Span<int> to = left.Slots,
-            from = right.Slots;
+        Span<int> to = left.Slots;
+        Span<int> from = right.Slots;
         from[..right.Count].CopyTo(to[left.Count..]);
         if (width == Fanout)
             from.Slice(Fanout, right.Count).CopyTo(to[(Fanout + left.Count)..]);

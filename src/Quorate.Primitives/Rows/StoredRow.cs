@@ -14,18 +14,18 @@ internal struct StoredRow : IHashed
 
     readonly ulong IHashed.Hash => Hash;
 
-    /// <summary>The versions at which the row was last changed and created.</summary>
-    public long Version,
-        Created;
+    // The versions at which the row was last changed and created.
+    public long Version;
+    public long Created;
 
     /// <summary>The session whose end deletes the row, or 0 for none.</summary>
     public long Owner;
 
-    /// <summary>The running time at which the row expires, and its time to live. Both are 0 if it never expires.</summary>
-    public long ExpiresAt,
-        Ttl;
-    public uint Key,
-        Value;
+    // The running time at which the row expires, and its time to live. Both are 0 if it never expires.
+    public long ExpiresAt;
+    public long Ttl;
+    public uint Key;
+    public uint Value;
     public int ValueLength;
     private uint _keyLengthAndMarks; // one word for both: a row fills 64 bytes
 

@@ -52,8 +52,8 @@ internal sealed class Revocations : IPrimitive
     private static AnswerCode Break(ref ByteReader r, Rows rows, ByteWriter answer)
     {
         SwitchToLock(r.Byte(), rows);
-        long token = r.Int64(),
-            session = r.Int64();
+        long token = r.Int64();
+        long session = r.Int64();
         if (token <= 0)
             return answer.Refuse("Breaking a lock requires the token of its holder.");
         var holders = FindHolders(token, session, rows);

@@ -13,8 +13,8 @@ namespace Quorate.Primitives.Transactions;
 /// </summary>
 internal static class Deciders
 {
-    private const byte Decider = 2,
-        Current = 4;
+    private const byte Decider = 2;
+    private const byte Current = 4;
     private const int KeyBytes = 1 + 8;
 
     /// <summary>Gets the decider of the session that sent the command.</summary>
@@ -48,8 +48,8 @@ internal static class Deciders
     /// <summary>Retires a decider. The next one is a negated version, which no session and no other decider has as its id.</summary>
     public static void Retire(Rows rows, long decider, long session)
     {
-        Span<byte> key = stackalloc byte[KeyBytes],
-            next = stackalloc byte[sizeof(long)];
+        Span<byte> key = stackalloc byte[KeyBytes];
+        Span<byte> next = stackalloc byte[sizeof(long)];
         rows.Delete(RowKeys.Tagged(key, Decider, decider));
         BinaryPrimitives.WriteInt64LittleEndian(next, -rows.Version);
 #if MUTANTS

@@ -34,8 +34,8 @@ internal sealed class Decisions(TransactionParts parts)
         Forgotten = 3,
     }
 
-    private const byte Decision = 1,
-        LastForgotten = 3;
+    private const byte Decision = 1;
+    private const byte LastForgotten = 3;
 
     private readonly ByteWriter _value = new(64);
     private readonly List<int> _partitions = [];
@@ -63,8 +63,8 @@ internal sealed class Decisions(TransactionParts parts)
         WriteKey(key, id);
         rows.SwitchTo(PrimitiveKind.Transaction, TransactionLog.Key);
         long decider = Deciders.Of(rows);
-        bool isAnswered = rows.TryGet(key, out _),
-            isOthers = id.Session != decider;
+        bool isAnswered = rows.TryGet(key, out _);
+        bool isOthers = id.Session != decider;
         Mutants.Swap(Mutant.DecidedAfterNever, ref isAnswered, false);
         Mutants.Swap(Mutant.DecidedByAnybody, ref isOthers, false);
         bool isOver = isAnswered || isOthers || isGone;

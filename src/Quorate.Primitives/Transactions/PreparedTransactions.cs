@@ -16,8 +16,8 @@ internal sealed class PreparedTransactions(TransactionParts parts)
         if (!rows.HasLeader)
             throw new FunctionException("a cluster without a leader has no transactions that span partitions");
         var id = TransactionId.Read(ref r);
-        bool waits = r.Bool(),
-            locksQueues = rows.Level >= Since.BoundedTransactions; // an older leader would never release such a lock
+        bool waits = r.Bool();
+        bool locksQueues = rows.Level >= Since.BoundedTransactions; // an older leader would never release such a lock
         var rest = r;
         var bytes = rest.Bytes(rest.Remaining);
         if (bytes.Length > MaxBytes)
@@ -131,8 +131,8 @@ internal sealed class PreparedTransactions(TransactionParts parts)
     {
         if (change.Action == DataAction.RemoveRange || change.IsOwned)
             throw TransactionParts.Refusal(part, "a transaction that spans partitions changes rows one by one, and owns none");
-        bool alone = change.Action != DataAction.Check,
-            locks = true;
+        bool alone = change.Action != DataAction.Check;
+        bool locks = true;
         Mutants.Swap(Mutant.ReadRowsUnlocked, ref locks, alone);
         if (locks)
             rows.Lock(change.Key, alone, id);

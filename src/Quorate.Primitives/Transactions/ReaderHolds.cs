@@ -23,12 +23,12 @@ internal sealed class ReaderHolds(Rows own, RowLocks locks)
     /// <summary>How long a reader's ticket keeps its place in the queue.</summary>
     public const long TicketMillis = 4_000;
 
-    /// <summary>The limit for all prepared transactions, the same for all decisions, and the least that one counts.</summary>
-    public const int MaxBytes = 1 << 20,
-        MinBytes = 256;
+    // The limit for all prepared transactions, the same for all decisions, and the least that one counts.
+    public const int MaxBytes = 1 << 20;
+    public const int MinBytes = 256;
 
-    private const byte Prepared = 3,
-        Decided = 4;
+    private const byte Prepared = 3;
+    private const byte Decided = 4;
     private const int KeyBytes = 1 + 16;
     private const long PreparedMillis = 60_000;
 
@@ -99,8 +99,8 @@ internal sealed class ReaderHolds(Rows own, RowLocks locks)
     /// <summary>Stops counting the decisions that a Settle with these arguments has deleted. Those that remain are renewed.</summary>
     public void OnSettled(ByteReader arguments, Rows rows)
     {
-        Span<byte> key = stackalloc byte[KeyBytes],
-            decision = stackalloc byte[Decisions.IdBytes];
+        Span<byte> key = stackalloc byte[KeyBytes];
+        Span<byte> decision = stackalloc byte[Decisions.IdBytes];
         own.BeginInternal(rows, RowKeys.Reservations);
         for (int left = arguments.Count(KeyBytes - 1); left > 0; left--)
         {

@@ -26,10 +26,10 @@ internal sealed class Reservations(Rows own, RowLocks locks)
     /// <summary>The first byte of a reservation's key.</summary>
     public const byte Reservation = 1;
 
-    private const byte Client = 2,
-        Reserves = byte.MaxValue;
-    private const int RowBytes = 1 + 8,
-        VersionBits = 20;
+    private const byte Client = 2;
+    private const byte Reserves = byte.MaxValue;
+    private const int RowBytes = 1 + 8;
+    private const int VersionBits = 20;
 
     private readonly List<ulong> _rows = [];
     private readonly ByteWriter _key = new(32);
@@ -44,8 +44,8 @@ internal sealed class Reservations(Rows own, RowLocks locks)
         long ticket = ReadRequest(ref r, rows);
         if (ticket == 0)
             ticket = FirstTicketAt(rows.TimeMillis) | rows.Version & ((1 << VersionBits) - 1);
-        bool isQueued = true,
-            isFirst = true;
+        bool isQueued = true;
+        bool isFirst = true;
         foreach (ulong row in _rows)
             isQueued &= own.TryGet(KeyOf(row, ticket), out _);
         foreach (ulong row in _rows)

@@ -16,13 +16,13 @@ namespace Quorate.Primitives.Transactions;
 /// </summary>
 internal sealed class RowLocks(Rows own, RowTable applied, PendingRows pending)
 {
-    private const byte Held = 1,
-        Prepared = 2,
-        Progress = 3;
+    private const byte Held = 1;
+    private const byte Prepared = 2;
+    private const byte Progress = 3;
     private const int IdBytes = 16;
-    private readonly ByteWriter _key = new(256),
-        _value = new(64),
-        _bytes = new(256);
+    private readonly ByteWriter _key = new(256);
+    private readonly ByteWriter _value = new(64);
+    private readonly ByteWriter _bytes = new(256);
     private readonly List<int> _owned = [];
 
     /// <summary>Gets the full key of the row that caused the last <see cref="LockedException"/>.</summary>

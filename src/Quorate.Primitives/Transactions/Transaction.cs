@@ -27,8 +27,8 @@ internal sealed class Transaction : IPrimitive
         bool byReader = (byte)what != operation;
         if (byReader && rows.Level < Since.BoundedTransactions)
             throw new FunctionException(Unknown);
-        ByteReader first = arguments,
-            rest = arguments;
+        ByteReader first = arguments;
+        ByteReader rest = arguments;
         var bytes = rest.Bytes(rest.Remaining);
         var readers = rows.Reservations!.Readers;
         if (byReader && !readers.Admits(what, bytes, rows))

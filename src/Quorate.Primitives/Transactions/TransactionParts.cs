@@ -8,8 +8,8 @@ namespace Quorate.Primitives.Transactions;
 /// <summary>Runs the parts of a transaction so that all take effect or none does (primitives.md §10).</summary>
 internal sealed class TransactionParts(Dictionary<PrimitiveKind, IPrimitive> primitives)
 {
-    private readonly ByteWriter _answer = new(256),
-        _arguments = new(256);
+    private readonly ByteWriter _answer = new(256);
+    private readonly ByteWriter _arguments = new(256);
 
     public void TrimBuffers(int max)
     {

@@ -16,8 +16,8 @@ internal sealed class AccessLists
     private const int MaxLists = 1 << 26;
     private List[] _lists = new List[8];
     private int[] _buckets = new int[8];
-    private int _limit,
-        _free;
+    private int _limit;
+    private int _free;
 
     public AccessLists() => Clear();
 
@@ -177,8 +177,8 @@ internal sealed class AccessLists
     {
         public byte[]? Bytes;
         public ulong Hash;
-        public int Holders,
-            WorldPerms;
+        public int Holders;
+        public int WorldPerms;
 
         /// <summary>The next list in the bucket, or the next free number.</summary>
         public int Next;

@@ -35,8 +35,8 @@ internal static class AccessRules
         var list = new AclReader(requested);
         if (list.Count is 0 or > TreeRequests.MaxAclEntries)
             return false;
-        int start = into.Length,
-            count = 0;
+        int start = into.Length;
+        int count = 0;
         into.Int32(0);
         for (int i = 0; list.Next(); i++)
         {
@@ -246,8 +246,8 @@ internal static class AccessRules
     {
         address = 0;
         UInt128 head = 0;
-        int groups = 0,
-            gap = -1;
+        int groups = 0;
+        int gap = -1;
         if (text.StartsWith("::"u8))
         {
             gap = 0;

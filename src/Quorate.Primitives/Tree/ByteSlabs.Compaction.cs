@@ -14,9 +14,9 @@ namespace Quorate.Primitives.Tree;
 /// </summary>
 internal sealed partial class ByteSlabs
 {
-    /// <summary>The work of one step, in bytes copied. Visiting a row or a free piece counts as <see cref="VisitBytes"/>.</summary>
-    private const int StepBytes = 1024 * 1024,
-        VisitBytes = 128;
+    // The work of one step, in bytes copied. Visiting a row or a free piece counts as VisitBytes.
+    private const int StepBytes = 1024 * 1024;
+    private const int VisitBytes = 128;
 
     /// <summary>A round begins when more than a sixth of the slabs, plus this many bytes or the live bytes if fewer, is free.</summary>
     private const int MinWaste = 256 * 1024;
@@ -75,8 +75,8 @@ internal sealed partial class ByteSlabs
             return false;
         if (_slabs[_current].Length > Math.Max(SmallSlabBytes, 2 * _pieceBytes))
             NextSlab(); // so that the oversized one can drain
-        long size = _slabBytes - _slabs[_current].Length,
-            live = _pieceBytes - _states[_current].Live;
+        long size = _slabBytes - _slabs[_current].Length;
+        long live = _pieceBytes - _states[_current].Live;
         if (size - live <= size / 6 + Math.Min(MinWaste, _pieceBytes))
             return false;
         var sparse = new List<(int Permille, int Slab)>();

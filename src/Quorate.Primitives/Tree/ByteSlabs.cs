@@ -23,16 +23,16 @@ internal sealed partial class ByteSlabs
     private byte[][] _slabs = [];
     private SlabState[] _states = [];
     private readonly Stack<int> _released = new();
-    private int _slabCount,
-        _used,
-        _current = -1;
-    private long _slabBytes,
-        _pieceBytes,
-        _ownBytes;
+    private int _slabCount;
+    private int _used;
+    private int _current = -1;
+    private long _slabBytes;
+    private long _pieceBytes;
+    private long _ownBytes;
     private byte[]?[] _own = new byte[4][];
     private int[] _ownFree = new int[4];
-    private int _ownCount = 1,
-        _ownFreeCount;
+    private int _ownCount = 1;
+    private int _ownFreeCount;
 
     /// <summary>Gets the bytes allocated from the heap.</summary>
     public long Reserved => _slabBytes + _ownBytes;
@@ -97,8 +97,8 @@ internal sealed partial class ByteSlabs
             _ownFree[_ownFreeCount++] = (int)at;
             return;
         }
-        int c = ClassOf(length),
-            size = SizeOf(c);
+        int c = ClassOf(length);
+        int size = SizeOf(c);
         ref var slab = ref SlabOf(at);
         slab.Live -= size;
         _pieceBytes -= size;
@@ -111,10 +111,12 @@ internal sealed partial class ByteSlabs
         Array.Clear(_free);
         Array.Clear(_unfiltered);
         _released.Clear();
-        (_slabs, _states) = ([], []);
+        _slabs = [];
+        _states = [];
         _own = new byte[4][];
         _slabCount = _used = _ownFreeCount = _nextRow = 0;
-        (_ownCount, _current) = (1, -1);
+        _ownCount = 1;
+        _current = -1;
         _slabBytes = _pieceBytes = _ownBytes = 0;
     }
 
@@ -124,8 +126,8 @@ internal sealed partial class ByteSlabs
             return 0;
         if (length > MaxPiece)
             return AllocateOwn(length);
-        int c = ClassOf(length),
-            size = SizeOf(c);
+        int c = ClassOf(length);
+        int size = SizeOf(c);
         uint at = _free[c];
         if (at != 0)
             _free[c] = BinaryPrimitives.ReadUInt32LittleEndian(Span(at, 4));
@@ -178,12 +180,12 @@ internal sealed partial class ByteSlabs
     /// <summary>Adds the unused end of the current slab to the free lists.</summary>
     private void FreeRemainder()
     {
-        int slab = _current,
-            end = _slabs[slab].Length;
+        int slab = _current;
+        int end = _slabs[slab].Length;
         while (end - _used >= 1 << UnitBits)
         {
-            int room = Math.Min(end - _used, MaxPiece),
-                c = ClassOf(room);
+            int room = Math.Min(end - _used, MaxPiece);
+            int c = ClassOf(room);
             if (SizeOf(c) > room)
                 c--;
             PushFree((uint)(((long)slab << SlabBits) + _used >> UnitBits), c);
@@ -202,8 +204,8 @@ internal sealed partial class ByteSlabs
     {
         if (length <= 128)
             return (length + 7 >> 3) - 1;
-        int n = length - 1,
-            log = BitOperations.Log2((uint)n);
+        int n = length - 1;
+        int log = BitOperations.Log2((uint)n);
         return 16 + (log - 7) * 4 + (n >> (log - 2) & 3);
     }
 

@@ -9,8 +9,8 @@ internal sealed partial class DataTree
     private readonly Comparison<int> _byAge;
     private readonly ByteWriter _comparedPath = new();
     private int[] _ending = new int[16];
-    private int _endingCount,
-        _ended; // of a session whose end is being applied
+    private int _endingCount;
+    private int _ended; // of a session whose end is being applied
 
     public void Apply(in ApplyContext context, ReadOnlySpan<byte> transaction, IApplySink sink, ByteWriter result)
     {
@@ -55,7 +55,8 @@ internal sealed partial class DataTree
     private void BeginSessionEnd(long owner)
     {
         int count = _owned.Count(owner);
-        (_endingCount, _ended) = (count, 0);
+        _endingCount = count;
+        _ended = 0;
         if (_ending.Length < count)
             _ending = new int[Math.Max(count, _ending.Length * 2)];
         var nodes = _ending.AsSpan(0, count);
@@ -180,8 +181,8 @@ internal sealed partial class DataTree
     /// <summary>Deletes a node. Its access list is released only after the events are delivered.</summary>
     private void Remove(in ApplyContext context, int node, ReadOnlySpan<byte> path, IApplySink sink)
     {
-        int parent = _rows[node].Parent,
-            access = _rows[node].Access;
+        int parent = _rows[node].Parent;
+        int access = _rows[node].Access;
         if (node == Root || ChildCount(node) != 0)
             throw new InvariantException("Tree.Delete", $"index {context.Index}: the node has children");
         sink.Removing(node);

@@ -10,8 +10,8 @@ internal sealed partial class DataTree : IBucketedMachine
     private readonly List<ReadOnlyMemory<byte>> _restored = []; // encoded rows, which are sorted when the restore ends
     private readonly Comparison<int> _byPath;
     private TreeBuckets? _buckets;
-    private readonly ByteWriter _pathOfX = new(),
-        _pathOfY = new(); // the caller may be using the tree's scratch path
+    private readonly ByteWriter _pathOfX = new();
+    private readonly ByteWriter _pathOfY = new(); // the caller may be using the tree's scratch path
     private int[] _bucket = new int[16];
 
     public int Buckets => TreeBuckets.Count;
@@ -119,8 +119,8 @@ internal sealed partial class DataTree : IBucketedMachine
     {
         var r = new ByteReader(row);
         var path = r.Sized();
-        long czxid = r.Int64(),
-            ctime = r.Int64();
+        long czxid = r.Int64();
+        long ctime = r.Int64();
         var side = new NodeSide
         {
             Mzxid = r.Int64(),
@@ -146,14 +146,12 @@ internal sealed partial class DataTree : IBucketedMachine
             return true;
         _digest -= StatFingerprint(node);
         ref var own = ref Side(node);
-        (own.Mzxid, own.Pzxid, own.Mtime, own.Version, own.Cversion, own.Aversion) = (
-            side.Mzxid,
-            side.Pzxid,
-            side.Mtime,
-            side.Version,
-            side.Cversion,
-            side.Aversion
-        );
+        own.Mzxid = side.Mzxid;
+        own.Pzxid = side.Pzxid;
+        own.Mtime = side.Mtime;
+        own.Version = side.Version;
+        own.Cversion = side.Cversion;
+        own.Aversion = side.Aversion;
         _digest += StatFingerprint(node);
         return true;
     }

@@ -9,8 +9,8 @@ internal sealed partial class DataTree
     private const int LogIntervalMillis = 60_000;
     private readonly QuotaTable _quotas = new();
     private byte[]? _ensemble;
-    private long _ensembleZxid,
-        _ensembleMillis;
+    private long _ensembleZxid;
+    private long _ensembleMillis;
 
     /// <summary>Sets the content of /zookeeper/config, or restores the stored data if null. The caller notifies watchers.</summary>
     /// <param name="zxid">The zxid of the change. A client that reconnects with a lower one has missed it.</param>
@@ -62,8 +62,8 @@ internal sealed partial class DataTree
         if (quota.IsCounted)
             return quota;
         int top = Find(quota.Path);
-        long nodes = 0,
-            bytes = 0;
+        long nodes = 0;
+        long bytes = 0;
         for (int node = top; node != 0; node = NextInSubtree(node, top))
         {
             nodes++;
@@ -89,8 +89,8 @@ internal sealed partial class DataTree
             return 0;
         Counted(nearest);
         var limits = nearest.Limits ??= QuotaLimits.Parse(Stored(nearest.LimitsRow));
-        long nodesAfter = nearest.Nodes + nearest.PendingNodes + nodes,
-            bytesAfter = nearest.Bytes + nearest.PendingBytes + bytes;
+        long nodesAfter = nearest.Nodes + nearest.PendingNodes + nodes;
+        long bytesAfter = nearest.Bytes + nearest.PendingBytes + bytes;
         if (nodes != 0 && !Fits(nearest, "nodes", nodesAfter, limits.HardNodes, limits.Nodes, timeMillis))
             return TreeError.QuotaExceeded;
         if (bytes != 0 && !Fits(nearest, "bytes", bytesAfter, limits.HardBytes, limits.Bytes, timeMillis))

@@ -3,11 +3,11 @@ namespace Quorate.Primitives.Tree;
 /// <summary>Reports the memory of the tree and compacts its names, data and rows.</summary>
 internal sealed partial class DataTree : IMeasuredState
 {
-    /// <summary>Bytes of a row, of its share of the index, of a side, and of a typical ephemeral node in all.</summary>
-    internal const int SlotMemory = 64,
-        IndexMemory = 16,
-        SideMemory = 64,
-        EphemeralMemory = 512;
+    // Bytes of a row, of its share of the index, of a side, and of a typical ephemeral node in all.
+    internal const int SlotMemory = 64;
+    internal const int IndexMemory = 16;
+    internal const int SideMemory = 64;
+    internal const int EphemeralMemory = 512;
 
     /// <summary>An access list is kept encoded, decoded and in an index.</summary>
     internal const int AccessListCopies = 4;

@@ -111,9 +111,9 @@ internal sealed partial class DataTree
         if (!scan.Ok || !scan.AtEnd)
             return TreeError.Marshalling;
 
-        int start = transaction.Length,
-            failed = -1,
-            error = 0;
+        int start = transaction.Length;
+        int failed = -1;
+        int error = 0;
         var again = r;
         TreeTransactions.Multi(transaction, count);
         for (int i = 0; i < count && failed < 0; i++)
@@ -391,7 +391,9 @@ internal sealed partial class DataTree
         if (row.Side == 0)
             return facts;
         ref var side = ref _sides[row.Side];
-        (facts.Version, facts.Cversion, facts.Aversion) = (side.Version, side.Cversion, side.Aversion);
+        facts.Version = side.Version;
+        facts.Cversion = side.Cversion;
+        facts.Aversion = side.Aversion;
         facts.Children = side.Children;
         facts.Owner = side.Owner;
         facts.Mtime = side.Mtime;
@@ -435,8 +437,8 @@ internal sealed partial class DataTree
     {
         public ReadOnlySpan<byte> Identities;
         public IdentitySource Source;
-        public long Session,
-            TimeMillis;
+        public long Session;
+        public long TimeMillis;
         public int MaxBytes;
     }
 }

@@ -9,12 +9,12 @@ namespace Quorate.Primitives.Tree;
 /// </summary>
 internal sealed partial class DataTree
 {
-    private bool _restoreBegun,
-        _restoreBad,
-        _isRestoring;
+    private bool _restoreBegun;
+    private bool _restoreBad;
+    private bool _isRestoring;
     private ulong _restoreDigest;
-    private int _restoreNodes,
-        _restoreLimit;
+    private int _restoreNodes;
+    private int _restoreLimit;
 
     public void BeginRestore()
     {
@@ -90,8 +90,8 @@ internal sealed partial class DataTree
     [MethodImpl(MethodImplOptions.AggressiveOptimization)]
     private bool Index()
     {
-        int reached = 0,
-            length = 0;
+        int reached = 0;
+        int length = 0;
         _rows[Root].PathHash = TreePaths.RootHash;
         for (int node = Root; node != 0; )
         {
@@ -138,10 +138,10 @@ internal sealed partial class DataTree
 
     private bool RestoreRow(ref ByteReader r)
     {
-        int node = r.Int32(),
-            parent = r.Int32();
-        long czxid = r.Int64(),
-            ctime = r.Int64();
+        int node = r.Int32();
+        int parent = r.Int32();
+        long czxid = r.Int64();
+        long ctime = r.Int64();
         int access = r.Int32();
         var name = r.Sized();
         var data = ReadRowData(ref r, out int dataLength);

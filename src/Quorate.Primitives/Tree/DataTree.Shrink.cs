@@ -6,9 +6,9 @@ internal sealed partial class DataTree
     /// <summary>Shrinking begins when the free slots exceed a quarter of the used ones by this number.</summary>
     private const int MinFreeSlots = 1_024;
 
-    /// <summary>The slots that one step releases or visits, and the most nodes whose index it rebuilds.</summary>
-    private const int SlotsPerStep = 2_048,
-        MaxReindexed = 8_192;
+    // The slots that one step releases or visits, and the most nodes whose index it rebuilds.
+    private const int SlotsPerStep = 2_048;
+    private const int MaxReindexed = 8_192;
 
     private int _indexed; // the highest limit before shrinking: the index keeps that size until it is rebuilt
     private bool _isShrinking;
@@ -44,8 +44,8 @@ internal sealed partial class DataTree
     /// <returns>The number of rows that it visited.</returns>
     private int RemoveLastRow()
     {
-        int last = _rows.Limit - 1,
-            visited = 1;
+        int last = _rows.Limit - 1;
+        int visited = 1;
         if (_rows.IsCovered(last))
         {
             ref var row = ref _rows[last];
@@ -69,8 +69,8 @@ internal sealed partial class DataTree
     {
         if (_freeRow == 0)
             FreeMissingChunk();
-        int to = TakeRow(),
-            children = 0;
+        int to = TakeRow();
+        int children = 0;
         _index.Remove(from);
         _buckets?.Remove(from);
         UnlinkChild(from);

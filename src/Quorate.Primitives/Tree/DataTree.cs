@@ -17,13 +17,13 @@ internal sealed partial class DataTree : IStateMachine, ISlicedMachine, ISweepin
     private readonly HashIndex<NodeRow> _index;
     private readonly AccessLists _access = new();
     private readonly OwnedLists _owned;
-    private int _freeRow,
-        _freeSide,
-        _nodes,
-        _sideCount;
-    private long _ephemerals,
-        _pathAndDataBytes,
-        _nameAndDataBytes;
+    private int _freeRow;
+    private int _freeSide;
+    private int _nodes;
+    private int _sideCount;
+    private long _ephemerals;
+    private long _pathAndDataBytes;
+    private long _nameAndDataBytes;
     private ulong _digest;
 
     /// <param name="options">The settings that apply unless the group has replicated others.</param>

@@ -24,8 +24,8 @@ internal static class FirstRules
     /// <summary>Checks the form of RFC 2253: attribute=value, joined by commas or plus signs. Any attribute name is accepted.</summary>
     private static bool IsSubject(ReadOnlySpan<byte> id)
     {
-        bool quoted = false,
-            hasEquals = false;
+        bool quoted = false;
+        bool hasEquals = false;
         int attribute = 0;
         for (int i = 0; i < id.Length; i++)
         {

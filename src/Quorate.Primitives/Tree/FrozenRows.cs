@@ -20,7 +20,8 @@ internal sealed class FrozenRows
     /// <param name="open">The views to which the table reports its changes. The view is listed until it is written or abandoned.</param>
     public FrozenRows(IEncodedRows table, int limit, List<FrozenRows> open)
     {
-        (_table, _open) = (table, open);
+        _table = table;
+        _open = open;
         _cursor.Begin(limit);
         open.Add(this);
     }

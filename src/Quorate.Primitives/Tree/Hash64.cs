@@ -9,15 +9,15 @@ namespace Quorate.Primitives.Tree;
 /// </summary>
 internal static class Hash64
 {
-    private const ulong K0 = 0xA0761D6478BD642F,
-        K1 = 0xE7037ED1A0B428DB,
-        K2 = 0x8EBC6AF09C88C6E3;
+    private const ulong K0 = 0xA0761D6478BD642F;
+    private const ulong K1 = 0xE7037ED1A0B428DB;
+    private const ulong K2 = 0x8EBC6AF09C88C6E3;
 
     [MethodImpl(MethodImplOptions.AggressiveOptimization)] // large data is hashed before tiered compilation would optimize it
     public static ulong Of(ReadOnlySpan<byte> bytes, ulong seed)
     {
-        ulong h = Fold(seed ^ K0, (ulong)bytes.Length ^ K1),
-            b = Tail(bytes);
+        ulong h = Fold(seed ^ K0, (ulong)bytes.Length ^ K1);
+        ulong b = Tail(bytes);
         while (bytes.Length >= 16)
         {
             h = Fold(BinaryPrimitives.ReadUInt64LittleEndian(bytes) ^ h, BinaryPrimitives.ReadUInt64LittleEndian(bytes[8..]) ^ K1);

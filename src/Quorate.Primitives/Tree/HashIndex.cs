@@ -18,8 +18,8 @@ internal sealed class HashIndex<TRow>(StructPool<TRow> rows)
     private const int FirstSlots = 64;
     private const int ChunkBits = 14;
     private const int Step = 64;
-    private Table _now = new(FirstSlots),
-        _old = Table.None;
+    private Table _now = new(FirstSlots);
+    private Table _old = Table.None;
     private int _moved;
 
     /// <summary>Returns the next row with this hash, or 0. Start with <c>probe = 0</c>. The caller compares the keys.</summary>
@@ -75,7 +75,8 @@ internal sealed class HashIndex<TRow>(StructPool<TRow> rows)
         int slots = FirstSlots;
         while (IsCrowded(count, slots))
             slots = checked(slots * 2);
-        (_now, _old) = (new Table(slots), Table.None);
+        _now = new Table(slots);
+        _old = Table.None;
         for (int row = 1; row < rows.Limit; row++)
             if (table.IsInUse(row))
                 _now.Add(rows[row].Hash, row);
@@ -107,8 +108,8 @@ internal sealed class HashIndex<TRow>(StructPool<TRow> rows)
         public static Table None => new(0);
 
         private readonly int[]?[] _chunks;
-        private readonly int _mask,
-            _chunkMask;
+        private readonly int _mask;
+        private readonly int _chunkMask;
 
         public Table(int slots)
         {

@@ -8,9 +8,9 @@ internal readonly record struct HashSlot(int Bits)
 {
     public const int MaxTaggedRow = (1 << RowBits) - 1;
 
-    private const int RowBits = 26,
-        TagBits = 5,
-        Untagged = int.MinValue;
+    private const int RowBits = 26;
+    private const int TagBits = 5;
+    private const int Untagged = int.MinValue;
 
     /// <summary>Gets a slot that has no row, but does not end a probe.</summary>
     public static HashSlot Tombstone => new(Untagged);

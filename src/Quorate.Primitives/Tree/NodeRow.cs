@@ -24,8 +24,8 @@ internal struct NodeRow : IHashed
 
     public ulong PathHash;
     readonly ulong IHashed.Hash => PathHash;
-    public long Czxid,
-        Ctime;
+    public long Czxid;
+    public long Ctime;
 
     /// <summary>0 for the root.</summary>
     public int Parent;
@@ -35,8 +35,8 @@ internal struct NodeRow : IHashed
 
     /// <summary>The previous sibling; the first child links to the last. In a free row, the previous free row.</summary>
     public int Previous;
-    public uint Name,
-        Data;
+    public uint Name;
+    public uint Data;
     public int NameLength;
 
     /// <summary>The size of the data, or -1 if the data is null.</summary>
@@ -93,10 +93,10 @@ internal struct NodeRow : IHashed
 /// </summary>
 internal struct NodeSide
 {
-    public long Mzxid,
-        Pzxid,
-        Mtime,
-        Owner;
+    public long Mzxid;
+    public long Pzxid;
+    public long Mtime;
+    public long Owner;
     public int Version;
 
     /// <summary>The number of children ever created, which differs from the cversion that clients see (zookeeper.md §2.2).</summary>
@@ -109,7 +109,7 @@ internal struct NodeSide
     /// <summary>The row that has this side; 0 in a free side.</summary>
     public int Node;
 
-    /// <summary>Links the nodes of one owner. In a free side, links the free sides.</summary>
-    public int OwnedNext,
-        OwnedPrevious;
+    // Links the nodes of one owner. In a free side, links the free sides.
+    public int OwnedNext;
+    public int OwnedPrevious;
 }

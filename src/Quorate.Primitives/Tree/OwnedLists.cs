@@ -6,8 +6,8 @@ namespace Quorate.Primitives.Tree;
 internal sealed class OwnedLists(StructPool<NodeSide> sides, StructPool<NodeRow> rows)
 {
     private readonly Dictionary<long, Ends> _sessions = [];
-    private Ends _containers,
-        _ttls;
+    private Ends _containers;
+    private Ends _ttls;
 
     public int Sessions => _sessions.Count;
 
@@ -95,8 +95,8 @@ internal sealed class OwnedLists(StructPool<NodeSide> sides, StructPool<NodeRow>
     /// <summary>The head, tail and length of one list.</summary>
     private struct Ends
     {
-        public int First,
-            Last,
-            Count;
+        public int First;
+        public int Last;
+        public int Count;
     }
 }

@@ -4,14 +4,14 @@ namespace Quorate.Primitives.Tree;
 internal struct PendingNodeState
 {
     public bool Exists;
-    public int Access,
-        Version,
-        Cversion,
-        Aversion,
-        Children;
+    public int Access;
+    public int Version;
+    public int Cversion;
+    public int Aversion;
+    public int Children;
     public int DataLength;
-    public long Owner,
-        Mtime;
+    public long Owner;
+    public long Mtime;
 }
 
 /// <summary>
@@ -26,11 +26,11 @@ internal sealed class PendingChanges(AccessLists access, QuotaTable quotas)
     private Entry[] _entries = new Entry[16];
     private int[] _buckets = new int[16];
     private Undo[] _undo = new Undo[16];
-    private int _limit = 1,
-        _free,
-        _undoCount,
-        _oldest,
-        _newest;
+    private int _limit = 1;
+    private int _free;
+    private int _undoCount;
+    private int _oldest;
+    private int _newest;
 
     public int Count { get; private set; }
 
@@ -204,7 +204,8 @@ internal sealed class PendingChanges(AccessLists access, QuotaTable quotas)
 
     private void Unqueue(int i)
     {
-        var (older, newer) = (_entries[i].Older, _entries[i].Newer);
+        var older = _entries[i].Older;
+        var newer = _entries[i].Newer;
         if (older != 0)
             _entries[older].Newer = newer;
         else
@@ -246,15 +247,15 @@ internal sealed class PendingChanges(AccessLists access, QuotaTable quotas)
     {
         public PendingNodeState Facts;
         public ulong Hash;
-        public long Sequence,
-            LinkedTo;
+        public long Sequence;
+        public long LinkedTo;
         public uint Path;
-        public int PathLength,
-            BucketNext,
-            Older,
-            Newer,
-            OwnedNext,
-            OwnedPrevious;
+        public int PathLength;
+        public int BucketNext;
+        public int Older;
+        public int Newer;
+        public int OwnedNext;
+        public int OwnedPrevious;
     }
 
     /// <summary>The previous state of an entry that the current request changed.</summary>

@@ -6,9 +6,9 @@ namespace Quorate.Primitives.Tree;
 /// <summary>Starts loading memory into the processor's cache, so that several misses overlap. It has no effect except on x86.</summary>
 internal static unsafe class Prefetch
 {
-    /// <summary>After <see cref="MaxBytes"/>, the processor recognizes a sequential read by itself.</summary>
-    private const int LineBytes = 64,
-        MaxBytes = 1024;
+    // After MaxBytes, the processor recognizes a sequential read by itself.
+    private const int LineBytes = 64;
+    private const int MaxBytes = 1024;
 
     /// <summary>Loads a struct of at most one cache line, which may straddle two.</summary>
     [MethodImpl(MethodImplOptions.AggressiveInlining)]

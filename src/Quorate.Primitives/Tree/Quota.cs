@@ -39,7 +39,8 @@ internal sealed class Quota(byte[] path)
     public void Begin(long nodes, long bytes)
     {
         IsCounted = true;
-        (Nodes, Bytes) = (nodes, bytes);
+        Nodes = nodes;
+        Bytes = bytes;
         _textLength = 0;
     }
 

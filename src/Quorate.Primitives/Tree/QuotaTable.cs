@@ -99,7 +99,10 @@ internal sealed class QuotaTable
         if (isStats)
             _byStats[quota.StatsRow = row] = quota;
         else
-            (quota.LimitsRow, quota.Limits) = (row, null);
+        {
+            quota.LimitsRow = row;
+            quota.Limits = null;
+        }
         return isStats;
     }
 

@@ -6,15 +6,16 @@ namespace Quorate.Primitives.Tree;
 internal sealed class SnapshotCursor
 {
     private ulong[] _settled = [];
-    private int _limit,
-        _next;
+    private int _limit;
+    private int _next;
 
     public bool IsAtEnd => _next >= _limit;
 
     /// <summary>Begins a snapshot of the rows from 1 up to, but not including, <paramref name="limit"/>.</summary>
     public void Begin(int limit)
     {
-        (_limit, _next) = (limit, 1);
+        _limit = limit;
+        _next = 1;
         int words = (limit + 63) >> 6;
         if (_settled.Length < words)
             _settled = new ulong[words + words / 4];

@@ -6,8 +6,8 @@ namespace Quorate.Primitives.Tree;
 /// </summary>
 internal sealed class SnapshotPreimages
 {
-    private const int ChunkBytes = 256 * 1024,
-        KeptBytes = 16 * 1024;
+    private const int ChunkBytes = 256 * 1024;
+    private const int KeptBytes = 16 * 1024;
     private readonly Queue<byte[]> _sealed = new();
     private readonly ByteWriter _open = new();
     private long _sealedBytes;

@@ -4,12 +4,12 @@ namespace Quorate.Primitives.Tree;
 internal ref struct SubRequest
 {
     public TreeOp Op;
-    public ReadOnlySpan<byte> Path,
-        Data,
-        Acl;
+    public ReadOnlySpan<byte> Path;
+    public ReadOnlySpan<byte> Data;
+    public ReadOnlySpan<byte> Acl;
     public bool DataIsNull;
-    public int Flags,
-        Version;
+    public int Flags;
+    public int Version;
     public long Ttl;
 
     public readonly bool IsCreate => Op is TreeOp.Create or TreeOp.Create2 or TreeOp.CreateContainer or TreeOp.CreateTtl;

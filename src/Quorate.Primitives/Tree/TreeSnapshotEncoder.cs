@@ -42,7 +42,8 @@ internal sealed class TreeSnapshotEncoder(int nodes)
 
     public void Measure(in Node node)
     {
-        var (row, side) = (node.Row, node.Side);
+        var row = node.Row;
+        var side = node.Side;
         ulong hash = row.Parent == 0 ? TreePaths.RootHash : TreePaths.ChildHash(_pathHashes[row.Parent], node.Name);
         _pathHashes[node.Number] = hash;
         Digest += Hash64.Of(node.Data, Hash64.Mix(hash, (ulong)row.DataLength));
@@ -86,8 +87,8 @@ internal sealed class TreeSnapshotEncoder(int nodes)
         public int Number;
         public NodeRow Row;
         public NodeSide Side;
-        public ReadOnlySpan<byte> Name,
-            Data;
+        public ReadOnlySpan<byte> Name;
+        public ReadOnlySpan<byte> Data;
 
         public readonly bool NeedsSide =>
             Side.Mzxid != Row.Czxid

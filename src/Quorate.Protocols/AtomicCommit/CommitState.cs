@@ -22,8 +22,14 @@ internal abstract class CommitState
 
     protected CommitState(CommitState other)
     {
-        (Self, Run, Configuration, Durable) = (other.Self, other.Run, other.Configuration, other.Durable);
-        (Deciding, Timers, Loopback, Records) = (new(other.Deciding), new(other.Timers), [.. other.Loopback], other.Records.Copy());
+        Self = other.Self;
+        Run = other.Run;
+        Configuration = other.Configuration;
+        Durable = other.Durable;
+        Deciding = new(other.Deciding);
+        Timers = new(other.Timers);
+        Loopback = [.. other.Loopback];
+        Records = other.Records.Copy();
     }
 
     public ReplicaId Self { get; set; }

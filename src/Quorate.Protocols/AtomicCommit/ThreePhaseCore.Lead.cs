@@ -88,8 +88,8 @@ internal sealed partial class ThreePhaseCore
     /// <summary>Starts the termination protocol with an attempt number that is unique to this member and above any that it knows.</summary>
     private void TakeOver(Site t, bool ofAll)
     {
-        int n = t.Participants.Length,
-            attempt = (t.Attempt / n + 1) * n + Array.IndexOf(t.Participants, S.Self);
+        int n = t.Participants.Length;
+        int attempt = (t.Attempt / n + 1) * n + Array.IndexOf(t.Participants, S.Self);
         t.Lead = new Lead
         {
             Attempt = attempt,

@@ -91,8 +91,10 @@ internal sealed class TwoPhaseState : CommitState
     private TwoPhaseState(TwoPhaseState other)
         : base(other)
     {
-        (LastCommitted, RecordsLost) = (other.LastCommitted, other.RecordsLost);
-        (Outcomes, OutcomeOrder) = (new(other.Outcomes), new(other.OutcomeOrder));
+        LastCommitted = other.LastCommitted;
+        RecordsLost = other.RecordsLost;
+        Outcomes = new(other.Outcomes);
+        OutcomeOrder = new(other.OutcomeOrder);
         foreach (var (id, t) in other.Coordinated)
             Coordinated.Add(id, t.Copy());
         foreach (var (id, t) in other.Joined)

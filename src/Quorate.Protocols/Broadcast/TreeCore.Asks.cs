@@ -98,7 +98,10 @@ internal sealed partial class TreeCore
         flow.Floor = long.MaxValue;
         flow.Grafts = 0;
         if (!flow.HasGap)
-            (flow.Holders, flow.Hint) = (default, default);
+        {
+            flow.Holders = default;
+            flow.Hint = default;
+        }
         if (flow.GraftAt == Instant.Never)
             return;
         flow.GraftAt = Instant.Never;

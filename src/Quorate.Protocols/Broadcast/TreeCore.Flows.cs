@@ -108,7 +108,8 @@ internal sealed partial class TreeCore
             S.EarlyBytes -= packet.Bytes;
             flow.Next = packet.Number + 1;
             _out.Deliveries.Add(new TreeDelivery(flow.Source, flow.Incarnation, packet.Number, packet.Message.Payload, flow.Missed));
-            (flow.HasDelivered, flow.Missed) = (true, 0);
+            flow.HasDelivered = true;
+            flow.Missed = 0;
             RetainAndForward(flow, packet with { At = S.Now });
         }
         if (done == 0)

@@ -35,8 +35,8 @@ internal sealed class TreeMessageBuffer
     /// <summary>Returns the index of the first message with a higher number.</summary>
     public int IndexAfter(long number)
     {
-        int low = 0,
-            high = Count;
+        int low = 0;
+        int high = Count;
         while (low < high)
         {
             int middle = (low + high) >>> 1;

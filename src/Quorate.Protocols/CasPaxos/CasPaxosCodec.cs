@@ -155,8 +155,8 @@ internal sealed class CasPaxosCodec : IProtocolCodec
 
     private static CollectRequest ReadCollect(string key, ref ByteReader r)
     {
-        long epoch = r.Int64(),
-            token = r.Int64();
+        long epoch = r.Int64();
+        long token = r.Int64();
         var step = (CollectStep)r.Byte();
         var confirmed = Ballot.Read(ref r);
         var ages = RegisterAges.Read(ref r);

@@ -18,7 +18,8 @@ internal sealed partial class CasPaxosCore
         }
         if (m.Ballot > register.Acceptor.Promised)
             Promise(m.Key, register, m.Ballot);
-        var (accepted, after) = (register.Acceptor.Accepted, register.Ticket);
+        var accepted = register.Acceptor.Accepted;
+        var after = register.Ticket;
         Mutants.Swap(Mutant.PaxosPromiseUngated, ref after, Ticket.None);
         Mutants.Swap(Mutant.PaxosPromiseReportsPromised, ref accepted, !accepted.IsNone ? register.Acceptor.Promised : accepted);
         _out.Send(from, new RegisterPromise(m.Key, m.Ballot, accepted, register.Acceptor.Value), after);

@@ -65,7 +65,10 @@ internal sealed partial class CasPaxosCore
                 if (o.Accepted == g.Accepted)
                     same++;
             if (same > max)
-                (max, agreed) = (same, g);
+            {
+                max = same;
+                agreed = g;
+            }
         }
 #if MUTANTS
         if (Mutants.On(Mutant.RegisterReadFromPhaseOne) && round.Reports.Count >= Quorum)

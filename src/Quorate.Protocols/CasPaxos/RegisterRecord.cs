@@ -97,9 +97,9 @@ internal sealed record RegisterAges(long Epoch, long Age, long Floor, (ReplicaId
 
     public static RegisterAges Read(ref ByteReader from)
     {
-        long epoch = from.Int64(),
-            age = from.Int64(),
-            floor = from.Int64();
+        long epoch = from.Int64();
+        long age = from.Int64();
+        long floor = from.Int64();
         var min = new (ReplicaId, long)[from.Count(9)];
         for (int i = 0; i < min.Length; i++)
             min[i] = (new ReplicaId(from.Byte()), from.Int64());

@@ -113,9 +113,9 @@ internal sealed class RegisterState(bool live, long version, long previous, Payl
         var r = new ByteReader(payload.Span);
         byte format = r.Byte();
         bool live = r.Bool();
-        long version = r.Int64(),
-            previous = r.Int64(),
-            forgotten = r.Int64();
+        long version = r.Int64();
+        long previous = r.Int64();
+        long forgotten = r.Int64();
         var value = Payload.Of(r.Sized().ToArray());
         var clients = new ClientChange[r.Count(24)];
         for (int i = 0; i < clients.Length; i++)

@@ -6,9 +6,9 @@ namespace Quorate.Protocols.Gossip;
 internal static class SwimCodec
 {
     private const byte Format = 1;
-    private const int RumorBytes = 25,
-        SummaryBytes = 17,
-        PropertyBytes = 6;
+    private const int RumorBytes = 25;
+    private const int SummaryBytes = 17;
+    private const int PropertyBytes = 6;
 
     /// <summary>The message kinds of the wire format.</summary>
     private enum Kind : byte
@@ -88,8 +88,8 @@ internal static class SwimCodec
         if (r.Byte() != Format)
             return null;
         var kind = (Kind)r.Byte();
-        PeerId from = new(r.UInt64()),
-            to = new(r.UInt64());
+        PeerId from = new(r.UInt64());
+        PeerId to = new(r.UInt64());
         var rumors = ReadRumors(ref r);
         SwimMessage? message = kind switch
         {

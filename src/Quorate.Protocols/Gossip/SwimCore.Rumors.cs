@@ -46,8 +46,8 @@ internal sealed partial class SwimCore
 
     private void AddFreshest(SwimPeer? introduced)
     {
-        int room = _options.RumorBytes,
-            max = MaxSends;
+        int room = _options.RumorBytes;
+        int max = MaxSends;
         Mutants.Swap(Mutant.SwimRumoursNeverEnd, ref max, int.MaxValue);
         foreach (var peer in S.Hot)
         {

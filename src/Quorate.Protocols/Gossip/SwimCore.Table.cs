@@ -82,7 +82,9 @@ internal sealed partial class SwimCore
     /// <summary>Updates a peer's properties and owner, and adjusts the set of participants.</summary>
     private void UpdateProperties(SwimPeer peer, in Rumor rumor, bool tookPart)
     {
-        (peer.PropertiesIncarnation, peer.Properties, peer.Owner) = (rumor.Incarnation, rumor.Properties, rumor.By);
+        peer.PropertiesIncarnation = rumor.Incarnation;
+        peer.Properties = rumor.Properties;
+        peer.Owner = rumor.By;
         if (peer.IsParticipant == tookPart)
             return;
         S.Participants += tookPart ? -1 : 1;
@@ -152,8 +154,8 @@ internal sealed partial class SwimCore
             return;
         else if (rumor.Incarnation == peer.Incarnation && rumor.State <= peer.State)
             return;
-        bool wasHere = peer.IsLive,
-            tookPart = peer.IsParticipant;
+        bool wasHere = peer.IsLive;
+        bool tookPart = peer.IsParticipant;
         S.SetState(peer, rumor.State);
         peer.Incarnation = rumor.Incarnation;
         peer.Accusers.Clear();

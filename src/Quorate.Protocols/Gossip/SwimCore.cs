@@ -197,8 +197,8 @@ internal sealed partial class SwimCore
     private void Enter(Instant now, SwimOutbox outbox)
     {
         _out = outbox;
-        long micros = Math.Max(now.Micros, S.LastMicros),
-            max = _options.MaxCountedGapMicros;
+        long micros = Math.Max(now.Micros, S.LastMicros);
+        long max = _options.MaxCountedGapMicros;
         Mutants.Swap(Mutant.SwimSleepCounts, ref max, long.MaxValue);
         S.Now += Math.Min(micros - S.LastMicros, max); // rule 15
         S.LastMicros = micros;

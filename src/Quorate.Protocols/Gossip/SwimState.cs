@@ -141,8 +141,8 @@ internal sealed class SwimState
     /// <summary>Returns a peer's index, or the bitwise complement of its insertion point.</summary>
     public int IndexOf(PeerId id)
     {
-        int low = 0,
-            high = Peers.Count - 1;
+        int low = 0;
+        int high = Peers.Count - 1;
         while (low <= high)
         {
             int middle = (low + high) >>> 1;

@@ -48,7 +48,8 @@ internal static class WriteSpans
         foreach (ref readonly var w in CollectionsMarshal.AsSpan(spans))
         {
             Invariant.That(w.Ticket > ticket && w.First > last && w.Last >= w.First, invariant, "pending writes out of order");
-            (ticket, last) = (w.Ticket, w.Last);
+            ticket = w.Ticket;
+            last = w.Last;
         }
         Invariant.That(last == logLast, invariant, $"the last pending write ends at {last}, the log at {logLast}");
     }

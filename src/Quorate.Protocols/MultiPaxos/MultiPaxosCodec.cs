@@ -12,8 +12,8 @@ internal sealed class MultiPaxosCodec(int maxEntryBytes = Limits.MaxEntryBytes) 
 {
     public const byte Format = 1;
     private const byte NewStamp = 0x80;
-    private const int MinEntryBytes = 9,
-        RunBytes = 25;
+    private const int MinEntryBytes = 9;
+    private const int RunBytes = 25;
     private StampedEntry[] _entries = [];
     private int _used;
 
@@ -295,9 +295,9 @@ internal sealed class MultiPaxosCodec(int maxEntryBytes = Limits.MaxEntryBytes) 
     private Values ReadValues(ref ByteReader r, PayloadChunks chunks)
     {
         var promised = ReadBallot(ref r);
-        long token = r.Int64(),
-            first = ReadIndex(ref r),
-            chosen = ReadIndex(ref r);
+        long token = r.Int64();
+        long first = ReadIndex(ref r);
+        long chosen = ReadIndex(ref r);
         var entries = ReadEntries(ref r, chunks, promised.Term);
         return new Values
         {
@@ -310,9 +310,9 @@ internal sealed class MultiPaxosCodec(int maxEntryBytes = Limits.MaxEntryBytes) 
         };
     }
 
-    private const byte HasKnown = 1,
-        HasRestamped = 2,
-        IsConnected = 4;
+    private const byte HasKnown = 1;
+    private const byte HasRestamped = 2;
+    private const byte IsConnected = 4;
 
     private static EntryRead WriteAccept(ByteWriter w, Accept m, IEntrySource entries)
     {
@@ -334,10 +334,10 @@ internal sealed class MultiPaxosCodec(int maxEntryBytes = Limits.MaxEntryBytes) 
     {
         var ballot = ReadBallot(ref r);
         byte flags = r.Byte();
-        long behind = ReadIndex(ref r),
-            chosen = ReadIndex(ref r),
-            round = r.Int64(),
-            proven = r.Int64();
+        long behind = ReadIndex(ref r);
+        long chosen = ReadIndex(ref r);
+        long round = r.Int64();
+        long proven = r.Int64();
         ulong provenLife = r.UInt64();
         var known = (flags & HasKnown) != 0 ? ReadKnown(ref r) : default;
         AcceptedRun[] restamped = (flags & HasRestamped) != 0 ? ReadRuns(ref r) : [];

@@ -198,8 +198,8 @@ internal sealed partial class MultiPaxosCore
             TakeKnown(m.Ballot, m.Known);
         foreach (var run in m.Restamped)
         {
-            long slot = S.AcceptedUpTo + 1,
-                whole = S.IntactUpTo;
+            long slot = S.AcceptedUpTo + 1;
+            long whole = S.IntactUpTo;
             if (run.Last < slot)
                 continue;
             if (run.First > slot)

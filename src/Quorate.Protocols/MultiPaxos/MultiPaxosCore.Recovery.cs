@@ -241,8 +241,8 @@ internal sealed partial class MultiPaxosCore
     /// <summary>Stores and delivers fetched chosen values. Returns false if they are unusable or the campaign cannot continue.</summary>
     private bool TakeChosen(Values m)
     {
-        long last = Math.Min(m.Last, m.Chosen),
-            ruling = S.ActiveConfigSlot;
+        long last = Math.Min(m.Last, m.Chosen);
+        long ruling = S.ActiveConfigSlot;
         if (m.First != S.Chosen + 1 || last < m.First)
             return false;
         if (m.Promised > S.Promised)

@@ -11,8 +11,8 @@ internal sealed record Report(ReplicaId From, ulong Directory, ulong Run, KnownC
     /// </summary>
     public bool TryRunAt(long slot, out AcceptedRun run, out long until)
     {
-        int low = 0,
-            high = Runs.Length - 1;
+        int low = 0;
+        int high = Runs.Length - 1;
         while (low <= high)
         {
             int middle = (low + high) / 2;
@@ -81,7 +81,8 @@ internal static class OpenRange
             last = Math.Min(last, until);
             if (!accepted || run.Lost || run.Ballot < best || (run.Ballot == best && r.From != self))
                 continue;
-            (best, holder) = (run.Ballot, r.From);
+            best = run.Ballot;
+            holder = r.From;
         }
 #if MUTANTS
         if (Mutants.On(Mutant.SlotsValueByCount))
@@ -100,8 +101,12 @@ internal static class OpenRange
             int same = reports.Count(o =>
                 r.TryRunAt(slot, out var mine, out _) && o.TryRunAt(slot, out var run, out _) && run.Ballot == mine.Ballot && !run.Lost
             );
-            if (same > max && r.TryRunAt(slot, out var most1, out _))
-                (max, best, holder) = (same, most1.Ballot, r.From);
+            if (same > max && r.TryRunAt(slot, out var reported, out _))
+            {
+                max = same;
+                best = reported.Ballot;
+                holder = r.From;
+            }
         }
         return (best, holder);
     }

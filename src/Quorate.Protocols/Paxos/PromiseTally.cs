@@ -36,7 +36,10 @@ internal sealed class PromiseTally
             at++;
         _given.Insert(at, new PromiseGiven(from, accepted, value));
         if (accepted > Highest)
-            (Highest, Value) = (accepted, value);
+        {
+            Highest = accepted;
+            Value = value;
+        }
 #if MUTANTS
         if (Mutants.On(Mutant.PaxosValueByCount))
             CountValues();
@@ -73,7 +76,8 @@ internal sealed class PromiseTally
             if (g.Accepted.IsNone || same <= max)
                 continue;
             max = same;
-            (Highest, Value) = (g.Accepted, g.Value);
+            Highest = g.Accepted;
+            Value = g.Value;
         }
     }
 #endif

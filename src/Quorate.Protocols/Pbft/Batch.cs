@@ -11,7 +11,11 @@ internal sealed class Batch
 
     private const int HeadBytes = 8 + 4;
 
-    private Batch() => (Envelopes, Bytes) = ([], default);
+    private Batch()
+    {
+        Envelopes = [];
+        Bytes = default;
+    }
 
     public Batch(long stampMillis, Envelope[] envelopes)
     {

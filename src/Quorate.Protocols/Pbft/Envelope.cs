@@ -87,11 +87,11 @@ internal sealed class Envelope(
         var kind = (EnvelopeKind)r.Byte();
         ulong origin = r.UInt64();
         var digest = Digest.Read(ref r);
-        int signed = r.Byte(),
-            at = r.Position;
+        int signed = r.Byte();
+        int at = r.Position;
         r.Bytes(signed);
-        int length = r.Int32(),
-            from = r.Position;
+        int length = r.Int32();
+        int from = r.Position;
         r.Bytes(length);
         if (r.Failed || kind is < EnvelopeKind.Request or > EnvelopeKind.Direct)
             return null;

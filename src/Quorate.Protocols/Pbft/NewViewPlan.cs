@@ -26,8 +26,8 @@ internal sealed class NewViewPlan(StableCheckpoint? stable, Digest[] chosen)
         foreach (var c in changes)
             if (c.Statement.Stable is { } s && s.State.Slot > (stable?.State.Slot ?? 0))
                 stable = s;
-        long first = (stable?.State.Slot ?? 0) + 1,
-            last = first - 1;
+        long first = (stable?.State.Slot ?? 0) + 1;
+        long last = first - 1;
         foreach (var c in changes)
         {
             foreach (var p in c.Statement.Prepared)
@@ -76,8 +76,11 @@ internal sealed class NewViewPlan(StableCheckpoint? stable, Digest[] chosen)
         if (orders.Length != Chosen.Length)
             return false;
         for (int i = 0; i < orders.Length; i++)
-            if (orders[i].By != primary || orders[i].Statement is var o && (o.View != view || o.Slot != First + i || o.Digest != Chosen[i]))
+        {
+            var order = orders[i].Statement;
+            if (orders[i].By != primary || order.View != view || order.Slot != First + i || order.Digest != Chosen[i])
                 return false;
+        }
         return true;
     }
 

@@ -73,9 +73,9 @@ internal sealed class PbftClient(PublicKey key, Electorate members, long firstSe
     private PendingOperation _current; // the operation in progress
     private Envelope? _request; // set while an ordered request is pending
     private ClientRead? _read; // set while a fast read is pending
-    private long _sequence = firstSequence - 1,
-        _reads,
-        _timeout;
+    private long _sequence = firstSequence - 1;
+    private long _reads;
+    private long _timeout;
 
     /// <summary>The monotonic time of the next timeout in microseconds, or <see cref="Instant.Never"/> if the client is idle.</summary>
     public long NextWake { get; private set; } = Instant.Never;
@@ -126,7 +126,8 @@ internal sealed class PbftClient(PublicKey key, Electorate members, long firstSe
         {
             WasFastRead = _read is not null;
             Rules.Reached(Rule.PbftReadPastOrder, WasFastRead);
-            (_request, _read) = (null, null);
+            _request = null;
+            _read = null;
             NextWake = Instant.Never;
             outbox.AnswerValue(_current.Proposal, Payload.Of(result));
             if (_waiting.Count > 0)

@@ -261,8 +261,12 @@ internal sealed class PbftCodec : IProtocolCodec
     {
         var view = View.Read(ref r);
         StableCheckpoint? stable = null;
-        if (r.Bool() && (stable = StableCheckpoint.Read(ref r)) is null)
-            return null;
+        if (r.Bool())
+        {
+            stable = StableCheckpoint.Read(ref r);
+            if (stable is null)
+                return null;
+        }
         var prepared = new PreparedCertificate[r.Count(PreparedCertificate.MinBytes)];
         for (int i = 0; i < prepared.Length; i++)
             prepared[i] = PreparedCertificate.Read(ref r);
@@ -302,13 +306,13 @@ internal sealed class PbftCodec : IProtocolCodec
     {
         var view = View.Read(ref r);
         byte flags = r.Byte();
-        long openedUpTo = r.Int64(),
-            stable = r.Int64(),
-            decided = r.Int64(),
-            first = r.Int64(),
-            snapshot = r.Int64(),
-            round = r.Int64(),
-            echo = r.Int64();
+        long openedUpTo = r.Int64();
+        long stable = r.Int64();
+        long decided = r.Int64();
+        long first = r.Int64();
+        long snapshot = r.Int64();
+        long round = r.Int64();
+        long echo = r.Int64();
         ulong echoTo = r.UInt64();
         uint changes = r.UInt32();
         var slots = new SlotHeld[r.Count(9)];

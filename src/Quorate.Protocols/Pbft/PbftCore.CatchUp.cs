@@ -163,7 +163,9 @@ internal sealed partial class PbftCore
             TakeDecision(decision);
         if (S.Log.Last == before && S.Mark.Count == marked)
             return;
-        (S.FetchedNothing, S.FetchUntil, S.WantsState) = (0, 0, S.StateLost);
+        S.FetchedNothing = 0;
+        S.FetchUntil = 0;
+        S.WantsState = S.StateLost;
         DecayTimeout();
         ExtendLog();
         Execute();

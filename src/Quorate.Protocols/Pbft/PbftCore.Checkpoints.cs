@@ -37,7 +37,10 @@ internal sealed partial class PbftCore
         long slot = m.Statement.State.Slot;
         if (slot <= S.Low || slot > S.Low + 2 * _options.Window || slot % _options.CheckpointEvery != 0)
             return;
-        if (S.ElectorateAt(slot) is not { } ruling || ruling.IndexOf(m.By) is var place && place < 0)
+        if (S.ElectorateAt(slot) is not { } ruling)
+            return;
+        int place = ruling.IndexOf(m.By);
+        if (place < 0)
             return;
         if (!S.Checkpoints.TryGetValue(slot, out var votes))
             S.Checkpoints.Add(slot, votes = new Signed<Checkpoint>?[ruling.Voters.Length]);
@@ -232,7 +235,8 @@ internal sealed partial class PbftCore
             return;
         Rules.Reached(Rule.PbftLogBegins);
         S.Snapshot = S.Stored;
-        (S.Offered, S.OfferedParts) = (S.Stable, StateList.RootOf(S.StoredParts) == S.Stable?.State.Snapshot ? S.StoredParts : []);
+        S.Offered = S.Stable;
+        S.OfferedParts = StateList.RootOf(S.StoredParts) == S.Stable?.State.Snapshot ? S.StoredParts : [];
         long begin = Math.Max(S.Log.TrailingBegin(S.Snapshot.Index, _options.TrailingBytes), Math.Min(S.KeepFrom - 1, S.Snapshot.Index));
         if (begin > S.Log.BeginIndex)
             S.Log.BeginAt(begin);

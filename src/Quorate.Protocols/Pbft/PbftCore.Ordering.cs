@@ -76,7 +76,8 @@ internal sealed partial class PbftCore
         if (_options.Abstaining)
             return;
         // The backups verify and persist in parallel. The prepared certificate will depend on this record (D4).
-        (slot.Batch, slot.OrderRecorded) = (batch, true);
+        slot.Batch = batch;
+        slot.OrderRecorded = true;
         RecordBatch(slot, order, batch);
     }
 
@@ -208,7 +209,9 @@ internal sealed partial class PbftCore
 
     private void Accept(PbftSlot slot, Assignment m)
     {
-        (slot.Order, slot.Batch, slot.Early) = (m.Order, m.Batch, null);
+        slot.Order = m.Order;
+        slot.Batch = m.Batch;
+        slot.Early = null;
         S.Queues.Assign(m.Batch);
         Rules.Reached(Rule.PbftAccepted);
     }

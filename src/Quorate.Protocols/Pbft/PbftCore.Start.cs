@@ -9,7 +9,8 @@ internal sealed partial class PbftCore
     public void Start(Instant now, Recovered recovered, Outbox outbox)
     {
         _out = outbox;
-        (S.LastNow, S.LastWall) = (now.Micros, now.WallMillis);
+        S.LastNow = now.Micros;
+        S.LastWall = now.WallMillis;
         S.Self = new Signer(recovered.Self, recovered.Directory);
         S.Run = recovered.Run;
         S.Round = S.LastNumber = (long)((recovered.Run << 32) & long.MaxValue); // distinguishes echoes and envelopes of earlier runs
@@ -110,7 +111,11 @@ internal sealed partial class PbftCore
                     break;
                 // A local PRE-PREPARE was recorded unsigned. It is skipped, because a restarted primary leaves its view.
                 if (r.Order.Seal.IsSealed)
-                    (slot.Order, slot.Batch, slot.OrderRecorded) = (r.Order, r.Batch, true);
+                {
+                    slot.Order = r.Order;
+                    slot.Batch = r.Batch;
+                    slot.OrderRecorded = true;
+                }
                 break;
             case PreparedRecord r when InRing(r.Certificate.Slot) is { } slot:
                 TrackRecord(slot, number, r.Batch);
@@ -118,7 +123,8 @@ internal sealed partial class PbftCore
                     slot.Certificate = r.Certificate;
                 break;
             case OpenedRecord r when r.View.Statement.View == S.View:
-                (S.Opened, S.OpenedRecord) = (r.View, number);
+                S.Opened = r.View;
+                S.OpenedRecord = number;
                 break;
             case ReachedRecord r when r.State.Slot > S.Low:
                 S.RecoveredCheckpoints.Add((r.State, number));
@@ -155,7 +161,10 @@ internal sealed partial class PbftCore
     private void ResumeView(Unrecorded unrecorded)
     {
         if (unrecorded != Unrecorded.Nothing)
-            (S.FirstViewTicket, S.ReadsFrom) = (Ticket.None, S.Low + _options.Window);
+        {
+            S.FirstViewTicket = Ticket.None;
+            S.ReadsFrom = S.Low + _options.Window;
+        }
         if (S.View.Configuration != S.Electorate.Number)
         {
             // The handover checkpoint is durable, but the first view of the new electorate is not.
@@ -191,7 +200,10 @@ internal sealed partial class PbftCore
         if (!S.Active || unrecorded == Unrecorded.Nothing)
             return false; // no ordering message was sent in this view
         if (unrecorded == Unrecorded.Votes)
-            (S.AbstainsIn, S.AbstainsUpTo) = (S.View, S.Low + _options.Window);
+        {
+            S.AbstainsIn = S.View;
+            S.AbstainsUpTo = S.Low + _options.Window;
+        }
         bool mayHaveProposed = S.IsPrimary;
         Mutants.Swap(Mutant.PbftProposesAgainAfterRestart, ref mayHaveProposed, false);
         return mayHaveProposed;

@@ -117,8 +117,8 @@ internal sealed partial class PbftCore
         {
             if (S.Find(S.Log.Last + 1 + i) is not { } slot)
                 continue;
-            uint prepares = 0,
-                commits = 0;
+            uint prepares = 0;
+            uint commits = 0;
             for (int v = 0; v < slot.Prepares.Length; v++)
             {
                 if (slot.Prepares[v] is not null)
@@ -157,7 +157,10 @@ internal sealed partial class PbftCore
             return;
         peer.Round = m.Round;
         if (!old)
-            (peer.LastContact, peer.Lost) = (S.CountedNow, false);
+        {
+            peer.LastContact = S.CountedNow;
+            peer.Lost = false;
+        }
         if (m.EchoTo == S.Self.Directory)
             peer.Echoed = Math.Max(peer.Echoed, Math.Min(m.Echo, S.Round));
         ProveServing();
@@ -178,7 +181,8 @@ internal sealed partial class PbftCore
     {
         if (S.Peer(new Signer(m.Peer, m.Directory)) is not { } peer)
             return;
-        (peer.LastStatus, peer.RetransmittedAt) = (null, 0);
+        peer.LastStatus = null;
+        peer.RetransmittedAt = 0;
         if (peer.Signer == S.Primary)
             ForwardAgain(); // messages in flight were lost with the old link
         SendStatus();

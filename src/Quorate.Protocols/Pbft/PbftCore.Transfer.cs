@@ -79,7 +79,8 @@ internal sealed partial class PbftCore
         if (S.Transfer is not { Parts: not null } t || m.Slot != t.Slot)
             return;
         t.LookedUp = true;
-        (t.Token, t.Bytes) = (m.Token, m.Bytes);
+        t.Token = m.Token;
+        t.Bytes = m.Bytes;
         foreach (int part in m.Parts)
             t.Held[part] = true;
         Rules.Reached(Rule.PbftPartsHeld, m.Parts.Length > 0);
@@ -160,7 +161,8 @@ internal sealed partial class PbftCore
             if (place < 0)
                 return;
             busy[place]++;
-            (t.Asked[part], t.Until[part]) = (place, S.CountedNow + FetchTimeout / 2);
+            t.Asked[part] = place;
+            t.Until[part] = S.CountedNow + FetchTimeout / 2;
             _out.Send(S.Peers[place].Signer.Id, new GetStatePart(t.Slot, part));
         }
     }
@@ -183,9 +185,13 @@ internal sealed partial class PbftCore
             S.Log.Reset(t.Slot, LogTerm);
         S.Mark.RemoveAll(d => d.Index <= t.Slot);
         S.Snapshot = S.Stored = body.Snapshot;
-        (S.Offered, S.OfferedParts) = (t.Target, t.Parts!);
+        S.Offered = t.Target;
+        S.OfferedParts = t.Parts!;
         S.ReadsFrom = Math.Max(S.ReadsFrom, S.Executed);
-        (S.Executed, S.Applied, S.StateLost, S.WantsState) = (t.Slot, t.Slot, false, false);
+        S.Executed = t.Slot;
+        S.Applied = t.Slot;
+        S.StateLost = false;
+        S.WantsState = false;
         S.FetchedNothing = 0;
         S.Queues.Clear();
         foreach (var p in S.Proposals)

@@ -63,7 +63,8 @@ internal sealed partial class PbftCore
             S.Timeout = Math.Min(2 * S.Timeout, _options.MaxTimeoutMicros);
         S.TimeoutDecayedAt = S.CountedNow;
         BeginView(view);
-        (S.Active, S.Planned) = (false, planned);
+        S.Active = false;
+        S.Planned = planned;
         S.ViewTicket = PersistView();
         SendViewChange();
         SendStatus();
@@ -81,13 +82,19 @@ internal sealed partial class PbftCore
             slot?.LeaveView(S.Electorate.Voters.Length, S.CountedNow);
             Mutants.Run(Mutant.PbftForgetsPrepared, () => slot!.Certificate = null, when: slot is not null);
         }
-        (S.Opened, S.OpensView, S.OpenedUpTo) = (null, false, 0);
+        S.Opened = null;
+        S.OpensView = false;
+        S.OpenedUpTo = 0;
         SettleInView();
     }
 
     private void SettleInView()
     {
-        (S.Blamed, S.Complains, S.Progressed, S.ViewDeadline, S.ViewSince) = (false, false, false, Instant.Never, S.CountedNow);
+        S.Blamed = false;
+        S.Complains = false;
+        S.Progressed = false;
+        S.ViewDeadline = Instant.Never;
+        S.ViewSince = S.CountedNow;
         if (S.ViewChanges.Length != S.Electorate.Voters.Length)
             S.ViewChanges = new Signed<ViewChange>?[S.Electorate.Voters.Length];
         for (int i = 0; i < S.ViewChanges.Length; i++)
@@ -222,7 +229,8 @@ internal sealed partial class PbftCore
         S.OpenedUpTo = plan.Last;
         RecordOpened(m);
         S.ViewTicket = PersistView();
-        (S.ViewDeadline, S.ViewSince) = (Instant.Never, S.CountedNow);
+        S.ViewDeadline = Instant.Never;
+        S.ViewSince = S.CountedNow;
         S.Queues.BeginView(S.CountedNow);
         S.Next = Math.Max(Math.Max(plan.Last, S.Low), S.Log.Last) + 1; // V10: new batches start after the plan
         BeginTurn(Math.Max(plan.Last, S.Low));
@@ -280,7 +288,9 @@ internal sealed partial class PbftCore
             )
                 continue;
             slot.Batch = slot.BatchOf(order.Statement.Digest);
-            (slot.Order, slot.OrderRecorded, slot.Early) = (order, true, null);
+            slot.Order = order;
+            slot.OrderRecorded = true;
+            slot.Early = null;
             if (slot.Batch is not null)
                 S.Queues.Assign(slot.Batch);
         }
@@ -335,7 +345,8 @@ internal sealed partial class PbftCore
     /// </summary>
     private void DecayTimeout()
     {
-        (S.Progressed, S.DecidedSince) = (true, S.CountedNow);
+        S.Progressed = true;
+        S.DecidedSince = S.CountedNow;
         if (S.Timeout <= _options.TimeoutMicros || S.CountedNow - S.TimeoutDecayedAt < S.Timeout)
             return;
         S.Timeout = Math.Max(_options.TimeoutMicros, S.Timeout / 2);

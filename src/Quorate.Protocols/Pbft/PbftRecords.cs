@@ -6,11 +6,11 @@ namespace Quorate.Protocols.Pbft;
 /// </summary>
 internal abstract class PbftRecord
 {
-    protected const byte Stable = 1,
-        Assigned = 2,
-        Prepared = 3,
-        Opened = 4,
-        Reached = 5;
+    protected const byte Stable = 1;
+    protected const byte Assigned = 2;
+    protected const byte Prepared = 3;
+    protected const byte Opened = 4;
+    protected const byte Reached = 5;
 
     public abstract Payload ToPayload();
 
@@ -80,7 +80,8 @@ internal sealed class StableRecord(
         {
             if (!r.Bool())
                 continue;
-            if ((proofs[i] = StableCheckpoint.Read(ref r)) is null)
+            proofs[i] = StableCheckpoint.Read(ref r);
+            if (proofs[i] is null)
                 return null;
         }
         return r.Ok && r.AtEnd && proofs.Length >= 2 && membership.Length > 0

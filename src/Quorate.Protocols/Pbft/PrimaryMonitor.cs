@@ -17,10 +17,10 @@ internal sealed class PrimaryMonitor
     private readonly record struct Best(View View, long Executed, long Waited);
 
     private Best[] _best = []; // recent views, one per voter
-    private long _began,
-        _executed,
-        _known,
-        _waited;
+    private long _began;
+    private long _executed;
+    private long _known;
+    private long _waited;
     private bool _demand;
     private int _slow;
 
@@ -63,8 +63,8 @@ internal sealed class PrimaryMonitor
 
     private void Evaluate(View view, long executed, long waited, long timeout)
     {
-        long maxExecuted = 0,
-            minWaited = long.MaxValue;
+        long maxExecuted = 0;
+        long minWaited = long.MaxValue;
         bool compared = false;
         foreach (var b in _best)
         {

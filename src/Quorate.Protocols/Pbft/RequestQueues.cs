@@ -29,7 +29,14 @@ internal sealed class OriginQueue(ulong origin)
     /// <summary>The value of <see cref="RequestQueues.Executed"/> by which a fair primary would have ordered the head.</summary>
     public long DueAt;
 
-    public void BeginWaiting(long now) => (HeadSince, SlowSince, IsSlow, Spread, DueAt) = (now, IsSlow ? SlowSince : now, false, false, 0);
+    public void BeginWaiting(long now)
+    {
+        HeadSince = now;
+        SlowSince = IsSlow ? SlowSince : now;
+        IsSlow = false;
+        Spread = false;
+        DueAt = 0;
+    }
 
     public OriginQueue Copy()
     {
@@ -173,7 +180,8 @@ internal sealed class RequestQueues
     /// <summary>Clears all assignments and restarts the timers for the new primary.</summary>
     public void BeginView(long now)
     {
-        (Unassigned, UnassignedBytes) = (0, Bytes);
+        Unassigned = 0;
+        UnassignedBytes = Bytes;
         foreach (var q in Origins)
         {
             for (int i = 0; i < q.Waiting.Count; i++)
@@ -214,7 +222,10 @@ internal sealed class RequestQueues
         Origins.Clear();
         _byOrigin.Clear();
         _known.Clear();
-        (Bytes, Unassigned, UnassignedBytes, _turn) = (0, 0, 0, 0);
+        Bytes = 0;
+        Unassigned = 0;
+        UnassignedBytes = 0;
+        _turn = 0;
     }
 
     public RequestQueues Copy()

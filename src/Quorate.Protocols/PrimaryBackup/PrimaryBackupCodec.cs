@@ -80,9 +80,9 @@ internal sealed class PrimaryBackupCodec(int maxEntryBytes = Limits.MaxEntryByte
         ulong term = r.UInt64();
         long prevIndex = r.Int64();
         ulong prevTerm = r.UInt64();
-        long commit = r.Int64(),
-            round = r.Int64(),
-            proven = r.Int64();
+        long commit = r.Int64();
+        long round = r.Int64();
+        long proven = r.Int64();
         ulong provenRun = r.UInt64();
         if (r.Failed || prevIndex < 0 || !_run.TryRead(ref r, prevTerm, term, chunks, out var entries))
             return null;

@@ -28,7 +28,10 @@ internal sealed partial class PrimaryBackupCore
     private void MaintainInSyncSet()
     {
         if (S.DurableIndex >= S.DiskMarkIndex)
-            (S.DiskMarkIndex, S.DiskMarkAt) = (S.Log.Last, S.CountedNow);
+        {
+            S.DiskMarkIndex = S.Log.Last;
+            S.DiskMarkAt = S.CountedNow;
+        }
         if (S.PendingRequest is not null)
             return;
         foreach (var p in S.Peers)
@@ -105,6 +108,7 @@ internal sealed partial class PrimaryBackupCore
         if (p.Match < p.MarkIndex)
             return;
         p.CaughtUpAt = Math.Max(p.CaughtUpAt, p.MarkAt);
-        (p.MarkIndex, p.MarkAt) = (S.Log.Last, S.CountedNow);
+        p.MarkIndex = S.Log.Last;
+        p.MarkAt = S.CountedNow;
     }
 }

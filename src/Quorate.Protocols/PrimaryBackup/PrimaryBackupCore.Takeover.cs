@@ -16,7 +16,8 @@ internal sealed partial class PrimaryBackupCore
         Mutants.Swap(Mutant.GrantForgottenInNewTerm, ref S.GrantUntil, 0);
         S.Reads.BeginLeadership();
         S.Peers = [];
-        (S.DiskMarkIndex, S.DiskMarkAt) = (S.DurableIndex, S.CountedNow);
+        S.DiskMarkIndex = S.DurableIndex;
+        S.DiskMarkAt = S.CountedNow;
         SyncPeers();
         S.HeartbeatDeadline = S.CountedNow + _options.HeartbeatMicros;
         Mutants.Run(Mutant.PromotionCutsToDelivered, () => _out.PersistCut(S.Commit), when: S.Log.Last > S.Commit);

@@ -52,7 +52,8 @@ internal static class ViewRules
     /// </summary>
     private static ViewResult Register(View now, ViewRequest r)
     {
-        var (incarnation, former) = (r.By, now.IncarnationOf(r.By.Id));
+        var incarnation = r.By;
+        var former = now.IncarnationOf(r.By.Id);
         if (former.IsNone)
             return new ViewResult(now, "it has no seat here");
         if (former == incarnation)

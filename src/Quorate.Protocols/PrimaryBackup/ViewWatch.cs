@@ -112,7 +112,10 @@ internal sealed class ViewWatch(long began, long timeoutMicros, int rotation = 0
                 && ReportOf(incarnation)!.Value.Report is { LastTerm: > 0 } report
                 && (bestReport is null || IsLonger(report, bestReport))
             )
-                (best, bestReport) = (incarnation, report);
+            {
+                best = incarnation;
+                bestReport = report;
+            }
         return best;
     }
 
@@ -128,7 +131,8 @@ internal sealed class ViewWatch(long began, long timeoutMicros, int rotation = 0
             var report = ReportOf(incarnation)!.Value.Report;
             if (bestReport is not null && (row.Mode == ReplicationMode.Sync || !IsLonger(report, bestReport)))
                 continue;
-            (best, bestReport) = (incarnation, report);
+            best = incarnation;
+            bestReport = report;
         }
         return best;
     }

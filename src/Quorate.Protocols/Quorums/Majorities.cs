@@ -37,8 +37,8 @@ internal static class Majorities
     private static bool IntersectsEveryMajority<T>(ConfiguredMember[] members, in T values)
         where T : struct, IVoterValues, allows ref struct
     {
-        int voters = 0,
-            others = 0;
+        int voters = 0;
+        int others = 0;
         foreach (var m in members)
         {
             if (!m.Voter)

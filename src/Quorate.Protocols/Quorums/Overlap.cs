@@ -15,8 +15,8 @@ internal static class Overlap
                 voters.Add((m.Id, m.Directory));
         for (uint set = 0; set < 1u << voters.Count; set++)
         {
-            Chosen some = new(voters, set),
-                rest = new(voters, ~set);
+            Chosen some = new(voters, set);
+            Chosen rest = new(voters, ~set);
             if (Decides(before, some) && CanElectAndDecide(after, rest))
                 return false;
             if (Decides(after, some) && CanElectAndDecide(before, rest))

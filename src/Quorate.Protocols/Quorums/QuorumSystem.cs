@@ -131,8 +131,8 @@ internal static class QuorumSystem
 
     private static bool HasMoreThanHalf(ConfiguredMember[] members, ReadOnlySpan<bool> holds, int zone)
     {
-        int all = 0,
-            held = 0;
+        int all = 0;
+        int held = 0;
         for (int i = 0; i < members.Length; i++)
         {
             if (!members[i].Voter || (zone >= 0 && members[i].Zone != zone))
@@ -147,8 +147,8 @@ internal static class QuorumSystem
     // A zone without any weight is not counted.
     private static bool WinsMoreThanHalf(ConfiguredMember[] members, ReadOnlySpan<bool> holds)
     {
-        int zones = 0,
-            won = 0;
+        int zones = 0;
+        int won = 0;
         for (int i = 0; i < members.Length; i++)
         {
             if (!IsFirstOfItsZone(members, i))

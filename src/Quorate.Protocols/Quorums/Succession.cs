@@ -6,8 +6,8 @@ internal static class Succession
     /// <summary>Returns how many voters campaign before this one, in id order starting at <paramref name="rotation"/>.</summary>
     public static int RankOf(ReplicaId self, ClusterConfiguration configuration, ReplicaId gone, int rotation)
     {
-        int before = 0,
-            all = 1;
+        int before = 0;
+        int all = 1;
         foreach (var m in configuration.Members)
         {
             if (!m.Voter || m.Id == gone || m.Id == self)

@@ -144,9 +144,9 @@ internal sealed class RaftCodec(int maxEntryBytes = Limits.MaxEntryBytes) : IPro
         ulong term = r.UInt64();
         long prevIndex = r.Int64();
         ulong prevTerm = r.UInt64();
-        long commit = r.Int64(),
-            round = r.Int64(),
-            proven = r.Int64();
+        long commit = r.Int64();
+        long round = r.Int64();
+        long proven = r.Int64();
         ulong provenRun = r.UInt64();
         if (r.Failed || prevIndex < 0 || !_run.TryRead(ref r, prevTerm, term, chunks, out var entries))
             return null;
@@ -202,16 +202,16 @@ internal sealed class RaftCodec(int maxEntryBytes = Limits.MaxEntryBytes) : IPro
 
     private static LossQuestion? ReadQuery(ref ByteReader r)
     {
-        ulong term = r.UInt64(),
-            run = r.UInt64();
+        ulong term = r.UInt64();
+        ulong run = r.UInt64();
         return MessageFields.ReadDamaged(ref r) is { } entries ? new LossQuestion(term, run, entries) : null;
     }
 
     private static LossAnswer? ReadLossAnswer(ref ByteReader r)
     {
-        ulong term = r.UInt64(),
-            asked = r.UInt64(),
-            run = r.UInt64();
+        ulong term = r.UInt64();
+        ulong asked = r.UInt64();
+        ulong run = r.UInt64();
         if (MessageFields.ReadDamaged(ref r) is not { } entries || asked > term)
             return null;
         var words = new LossEvidence[entries.Length];

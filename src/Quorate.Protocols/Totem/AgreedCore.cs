@@ -7,9 +7,9 @@ namespace Quorate.Protocols.Totem;
 /// </summary>
 internal sealed class AgreedCore : IProtocolCore
 {
-    /// <summary>Applied deliveries are discarded once this many bytes or entries have accumulated.</summary>
-    private const int ForgetBytes = 1024 * 1024,
-        ForgetEntries = 16_384;
+    // Applied deliveries are discarded once this many bytes or entries have accumulated.
+    private const int ForgetBytes = 1024 * 1024;
+    private const int ForgetEntries = 16_384;
 
     private readonly TotemOptions _options;
     private readonly RingShadow _shadow = new();

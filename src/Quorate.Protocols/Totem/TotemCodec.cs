@@ -11,8 +11,8 @@ internal sealed partial class TotemCodec(int maxEntryBytes = Limits.MaxEntryByte
     /// <summary>The maximum number of members on a ring.</summary>
     public const int MaxMembers = 128;
 
-    private const int MinEntryBytes = 9,
-        MinMemberInfoBytes = 2;
+    private const int MinEntryBytes = 9;
+    private const int MinMemberInfoBytes = 2;
     private const byte NewTerm = 0x80;
     private TermedEntry[] _entries = [];
     private int _used;
@@ -317,15 +317,17 @@ internal sealed partial class TotemCodec(int maxEntryBytes = Limits.MaxEntryByte
 
     private static Join ReadJoin(ref ByteReader r)
     {
-        var (run, number, heard, mutual, claim) = (r.UInt64(), r.Int64(), ReadSet(ref r), ReadSet(ref r), ReadClaim(ref r));
-        var (ringNumber, proposed, failed, down, voters, flags) = (
-            r.UInt64(),
-            ReadSet(ref r),
-            ReadSet(ref r),
-            ReadSet(ref r),
-            ReadSet(ref r),
-            r.Byte()
-        );
+        var run = r.UInt64();
+        var number = r.Int64();
+        var heard = ReadSet(ref r);
+        var mutual = ReadSet(ref r);
+        var claim = ReadClaim(ref r);
+        var ringNumber = r.UInt64();
+        var proposed = ReadSet(ref r);
+        var failed = ReadSet(ref r);
+        var down = ReadSet(ref r);
+        var voters = ReadSet(ref r);
+        var flags = r.Byte();
         return new Join
         {
             Run = run,
@@ -355,8 +357,15 @@ internal sealed partial class TotemCodec(int maxEntryBytes = Limits.MaxEntryByte
 
     private static Probe? ReadProbe(ref ByteReader r)
     {
-        var (run, number, heard, mutual, claim) = (r.UInt64(), r.Int64(), ReadSet(ref r), ReadSet(ref r), ReadClaim(ref r));
-        var (ring, on, decided, feeds) = (ReadRing(ref r), ReadSet(ref r), r.Int64(), r.Bool());
+        var run = r.UInt64();
+        var number = r.Int64();
+        var heard = ReadSet(ref r);
+        var mutual = ReadSet(ref r);
+        var claim = ReadClaim(ref r);
+        var ring = ReadRing(ref r);
+        var on = ReadSet(ref r);
+        var decided = r.Int64();
+        var feeds = r.Bool();
         return ring.IsNone || decided < 0
             ? null
             : new Probe

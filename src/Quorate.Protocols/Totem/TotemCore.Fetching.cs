@@ -57,7 +57,10 @@ internal sealed partial class TotemCore
         var former = S.Source;
         StopFetching();
         if (!former.IsNone && IsOnEpoch && IsMissingEntries && Ring.State.Settled.Members.Has(former))
-            FetchFrom(Ring.State.Settled.Successor(former) is var next && next != S.Self ? next : Ring.State.Settled.Successor(next));
+        {
+            var next = Ring.State.Settled.Successor(former);
+            FetchFrom(next != S.Self ? next : Ring.State.Settled.Successor(next));
+        }
     }
 
     private void StopFetching()

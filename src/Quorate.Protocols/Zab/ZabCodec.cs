@@ -174,13 +174,13 @@ internal sealed partial class ZabCodec(int maxEntryBytes = Limits.MaxEntryBytes)
 
     private Propose? ReadPropose(ref ByteReader r, PayloadChunks chunks)
     {
-        ulong epoch = r.UInt64(),
-            run = r.UInt64();
-        long attempt = r.Int64(),
-            commit = r.Int64(),
-            round = r.Int64(),
-            proven = r.Int64(),
-            prevIndex = r.Int64();
+        ulong epoch = r.UInt64();
+        ulong run = r.UInt64();
+        long attempt = r.Int64();
+        long commit = r.Int64();
+        long round = r.Int64();
+        long proven = r.Int64();
+        long prevIndex = r.Int64();
         ulong prevEpoch = r.UInt64();
         if (r.Failed || prevIndex < 0 || !_run.TryRead(ref r, prevEpoch, epoch, chunks, out var entries))
             return null;
@@ -257,15 +257,15 @@ internal sealed partial class ZabCodec(int maxEntryBytes = Limits.MaxEntryBytes)
 
     private static AckEpoch? ReadAckEpoch(ref ByteReader r)
     {
-        ulong epoch = r.UInt64(),
-            run = r.UInt64();
+        ulong epoch = r.UInt64();
+        ulong run = r.UInt64();
         long attempt = r.Int64();
         var answer = (EpochAnswer)r.Byte();
         var end = ReadEnd(ref r);
-        long committed = r.Int64(),
-            whole = r.Int64(),
-            lostBase = r.Int64(),
-            sent = r.Int64();
+        long committed = r.Int64();
+        long whole = r.Int64();
+        long lostBase = r.Int64();
+        long sent = r.Int64();
         var runs = new EpochRun[Math.Min(r.Count(16), AckEpoch.MaxRuns + 1)];
         for (int i = 0; i < runs.Length; i++)
         {
@@ -311,15 +311,15 @@ internal sealed partial class ZabCodec(int maxEntryBytes = Limits.MaxEntryBytes)
 
     private static LossQuestion? ReadQuery(ref ByteReader r)
     {
-        ulong epoch = r.UInt64(),
-            run = r.UInt64();
+        ulong epoch = r.UInt64();
+        ulong run = r.UInt64();
         return MessageFields.ReadDamaged(ref r) is { } entries ? new LossQuestion(epoch, run, entries) : null;
     }
 
     private static LossAnswer? ReadLossAnswer(ref ByteReader r)
     {
-        ulong asked = r.UInt64(),
-            run = r.UInt64();
+        ulong asked = r.UInt64();
+        ulong run = r.UInt64();
         if (MessageFields.ReadDamaged(ref r) is not { } entries)
             return null;
         var had = new bool[entries.Length];

@@ -491,7 +491,10 @@ internal sealed partial class ZabCore
             return;
         Rules.Reached(Rule.ZabLinkHinted);
         if (S.SelfVotes)
-            (S.SuspectedLeader, S.SuspectedUntil) = (peer, S.CountedNow + _options.HeartbeatMicros);
+        {
+            S.SuspectedLeader = peer;
+            S.SuspectedUntil = S.CountedNow + _options.HeartbeatMicros;
+        }
         StartLooking("the link to its leader was reset");
     }
 

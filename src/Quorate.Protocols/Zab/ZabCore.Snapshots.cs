@@ -88,7 +88,11 @@ internal sealed partial class ZabCore
         S.Activated = Math.Max(S.Activated, m.Configuration.Index);
         bool later = snapshot.Term > S.Accepted;
         if (later)
-            (S.Accepted, S.PromisedTo, S.PromisedToDirectory) = (snapshot.Term, ZabState.NoCandidate, 0);
+        {
+            S.Accepted = snapshot.Term;
+            S.PromisedTo = ZabState.NoCandidate;
+            S.PromisedToDirectory = 0;
+        }
         var ticket = _out.PersistSwitch(
             m.Body,
             keepTail,

@@ -228,8 +228,8 @@ internal sealed partial class ZabCore(ZabOptions options, IElection? election = 
     {
         if (!S.IsEstablished || !S.Successor.IsNone)
             return 0;
-        long uncommitted = S.Log.BytesOf(S.Commit + 1, S.Log.Last),
-            room = _options.MaxUncommittedBytes - uncommitted;
+        long uncommitted = S.Log.BytesOf(S.Commit + 1, S.Log.Last);
+        long room = _options.MaxUncommittedBytes - uncommitted;
         return uncommitted <= 1 ? Math.Max(room, _options.MaxEntryBytes) : room;
     }
 

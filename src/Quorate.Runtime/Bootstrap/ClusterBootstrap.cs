@@ -20,11 +20,11 @@ internal sealed record BootstrapRecord(
     /// <summary>The default protocol. Its records use format 1, which predates the other protocols and names none.</summary>
     public const string Raft = "raft";
 
-    private const byte FormatRaft = 1,
-        FormatWithProtocol = 2,
-        FormatWithRules = 3;
-    private const byte LargeRequestsFlag = 0x80,
-        ImportFlag = 0x40;
+    private const byte FormatRaft = 1;
+    private const byte FormatWithProtocol = 2;
+    private const byte FormatWithRules = 3;
+    private const byte LargeRequestsFlag = 0x80;
+    private const byte ImportFlag = 0x40;
 
     /// <summary>Gets the ZooKeeper data that the cluster starts from, if any. Older releases cannot decode such a record.</summary>
     public ImportedState? Import { get; init; }
@@ -56,14 +56,14 @@ internal sealed record BootstrapRecord(
     public static BootstrapRecord? Decode(ReadOnlySpan<byte> bytes)
     {
         var r = new ByteReader(bytes);
-        int flags = r.Byte(),
-            format = flags & ~(LargeRequestsFlag | ImportFlag);
+        int flags = r.Byte();
+        int format = flags & ~(LargeRequestsFlag | ImportFlag);
         if (format is not (FormatRaft or FormatWithProtocol or FormatWithRules))
             return null;
         long number = r.Int64();
         var configuration = ClusterConfiguration.Decode(r.Sized());
-        string protocol = format == FormatRaft ? Raft : r.Text(),
-            rules = format == FormatWithRules ? r.Text() : "";
+        string protocol = format == FormatRaft ? Raft : r.Text();
+        string rules = format == FormatWithRules ? r.Text() : "";
         var import = (flags & ImportFlag) == 0 ? null : ImportedState.Read(ref r);
         if (!r.Ok || configuration is null || configuration.Members.Any(static m => m.Id.Value is 0 or byte.MaxValue))
             return null;
@@ -139,9 +139,9 @@ internal sealed class ClusterBootstrap(
 
     private struct PeerState
     {
-        public bool Up,
-            SameList,
-            Accepted;
+        public bool Up;
+        public bool SameList;
+        public bool Accepted;
         public ulong Directory;
     }
 
@@ -322,7 +322,8 @@ internal sealed class ClusterBootstrap(
             return conflict;
         if (theirs.Length == 0)
             return $"different settings from this member, which has {string.Join("; ", Settings)}";
-        var (there, here) = (theirs.Except(Settings), Settings.Except(theirs));
+        var there = theirs.Except(Settings);
+        var here = Settings.Except(theirs);
         return $"{string.Join("; ", there)}, but this member was started with {string.Join("; ", here)}";
     }
 

@@ -28,7 +28,8 @@ internal sealed class ImportChoice(ReplicaId self, ImportedState? own, IEventLog
         choice = null;
         if (own is null)
             return _announced.Count == 0;
-        var (newest, highestEpoch) = (ImportedState.Empty, 0u);
+        var newest = ImportedState.Empty;
+        var highestEpoch = 0u;
         foreach (var voter in configuration.Members.Where(static m => m.Voter && m.Directory != 0))
         {
             if (StateOf(voter.Id) is not { } state)

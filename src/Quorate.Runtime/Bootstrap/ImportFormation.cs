@@ -65,9 +65,10 @@ internal sealed class ImportFormation(MemberOptions options, IDisk disk, MemberS
     /// <summary>Handles a frame of <see cref="SeedTransfer"/>. It is ignored unless this member is importing.</summary>
     public void OnFrame(ReplicaId from, BootstrapFrame frame, ref ByteReader r)
     {
-        var (digest, offset) = (r.UInt64(), r.Int64());
-        bool isChunk = frame == BootstrapFrame.SeedChunk,
-            isLast = isChunk && r.Bool();
+        var digest = r.UInt64();
+        var offset = r.Int64();
+        bool isChunk = frame == BootstrapFrame.SeedChunk;
+        bool isLast = isChunk && r.Bool();
         var bytes = isChunk ? r.Sized() : default;
         if (r.Failed || Failed is not null || options.Import is null || store.Identity.Formed)
             return;

@@ -32,7 +32,8 @@ internal sealed class ImportSeed(IDisk disk, string dataDirectory, ulong digest)
     )
     {
         ulong digest = unchecked(sessions.Digest + machine.Digest);
-        var (seed, record) = (new ImportSeed(disk, dataDirectory, digest), new ByteWriter());
+        var seed = new ImportSeed(disk, dataDirectory, digest);
+        var record = new ByteWriter();
         seed.BeginPart();
         using (var file = new SeedFile(disk, seed.PartPath, create: true))
         {
@@ -56,7 +57,9 @@ internal sealed class ImportSeed(IDisk disk, string dataDirectory, ulong digest)
     public static (ulong MachineDigest, long Rows, SessionTable Sessions) ReadHeader(SeedFile file)
     {
         var r = new ByteReader(file.Read());
-        var (machineDigest, rows, sessions) = (r.UInt64(), r.Int64(), new SessionTable());
+        var machineDigest = r.UInt64();
+        var rows = r.Int64();
+        var sessions = new SessionTable();
         return r.Ok && sessions.ReadFrom(r.Bytes(r.Remaining)) ? (machineDigest, rows, sessions) : throw file.Damaged();
     }
 

@@ -17,7 +17,9 @@ internal static class MemorySeeds
     /// <summary>Saves a replica that has been recovered in this term.</summary>
     public static void Save(SeedFile file, GroupRow group, OfflineReplica replica, ulong term)
     {
-        var (record, second, position) = (new ByteWriter(), new ByteWriter(), replica.Position);
+        var record = new ByteWriter();
+        var second = new ByteWriter();
+        var position = replica.Position;
         record.Sized(group.Encode());
         record.Int32(replica.Number);
         record.Sized(replica.Sessions.Configuration.Encode());

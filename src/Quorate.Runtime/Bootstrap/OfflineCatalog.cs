@@ -65,7 +65,9 @@ internal sealed class OfflineCatalog(SessionHost root)
     /// <summary>Runs the operation, and returns the fields of its answer.</summary>
     private ByteReader Execute(Action<ByteWriter> arguments, GroupOperation operation = GroupOperation.BeginAnew)
     {
-        var (request, transaction, result) = (new ByteWriter(256), new ByteWriter(256), new ByteWriter(64));
+        var request = new ByteWriter(256);
+        var transaction = new ByteWriter(256);
+        var result = new ByteWriter(64);
         request.Int32(PrimitiveRequest.Marker);
         request.Int64(++_requestNumber);
         request.Int64(_requestNumber - 1);
@@ -73,8 +75,8 @@ internal sealed class OfflineCatalog(SessionHost root)
         request.Text(GroupRow.CatalogName);
         request.Byte((byte)operation);
         arguments(request);
-        long zxid = root.Table.NextZxid(),
-            time = root.Table.LogTimeMillis;
+        long zxid = root.Table.NextZxid();
+        long time = root.Table.LogTimeMillis;
         root.Machine.Prepare(
             new PrepareContext(_requestNumber, NoSession, time, Limits.MaxEntryBytes, Zxid: zxid, ClockMillis: 1),
             request.Written,
@@ -89,7 +91,8 @@ internal sealed class OfflineCatalog(SessionHost root)
         root.Machine.ResetPending();
         var answer = new ByteReader(result.Written);
         answer.Int64();
-        if ((AnswerCode)answer.Byte() is var code && code != AnswerCode.Done)
+        var code = (AnswerCode)answer.Byte();
+        if (code != AnswerCode.Done)
         {
             string reason = code == AnswerCode.Invalid ? Encoding.UTF8.GetString(answer.Sized()) : code.ToString();
             throw new InvariantException("CatalogueBeginsAnew", reason);

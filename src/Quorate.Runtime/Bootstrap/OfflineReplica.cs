@@ -14,7 +14,8 @@ internal class OfflineReplica
     /// <param name="firstEpoch">The epoch in which the partition's versions begin.</param>
     public OfflineReplica(Mesh mesh, ReplicaId self, int number, IStateMachine machine, uint firstEpoch, IEventLog eventLog)
     {
-        (Number, _firstEpoch) = (number, firstEpoch);
+        Number = number;
+        _firstEpoch = firstEpoch;
         Sessions = new SessionHost(
             self,
             0,
@@ -41,7 +42,8 @@ internal class OfflineReplica
     /// <summary>Creates an empty replica that belongs to no data directory.</summary>
     public static OfflineReplica Create(int number, IStateMachine machine, uint firstEpoch)
     {
-        var (offline, self) = (OfflineEnvironment.Instance, new ReplicaId(1));
+        var offline = OfflineEnvironment.Instance;
+        var self = new ReplicaId(1);
         return new OfflineReplica(
             new Mesh(offline, offline, new MeshIdentity(self, 1, 1, 1), offline),
             self,

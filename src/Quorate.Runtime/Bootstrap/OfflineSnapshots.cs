@@ -8,8 +8,8 @@ internal sealed class OfflineSnapshots
 {
     public const int SliceBytes = 1024 * 1024;
     private readonly Queue<(OfflineReplica Replica, MemberStore Into)> _waiting = [];
-    private readonly ByteWriter _slice = new(),
-        _second = new();
+    private readonly ByteWriter _slice = new();
+    private readonly ByteWriter _second = new();
     private OfflineReplica? _current; // the replica being written
     private MemberStore _into = null!;
     private SnapshotWriter _writer = null!;
@@ -38,7 +38,9 @@ internal sealed class OfflineSnapshots
     private void BeginWrite(OfflineReplica replica, MemberStore into)
     {
         IReplicaState state = replica.Sessions;
-        (_current, _into, _finished) = (replica, into, false);
+        _current = replica;
+        _into = into;
+        _finished = false;
         _writer = into.Snapshots.BeginWrite(replica.Number, replica.Position);
         state.BeginSnapshot(_slice, _second);
         _writer.Append(_slice.Written);

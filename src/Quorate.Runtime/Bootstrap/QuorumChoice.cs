@@ -11,7 +11,11 @@ internal sealed class QuorumChoice
 {
     private readonly Dictionary<byte, (byte Weight, byte Zone)> _members = [];
 
-    private QuorumChoice(string text, QuorumRule rule) => (Text, Rule) = (text, rule);
+    private QuorumChoice(string text, QuorumRule rule)
+    {
+        Text = text;
+        Rule = rule;
+    }
 
     public static QuorumChoice Majority { get; } = new("majority", default);
 
@@ -29,8 +33,8 @@ internal sealed class QuorumChoice
         if (text == "majority")
             return Majority;
         int colon = text.IndexOf(':', StringComparison.Ordinal);
-        string kind = colon < 0 ? text : text[..colon],
-            rest = colon < 0 ? "" : text[(colon + 1)..];
+        string kind = colon < 0 ? text : text[..colon];
+        string rest = colon < 0 ? "" : text[(colon + 1)..];
         var choice = kind switch
         {
             "flexible" => ParseSizes(text, rest, out reason),

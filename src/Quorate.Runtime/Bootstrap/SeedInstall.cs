@@ -27,7 +27,9 @@ internal sealed class SeedInstall : IDisposable
 
     public SeedInstall(IDisk disk, MemberStore store, BootstrapRecord formed)
     {
-        (_store, _configuration, _term) = (store, formed.Configuration, formed.Import!.HighestEpoch + 1);
+        _store = store;
+        _configuration = formed.Configuration;
+        _term = formed.Import!.HighestEpoch + 1;
         _file = new SeedFile(disk, new ImportSeed(disk, store.DataDirectory, formed.Import.Digest).FilePath, create: false);
         var outbox = new Outbox();
         outbox.PersistPromise(new Promise(_term, 0, 0));

@@ -13,8 +13,8 @@ internal sealed class SeedTransfer(IDisk disk, string dataDirectory, Mesh mesh, 
 
     private const long ProgressBytes = 256L * ChunkBytes;
 
-    private ImportedState? _wanted,
-        _held;
+    private ImportedState? _wanted;
+    private ImportedState? _held;
     private long _received;
     private int _idleCalls;
 
@@ -27,14 +27,17 @@ internal sealed class SeedTransfer(IDisk disk, string dataDirectory, Mesh mesh, 
         if (disk.Exists(seed.FilePath))
         {
             disk.SyncDirectory(ImportSeed.FolderIn(dataDirectory)); // an earlier process may have been killed just after the rename
-            (_held, _wanted) = (state, null);
+            _held = state;
+            _wanted = null;
             return true;
         }
         if (_wanted is null || (_wanted.Source, _wanted.Digest) != (state.Source, state.Digest))
         {
             eventLog.Log(LogEvent.Import, 1, $"fetching the ZooKeeper data of member {state.Source.Value} ({state})");
             seed.BeginPart();
-            (_wanted, _received, _idleCalls) = (state, 0, RetryCalls);
+            _wanted = state;
+            _received = 0;
+            _idleCalls = RetryCalls;
         }
         if (++_idleCalls > RetryCalls)
             Request(state);

@@ -22,7 +22,8 @@ internal sealed class ServerAgreement(MemberOptions options)
     {
         if (Setting is null)
             return true;
-        (_ownLines[peer.Value], Conflict) = (null, null);
+        _ownLines[peer.Value] = null;
+        Conflict = null;
         if (Array.Find(settings, static s => s.StartsWith(Name, StringComparison.Ordinal)) is not { } announced)
             return false;
         var theirs = Array.ConvertAll(announced[Name.Length..].Split(','), static line => ServerLine.Parse(line, out _));
@@ -66,8 +67,8 @@ internal sealed class ServerAgreement(MemberOptions options)
     /// <summary>Returns an error message if a bootstrap record, which recovery also writes, cannot hold a configuration.</summary>
     public static string? ValidateSize(ClusterConfiguration configuration)
     {
-        const int otherFieldsBytes = 64,
-            maxBytes = Storage.IdentityFile.MaxBootstrapBytes - otherFieldsBytes;
+        const int otherFieldsBytes = 64;
+        const int maxBytes = Storage.IdentityFile.MaxBootstrapBytes - otherFieldsBytes;
         return configuration.Encode().Length is > maxBytes and var bytes
             ? $"the list of servers needs {bytes} bytes, but the limit is {maxBytes}; use fewer servers or shorter addresses"
             : null;

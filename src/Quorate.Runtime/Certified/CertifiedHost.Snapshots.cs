@@ -14,8 +14,8 @@ internal sealed partial class CertifiedHost
     private readonly Queue<HostMessage> _notifications = new(); // passed to the core at the next poll
     private SnapshotWriter? _writer;
     private Ticket _writingBehind; // makes the log durable up to the snapshot
-    private Stored _writing,
-        _stored;
+    private Stored _writing;
+    private Stored _stored;
     private bool _finished;
 
     /// <summary>A snapshot file and the offsets of its parts.</summary>
@@ -88,7 +88,8 @@ internal sealed partial class CertifiedHost
             );
             if (_finished && e.Identity == _writing.Identity)
             {
-                (_writer, _finished) = (null, false);
+                _writer = null;
+                _finished = false;
                 if (stored)
                     NotifyStored(_writing with { Body = e.Body });
                 else

@@ -112,7 +112,8 @@ internal sealed partial class CertifiedHost
             return;
         }
         GiveUpWriting();
-        (file.IsWritten, file.WhenStored) = (true, whenStored);
+        file.IsWritten = true;
+        file.WhenStored = whenStored;
         var writer = _store.Snapshots.BeginWrite(Partition, file.Identity);
         foreach (byte[]? part in file.Parts)
             Append(writer, part, file.Extents);

@@ -52,7 +52,11 @@ internal sealed partial class CertifiedHost : ReplicaHost
     )
         : base(core, codec, network, mesh, store, sessions, eventLog)
     {
-        (_core, _sessions, _signatures, _domain, _group) = (core, sessions, signatures, group.Domain(0), group);
+        _core = core;
+        _sessions = sessions;
+        _signatures = signatures;
+        _domain = group.Domain(0);
+        _group = group;
         _self = new Sender(sessions.Self, store.Identity.Directory);
         store.Journal.Partition(Partition).AppendsMayWait = true; // a quorum already holds each decision before it is logged
         _state = new CertifiedState(sessions, core.Options)
@@ -306,8 +310,8 @@ internal sealed partial class CertifiedHost : ReplicaHost
     private bool TakeFinished(Instant now)
     {
         _now = now;
-        bool sent = SendLarge(),
-            any = _notifications.Count + _messagesToSelf.Count > 0;
+        bool sent = SendLarge();
+        bool any = _notifications.Count + _messagesToSelf.Count > 0;
         while (_notifications.TryDequeue(out var news))
             Receive(Sender.Host, news);
         while (_messagesToSelf.TryDequeue(out var own))

@@ -127,7 +127,9 @@ internal sealed class CertifiedState(SessionHost sessions, PbftOptions options)
     private void BeginSnapshot(Digest[] parts, Digest root)
     {
         Snapshot = new SnapshotIdentity(sessions.AppliedIndex, sessions.AppliedTerm, root.A);
-        (_snapshotRoot, SnapshotParts, _bytes) = (root, parts, 0);
+        _snapshotRoot = root;
+        SnapshotParts = parts;
+        _bytes = 0;
     }
 
     private ReadOnlySpan<byte> OwnPart(int part)
@@ -234,7 +236,11 @@ internal sealed class CertifiedState(SessionHost sessions, PbftOptions options)
         var root = StateList.RootOf(parts);
         if (root.A != identity.Digest)
             return null;
-        (Snapshot, _snapshotRoot, SnapshotParts, _bytes, _restored) = (identity, root, parts, 0, []);
+        Snapshot = identity;
+        _snapshotRoot = root;
+        SnapshotParts = parts;
+        _bytes = 0;
+        _restored = [];
         return new ConfigurationAt(since, configuration);
     }
 }

@@ -13,10 +13,10 @@ internal sealed class DirectConnection(CertifiedHost host, Connection connection
     private const int TurnBytes = 512 * 1024;
 
     private readonly ClientLink _link = new();
-    private bool _greeted,
-        _gone;
-    private int _unverified,
-        _looked;
+    private bool _greeted;
+    private bool _gone;
+    private int _unverified;
+    private int _looked;
 
     public void OnConnected(Connection _) { }
 

@@ -190,7 +190,9 @@ internal sealed class DirectSessions
             var point = r.Bytes(PublicKey.Bytes);
             if (r.Failed)
                 return false;
-            var (session, sequence, ended) = (r.Int64(), r.Int64(), r.Int64());
+            var session = r.Int64();
+            var sequence = r.Int64();
+            var ended = r.Int64();
             var client = new DirectClient(PublicKey.Of(point), session, sequence, r.Sized().ToArray(), ended);
             _clients[client.Key.Number] = client;
             if (session != 0)

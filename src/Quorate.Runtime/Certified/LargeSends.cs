@@ -25,7 +25,10 @@ internal sealed class LargeSends
     /// </summary>
     public bool Takes(ReplicaId to, ProtocolMessage message, bool busy)
     {
-        if ((!busy && _bytes[to.Value] == 0) || BytesOf(message) is var bytes && bytes < LargeBytes)
+        if (!busy && _bytes[to.Value] == 0)
+            return false;
+        var bytes = BytesOf(message);
+        if (bytes < LargeBytes)
             return false;
         var name = NameOf(message);
         foreach (var w in _waiting)
@@ -45,12 +48,14 @@ internal sealed class LargeSends
         {
             if (isBusy(_waiting[i].To))
                 continue;
-            (to, message) = (_waiting[i].To, _waiting[i].Message);
+            to = _waiting[i].To;
+            message = _waiting[i].Message;
             _bytes[to.Value] -= _waiting[i].Bytes;
             _waiting.RemoveAt(i);
             return true;
         }
-        (to, message) = (default, null!);
+        to = default;
+        message = null!;
         return false;
     }
 

@@ -79,9 +79,9 @@ internal sealed class StateTree : IBucketWatcher
     /// <summary>Appends the frozen view's next part.</summary>
     public void WriteNext(ByteWriter into)
     {
-        int part = _unwritten++,
-            countAt = Begin(into),
-            count = 0;
+        int part = _unwritten++;
+        int countAt = Begin(into);
+        int count = 0;
         for (int i = 0; i < _bucketsOfPart; i++)
         {
             int bucket = part * _bucketsOfPart + i;
@@ -93,8 +93,8 @@ internal sealed class StateTree : IBucketWatcher
     /// <summary>Appends a part of the current state.</summary>
     public void Write(int part, ByteWriter into)
     {
-        int countAt = Begin(into),
-            count = 0;
+        int countAt = Begin(into);
+        int count = 0;
         for (int i = 0; i < _bucketsOfPart; i++)
             count += Write(i, Rows(part * _bucketsOfPart + i), into);
         into.PatchInt32(countAt, count);

@@ -24,7 +24,10 @@ internal sealed class BareNameSearch(FenceLookups lookups, FenceLookup wanted, s
     {
         bool isHeld = result == FenceResult.Admitted && step.Floor!.Value.IsHeldWith(wanted.Fence.Token);
         if (isHeld || step.Group is null)
-            (wanted.Floor, wanted.Group) = (step.Floor, step.Group);
+        {
+            wanted.Floor = step.Floor;
+            wanted.Group = step.Group;
+        }
         if (isHeld)
         {
             wanted.Complete(FenceResult.Admitted);

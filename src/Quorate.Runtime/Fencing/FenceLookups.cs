@@ -16,16 +16,16 @@ namespace Quorate.Runtime.Fencing;
 /// </summary>
 internal sealed class FenceLookups(Member member, Partition root, GroupHost groups)
 {
-    private const byte Query = 1,
-        Answer = 2;
+    private const byte Query = 1;
+    private const byte Answer = 2;
     private const long RetryMicros = 200_000;
 
     private readonly PartitionReads _reads = new();
     private readonly Dictionary<long, FenceLookup> _asked = [];
     private readonly Queue<(long At, long Id)> _retries = new();
     private readonly Queue<FenceLookup> _ready = new();
-    private long _lastId,
-        _catalogVersion;
+    private long _lastId;
+    private long _catalogVersion;
 
     /// <summary>Whether any group has locks. It is cached, because reading the catalog would reset the rows of a root function.</summary>
     private bool _hasGroups;
@@ -72,8 +72,12 @@ internal sealed class FenceLookups(Member member, Partition root, GroupHost grou
 
     public void Poll(Instant now)
     {
-        if (groups.Catalog.Version is var version && version != _catalogVersion)
-            (_catalogVersion, _hasGroups) = (version, GroupsWithLocks.Any());
+        var version = groups.Catalog.Version;
+        if (version != _catalogVersion)
+        {
+            _catalogVersion = version;
+            _hasGroups = GroupsWithLocks.Any();
+        }
         _reads.Expire(now);
         while (_ready.TryDequeue(out var lookup))
             Advance(now, lookup);
@@ -135,7 +139,10 @@ internal sealed class FenceLookups(Member member, Partition root, GroupHost grou
             return;
         }
         if (verdict is not null)
-            (lookup.Catalog, lookup.Floor) = (CatalogState.Synchronizing, null);
+        {
+            lookup.Catalog = CatalogState.Synchronizing;
+            lookup.Floor = null;
+        }
         _asked.Add(lookup.Id = ++_lastId, lookup);
         Ask(now, lookup, isRetry: false);
     }

@@ -17,9 +17,9 @@ internal readonly record struct AuditedChange(string Who, string From, string Wh
 /// <summary>Records who changed what. It may be called on any thread, and never blocks.</summary>
 internal interface IAudit
 {
-    const string Done = "done",
-        Refused = "refused: ",
-        Unknown = "unknown: the client left before it was decided";
+    const string Done = "done";
+    const string Refused = "refused: ";
+    const string Unknown = "unknown: the client left before it was decided";
 
     /// <summary>The name of an HTTP client with the operator's key, and of the application around a member.</summary>
     const string Operator = "operator";

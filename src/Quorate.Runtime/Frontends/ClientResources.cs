@@ -11,8 +11,8 @@ internal sealed class ClientResources(ServingLimits limits, IEventLog eventLog)
     private readonly Dictionary<string, int> _byAddress = [];
     private readonly Queue<(IAdmittedClient Client, long Deadline)> _fresh = new();
     private readonly List<IAdmittedClient> _newest = [];
-    private readonly List<PacedConnection> _awaitingWindow = [],
-        _awaitingProof = [];
+    private readonly List<PacedConnection> _awaitingWindow = [];
+    private readonly List<PacedConnection> _awaitingProof = [];
 
     /// <summary>Gets the number of connections that were refused because of the limit per address or the memory budget.</summary>
     public long Rejected { get; private set; }

@@ -9,19 +9,19 @@ namespace Quorate.Runtime.Frontends;
 /// </summary>
 internal sealed class DisconnectLog(IEventLog eventLog)
 {
-    private const int MaxSingleLines = 3,
-        MaxNamedClients = 3;
+    private const int MaxSingleLines = 3;
+    private const int MaxNamedClients = 3;
     private const long SpanMicros = 10_000_000;
 
     private sealed class Group(string reason)
     {
         public readonly string Reason = reason;
-        public readonly List<string> Lines = [],
-            Names = [];
+        public readonly List<string> Lines = [];
+        public readonly List<string> Names = [];
 
-        /// <summary>The numbers of disconnects that are not logged yet, and that were logged in this interval.</summary>
-        public int Count,
-            Logged;
+        // The numbers of disconnects that are not logged yet, and that were logged in this interval.
+        public int Count;
+        public int Logged;
         public int Level;
 
         /// <summary>Whether a summary was logged, so that the next line waits for the end of the interval.</summary>

@@ -57,7 +57,10 @@ internal sealed class HostedSession(ISessions sessions, string user) : SessionCo
         if (result.IsEmpty)
             sessions.Gone(this);
         else
-            (Zxid, Result) = (zxid, result.ToArray());
+        {
+            Zxid = zxid;
+            Result = result.ToArray();
+        }
     }
 
     public override void BeforeApply() { } // it parks no reads

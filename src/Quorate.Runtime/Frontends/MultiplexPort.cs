@@ -19,15 +19,18 @@ internal sealed class MultiplexPort : IFrontend
     private readonly PartitionPort _partitions;
     private readonly LinkedList<MultiplexedConnection> _all = new();
     private readonly List<MultiplexedConnection> _active = [];
-    private long _nextCheck,
-        _nextSend = Instant.Never;
+    private long _nextCheck;
+    private long _nextSend = Instant.Never;
 
     /// <param name="member">The member whose partitions the channels lead to.</param>
     /// <param name="root">The frontend for the typed clients of the root.</param>
     /// <param name="shares">The resources of the member's clients, through which they find this port.</param>
     public MultiplexPort(Member member, IFrontend root, ClientResources shares)
     {
-        (_member, _root, _partitions, Shares) = (member, root, new PartitionPort(member), shares);
+        _member = member;
+        _root = root;
+        _partitions = new PartitionPort(member);
+        Shares = shares;
         shares.Multiplexing = this;
     }
 

@@ -22,19 +22,22 @@ internal sealed class MultiplexedConnection : Multiplexer, IAdmittedClient
     private readonly MultiplexPort _port;
     private readonly ClientResources _shares;
 
-    /// <summary>The input that waits for the next turn, old output that no session accounts for, and the charge for both.</summary>
-    private int _unhandled,
-        _stalled,
-        _charged;
+    // The input that waits for the next turn, old output that no session accounts for, and the charge for both.
+    private int _unhandled;
+    private int _stalled;
+    private int _charged;
 
-    private long _writtenAtCheck,
-        _microsWithoutSession;
+    private long _writtenAtCheck;
+    private long _microsWithoutSession;
     private bool _hasHadSession;
 
     public MultiplexedConnection(MultiplexPort port, Connection socket)
         : base(isMember: true, port.Spare)
     {
-        (_port, _shares, Socket, Window) = (port, port.Shares, socket, port.WindowBytes);
+        _port = port;
+        _shares = port.Shares;
+        Socket = socket;
+        Window = port.WindowBytes;
         Address = ClientAddress.Expand(ClientAddress.HostOf(socket.RemoteAddress));
         Responses = new ResponseBatch(port.Load);
     }

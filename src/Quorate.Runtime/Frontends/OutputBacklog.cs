@@ -12,17 +12,17 @@ namespace Quorate.Runtime.Frontends;
 /// </summary>
 internal sealed class OutputBacklog(ServingLimits options)
 {
-    /// <summary>Long lists are checked less often. Checking one client costs about a tenth of its share of the interval.</summary>
-    private const int MicrosEach = 1,
-        ManyClients = 1000;
+    // Long lists are checked less often. Checking one client costs about a tenth of its share of the interval.
+    private const int MicrosEach = 1;
+    private const int ManyClients = 1000;
 
     /// <summary>One connection may fill this fraction of the free capacity, so that stalled clients leave some for the others.</summary>
     private const int Share = 8;
 
     private readonly List<PacedConnection> _clients = [];
     private readonly long _maxBytes = Math.Min(options.MaxUnsentMemberBytes, options.Memory.Output);
-    private long _nextCheck,
-        _written;
+    private long _nextCheck;
+    private long _written;
 
     /// <summary>Gets the unread bytes up to which a connection still gets new responses.</summary>
     public long CapacityPerConnection { get; private set; } = options.MaxAheadBytes;

@@ -66,17 +66,17 @@ internal abstract class PacedConnection(ClientResources shares, Connection conne
     private protected Stage _stage;
     private protected Hold _hold;
     private protected long _sessionId;
-    private protected int _timeout,
-        _turnRequests,
-        _turnBytes,
-        _left;
+    private protected int _timeout;
+    private protected int _turnRequests;
+    private protected int _turnBytes;
+    private protected int _left;
     private protected bool _turnGranted;
     private long _turn = -1;
-    private int _estimatedCost = UnknownCost,
-        _unread;
-    private bool _inTurns,
-        _waitsToSend,
-        _waitsForProof;
+    private int _estimatedCost = UnknownCost;
+    private int _unread;
+    private bool _inTurns;
+    private bool _waitsToSend;
+    private bool _waitsForProof;
 
     public string Address { get; private protected init; } = "";
 
@@ -184,9 +184,9 @@ internal abstract class PacedConnection(ClientResources shares, Connection conne
 
     // ---- Scheduling
 
-    /// <summary>Bytes of unhandled and parked requests that are charged to the member's client memory, and the unhandled ones.</summary>
-    private int _input,
-        _unhandled;
+    // Bytes of unhandled and parked requests that are charged to the member's client memory, and the unhandled ones.
+    private int _input;
+    private int _unhandled;
 
     /// <summary>Charges the input that stays unhandled after this turn, and closes the connection if it does not fit.</summary>
     private protected void HoldInput(int bytes)

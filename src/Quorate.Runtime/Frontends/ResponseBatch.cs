@@ -41,7 +41,9 @@ internal sealed class ResponseBatch(ResponseBatch.Load load)
         }
         if (_awaited > 0 && now.Micros < Deadline)
             return;
-        (HasDeferred, Deadline, _awaited) = (false, Instant.Never, 0);
+        HasDeferred = false;
+        Deadline = Instant.Never;
+        _awaited = 0;
         for (int i = _writers.Count - 1; i >= 0; i--)
             _writers[i].Release(i);
     }
@@ -55,10 +57,10 @@ internal sealed class ResponseBatch(ResponseBatch.Load load)
     /// <summary>One session's part of a batch. Its writes are answered in the order in which they began.</summary>
     internal abstract class Writer(ResponseBatch batch)
     {
-        private int _pending,
-            _awaited;
-        private bool _isListed,
-            _hasDeferred;
+        private int _pending;
+        private int _awaited;
+        private bool _isListed;
+        private bool _hasDeferred;
 
         /// <summary>Whether the partition has missed a deadline. It is not awaited until it has answered all of its writes.</summary>
         private bool _isLate;
@@ -103,7 +105,9 @@ internal sealed class ResponseBatch(ResponseBatch.Load load)
         {
             bool hadDeferred = _hasDeferred;
             _isLate |= _awaited > 0;
-            (_awaited, _hasDeferred, _isListed) = (0, false, _pending > 0);
+            _awaited = 0;
+            _hasDeferred = false;
+            _isListed = _pending > 0;
             if (!_isListed)
                 batch._writers.RemoveAt(index);
             if (hadDeferred)

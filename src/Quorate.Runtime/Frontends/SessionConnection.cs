@@ -68,9 +68,9 @@ internal abstract class SessionConnection
     /// </summary>
     internal long TouchedIn;
 
-    /// <summary>The time of the client's latest request, and of an earlier one at least ServeWithoutLeader before it.</summary>
-    internal long TouchedAt,
-        TouchedBefore;
+    // The time of the client's latest request, and of an earlier one at least ServeWithoutLeader before it.
+    internal long TouchedAt;
+    internal long TouchedBefore;
 
     /// <summary>Its keep-alive waits to be reported.</summary>
     internal bool InTouched;

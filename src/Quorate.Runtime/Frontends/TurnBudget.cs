@@ -14,9 +14,9 @@ internal sealed class TurnBudget(ServingLimits options)
     /// </summary>
     public const int MaxSends = 1024;
 
-    private readonly Queue<PacedConnection> _waiting = new(),
-        _long = new(),
-        _unsent = new();
+    private readonly Queue<PacedConnection> _waiting = new();
+    private readonly Queue<PacedConnection> _long = new();
+    private readonly Queue<PacedConnection> _unsent = new();
     private long _spent;
     private int _sends;
 

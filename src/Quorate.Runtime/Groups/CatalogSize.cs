@@ -10,10 +10,10 @@ internal static class CatalogSize
 {
     public const int MaxBytes = Limits.MaxEntryBytes / 2;
 
-    /// <summary>The bytes of a group with its key, of a partition without its configurations, and of a replica that has left.</summary>
-    private const int GroupBytes = 256,
-        PartitionBytes = 72,
-        LeftBytes = 9;
+    // The bytes of a group with its key, of a partition without its configurations, and of a replica that has left.
+    private const int GroupBytes = 256;
+    private const int PartitionBytes = 72;
+    private const int LeftBytes = 9;
 
     /// <summary>Explains why a new or changed group does not fit beside the other groups, or returns <see langword="null"/>.</summary>
     public static string? Validate(GroupRow wanted, IEnumerable<GroupRow> groups, ClusterConfiguration root) =>
@@ -31,8 +31,8 @@ internal static class CatalogSize
     /// <summary>Estimates the bytes of the rows after every partition has moved, and therefore stores two configurations.</summary>
     public static long Estimate(IEnumerable<GroupRow> groups, ClusterConfiguration root)
     {
-        int empty = ClusterConfiguration.None.Encode().Length,
-            replica = 0;
+        int empty = ClusterConfiguration.None.Encode().Length;
+        int replica = 0;
         foreach (var m in root.Members)
             replica = Math.Max(replica, new ClusterConfiguration([m]).Encode().Length - empty);
         return groups.Sum(g =>

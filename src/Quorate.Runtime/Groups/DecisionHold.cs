@@ -12,13 +12,13 @@ namespace Quorate.Runtime.Groups;
 /// </summary>
 internal sealed class DecisionHold(Member member)
 {
-    private const int Released = 0,
-        Acknowledged = -1,
-        MaxHolds = 256;
+    private const int Released = 0;
+    private const int Acknowledged = -1;
+    private const int MaxHolds = 256;
 
     private readonly List<Hold> _holds = [];
-    private long _lastId,
-        _lastDecision = -1;
+    private long _lastId;
+    private long _lastDecision = -1;
 
     private sealed record Hold(ReplicaId Owner, long Id, long Until)
     {
@@ -68,7 +68,8 @@ internal sealed class DecisionHold(Member member)
     public bool OnFrame(ReplicaId from, ReadOnlySpan<byte> body)
     {
         var r = new ByteReader(body);
-        (long id, int millis) = (r.Int64(), r.Int32());
+        long id = r.Int64();
+        int millis = r.Int32();
         if (r.Failed || millis < Acknowledged)
             return false;
         if (millis == Acknowledged)

@@ -6,8 +6,8 @@ namespace Quorate.Runtime.Groups;
 /// </summary>
 internal sealed class EndedReplicas(GroupStores stores, Func<int, bool> isWritten)
 {
-    private readonly SortedSet<int> _kept = [],
-        _clearing = [];
+    private readonly SortedSet<int> _kept = [];
+    private readonly SortedSet<int> _clearing = [];
 
     public void Add(int partition) => _kept.Add(partition);
 

@@ -25,9 +25,9 @@ internal sealed partial class GroupHost
 
     private readonly Dictionary<int, long> _written = []; // the assignment version that must be durable
     private readonly HashSet<string> _unknown = []; // groups of storage levels that this release does not know
-    private long _seenCatalog = -1,
-        _seenSaved = -1,
-        _reconcileAt = Instant.Never;
+    private long _seenCatalog = -1;
+    private long _seenSaved = -1;
+    private long _reconcileAt = Instant.Never;
     private readonly AssignmentReports _reports;
     private readonly EndedReplicas _ended;
 
@@ -37,7 +37,9 @@ internal sealed partial class GroupHost
         if (!isRootNews && _catalog.Version == _seenCatalog && _stores.SavedAssignments == _seenSaved && now.Micros < _reconcileAt)
             return;
         _rootServed = _member.Sessions.Serving;
-        (_seenCatalog, _seenSaved, _reconcileAt) = (_catalog.Version, _stores.SavedAssignments, Instant.Never);
+        _seenCatalog = _catalog.Version;
+        _seenSaved = _stores.SavedAssignments;
+        _reconcileAt = Instant.Never;
         bool usesGroups = _catalog.Version != 0;
         Mutants.Swap(Mutant.FormatRaisedByHolders, ref usesGroups, _member.Store.Assignments.All.Count > 0);
         _member.Store.UsesGroups |= usesGroups; // before the first one is made (partitions.md §8)
@@ -57,7 +59,8 @@ internal sealed partial class GroupHost
 
     private void Reconcile(Instant now, GroupRow group, GroupPartition p)
     {
-        var (self, assignment) = (_member.Options.Self, _stores.FindAssignment(p.Number));
+        var self = _member.Options.Self;
+        var assignment = _stores.FindAssignment(p.Number);
         bool isNamed = p.Names(self);
         if (assignment is null && !isNamed)
             return;
@@ -71,11 +74,11 @@ internal sealed partial class GroupHost
             _reconcileAt = Math.Min(_reconcileAt, now.Micros + RetryMicros);
             return;
         }
-        ulong first = _stores.DirectoryOf(group),
-            held = first + (assignment?.Incarnation ?? 0),
-            directory = p.DirectoryOf(self, held);
-        bool hasReportedOver = p.HasReportedOver(self),
-            isFounder = p.Formed.Names(self, directory);
+        ulong first = _stores.DirectoryOf(group);
+        ulong held = first + (assignment?.Incarnation ?? 0);
+        ulong directory = p.DirectoryOf(self, held);
+        bool hasReportedOver = p.HasReportedOver(self);
+        bool isFounder = p.Formed.Names(self, directory);
         bool hasLeft = assignment is not null && directory != held;
         bool joins = !isFounder && (p.Present.Find(self) is not null || (p.Incoming?.Id == self && p.Incoming.Directory == directory));
         switch (p.StateIn(group))

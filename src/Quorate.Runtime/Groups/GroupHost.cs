@@ -29,11 +29,14 @@ internal sealed partial class GroupHost
 
     public GroupHost(Member member, ICatalog catalog, PartitionIO io)
     {
-        (_member, _catalog, _io) = (member, catalog, io);
+        _member = member;
+        _catalog = catalog;
+        _io = io;
         _stores = new GroupStores(member, member.Linked, io);
         _links = new LinkScheduler(member.PartitionLimits.FetchedMessages);
         _client = new InternalClient(member.Sessions, member.Rules);
-        (_reports, _ended) = (new AssignmentReports(member, _client), new EndedReplicas(_stores, IsWritten));
+        _reports = new AssignmentReports(member, _client);
+        _ended = new EndedReplicas(_stores, IsWritten);
         Gossip = io.Frontends.GossipOf(member, catalog);
         Losses = new PartitionLossDetector(member, catalog, _client, _stores);
         Primaries = new PrimaryCoordinator(member, catalog, _client);
@@ -201,8 +204,8 @@ internal sealed partial class GroupHost
     /// <summary>Polls the partitions that are due, and then flushes and writes once for all. Returns false if none was due.</summary>
     private bool PollDue(Instant now)
     {
-        int count = 0,
-            writing = 0;
+        int count = 0;
+        int writing = 0;
         long pause = PauseMicros;
         foreach (var partition in _open.Active)
         {
@@ -356,7 +359,9 @@ internal sealed partial class GroupHost
         Bulkhead bulkhead
     )
     {
-        var (options, mesh, linked) = (_member.Options, _member.Mesh, _stores.LinkedOf(store).ForPartition());
+        var options = _member.Options;
+        var mesh = _member.Mesh;
+        var linked = _stores.LinkedOf(store).ForPartition();
         var frames = new PeerFrames(mesh, assignment.Partition, assignment.Incarnation);
         var machine = _io.Frontends.CreatePartitionMachine();
         var settings = options.Sessions with

@@ -38,9 +38,9 @@ internal sealed class GroupPlanner(
     private readonly LeaderBalancer _balancer = new(member);
     private readonly PartitionMover _mover = new(member, client);
     private readonly ConfiguredGroups _configured = new(member.Options.Groups, catalog, client, eventLog);
-    private long _next,
-        _movesPlanned,
-        _planMovesAt;
+    private long _next;
+    private long _movesPlanned;
+    private long _planMovesAt;
     private bool _skipsPause;
 
     public required StuckDeletions StuckDeletions { get; init; }
@@ -59,7 +59,10 @@ internal sealed class GroupPlanner(
     public void Poll(Instant now, IReadOnlyList<Partition> here)
     {
         if (_skipsPause && !client.IsBusy)
-            (_skipsPause, _next) = (false, now.Micros);
+        {
+            _skipsPause = false;
+            _next = now.Micros;
+        }
         if (!IsIdle && now.Micros >= _next)
             Check(now, here);
     }
@@ -144,7 +147,8 @@ internal sealed class GroupPlanner(
     {
         if (catalog.Version == _movesPlanned && now.Micros < _planMovesAt)
             return;
-        (_movesPlanned, _planMovesAt) = (catalog.Version, now.Micros + IdleMicros);
+        _movesPlanned = catalog.Version;
+        _planMovesAt = now.Micros + IdleMicros;
         var planner = new MovePlanner(catalog.Groups, Members(id => AwayFor(now, id)));
         if (planner.Next() is { } move)
         {

@@ -16,8 +16,8 @@ namespace Quorate.Runtime.Groups;
 internal sealed class GroupStores(Member member, PeerRuns linked, PartitionIO io)
 {
     private MemberStore? _memory = member.Options.MemorySeeds.Length > 0 ? OpenMemory(member, io) : null; // otherwise opened on first use
-    private bool _isClosed,
-        _isRefused;
+    private bool _isClosed;
+    private bool _isRefused;
 
     public static bool Knows(string storage) => storage is GroupRow.Disk or GroupRow.Mapped or GroupRow.Memory;
 
@@ -94,7 +94,8 @@ internal sealed class GroupStores(Member member, PeerRuns linked, PartitionIO io
     /// <summary>Gets the root's members, with their directory ids at the group's storage level where these are known.</summary>
     public ClusterConfiguration MembersFor(GroupRow group)
     {
-        var (root, at) = (member.Sessions.Configuration, linked.AtLevelOf(group));
+        var root = member.Sessions.Configuration;
+        var at = linked.AtLevelOf(group);
         if (at == linked)
             return root;
         return new ClusterConfiguration(

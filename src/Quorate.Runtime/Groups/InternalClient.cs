@@ -28,13 +28,13 @@ internal sealed class InternalClient(ISessions sessions, RulesMonitor rules)
     /// <summary>How often the client checks whether this member accepts writes again.</summary>
     private const long PollMicros = 25_000;
 
-    private readonly Queue<PendingCommand> _unsent = new(),
-        _inFlight = new();
+    private readonly Queue<PendingCommand> _unsent = new();
+    private readonly Queue<PendingCommand> _inFlight = new();
     private Link? _link;
-    private long _notBefore,
-        _openedAt = long.MinValue,
-        _usedAt,
-        _lastNumber;
+    private long _notBefore;
+    private long _openedAt = long.MinValue;
+    private long _usedAt;
+    private long _lastNumber;
 
     /// <summary>Gets a value indicating whether a command is queued or waits for its answer.</summary>
     public bool IsBusy => _unsent.Count + _inFlight.Count > 0;

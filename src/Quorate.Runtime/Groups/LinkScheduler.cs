@@ -9,8 +9,8 @@ namespace Quorate.Runtime.Groups;
 /// <param name="maxFetched">The most messages to one peer, of all partitions, whose entries are read ahead from the disk.</param>
 internal sealed class LinkScheduler(int maxFetched)
 {
-    private readonly List<Partition> _waiting = [],
-        _sent = [];
+    private readonly List<Partition> _waiting = [];
+    private readonly List<Partition> _sent = [];
     private int _passed; // consecutive rounds in which partitions without clients came last
 
     /// <summary>Queues a partition that has unsent entries after its turn.</summary>

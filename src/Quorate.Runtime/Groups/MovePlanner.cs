@@ -55,7 +55,9 @@ internal sealed class MovePlanner
 
     public MovePlanner(IReadOnlyList<GroupRow> groups, in MemberAvailability members)
     {
-        (_groups, _members, _sites) = (groups, members, members.Sites ?? new Sites());
+        _groups = groups;
+        _members = members;
+        _sites = members.Sites ?? new Sites();
         foreach (var p in groups.SelectMany(static g => g.Partitions))
         {
             foreach (var m in p.Wanted.Members)
@@ -248,7 +250,10 @@ internal sealed class MovePlanner
             if (!group.Balances || p.IsMoving)
                 continue;
             if (!ReferenceEquals(group, last))
-                (last, members) = (group, Array.FindAll(_members.Of(group).Members, m => CanHold(group, m)));
+            {
+                last = group;
+                members = Array.FindAll(_members.Of(group).Members, m => CanHold(group, m));
+            }
             foreach (var m in p.Present.Members)
             {
                 var now = Shared(m, p, m.Id);
@@ -261,7 +266,10 @@ internal sealed class MovePlanner
                     int load = _load[coming.Id.Value] - _load[m.Id.Value] + 1; // one replica more is as even as one less
                     var change = (suits, then.Zone - now.Zone, then.Rack - now.Rack, then.Host - now.Host, load);
                     if (change.CompareTo(min) < 0)
-                        (best, min) = (new Move(p, Joining(p, coming), m.Id), change);
+                    {
+                        best = new Move(p, Joining(p, coming), m.Id);
+                        min = change;
+                    }
                 }
             }
         }
@@ -279,7 +287,10 @@ internal sealed class MovePlanner
                 continue;
             var cost = (Shared(m, partition, going), _load[m.Id.Value]);
             if (best is null || cost.CompareTo(min) < 0)
-                (best, min) = (m, cost);
+            {
+                best = m;
+                min = cost;
+            }
         }
         return best is null ? null : Joining(partition, best);
     }
@@ -309,7 +320,8 @@ internal sealed class MovePlanner
     /// <summary>Counts the replicas, except <paramref name="going"/>, that share the member's zone, rack and host.</summary>
     private (int Zone, int Rack, int Host) Shared(ConfiguredMember member, GroupPartition partition, ReplicaId going)
     {
-        var (site, shared) = (_sites.Of(member), (Zone: 0, Rack: 0, Host: 0));
+        var site = _sites.Of(member);
+        var shared = (Zone: 0, Rack: 0, Host: 0);
         foreach (var m in partition.Present.Members)
             if (m.Id != going)
                 site.CountIn(_sites.Of(m), ref shared);

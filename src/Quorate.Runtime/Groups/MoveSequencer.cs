@@ -71,7 +71,10 @@ internal sealed class MoveSequencer(ulong term, MoveSequencer? last = null)
         if (!isFresh)
             return (MoveStep.Ask, null);
         if (_move != row.Moves)
-            (_move, _before) = (row.Moves, presentAt);
+        {
+            _move = row.Moves;
+            _before = presentAt;
+        }
         bool isProven = row is not { Incoming: null, Outgoing: not null } || presentAt > _before;
         Mutants.Swap(Mutant.CalledOffByOldProof, ref isProven, true);
         return next.Step == MoveStep.Tell && !isProven ? (MoveStep.Write, null) : next;

@@ -8,8 +8,8 @@ internal sealed class OpenPartitions
 {
     private readonly List<Partition> _all = [];
     private int[] _numbers = [];
-    private long[] _visitAt = [],
-        _wakeAt = [];
+    private long[] _visitAt = [];
+    private long[] _wakeAt = [];
 
     public IReadOnlyList<Partition> All => _all;
 
@@ -79,7 +79,9 @@ internal sealed class OpenPartitions
 
     private void Reindex()
     {
-        (_numbers, _visitAt, _wakeAt) = ([.. _all.Select(static p => p.Number)], new long[_all.Count], new long[_all.Count]);
+        _numbers = [.. _all.Select(static p => p.Number)];
+        _visitAt = new long[_all.Count];
+        _wakeAt = new long[_all.Count];
         HasUnmeasured = true;
         Array.Fill(_visitAt, WorkSignal.Raised);
         for (int i = 0; i < _all.Count; i++)

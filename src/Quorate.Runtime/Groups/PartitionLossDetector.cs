@@ -58,7 +58,10 @@ internal sealed class PartitionLossDetector(Member member, ICatalog catalog, Int
     public void Poll(Instant now, IReadOnlyList<Partition> here)
     {
         if (_skipsPause && !client.IsBusy)
-            (_skipsPause, _next) = (false, now.Micros);
+        {
+            _skipsPause = false;
+            _next = now.Micros;
+        }
         if (now.Micros >= _next)
             Check(now, here); // a separate method, so that its closures are not allocated in every turn
     }

@@ -27,7 +27,8 @@ internal sealed class PartitionMover(Member member, InternalClient client)
 
     public void Poll(Instant now, Partition partition, GroupPartition row)
     {
-        var (sessions, status) = (partition.Sessions, partition.Status);
+        var sessions = partition.Sessions;
+        var status = partition.Status;
         if (!sessions.Leading)
             return;
         var present = sessions.Configuration; // applied, and therefore committed

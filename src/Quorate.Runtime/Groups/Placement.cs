@@ -24,8 +24,8 @@ internal sealed class Placement
 
     private readonly ConfiguredMember[] _members; // by id
     private readonly Site[] _sites; // of each
-    private readonly int[] _load,
-        _leads;
+    private readonly int[] _load;
+    private readonly int[] _leads;
     private readonly int[][] _assignments; // of each partition, in order
     private readonly int _first;
 
@@ -34,9 +34,12 @@ internal sealed class Placement
 
     private Placement(ConfiguredMember[] members, Sites sites, IReadOnlyList<GroupRow> others, int partitions, int first)
     {
-        (_members, _first, _assignments) = (members, first, new int[partitions][]);
+        _members = members;
+        _first = first;
+        _assignments = new int[partitions][];
         _sites = [.. members.Select(sites.Of)];
-        (_load, _leads) = (new int[members.Length], new int[members.Length]);
+        _load = new int[members.Length];
+        _leads = new int[members.Length];
         _together = new int[members.Length, members.Length];
         Mutants.Swap(Mutant.PlacementForgetsOthers, ref others, []);
         foreach (var partition in others.SelectMany(g => g.Partitions))
@@ -124,8 +127,8 @@ internal sealed class Placement
     /// <summary>Returns the preferred leader among the reachable members.</summary>
     public static ReplicaId Preferred(GroupPartition partition, Func<ReplicaId, bool> isThere)
     {
-        int count = 0,
-            turn = partition.Number;
+        int count = 0;
+        int turn = partition.Number;
         Mutants.Swap(Mutant.PlacementLeadsFromOne, ref turn, 0);
         foreach (var m in partition.Present.Members)
             if (MayLead(m))
@@ -189,7 +192,10 @@ internal sealed class Placement
                 together += _together[m, other];
             var cost = (levels > 0 ? zone : 0, levels > 1 ? rack : 0, levels > 2 ? host : 0, _load[m], -together, _leads[m]);
             if (best < 0 || cost.CompareTo(min) < 0)
-                (best, min) = (m, cost);
+            {
+                best = m;
+                min = cost;
+            }
         }
         return best;
     }
@@ -234,14 +240,16 @@ internal sealed class Placement
     /// <summary>Swaps the members of two partitions if that balances the leaders better.</summary>
     private bool SwapAssignments(int p, int other)
     {
-        var (here, there) = (_assignments[p], _assignments[other]);
-        int a = LeaderOf(p),
-            b = LeaderOf(other),
-            nextA = LeaderOf(p, there),
-            nextB = LeaderOf(other, here);
+        var here = _assignments[p];
+        var there = _assignments[other];
+        int a = LeaderOf(p);
+        int b = LeaderOf(other);
+        int nextA = LeaderOf(p, there);
+        int nextB = LeaderOf(other, here);
         if (MoveLead(a, nextA) + MoveLead(b, nextB) < 0)
         {
-            (_assignments[p], _assignments[other]) = (there, here);
+            _assignments[p] = there;
+            _assignments[other] = here;
             return true;
         }
         MoveLead(nextB, b);
@@ -263,8 +271,8 @@ internal sealed class Placement
                     continue;
                 int[] assignments = [.. rest, coming];
                 Array.Sort(assignments);
-                int leader = LeaderOf(p),
-                    next = LeaderOf(p, assignments);
+                int leader = LeaderOf(p);
+                int next = LeaderOf(p, assignments);
                 if (MoveLead(leader, next) < 0)
                 {
                     _assignments[p] = assignments;

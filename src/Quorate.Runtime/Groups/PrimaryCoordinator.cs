@@ -24,8 +24,8 @@ internal sealed class PrimaryCoordinator(Member member, ICatalog catalog, Intern
     private readonly Dictionary<int, (byte[]? Row, bool Asked)> _notified = [];
     private readonly Dictionary<int, (long Command, long At)> _proposed = []; // the last proposal for each partition
     private readonly Dictionary<int, (long Command, byte[] Bytes)> _asked = []; // the last question of each replica
-    private long _next,
-        _checkedVersion = -1;
+    private long _next;
+    private long _checkedVersion = -1;
     private bool _isNeeded; // some group uses primary-backup
 
     public long NextWake => _notified.Count > 0 && member.Sessions.Leading ? _next : Instant.Never;
@@ -69,8 +69,12 @@ internal sealed class PrimaryCoordinator(Member member, ICatalog catalog, Intern
     /// <summary>Passes new views to the local replicas.</summary>
     public void NotifyReplicas(Instant now, IReadOnlyList<Partition> here)
     {
-        if (catalog.Version is var version && version != _checkedVersion)
-            (_checkedVersion, _isNeeded) = (version, catalog.Groups.Any(static g => g.Protocol == GroupRow.PrimaryBackup));
+        var version = catalog.Version;
+        if (version != _checkedVersion)
+        {
+            _checkedVersion = version;
+            _isNeeded = catalog.Groups.Any(static g => g.Protocol == GroupRow.PrimaryBackup);
+        }
         if (!_isNeeded)
             return;
         foreach (var partition in here)

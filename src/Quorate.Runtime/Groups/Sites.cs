@@ -43,8 +43,8 @@ internal sealed class Sites(Func<ReplicaId, IReadOnlyList<Label>>? labels = null
     private Site Find(ConfiguredMember member)
     {
         var own = LabelsOf(member.Id);
-        string zone = Labels.ValueOf(own, Labels.Zone),
-            rack = Labels.ValueOf(own, Labels.Rack);
+        string zone = Labels.ValueOf(own, Labels.Zone);
+        string rack = Labels.ValueOf(own, Labels.Rack);
         string host = ClientAddress.HostOf(member.Address).ToString().ToLowerInvariant();
         return new Site(NumberOf($"zone {zone}"), NumberOf($"rack {zone} {rack}"), NumberOf($"host {host}"));
     }

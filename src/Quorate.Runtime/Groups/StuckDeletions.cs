@@ -25,8 +25,8 @@ internal sealed class StuckDeletions(Member member, ICatalog catalog, GroupStore
     public bool CanEnd(GroupRow group, GroupPartition p)
     {
         bool ends = p.StateIn(group) == GroupState.Leaving; // otherwise the confirmations refer to its creation
-        List<byte> reported = ends ? [.. p.Reported] : [],
-            emptied = ends ? [.. p.Emptied] : [];
+        List<byte> reported = ends ? [.. p.Reported] : [];
+        List<byte> emptied = ends ? [.. p.Emptied] : [];
         foreach (var m in stores.MembersFor(group).Members)
         {
             if (m.Id != member.Options.Self && !member.Mesh.IsUp(m.Id))

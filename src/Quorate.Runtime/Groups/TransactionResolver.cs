@@ -31,10 +31,10 @@ internal sealed class TransactionResolver(Member member, ICatalog catalog, Inter
     private readonly SortedDictionary<int, VersionHistory> _histories = [];
     private readonly List<TransactionId> _prepared = [];
     private readonly List<Decided> _decided = [];
-    private long _next,
-        _nextScan,
-        _rootSeen,
-        _lastFinished;
+    private long _next;
+    private long _nextScan;
+    private long _rootSeen;
+    private long _lastFinished;
     private bool _hasPrepared;
     private TransactionId _reported;
 
@@ -145,7 +145,8 @@ internal sealed class TransactionResolver(Member member, ICatalog catalog, Inter
         led = LedOf(partition);
         if (_prepared[0] == led.First && now.Micros < led.RetryAt)
             return;
-        (led.First, led.RetryAt) = (_prepared[0], now.Micros + RetryMicros);
+        led.First = _prepared[0];
+        led.RetryAt = now.Micros + RetryMicros;
         foreach (var id in _prepared)
             led.LastAsk = Ask(partition, id);
     }

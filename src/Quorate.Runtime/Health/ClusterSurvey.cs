@@ -114,12 +114,16 @@ internal sealed class ClusterSurvey(Member member)
     /// <summary>Chooses the leader's configuration if there is a leader, and otherwise the one at the highest log position.</summary>
     private static ClusterConfiguration NewestOf(GroupPartition partition, List<(ReplicaId Id, ReplicaReport Report)> reports)
     {
-        var (rank, newest) = ((Leads: false, Index: partition.PresentAt), partition.Present);
+        var rank = (Leads: false, Index: partition.PresentAt);
+        var newest = partition.Present;
         foreach (var (id, report) in reports)
         {
             var own = (report.Leader == id, report.ConfigurationIndex);
             if (own.CompareTo(rank) > 0)
-                (rank, newest) = (own, report.Configuration);
+            {
+                rank = own;
+                newest = report.Configuration;
+            }
         }
         return newest;
     }

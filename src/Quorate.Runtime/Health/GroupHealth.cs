@@ -28,8 +28,8 @@ internal sealed record GroupHealth(GroupRow Row, int MayFail, string UnsafeToSto
     {
         var replicas = member.Health.Survey.OfGossip(row);
         ReplicaId[] With(ReplicaCondition condition) => [.. replicas.Where(r => r.Condition == condition).Select(static r => r.Id)];
-        ReplicaId[] current = With(ReplicaCondition.Current),
-            behind = With(ReplicaCondition.Behind);
+        ReplicaId[] current = With(ReplicaCondition.Current);
+        ReplicaId[] behind = With(ReplicaCondition.Behind);
         var gossip = member.Groups!.Gossip;
         string needed =
             !Array.Exists(current, id => id != member.Options.Self) ? $"no other member has caught up in group {row.Name}"
@@ -66,7 +66,8 @@ internal sealed record GroupHealth(GroupRow Row, int MayFail, string UnsafeToSto
         if (Numbers(partitions, static p => !p.HasLeader) is { Length: > 0 } leaderless)
             yield return $"{ListFormat.Partitions(leaderless, "has", "have")} no leader";
         // The root's leader writes the same sentence into the catalog.
-        if (StalledPartitions.OfLostQuorums(row, partitions) is var lost && !row.Trouble.Contains(lost, StringComparison.Ordinal))
+        var lost = StalledPartitions.OfLostQuorums(row, partitions);
+        if (!row.Trouble.Contains(lost, StringComparison.Ordinal))
             yield return lost;
     }
 

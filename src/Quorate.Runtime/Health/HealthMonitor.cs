@@ -70,7 +70,8 @@ internal sealed class HealthMonitor(Member member)
 
     private static ReplicaReport ReportOf(Partition partition)
     {
-        var (sessions, status) = (partition.Sessions, partition.Status);
+        var sessions = partition.Sessions;
+        var status = partition.Status;
         var report = new ReplicaReport(
             partition.Number,
             sessions.Directory,

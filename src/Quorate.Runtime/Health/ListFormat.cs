@@ -5,8 +5,8 @@ namespace Quorate.Runtime.Health;
 /// <summary>Formats lists for messages to operators, and keeps them short.</summary>
 internal static class ListFormat
 {
-    private const int MaxNumbers = 8,
-        MaxItems = 3;
+    private const int MaxNumbers = 8;
+    private const int MaxItems = 3;
 
     /// <summary>Formats "partition 7" or "partitions 7, 8".</summary>
     public static string Partitions(IReadOnlyList<int> numbers) => Numbered("partition", numbers);

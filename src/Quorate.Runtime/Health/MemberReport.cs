@@ -21,15 +21,20 @@ internal readonly record struct ReplicaReport(
 /// </summary>
 internal sealed class MemberReport
 {
-    private const int MinReplicaBytes = 26,
-        MinGossipBytes = 8;
+    private const int MinReplicaBytes = 26;
+    private const int MinGossipBytes = 8;
     private readonly ReplicaReport[] _replicas;
     private readonly int[] _partitions; // separate, so that the search is vectorized
     private readonly (string Name, uint Epoch)[] _gossip;
     private readonly byte[] _bytes;
 
-    private MemberReport(ReplicaReport[] replicas, (string Name, uint Epoch)[] gossip, byte[] bytes) =>
-        (_replicas, _partitions, _gossip, _bytes) = (replicas, Array.ConvertAll(replicas, static r => r.Partition), gossip, bytes);
+    private MemberReport(ReplicaReport[] replicas, (string Name, uint Epoch)[] gossip, byte[] bytes)
+    {
+        _replicas = replicas;
+        _partitions = Array.ConvertAll(replicas, static r => r.Partition);
+        _gossip = gossip;
+        _bytes = bytes;
+    }
 
     /// <summary>Gets the report of a member that holds nothing. It is not sent.</summary>
     public static MemberReport Empty { get; } = new([], [], []);
@@ -78,7 +83,11 @@ internal sealed class MemberReport
         var replicas = new ReplicaReport[r.Count(MinReplicaBytes)];
         for (int i = 0; i < replicas.Length; i++)
         {
-            var (partition, directory, leader, isCurrent, index) = (r.Int32(), r.UInt64(), new ReplicaId(r.Byte()), r.Bool(), r.Int64());
+            var partition = r.Int32();
+            var directory = r.UInt64();
+            var leader = new ReplicaId(r.Byte());
+            var isCurrent = r.Bool();
+            var index = r.Int64();
             if (ClusterConfiguration.Decode(r.Sized()) is not { VoterCount: <= Limits.MaxVoters } configuration)
                 return null;
             replicas[i] = new ReplicaReport(partition, directory, leader, isCurrent, index, configuration);

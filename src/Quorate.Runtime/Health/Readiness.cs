@@ -21,8 +21,8 @@ internal sealed class Readiness(Member member)
 
     private readonly HashSet<int> _complete = [];
     private readonly Dictionary<int, long> _leaderSeenAt = [];
-    private long _servingSince = Instant.Never,
-        _nextLog;
+    private long _servingSince = Instant.Never;
+    private long _nextLog;
     private string _waitingFor = "a leader that is supported by a quorum";
 
     /// <summary>Gets a value indicating whether the member has caught up. It never becomes false again.</summary>
@@ -37,7 +37,10 @@ internal sealed class Readiness(Member member)
     public void Evaluate(Instant now)
     {
         if (_servingSince == Instant.Never)
-            (_servingSince, _nextLog) = (now.Micros, now.Micros + LogIntervalMicros);
+        {
+            _servingSince = now.Micros;
+            _nextLog = now.Micros + LogIntervalMicros;
+        }
         _waitingFor = ListFormat.JoinTruncated([.. Missing(now)], "; ");
         HasCaughtUp = WaitingFor.Length == 0;
         if (HasCaughtUp || now.Micros < _nextLog)

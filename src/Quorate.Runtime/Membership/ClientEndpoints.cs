@@ -12,12 +12,12 @@ internal static class ClientEndpoints
     /// <param name="isSelf">Whether the member is the one that the client is connected to.</param>
     public static string Reachable(string client, string address, bool isSelf)
     {
-        int colon = client.LastIndexOf(':'),
-            peerColon = address.LastIndexOf(':');
+        int colon = client.LastIndexOf(':');
+        int peerColon = address.LastIndexOf(':');
         if (colon < 1 || peerColon < 1)
             return "";
-        string host = client[..colon],
-            dialled = address[..peerColon];
+        string host = client[..colon];
+        string dialled = address[..peerColon];
         if (host is "0.0.0.0" or "[::]")
             return dialled + client[colon..];
         return IsLoopback(host) && !IsLoopback(dialled) && !isSelf ? "" : client;

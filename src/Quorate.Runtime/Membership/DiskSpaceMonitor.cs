@@ -16,9 +16,9 @@ internal sealed class DiskSpaceMonitor(SessionHost sessions, PeerFacts facts, IE
     private const long CheckIntervalMicros = 250_000;
 
     private readonly bool[] _full = new bool[256];
-    private bool _own,
-        _stuck,
-        _leads;
+    private bool _own;
+    private bool _stuck;
+    private bool _leads;
     private long _next;
 
     /// <summary>Determines whether a member's disk is known to be full.</summary>

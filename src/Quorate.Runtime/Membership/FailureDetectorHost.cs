@@ -58,7 +58,9 @@ internal sealed class FailureDetectorHost(Mesh mesh, ReplicaId self, bool checks
     /// <param name="run">The number of starts of this directory.</param>
     public void Begin(Instant now, ulong life, ulong run, PeerProperties own, IEnumerable<ReplicaId> others)
     {
-        (_now, Table, HasBegun) = (now, life | 1, true);
+        _now = now;
+        Table = life | 1;
+        HasBegun = true;
         PeerId[] seeds = [.. others.Where(m => m != self).Select(IdOf)];
         _core.Start(now, new SwimStartOptions(IdOf(self), (uint)run, own, seeds, life), _out);
         ProcessOutbox();
@@ -176,8 +178,8 @@ internal sealed class FailureDetectorHost(Mesh mesh, ReplicaId self, bool checks
         into.UInt64(Table);
         into.Int64(Version);
         into.Bool(whole);
-        int at = into.Length,
-            count = 0;
+        int at = into.Length;
+        int count = 0;
         into.Int32(0);
         foreach (var (changed, line) in _entries.Values)
         {

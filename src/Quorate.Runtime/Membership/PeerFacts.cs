@@ -82,8 +82,8 @@ internal static class MemberFeatures
 /// </summary>
 internal sealed class PeerFacts(Mesh mesh, PeerFact own)
 {
-    private const int MaxTextBytes = 256,
-        MaxLabelsBytes = Labels.MaxCount * 2 * (Labels.MaxChars + 1);
+    private const int MaxTextBytes = 256;
+    private const int MaxLabelsBytes = Labels.MaxCount * 2 * (Labels.MaxChars + 1);
     private readonly PeerFact?[] _facts = new PeerFact?[256];
     private readonly bool[] _received = new bool[256]; // since its link came up
     private readonly bool[] _dropped = new bool[256]; // the newest facts did not fit into its link
@@ -233,8 +233,8 @@ internal sealed class PeerFacts(Mesh mesh, PeerFact own)
     {
         var r = new ByteReader(body);
         var fact = new PeerFact(0, "", 0);
-        List<(int, string)> closed = [],
-            unlisted = [];
+        List<(int, string)> closed = [];
+        List<(int, string)> unlisted = [];
         while (!r.AtEnd && !r.Failed)
         {
             var tag = (Tag)r.Byte();

@@ -77,20 +77,20 @@ internal readonly record struct PeerLoad(MeasuredLoad Measured, int Connections,
 /// </summary>
 internal sealed class PeerLoads(Mesh mesh, SessionHost sessions, Instant began)
 {
-    /// <summary>Bounds on what a faulty peer can report. Both are far above what a member can hold.</summary>
-    private const long MaxPartitions = 1024,
-        MaxDataBytes = 1L << 48;
+    // Bounds on what a faulty peer can report. Both are far above what a member can hold.
+    private const long MaxPartitions = 1024;
+    private const long MaxDataBytes = 1L << 48;
 
-    private const int MaxTextBytes = 512,
-        MinNumbers = 5,
-        MaxOptionalNumbers = 32,
-        PartitionBytes = 20,
-        KeptReports = 3;
+    private const int MaxTextBytes = 512;
+    private const int MinNumbers = 5;
+    private const int MaxOptionalNumbers = 32;
+    private const int PartitionBytes = 20;
+    private const int KeptReports = 3;
     private readonly Queue<SortedList<int, long>> _applied = new(); // by partition, at this member's last reports
     private readonly SortedList<int, (long Applied, long Bytes)>?[] _held = new SortedList<int, (long, long)>?[256];
     private readonly PeerLoad?[] _loads = new PeerLoad?[256];
-    private readonly long[] _committed = new long[256],
-        _missingSince = new long[256];
+    private readonly long[] _committed = new long[256];
+    private readonly long[] _missingSince = new long[256];
 
     public ReplicaProgress Progress { get; } = new();
 
@@ -180,11 +180,11 @@ internal sealed class PeerLoads(Mesh mesh, SessionHost sessions, Instant began)
         int count = r.Count(8);
         if (count < MinNumbers)
             return false;
-        long free = r.Int64(),
-            disk = r.Int64(),
-            requests = r.Int64(),
-            connections = r.Int64(),
-            applied = r.Int64();
+        long free = r.Int64();
+        long disk = r.Int64();
+        long requests = r.Int64();
+        long connections = r.Int64();
+        long applied = r.Int64();
         var more = new ByteReader(r.Bytes((count - MinNumbers) * 8));
         long[] optional = new long[Math.Min(count - MinNumbers, MaxOptionalNumbers)];
         for (int i = 0; i < optional.Length; i++)

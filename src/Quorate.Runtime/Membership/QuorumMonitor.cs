@@ -20,10 +20,10 @@ internal sealed class QuorumMonitor(SessionHost sessions, MemberStore store, IEv
     /// <summary>How long voters must be unreachable before advice is logged.</summary>
     private const long AwayMicros = 60_000_000;
 
-    private long _lostSince = Instant.Never,
-        _awaySince = Instant.Never;
-    private bool _lostLogged,
-        _awayLogged;
+    private long _lostSince = Instant.Never;
+    private long _awaySince = Instant.Never;
+    private bool _lostLogged;
+    private bool _awayLogged;
 
     public long NextWake =>
         Math.Min(
@@ -78,8 +78,8 @@ internal sealed class QuorumMonitor(SessionHost sessions, MemberStore store, IEv
     private string TextOfLoss()
     {
         var voters = sessions.Configuration.Members.Where(m => m.Voter && m.Id != sessions.Self).ToList();
-        string gone = Named(voters.Where(HasLost)),
-            here = Named(voters.Where(m => linked[m.Id.Value] == m.Directory));
+        string gone = Named(voters.Where(HasLost));
+        string here = Named(voters.Where(m => linked[m.Id.Value] == m.Directory));
         if (!HoldsData)
         {
             string advice =

@@ -40,12 +40,15 @@ internal sealed class ReconfigPlan
 
     private string? Apply(ReconfigRequest request)
     {
-        var (joining, leaving, all) = (Split(request.Joining), Split(request.Leaving), Split(request.NewMembers));
+        var joining = Split(request.Joining);
+        var leaving = Split(request.Leaving);
+        var all = Split(request.NewMembers);
         if ((all.Length > 0) == (joining.Length + leaving.Length > 0))
             return "specify either a full list or servers to add or remove";
         if (joining.Length + leaving.Length + all.Length > Limits.MaxMembers + 1)
             return "the request lists too many servers";
-        var (listed, removed) = (new HashSet<long>(), new HashSet<long>());
+        var listed = new HashSet<long>();
+        var removed = new HashSet<long>();
         foreach (string text in leaving)
         {
             if (ServerLine.ParseId(text) is not { } id)

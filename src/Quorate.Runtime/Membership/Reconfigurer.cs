@@ -25,7 +25,8 @@ internal sealed class Reconfigurer(Member member)
     /// <returns>The number for <see cref="Forget"/>.</returns>
     public ulong Send(ReconfigRequest request, Action<ReconfigResult> answer)
     {
-        var (leader, number) = (member.Status.Leader, unchecked(++_lastNumber));
+        var leader = member.Status.Leader;
+        var number = unchecked(++_lastNumber);
         if (member.Rules.Validate(Since.Reconfig) is { } older)
             answer(new(ReconfigOutcome.Unsupported, older));
         else if (leader == member.Options.Self)
@@ -109,7 +110,8 @@ internal sealed class Reconfigurer(Member member)
     {
         if (member.Rules.Validate(Since.Reconfig) is { } older)
             return new(ReconfigOutcome.Unsupported, older);
-        var (before, after) = (member.Sessions.Configuration.Find(plan.Changed), plan.Next.Find(plan.Changed));
+        var before = member.Sessions.Configuration.Find(plan.Changed);
+        var after = plan.Next.Find(plan.Changed);
         if (before is null && after is not null && member.Membership.Validate(MembershipChange.Add, after.Id, after.Address) is { } error)
             return new(ReconfigOutcome.Invalid, error);
         bool losesVote = before is { Voter: true };

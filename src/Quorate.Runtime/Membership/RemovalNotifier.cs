@@ -16,9 +16,9 @@ internal sealed class RemovalNotifier(SessionHost sessions, Mesh mesh, IEventLog
     private readonly List<(ConfiguredMember Member, long Until)> _removed = [];
     private readonly bool[] _up = new bool[256];
     private ClusterConfiguration _known = ClusterConfiguration.None;
-    private long _knownIndex = -1,
-        _removedAt,
-        _next;
+    private long _knownIndex = -1;
+    private long _removedAt;
+    private long _next;
     private bool _needsCheck;
 
     /// <summary>Gets the highest index at which a serving peer reported this member as removed, or 0.</summary>

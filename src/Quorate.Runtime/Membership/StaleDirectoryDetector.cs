@@ -45,16 +45,16 @@ internal sealed class StaleDirectoryDetector(
     private readonly ReplicaId _self = store.Identity.Self;
     private readonly ulong _writtenAtStart = store.Written;
     private readonly Peer[] _peers = new Peer[256];
-    private long _began = Instant.Never,
-        _nextAnnounce,
-        _olderSince = Instant.Never,
-        _now;
+    private long _began = Instant.Never;
+    private long _nextAnnounce;
+    private long _olderSince = Instant.Never;
+    private long _now;
     private ulong _announced = store.Written;
-    private bool _changed,
-        _staleLogged,
-        _adviceLogged,
-        _discards,
-        _votesInRoot;
+    private bool _changed;
+    private bool _staleLogged;
+    private bool _adviceLogged;
+    private bool _discards;
+    private bool _votesInRoot;
 
     private enum AckState : byte
     {
@@ -165,8 +165,8 @@ internal sealed class StaleDirectoryDetector(
         if (_began == Instant.Never)
             _began = now.Micros;
         Know(configuration);
-        bool begun = MayBegin,
-            older = _olderSince != Instant.Never;
+        bool begun = MayBegin;
+        bool older = _olderSince != Instant.Never;
         if (CheckSelf(now, configuration) && !MayBegin)
             MayBegin = HasAsked(now, configuration);
         _changed |= begun != MayBegin || older != (_olderSince != Instant.Never);
@@ -190,8 +190,11 @@ internal sealed class StaleDirectoryDetector(
             facts.Announce();
         }
         foreach (var m in configuration.Members)
-            if (_peers[m.Id.Value].Owed is var owed && owed != 0 && store.Identity.Seen.Saved >= owed)
+        {
+            var owed = _peers[m.Id.Value].Owed;
+            if (owed != 0 && store.Identity.Seen.Saved >= owed)
                 facts.Announce(m.Id);
+        }
     }
 
     /// <summary>
@@ -233,7 +236,8 @@ internal sealed class StaleDirectoryDetector(
         bool isNew = older != p.IsOlder || nonce != p.ProcessNonce;
         if (older != p.IsOlder)
             LogStaleChange(from.Id, older);
-        (p.IsOlder, p.ProcessNonce) = (older, nonce);
+        p.IsOlder = older;
+        p.ProcessNonce = nonce;
         if (older)
         {
             if (isNew)
@@ -254,7 +258,8 @@ internal sealed class StaleDirectoryDetector(
     /// </summary>
     private static bool IsBehind(in DirectoryFact fact, DirectoryStart[] earlier, in SeenDirectory known)
     {
-        var (starts, process) = (known.Run % DirectoryIds.OneLoss, known.Incarnation);
+        var starts = known.Run % DirectoryIds.OneLoss;
+        var process = known.Incarnation;
         return fact.Run <= known.Run
             || fact.Run % DirectoryIds.OneLoss <= starts
             || fact.WrittenAtStart < known.Written

@@ -9,8 +9,8 @@ internal static class VoterReachability
     /// <summary>Returns a text such as "3 of 3 are reachable", or an empty string if no configuration is known.</summary>
     public static string Of(ClusterConfiguration configuration, ReplicaId self, Mesh mesh)
     {
-        int voters = configuration.VoterCount,
-            there = CountReachable(configuration, self, mesh);
+        int voters = configuration.VoterCount;
+        int there = CountReachable(configuration, self, mesh);
         if (voters == 0)
             return "";
         string count = $"{there} of {voters} {(there == 1 ? "is" : "are")} reachable";

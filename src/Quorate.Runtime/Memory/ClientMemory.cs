@@ -6,17 +6,17 @@ namespace Quorate.Runtime.Memory;
 /// </summary>
 internal sealed class ClientMemory(MemoryLimits limits)
 {
-    /// <summary>The overhead of one watch, one follow and one subscription, without its names.</summary>
-    public const int WatchBytes = 256,
-        FollowBytes = 768,
-        SubscriptionBytes = 4096;
+    // The overhead of one watch, one follow and one subscription, without its names.
+    public const int WatchBytes = 256;
+    public const int FollowBytes = 768;
+    public const int SubscriptionBytes = 4096;
 
     /// <summary>A connection that holds less than this is not the cause of a shortage, and is the last to suffer from one.</summary>
     public const int ModestBytes = 64 * 1024;
 
-    /// <summary>The charge for a connection without and with TLS.</summary>
-    public const int ConnectionBytes = 4 * 1024,
-        SecureConnectionBytes = 32 * 1024;
+    // The charge for a connection without and with TLS.
+    public const int ConnectionBytes = 4 * 1024;
+    public const int SecureConnectionBytes = 32 * 1024;
 
     /// <summary>Input up to this size is part of the connection's charge, so that small requests work in any shortage.</summary>
     public const int PrepaidInputBytes = 1024;

@@ -7,9 +7,9 @@ internal sealed record MemoryLimits(long Data, long Clients)
 {
     public const long Mebibyte = 1024 * 1024;
 
-    /// <summary>The smallest budgets that can be configured.</summary>
-    public const long MinData = Mebibyte,
-        MinClients = 8 * Mebibyte;
+    // The smallest budgets that can be configured.
+    public const long MinData = Mebibyte;
+    public const long MinClients = 8 * Mebibyte;
 
     /// <summary>The largest budget. It leaves room for sums and percentages in 64 bits.</summary>
     public const long Max = 1L << 50;

@@ -17,17 +17,17 @@ internal sealed class MemoryMonitor(Member member)
     /// <summary>At storage level memory, the log and up to two snapshots of a state are in the heap as well.</summary>
     private const int CopiesInMemory = 3;
 
-    /// <summary>Above the budget, each turn runs one more step of compaction for so many bytes of growth, up to a limit.</summary>
-    private const int GrowthPerStep = 64 * 1024,
-        MaxSteps = 32;
+    // Above the budget, each turn runs one more step of compaction for so many bytes of growth, up to a limit.
+    private const int GrowthPerStep = 64 * 1024;
+    private const int MaxSteps = 32;
 
     private readonly ReplayLimit _replay = new(member);
     private readonly MemoryGauge _gauge = new(member.Options.Memory);
     private readonly MemoryLevel[] _reported = new MemoryLevel[256];
     private MemoryUse _partitions;
     private int _fullPeers;
-    private long _measureAt,
-        _held;
+    private long _measureAt;
+    private long _held;
     private bool _isCompacting;
 
     public MemoryLimits Limits => member.Options.Memory;
@@ -153,7 +153,8 @@ internal sealed class MemoryMonitor(Member member)
 
     private void MeasurePartitions(GroupHost groups)
     {
-        (_partitions, groups.Open.HasUnmeasured) = (default, false);
+        _partitions = default;
+        groups.Open.HasUnmeasured = false;
         for (int i = 0; i < groups.All.Count; i++)
         {
             var partition = groups.All[i];
@@ -187,7 +188,8 @@ internal sealed class MemoryMonitor(Member member)
             return false;
         for (int i = 0; i < groups.All.Count; i++)
         {
-            (groups.All[i].Measured, groups.Open.HasUnmeasured) = (null, true);
+            groups.All[i].Measured = null;
+            groups.Open.HasUnmeasured = true;
             if (groups.All[i].Guarded(0, static (partition, _) => Compact(partition.Sessions), false))
                 return true;
         }

@@ -8,9 +8,9 @@ namespace Quorate.Runtime.Memory;
 /// </summary>
 internal sealed class SpareSessions(ISessions sessions)
 {
-    /// <summary>The number of sessions for any client, and the number with those that only operators get.</summary>
-    public const int ForAnyClient = 16,
-        ForOperators = 32;
+    // The number of sessions for any client, and the number with those that only operators get.
+    public const int ForAnyClient = 16;
+    public const int ForOperators = 32;
 
     private readonly List<(SessionConnection Connection, long Until)> _admitted = [];
 

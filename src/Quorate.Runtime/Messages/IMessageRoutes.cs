@@ -24,9 +24,9 @@ internal interface IMessageRoutes
 /// <summary>Routes client messages over the mesh. They get only a share of each link, because the links also carry consensus.</summary>
 internal sealed class MeshRoutes(Mesh mesh, FailureDetectorHost peers) : IMessageRoutes
 {
-    /// <summary>The unsent bytes per peer at which publishers start to wait, and at which nothing more is written.</summary>
-    private const int BackpressureBytes = 512 * 1024,
-        MaxBytes = 4 * 1024 * 1024;
+    // The unsent bytes per peer at which publishers start to wait, and at which nothing more is written.
+    private const int BackpressureBytes = 512 * 1024;
+    private const int MaxBytes = 4 * 1024 * 1024;
 
     public bool HasCapacity(ReplicaId to) => !mesh.IsBusy(to) && mesh.Unsent(to) < BackpressureBytes;
 

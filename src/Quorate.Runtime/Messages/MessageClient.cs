@@ -102,7 +102,11 @@ internal sealed class Listener(MessageClient client, Topic topic)
 
     public bool IsGone { get; set; }
 
-    public void Ask(long query, int max) => (PendingQuery, MaxBatchSize) = (query, Math.Max(1, max));
+    public void Ask(long query, int max)
+    {
+        PendingQuery = query;
+        MaxBatchSize = Math.Max(1, max);
+    }
 
     public void Add(in QueuedMessage message)
     {
@@ -139,8 +143,8 @@ internal sealed class Listener(MessageClient client, Topic topic)
             return;
         var w = client.Connection.Begin(PendingQuery, AnswerCode.Done);
         PendingQuery = 0;
-        int at = w.Length,
-            count = 0;
+        int at = w.Length;
+        int count = 0;
         w.Int32(0);
         while (count < MaxBatchSize && _queue.Count > 0 && w.Length - at < AnswerBytes)
         {

@@ -137,8 +137,8 @@ internal sealed partial class Messenger
 
     private bool ReceiveOne(ReplicaId from, ref ByteReader r)
     {
-        ulong number = r.UInt64(),
-            to = r.UInt64();
+        ulong number = r.UInt64();
+        ulong to = r.UInt64();
         long until = _now.Micros + r.Int32() * Instant.MicrosPerMilli;
         var key = new TopicKey((TopicRole)r.Byte(), r.Text());
         long time = r.Int64();

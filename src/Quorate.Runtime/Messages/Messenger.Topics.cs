@@ -21,8 +21,8 @@ internal sealed partial class Messenger
     private readonly List<MessagePeer> _others = []; // by their ids
     private readonly List<Topic> _changed = [];
     private readonly Queue<PendingSubscription> _pendingSubscriptions = new();
-    private readonly bool[] _isLinked = new bool[256],
-        _supportsMessages = new bool[256];
+    private readonly bool[] _isLinked = new bool[256];
+    private readonly bool[] _supportsMessages = new bool[256];
     private long _change = 1;
 
     private long NextTopics
@@ -154,7 +154,8 @@ internal sealed partial class Messenger
                     other.NeedsAllTopics = !TrySendTopics(other.Id, _changed, isAll: false);
             foreach (var topic in _changed)
             {
-                (topic.AnnouncedCount, topic.IsChanged) = (topic.LocalListeners.Count, false);
+                topic.AnnouncedCount = topic.LocalListeners.Count;
+                topic.IsChanged = false;
                 _topics.RemoveIfEmpty(topic);
             }
             _changed.Clear();
@@ -200,8 +201,8 @@ internal sealed partial class Messenger
             if (_routes.Begin(to) is not { } w)
                 return false;
             w.Byte((byte)MessageFrame.Topics);
-            int change = w.Length,
-                count = 0;
+            int change = w.Length;
+            int count = 0;
             w.Int64(0);
             w.Bool(isAll && next == 0);
             int counted = w.Length;
@@ -244,7 +245,10 @@ internal sealed partial class Messenger
         if (change == 0)
             return true; // more of it follows
         if (_others.Find(o => o.Id == from) is { } other)
-            (other.HasAnnounced, other.Known) = (true, change);
+        {
+            other.HasAnnounced = true;
+            other.Known = change;
+        }
         return true;
     }
 

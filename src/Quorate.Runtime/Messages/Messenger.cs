@@ -30,8 +30,8 @@ internal sealed partial class Messenger
     private readonly Queue<OutgoingMessage> _outgoing = new();
     private readonly List<Listener> _toFlush = [];
     private Instant _now;
-    private long _queued,
-        _written;
+    private long _queued;
+    private long _written;
 
     /// <summary>The memory of client messages that are not forwarded or answered yet.</summary>
     private long _sending;
@@ -41,7 +41,10 @@ internal sealed partial class Messenger
     /// <param name="checks">Whether the invariants of the broadcast trees are checked after every turn.</param>
     public Messenger(Instant now, IMessageRoutes routes, ReplicaId self, ulong life, bool checks = false)
     {
-        (_now, _routes, _self, _checks) = (now, routes, self, checks);
+        _now = now;
+        _routes = routes;
+        _self = self;
+        _checks = checks;
         _tree.Start(now, self, life, _treeOutbox);
     }
 

@@ -10,8 +10,8 @@ internal sealed class Topic(TopicKey key)
 {
     private readonly List<(ReplicaId Member, int Count)> _others = []; // by their ids
     private readonly List<(ReplicaId Source, ulong Life, long Last)> _lastReceived = [];
-    private uint _turn,
-        _turnHere;
+    private uint _turn;
+    private uint _turnHere;
 
     public TopicKey Key => key;
     public List<Listener> LocalListeners { get; } = [];
@@ -73,8 +73,11 @@ internal sealed class Topic(TopicKey key)
         if (turn < 0)
             return self;
         foreach (var (member, count) in _others)
-            if ((turn -= count) < 0)
+        {
+            turn -= count;
+            if (turn < 0)
                 return member;
+        }
         return null;
     }
 
@@ -91,7 +94,10 @@ internal sealed class Topic(TopicKey key)
             if (client > byte.MaxValue && listener.Client.Connection.Peer != client)
                 continue;
             if (next is null || listener.IsIdle)
-                (next, _turnHere) = (listener, (uint)((first + i + 1) % LocalListeners.Count));
+            {
+                next = listener;
+                _turnHere = (uint)((first + i + 1) % LocalListeners.Count);
+            }
             if (next.IsIdle)
                 break;
         }

@@ -10,15 +10,15 @@ namespace Quorate.Runtime.Recorder;
 internal struct OutputChecksum
 {
     public const int Bytes = 12;
-    private uint _first,
-        _second,
-        _third;
+    private uint _first;
+    private uint _second;
+    private uint _third;
 
     public void Add(long connection, ReadOnlySpan<byte> bytes)
     {
-        uint a = BitOperations.Crc32C(_first, (ulong)connection),
-            b = _second,
-            c = BitOperations.Crc32C(_third, (ulong)bytes.Length);
+        uint a = BitOperations.Crc32C(_first, (ulong)connection);
+        uint b = _second;
+        uint c = BitOperations.Crc32C(_third, (ulong)bytes.Length);
         while (bytes.Length >= 24)
         {
             a = BitOperations.Crc32C(a, BinaryPrimitives.ReadUInt64LittleEndian(bytes));
@@ -28,7 +28,9 @@ internal struct OutputChecksum
         }
         foreach (byte rest in bytes)
             a = BitOperations.Crc32C(a, rest);
-        (_first, _second, _third) = (a, b, c);
+        _first = a;
+        _second = b;
+        _third = c;
     }
 
     public readonly void Write(Span<byte> into)

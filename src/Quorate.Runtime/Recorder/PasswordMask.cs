@@ -9,19 +9,19 @@ namespace Quorate.Runtime.Recorder;
 /// </summary>
 internal struct PasswordMask
 {
-    private const int Auth = 100,
-        Sasl = 102;
+    private const int Auth = 100;
+    private const int Sasl = 102;
     private const byte MaskByte = (byte)'*';
 
     /// <summary>The size of a frame's header: length, xid and operation.</summary>
     private const int HeadBytes = 12;
 
-    private bool _handshaken,
-        _lost;
-    private int _length,
-        _at,
-        _operation,
-        _proofAt;
+    private bool _handshaken;
+    private bool _lost;
+    private int _length;
+    private int _at;
+    private int _operation;
+    private int _proofAt;
     private uint _number; // the four bytes that were read last, big-endian
 
     /// <summary>Creates a mask at the start of a frame, before or after the handshake.</summary>

@@ -24,8 +24,8 @@ public sealed class RegisterMember : IMemberKind
     private Member? _member;
     private ReplicaHost? _host;
     private ClusterConfiguration? _dialled;
-    private bool _linksNotified,
-        _oldRemoved;
+    private bool _linksNotified;
+    private bool _oldRemoved;
 
     internal RegisterState Registers { get; } = new();
 
@@ -58,8 +58,8 @@ public sealed class RegisterMember : IMemberKind
         {
             if (Group is not { InactiveReason: null })
                 return false;
-            int voters = 0,
-                here = 0;
+            int voters = 0;
+            int here = 0;
             foreach (var m in Configuration.Members)
             {
                 if (!m.Voter)

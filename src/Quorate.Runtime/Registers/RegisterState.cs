@@ -9,8 +9,8 @@ namespace Quorate.Runtime.Registers;
 /// </summary>
 internal sealed class RegisterState : IReplicaState
 {
-    private const byte HostSlice = 1,
-        RecordSlice = 2;
+    private const byte HostSlice = 1;
+    private const byte RecordSlice = 2;
     private readonly SortedDictionary<long, Action<AnswerKind, Payload>> _waiting = [];
     private ConfigurationAt _configuration = new(0, ClusterConfiguration.None);
     private long _lastProposal;

@@ -56,7 +56,8 @@ internal sealed class RingDeliveries(ReplicaId self) : IReplicaState
     public void Apply(in EntryView entry)
     {
         Invariant.That(entry.Index == AppliedIndex + 1, "ApplyInOrder", $"delivery {entry.Index} after {AppliedIndex}");
-        (AppliedIndex, AppliedTerm) = (entry.Index, entry.Term);
+        AppliedIndex = entry.Index;
+        AppliedTerm = entry.Term;
         if (entry.Kind == EntryKind.Configuration)
             Change(entry);
         else if (entry.Payload.Length >= HeadBytes)

@@ -41,7 +41,8 @@ internal sealed class FollowerStream(SessionContext context, RequestWindow windo
             CloseStale(r.Int64(), r.UInt64(), r.Int64());
         if (r.Failed)
             return;
-        (LeaderIsLowOnSpace, LeaderRefusesSessions) = (heartbeat.LowSpace, heartbeat.RefusesSessions);
+        LeaderIsLowOnSpace = heartbeat.LowSpace;
+        LeaderRefusesSessions = heartbeat.RefusesSessions;
         if (!from.Old && context.IsOwn(heartbeat.Received))
             reports.OnLeaderEcho(heartbeat.ReportEcho);
         RewindIfLost(heartbeat);
@@ -101,8 +102,8 @@ internal sealed class FollowerStream(SessionContext context, RequestWindow windo
         w.UInt64(context.Status.Term);
         w.UInt64(context.Origin.Run);
         w.Int64(_nextToSend);
-        int countAt = w.Length,
-            count = 0;
+        int countAt = w.Length;
+        int count = 0;
         w.Int32(0);
         while (
             _nextToSend < window.NextNumber

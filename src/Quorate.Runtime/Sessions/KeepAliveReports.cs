@@ -40,7 +40,10 @@ internal sealed class KeepAliveReports(SessionContext context, SessionClients cl
         // Keeps two times of activity at least ServeWithoutLeader apart. However recent the last proof of serving is, one of the two is
         // then known to every member that could expire the session.
         if (context.NowMicros - connection.TouchedAt >= context.Options.ServeWithoutLeaderMicros)
-            (connection.TouchedBefore, connection.TouchedAt) = (connection.TouchedAt, context.NowMicros);
+        {
+            connection.TouchedBefore = connection.TouchedAt;
+            connection.TouchedAt = context.NowMicros;
+        }
         Include(connection);
     }
 
@@ -95,8 +98,8 @@ internal sealed class KeepAliveReports(SessionContext context, SessionClients cl
     /// <summary>Writes one frame of the current report, starting at keep-alive <paramref name="at"/>. Returns where it ended.</summary>
     public int WritePart(ByteWriter w, int part, int at)
     {
-        int count = Math.Min(_pending.Count - at, context.Options.KeepAlivesPerFrame),
-            end = at + count;
+        int count = Math.Min(_pending.Count - at, context.Options.KeepAlivesPerFrame);
+        int end = at + count;
         new KeepAliveReport
         {
             Frame = NextFrame(),

@@ -14,10 +14,10 @@ internal sealed class LeaderExpiry(
     internal const int ManySessions = 100;
 
     private readonly SweepCollector _sweeps = new(context);
-    private long _nextCheck,
-        _othersServeUntil;
-    private bool _epochProposed,
-        _endsAllSessions;
+    private long _nextCheck;
+    private long _othersServeUntil;
+    private bool _epochProposed;
+    private bool _endsAllSessions;
 
     public long ExpiredCount { get; private set; }
 

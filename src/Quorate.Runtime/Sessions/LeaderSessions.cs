@@ -20,8 +20,8 @@ internal sealed class LeaderSessions(
     private const int MaxStaleConnections = 10_000;
 
     private int _nextStream;
-    private long _nextOwn,
-        _nextHeartbeat;
+    private long _nextOwn;
+    private long _nextHeartbeat;
     private long _coreWokeAt; // the turn in which the core sends its heartbeats
 
     /// <summary>Gets the fallback time for a heartbeat. The core's own heartbeat comes sooner if there are other members.</summary>
@@ -59,8 +59,8 @@ internal sealed class LeaderSessions(
     public void OnStream(in Sender from, ref ByteReader r)
     {
         long frame = r.Int64();
-        ulong term = r.UInt64(),
-            run = r.UInt64();
+        ulong term = r.UInt64();
+        ulong run = r.UInt64();
         long first = r.Int64();
         int count = r.Count(4);
         if (r.Failed || !prepare.IsOpen || term != prepare.Term || from.Id == context.Self)
@@ -106,8 +106,8 @@ internal sealed class LeaderSessions(
 #endif
         var r = new ByteReader(request.Body);
         r.Int32();
-        ulong low = r.UInt64(),
-            high = r.UInt64();
+        ulong low = r.UInt64();
+        ulong high = r.UInt64();
         if (context.Table.Find(request.Session) is { IsRevoked: false } s && s.Password == new UInt128(high, low))
             s.TouchedAt = context.ExpiryMicros;
     }
@@ -291,8 +291,8 @@ internal sealed class LeaderSessions(
     /// <summary>Sends heartbeats if they are due: in the same turn as the core's, so that both cost one wakeup and one packet.</summary>
     public void SendHeartbeats()
     {
-        long now = context.NowMicros,
-            interval = context.Options.HeartbeatMicros;
+        long now = context.NowMicros;
+        long interval = context.Options.HeartbeatMicros;
         // A member with several partitions runs turns all the time, so it waits for the turn of the core's heartbeat timer.
         if (
             now

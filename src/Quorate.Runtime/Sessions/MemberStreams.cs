@@ -12,9 +12,9 @@ internal sealed class MemberStream(ReplicaId member)
     public readonly List<(long Session, ulong Run, long Connection)> StaleConnections = [];
 
     public StreamPosition Received;
-    public long Echo,
-        ReportEcho,
-        Link;
+    public long Echo;
+    public long ReportEcho;
+    public long Link;
     public bool LowSpace;
     public long LastContact;
     public long Applied;
@@ -27,9 +27,15 @@ internal sealed class MemberStream(ReplicaId member)
     /// <summary>Records one part of a report. The report is echoed once all its parts have arrived in order and were processed.</summary>
     public void OnReportPart(in KeepAliveReport part, bool processed)
     {
-        (Applied, ServeMicros, LowSpace) = (part.Applied, part.ServeMicros, part.LowSpace);
+        Applied = part.Applied;
+        ServeMicros = part.ServeMicros;
+        LowSpace = part.LowSpace;
         if (part.Part == 0)
-            (_report, _nextPart, _processed) = (part.Number, 0, true);
+        {
+            _report = part.Number;
+            _nextPart = 0;
+            _processed = true;
+        }
         _processed &= processed && part.Number == _report && part.Part == _nextPart++;
         bool complete = part.Last && _processed;
         Mutants.Swap(Mutant.ReportEchoedByPart, ref complete, processed);

@@ -21,23 +21,23 @@ internal sealed class OrderedSessions(
     /// <summary>The time without progress after which a proposal is repeated. A core can lose one without reporting it.</summary>
     public const long ProposeAgainMicros = 2_000_000;
 
-    private const int MinDirectTimeoutMillis = 4_000,
-        MaxDirectTimeoutMillis = 60_000;
+    private const int MinDirectTimeoutMillis = 4_000;
+    private const int MaxDirectTimeoutMillis = 60_000;
 
     private readonly SessionTable _table = context.Table;
     private readonly SweepCollector _sweeps = new(context);
     private readonly ByteWriter _prepared = new(1024);
     private long _nextToPropose = 1;
     private long _round; // grows when the window is proposed again; a skipped request of an earlier round needs no action
-    private long _progressAt,
-        _nextDue;
+    private long _progressAt;
+    private long _nextDue;
 
     public long ExpiredCount => voting.ExpiredCount;
 
     public void ProposeRequests()
     {
-        long budget = context.Status.MayPropose,
-            now = context.NowMicros;
+        long budget = context.Status.MayPropose;
+        long now = context.NowMicros;
         if (!context.MayPrepare || !proposals.Fits(budget) || !context.IsConfigured || !settings.EnsureAgreed(ref budget))
             return;
         if (_nextToPropose < window.FirstNumber)

@@ -19,8 +19,8 @@ internal sealed class PulseExchange(
     private const int PulsesRemembered = 64;
 
     private readonly long[] _sentAt = new long[PulsesRemembered];
-    private long _provenAt,
-        _provenIndex;
+    private long _provenAt;
+    private long _provenIndex;
 
     public long NextPulse { get; private set; }
 

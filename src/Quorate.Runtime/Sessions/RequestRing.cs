@@ -3,8 +3,8 @@ namespace Quorate.Runtime.Sessions;
 /// <summary>A request that waits in a <see cref="RequestRing"/>.</summary>
 internal struct RequestSlot
 {
-    public int Offset,
-        Length;
+    public int Offset;
+    public int Length;
 
     /// <summary>The local connection that waits for the response, or null if there is none.</summary>
     public Frontends.SessionConnection? Connection;
@@ -24,14 +24,14 @@ internal struct RequestSlot
 /// </summary>
 internal class RequestRing
 {
-    private const int InitialBytes = 16 * 1024,
-        InitialSlots = 256,
-        SlotBytes = 32;
+    private const int InitialBytes = 16 * 1024;
+    private const int InitialSlots = 256;
+    private const int SlotBytes = 32;
 
     private byte[] _bytes = new byte[InitialBytes];
     private RequestSlot[] _slots = new RequestSlot[InitialSlots];
-    private int _head,
-        _tail; // of _bytes: live bytes are [head, tail) or, wrapped, [head, end) and [0, tail)
+    private int _head;
+    private int _tail; // of _bytes: live bytes are [head, tail) or, wrapped, [head, end) and [0, tail)
     private int _firstSlot;
 
     /// <summary>Gets the number of the oldest request, or the next number if the ring is empty.</summary>
@@ -71,8 +71,8 @@ internal class RequestRing
     {
         if (Count == _slots.Length)
             GrowSlots();
-        int length = first.Length + second.Length,
-            offset = Allocate(length);
+        int length = first.Length + second.Length;
+        int offset = Allocate(length);
         first.CopyTo(_bytes.AsSpan(offset));
         second.CopyTo(_bytes.AsSpan(offset + first.Length));
         _slots[(_firstSlot + Count) & (_slots.Length - 1)] = new RequestSlot
@@ -109,7 +109,10 @@ internal class RequestRing
         if (_bytes.Length > Math.Max(max, InitialBytes))
             _bytes = new byte[InitialBytes];
         if (_slots.Length > Math.Max(max / SlotBytes, InitialSlots))
-            (_slots, _firstSlot) = (new RequestSlot[InitialSlots], 0);
+        {
+            _slots = new RequestSlot[InitialSlots];
+            _firstSlot = 0;
+        }
     }
 
     private int Allocate(int length)

@@ -33,8 +33,8 @@ internal sealed class RequestWindow(SessionContext context) : RequestRing
 
     private long AllowedBytes(long others)
     {
-        long free = Capacity - others,
-            share = Math.Max(1, free / 2);
+        long free = Capacity - others;
+        long share = Math.Max(1, free / 2);
         Mutants.Swap(Mutant.WindowTakenWhole, ref share, free);
         return share;
     }

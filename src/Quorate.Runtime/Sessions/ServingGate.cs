@@ -130,8 +130,8 @@ internal sealed class ServingGate(SessionContext context, SessionClients clients
         if (context.NowMicros < _nextCheck)
             return;
         _nextCheck = context.NowMicros + CheckMicros;
-        long span = context.Options.ServeWithoutLeaderMicros,
-            proven = ProvenUntil - span;
+        long span = context.Options.ServeWithoutLeaderMicros;
+        long proven = ProvenUntil - span;
         for (int i = clients.Live.Count - 1; i >= 0; i--)
         {
             var c = clients.Live[i];
@@ -166,8 +166,8 @@ internal sealed class ServingGate(SessionContext context, SessionClients clients
 
     private bool AppliedRecently()
     {
-        long applied = context.AppliedIndex,
-            proven = context.Status.ProvenCommit;
+        long applied = context.AppliedIndex;
+        long proven = context.Status.ProvenCommit;
         if (!_caughtUpOnce)
         {
             _caughtUpOnce = _proofCount > 0 && applied >= proven && (context.Table.OpenedTerm > 0 || context.Table.Settings.Length > 0);

@@ -73,10 +73,11 @@ internal sealed class SessionApplier(SessionContext context, RequestWindow windo
     {
         var r = new ByteReader(command.Body);
         int timeout = r.Int32();
-        ulong low = r.UInt64(),
-            high = r.UInt64();
+        ulong low = r.UInt64();
+        ulong high = r.UInt64();
         var session = _table.Add(command.Member, timeout, new UInt128(high, low), OriginOf(command), SessionKeys.ReadLocks(ref r));
-        (session.TouchedAt, session.HasOnlyRead) = (context.ExpiryMicros, true);
+        session.TouchedAt = context.ExpiryMicros;
+        session.HasOnlyRead = true;
         long zxid = _table.NextZxid();
         if (mine)
             window.RemoveFirst();
@@ -176,8 +177,8 @@ internal sealed class SessionApplier(SessionContext context, RequestWindow windo
     /// <summary>Removes a session and deletes what it owns at this position. The entry holds only its id (sessions.md §2.3).</summary>
     private long EndSession(long id, string reason, SessionConnection? closer)
     {
-        long index = context.AppliedIndex,
-            zxid = _table.NextZxid();
+        long index = context.AppliedIndex;
+        long zxid = _table.NextZxid();
         var session = _table.Find(id);
         Invariant.That(session is not null, "EndedSessionExists", $"session 0x{id:x} at {index}");
         _table.Remove(session!);
@@ -192,7 +193,8 @@ internal sealed class SessionApplier(SessionContext context, RequestWindow windo
             context.Machine.ApplySessionEnd(ending, id, context.Frontend);
         else
         {
-            (_ending, IsEnding) = (ending, true);
+            _ending = ending;
+            IsEnding = true;
             ContinueEnding();
         }
         return zxid;

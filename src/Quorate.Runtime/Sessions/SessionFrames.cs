@@ -118,8 +118,8 @@ internal readonly record struct KeepAlive(long Session, long Connection, bool Is
 
     public static KeepAlive Read(ref ByteReader r)
     {
-        long session = r.Int64(),
-            connection = r.Int64();
+        long session = r.Int64();
+        long connection = r.Int64();
         return new KeepAlive(session, connection < 0 ? -connection : connection, connection < 0); // Math.Abs could throw
     }
 }

@@ -52,7 +52,8 @@ internal sealed class SessionInspector(SessionContext context, SessionClients cl
 
     public void OnDescribe(in Sender from, ref ByteReader r)
     {
-        (ulong run, long id) = (r.UInt64(), r.Int64());
+        ulong run = r.UInt64();
+        long id = r.Int64();
         var sessions = r.Sized();
         if (sessions.Length > SessionLimits.SessionsPerPage * sizeof(long))
             r.Fail();
@@ -62,7 +63,8 @@ internal sealed class SessionInspector(SessionContext context, SessionClients cl
 
     public void OnDescribed(ReplicaId from, ref ByteReader r)
     {
-        (ulong run, long id) = (r.UInt64(), r.Int64());
+        ulong run = r.UInt64();
+        long id = r.Int64();
         var descriptions = r.Sized();
         if (descriptions.Length > SessionLimits.PageBytes)
             r.Fail();

@@ -26,8 +26,8 @@ internal sealed class SessionMember(IFrontendFactory frontends) : IMemberKind
     private FailureDetectorHost? _peers;
     private Messenger? _messages;
     private long _peersIndex = -1;
-    private bool _peersCurrent,
-        _listCompared;
+    private bool _peersCurrent;
+    private bool _listCompared;
 
     public Partition Partition => _partition!;
     public GroupHost? Groups => _groups;
@@ -75,7 +75,8 @@ internal sealed class SessionMember(IFrontendFactory frontends) : IMemberKind
             foreach (var m in group.Formed.Members.Concat(group.Later.SelectMany(static e => e.Configuration.Members)))
                 Options.Signatures?.AddKey(new Signer(m.Id, m.Directory), m.Key);
         }
-        var (identity, machine) = (member.Store.Identity, frontends.CreateMachine());
+        var identity = member.Store.Identity;
+        var machine = frontends.CreateMachine();
         var settings = Options.Sessions with
         {
             MaxEntryBytes = Options.Sessions.MaxEntryBytes - Options.Protocol.ProofBytes,
@@ -283,8 +284,8 @@ internal sealed class SessionMember(IFrontendFactory frontends) : IMemberKind
 
     private void BeginWatching(Instant now)
     {
-        string client = ClientAddress.Length > 0 ? ClientAddress : SecureClientAddress,
-            dialled = _member!.Mesh.Identity.Address;
+        string client = ClientAddress.Length > 0 ? ClientAddress : SecureClientAddress;
+        string dialled = _member!.Mesh.Identity.Address;
         string reached = dialled.Length > 0 ? ClientEndpoints.Reachable(client, dialled, isSelf: true) : client;
         var own = new PeerProperties(PeerKind.Member, reached, Options.Release, FailureDetectorHost.Short(Options.Labels));
         ulong life = PeerFacts.NonceOf(now) ^ Options.Self.Value;
@@ -306,7 +307,8 @@ internal sealed class SessionMember(IFrontendFactory frontends) : IMemberKind
             return;
         _peersCurrent = true;
         _peersIndex = index;
-        var (mesh, configuration) = (_member!.Mesh, logged?.Configuration ?? Configuration);
+        var mesh = _member!.Mesh;
+        var configuration = logged?.Configuration ?? Configuration;
         mesh.SetPeers(PeerAddresses.Of(Options.Self, configuration.Members, _notifier!.RecentlyRemoved, Options.Members));
         if (!configuration.HasServerLines)
             return;
@@ -354,7 +356,8 @@ internal sealed class SessionMember(IFrontendFactory frontends) : IMemberKind
 
     private void CompareLists()
     {
-        var (recorded, listed) = (Configuration.Members, Options.Members);
+        var recorded = Configuration.Members;
+        var listed = Options.Members;
         if (recorded.Length == listed.Count && recorded.All(m => listed.Any(l => l.Id == m.Id && l.Address == m.Address)))
             return;
         string list = string.Join(",", listed.OrderBy(m => m.Id).Select(m => $"{m.Id.Value}={m.Address}"));

@@ -10,16 +10,16 @@ internal sealed class SessionPrepare(SessionTable table, IStateMachine machine, 
     private readonly Dictionary<long, PendingSession> _pending = [];
     private readonly Queue<(long Sequence, long Session)> _order = new();
     private readonly StreamPosition[] _positions = new StreamPosition[256];
-    private long _sequence,
-        _applied,
-        _stamp,
-        _opened;
+    private long _sequence;
+    private long _applied;
+    private long _stamp;
+    private long _opened;
 
     private struct PendingSession
     {
         public long Sequence;
-        public bool Ended,
-            Revoked;
+        public bool Ended;
+        public bool Revoked;
         public Attachment Attached;
         public UInt128 Password;
         public int TimeoutMillis;
@@ -234,8 +234,8 @@ internal sealed class SessionPrepare(SessionTable table, IStateMachine machine, 
     {
         var r = new ByteReader(request.Body);
         int timeout = r.Int32();
-        ulong low = r.UInt64(),
-            high = r.UInt64();
+        ulong low = r.UInt64();
+        ulong high = r.UInt64();
         var session = table.Find(request.Session);
         bool pending = _pending.TryGetValue(request.Session, out var p);
         // A direct client's session is bound to its key and cannot be attached to a member (pbft.md §17 H4).
@@ -276,8 +276,8 @@ internal sealed class SessionPrepare(SessionTable table, IStateMachine machine, 
     {
         var r = new ByteReader(body);
         int timeout = r.Int32();
-        ulong low = r.UInt64(),
-            high = r.UInt64();
+        ulong low = r.UInt64();
+        ulong high = r.UInt64();
         AddPending(
             SessionTable.IdOf(connection.Member, ++_opened),
             new PendingSession

@@ -106,7 +106,8 @@ internal sealed class SessionTable
     /// <summary>Replaces the settings, including the counter at which a new epoch starts automatically.</summary>
     public void SetSettings(byte[] settings, uint counterLimit)
     {
-        (Settings, _counterLimit) = (settings, counterLimit);
+        Settings = settings;
+        _counterLimit = counterLimit;
         _proposedSettings.Clear();
     }
 
@@ -141,7 +142,8 @@ internal sealed class SessionTable
     /// </summary>
     public void BeginRecovery(uint epoch, int sessions)
     {
-        (Epoch, Counter) = (epoch, 0);
+        Epoch = epoch;
+        Counter = 0;
         SessionCounter += sessions;
         if (HoldBack is { } before)
             Remove(before);
@@ -156,7 +158,12 @@ internal sealed class SessionTable
     }
 
     /// <summary>Starts at an epoch above all versions that an earlier partition of the same name issued.</summary>
-    public void SetFirstEpoch(uint epoch) => (_firstEpoch, Epoch, Counter) = (epoch, epoch, 0);
+    public void SetFirstEpoch(uint epoch)
+    {
+        _firstEpoch = epoch;
+        Epoch = epoch;
+        Counter = 0;
+    }
 
     private uint _firstEpoch; // the partition's first epoch; the same at every replica, and not part of snapshots
 
@@ -414,8 +421,8 @@ internal sealed class SessionTable
         for (int i = 0; i < count; i++)
         {
             long id = r.Int64();
-            ulong low = r.UInt64(),
-                high = r.UInt64();
+            ulong low = r.UInt64();
+            ulong high = r.UInt64();
             int timeout = r.Int32();
             var attached = new Attachment(r.Byte(), r.UInt64(), r.Int64());
             Insert(
@@ -440,7 +447,8 @@ internal sealed class SessionTable
         _byId.Clear();
         _sessions.Clear();
         Votes.Reset();
-        (Settings, _counterLimit) = ([], uint.MaxValue);
+        Settings = [];
+        _counterLimit = uint.MaxValue;
         _proposedSettings.Clear();
         Claims.Clear();
         _revoked.Clear();

@@ -19,8 +19,8 @@ internal sealed class SilenceVoting(
 
     private readonly SessionTable _table = context.Table;
     private readonly SortedDictionary<long, long> _votedAt = []; // by session
-    private long _nextCheck,
-        _lastVote;
+    private long _nextCheck;
+    private long _lastVote;
 
     /// <summary>Gets the number of sessions for which this member's vote was the deciding one.</summary>
     public long ExpiredCount { get; private set; }
@@ -63,7 +63,8 @@ internal sealed class SilenceVoting(
     private byte[] VoteBody(byte attachedAt, bool silent)
     {
         byte[] body = new byte[VoteBytes];
-        (body[0], body[1]) = (attachedAt, silent ? (byte)1 : (byte)0);
+        body[0] = attachedAt;
+        body[1] = silent ? (byte)1 : (byte)0;
         BitConverter.TryWriteBytes(body.AsSpan(2), context.Origin.Run);
         return body;
     }
@@ -73,7 +74,9 @@ internal sealed class SilenceVoting(
         _table.Stamp(command.Stamp);
         if (command.Body.Length != VoteBytes)
             return;
-        var (silent, run, number) = (command.Body[1] == 1, BitConverter.ToUInt64(command.Body[2..]), command.Position.Number);
+        var silent = command.Body[1] == 1;
+        var run = BitConverter.ToUInt64(command.Body[2..]);
+        var number = command.Position.Number;
         bool isNewest = _table.Votes.TryAdvance(command.Member, run, number);
         if (_table.Find(command.Session) is not { } session)
             return;

@@ -6,8 +6,8 @@ namespace Quorate.Runtime.Sessions;
 /// </summary>
 internal static class StateSnapshots
 {
-    public const byte HostSlice = 1,
-        MachineSlice = 2;
+    public const byte HostSlice = 1;
+    public const byte MachineSlice = 2;
 
     /// <summary>The number of sessions that one step of a restore reads, which takes about a millisecond.</summary>
     public const int SessionsPerStep = 2_000;
@@ -65,8 +65,8 @@ internal static class StateSnapshots
         if (r.Failed || members is null)
             return false;
         configuration = new ConfigurationAt(index, members);
-        int table = slice.Length - r.Remaining,
-            read = Math.Max(0, taken - table);
+        int table = slice.Length - r.Remaining;
+        int read = Math.Max(0, taken - table);
         bool well = sessions.Table.ReadSome(slice[table..], ref read, max);
         taken = table + read;
         return well;

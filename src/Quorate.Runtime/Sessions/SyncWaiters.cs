@@ -8,9 +8,9 @@ namespace Quorate.Runtime.Sessions;
 internal sealed class SyncWaiters(SessionContext context, SessionProposals proposals)
 {
     private readonly List<SyncWaiter> _syncs = [];
-    private long _lastToken,
-        _lastRead,
-        _retryAt;
+    private long _lastToken;
+    private long _lastRead;
+    private long _retryAt;
     private bool _hasUnrequested;
 
     private struct SyncWaiter
@@ -47,8 +47,8 @@ internal sealed class SyncWaiters(SessionContext context, SessionProposals propo
     /// </summary>
     public void RequestReadIndex(long framesSent, long frameEchoed)
     {
-        long now = context.NowMicros,
-            timeout = 2 * context.Options.HeartbeatMicros;
+        long now = context.NowMicros;
+        long timeout = 2 * context.Options.HeartbeatMicros;
         if (_syncs.Count == 0 || !(_hasUnrequested || now >= _retryAt))
             return;
         _hasUnrequested = false;

@@ -22,8 +22,8 @@ internal sealed record GroupRules
     public GroupRules? With(string line, out string reason)
     {
         int equals = line.IndexOf('=', StringComparison.Ordinal);
-        string name = line[..Math.Max(0, equals)].Trim(),
-            value = line[(equals + 1)..].Trim();
+        string name = line[..Math.Max(0, equals)].Trim();
+        string value = line[(equals + 1)..].Trim();
         reason = "";
         if (name == "rotateEvery" && int.TryParse(value, NumberStyles.None, CultureInfo.InvariantCulture, out int slots))
             return this with { RotateEvery = slots };

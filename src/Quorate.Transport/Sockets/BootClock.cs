@@ -8,8 +8,8 @@ internal static class BootClock
     /// <summary>CLOCK_MONOTONIC of macOS, which counts sleep there. The framework's counter does not.</summary>
     private const int MacMonotonic = 6;
 
-    private static readonly bool s_linux = OperatingSystem.IsLinux(),
-        s_mac = OperatingSystem.IsMacOS();
+    private static readonly bool s_linux = OperatingSystem.IsLinux();
+    private static readonly bool s_mac = OperatingSystem.IsMacOS();
 
     public static Instant Now() => new(Micros(), DateTimeOffset.UtcNow.ToUnixTimeMilliseconds());
 

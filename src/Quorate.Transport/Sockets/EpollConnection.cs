@@ -9,8 +9,8 @@ internal sealed unsafe class EpollConnection(EpollNetwork network, Descriptor? d
 {
     private readonly EpollNetwork _network = network;
     private IPEndPoint[]? _candidates;
-    private int _candidate,
-        _error;
+    private int _candidate;
+    private int _error;
     private uint _interest;
 
     public int Slot;
@@ -172,8 +172,8 @@ internal sealed unsafe class EpollConnection(EpollNetwork network, Descriptor? d
     /// <summary>Handles the success or failure of a connection attempt.</summary>
     private void Concluded()
     {
-        int error = 0,
-            length = sizeof(int);
+        int error = 0;
+        int length = sizeof(int);
         if (Libc.getsockopt(Descriptor!.Number, Libc.SOL_SOCKET, Libc.SO_ERROR, &error, &length) != 0)
             error = Marshal.GetLastPInvokeError();
         if (error == 0)

@@ -8,8 +8,8 @@ namespace Quorate.Transport.Sockets;
 /// </summary>
 internal sealed unsafe class EpollNetwork : SocketNetwork
 {
-    private const int EventsPerTurn = 512,
-        WakeupSlot = 0;
+    private const int EventsPerTurn = 512;
+    private const int WakeupSlot = 0;
     private static readonly int s_stride = RuntimeInformation.ProcessArchitecture is Architecture.X64 or Architecture.X86 ? 12 : 16;
 
     private readonly Descriptor _epoll;
@@ -154,8 +154,8 @@ internal sealed unsafe class EpollNetwork : SocketNetwork
         for (int i = 0; i < AcceptsPerTurn && listener.ResumeAt == Instant.Never; i++)
         {
             var from = listener.From;
-            int length = from.Size,
-                accepted;
+            int length = from.Size;
+            int accepted;
             fixed (byte* address = from.Buffer.Span)
                 accepted = Libc.accept4(listener.Number, address, &length, Libc.SOCK_NONBLOCK | Libc.SOCK_CLOEXEC);
             if (accepted < 0)

@@ -19,22 +19,20 @@ internal sealed class EventLoop : IDisposable
 {
     private const long LogIntervalMicros = 1_000_000;
 
-    /// <summary>
-    /// This many turns without sleep within this many microseconds mean that the loop is spinning. Turns that do real work, such as writing
-    /// a snapshot, take longer.
-    /// </summary>
-    private const int EmptyTurns = 1000,
-        EmptyMicros = 30_000;
+    // This many turns without sleep within this many microseconds mean that the loop is spinning. Turns that do real work, such as writing
+    // a snapshot, take longer.
+    private const int EmptyTurns = 1000;
+    private const int EmptyMicros = 30_000;
 
     private readonly SocketNetwork _network;
     private readonly IPollable _pollable;
     private readonly IEventLog _eventLog;
     private readonly Thread _thread;
     private volatile bool _stopping;
-    private long _slowLoggedAt,
-        _emptySince;
-    private int _slowUnlogged,
-        _empty;
+    private long _slowLoggedAt;
+    private long _emptySince;
+    private int _slowUnlogged;
+    private int _empty;
 
     public EventLoop(SocketNetwork network, IPollable pollable, IEventLog eventLog, string name = "quorate-event-loop")
     {
@@ -169,7 +167,8 @@ internal sealed class EventLoop : IDisposable
             return;
         }
         string others = _slowUnlogged == 0 ? "" : $"; earlier slow turns not logged: {_slowUnlogged}";
-        (_slowLoggedAt, _slowUnlogged) = (now, 0);
+        _slowLoggedAt = now;
+        _slowUnlogged = 0;
         _eventLog.Log(LogEvent.SlowTurn, 2, Watch.Describe(began, now) + others);
     }
 }

@@ -5,45 +5,45 @@ namespace Quorate.Transport.Sockets;
 /// <summary>The Linux system calls of the event loop. All arguments are blittable, so no marshaling is needed.</summary>
 internal static unsafe partial class Libc
 {
-    public const int EINTR = 4,
-        EAGAIN = 11,
-        ENOMEM = 12,
-        EMFILE = 24,
-        ENFILE = 23,
-        ENOBUFS = 105,
-        EINPROGRESS = 115;
-    public const uint EPOLLIN = 1,
-        EPOLLOUT = 4,
-        EPOLLERR = 8,
-        EPOLLHUP = 16;
-    public const int EPOLL_CTL_ADD = 1,
-        EPOLL_CTL_DEL = 2,
-        EPOLL_CTL_MOD = 3,
-        EPOLL_CLOEXEC = 0x80000;
-    public const int SOCK_STREAM = 1,
-        SOCK_NONBLOCK = 0x800,
-        SOCK_CLOEXEC = 0x80000,
-        AF_INET = 2,
-        AF_INET6 = 10;
-    public const int SOL_SOCKET = 1,
-        SO_ERROR = 4,
-        IPPROTO_TCP = 6,
-        TCP_NODELAY = 1,
-        TCP_NOTSENT_LOWAT = 25;
-    public const int MSG_PEEK = 2,
-        MSG_DONTWAIT = 0x40,
-        MSG_NOSIGNAL = 0x4000,
-        SHUT_WR = 1;
-    public const int EFD_NONBLOCK = 0x800,
-        EFD_CLOEXEC = 0x80000;
-    public const int CLOCK_BOOTTIME = 7,
-        CLOCK_THREAD_CPUTIME_ID = 3;
+    public const int EINTR = 4;
+    public const int EAGAIN = 11;
+    public const int ENOMEM = 12;
+    public const int EMFILE = 24;
+    public const int ENFILE = 23;
+    public const int ENOBUFS = 105;
+    public const int EINPROGRESS = 115;
+    public const uint EPOLLIN = 1;
+    public const uint EPOLLOUT = 4;
+    public const uint EPOLLERR = 8;
+    public const uint EPOLLHUP = 16;
+    public const int EPOLL_CTL_ADD = 1;
+    public const int EPOLL_CTL_DEL = 2;
+    public const int EPOLL_CTL_MOD = 3;
+    public const int EPOLL_CLOEXEC = 0x80000;
+    public const int SOCK_STREAM = 1;
+    public const int SOCK_NONBLOCK = 0x800;
+    public const int SOCK_CLOEXEC = 0x80000;
+    public const int AF_INET = 2;
+    public const int AF_INET6 = 10;
+    public const int SOL_SOCKET = 1;
+    public const int SO_ERROR = 4;
+    public const int IPPROTO_TCP = 6;
+    public const int TCP_NODELAY = 1;
+    public const int TCP_NOTSENT_LOWAT = 25;
+    public const int MSG_PEEK = 2;
+    public const int MSG_DONTWAIT = 0x40;
+    public const int MSG_NOSIGNAL = 0x4000;
+    public const int SHUT_WR = 1;
+    public const int EFD_NONBLOCK = 0x800;
+    public const int EFD_CLOEXEC = 0x80000;
+    public const int CLOCK_BOOTTIME = 7;
+    public const int CLOCK_THREAD_CPUTIME_ID = 3;
 
     [StructLayout(LayoutKind.Sequential)]
     public struct Timespec
     {
-        public nint Seconds,
-            Nanos;
+        public nint Seconds;
+        public nint Nanos;
     }
 
     [LibraryImport("libc", SetLastError = true)]

@@ -10,9 +10,9 @@ namespace Quorate.Transport.Sockets;
 internal sealed class ManagedNetwork(IEventLog eventLog) : SocketNetwork(eventLog, new SocketWakeup())
 {
     private readonly Dictionary<Socket, object> _owners = [];
-    private readonly List<Socket> _reads = [],
-        _writes = [],
-        _errors = [];
+    private readonly List<Socket> _reads = [];
+    private readonly List<Socket> _writes = [];
+    private readonly List<Socket> _errors = [];
     private readonly List<ManagedConnection> _connections = [];
 
     private protected override void Register(SocketListener listener) => _owners.Add(listener.Socket, listener);

@@ -9,9 +9,9 @@ namespace Quorate.Transport.Sockets;
 /// </summary>
 internal abstract class SocketConnection(SocketNetwork network) : Connection
 {
-    /// <summary>The results that Receive and Send can return instead of a byte count.</summary>
-    public const int WouldBlock = -1,
-        Failed = -2;
+    // The results that Receive and Send can return instead of a byte count.
+    public const int WouldBlock = -1;
+    public const int Failed = -2;
 
     /// <summary>
     /// Unconsumed input up to this size is copied to the shared read buffer. Larger input is extended in its own buffer, so that a large
@@ -21,21 +21,21 @@ internal abstract class SocketConnection(SocketNetwork network) : Connection
 
     private readonly SocketNetwork _network = network;
     private ByteWriter? _held;
-    private int _sent,
-        _peak,
-        _tapped,
-        _spare;
-    private bool _dirty,
-        _active,
-        _begun,
-        _reading = true;
+    private int _sent;
+    private int _peak;
+    private int _tapped;
+    private int _spare;
+    private bool _dirty;
+    private bool _active;
+    private bool _begun;
+    private bool _reading = true;
 
-    public bool Connecting,
-        Closing,
-        Closed,
-        AgainAsked,
-        WantsWrite,
-        InterestMarked;
+    public bool Connecting;
+    public bool Closing;
+    public bool Closed;
+    public bool AgainAsked;
+    public bool WantsWrite;
+    public bool InterestMarked;
 
     /// <summary>Whether it was ready after the turn's budget ran out, and the turn in which it was last read.</summary>
     public bool IsLate;
@@ -154,9 +154,9 @@ internal abstract class SocketConnection(SocketNetwork network) : Connection
     /// <summary>Reads once. Returns true if more data may be available and the owner can accept it.</summary>
     private bool ReadOnce(byte[] buffer)
     {
-        int kept = _held?.Length ?? 0,
-            asked,
-            read;
+        int kept = _held?.Length ?? 0;
+        int asked;
+        int read;
         if (kept <= CopiedBytes)
         {
             asked = buffer.Length - kept;

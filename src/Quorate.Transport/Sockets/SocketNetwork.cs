@@ -32,19 +32,19 @@ internal abstract class SocketNetwork(IEventLog eventLog, Wakeup wakeup) : INetw
     private const long SweepMicros = 5_000_000;
 
     private readonly ConcurrentQueue<Action> _posted = new();
-    private readonly List<SocketConnection> _dirty = [],
-        _urgent = [],
-        _interest = [],
-        _broken = [];
-    private List<SocketConnection> _again = [],
-        _againNow = [],
-        _late = [],
-        _lateNow = [];
+    private readonly List<SocketConnection> _dirty = [];
+    private readonly List<SocketConnection> _urgent = [];
+    private readonly List<SocketConnection> _interest = [];
+    private readonly List<SocketConnection> _broken = [];
+    private List<SocketConnection> _again = [];
+    private List<SocketConnection> _againNow = [];
+    private List<SocketConnection> _late = [];
+    private List<SocketConnection> _lateNow = [];
     private long _turn;
     private int _rest;
-    private long _numbers,
-        _sweepAt = Instant.Never,
-        _loggedAt;
+    private long _numbers;
+    private long _sweepAt = Instant.Never;
+    private long _loggedAt;
     private TlsPollSet? _secure;
 
     private protected List<SocketListener> Listeners { get; } = [];

@@ -14,8 +14,8 @@ internal sealed class TurnWatch : ITurnWatch
     /// <summary>The duration, in microseconds, from which a turn is logged as slow.</summary>
     public const long SlowMicros = 50_000;
 
-    private const long SampleMicros = 5_000,
-        LongestOfMicros = 30_000_000;
+    private const long SampleMicros = 5_000;
+    private const long LongestOfMicros = 30_000_000;
 
     /// <summary>The phase names, indexed by <see cref="TurnPart"/>.</summary>
     private static readonly string[] s_names =
@@ -35,12 +35,12 @@ internal sealed class TurnWatch : ITurnWatch
 
     private readonly long[] _ticks = new long[s_names.Length];
     private TurnPart _part;
-    private long _since,
-        _sampledAt,
-        _ranAt,
-        _longest,
-        _longestBefore,
-        _longestSince;
+    private long _since;
+    private long _sampledAt;
+    private long _ranAt;
+    private long _longest;
+    private long _longestBefore;
+    private long _longestSince;
     private TimeSpan _pausedAt;
 
     /// <summary>Gets the number of slow turns since the start.</summary>
@@ -60,7 +60,8 @@ internal sealed class TurnWatch : ITurnWatch
             return before;
         long now = Stopwatch.GetTimestamp();
         _ticks[(int)before] += now - _since;
-        (_since, _part) = (now, part);
+        _since = now;
+        _part = part;
         return before;
     }
 
@@ -68,10 +69,13 @@ internal sealed class TurnWatch : ITurnWatch
     public void Begin(long now)
     {
         Array.Clear(_ticks);
-        (_since, _part) = (Stopwatch.GetTimestamp(), TurnPart.Other);
+        _since = Stopwatch.GetTimestamp();
+        _part = TurnPart.Other;
         if (now - _sampledAt < SampleMicros)
             return;
-        (_sampledAt, _ranAt, _pausedAt) = (now, BootClock.ThreadMicros(), GC.GetTotalPauseDuration());
+        _sampledAt = now;
+        _ranAt = BootClock.ThreadMicros();
+        _pausedAt = GC.GetTotalPauseDuration();
     }
 
     /// <summary>Ends a turn, and returns whether it was slow.</summary>
@@ -79,7 +83,11 @@ internal sealed class TurnWatch : ITurnWatch
     {
         long took = now - began;
         if (now - _longestSince > LongestOfMicros)
-            (_longestBefore, _longest, _longestSince) = (_longest, 0, now);
+        {
+            _longestBefore = _longest;
+            _longest = 0;
+            _longestSince = now;
+        }
         _longest = Math.Max(_longest, took);
         if (took < SlowMicros)
             return false;
@@ -91,8 +99,8 @@ internal sealed class TurnWatch : ITurnWatch
     public string Describe(long began, long now)
     {
         Enter(TurnPart.Other);
-        long took = now - began,
-            ran = BootClock.ThreadMicros() - _ranAt;
+        long took = now - began;
+        long ran = BootClock.ThreadMicros() - _ranAt;
         long paused = (long)(GC.GetTotalPauseDuration() - _pausedAt).TotalMicroseconds;
         var text = new StringBuilder().Append(CultureInfo.InvariantCulture, $"this member's event loop stalled for {took / 1000} ms");
         string between = ": ";
@@ -104,8 +112,8 @@ internal sealed class TurnWatch : ITurnWatch
             text.Append(between).Append(CultureInfo.InvariantCulture, $"{s_names[part]} {micros / 1000} ms");
             between = ", ";
         }
-        long waited = ran < 0 ? 0 : now - _sampledAt - ran - paused,
-            journal = (long)(_ticks[(int)TurnPart.Journal] / s_ticksPerMicro);
+        long waited = ran < 0 ? 0 : now - _sampledAt - ran - paused;
+        long journal = (long)(_ticks[(int)TurnPart.Journal] / s_ticksPerMicro);
         if (paused >= 1000)
             text.Append(CultureInfo.InvariantCulture, $"; garbage collection paused it for {paused / 1000} ms");
         if (waited < took / 2)

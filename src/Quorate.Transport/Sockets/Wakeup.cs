@@ -10,8 +10,8 @@ namespace Quorate.Transport.Sockets;
 /// </summary>
 internal abstract class Wakeup : IDisposable
 {
-    private int _signaled,
-        _asleep;
+    private int _signaled;
+    private int _asleep;
 
     /// <summary>Wakes the event loop. Call it from any thread after queuing work.</summary>
     public void Signal()

@@ -73,8 +73,8 @@ internal static class SubjectName
 
     private static string Escape(string text)
     {
-        int first = text.AsSpan().IndexOfAnyExcept(' ', '\r'),
-            last = text.AsSpan().LastIndexOfAnyExcept(' ', '\r');
+        int first = text.AsSpan().IndexOfAnyExcept(' ', '\r');
+        int last = text.AsSpan().LastIndexOfAnyExcept(' ', '\r');
         var escaped = new StringBuilder();
         for (int i = 0; i < text.Length; i++)
         {

@@ -15,8 +15,8 @@ internal sealed class TlsNetwork(SocketNetwork network, Certificates certificate
 {
     /// <summary>The maximum number of concurrent handshakes. Each takes a few milliseconds of processor time.</summary>
     internal const int MaxPendingHandshakes = 256;
-    private const int HandshakeTimeoutMillis = 5_000,
-        PauseMillis = 100;
+    private const int HandshakeTimeoutMillis = 5_000;
+    private const int PauseMillis = 100;
 
     /// <summary>Gets whether listening at the bound address of a plaintext listener adds TLS to that port.</summary>
     public bool SharesPorts { get; init; }
@@ -54,7 +54,8 @@ internal sealed class TlsNetwork(SocketNetwork network, Certificates certificate
     private void Share(SocketListener plain, Func<Connection, IConnectionOwner?> accept)
     {
         network.Tap?.Listening(accept);
-        var (side, places) = (network.Secure, new SemaphoreSlim(MaxPendingHandshakes));
+        var side = network.Secure;
+        var places = new SemaphoreSlim(MaxPendingHandshakes);
         plain.BeginTls = (socket, from) =>
         {
             if (places.Wait(0))
@@ -100,7 +101,8 @@ internal sealed class TlsNetwork(SocketNetwork network, Certificates certificate
             var peer = socket.RemoteEndPoint as IPEndPoint ?? throw new SocketException((int)SocketError.NotConnected);
             from = Endpoints.Text(peer);
             // The socket inherits nonblocking mode from the listener, but NetworkStream needs a blocking one.
-            (socket.Blocking, socket.NoDelay) = (true, true);
+            socket.Blocking = true;
+            socket.NoDelay = true;
             using var timeout = CancellationTokenSource.CreateLinkedTokenSource(side.End);
             timeout.CancelAfter(HandshakeTimeoutMillis);
             var stream = await TlsHandshake.AcceptAsync(socket, certificates, asked, timeout.Token).ConfigureAwait(false);

@@ -12,8 +12,8 @@ internal sealed class TlsPollSet : IDisposable
     private readonly ConcurrentQueue<SecureConnection> _marked = new();
     private readonly CancellationTokenSource _end = new();
     private readonly List<SecureConnection> _open = [];
-    private List<SecureConnection> _ready = [],
-        _now = [];
+    private List<SecureConnection> _ready = [];
+    private List<SecureConnection> _now = [];
 
     public TlsPollSet(SocketNetwork network)
     {

@@ -22,7 +22,8 @@ internal sealed class AccessGate
     /// <param name="users">The users, or null if every client has all permissions.</param>
     public AccessGate(IUsers? users = null, IAudit? audit = null)
     {
-        (Users, Audit) = (users, audit);
+        Users = users;
+        Audit = audit;
         if (users is not null)
             users.Changed += Recheck;
     }

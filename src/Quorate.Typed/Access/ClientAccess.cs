@@ -50,7 +50,10 @@ internal sealed class ClientAccess(AccessGate gate, IGatedClient client, Connect
             if (user?.Secret != claimed?.Secret)
                 result = LoginResult.Busy; // the users changed while the password was verified
             if (result == LoginResult.Accepted)
-                (_user, _auditName) = (user, name);
+            {
+                _user = user;
+                _auditName = name;
+            }
             completed(result);
         });
         users.Verify(_check);
@@ -79,7 +82,10 @@ internal sealed class ClientAccess(AccessGate gate, IGatedClient client, Connect
         if (gate.Anonymous?.VerifyMember(password) is not { } result)
             return true;
         if (result == LoginResult.Accepted)
-            (_user, _auditName) = (User.Member, User.MemberName);
+        {
+            _user = User.Member;
+            _auditName = User.MemberName;
+        }
         else
             refused(result);
         return result == LoginResult.Accepted;

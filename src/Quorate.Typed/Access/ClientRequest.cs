@@ -18,7 +18,9 @@ internal readonly ref struct ClientRequest
 
     public ClientRequest(RequestPath path, PrimitiveKind kind, ReadOnlySpan<byte> name, byte code, ReadOnlySpan<byte> arguments)
     {
-        (Path, Kind, _code) = (path, kind, code);
+        Path = path;
+        Kind = kind;
+        _code = code;
         Operation = OperationTable.Find(path, kind, code);
         Arguments = arguments;
         Name = name;
@@ -27,7 +29,12 @@ internal readonly ref struct ClientRequest
     }
 
     /// <summary>Creates an HTTP request. It has no name, so only a permission on all names allows it.</summary>
-    public ClientRequest(Operation route) => (Path, Operation, _code) = (route.Path, route, route.Code);
+    public ClientRequest(Operation route)
+    {
+        Path = route.Path;
+        Operation = route;
+        _code = route.Code;
+    }
 
     public RequestPath Path { get; }
     public PrimitiveKind Kind { get; }

@@ -31,13 +31,13 @@ internal static class ConditionAnswer
     public static void CopyOthers(ReadOnlySpan<byte> answers, ByteWriter into)
     {
         var r = new ByteReader(answers);
-        int at = into.Length,
-            count = 0;
+        int at = into.Length;
+        int count = 0;
         into.Int32(0);
         for (int left = r.Int32(); left > 0; left--)
         {
-            long number = r.Int64(),
-                zxid = r.Int64();
+            long number = r.Int64();
+            long zxid = r.Int64();
             var answer = r.Sized();
             if (ShowsEntry(answer))
                 continue;

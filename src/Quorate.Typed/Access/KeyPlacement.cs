@@ -62,8 +62,11 @@ internal static class KeyPlacement
     private static Refusal? CheckLoaded(KeyShare share, ByteReader r, bool isMultimap)
     {
         r.Int64();
-        for (int left = r.Int32(); left > 0 && ExportEntry.Read(ref r) is var entry && r.Ok; left--)
+        for (int left = r.Int32(); left > 0; left--)
         {
+            var entry = ExportEntry.Read(ref r);
+            if (!r.Ok)
+                break;
             var change = new DataChange
             {
                 Action = DataAction.Set,

@@ -29,7 +29,8 @@ internal sealed class UserRights
         WritesSomething = Array.Exists(_granted, static g => Has(g.Right, Right.Write));
         UsesSomeData = Array.Exists(_granted, static g => Has(g.Right, Right.Read | Right.Write));
         WritesUnreadNames = Array.Exists(_granted, g => Has(g.Right, Right.Write) && !Allows(Right.Read, g.Prefix));
-        (ReadablePrefixes, LockPrefixes) = (PrefixesWith(Right.Read), PrefixesWith(Right.Read | Right.Hold));
+        ReadablePrefixes = PrefixesWith(Right.Read);
+        LockPrefixes = PrefixesWith(Right.Read | Right.Hold);
 
         byte[][] PrefixesWith(Right anyOf) =>
             [

@@ -21,8 +21,8 @@ internal sealed class BackupConnection(Member member, ClientResources shares, Ba
 
     private readonly BackupCut _cut = new(member, port.Reads);
     private ClientAccess _access = null!;
-    private bool _isAuthorized,
-        _isClosed;
+    private bool _isAuthorized;
+    private bool _isClosed;
     private long _idleAt;
     private string? _dropReason;
 
@@ -153,8 +153,8 @@ internal sealed class BackupConnection(Member member, ClientResources shares, Ba
 
     private bool HandleComplete(ref ByteReader r)
     {
-        long elapsed = r.Int64(),
-            now = member.Now.WallMillis;
+        long elapsed = r.Int64();
+        long now = member.Now.WallMillis;
         if (r.Failed || !r.AtEnd || elapsed < 0)
             return false;
         if (!MayCopyRoot)
@@ -170,7 +170,8 @@ internal sealed class BackupConnection(Member member, ClientResources shares, Ba
     private bool HandleHello(ref ByteReader r)
     {
         ushort version = r.UInt16();
-        (string user, string password) = (r.Text(), r.Text());
+        string user = r.Text();
+        string password = r.Text();
         if (version != BackupWire.Version)
             RefuseAndClose(AnswerCode.Invalid, ClosingReasons.OtherVersion, $": {version}");
         else if (r.Failed)

@@ -12,9 +12,9 @@ internal sealed class BackupCut(Member member, PartitionReads reads)
 {
     private readonly List<PartitionCopy> _copies = [];
     private readonly Queue<Target> _targets = new();
-    private long _hold,
-        _drainUntil,
-        _deadline;
+    private long _hold;
+    private long _drainUntil;
+    private long _deadline;
     private bool _hasMoreWork;
 
     private sealed class Target(int number, Partition? partition)
@@ -64,7 +64,8 @@ internal sealed class BackupCut(Member member, PartitionReads reads)
     /// <summary>Starts a request that needs a read index in each of the partitions.</summary>
     public void Begin(BackupFrame request, ReadOnlySpan<int> partitions)
     {
-        (Pending, _deadline) = (request, member.Now.Micros + BackupWire.SyncMillis * Instant.MicrosPerMilli);
+        Pending = request;
+        _deadline = member.Now.Micros + BackupWire.SyncMillis * Instant.MicrosPerMilli;
         Response.Clear();
         foreach (int number in partitions)
             _targets.Enqueue(new Target(number, member.FindPartition(number)));
@@ -122,7 +123,8 @@ internal sealed class BackupCut(Member member, PartitionReads reads)
             copy.Abandon();
         _copies.Clear();
         _targets.Clear();
-        (Pending, _drainUntil) = (null, 0);
+        Pending = null;
+        _drainUntil = 0;
     }
 
     private PartitionCopy? Find(int partition) => _copies.Find(copy => copy.Number == partition);

@@ -20,7 +20,8 @@ internal sealed class PartitionCopy
     public PartitionCopy(Partition partition, RulesLevel inUse, ByteWriter response)
     {
         var sessions = partition.Sessions;
-        (_partition, _machine) = (partition, (PartitionStateMachine)sessions.Machine);
+        _partition = partition;
+        _machine = (PartitionStateMachine)sessions.Machine;
         var slice = new ByteWriter();
         StateSnapshots.WriteHost(sessions, slice);
         _firstSlices.Sized(slice.Written);

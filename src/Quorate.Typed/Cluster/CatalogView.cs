@@ -16,8 +16,8 @@ internal sealed class CatalogView(RowStore space) : ICatalog
     private IReadOnlyList<GroupRow> _groups = [];
     private readonly SortedDictionary<int, byte[]> _views = [];
     private readonly UnfinishedDecisions _unfinished = new(space);
-    private long _version,
-        _seenChanges;
+    private long _version;
+    private long _seenChanges;
 
     public long Version
     {
@@ -72,7 +72,9 @@ internal sealed class CatalogView(RowStore space) : ICatalog
         var groups = CatalogRows.All(space.RowsOf(PrimitiveKind.Groups, GroupRow.CatalogKey), _groups);
         if (groups.Count != head.Groups)
             return; // the remaining rows have not been restored yet
-        (_head, _groups, _version) = (head, groups, version);
+        _head = head;
+        _groups = groups;
+        _version = version;
         ReadViews();
     }
 

@@ -81,7 +81,10 @@ internal sealed class ClusterView(Member member, IEventLog eventLog) : ICluster
                     || !Rules.HasAnnounced(m.Id, Rules.InUse)
                 );
             if (!lacks)
-                (_linkedSince[id], _logged[id]) = (0, false);
+            {
+                _linkedSince[id] = 0;
+                _logged[id] = false;
+            }
             else if (_linkedSince[id] == 0)
                 _linkedSince[id] = now.Micros;
             else if (!_logged[id] && now.Micros - _linkedSince[id] > AnnounceTimeoutMicros)

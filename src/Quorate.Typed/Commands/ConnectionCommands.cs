@@ -48,8 +48,8 @@ internal sealed class ConnectionCommands(TypedConnection client)
         var request = client.Frontend.Request;
         request.Clear();
         request.Int32(PrimitiveRequest.MarkerOf(client.Frontend.Cluster.Rules.Level));
-        long number = r.Int64(),
-            confirmed = r.Int64();
+        long number = r.Int64();
+        long confirmed = r.Int64();
         if (r.Failed || client.IsEndingSession || number <= LastNumber || confirmed >= number)
             return false;
         LastNumber = number;
@@ -106,8 +106,8 @@ internal sealed class ConnectionCommands(TypedConnection client)
             return new(AnswerCode.Invalid, outdated);
         if (KeyPlacement.Check(client.Frontend.Cluster.Keys, ClientFrame.Command, asked) is { } misplaced)
             return misplaced;
-        int max = client.Sessions.MaxRequestBytes,
-            bytes = request.Length;
+        int max = client.Sessions.MaxRequestBytes;
+        int bytes = request.Length;
         if (bytes > max)
             return new(AnswerCode.Invalid, $"a command may have {max} bytes, and this one has {bytes}");
         if (command.Number - command.Confirmed > MaxUnconfirmed)

@@ -17,9 +17,9 @@ internal sealed class ConnectionFollows(FramedConnection client)
     /// <summary>A larger change is written only while the turn has budget left. The remaining followers get it in later turns.</summary>
     private const int LargeChangeBytes = 4 * 1024;
 
-    /// <summary>The number of unrelated changes that are skipped in one step, and the bytes of turn budget that each costs.</summary>
-    private const int SkipsPerStep = 4096,
-        SkipBytes = 32;
+    // The number of unrelated changes that are skipped in one step, and the bytes of turn budget that each costs.
+    private const int SkipsPerStep = 4096;
+    private const int SkipBytes = 32;
 
     private readonly SortedDictionary<long, RowFollow> _follows = [];
     private readonly Queue<RowFollow> _late = new();

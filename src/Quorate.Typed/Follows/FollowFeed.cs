@@ -10,11 +10,11 @@ namespace Quorate.Typed;
 /// </summary>
 internal sealed class FollowFeed(ClientResources shares)
 {
-    private readonly List<FollowedRange> _found = [],
-        _held = [];
+    private readonly List<FollowedRange> _found = [];
+    private readonly List<FollowedRange> _held = [];
     private long _version;
-    private bool _isDisconnected,
-        _sharesMemory;
+    private bool _isDisconnected;
+    private bool _sharesMemory;
 
     /// <summary>Whether the member has served this state. Until then, a snapshot may replace it without notice.</summary>
     private bool _hasServed;
@@ -85,7 +85,11 @@ internal sealed class FollowFeed(ClientResources shares)
         ShareMemory(false);
     }
 
-    public void OnServing() => (_isDisconnected, _hasServed) = (false, true);
+    public void OnServing()
+    {
+        _isDisconnected = false;
+        _hasServed = true;
+    }
 
     /// <summary>Keeps changes from the specified version on, unless it does so already.</summary>
     public void KeepChanges(long version)

@@ -11,8 +11,8 @@ internal sealed class RangeTree
     private sealed class Node(FollowedRange range)
     {
         public FollowedRange Range = range;
-        public Node? Left,
-            Right;
+        public Node? Left;
+        public Node? Right;
         public byte[] HighestEnd = range.To;
         public int Height = 1;
     }
@@ -32,10 +32,18 @@ internal sealed class RangeTree
     }
 
     /// <summary>Adds a range that differs from all others.</summary>
-    public void Add(FollowedRange range) => (_root, Count) = (Add(_root, range), Count + 1);
+    public void Add(FollowedRange range)
+    {
+        _root = Add(_root, range);
+        Count = Count + 1;
+    }
 
     /// <summary>Removes a range that was added.</summary>
-    public void Remove(FollowedRange range) => (_root, Count) = (Remove(_root!, range), Count - 1);
+    public void Remove(FollowedRange range)
+    {
+        _root = Remove(_root!, range);
+        Count = Count - 1;
+    }
 
     public void FindContaining(ReadOnlySpan<byte> key, List<FollowedRange> into) => FindContaining(_root, key, into);
 

@@ -15,11 +15,11 @@ internal sealed class RecentChanges(long maxBytes = RecentChanges.MaxBytes, int 
 {
     public const long MaxBytes = 64 * 1024 * 1024;
 
-    /// <summary>The offsets in a frame of the follow's ID and of the flag that marks the last change of a version.</summary>
-    public const int IdAt = 5,
-        LastAt = VersionAt + 8;
-    private const int VersionAt = IdAt + 8,
-        KeyAt = LastAt + 1;
+    // The offsets in a frame of the follow's ID and of the flag that marks the last change of a version.
+    public const int IdAt = 5;
+    public const int LastAt = VersionAt + 8;
+    private const int VersionAt = IdAt + 8;
+    private const int KeyAt = LastAt + 1;
 
     /// <summary>The size of the header of an entry: its total length, and the length of the kind and name that precede the frame.</summary>
     private const int HeaderBytes = 8;
@@ -34,18 +34,18 @@ internal sealed class RecentChanges(long maxBytes = RecentChanges.MaxBytes, int 
     private readonly Queue<Segment> _free = new();
     private Segment[] _segments = [];
     private long[] _lastPositions = [];
-    private long _first,
-        _next,
-        _bytes,
-        _limit = long.MaxValue,
-        _newestPosition = -1;
+    private long _first;
+    private long _next;
+    private long _bytes;
+    private long _limit = long.MaxValue;
+    private long _newestPosition = -1;
 
     /// <summary>A buffer of consecutive changes, which are dropped together.</summary>
     private sealed class Segment(int capacity)
     {
         public readonly ByteWriter Bytes = new(capacity);
-        public long FirstVersion,
-            LastVersion;
+        public long FirstVersion;
+        public long LastVersion;
     }
 
     /// <summary>Gets a value indicating whether changes are kept. That begins with the first follow.</summary>
@@ -68,7 +68,8 @@ internal sealed class RecentChanges(long maxBytes = RecentChanges.MaxBytes, int 
     {
         if (IsEnabled)
             return;
-        (IsEnabled, Since) = (true, version);
+        IsEnabled = true;
+        Since = version;
         if (_segments.Length > 0)
             return;
         _segments = new Segment[(int)BitOperations.RoundUpToPowerOf2((uint)(maxBytes / segmentBytes) + 1)];

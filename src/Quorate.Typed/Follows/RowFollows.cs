@@ -25,8 +25,8 @@ internal sealed class FollowedRange(byte[] scope, byte[] from, byte[] to)
 {
     /// <summary>The kind and name of the primitive.</summary>
     public readonly byte[] Scope = scope;
-    public readonly byte[] From = from,
-        To = to;
+    public readonly byte[] From = from;
+    public readonly byte[] To = to;
 
     public readonly List<RowFollow> Follows = [];
 
@@ -95,7 +95,8 @@ internal sealed class RowFollows
             else
                 primitive.Ranges.Add(range);
         }
-        (follow.Range, follow.ListIndex) = (range, range.Follows.Count);
+        follow.Range = range;
+        follow.ListIndex = range.Follows.Count;
         range.Follows.Add(follow);
     }
 

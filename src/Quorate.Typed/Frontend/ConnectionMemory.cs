@@ -6,10 +6,10 @@ namespace Quorate.Typed;
 /// <summary>Charges the watches, follows, subscriptions and waiting requests of one connection to the member's client memory.</summary>
 internal sealed class ConnectionMemory(FramedConnection client)
 {
-    /// <summary>The memory of the requests that wait for a read index, a lock and a fence. The holder of each kind updates it.</summary>
-    public int ReadBytes,
-        LockBytes,
-        FenceBytes;
+    // The memory of the requests that wait for a read index, a lock and a fence. The holder of each kind updates it.
+    public int ReadBytes;
+    public int LockBytes;
+    public int FenceBytes;
 
     private long _charged;
     private int _waitingCharged;

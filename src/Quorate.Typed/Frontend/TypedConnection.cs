@@ -122,8 +122,8 @@ internal sealed class TypedConnection(TypedFrontend frontend, Connection connect
             Reject(ClosingReasons.NotQuorate, ": it sent " + ClientAddress.DescribeBytes(bytes));
         if (broken || frame.IsEmpty || (_stage == Stage.Open && !MayContinue()))
             return false;
-        bool isFirst = _stage == Stage.Fresh,
-            isHandshake = (ClientFrame)frame[0] is ClientFrame.Hello or ClientFrame.Login;
+        bool isFirst = _stage == Stage.Fresh;
+        bool isHandshake = (ClientFrame)frame[0] is ClientFrame.Hello or ClientFrame.Login;
         if (isHandshake != isFirst || !Dispatch(frame, out bool waits))
         {
             Reject(
@@ -168,8 +168,8 @@ internal sealed class TypedConnection(TypedFrontend frontend, Connection connect
 
     private bool HandleLogin(ref ByteReader r)
     {
-        string user = r.Text(),
-            password = r.Text();
+        string user = r.Text();
+        string password = r.Text();
         if (r.Failed || !r.AtEnd || user.Length == 0 || Access.IsAuthenticated)
             return false;
         Access.BeginLogin(user, password, result => OnLogin(user, result));

@@ -24,7 +24,8 @@ internal sealed class TypedFrontend : IFrontend, IRowWatcher
         _sessions = sessions;
         Shares = shares;
         Cluster = cluster;
-        (Feed, PeerWatchers) = (new(shares), new(cluster));
+        Feed = new(shares);
+        PeerWatchers = new(cluster);
         space.Watcher = this;
         space.Fences.IsLocal = cluster.HasLock;
         space.Fences.StartsMarksAtFloor = cluster.Keys.IsByKey;

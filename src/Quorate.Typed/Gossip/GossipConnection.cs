@@ -12,23 +12,23 @@ internal sealed class GossipConnection(Member member, ClientResources shares, Go
     : IConnectionOwner,
         IGatedClient
 {
-    private const int MaxUnsent = 1 << 20,
-        MaxFramesPerTurn = 256;
+    private const int MaxUnsent = 1 << 20;
+    private const int MaxFramesPerTurn = 256;
 
     /// <summary>The size limit of a value. A change to it must fit into one frame between members.</summary>
     private const int MaxValueBytes = 1 << 20;
 
-    private const int MaxWaitMillis = 60_000,
-        MaxWatches = 4_096;
+    private const int MaxWaitMillis = 60_000;
+    private const int MaxWatches = 4_096;
 
     private readonly ByteWriter _key = new(256);
     private ClientAccess _access = null!;
     private string _group = "";
-    private bool _isHandshakeDone,
-        _isClosed;
-    private int _watches,
-        _buffered,
-        _unhandled;
+    private bool _isHandshakeDone;
+    private bool _isClosed;
+    private int _watches;
+    private int _buffered;
+    private int _unhandled;
     private bool _isMetered;
 
     /// <summary>Bytes of the entries that this turn has changed. A small request can rewrite a large entry.</summary>
@@ -119,8 +119,8 @@ internal sealed class GossipConnection(Member member, ClientResources shares, Go
     {
         var r = new ByteReader(frame);
         var kind = (GossipFrame)(r.Byte() & ~GossipWire.HasDeadline);
-        long id = r.Int64(),
-            deadline = (frame[0] & GossipWire.HasDeadline) != 0 ? r.Int64() : Instant.Never;
+        long id = r.Int64();
+        long deadline = (frame[0] & GossipWire.HasDeadline) != 0 ? r.Int64() : Instant.Never;
         if (kind == GossipFrame.Hello != !_isHandshakeDone)
             return false;
         if (kind == GossipFrame.Hello)
@@ -142,8 +142,8 @@ internal sealed class GossipConnection(Member member, ClientResources shares, Go
         if (refusal is null && kind is GossipFrame.Write or GossipFrame.Remove)
             _rewritten += Core!.State.Find(_key.Written).Length;
         var answer = connection.Output;
-        int start = Begin(answer, kind, id),
-            code = answer.Length;
+        int start = Begin(answer, kind, id);
+        int code = answer.Length;
         if (refusal is { } refused)
         {
             answer.Byte((byte)refused.Code);
@@ -249,7 +249,8 @@ internal sealed class GossipConnection(Member member, ClientResources shares, Go
     {
         _group = r.Text();
         _access.AuditIn(_group);
-        (string user, string password) = (r.Text(), r.Text());
+        string user = r.Text();
+        string password = r.Text();
         if (r.Failed)
             return false;
         if (user.Length == 0 || !_access.BeginLogin(user, password, result => OnLogin(id, user, result)))
@@ -303,9 +304,10 @@ internal sealed class GossipConnection(Member member, ClientResources shares, Go
         own.Output.Text(reason);
         ClusterIds.Write(own.Output, member.ClusterId);
         if (code == AnswerCode.Done)
+        {
             own.Output.Int64(member.Now.Micros);
-        if (code == AnswerCode.Done)
             own.Output.Byte((byte)RulesLevel.Latest);
+        }
         TypedFrames.End(own.Output, start);
         own.Flush();
     }

@@ -24,7 +24,8 @@ internal sealed class GossipGroup(string name, uint epoch, ConvergentCore core, 
     /// <summary>Discards the replica, whose state can no longer be trusted.</summary>
     public void Close(Exception failure)
     {
-        (Core, Failure) = (null, $"{failure.GetType().Name}: {failure.Message.ReplaceLineEndings(" ")}");
+        Core = null;
+        Failure = $"{failure.GetType().Name}: {failure.Message.ReplaceLineEndings(" ")}";
         eventLog.Log(
             LogEvent.PartitionClosed,
             3,

@@ -18,8 +18,8 @@ internal sealed class GossipGroups(IGossipHost host, GossipLimits limits) : IGos
     private GossipSendQueue[] _queues = [];
     private GossipGroup[] _all = []; // the same groups, to be walked in each turn without allocating
     private long _groupChanges;
-    private bool _isRetiring,
-        _isStopped;
+    private bool _isRetiring;
+    private bool _isStopped;
 
     public GossipGroups(Member member, ICatalog catalog)
         : this(new MemberGossipHost(member, catalog), GossipLimits.Default) { }
@@ -61,11 +61,14 @@ internal sealed class GossipGroups(IGossipHost host, GossipLimits limits) : IGos
     {
         get
         {
-            long bytes = 0,
-                unused = 0;
+            long bytes = 0;
+            long unused = 0;
             foreach (var group in _all)
                 if (group.Core is { } core)
-                    (bytes, unused) = (bytes + core.MemoryBytes, unused + core.State.UnusedBytes);
+                {
+                    bytes = bytes + core.MemoryBytes;
+                    unused = unused + core.State.UnusedBytes;
+                }
             foreach (var queue in _queues)
                 bytes += queue.Bytes;
             return new MemoryUse(bytes, bytes + unused, 0);

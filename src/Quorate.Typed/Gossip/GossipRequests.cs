@@ -127,8 +127,8 @@ internal static class GossipRequests
     {
         var scope = request.Key[..request.ScopeBytes];
         var next = new ByteWriter(request.Key.Length + 1);
-        int at = answer.Length,
-            count = 0;
+        int at = answer.Length;
+        int count = 0;
         answer.Int32(0);
         bool more = core.State.TryGetFrom(request.Key, out var key, out var siblings) && key.StartsWith(scope);
         while (more && count < max && answer.Length - at < core.Limits.AnswerBytes)

@@ -44,7 +44,8 @@ internal sealed class GossipSendQueue(IGossipHost host, byte peer, GossipLimits 
             if (host.IsBusy(peer) && now - _waitingSince < StarvedMicros)
                 return;
             var (group, epoch, message) = _waiting.Dequeue();
-            (Bytes, _waitingSince) = (Bytes - message.Length - FrameOverhead, Instant.Never);
+            Bytes = Bytes - message.Length - FrameOverhead;
+            _waitingSince = Instant.Never;
             host.Send(peer, group, epoch, message);
         }
     }

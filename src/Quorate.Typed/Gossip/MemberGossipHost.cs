@@ -31,7 +31,8 @@ internal sealed class MemberGossipHost(Member member, ICatalog catalog) : IGossi
         bool beginsToServe = !_hasServed && member.Sessions.Serving;
         if (_version == catalog.Version && !beginsToServe)
             return null;
-        (_version, _hasServed) = (catalog.Version, _hasServed || beginsToServe);
+        _version = catalog.Version;
+        _hasServed = _hasServed || beginsToServe;
         (string Name, uint Epoch)[] listed =
         [
             .. catalog.Groups.Where(static g => g.Protocol == GroupRow.Gossip).Select(static g => (g.Name, g.Epoch)),

@@ -16,8 +16,8 @@ internal sealed class ConnectionPresence(FramedConnection client, string remoteA
 
     private readonly List<(long Id, ulong Table, long Version)> _queries = [];
     private uint _connectedAs;
-    private long? _addressQuery,
-        _addressesSent;
+    private long? _addressQuery;
+    private long? _addressesSent;
 
     /// <summary>Gets the ID under which the client has announced itself, or 0.</summary>
     public ulong PeerId { get; private set; }
@@ -67,7 +67,8 @@ internal sealed class ConnectionPresence(FramedConnection client, string remoteA
 
     private void WriteAddresses(long id)
     {
-        (_addressQuery, _addressesSent) = (null, client.Frontend.Cluster.AddressesVersion);
+        _addressQuery = null;
+        _addressesSent = client.Frontend.Cluster.AddressesVersion;
         int start = client.BeginReply(id);
         client.Out.Text(client.Frontend.Cluster.ClientAddresses(client.IsSecure));
         client.EndFrame(start);
@@ -75,14 +76,16 @@ internal sealed class ConnectionPresence(FramedConnection client, string remoteA
 
     private bool Announce(long id, ref ByteReader r)
     {
-        (ulong peer, uint connection) = (r.UInt64(), r.UInt32());
-        string name = r.Text(),
-            version = r.Text(),
-            labels = r.Text();
+        ulong peer = r.UInt64();
+        uint connection = r.UInt32();
+        string name = r.Text();
+        string version = r.Text();
+        string labels = r.Text();
         byte load = r.Byte();
         if (r.Failed || !r.AtEnd || (PeerId != 0 && PeerId != peer))
             return false;
-        (PeerId, _connectedAs) = (peer, connection);
+        PeerId = peer;
+        _connectedAs = connection;
         client.Frontend.Cluster.Peers!.Connect(
             peer,
             connection,
@@ -101,7 +104,8 @@ internal sealed class ConnectionPresence(FramedConnection client, string remoteA
 
     private bool WatchPeers(long id, ref ByteReader r)
     {
-        (ulong table, long version) = (r.UInt64(), r.Int64());
+        ulong table = r.UInt64();
+        long version = r.Int64();
         if (r.Failed || !r.AtEnd)
             return false;
         if (_queries.Count == MaxQueries)

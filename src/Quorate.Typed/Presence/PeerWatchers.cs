@@ -7,8 +7,8 @@ internal sealed class PeerWatchers(ICluster cluster)
     private const long PauseMicros = 100_000;
 
     private readonly List<ConnectionPresence> _waiting = [];
-    private long _sentVersion,
-        _notifyAt;
+    private long _sentVersion;
+    private long _notifyAt;
     private bool _hasFullClient; // it must be tried again even if the table does not change
 
     public long NextWake => HasChanges ? _notifyAt : Instant.Never;

@@ -12,9 +12,9 @@ namespace Quorate.Typed;
 internal sealed class ConnectionReads(TypedConnection client)
 {
     private readonly WaitingReads _waiting = new();
-    private long _token,
-        _synced,
-        _requestedInTurn = -1;
+    private long _token;
+    private long _synced;
+    private long _requestedInTurn = -1;
     private ConnectionWatches? _watches;
     private ConnectionFollows? _follows;
 
@@ -26,8 +26,8 @@ internal sealed class ConnectionReads(TypedConnection client)
     {
         var r = new ByteReader(frame);
         var kind = (ClientFrame)r.Byte();
-        long id = r.Int64(),
-            zxid = kind == ClientFrame.Unwatch ? 0 : r.Int64();
+        long id = r.Int64();
+        long zxid = kind == ClientFrame.Unwatch ? 0 : r.Int64();
         bool newest = kind == ClientFrame.Ask && r.Bool();
         if (r.Failed)
             return false;

@@ -54,8 +54,8 @@ internal static class SessionRequests
     private static void WriteSessions(FramedConnection client, long from, int max, SessionResources resources)
     {
         var sessions = client.Sessions.Inspector!.List(from, max + 1);
-        int end = client.Out.Length + SessionLimits.PageBytes,
-            count = 0;
+        int end = client.Out.Length + SessionLimits.PageBytes;
+        int count = 0;
         for (; count < Math.Min(max, sessions.Length) && client.Out.Length + resources.Work <= end; count++)
         {
             var s = sessions[count];

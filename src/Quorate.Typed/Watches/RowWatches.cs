@@ -12,9 +12,9 @@ internal sealed class RowWatch(ConnectionWatches client, long id, PrimitiveKind 
     /// <summary>The key in <see cref="RowWatches"/>: the kind, the name and the key within the primitive.</summary>
     public readonly byte[] FullKey = key;
 
-    /// <summary>Links to the other watches on the same row.</summary>
-    public RowWatch? Next,
-        Previous;
+    // Links to the other watches on the same row.
+    public RowWatch? Next;
+    public RowWatch? Previous;
 
     /// <summary>Whether a change was skipped because the client reads slowly. It later receives only the current state.</summary>
     public bool IsLate;

@@ -11,9 +11,9 @@ internal sealed class ChannelConnection : Connection
 
     private readonly ByteWriter _input = new();
 
-    /// <summary>The bytes at the start of the output that the socket has taken over, and those of them that it may not have sent.</summary>
-    private int _moved,
-        _inSocket;
+    // The bytes at the start of the output that the socket has taken over, and those of them that it may not have sent.
+    private int _moved;
+    private int _inSocket;
 
     /// <summary>The position in the socket's output at which this channel's last frame ends.</summary>
     private long _end;
@@ -22,10 +22,13 @@ internal sealed class ChannelConnection : Connection
     private int _unseen;
 
     private int _spare;
-    private bool _isReading = true,
-        _isDue;
+    private bool _isReading = true;
+    private bool _isDue;
 
-    public ChannelConnection() => (Node, SendNode) = (new(this), new(this));
+    public ChannelConnection()
+    {
+        (Node, SendNode) = (new(this), new(this));
+    }
 
     /// <summary>Gets or sets the multiplexer. It is null while a client waits for its socket, and after the channel has ended.</summary>
     public Multiplexer? Multiplexer { get; set; }
@@ -83,7 +86,8 @@ internal sealed class ChannelConnection : Connection
     {
         if (HasEnded || IsClosing)
             return;
-        (IsClosing, Owner) = (true, null);
+        IsClosing = true;
+        Owner = null;
         _input.Release();
         if (Multiplexer is { } multiplexer)
             multiplexer.CloseAfterOutput(this);
@@ -210,7 +214,9 @@ internal sealed class ChannelConnection : Connection
 
     private void End()
     {
-        (HasEnded, Owner, _moved) = (true, null, 0);
+        HasEnded = true;
+        Owner = null;
+        _moved = 0;
         _input.Release();
         Output.Release();
         CountSpare();

@@ -26,8 +26,8 @@ internal abstract class Multiplexer(bool isMember, SpareBuffers spare) : IConnec
     private const int HeaderBytes = 9;
 
     private readonly Dictionary<int, ChannelConnection> _byId = [];
-    private readonly LinkedList<ChannelConnection> _channels = new(),
-        _sending = new();
+    private readonly LinkedList<ChannelConnection> _channels = new();
+    private readonly LinkedList<ChannelConnection> _sending = new();
     private readonly Queue<ChannelConnection> _due = new();
 
     /// <summary>The channel of the current data frame, or null if it has ended, and the bytes of the frame that are missing.</summary>
@@ -172,7 +172,8 @@ internal abstract class Multiplexer(bool isMember, SpareBuffers spare) : IConnec
     /// <summary>Adds a channel. Without a number, it is opened when it first sends.</summary>
     protected ChannelConnection Add(ChannelConnection channel, int id = -1)
     {
-        (channel.Multiplexer, channel.Id) = (this, id);
+        channel.Multiplexer = this;
+        channel.Id = id;
         _channels.AddLast(channel.Node);
         if (id >= 0)
             _byId.Add(id, channel);
@@ -198,8 +199,8 @@ internal abstract class Multiplexer(bool isMember, SpareBuffers spare) : IConnec
     /// <summary>Handles received frames, and returns the number of bytes consumed.</summary>
     protected int Receive(ReadOnlySpan<byte> bytes)
     {
-        int used = 0,
-            opens = 0;
+        int used = 0;
+        int opens = 0;
         while (!IsClosed && used < bytes.Length)
         {
             if (Math.Min(_missing, bytes.Length - used) is > 0 and var count)
@@ -213,8 +214,8 @@ internal abstract class Multiplexer(bool isMember, SpareBuffers spare) : IConnec
             }
             var r = new ByteReader(bytes[used..]);
             var kind = (ChannelFrame)r.Byte();
-            int id = r.Int32(),
-                value = r.Int32();
+            int id = r.Int32();
+            int value = r.Int32();
             var first = kind == ChannelFrame.Open && value is > 0 and <= MaxOpenBytes ? r.Bytes(value) : [];
             if (r.Failed)
                 break;
@@ -263,7 +264,8 @@ internal abstract class Multiplexer(bool isMember, SpareBuffers spare) : IConnec
             case ChannelFrame.Data:
                 if (isMember && value > Window - (channel?.Uncredited ?? 0))
                     return false;
-                (_receiving, _missing) = (channel, value);
+                _receiving = channel;
+                _missing = value;
                 return true;
             case ChannelFrame.Credit when !isMember:
                 if (channel is null)

@@ -15,8 +15,8 @@ internal static class GossipCounters
     public static Int128 ExactValue(ReadOnlySpan<byte> siblings)
     {
         Int128 sum = 0;
-        long previousReplica = 0,
-            previousShare = 0;
+        long previousReplica = 0;
+        long previousShare = 0;
         for (var r = new ByteReader(siblings); !r.AtEnd && r.Ok; )
         {
             long replica = r.Int64();
@@ -25,7 +25,8 @@ internal static class GossipCounters
             if (replica == previousReplica)
                 sum -= previousShare;
             sum += share;
-            (previousReplica, previousShare) = (replica, share);
+            previousReplica = replica;
+            previousShare = share;
         }
         return sum;
     }

@@ -17,9 +17,9 @@ internal enum KeyPart : byte
 internal readonly record struct KeyFamily
 {
     public const int MaxParts = 14;
-    private const int Tag = 0xCB,
-        TagShift = 56,
-        PartBits = 4;
+    private const int Tag = 0xCB;
+    private const int TagShift = 56;
+    private const int PartBits = 4;
 
     public static KeyFamily String { get; } = Of([KeyPart.String]);
 

@@ -14,9 +14,9 @@ internal readonly record struct Label(string Key, string Value)
 /// </summary>
 internal static class Labels
 {
-    /// <summary>Keys by which replicas are spread (partitions.md §6).</summary>
-    public const string Zone = "zone",
-        Rack = "rack";
+    // Keys by which replicas are spread (partitions.md §6).
+    public const string Zone = "zone";
+    public const string Rack = "rack";
 
     public const int MaxCount = 32;
 

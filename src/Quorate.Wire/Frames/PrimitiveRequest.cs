@@ -84,8 +84,8 @@ internal readonly ref struct PrimitiveRequest
     {
         var r = new ByteReader(request);
         int marker = r.Int32();
-        long number = r.Int64(),
-            confirmed = r.Int64();
+        long number = r.Int64();
+        long confirmed = r.Int64();
         var kind = (PrimitiveKind)r.Byte();
         var name = r.Sized();
         byte operation = r.Byte();

@@ -12,8 +12,8 @@ internal readonly record struct BrowseQuery(byte[] First, byte[] End, byte[] Con
     /// <summary>The limit of <see cref="Work"/>, which takes about a millisecond.</summary>
     public const int MaxWork = 1024 * 1024;
 
-    public const int RowWork = 40,
-        MaxContainsBytes = 256;
+    public const int RowWork = 40;
+    public const int MaxContainsBytes = 256;
 
     public bool IsValid => this is { MaxRows: > 0, Work: > 0 and <= MaxWork, ValueBytes: >= 0, Contains.Length: <= MaxContainsBytes };
 

@@ -202,8 +202,8 @@ internal sealed record GroupPartition(int Number, ClusterConfiguration Formed, I
         int moves = r.Int32();
         long at = r.Int64();
         var present = r.Sized();
-        ReadOnlySpan<byte> coming = r.Sized(),
-            going = r.Sized();
+        ReadOnlySpan<byte> coming = r.Sized();
+        ReadOnlySpan<byte> going = r.Sized();
         var left = new (ReplicaId, ulong)[r.Count(9)];
         for (int i = 0; i < left.Length; i++)
             left[i] = (new ReplicaId(r.Byte()), r.UInt64());

@@ -35,17 +35,17 @@ internal sealed record GroupRow
     /// <summary>The protocol without partitions, in which every member holds all data (src/Quorate.Primitives/Convergent).</summary>
     public const string Gossip = "gossip";
 
-    /// <summary>The levels of <see cref="Storage"/>.</summary>
-    public const string Disk = "disk",
-        Mapped = "mapped",
-        Memory = "memory";
+    // The levels of Storage.
+    public const string Disk = "disk";
+    public const string Mapped = "mapped";
+    public const string Memory = "memory";
 
     /// <summary><see cref="CatalogName"/> as UTF-8.</summary>
     public static ReadOnlySpan<byte> CatalogKey => "groups"u8;
 
-    /// <summary>The maximum number of partitions per group, and the number of hash slots that map names to partitions.</summary>
-    public const int MaxPartitions = 256,
-        Slots = 1024;
+    // The maximum number of partitions per group, and the number of hash slots that map names to partitions.
+    public const int MaxPartitions = 256;
+    public const int Slots = 1024;
 
     /// <summary>Gets the maximum number of partitions per group under a level of rules.</summary>
     public static int MaxPartitionsAt(RulesLevel level) => level >= Since.LargeGroups ? MaxPartitions : 64;

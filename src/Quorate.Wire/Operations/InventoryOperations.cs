@@ -51,8 +51,8 @@ internal readonly record struct InventoryQuery(PrimitiveKind Kind, byte[] Prefix
     {
         var r = new ByteReader(arguments);
         var kind = (PrimitiveKind)r.Byte();
-        ReadOnlySpan<byte> prefix = r.Sized(),
-            from = r.Sized();
+        ReadOnlySpan<byte> prefix = r.Sized();
+        ReadOnlySpan<byte> from = r.Sized();
         int max = r.Int32();
         return r.Ok && r.AtEnd && max > 0 && IsPrefix(prefix) && from.Length <= 1 + PrimitiveRequest.MaxNameBytes
             ? new(kind, prefix.ToArray(), from.ToArray(), Math.Min(max, MaxPage))

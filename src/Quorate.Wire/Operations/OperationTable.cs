@@ -8,8 +8,8 @@ namespace Quorate.Wire;
 /// </summary>
 internal static class OperationTable
 {
-    private const int Paths = (int)RequestPath.Http + 1,
-        Codes = byte.MaxValue + 1;
+    private const int Paths = (int)RequestPath.Http + 1;
+    private const int Codes = byte.MaxValue + 1;
 
     public static Operation Reconfig { get; } = new(RequestPath.ZooKeeper, default, 16, "reconfig", Permission.Administer, default, None);
 
@@ -319,9 +319,9 @@ internal static class OperationTable
         /// <summary>Space is not checked here: the member's own typed request for the same change has a row that does.</summary>
         private void HttpData()
         {
-            const string maps = "/api/maps/{**key}",
-                counters = "/api/counters/{**key}",
-                locks = "/api/locks/{**key}";
+            const string maps = "/api/maps/{**key}";
+            const string counters = "/api/counters/{**key}";
+            const string locks = "/api/locks/{**key}";
             Http(maps, Permission.Read, ServesData, HttpVerb.Get, HttpVerb.Head);
             Http(maps, Permission.Write, ServesData, HttpVerb.Put, HttpVerb.Delete);
             Http("/api/entries/{**key}", Permission.Read, ServesData, HttpVerb.Get, HttpVerb.Head);

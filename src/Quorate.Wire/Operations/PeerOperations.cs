@@ -44,10 +44,10 @@ internal sealed record PeerRecord(
     /// <summary>The pseudo-kind of membership requests. It never appears in a log.</summary>
     public const PrimitiveKind Kind = (PrimitiveKind)250;
 
-    public const byte Alive = 1,
-        Suspected = 2,
-        Dead = 3,
-        Left = 4;
+    public const byte Alive = 1;
+    public const byte Suspected = 2;
+    public const byte Dead = 3;
+    public const byte Left = 4;
 
     private const int MinBytes = 2 * 8 + 3 + 4 * 4;
 

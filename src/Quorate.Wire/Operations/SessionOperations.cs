@@ -42,10 +42,10 @@ internal enum SessionOperation : byte
 /// <summary>The limits of one answer to a <see cref="SessionOperation"/>.</summary>
 internal static class SessionLimits
 {
-    public const int SessionsPerPage = 256,
-        ResourcesPerPage = 1_000,
-        ResourcesPerSession = 3,
-        Holders = 100;
+    public const int SessionsPerPage = 256;
+    public const int ResourcesPerPage = 1_000;
+    public const int ResourcesPerSession = 3;
+    public const int Holders = 100;
 
     /// <summary>A page ends with the item that exceeds this size.</summary>
     public const int PageBytes = 256 * 1024;

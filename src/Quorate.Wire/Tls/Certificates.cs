@@ -11,15 +11,16 @@ internal sealed class Certificates
     private readonly TlsFiles _files;
     private readonly Action<int, string> _log;
     private readonly Lock _reading = new();
-    private string _read,
-        _seen,
-        _reported = "";
+    private string _read;
+    private string _seen;
+    private string _reported = "";
     private volatile TlsIdentity _current;
 
     /// <summary>Loads the files, or throws <see cref="TlsException"/>. Log levels are 1 (information) and 2 (warning).</summary>
     public Certificates(TlsFiles files, Action<int, string> log)
     {
-        (_files, _log) = (files, log);
+        _files = files;
+        _log = log;
         _read = _seen = Stamps();
         _current = TlsIdentity.Read(files);
         if (Expired(_current) is { } expiry)
@@ -62,7 +63,8 @@ internal sealed class Certificates
             var next = TlsIdentity.Read(_files);
             if (Expired(next) is { } expiry)
                 throw new TlsException($"{_files.Certificate}: {expiry}");
-            (_current, _read) = (next, stamps);
+            _current = next;
+            _read = stamps;
             _log(
                 1,
                 "the certificates were reloaded"

@@ -14,24 +14,26 @@ namespace Quorate.Wire.Tls;
 [SuppressMessage("Security", "CA5350", Justification = "The file format prescribes SHA-1.")]
 internal sealed class JavaKeyStore
 {
-    private const int KeyEntry = 1,
-        TrustedEntry = 2,
-        HashBytes = 20,
-        DateBytes = 8;
-    private const string KeyProtection = "1.3.6.1.4.1.42.2.17.1.1",
-        Rsa = "1.2.840.113549.1.1.1",
-        EllipticCurve = "1.2.840.10045.2.1";
+    private const int KeyEntry = 1;
+    private const int TrustedEntry = 2;
+    private const int HashBytes = 20;
+    private const int DateBytes = 8;
+    private const string KeyProtection = "1.3.6.1.4.1.42.2.17.1.1";
+    private const string Rsa = "1.2.840.113549.1.1.1";
+    private const string EllipticCurve = "1.2.840.10045.2.1";
 
     private readonly string _path;
-    private readonly byte[] _bytes,
-        _password;
+    private readonly byte[] _bytes;
+    private readonly byte[] _password;
     private readonly List<(byte[] Key, X509Certificate2[] Chain)> _keys = [];
     private int _offset = 4;
 
     /// <summary>Parses a store, or throws <see cref="TlsException"/>. Without a password, its checksum cannot be verified.</summary>
     public JavaKeyStore(string path, byte[] bytes, string password)
     {
-        (_path, _bytes, _password) = (path, bytes, Encoding.BigEndianUnicode.GetBytes(password));
+        _path = path;
+        _bytes = bytes;
+        _password = Encoding.BigEndianUnicode.GetBytes(password);
         int version = ReadCount();
         if (version is not (1 or 2))
             throw Damaged();
@@ -101,8 +103,8 @@ internal sealed class JavaKeyStore
         }
         if (data.Length <= 2 * HashBytes)
             throw Damaged();
-        byte[] mask = data[..HashBytes],
-            key = data[HashBytes..^HashBytes];
+        byte[] mask = data[..HashBytes];
+        byte[] key = data[HashBytes..^HashBytes];
         for (int i = 0; i < key.Length; i++)
         {
             if (i % HashBytes == 0)

@@ -12,30 +12,34 @@ namespace Quorate.Wire.Tls;
 /// </summary>
 internal sealed class SecureStream
 {
-    /// <summary>The results that Read and Write can return instead of a byte count.</summary>
-    public const int WouldBlock = -1,
-        Failed = -2;
+    // The results that Read and Write can return instead of a byte count.
+    public const int WouldBlock = -1;
+    public const int Failed = -2;
 
-    private const int PipeCapacity = 128 * 1024,
-        RecordBytes = 16 * 1024;
-    private static readonly TimeSpan s_sendTimeout = TimeSpan.FromSeconds(10),
-        s_drainTimeout = TimeSpan.FromSeconds(1);
+    private const int PipeCapacity = 128 * 1024;
+    private const int RecordBytes = 16 * 1024;
+    private static readonly TimeSpan s_sendTimeout = TimeSpan.FromSeconds(10);
+    private static readonly TimeSpan s_drainTimeout = TimeSpan.FromSeconds(1);
 
     private readonly SslStream _stream;
     private readonly Action _ready;
 
     // The output pipe has no limit of its own; _waiting counts its bytes.
-    private readonly Pipe _in = new(PipeOptionsFor(PipeCapacity)),
-        _out = new(PipeOptionsFor(0));
-    private Task _receiving = Task.CompletedTask,
-        _sending = Task.CompletedTask;
-    private int _waiting,
-        _wantsCapacity;
+    private readonly Pipe _in = new(PipeOptionsFor(PipeCapacity));
+    private readonly Pipe _out = new(PipeOptionsFor(0));
+    private Task _receiving = Task.CompletedTask;
+    private Task _sending = Task.CompletedTask;
+    private int _waiting;
+    private int _wantsCapacity;
     private volatile string? _failure;
     private volatile MessageBoundaries? _boundaries;
 
     /// <summary>Takes ownership of an authenticated stream. The callback runs on any thread when I/O may be possible.</summary>
-    public SecureStream(SslStream stream, Action ready) => (_stream, _ready) = (stream, ready);
+    public SecureStream(SslStream stream, Action ready)
+    {
+        _stream = stream;
+        _ready = ready;
+    }
 
     /// <summary>Gets whether the last read took all available data. The ready callback is called when more arrives.</summary>
     public bool IsDrained { get; private set; }

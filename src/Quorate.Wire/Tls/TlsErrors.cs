@@ -7,10 +7,10 @@ namespace Quorate.Wire.Tls;
 /// <summary>Describes TLS failures for operators. The peer is the remote end, whether it is a member or a client.</summary>
 internal static class TlsErrors
 {
-    public const string Plaintext = "the peer connected without TLS, but this port requires TLS",
-        ClosedBeforeHandshake = "the peer disconnected before the handshake",
-        ClosedAfterHandshake = "the peer disconnected right after the handshake: it may not trust the local certificate",
-        HandshakeTimeout = "the peer did not finish the handshake in time";
+    public const string Plaintext = "the peer connected without TLS, but this port requires TLS";
+    public const string ClosedBeforeHandshake = "the peer disconnected before the handshake";
+    public const string ClosedAfterHandshake = "the peer disconnected right after the handshake: it may not trust the local certificate";
+    public const string HandshakeTimeout = "the peer did not finish the handshake in time";
 
     private const string NotTrusted = "the peer refuses the local certificate: it may not trust the issuing CA";
 
@@ -71,7 +71,9 @@ internal static class TlsErrors
 
     private static string Time(X509Certificate2 certificate)
     {
-        var (from, until, now) = (certificate.NotBefore.ToUniversalTime(), certificate.NotAfter.ToUniversalTime(), DateTime.UtcNow);
+        var from = certificate.NotBefore.ToUniversalTime();
+        var until = certificate.NotAfter.ToUniversalTime();
+        var now = DateTime.UtcNow;
         if (until < now)
             return string.Create(CultureInfo.InvariantCulture, $"the peer's certificate expired on {until:yyyy-MM-dd}");
         return from > now

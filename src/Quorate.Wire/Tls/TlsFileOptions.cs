@@ -11,7 +11,9 @@ internal sealed class TlsFileOptions : SslClientAuthenticationOptions
     public TlsFileOptions(Certificates certificates)
     {
         var first = certificates.Current;
-        (Certificates, ClientCertificateContext, CertificateChainPolicy) = (certificates, first.ClientContext, first.Policy());
+        Certificates = certificates;
+        ClientCertificateContext = first.ClientContext;
+        CertificateChainPolicy = first.Policy();
         RemoteCertificateValidationCallback = (stream, shown, chain, errors) =>
             (LastRefusal = TlsTrust.Validate(errors, shown, chain, ((SslStream)stream).TargetHostName, first)) is null;
     }

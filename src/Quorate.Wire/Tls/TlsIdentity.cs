@@ -8,9 +8,9 @@ namespace Quorate.Wire.Tls;
 /// <summary>The local certificate with its key, and the trusted CAs, as loaded from <see cref="TlsFiles"/>.</summary>
 internal sealed class TlsIdentity
 {
-    private const string ServerAuth = "1.3.6.1.5.5.7.3.1",
-        ClientAuth = "1.3.6.1.5.5.7.3.2",
-        Rsa = "1.2.840.113549.1.1.1";
+    private const string ServerAuth = "1.3.6.1.5.5.7.3.1";
+    private const string ClientAuth = "1.3.6.1.5.5.7.3.2";
+    private const string Rsa = "1.2.840.113549.1.1.1";
 
     private TlsIdentity(TlsFiles files)
     {
@@ -19,10 +19,12 @@ internal sealed class TlsIdentity
         if (files.Certificate.Length > 0)
         {
             var all = ReadCertificates(files);
-            var (server, client) = (ChooseKey(all, ServerAuth), ChooseKey(all, ClientAuth));
+            var server = ChooseKey(all, ServerAuth);
+            var client = ChooseKey(all, ClientAuth);
             if (server is null || client is null)
                 throw new TlsException($"{files.Certificate} has no private key");
-            (Certificate, Context) = (server, ContextOf(server, all));
+            Certificate = server;
+            Context = ContextOf(server, all);
             ClientContext = client == server ? Context : ContextOf(client, all);
             IsForServersAndClients = Allows(server, ServerAuth) && Allows(client, ClientAuth);
         }

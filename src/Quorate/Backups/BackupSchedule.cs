@@ -12,8 +12,8 @@ internal sealed class BackupSchedule
     /// <summary>Members that start together take their first backups at this many different times.</summary>
     private const int Slots = 8;
 
-    private static readonly TimeSpan s_maxRetry = TimeSpan.FromMinutes(1),
-        s_maxSpread = TimeSpan.FromMinutes(2);
+    private static readonly TimeSpan s_maxRetry = TimeSpan.FromMinutes(1);
+    private static readonly TimeSpan s_maxSpread = TimeSpan.FromMinutes(2);
 
     private readonly QuorateMember _member;
     private readonly DateTimeOffset _started = DateTimeOffset.UtcNow;

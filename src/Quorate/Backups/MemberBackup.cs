@@ -50,7 +50,10 @@ internal sealed class MemberBackup(QuorateMember member)
     {
         var options = new QuorateClientOptions { Tls = tls };
         if (member.InternalPassword is { } password)
-            (options.User, options.Password) = (UsersFile.Member, password);
+        {
+            options.User = UsersFile.Member;
+            options.Password = password;
+        }
         using var file = new AtomicFile(path, writeThrough: true);
         var result = await new BackupRun(options, servers, file.Stream).RunAsync(null, cancellationToken).ConfigureAwait(false);
         file.Commit();

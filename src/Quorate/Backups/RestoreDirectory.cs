@@ -13,8 +13,8 @@ internal sealed class RestoreDirectory(string data)
     /// <summary>The run of the identity in which the restore writes. The first start has the next one.</summary>
     public const ulong RestoreRun = 1;
 
-    public const string MemorySeedPrefix = "memory-",
-        GossipSeedPrefix = "gossip-";
+    public const string MemorySeedPrefix = "memory-";
+    public const string GossipSeedPrefix = "gossip-";
 
     private const string SeedsName = "restore.seeds";
 

@@ -30,7 +30,8 @@ internal sealed class RestoredStore : IEventLog, IDisposable
 
     public RestoredStore(ClusterRestore restore, BackupContents contents)
     {
-        (_restore, _contents) = (restore, contents);
+        _restore = restore;
+        _contents = contents;
         _disk = new FileDisk(() => _wakeup.Set());
     }
 
@@ -82,7 +83,8 @@ internal sealed class RestoredStore : IEventLog, IDisposable
 
     private BootstrapRecord Open()
     {
-        var (settings, protocol) = (_restore.Settings, _restore.ProtocolFor(_contents));
+        var settings = _restore.Settings;
+        var protocol = _restore.ProtocolFor(_contents);
         _store = MemberStore.Open(
             _disk,
             new StorageOptions
@@ -152,7 +154,8 @@ internal sealed class RestoredStore : IEventLog, IDisposable
     private ulong Recover(OfflineReplica replica, ClusterConfiguration configuration, EpochJump jump)
     {
         ulong term = replica.Recover(configuration, jump, RandomOffset);
-        var (table, rows) = (replica.Sessions.Table, BackupLoader.MachineOf(replica).Store);
+        var table = replica.Sessions.Table;
+        var rows = BackupLoader.MachineOf(replica).Store;
         if (table.HoldBack is { } holdBack)
             table.Attach(holdBack, holdBack.Attached, Math.Max(holdBack.TimeoutMillis, _restore.MaxLeaseMillis));
         OfflineRows.RestartLeases(rows);

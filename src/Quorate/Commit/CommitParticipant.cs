@@ -30,7 +30,8 @@ internal sealed class CommitParticipant : IDisposable
     )
     {
         Number = new ReplicaId((byte)number);
-        (_log, _turn) = (log, turn);
+        _log = log;
+        _turn = turn;
         _core = new TwoPhaseCore(new TwoPhaseOptions { VoteMicros = (long)turn.PrepareTimeout.TotalMicroseconds });
         Resource = new ResourceCalls(number, resource, post, OnResourceResponse, eventLog) { PrepareTimeout = turn.PrepareTimeout };
     }

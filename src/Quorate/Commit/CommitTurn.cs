@@ -36,7 +36,9 @@ internal sealed class CommitTurn : IPollable, IMeshHandler, IDisposable
 
     public CommitTurn(TwoPhaseCommitOptions options, MemberStore store, INetwork network, Action<Action> post, IEventLog eventLog)
     {
-        (_store, _eventLog, PrepareTimeout) = (store, eventLog, options.PrepareTimeout);
+        _store = store;
+        _eventLog = eventLog;
+        PrepareTimeout = options.PrepareTimeout;
         _remoteAddresses = new(options.Elsewhere);
         Self = new ReplicaId((byte)options.Here.Keys.Min());
         foreach (int number in options.Here.Keys)
@@ -163,7 +165,8 @@ internal sealed class CommitTurn : IPollable, IMeshHandler, IDisposable
             return true;
         if (body.Length < 2 || _codec.Decode(body[2..], _chunks, default) is not { } message)
             return false;
-        var (to, sender) = (new ReplicaId(body[0]), new ReplicaId(body[1]));
+        var to = new ReplicaId(body[0]);
+        var sender = new ReplicaId(body[1]);
         if (_processes.GetValueOrDefault(sender) != from.Id || FindParticipant(to) is null)
             return false;
         _messages.Enqueue(new QueuedMessage(sender, to, message));

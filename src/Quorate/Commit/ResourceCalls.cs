@@ -15,8 +15,8 @@ internal sealed class ResourceCalls(
     IEventLog eventLog
 ) : IDisposable
 {
-    private const int InitialRetryDelayMillis = 50,
-        MaxRetryDelayMillis = 5_000;
+    private const int InitialRetryDelayMillis = 50;
+    private const int MaxRetryDelayMillis = 5_000;
 
     /// <summary>Lets the coordinator time out first, so that the outcome names the timeout instead of a No vote.</summary>
     private static readonly TimeSpan s_cancelDelay = TimeSpan.FromMilliseconds(50);

@@ -14,10 +14,10 @@ public readonly record struct Address(string Host, int Port)
     public static Address? Parse(string text, out string reason)
     {
         text = text.Trim();
-        int scheme = text.IndexOf("://", StringComparison.Ordinal),
-            colon = text.LastIndexOf(':');
-        string host = colon < 0 ? text : text[..colon],
-            port = colon < 0 ? "" : text[(colon + 1)..];
+        int scheme = text.IndexOf("://", StringComparison.Ordinal);
+        int colon = text.LastIndexOf(':');
+        string host = colon < 0 ? text : text[..colon];
+        string port = colon < 0 ? "" : text[(colon + 1)..];
         bool bracketed = host.StartsWith('[') && host.EndsWith(']');
         if (bracketed)
             host = host[1..^1];

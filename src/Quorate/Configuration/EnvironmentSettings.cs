@@ -7,9 +7,9 @@ namespace Quorate;
 /// </summary>
 internal static partial class EnvironmentSettings
 {
-    public const string Source = "the environment",
-        ConfigFile = "QUORATE_CONFIG",
-        ZooCfg = "QUORATE_ZOO_CFG";
+    public const string Source = "the environment";
+    public const string ConfigFile = "QUORATE_CONFIG";
+    public const string ZooCfg = "QUORATE_ZOO_CFG";
 
     /// <summary>Set by the container image, whose other variables are defaults that yield to a ZooKeeper configuration.</summary>
     public const string Image = "QUORATE_IN_CONTAINER";

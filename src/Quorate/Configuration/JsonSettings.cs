@@ -10,14 +10,18 @@ namespace Quorate;
 /// </summary>
 internal sealed class JsonSettings
 {
-    private const string Section = "Quorate.",
-        ExampleHint = """expected a file such as {"id": 1, "data": "d1"}""";
+    private const string Section = "Quorate.";
+    private const string ExampleHint = """expected a file such as {"id": 1, "data": "d1"}""";
     private readonly byte[] _utf8;
     private readonly string _file;
     private readonly List<GivenSetting> _given = [];
     private bool _hasSection;
 
-    private JsonSettings(byte[] utf8, string file) => (_utf8, _file) = (utf8, file);
+    private JsonSettings(byte[] utf8, string file)
+    {
+        _utf8 = utf8;
+        _file = file;
+    }
 
     /// <summary>Returns the settings, and the values beside the section Quorate if the file has one.</summary>
     /// <exception cref="QuorateConfigurationException">The file is not a JSON object. The message has line and column.</exception>

@@ -29,8 +29,8 @@ internal static class PortSettings
     public static TlsFiles? PeerFiles(QuorateOptions options)
     {
         var more = options.Compatibility;
-        bool hasOwnKey = more.TlsMembersCertificate.Length > 0,
-            hasOwnTrust = SettingValues.Flag(options.TlsMembers, out _) is not null;
+        bool hasOwnKey = more.TlsMembersCertificate.Length > 0;
+        bool hasOwnTrust = SettingValues.Flag(options.TlsMembers, out _) is not null;
         bool hasOwnPassword = hasOwnTrust && (hasOwnKey || more.TlsMembersAuthorityPassword.Length > 0);
         var files = hasOwnKey ? new TlsFiles(more.TlsMembersCertificate, Password: more.TlsMembersPassword) : options.TlsFiles;
         return files is null

@@ -11,12 +11,12 @@ namespace Quorate;
 // Validation of individual settings and of their combinations.
 public sealed partial class QuorateOptions
 {
-    private static readonly string[] s_elections = ["fast", "leader", "auth"],
-        s_totems = ["log", "agreed", "safe"],
-        s_storages = ["memory", "mapped", "disk"],
-        s_httpChanges = ["anyone", "operator", "users"];
-    private static readonly string[] s_logLevels = ["debug", "info", "warn", "error"],
-        s_logFormats = ["text", "json"];
+    private static readonly string[] s_elections = ["fast", "leader", "auth"];
+    private static readonly string[] s_totems = ["log", "agreed", "safe"];
+    private static readonly string[] s_storages = ["memory", "mapped", "disk"];
+    private static readonly string[] s_httpChanges = ["anyone", "operator", "users"];
+    private static readonly string[] s_logLevels = ["debug", "info", "warn", "error"];
+    private static readonly string[] s_logFormats = ["text", "json"];
 
     /// <summary>Validates the options.</summary>
     /// <returns>
@@ -132,8 +132,8 @@ public sealed partial class QuorateOptions
     private string? CheckTimeout()
     {
         const int min = 50;
-        int max = LongestElectionTimeoutMs,
-            usual = new QuorateOptions().ElectionTimeoutMs;
+        int max = LongestElectionTimeoutMs;
+        int usual = new QuorateOptions().ElectionTimeoutMs;
         if (ElectionTimeoutMs == usual)
             return null;
         if (!UsesElectionTimeout)
@@ -155,8 +155,8 @@ public sealed partial class QuorateOptions
     {
         if (TickTime is < 1 or > 3_600_000)
             return InvalidValue("tickTime", TickTime, "milliseconds from 1 to 3600000");
-        int min = MinSessionTimeout < 0 ? 2 * TickTime : MinSessionTimeout,
-            max = MaxSessionTimeout < 0 ? 20 * TickTime : MaxSessionTimeout;
+        int min = MinSessionTimeout < 0 ? 2 * TickTime : MinSessionTimeout;
+        int max = MaxSessionTimeout < 0 ? 20 * TickTime : MaxSessionTimeout;
         if (min > max)
             return string.Create(
                 CultureInfo.InvariantCulture,

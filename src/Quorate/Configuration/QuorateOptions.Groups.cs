@@ -11,8 +11,8 @@ namespace Quorate;
 public sealed partial class QuorateOptions
 {
     private static readonly string[] s_groupOptions = ["partitions", "replicas", "protocol", "storage", "label", "partition-by"];
-    private string _groups = "",
-        _labels = "";
+    private string _groups = "";
+    private string _labels = "";
 
     /// <summary>Gets or sets this member's labels, such as <c>zone=a,rack=r3</c>.</summary>
     /// <remarks>
@@ -158,8 +158,8 @@ public sealed partial class QuorateOptions
             }
             if (first.Name is null)
                 first = given;
-            string name = given.Name[7..],
-                value = SettingValues.Unquote(given.Value);
+            string name = given.Name[7..];
+            string value = SettingValues.Unquote(given.Value);
             int dot = name.LastIndexOfAny(['.', ':']);
             string last = name[(dot + 1)..];
             if (LabelsOfGroup().Match(name) is { Success: true } labels)

@@ -12,14 +12,14 @@ namespace Quorate;
 /// </summary>
 public sealed partial class QuorateOptions
 {
-    private string _protocol = "raft",
-        _quorums = "majority",
-        _election = "fast",
-        _totem = "log",
-        _storage = "disk",
-        _fourLetterWords = "",
-        _logLevel = "info",
-        _logFormat = "text";
+    private string _protocol = "raft";
+    private string _quorums = "majority";
+    private string _election = "fast";
+    private string _totem = "log";
+    private string _storage = "disk";
+    private string _fourLetterWords = "";
+    private string _logLevel = "info";
+    private string _logFormat = "text";
     private string _httpChanges = "operator";
 
     /// <summary>Gets or sets this member's ID in its cluster, from 1 to 254. The default is 1.</summary>

@@ -35,8 +35,8 @@ internal static partial class SettingValues
     /// <summary>Returns the matching allowed value, ignoring case and punctuation, or else the text, which validation rejects.</summary>
     public static string MatchChoice(string text, IEnumerable<string> allowed)
     {
-        string plain = Unquote(text),
-            letters = Normalize(plain);
+        string plain = Unquote(text);
+        string letters = Normalize(plain);
         return allowed.FirstOrDefault(a => Normalize(a) == letters) ?? plain;
     }
 
@@ -83,8 +83,8 @@ internal static partial class SettingValues
                 SettingUnit.Bytes => "is not a number of bytes, as in 67108864 or 64MiB",
                 _ => "is not a number",
             };
-        string digits = match.Groups["digits"].Value.Replace("_", "", StringComparison.Ordinal),
-            name = match.Groups["unit"].Value;
+        string digits = match.Groups["digits"].Value.Replace("_", "", StringComparison.Ordinal);
+        string name = match.Groups["unit"].Value;
         if (!long.TryParse(digits, NumberStyles.AllowLeadingSign, CultureInfo.InvariantCulture, out long count))
             return "is too large";
         return Factor(digits, name, unit, out long factor) ?? InRange((decimal)count * factor, min, max, out number);

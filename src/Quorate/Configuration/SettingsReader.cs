@@ -122,8 +122,8 @@ internal sealed class SettingsReader(QuorateOptions options, bool embedded = fal
             ?? Settings.Nearest(given.Name, ZooKeeperSettings.All);
         if (near is not null && !isOurs)
             near = Setting.EnvironmentNameOf(near);
-        string what = $"there is no setting '{given.DisplayName}' ({given.Source})",
-            hint = near is null ? "" : $"; did you mean {near}?";
+        string what = $"there is no setting '{given.DisplayName}' ({given.Source})";
+        string hint = near is null ? "" : $"; did you mean {near}?";
         if (isOurs)
             throw new QuorateConfigurationException(what + hint);
         AddNotice(2, $"{what}, so it is ignored{hint}");

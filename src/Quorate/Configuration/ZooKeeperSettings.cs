@@ -106,8 +106,8 @@ internal static partial class ZooKeeperSettings
 
     public static ZooKeeperSetting Find(string name)
     {
-        string plain = WithoutPrefix(name),
-            letters = SettingValues.Normalize(plain);
+        string plain = WithoutPrefix(name);
+        string letters = SettingValues.Normalize(plain);
         bool IsAmong(string[] names) => names.Any(n => SettingValues.Normalize(n) == letters);
         return letters is "sslcrl" or "sslocsp" or "sslquorumcrl" or "sslquorumocsp" ? ZooKeeperSetting.Revocation
             : letters is "auditenable" ? ZooKeeperSetting.Audit

@@ -9,10 +9,10 @@ namespace Quorate.Custom;
 [SuppressMessage("Design", "CA1001", Justification = "No wait handle is ever created, so there is nothing to dispose.")]
 internal sealed class CustomPrimitiveThread(string name)
 {
-    /// <summary>The wait is counted in slices, so that it stretches on a busy machine, where both threads are delayed.</summary>
-    private const int WaitSlices = 10,
-        SliceMillis = 10,
-        IdleMillis = 10_000;
+    // The wait is counted in slices, so that it stretches on a busy machine, where both threads are delayed.
+    private const int WaitSlices = 10;
+    private const int SliceMillis = 10;
+    private const int IdleMillis = 10_000;
 
     private readonly Lock _gate = new();
     private readonly SemaphoreSlim _workAvailable = new(0);

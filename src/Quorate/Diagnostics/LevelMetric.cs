@@ -7,8 +7,8 @@ namespace Quorate.Hosting;
 /// <summary>The level of <see cref="MemberStatus"/> as a gauge, so that one alert can cover everything that the status reports.</summary>
 internal static class LevelMetric
 {
-    public const string Name = "quorate.status.level",
-        Description = "0 ok, 1 warning, 2 error: `quorate status` shows the reason";
+    public const string Name = "quorate.status.level";
+    public const string Description = "0 ok, 1 warning, 2 error: `quorate status` shows the reason";
 
     /// <summary>Gets the value. A main loop that has stalled publishes nothing and serves no client, so it counts as an error.</summary>
     public static int Of(IServed member) =>

@@ -13,14 +13,14 @@ internal sealed class MemberMetricsSource(Member member, MemberFrontends fronten
     private const long RefreshMicros = 1_000_000;
     private readonly HashSet<SnapshotCounts> _snapshotCounts = [];
     private MemberMetrics _last = MemberMetrics.Empty;
-    private readonly PhaseTimer _electionTime = new(),
-        _snapshotTime = new();
+    private readonly PhaseTimer _electionTime = new();
+    private readonly PhaseTimer _snapshotTime = new();
     private (ulong Term, ReplicaId Leader) _leadership;
     private Kernel.Role _role;
-    private long _elections,
-        _repaired,
-        _nextProtocolValues,
-        _nextGroups;
+    private long _elections;
+    private long _repaired;
+    private long _nextProtocolValues;
+    private long _nextGroups;
     private int _damaged;
 
     public void Observe()
@@ -43,7 +43,9 @@ internal sealed class MemberMetricsSource(Member member, MemberFrontends fronten
 
     public LoopMetrics Collect(Instant now)
     {
-        var (status, sessions, formed) = (member.Status, member.Sessions, member.Formed);
+        var status = member.Status;
+        var sessions = member.Sessions;
+        var formed = member.Formed;
         var gossip = member.Groups?.Gossip as GossipGroups;
         return _last = WithGroups(
             now,

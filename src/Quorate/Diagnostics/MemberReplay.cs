@@ -64,14 +64,16 @@ public static class MemberReplay
 
     private static string Digest(RecordReader record)
     {
-        if (record.Take() is var found && found != RecordEvent.Digest)
+        var found = record.Take();
+        if (found != RecordEvent.Digest)
             throw new ReplayDifference($"a client presents an identity, but the flight record has {found}");
         return record.Text();
     }
 
     private static long ReadProcessMetric(RecordReader record)
     {
-        if (record.Take() is var found && found != RecordEvent.Figure)
+        var found = record.Take();
+        if (found != RecordEvent.Figure)
             throw new ReplayDifference($"a process metric is requested, but the flight record has {found}");
         return record.Int64();
     }

@@ -10,8 +10,8 @@ namespace Quorate;
 public sealed record MemberStatus
 {
     // Null when read from the JSON of an older release.
-    private readonly string? _whyNotSafeToStop,
-        _waitingFor;
+    private readonly string? _whyNotSafeToStop;
+    private readonly string? _waitingFor;
     private readonly IReadOnlyList<int>? _withoutVote;
 
     /// <summary>Gets the member's ID.</summary>
@@ -81,8 +81,8 @@ public sealed record MemberStatus
         init => _waitingFor = value;
     }
 
-    private readonly IReadOnlyList<string>? _memoryWarnings,
-        _resourceWarnings; // null in the status of an earlier release
+    private readonly IReadOnlyList<string>? _memoryWarnings;
+    private readonly IReadOnlyList<string>? _resourceWarnings; // null in the status of an earlier release
 
     /// <summary>Gets a warning for each reachable member whose memory budget is nearly or completely used up.</summary>
     public IReadOnlyList<string> MemoryWarnings

@@ -15,6 +15,9 @@ internal sealed class PhaseTimer
         if (isActive)
             _since ??= BootClock.Micros();
         else if (_since is { } since)
-            (Total, _since) = ((Total.Count + 1, Total.Micros + BootClock.Micros() - since), null);
+        {
+            Total = (Total.Count + 1, Total.Micros + BootClock.Micros() - since);
+            _since = null;
+        }
     }
 }

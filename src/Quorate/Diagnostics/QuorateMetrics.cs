@@ -202,7 +202,8 @@ public sealed class QuorateMetrics : IDisposable
     public static string Prometheus(QuorateMember member)
     {
         var text = new StringBuilder(4096);
-        var (metrics, id) = (member.Metrics, member.Options.Id);
+        var metrics = member.Metrics;
+        var id = member.Options.Id;
         PrometheusText.Add(text, s_metrics, metrics, id);
         if (member.Backups is { } backups)
             PrometheusText.Add(text, Backups.BackupMetrics.Table, backups, id);

@@ -9,9 +9,9 @@ namespace Quorate.Hosting;
 /// <summary>Describes the disks and certificates that need attention, from what the reachable members have reported.</summary>
 internal static class ResourceWarnings
 {
-    public const string NearlyFull = "is nearly full",
-        Slow = "is slow",
-        Backup = "the last scheduled backup";
+    public const string NearlyFull = "is nearly full";
+    public const string Slow = "is slow";
+    public const string Backup = "the last scheduled backup";
 
     /// <summary>A disk with this much free space is never nearly full, however large it is.</summary>
     private const long AmpleBytes = 10_000_000_000;

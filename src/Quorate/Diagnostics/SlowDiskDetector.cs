@@ -6,10 +6,10 @@ namespace Quorate.Hosting;
 /// </summary>
 internal sealed class SlowDiskDetector
 {
-    private const int WindowSeconds = 30,
-        SlowMicros = 100_000,
-        MinTotalMicros = 3_000_000,
-        StuckMicros = 5_000_000;
+    private const int WindowSeconds = 30;
+    private const int SlowMicros = 100_000;
+    private const int MinTotalMicros = 3_000_000;
+    private const int StuckMicros = 5_000_000;
     private readonly Queue<(long Count, long Fast, long Micros)> _window = new();
 
     /// <summary>Returns the duration of a sync in microseconds if the disk is slow, and otherwise 0. Called once per second.</summary>
@@ -22,8 +22,8 @@ internal sealed class SlowDiskDetector
         var first = _window.Count > WindowSeconds ? _window.Dequeue() : _window.Peek();
         if (runningMicros >= StuckMicros)
             return runningMicros;
-        long count = now.Count - first.Count,
-            micros = now.Micros - first.Micros;
+        long count = now.Count - first.Count;
+        long micros = now.Micros - first.Micros;
         return micros >= MinTotalMicros && 2 * (now.Fast - first.Fast) < count ? micros / count : 0;
     }
 }

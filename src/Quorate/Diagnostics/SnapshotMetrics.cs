@@ -19,7 +19,8 @@ internal readonly record struct SnapshotMetrics(long Written, long Received, lon
     /// <param name="stores">The stores seen so far, so that the counters do not fall when a store loses its last replica.</param>
     public static SnapshotMetrics Of(Member member, HashSet<SnapshotCounts> stores)
     {
-        var (active, bytes) = (0, 0L);
+        var active = 0;
+        var bytes = 0L;
         Add(member.Host, 0);
         foreach (var partition in member.Groups?.All ?? [])
             Add(partition.Host, partition.Number);

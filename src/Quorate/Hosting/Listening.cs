@@ -27,8 +27,11 @@ public static class Listening
             var found = IPAddress.TryParse(address.Host, out var parsed) ? [parsed] : Dns.GetHostAddresses(address.Host);
             string? refusal = $"{setting}: the host name in {address} does not resolve to an IP address";
             foreach (var host in found)
-                if ((refusal = Try(setting, address, new IPEndPoint(host, address.Port))) is null)
+            {
+                refusal = Try(setting, address, new IPEndPoint(host, address.Port));
+                if (refusal is null)
                     return null;
+            }
             return refusal;
         }
         catch (SocketException unknown)

@@ -173,8 +173,8 @@ internal sealed class MemberFrontends(
         /// <summary>Adds the values that only a leader reports. Only connected members count as followers or observers.</summary>
         private void AddLeaders(Action<string, long> add)
         {
-            int followers = 0,
-                observers = 0;
+            int followers = 0;
+            int observers = 0;
             foreach (var m in member.Sessions.Configuration.Members)
             {
                 if (m.Id == member.Options.Self || !member.Mesh.IsUp(m.Id))

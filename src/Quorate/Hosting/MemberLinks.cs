@@ -14,9 +14,9 @@ internal sealed record MemberLinks(int Voting, int VotingLinked, IReadOnlyList<M
     /// <summary>Returns the previous instance if nothing has changed, because this is called ten times per second.</summary>
     public static MemberLinks Of(ClusterConfiguration configuration, ReplicaId self, Mesh mesh, MemberLinks before)
     {
-        int voting = configuration.VoterCount,
-            linked = VoterReachability.CountReachable(configuration, self, mesh),
-            at = 0;
+        int voting = configuration.VoterCount;
+        int linked = VoterReachability.CountReachable(configuration, self, mesh);
+        int at = 0;
         bool isSame = before.Voting == voting && before.VotingLinked == linked;
         foreach (var m in configuration.Members)
         {

@@ -67,7 +67,8 @@ internal sealed class MemberRunner : IAsyncDisposable
 
     public MemberRunner(IRunnable kind, QuorateOptions options, ILogger logger)
     {
-        (_kind, Options) = (kind, options);
+        _kind = kind;
+        Options = options;
         _log = new EventLogWriter(logger, options.Id);
         Lifecycle = new LifecycleLog(options, EventLog);
         Http = options.Http == "none" ? "" : options.Http;

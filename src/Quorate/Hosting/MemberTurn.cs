@@ -13,15 +13,15 @@ namespace Quorate.Hosting;
 /// </summary>
 internal sealed class MemberTurn(Member member, TurnClock clock, IMetricsSource source, Func<Member, MemberStatus> describe) : IPollable
 {
-    private const long MetricsIntervalMicros = 100_000,
-        LevelMicros = 1_000_000,
-        HandOverMicros = 2_000_000,
-        CloseMicros = 1_000_000;
+    private const long MetricsIntervalMicros = 100_000;
+    private const long LevelMicros = 1_000_000;
+    private const long HandOverMicros = 2_000_000;
+    private const long CloseMicros = 1_000_000;
     private LoopMetrics _metrics = LoopMetrics.None;
-    private long _retiringUntil,
-        _closingUntil,
-        _nextMetrics,
-        _nextLevel;
+    private long _retiringUntil;
+    private long _closingUntil;
+    private long _nextMetrics;
+    private long _nextLevel;
 
     public Member Member => member;
 
@@ -127,7 +127,8 @@ internal sealed class MemberTurn(Member member, TurnClock clock, IMetricsSource 
     private void Publish(Instant now)
     {
         source.Observe();
-        var (serving, caughtUp) = (member.Serving, member.HasCaughtUp);
+        var serving = member.Serving;
+        var caughtUp = member.HasCaughtUp;
         bool hasChanged = serving != _metrics.Serving || caughtUp != _metrics.CaughtUp;
         if (now.Micros < _nextMetrics && !hasChanged)
             return;

@@ -10,10 +10,10 @@ namespace Quorate.Hosting;
 internal sealed class NewDirectory
 {
     private readonly Func<string, long> _freeIn;
-    private readonly string _data,
-        _root;
-    private readonly bool _isNew,
-        _hadData;
+    private readonly string _data;
+    private readonly string _root;
+    private readonly bool _isNew;
+    private readonly bool _hadData;
 
     /// <param name="freeIn">Returns the free bytes at a path; null to query the operating system.</param>
     public NewDirectory(string data, string storage, Func<string, long>? freeIn = null)

@@ -74,7 +74,9 @@ public sealed partial class QuorateMember : IRunnable
     {
         _firstStart = FirstStart.Begin(_runner.Disk, Options);
         _recording = OpenRecording();
-        var (network, disk, notes) = (_runner.Network, _runner.Disk, _runner.EventLog);
+        var network = _runner.Network;
+        var disk = _runner.Disk;
+        var notes = _runner.EventLog;
         _signatures = _keyedIdentity is null ? null : new SignatureThreads(_keyedIdentity.Key, _keyedIdentity.Self, network.Wakeup.Signal);
         _links = _keyedIdentity is null
             ? null
@@ -218,7 +220,8 @@ public sealed partial class QuorateMember : IRunnable
 
     private MemberOptions CreateMemberOptions(FrontendOptions frontend)
     {
-        var (self, members) = (new ReplicaId((byte)Options.Id), Members);
+        var self = new ReplicaId((byte)Options.Id);
+        var members = Members;
         var secure = _runner.Tls?.ForClients(_runner.Network);
         var peers = _runner.Tls?.ForMembers(_runner.Network);
         if (secure is not null)

@@ -394,7 +394,10 @@ public sealed partial class QuorateMember : IServed
 
     private MemberStatus Describe(Member member)
     {
-        var (sessions, status, identity, formed) = (member.Sessions, member.Status, member.Store.Identity, member.Formed);
+        var sessions = member.Sessions;
+        var status = member.Status;
+        var identity = member.Store.Identity;
+        var formed = member.Formed;
         var health = ClusterHealth.Of(member);
         return new MemberStatus
         {
@@ -460,7 +463,8 @@ public sealed partial class QuorateMember : IServed
             return "no cluster is formed yet";
         if (member.Status.OrdersRequests || !member.Status.Leader.IsNone)
             return null;
-        var (present, self) = (member.Sessions.Configuration, member.Options.Self);
+        var present = member.Sessions.Configuration;
+        var self = member.Options.Self;
         if (present.Find(self) is null)
             return "this member is not in the cluster, or not any more: ask another one";
         string[] missing = [.. present.Members.Where(m => m.Id != self && !member.Mesh.IsUp(m.Id)).Select(m => member.Mesh.Describe(m.Id))];

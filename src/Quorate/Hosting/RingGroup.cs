@@ -21,9 +21,9 @@ namespace Quorate.Shell;
 /// <param name="logger">The logger for the member's events.</param>
 public sealed class RingGroup(QuorateOptions options, ILogger logger) : PumpedGroup<RingMember>(options, logger, new RingMember())
 {
-    /// <summary>The limit on bytes queued for one listener, and the overhead counted per delivery.</summary>
-    private const long MaxWaitingBytes = 64 * 1024 * 1024,
-        DeliveryBytes = 200;
+    // The limit on bytes queued for one listener, and the overhead counted per delivery.
+    private const long MaxWaitingBytes = 64 * 1024 * 1024;
+    private const long DeliveryBytes = 200;
 
     internal RingMetrics Metrics => Published as RingMetrics ?? RingMetrics.Empty;
 
@@ -118,7 +118,8 @@ public sealed class RingGroup(QuorateOptions options, ILogger logger) : PumpedGr
 
     private protected override MemberStatus Describe(Member member)
     {
-        var (heard, ring) = (Kind.Deliveries, Kind.Deliveries.Ring);
+        var heard = Kind.Deliveries;
+        var ring = Kind.Deliveries.Ring;
         bool IsOnRing(ReplicaId id) => ring?.Members.Contains(id) == true;
         return StatusOf(member) with
         {

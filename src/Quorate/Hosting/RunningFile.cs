@@ -6,8 +6,8 @@ namespace Quorate.Hosting;
 /// <summary>A marker file that exists while a member runs. It is only used for diagnostics, so it does not need to be durable.</summary>
 internal sealed class RunningFile
 {
-    private readonly string _path,
-        _bootId;
+    private readonly string _path;
+    private readonly string _bootId;
 
     public RunningFile(string directory, string bootId)
     {

@@ -12,17 +12,17 @@ namespace Quorate.Hosting;
 /// <param name="signatures">The signing threads, to which the same choice applies; null in groups without keys.</param>
 internal sealed class SyncScheduler(Member member, MemberFrontends frontends, FileDisk disk, SignatureThreads? signatures)
 {
-    private const int MaxInlineSignatures = 6,
-        MaxInlineWindowBytes = 1024;
-    private long _requests,
-        _frames,
-        _writtenWithSpares;
+    private const int MaxInlineSignatures = 6;
+    private const int MaxInlineWindowBytes = 1024;
+    private long _requests;
+    private long _frames;
+    private long _writtenWithSpares;
 
     /// <summary>Called once per turn, before the member is polled.</summary>
     public void Choose()
     {
-        long requests = frontends.Received,
-            frames = member.Mesh.FramesReceived;
+        long requests = frontends.Received;
+        long frames = member.Mesh.FramesReceived;
         disk.MaySyncHere = requests - _requests <= 2 && frames - _frames <= 4;
         if (signatures is not null)
         {
@@ -31,7 +31,8 @@ internal sealed class SyncScheduler(Member member, MemberFrontends frontends, Fi
             disk.MaySyncHere &= member.Sessions.WindowBytes <= MaxInlineWindowBytes;
             signatures.InlineBudget = disk.MaySyncHere ? MaxInlineSignatures : 0;
         }
-        (_requests, _frames) = (requests, frames);
+        _requests = requests;
+        _frames = frames;
         UpdateThrottle();
     }
 

@@ -6,12 +6,10 @@ namespace Quorate.Http;
 /// <summary>Summarizes a member's view of its cluster in one sentence, for all forms of its status.</summary>
 internal static class ClusterSummary
 {
-    /// <summary>
-    /// The levels. A warning means that the cluster works but needs attention; an error, that this member is not serving.
-    /// </summary>
-    public const string Ok = "ok",
-        Warning = "warning",
-        Error = "error";
+    // The levels. A warning means that the cluster works but needs attention; an error, that this member is not serving.
+    public const string Ok = "ok";
+    public const string Warning = "warning";
+    public const string Error = "error";
 
     public static (string Level, string Text) Of(MemberStatus s)
     {

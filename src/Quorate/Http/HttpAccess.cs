@@ -41,7 +41,8 @@ internal sealed class HttpAccess(bool anyone, OperatorKey key, IReadOnlyCollecti
     {
         string[] addresses = [options.Peer, options.ZooKeeper, .. options.ParseMembers().Select(static m => m.Address)];
         string[] hosts = [.. addresses.Select(static address => Address.Parse(address, out _)?.Host).OfType<string>()];
-        var (key, hosted) = (new OperatorKey(options.Data), member as QuorateMember);
+        var key = new OperatorKey(options.Data);
+        var hosted = member as QuorateMember;
         bool allowsUsers = AuthenticationSettings.AllowsHttpUsers(options);
         User? FindUser(string name) => allowsUsers ? hosted?.Users?.FindForSignIn(name) : null;
         return new(AuthenticationSettings.IsHttpOpen(options), key, hosts, () => hosted?.Audit)
@@ -159,7 +160,8 @@ internal sealed class HttpAccess(bool anyone, OperatorKey key, IReadOnlyCollecti
     /// <summary>Checks whether the request comes from this machine, and no proxy has marked it as forwarded.</summary>
     public static bool IsLocal(HttpContext context)
     {
-        var (connection, headers) = (context.Connection, context.Request.Headers);
+        var connection = context.Connection;
+        var headers = context.Request.Headers;
         bool isLocal =
             connection.RemoteIpAddress is not { } caller || IPAddress.IsLoopback(caller) || caller.Equals(connection.LocalIpAddress);
         return isLocal && !s_proxyHeaders.Any(headers.ContainsKey);

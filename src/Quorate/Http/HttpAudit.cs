@@ -14,8 +14,8 @@ internal sealed class HttpAudit(IAudit audit, HttpContext context, string what, 
         ? new IPEndPoint(address, context.Connection.RemotePort).ToString()
         : "";
 
-    private string? _tracked,
-        _who;
+    private string? _tracked;
+    private string? _who;
 
     /// <summary>
     /// Awaits the change that a request makes, and takes the outcome from it. The status of an administrative response does not tell a
@@ -28,7 +28,10 @@ internal sealed class HttpAudit(IAudit audit, HttpContext context, string what, 
     public static void Describe(HttpContext context, string who, string outcome)
     {
         if (context.Features.Get<HttpAudit>() is { } line)
-            (line._who, line._tracked) = (who, outcome);
+        {
+            line._who = who;
+            line._tracked = outcome;
+        }
     }
 
     /// <summary>Answers an authorized request, and records its outcome.</summary>

@@ -4,8 +4,8 @@ namespace Quorate.Http;
 /// <param name="Prefix">Empty, or a path that begins with a slash and does not end with one.</param>
 internal readonly record struct HttpEndpoint(bool Tls, Address Address, string Prefix)
 {
-    private const string Plain = "http://",
-        Secure = "https://";
+    private const string Plain = "http://";
+    private const string Secure = "https://";
 
     /// <summary>Parses an address, or a URL such as http://HOST/. Returns null and a reason if the text is invalid.</summary>
     public static HttpEndpoint? Parse(string text, out string reason)
@@ -17,8 +17,8 @@ internal readonly record struct HttpEndpoint(bool Tls, Address Address, string P
             : schemed ? text[Plain.Length..]
             : text;
         int slash = rest.IndexOf('/', StringComparison.Ordinal);
-        string authority = slash < 0 ? rest : rest[..slash],
-            prefix = slash < 0 ? "" : rest[slash..].TrimEnd('/');
+        string authority = slash < 0 ? rest : rest[..slash];
+        string prefix = slash < 0 ? "" : rest[slash..].TrimEnd('/');
         if (schemed && authority.LastIndexOf(':') <= authority.LastIndexOf(']'))
             authority += tls ? ":443" : ":80";
         if (Address.Parse(authority, out reason) is not { } address)

@@ -11,9 +11,9 @@ internal sealed class LoadMeter(MemberRunner runner)
     private const int SecondsPerListing = 10;
     private readonly string _directory = Path.GetFullPath(runner.Options.Data);
     private readonly SlowDiskDetector _slowDisk = new();
-    private long _at,
-        _requests,
-        _measurements;
+    private long _at;
+    private long _requests;
+    private long _measurements;
     private TimeSpan _cpuTime;
 
     /// <summary>Gets the last measurement of the disk. Any thread may read it.</summary>
@@ -21,13 +21,15 @@ internal sealed class LoadMeter(MemberRunner runner)
 
     public MeasuredLoad Measure(MemberMetrics metrics, string http, BackupSchedule? backups)
     {
-        long now = Stopwatch.GetTimestamp(),
-            requests = metrics.Received;
+        long now = Stopwatch.GetTimestamp();
+        long requests = metrics.Received;
         double seconds = _at == 0 ? 0 : Stopwatch.GetElapsedTime(_at, now).TotalSeconds;
         long rate = seconds > 0 ? (long)Math.Round(Math.Max(0, requests - _requests) / seconds) : 0;
         var worked = Environment.CpuUsage.TotalTime;
         double busy = seconds > 0 ? (worked - _cpuTime).TotalSeconds / seconds / Environment.ProcessorCount : 0;
-        (_at, _requests, _cpuTime) = (now, requests, worked);
+        _at = now;
+        _requests = requests;
+        _cpuTime = worked;
         var (free, size) = Disk();
         Usage = new DiskUsage(free, size, _measurements++ % SecondsPerListing == 0 ? UsedBytes() : Usage.Used);
         var due = runner.Certificates.Where(static c => c.IsDue(DateTimeOffset.UtcNow)).MinBy(static c => c.Until);

@@ -10,8 +10,8 @@ namespace Quorate.Http;
 /// </summary>
 internal sealed class OperatorKey(string directory)
 {
-    public const string Header = "Quorate-Key",
-        FileName = "operator.key";
+    public const string Header = "Quorate-Key";
+    public const string FileName = "operator.key";
     private const int KeyLength = 64;
     private readonly Lock _lock = new();
 
@@ -38,8 +38,8 @@ internal sealed class OperatorKey(string directory)
         {
             if (System.IO.File.Exists(File) && System.IO.File.ReadAllText(File).Trim() is var found && IsKey(found))
                 return found;
-            string made = Convert.ToHexStringLower(RandomNumberGenerator.GetBytes(KeyLength / 2)),
-                part = File + ".part";
+            string made = Convert.ToHexStringLower(RandomNumberGenerator.GetBytes(KeyLength / 2));
+            string part = File + ".part";
             PrivateFiles.CreateDirectory(Path.GetDirectoryName(File)!);
             var options = new FileStreamOptions { Mode = FileMode.Create, Access = FileAccess.Write };
             if (!OperatingSystem.IsWindows())

@@ -12,11 +12,12 @@ namespace Quorate.Http;
 /// </summary>
 internal sealed class RegisterApi(RegisterGroup group)
 {
-    private const string ClientHeader = "Quorate-Client",
-        SequenceHeader = "Quorate-Sequence",
-        NoPromotionMessage = "caspaxos does not use promotion: a member becomes a voter automatically when it has caught up",
-        NothingToAccept =
-            "a caspaxos member with damaged records rejoins automatically under a new directory ID: " + "accept-loss is not needed";
+    private const string ClientHeader = "Quorate-Client";
+    private const string SequenceHeader = "Quorate-Sequence";
+    private const string NoPromotionMessage =
+        "caspaxos does not use promotion: a member becomes a voter automatically when it has caught up";
+    private const string NothingToAccept =
+        "a caspaxos member with damaged records rejoins automatically under a new directory ID: " + "accept-loss is not needed";
 
     public IReadOnlyList<HttpRoute> Routes =>
         [
@@ -103,8 +104,8 @@ internal sealed class RegisterApi(RegisterGroup group)
     /// <summary>Returns the required version, 0 if the register must not exist, or null if there is no condition.</summary>
     private static long? Condition(HttpContext context)
     {
-        string match = context.Request.Headers.IfMatch.ToString(),
-            none = context.Request.Headers.IfNoneMatch.ToString();
+        string match = context.Request.Headers.IfMatch.ToString();
+        string none = context.Request.Headers.IfNoneMatch.ToString();
         if (match.Length > 0 && none.Length > 0)
             throw new FormatException("If-Match and If-None-Match cannot be combined");
         if (none.Length > 0)
@@ -119,8 +120,8 @@ internal sealed class RegisterApi(RegisterGroup group)
     /// <summary>Adds the client ID and sequence number, which make a repeated request idempotent.</summary>
     private static RegisterChange WithSequence(HttpContext context, RegisterChange change)
     {
-        string client = context.Request.Headers[ClientHeader].ToString(),
-            sequence = context.Request.Headers[SequenceHeader].ToString();
+        string client = context.Request.Headers[ClientHeader].ToString();
+        string sequence = context.Request.Headers[SequenceHeader].ToString();
         if (client.Length == 0 && sequence.Length == 0)
             return change;
         if (

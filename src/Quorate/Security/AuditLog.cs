@@ -16,8 +16,8 @@ namespace Quorate.Hosting;
 /// </summary>
 internal sealed class AuditLog : IAudit
 {
-    private const int MaxQueuedChanges = 65_536,
-        BatchBytes = 256 * 1024;
+    private const int MaxQueuedChanges = 65_536;
+    private const int BatchBytes = 256 * 1024;
     private static readonly JsonWriterOptions s_readable = new() { Encoder = JavaScriptEncoder.UnsafeRelaxedJsonEscaping };
     private static readonly TimeSpan s_pause = TimeSpan.FromSeconds(1);
 
@@ -33,7 +33,9 @@ internal sealed class AuditLog : IAudit
     /// <summary>Throws <see cref="QuorateConfigurationException"/> when the file cannot be opened.</summary>
     public AuditLog(string path, int member, IEventLog eventLog)
     {
-        (_path, _member, _eventLog) = (Path.GetFullPath(path), member, eventLog);
+        _path = Path.GetFullPath(path);
+        _member = member;
+        _eventLog = eventLog;
         if (Append([]) is { } wrong)
             throw new QuorateConfigurationException("auditLog: " + wrong);
         _changes = Channel.CreateBounded<(DateTimeOffset, AuditedChange)>(

@@ -8,12 +8,13 @@ internal sealed class MemberTls
 {
     private readonly QuorateOptions _options;
     private readonly IEventLog _eventLog;
-    private readonly Certificates? _certificates,
-        _peerCertificates;
+    private readonly Certificates? _certificates;
+    private readonly Certificates? _peerCertificates;
 
     private MemberTls(QuorateOptions options, IEventLog eventLog)
     {
-        (_options, _eventLog) = (options, eventLog);
+        _options = options;
+        _eventLog = eventLog;
         if (options.TlsFiles is { } forClients)
             _certificates = Load(forClients, Log);
         if (options.PeerTlsFiles is not { } files)

@@ -11,13 +11,13 @@ namespace Quorate.Hosting;
 /// </summary>
 internal sealed record UserLine(string Name, string Secret, IReadOnlyList<(string Prefix, Right Right)> Permissions)
 {
-    public const string ByCertificate = "certificate",
-        NoSecret = "-";
+    public const string ByCertificate = "certificate";
+    public const string NoSecret = "-";
     private const string Scheme = "pbkdf2-sha256";
-    private const int Rounds = 210_000,
-        SaltBytes = 16,
-        HashBytes = 32,
-        MaxRounds = 10_000_000;
+    private const int Rounds = 210_000;
+    private const int SaltBytes = 16;
+    private const int HashBytes = 32;
+    private const int MaxRounds = 10_000_000;
 
     private static readonly Right[] s_rights = [Right.Read, Right.Write, Right.Hold, Right.Manage];
 
@@ -117,8 +117,8 @@ internal sealed record UserLine(string Name, string Secret, IReadOnlyList<(strin
             || !int.TryParse(parts[1], NumberStyles.None, CultureInfo.InvariantCulture, out int rounds)
         )
             return null;
-        byte[] salt = new byte[SaltBytes],
-            hash = new byte[HashBytes];
+        byte[] salt = new byte[SaltBytes];
+        byte[] hash = new byte[HashBytes];
         bool isRight =
             Convert.TryFromBase64String(parts[2], salt, out int salted)
             && Convert.TryFromBase64String(parts[3], hash, out int hashed)

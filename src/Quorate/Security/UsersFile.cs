@@ -16,15 +16,17 @@ internal sealed class UsersFile : IUsers
     private readonly Lock _reloadLock = new();
     private volatile Dictionary<string, User> _users;
 
-    /// <summary>The file's content at the previous check, and the content that was last applied or reported as unusable.</summary>
-    private Content _seen,
-        _handled;
+    // The file's content at the previous check, and the content that was last applied or reported as unusable.
+    private Content _seen;
+    private Content _handled;
 
     /// <param name="post">Runs an action on the member's event loop.</param>
     /// <exception cref="QuorateConfigurationException">The file cannot be read, or one of its lines is invalid.</exception>
     public UsersFile(string path, IEventLog eventLog, Action<Action> post)
     {
-        (_path, _eventLog, _post) = (path, eventLog, post);
+        _path = path;
+        _eventLog = eventLog;
+        _post = post;
         _verifier = new PasswordVerifier(post, UserLine.Matches);
         _seen = _handled = Peek();
         _users = Adopt(Read(path));
@@ -79,7 +81,8 @@ internal sealed class UsersFile : IUsers
     {
         lock (_reloadLock)
         {
-            (var before, _seen) = (_seen, Peek());
+            var before = _seen;
+            _seen = Peek();
             if (_seen != before || _seen == _handled)
                 return;
             _handled = _seen;

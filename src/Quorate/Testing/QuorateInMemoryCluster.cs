@@ -19,7 +19,8 @@ public sealed class QuorateInMemoryCluster : IAsyncDisposable
 
     private QuorateInMemoryCluster(int members, QuorateInMemoryOptions options)
     {
-        (_options, _members) = (options, new QuorateMember[members]);
+        _options = options;
+        _members = new QuorateMember[members];
         for (int id = 1; id <= members; id++)
             _members[id - 1] = CreateMember(id, "127.0.0.1:0");
     }

@@ -33,7 +33,10 @@ public sealed class QuorateInMemoryOptions
     /// <summary>Creates a member without a disk. Its sessions may be short, or a test of a crash would take seconds.</summary>
     internal QuorateMember CreateMember(QuorateOptions settings, Func<INetwork, Action<Action>, INetwork>? through = null)
     {
-        (settings.Storage, settings.TickTime, settings.MinSessionTimeout, settings.Groups) = ("memory", 1000, 500, Groups);
+        settings.Storage = "memory";
+        settings.TickTime = 1000;
+        settings.MinSessionTimeout = 500;
+        settings.Groups = Groups;
         ConfigureMember?.Invoke(settings);
         return new QuorateMember(settings, LoggerFactory?.CreateLogger<QuorateMember>() ?? (ILogger)NullLogger.Instance)
         {

@@ -24,14 +24,16 @@ internal sealed class ExportReader(Stream file) : IDisposable
     public (string? Group, string? Path) ReadHeader()
     {
         _lines?.Dispose();
-        (_lines, Entries, Skipped) = (new LineReader(file), 0, 0);
+        _lines = new LineReader(file);
+        Entries = 0;
+        Skipped = 0;
         var header = Next() ?? throw new FormatException("the file is empty");
         if (header.Text("format") != ExportWriter.Format)
             throw NotAnExport();
         if ((header.Number("version", 1) ?? throw JsonFields.Missing("version")) is > ExportWriter.Version and var version)
             throw new FormatException($"the file has format version {version}. Load it with a newer release of quorate");
-        string? path = header.Text("path"),
-            group = path is null ? header.Text("group") ?? throw JsonFields.Missing("group") : null;
+        string? path = header.Text("path");
+        string? group = path is null ? header.Text("group") ?? throw JsonFields.Missing("group") : null;
         _secret = path is null ? null : header.Text("secret");
         header.ThrowIfUnread();
         return (group, path);

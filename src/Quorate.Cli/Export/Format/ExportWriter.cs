@@ -13,8 +13,8 @@ namespace Quorate.Cli.Export;
 internal sealed partial class ExportWriter : IDisposable
 {
     public const string Format = "quorate-export";
-    public const int Version = 1,
-        MaxDepth = 64;
+    public const int Version = 1;
+    public const int MaxDepth = 64;
     private const int FlushBytes = 64 * 1024;
 
     private static readonly SearchValues<byte> s_binary = SearchValues.Create([
@@ -28,7 +28,8 @@ internal sealed partial class ExportWriter : IDisposable
     /// <summary>Begins an export. <paramref name="scope"/> is "group" or "path", and <paramref name="name"/> is its value.</summary>
     public ExportWriter(Stream output, TextWriter notes, string scope, string name)
     {
-        (_output, _notes) = (output, notes);
+        _output = output;
+        _notes = notes;
         Json = new Utf8JsonWriter(_buffer, new JsonWriterOptions { Encoder = JavaScriptEncoder.UnsafeRelaxedJsonEscaping });
         Json.WriteStartObject();
         Json.WriteString("format", Format);

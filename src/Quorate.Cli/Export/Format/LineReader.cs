@@ -11,8 +11,8 @@ internal sealed class LineReader : IDisposable
     private readonly Stream _input;
     private readonly Stream? _transcoder;
     private byte[] _buffer = new byte[256 * 1024];
-    private int _start,
-        _end;
+    private int _start;
+    private int _end;
 
     public LineReader(Stream file)
     {

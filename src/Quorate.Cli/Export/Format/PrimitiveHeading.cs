@@ -42,8 +42,8 @@ internal sealed record PrimitiveHeading(PrimitiveKind Kind, string Name, KeyFami
 
     public static PrimitiveHeading Read(JsonFields line)
     {
-        string kindName = line.Text("kind")!,
-            name = line.Text("name") ?? throw JsonFields.Missing("name");
+        string kindName = line.Text("kind")!;
+        string name = line.Text("name") ?? throw JsonFields.Missing("name");
         var kind = s_names.FirstOrDefault(pair => pair.Value == kindName).Key;
         if (kind == default)
             throw new FormatException($"the kind \"{kindName}\" is unknown. Use {string.Join(", ", s_names.Values)}");

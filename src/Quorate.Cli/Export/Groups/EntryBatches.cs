@@ -8,13 +8,13 @@ namespace Quorate.Cli.Export;
 /// </summary>
 internal sealed class EntryBatches(GroupData group)
 {
-    private const int MaxPending = 256,
-        MaxPendingBytes = 8 * BatchBytes;
+    private const int MaxPending = 256;
+    private const int MaxPendingBytes = 8 * BatchBytes;
 
-    /// <summary>The limits of a batch keep it within the members' row budget (primitives.md §2), and its buffers small.</summary>
-    private const int BatchRows = 1_000,
-        BatchItems = 250,
-        BatchBytes = 80 * 1024;
+    // The limits of a batch keep it within the members' row budget (primitives.md §2), and its buffers small.
+    private const int BatchRows = 1_000;
+    private const int BatchItems = 250;
+    private const int BatchBytes = 80 * 1024;
 
     private readonly Queue<(Task Done, int Bytes)> _pending = new();
     private readonly Dictionary<int, Lane> _lanes = [];
@@ -67,7 +67,9 @@ internal sealed class EntryBatches(GroupData group)
             lane.OrderedWrite = write;
         _pending.Enqueue((write, lane.Bytes));
         _pendingBytes += lane.Bytes;
-        (lane.Entries, lane.Bytes, lane.NeedsOrder) = ([], 0, false);
+        lane.Entries = [];
+        lane.Bytes = 0;
+        lane.NeedsOrder = false;
         while (_pending.Count > MaxPending || _pendingBytes > MaxPendingBytes)
         {
             var (done, bytes) = _pending.Dequeue();

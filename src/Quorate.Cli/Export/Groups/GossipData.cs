@@ -8,8 +8,8 @@ namespace Quorate.Cli.Export;
 /// <summary>Reads and writes a gossip group, as one member sees it.</summary>
 internal sealed class GossipData(QuorateGroup group, ConnectedGossip gossip) : GroupData(group)
 {
-    private const int ConcurrentWrites = 128,
-        DotBytes = 16;
+    private const int ConcurrentWrites = 128;
+    private const int DotBytes = 16;
 
     /// <summary>A write's arguments may have 1 MiB, including the value's length, a flag and a count.</summary>
     private const int MaxValueBytes = (1 << 20) - 2 * sizeof(int) - 1;

@@ -54,7 +54,8 @@ internal sealed class SubtreeExport(ZnodeSession session, ExportWriter file)
             );
             for (int i = 0; i < replies.Length; i += 2)
             {
-                var (data, acl) = (replies[i], replies[i + 1]);
+                var data = replies[i];
+                var acl = replies[i + 1];
                 if (data.Error == ErrorCode.NoNode || acl.Error == ErrorCode.NoNode)
                     continue; // it was deleted meanwhile
                 if (data.Stat().Owner != 0)

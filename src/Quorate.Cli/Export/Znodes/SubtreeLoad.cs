@@ -9,8 +9,8 @@ namespace Quorate.Cli.Export;
 /// </summary>
 internal sealed class SubtreeLoad(ZnodeSession session, ExportReader file, string root, ExistingData existing, int maxSequenceGap) : ILoad
 {
-    private const int BatchNodes = 1_000,
-        BatchBytes = 256 * 1024;
+    private const int BatchNodes = 1_000;
+    private const int BatchBytes = 256 * 1024;
 
     /// <summary>Larger data is set separately, because a create is longer than the setData that may have written it.</summary>
     private const int InlineBytes = 64 * 1024;
@@ -67,7 +67,8 @@ internal sealed class SubtreeLoad(ZnodeSession session, ExportReader file, strin
 
     private static IEnumerable<List<Znode>> Batches(IEnumerable<Znode> nodes)
     {
-        var (batch, bytes) = (new List<Znode>(), 0);
+        var batch = new List<Znode>();
+        var bytes = 0;
         foreach (var node in nodes)
         {
             batch.Add(node);
@@ -75,7 +76,8 @@ internal sealed class SubtreeLoad(ZnodeSession session, ExportReader file, strin
             if (batch.Count < BatchNodes && bytes < BatchBytes)
                 continue;
             yield return batch;
-            (batch, bytes) = ([], 0);
+            batch = [];
+            bytes = 0;
         }
         yield return batch;
     }

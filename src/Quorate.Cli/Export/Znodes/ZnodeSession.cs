@@ -15,15 +15,15 @@ namespace Quorate.Cli.Export;
 /// </summary>
 internal sealed class ZnodeSession(QuorateClientOptions options, IEnumerable<string> credentials) : IAsyncDisposable
 {
-    private const int ReplyHeaderBytes = 16,
-        MaxHandshakeBytes = 1024,
-        AuthXid = -4;
+    private const int ReplyHeaderBytes = 16;
+    private const int MaxHandshakeBytes = 1024;
+    private const int AuthXid = -4;
     private static readonly TimeSpan s_pause = TimeSpan.FromMilliseconds(200);
     private readonly IReadOnlyList<string> _servers = ConnectionString.Addresses(options.ConnectionString);
     private readonly List<string> _credentials = [.. credentials];
     private readonly byte[] _length = new byte[sizeof(int)];
-    private Stream? _output,
-        _input;
+    private Stream? _output;
+    private Stream? _input;
     private byte[] _password = new byte[16];
     private long _session;
     private int _server;
@@ -57,7 +57,10 @@ internal sealed class ZnodeSession(QuorateClientOptions options, IEnumerable<str
             {
                 Disconnect();
                 if (failedAt == 0 || open.Count < before)
-                    (failedAt, attempts) = (Stopwatch.GetTimestamp(), 0);
+                {
+                    failedAt = Stopwatch.GetTimestamp();
+                    attempts = 0;
+                }
                 if (attempts >= _servers.Count && Stopwatch.GetElapsedTime(failedAt) > options.SessionTimeout)
                     throw Unavailable(open.Peek(), isSent, lost);
                 foreach (var request in open)

@@ -13,9 +13,9 @@ namespace Quorate.Cli.Export;
 /// <summary>Implements <c>quorate export --zookeeper-dir</c> (docs/export.md).</summary>
 internal sealed class DirectoryExport
 {
-    private static readonly string[] s_sources = ["--data", "--backup", "--servers"],
-        s_settings = ["--zoo-cfg", "--config", "--set"],
-        s_subsets = ["--map", "--group", "--path", "--auth"];
+    private static readonly string[] s_sources = ["--data", "--backup", "--servers"];
+    private static readonly string[] s_settings = ["--zoo-cfg", "--config", "--set"];
+    private static readonly string[] s_subsets = ["--map", "--group", "--path", "--auth"];
 
     private readonly Option<string?> _directory = Flag.Optional<string?>(
         "--zookeeper-dir",
@@ -50,7 +50,8 @@ internal sealed class DirectoryExport
         Option[] options = [_directory, _data, _storage, _backup, _noDigest];
         foreach (var option in options)
             command.Options.Add(option);
-        (_zooCfg, _client) = (new ZooCfgOptions(command), client);
+        _zooCfg = new ZooCfgOptions(command);
+        _client = client;
         _ownOptions = [.. options.Select(static option => option.Name), .. s_settings];
     }
 

@@ -10,9 +10,9 @@ namespace Quorate.Client;
 internal static class BackupFormat
 {
     public const ushort Version = 1;
-    public const int PreambleBytes = 10,
-        RecordHeadBytes = 9,
-        ChecksumBytes = 4;
+    public const int PreambleBytes = 10;
+    public const int RecordHeadBytes = 9;
+    public const int ChecksumBytes = 4;
 
     /// <summary>The largest content of a record. Only a slice with a large session table has more than a few megabytes.</summary>
     public const int MaxContentBytes = 1 << 30;

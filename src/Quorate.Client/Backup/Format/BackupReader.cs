@@ -10,8 +10,8 @@ namespace Quorate.Client;
 internal sealed class BackupReader
 {
     private readonly Stream _input;
-    private readonly ByteWriter _stored = new(256),
-        _expanded = new();
+    private readonly ByteWriter _stored = new(256);
+    private readonly ByteWriter _expanded = new();
     private uint _checksum = ~0u;
 
     /// <summary>Reads the header.</summary>
@@ -24,7 +24,9 @@ internal sealed class BackupReader
         var rules = (RulesLevel)r.Byte();
         if (rules > RulesLevel.Latest)
             throw Newer("rules level", (int)rules, (int)RulesLevel.Latest);
-        (ulong cluster, long time, string protocol) = (r.UInt64(), r.Int64(), r.Text());
+        ulong cluster = r.UInt64();
+        long time = r.Int64();
+        string protocol = r.Text();
         if (r.Failed || time < 0 || time > DateTimeOffset.MaxValue.ToUnixTimeMilliseconds())
             throw Corrupted("the header is malformed");
         Header = new BackupHeader(cluster, protocol, DateTimeOffset.FromUnixTimeMilliseconds(time), rules);
@@ -53,7 +55,9 @@ internal sealed class BackupReader
     public bool Read()
     {
         var head = new ByteReader(ReadChecked(BackupFormat.RecordHeadBytes).Span);
-        (var kind, int length, int stored) = ((BackupRecord)head.Byte(), head.Int32(), head.Int32());
+        var kind = (BackupRecord)head.Byte();
+        int length = head.Int32();
+        int stored = head.Int32();
         if (!BackupFormat.MayFollow(Kind, kind))
             throw Corrupted($"a record of kind {kind} follows one of kind {Kind}");
         if (stored < 0 || stored > length || length > BackupFormat.MaxContentBytes)
@@ -62,7 +66,10 @@ internal sealed class BackupReader
         Content = stored == length ? ReadChecked(stored) : Expand(ReadChecked(stored).Span, length);
         var r = new ByteReader(Content.Span);
         if (kind == BackupRecord.BeginPartition)
-            (Partition, Snapshot) = (r.Int32(), new(r.Int64(), r.UInt64(), r.UInt64()));
+        {
+            Partition = r.Int32();
+            Snapshot = new(r.Int64(), r.UInt64(), r.UInt64());
+        }
         if (kind == BackupRecord.GossipChunk)
             Group = r.Text();
         if (r.Failed)

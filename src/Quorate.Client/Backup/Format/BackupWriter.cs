@@ -10,12 +10,12 @@ namespace Quorate.Client;
 /// </summary>
 internal sealed class BackupWriter(Stream output)
 {
-    private const int BrotliQuality = 1,
-        BrotliWindow = 22;
+    private const int BrotliQuality = 1;
+    private const int BrotliWindow = 22;
 
-    private readonly ByteWriter _content = new(256),
-        _compressed = new(),
-        _record = new(256);
+    private readonly ByteWriter _content = new(256);
+    private readonly ByteWriter _compressed = new();
+    private readonly ByteWriter _record = new(256);
     private uint _checksum = ~0u;
     private BackupRecord _previous;
 

@@ -54,8 +54,8 @@ internal sealed partial class ChaosClient(ChaosWorkload world, int id, IReadOnly
         bool Watch
     );
 
-    private const int Pipelined = 3,
-        ThinkMicros = 6_000;
+    private const int Pipelined = 3;
+    private const int ThinkMicros = 6_000;
     private readonly ClientBehavior _behavior = BehaviorOf(id);
     private readonly SessionChecker _session = new(id, 16);
     private readonly WatchChecker _watches = new(id);
@@ -66,12 +66,12 @@ internal sealed partial class ChaosClient(ChaosWorkload world, int id, IReadOnly
     private readonly bool[] _lockAsked = new bool[ChaosWorkload.Locks];
     private readonly List<(long Number, int Parent)> _lost = [];
     private Prng _prng = new(seed);
-    private long _tag,
-        _nextAt,
-        _lastSession,
-        _lookAgainAt;
-    private bool _finding,
-        _finishing;
+    private long _tag;
+    private long _nextAt;
+    private long _lastSession;
+    private long _lookAgainAt;
+    private bool _finding;
+    private bool _finishing;
 
     public int Number { get; } = id;
 
@@ -157,8 +157,8 @@ internal sealed partial class ChaosClient(ChaosWorkload world, int id, IReadOnly
 
     private void Write(int key)
     {
-        long expected = _prng.Chance(0.3) ? _lastVersion.GetValueOrDefault(key, -1) : -1,
-            value = World.NextValue();
+        long expected = _prng.Chance(0.3) ? _lastVersion.GetValueOrDefault(key, -1) : -1;
+        long value = World.NextValue();
         var bytes = new byte[8];
         BinaryPrimitives.WriteInt64LittleEndian(bytes, value);
         string path = ChaosWorkload.RegisterPath(key);
@@ -212,8 +212,8 @@ internal sealed partial class ChaosClient(ChaosWorkload world, int id, IReadOnly
 
     private void SendFlagRequest(int key)
     {
-        string path = ChaosWorkload.FlagPath(key),
-            parent = ChaosWorkload.Root + "/flags";
+        string path = ChaosWorkload.FlagPath(key);
+        string parent = ChaosWorkload.Root + "/flags";
         switch (_prng.Below(8))
         {
             case < 3:

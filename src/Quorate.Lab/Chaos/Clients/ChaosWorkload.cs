@@ -13,8 +13,8 @@ namespace Quorate.Lab.Chaos.Clients;
 /// </summary>
 internal sealed class ChaosWorkload : IPollable, IEventLog, IDisposable
 {
-    public const int Locks = 3,
-        SessionMillis = 3_000;
+    public const int Locks = 3;
+    public const int SessionMillis = 3_000;
     public const string Root = "/chaos";
 
     private readonly List<WorkloadClient> _actors = [];
@@ -22,8 +22,8 @@ internal sealed class ChaosWorkload : IPollable, IEventLog, IDisposable
     private readonly string[] _servers;
     private Prng _prng;
     private int _clients;
-    private long _order,
-        _value;
+    private long _order;
+    private long _value;
 
     public ChaosWorkload(Ensemble ensemble, ChaosStatistics statistics, ulong seed)
     {

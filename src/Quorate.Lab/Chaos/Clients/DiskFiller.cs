@@ -20,11 +20,11 @@ internal sealed class DiskFiller(ChaosWorkload world, IReadOnlyList<string> serv
         }
     )
 {
-    private const int Bytes = 400_000,
-        MaxNodes = 60;
+    private const int Bytes = 400_000;
+    private const int MaxNodes = 60;
     private readonly byte[] _data = new byte[Bytes];
-    private int _made,
-        _turn;
+    private int _made;
+    private int _turn;
     private long _nextAt;
     private bool _clearing;
 

@@ -14,8 +14,8 @@ internal sealed class KeySpace(int width, int uses, string? under, NodeCreator c
     private readonly int[] _keys = [.. Enumerable.Range(0, width)];
     private readonly int[] _used = new int[width];
     private readonly HashSet<int> _ready = [];
-    private int _next = width,
-        _wanted;
+    private int _next = width;
+    private int _wanted;
 
     /// <summary>Gets the exclusive upper bound of all keys used so far.</summary>
     public int End => _next;

@@ -24,9 +24,9 @@ internal sealed class Probe(ChaosWorkload world, int index, string server)
 {
     private readonly byte[] _path = Encoding.UTF8.GetBytes(PathOf(index));
     private TaskCompletionSource<(double Millis, bool Reconnected)>? _found;
-    private long _since,
-        _sent,
-        _tag;
+    private long _since;
+    private long _sent;
+    private long _tag;
     private bool _reconnected;
 
     public static string PathOf(int index) => ChaosWorkload.Root + "/probe/" + index.ToString(CultureInfo.InvariantCulture);
@@ -39,7 +39,9 @@ internal sealed class Probe(ChaosWorkload world, int index, string server)
         var found = new TaskCompletionSource<(double, bool)>(TaskCreationOptions.RunContinuationsAsynchronously);
         World.Post(() =>
         {
-            (_found, _since, _reconnected) = (found, since, false);
+            _found = found;
+            _since = since;
+            _reconnected = false;
             Write();
         });
         return found.Task;

@@ -87,8 +87,8 @@ internal sealed class QuorateEnsemble : Ensemble
     /// </summary>
     private static int CallerIn(ReadOnlySpan<byte> bytes)
     {
-        const int kind = 8,
-            before = 4 + 2 + 8;
+        const int kind = 8;
+        const int before = 4 + 2 + 8;
         if (bytes.Length <= kind)
             return -1;
         int magic = kind + 1 + (bytes[kind] == (byte)FrameKind.SealedHello ? 4 : 0);

@@ -90,8 +90,8 @@ internal sealed class ZooKeeperEnsemble : Ensemble
 
     protected override IReadOnlyList<string> CommandOf(int index)
     {
-        string data = DataOf(index),
-            file = Path.Combine(DirectoryOf(index), "zoo.cfg");
+        string data = DataOf(index);
+        string file = Path.Combine(DirectoryOf(index), "zoo.cfg");
         System.IO.Directory.CreateDirectory(data);
         File.WriteAllText(Path.Combine(data, "myid"), IdOf(index));
         var text = new StringBuilder(

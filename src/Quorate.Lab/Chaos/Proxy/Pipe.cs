@@ -47,8 +47,8 @@ internal sealed class Pipe : IConnectionOwner
         if (From < 0 && way == 0)
             From = _identifyCaller!(bytes);
         var queue = _ways[way];
-        long now = _proxies.Now,
-            delay = _proxies.Links.DelayOf(FromOf(way), ToOf(way));
+        long now = _proxies.Now;
+        long delay = _proxies.Links.DelayOf(FromOf(way), ToOf(way));
         if (queue.Count == 0 && delay == 0 && _reached && !Stalled(way, now))
             Write(way, bytes);
         else

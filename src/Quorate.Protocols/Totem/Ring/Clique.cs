@@ -12,8 +12,8 @@ internal static class Clique
     /// <summary>Ranks two rings: first by having a quorum, then by size, then by the lowest member that the other ring lacks.</summary>
     public static bool IsBetter(in MemberSet a, in MemberSet b, Func<MemberSet, bool> quorate)
     {
-        bool mine = quorate(a),
-            others = quorate(b);
+        bool mine = quorate(a);
+        bool others = quorate(b);
         if (mine != others)
             return mine;
         return a.Count != b.Count ? a.Count > b.Count : a.Has((a - b | (b - a)).Lowest);
@@ -39,8 +39,16 @@ internal static class Clique
             var worst = ReplicaId.None;
             int max = 0;
             foreach (var id in set)
-                if (id != self && (set - mutual[id.Value]).Count - 1 is var strangers && strangers >= Math.Max(max, 1))
-                    (worst, max) = (id, strangers);
+            {
+                if (id == self)
+                    continue;
+                int strangers = (set - mutual[id.Value]).Count - 1;
+                if (strangers >= Math.Max(max, 1))
+                {
+                    worst = id;
+                    max = strangers;
+                }
+            }
             if (worst.IsNone)
                 return set;
             var without = Search(set - worst);

@@ -190,7 +190,8 @@ internal sealed partial class TotemRing
         peer.JoinedIn = true;
         if (S.IsWithdrawn || S.Failed.Has(peer.Id))
             return; // G2.3
-        var (proposed, failed) = (S.Proposed, S.Failed);
+        var proposed = S.Proposed;
+        var failed = S.Failed;
         if (join.Aside)
         {
             Rules.Reached(Rule.MemberStoodAside);
@@ -329,14 +330,21 @@ internal sealed partial class TotemRing
     /// </summary>
     private MemberSet KnownVoters()
     {
-        var (claim, voters, holder) = (S.Claim, OwnVoters(), S.Self);
+        var claim = S.Claim;
+        var voters = OwnVoters();
+        var holder = S.Self;
         var holders = MemberSet.Of(S.Self);
         foreach (var p in S.Peers)
         {
             if (p.Greeting is not Join join || join.Claim < claim || !Hears(p))
                 continue;
             if (join.Claim > claim)
-                (claim, voters, holder, holders) = (join.Claim, join.Voters, p.Id, default);
+            {
+                claim = join.Claim;
+                voters = join.Voters;
+                holder = p.Id;
+                holders = default;
+            }
             holders |= p.Id;
             if (p.Id < holder)
                 holder = p.Id;

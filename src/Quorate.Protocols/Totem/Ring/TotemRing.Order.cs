@@ -149,8 +149,8 @@ internal sealed partial class TotemRing
     private Regular TakeWaiting(RingOrder ring)
     {
         var first = S.Queue[S.QueueFirst];
-        int count = 0,
-            bytes = 0;
+        int count = 0;
+        int bytes = 0;
         while (
             S.QueueFirst + count < S.Queue.Count
             && S.Queue[S.QueueFirst + count] is var next

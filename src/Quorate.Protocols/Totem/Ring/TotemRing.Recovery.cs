@@ -149,8 +149,8 @@ internal sealed partial class TotemRing
     /// <summary>R2, R5: orders messages of the old ring. No new messages are ordered during recovery.</summary>
     private void ResendOldMessages(RingOrder ring)
     {
-        int max = Allowance(ring) - ring.Ordered,
-            sent = 0;
+        int max = Allowance(ring) - ring.Ordered;
+        int sent = 0;
         for (; sent < max && sent < ring.Exchange.Count; sent++)
             _ordered.Add(
                 Place(

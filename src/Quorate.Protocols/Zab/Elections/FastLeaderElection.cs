@@ -12,12 +12,12 @@ internal sealed class FastLeaderElection(ElectionOptions options) : IElection
     private Electorate? _electorate;
     private bool _looking;
     private long _round;
-    private Vote _own,
-        _proposal;
+    private Vote _own;
+    private Vote _proposal;
     private VoterState _leader; // the leader that was found, which is reported to looking voters
-    private long _decideAt = Instant.Never,
-        _repeatAt = Instant.Never,
-        _pause;
+    private long _decideAt = Instant.Never;
+    private long _repeatAt = Instant.Never;
+    private long _pause;
 
     public long NextWake => Math.Min(_decideAt, _repeatAt);
 

@@ -11,8 +11,8 @@ internal sealed class LeaderElection(ElectionOptions options) : IElection
     private ReceivedVotes _heard = new();
     private Electorate? _electorate;
     private bool _looking;
-    private Vote _own,
-        _vote;
+    private Vote _own;
+    private Vote _vote;
     private VoterState _leader;
     private long _election; // replies from earlier elections are ignored
     private int _asked; // the index of the voter being polled; past the last voter, the pause between rounds

@@ -255,7 +255,10 @@ internal sealed class ImageReader(
         while (into.Length > 0)
         {
             if (_at == _piece.Length)
-                (_piece, _at) = (next(), 0);
+            {
+                _piece = next();
+                _at = 0;
+            }
             int count = Math.Min(into.Length, _piece.Length - _at);
             _piece.Span.Slice(_at, count).CopyTo(into);
             _at += count;

@@ -38,7 +38,8 @@ internal sealed class ImageWriter(ImageExternals externals, Func<Connection, boo
         _known.Clear();
         _named.Clear();
         _pending.Clear();
-        (_out, _full) = (into, full);
+        _out = into;
+        _full = full;
     }
 
     public ByteWriter Out => _out;

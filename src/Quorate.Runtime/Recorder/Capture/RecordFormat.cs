@@ -19,10 +19,10 @@ internal enum RecordPiece : byte
 /// </summary>
 internal static class RecordFormat
 {
-    public const int HeadBytes = 96,
-        PieceHeadBytes = 20,
-        TagBytes = 16,
-        KeyBytes = 32;
+    public const int HeadBytes = 96;
+    public const int PieceHeadBytes = 20;
+    public const int TagBytes = 16;
+    public const int KeyBytes = 32;
     public const string Extension = ".record";
     private const ulong Magic = 0x3130_4345_5255_5100; // "\0QUREC01"
     private const uint PieceMagic = 0x4350_5251;

@@ -19,9 +19,9 @@ internal sealed class RecordReader : IDisposable
     private AesGcm? _cipher;
     private RecordSegment _segment = null!;
     private byte[] _events = [];
-    private int _at,
-        _index,
-        _next;
+    private int _at;
+    private int _index;
+    private int _next;
     private long _pieceAt;
 
     public RecordReader(string directory, byte[] key)
@@ -54,7 +54,8 @@ internal sealed class RecordReader : IDisposable
                 return RecordEvent.None;
             if (piece == RecordPiece.Opening)
                 continue; // the replayed member already has the state of this image
-            (_events, _at) = (bytes, 0);
+            _events = bytes;
+            _at = 0;
         }
         return (RecordEvent)_events[_at];
     }
@@ -144,7 +145,8 @@ internal sealed class RecordReader : IDisposable
         _cipher = RecordFormat.Cipher(_key, head);
         _index = 0;
         _pieceAt = head.Length;
-        (_events, _at) = ([], 0);
+        _events = [];
+        _at = 0;
         return true;
     }
 
@@ -187,7 +189,8 @@ internal sealed class RecordReader : IDisposable
 
     private bool TryPiece(out RecordPiece piece, out byte[] bytes)
     {
-        (piece, bytes) = (default, []);
+        piece = default;
+        bytes = [];
         _pieceAt = _file!.Position;
         Span<byte> head = stackalloc byte[RecordFormat.PieceHeadBytes];
         int read = _file.ReadAtLeast(head, head.Length, throwOnEndOfStream: false);

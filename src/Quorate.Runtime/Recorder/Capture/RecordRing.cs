@@ -15,17 +15,15 @@ internal sealed class RecordRing : IDisposable
     /// </summary>
     private const long PooledBytes = 64L * 1024 * 1024;
 
-    /// <summary>
-    /// The size of one write, and the delay after which less is written. Each write competes with the journal for the disk.
-    /// </summary>
-    private const int AtOnceBytes = 1024 * 1024,
-        FlushMillis = 10;
+    // The size of one write, and the delay after which less is written. Each write competes with the journal for the disk.
+    private const int AtOnceBytes = 1024 * 1024;
+    private const int FlushMillis = 10;
 
     private readonly Queue<Given> _given = new();
     private readonly Stack<ByteWriter> _free = new();
     private readonly object _gate = new();
-    private readonly string _directory,
-        _version;
+    private readonly string _directory;
+    private readonly string _version;
     private readonly byte[] _key;
     private readonly long _limit;
     private readonly Action<int, string> _log;
@@ -33,11 +31,11 @@ internal sealed class RecordRing : IDisposable
     private readonly List<(long Number, long Bytes)> _segments = [];
     private AppendedFile? _file;
     private AesGcm? _cipher;
-    private long _number,
-        _total,
-        _waiting,
-        _written,
-        _pooled;
+    private long _number;
+    private long _total;
+    private long _waiting;
+    private long _written;
+    private long _pooled;
     private int _index;
     private bool _ended;
     private volatile bool _failed;
@@ -55,7 +53,11 @@ internal sealed class RecordRing : IDisposable
 
     public RecordRing(string directory, byte[] key, long limit, string version, Action<int, string> note)
     {
-        (_directory, _key, _limit, _version, _log) = (directory, key, limit, version, note);
+        _directory = directory;
+        _key = key;
+        _limit = limit;
+        _version = version;
+        _log = note;
         MakeDirectory(directory);
         foreach (string path in Directory.GetFiles(directory, "*" + RecordFormat.Extension))
         {

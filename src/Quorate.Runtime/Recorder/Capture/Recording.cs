@@ -53,16 +53,16 @@ internal sealed class Recording : NetworkTap, IDisposable
     private Func<IConnectionOwner, bool> _isClient = static _ => false;
     private ByteWriter _events = new();
     private OutputChecksum _checksum;
-    private long _now,
-        _handedAt,
-        _segmentBytes,
-        _openingBytes,
-        _retryAt,
-        _openedAt;
+    private long _now;
+    private long _handedAt;
+    private long _segmentBytes;
+    private long _openingBytes;
+    private long _retryAt;
+    private long _openedAt;
     private int _sends; // counts the sends of this turn, to identify a partial one
-    private bool _on,
-        _continues,
-        _ended;
+    private bool _on;
+    private bool _continues;
+    private bool _ended;
 
     public Recording(RecordingOptions options)
     {
@@ -393,7 +393,8 @@ internal sealed class Recording : NetworkTap, IDisposable
         _checksum = default;
         _segmentBytes = _openingBytes;
         _handedAt = _now;
-        (_on, _continues) = (true, true);
+        _on = true;
+        _continues = true;
         OpeningMicros = BootClock.Micros() - began;
         if (_openedAt == 0)
             _options.Log(

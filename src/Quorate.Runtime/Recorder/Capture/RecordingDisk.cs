@@ -157,7 +157,10 @@ internal sealed class RecordingDisk(IDisk disk, Recording recording) : IDisk
 
         public void Begin(long number, DiskQueue queue, DiskWork work)
         {
-            (Number, Queue, Work, Failure) = (number, queue, work, null);
+            Number = number;
+            Queue = queue;
+            Work = work;
+            Failure = null;
             Log.Clear();
         }
 

@@ -75,13 +75,14 @@ internal sealed class Replay
     private readonly Member _member;
     private readonly ReplayOutcome _outcome = new();
     private Instant _now;
-    private bool _ended,
-        _flushed;
+    private bool _ended;
+    private bool _flushed;
 
     /// <summary>Loads the state image. Throws <see cref="RecordException"/> or <see cref="ImageException"/> if it cannot.</summary>
     public Replay(RecordReader record, ReplayOptions options)
     {
-        (_record, _options) = (record, options);
+        _record = record;
+        _options = options;
         _network = new ReplayNetwork(record, Trace);
         _disk = new ReplayDisk(record, Trace);
         var externals = new ImageExternals();
@@ -162,10 +163,10 @@ internal sealed class Replay
         connection.Reading = image.Byte() != 0;
         connection.Connecting = image.Byte() != 0;
         connection.Closing = image.Byte() != 0;
-        int sent = (int)image.Var(),
-            tapped = (int)image.Var();
-        byte[] output = image.Bytes((int)image.Var()),
-            held = image.Bytes((int)image.Var());
+        int sent = (int)image.Var();
+        int tapped = (int)image.Var();
+        byte[] output = image.Bytes((int)image.Var());
+        byte[] held = image.Bytes((int)image.Var());
         connection.Resume(output, sent, tapped, held);
         return (connection, (IConnectionOwner?)image.Ref());
     }
@@ -318,8 +319,8 @@ internal sealed class Replay
     {
         _record.Var();
         long number = _record.Var();
-        int length = (int)_record.Var(),
-            unsent = (int)_record.Var();
+        int length = (int)_record.Var();
+        int unsent = (int)_record.Var();
         Trace($"sent c{number}: {unsent} bytes are left");
         var connection = _network[number];
         _network.HashOutput(connection);

@@ -25,7 +25,8 @@ internal static class ReplayChecks
 {
     public static void Expect(RecordReader record, RecordEvent kind, string what)
     {
-        if (record.Take() is var found && found != kind)
+        var found = record.Take();
+        if (found != kind)
             throw new ReplayDifference($"the member requests {what}, but the flight record has {found}");
     }
 }
@@ -112,7 +113,8 @@ internal sealed class ReplayDisk(RecordReader record, Action<string> trace) : ID
 
     private void Run(DiskWork work, byte[] log)
     {
-        (_log, _at) = (log, 0);
+        _log = log;
+        _at = 0;
         work.Failure = null;
         work.RunAndCatch(this); // the recorded failure replaces any failure here
         bool whole = _at == log.Length;

@@ -7,8 +7,8 @@ namespace Quorate.Runtime.Recorder.Capture;
 internal sealed class ReplayNetwork(RecordReader record, Action<string> trace) : INetwork
 {
     private readonly Dictionary<long, ReplayConnection> _connections = [];
-    private readonly List<ReplayConnection> _dirty = [],
-        _urgent = [];
+    private readonly List<ReplayConnection> _dirty = [];
+    private readonly List<ReplayConnection> _urgent = [];
     private OutputChecksum _checksum;
 
     public List<Func<Connection, IConnectionOwner?>> Listeners { get; } = [];
@@ -88,7 +88,8 @@ internal sealed class ReplayNetwork(RecordReader record, Action<string> trace) :
             {
                 record.Take();
                 record.Var();
-                if (record.Var() is var number && number != connection.Number)
+                var number = record.Var();
+                if (number != connection.Number)
                     throw new ReplayDifference(
                         $"the flight record has a send on connection {number}, but the member sends on {connection.Number}"
                     );
@@ -105,13 +106,13 @@ internal sealed class ReplayNetwork(RecordReader record, Action<string> trace) :
 internal sealed class ReplayConnection(ReplayNetwork network) : Connection
 {
     private byte[] _held = [];
-    private int _sent,
-        _hashed;
+    private int _sent;
+    private int _hashed;
 
-    public bool Connecting,
-        Closing,
-        Closed,
-        Dirty;
+    public bool Connecting;
+    public bool Closing;
+    public bool Closed;
+    public bool Dirty;
 
     public override int Unsent => Output.Length - _sent;
 
@@ -124,7 +125,9 @@ internal sealed class ReplayConnection(ReplayNetwork network) : Connection
     public void Resume(byte[] output, int sent, int hashed, byte[] held)
     {
         Output.Bytes(output);
-        (_sent, _hashed, _held) = (sent, hashed, held);
+        _sent = sent;
+        _hashed = hashed;
+        _held = held;
     }
 
     public override void Flush()

@@ -45,8 +45,8 @@ internal sealed class MemberKey
     public static MemberKey Create(string dataDirectory)
     {
         RefuseAnother(dataDirectory);
-        string path = PathIn(dataDirectory),
-            part = path + ".part";
+        string path = PathIn(dataDirectory);
+        string part = path + ".part";
         using var pair = ECDsa.Create(ECCurve.NamedCurves.nistP256);
         string pem = pair.ExportPkcs8PrivateKeyPem() + "\n";
         try

@@ -16,7 +16,8 @@ internal sealed class SignedLinkKey : IDisposable
 
     public SignedLinkKey(ThreadKeys keys, in Digest domain)
     {
-        (_keys, _domain) = (keys, domain);
+        _keys = keys;
+        _domain = domain;
         var q = _pair.ExportParameters(includePrivateParameters: false).Q;
         byte[] point = [.. q.X!, .. q.Y!];
         Encoded = (byte[])[.. point, .. keys.Sign(Signed(domain, keys.Own, point)).Span];
@@ -33,7 +34,8 @@ internal sealed class SignedLinkKey : IDisposable
         var card = query.Card;
         if (card.Length <= PublicKey.Bytes)
             return null;
-        var (point, owner) = (card[..PublicKey.Bytes], new Signer(query.Id, query.Directory));
+        var point = card[..PublicKey.Bytes];
+        var owner = new Signer(query.Id, query.Directory);
         var claim = new SignatureClaim(owner, Signed(_domain, owner, point.Span), card[PublicKey.Bytes..]);
         if (!(query.Key.IsNone ? _keys.Verify(claim) : _keys.Verify(claim, query.Key)))
             return null;

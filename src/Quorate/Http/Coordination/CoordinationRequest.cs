@@ -11,12 +11,12 @@ namespace Quorate.Http.Coordination;
 /// <summary>The parameters, reads and paging fields that the routes of <see cref="CoordinationApi"/> share, for one request.</summary>
 internal sealed class CoordinationRequest(HttpContext context, ConnectedClient client)
 {
-    private const int DefaultLimit = 50,
-        MinRefreshSeconds = 2;
+    private const int DefaultLimit = 50;
+    private const int MinRefreshSeconds = 2;
 
-    /// <summary>The work that a caller causes per second if it repeats a request as advised.</summary>
-    private const int ReadsPerSecond = 16,
-        ExaminedPerSecond = 1_000;
+    // The work that a caller causes per second if it repeats a request as advised.
+    private const int ReadsPerSecond = 16;
+    private const int ExaminedPerSecond = 1_000;
 
     private readonly ConcurrentDictionary<string, SessionRecord> _sessions = [];
 
@@ -98,8 +98,8 @@ internal sealed class CoordinationRequest(HttpContext context, ConnectedClient c
 
     private static CoordinationQuery ParseQuery(HttpContext context)
     {
-        string text = context.Request.Query["limit"].ToString(),
-            search = context.Request.Query["search"].ToString();
+        string text = context.Request.Query["limit"].ToString();
+        string search = context.Request.Query["search"].ToString();
         int limit =
             text.Length == 0 ? DefaultLimit
             : int.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out int n) ? n

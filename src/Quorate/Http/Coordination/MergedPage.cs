@@ -16,8 +16,8 @@ internal sealed class MergedPage<T>(int limit, Func<PartitionSessions, byte[], i
     /// <summary>The number of reads that may follow the first read of each partition.</summary>
     public const int MaxRefills = 64;
 
-    private const int MinShare = 8,
-        TimeoutMillis = 3_000;
+    private const int MinShare = 8;
+    private const int TimeoutMillis = 3_000;
 
     private readonly Comparer<byte[]> _order = Comparer<byte[]>.Create(static (a, b) => a.AsSpan().SequenceCompareTo(b));
     private readonly List<(byte[] Position, T Item)> _found = [];

@@ -19,7 +19,8 @@ internal sealed class DataApi
 
     public DataApi(QuorateMember served)
     {
-        var (member, memory) = (new MemberClient(served), served.Memory);
+        var member = new MemberClient(served);
+        var memory = served.Memory;
         var uploads = new Uploads(memory.HttpBodies);
         var answers = new DataRequestRunner(MaxConcurrentRequests);
         var maps = new MapApi(member, answers, new MapWatch(member, new DataRequestRunner(memory.HttpStreams)));

@@ -27,7 +27,8 @@ internal readonly record struct DataPath(string Name, string? Key)
 
     private static DataPath OfQuery(IQueryCollection query)
     {
-        var (name, key) = (query["name"], query["key"]);
+        var name = query["name"];
+        var key = query["key"];
         if (name.Count > 1 || key.Count > 1)
             throw new FormatException("the parameters 'name' and 'key' may each appear only once");
         if (name.ToString().Length == 0)

@@ -49,7 +49,10 @@ internal static class GossipEntries
         {
             var sibling = Sibling.Read(ref r);
             if (count == 0 || sibling.Stamp > stamp)
-                (stamp, newest) = (sibling.Stamp, (r.Position - sibling.Value.Length)..r.Position);
+            {
+                stamp = sibling.Stamp;
+                newest = (r.Position - sibling.Value.Length)..r.Position;
+            }
         }
         var value = siblings.AsSpan(newest);
         json.WriteNumber("siblings", count);

@@ -19,8 +19,8 @@ internal static class JsonPage
         Func<T, bool>? matches = null
     )
     {
-        int left = MapApi.LimitOf(context.Request.Query["limit"].ToString()),
-            examined = 0;
+        int left = MapApi.LimitOf(context.Request.Query["limit"].ToString());
+        int examined = 0;
         using var bytes = new MemoryStream();
         using var json = new Utf8JsonWriter(bytes, JsonText.WriterOptions);
         string? next = null;

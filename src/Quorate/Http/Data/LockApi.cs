@@ -10,8 +10,8 @@ namespace Quorate.Http.Data;
 /// </summary>
 internal sealed class LockApi(MemberClient member, DataRequestRunner answers, DataRequestRunner waits)
 {
-    private static readonly TimeSpan s_defaultLease = TimeSpan.FromSeconds(30),
-        s_maxWait = TimeSpan.FromMinutes(1);
+    private static readonly TimeSpan s_defaultLease = TimeSpan.FromSeconds(30);
+    private static readonly TimeSpan s_maxWait = TimeSpan.FromMinutes(1);
 
     /// <summary>Dispatches a request. Acquisitions may wait, so they have a separate concurrency limit.</summary>
     public Task HandleAsync(HttpContext context) =>
@@ -44,8 +44,8 @@ internal sealed class LockApi(MemberClient member, DataRequestRunner answers, Da
 
     private async Task HandleImmediateAsync(HttpContext context)
     {
-        string name = NameOf(context),
-            method = context.Request.Method;
+        string name = NameOf(context);
+        string method = context.Request.Method;
         var group = member.GroupOf(context);
         if (HttpMethods.IsGet(method) || HttpMethods.IsHead(method))
         {

@@ -10,12 +10,12 @@ namespace Quorate.Http.Data;
 /// </summary>
 internal sealed class MapApi(MemberClient member, DataRequestRunner answers, MapWatch watch)
 {
-    public const int MaxBodyBytes = 1024 * 1024,
-        PageBytes = 1024 * 1024;
-    private const int DefaultPageSize = 100,
-        MaxEntries = 1000;
-    private const string Bytes = "application/octet-stream",
-        Json = "application/json";
+    public const int MaxBodyBytes = 1024 * 1024;
+    public const int PageBytes = 1024 * 1024;
+    private const int DefaultPageSize = 100;
+    private const int MaxEntries = 1000;
+    private const string Bytes = "application/octet-stream";
+    private const string Json = "application/json";
 
     public Task HandleAsync(HttpContext context)
     {
@@ -133,8 +133,8 @@ internal sealed class MapApi(MemberClient member, DataRequestRunner answers, Map
         using var bytes = new MemoryStream();
         using var json = new Utf8JsonWriter(bytes, JsonText.WriterOptions);
         string? next = null;
-        int count = 0,
-            unreadable = 0;
+        int count = 0;
+        int unreadable = 0;
         json.WriteStartObject();
         json.WriteStartArray("entries");
         await foreach (var read in part.ReadDecodedAsync(CancellationToken.None).ConfigureAwait(false))
@@ -142,11 +142,11 @@ internal sealed class MapApi(MemberClient member, DataRequestRunner answers, Map
             unreadable += read.Error is null ? 0 : 1;
             if (!read.TryGet(out var entry))
                 continue;
-            bool isFull = count++ == max || bytes.Length + json.BytesPending > PageBytes;
-            if (isFull)
+            if (count++ == max || bytes.Length + json.BytesPending > PageBytes)
+            {
                 next = entry.Key;
-            if (isFull)
                 break;
+            }
             json.WriteStartObject();
             EntryJson.Write(json, entry);
             json.WriteEndObject();

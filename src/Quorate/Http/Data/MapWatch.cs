@@ -106,10 +106,13 @@ internal sealed class MapWatch(MemberClient member, DataRequestRunner answers)
 
     private static byte[] DataOf(TextMap map, in RowEvent changed, string version)
     {
-        string? key = null,
-            field = "key";
+        string? key = null;
+        string? field = "key";
         if (changed.Kind is RowEventKind.Present or RowEventKind.Removed && !map.Rows.ReadKey(map.Keys, changed.Key).TryGet(out key))
-            (field, key) = ("keyBytes", Convert.ToHexString(changed.Key));
+        {
+            field = "keyBytes";
+            key = Convert.ToHexString(changed.Key);
+        }
         byte[]? value = changed.Kind == RowEventKind.Present ? changed.Value.ToArray() : null;
         return EntryJson.Line(json =>
         {

@@ -82,7 +82,10 @@ internal sealed class MemberClient(QuorateMember member) : IAsyncDisposable
             Tls = hasPlainPort ? null : MemberRunner.Of(member).Tls!.AsClient(),
         };
         if (password is not null)
-            (options.User, options.Password) = (user, password);
+        {
+            options.User = user;
+            options.Password = password;
+        }
         _disposal ??= member.Ended.ContinueWith(
             _ => DisposeAsync().AsTask(),
             CancellationToken.None,

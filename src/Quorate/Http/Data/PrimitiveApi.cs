@@ -9,8 +9,8 @@ internal sealed class PrimitiveApi(MemberClient member)
     public Task ListAsync(HttpContext context)
     {
         var query = context.Request.Query;
-        string prefix = query["prefix"].ToString(),
-            part = query["contains"].ToString();
+        string prefix = query["prefix"].ToString();
+        string part = query["contains"].ToString();
         var pages = PagesOf(context, 1 + (part.Length > 0 ? JsonPage.MaxExamined : MapApi.LimitOf(query["limit"].ToString())));
         var primitives = pages.ReadFromAsync(JsonPage.BytesFrom(context), prefix, KindOf(context), CancellationToken.None);
         return JsonPage.SendAsync(

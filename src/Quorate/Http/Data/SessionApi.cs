@@ -8,8 +8,8 @@ namespace Quorate.Http.Data;
 /// <summary>The HTTP routes that list and end sessions, and break locks (docs/clients.md).</summary>
 internal sealed class SessionApi(MemberClient member, DataRequestRunner runner)
 {
-    private const int DefaultLimit = 100,
-        MaxLimit = 1_000;
+    private const int DefaultLimit = 100;
+    private const int MaxLimit = 1_000;
 
     public HttpRoute[] Routes =>
         [
@@ -75,7 +75,9 @@ internal sealed class SessionApi(MemberClient member, DataRequestRunner runner)
         var path = DataPath.Of(context);
         var kind = SessionJson.ParseKind(path.Name);
         string name = path.Key ?? throw new FormatException("the name of the lock is missing");
-        var (token, group, session) = (NumberOf(context, "token", long.MaxValue), TextOf(context, "group"), TextOf(context, "session"));
+        var token = NumberOf(context, "token", long.MaxValue);
+        var group = TextOf(context, "group");
+        var session = TextOf(context, "session");
         if (HttpMethods.IsPost(context.Request.Method))
         {
             long required = token ?? throw new FormatException("token: the holder's token is required; GET this path to see it");

@@ -7,9 +7,9 @@ namespace Quorate.Http.Data;
 internal sealed class UserClients<TClient>(Func<User, TClient> connect, TimeProvider time) : IAsyncDisposable
     where TClient : IAsyncDisposable
 {
-    /// <summary>Each client has a thread, and its connections count against maxClientCnxns for the member's address.</summary>
-    public const int MaxClients = 16,
-        IdleMinutes = 2;
+    // Each client has a thread, and its connections count against maxClientCnxns for the member's address.
+    public const int MaxClients = 16;
+    public const int IdleMinutes = 2;
 
     private readonly Lock _lock = new();
     private readonly List<Entry> _entries = [];
@@ -25,7 +25,10 @@ internal sealed class UserClients<TClient>(Func<User, TClient> connect, TimeProv
             return new Lease(entry.Client, () =>
             {
                 lock (_lock)
-                    (entry.Requests, entry.LastUse) = (entry.Requests - 1, time.GetUtcNow());
+                {
+                    entry.Requests = entry.Requests - 1;
+                    entry.LastUse = time.GetUtcNow();
+                }
             });
         }
     }

@@ -6,8 +6,8 @@ namespace Quorate.Http.Overview;
 /// <summary>Explains what to do about each problem that <see cref="ClusterSummary"/> reports (docs/troubleshooting.md).</summary>
 internal static class ClusterAdvice
 {
-    private const string Problems = "troubleshooting.md#cluster-problems",
-        LostMachines = "operations.md#lost-machines";
+    private const string Problems = "troubleshooting.md#cluster-problems";
+    private const string LostMachines = "operations.md#lost-machines";
 
     /// <summary>Lists the advice, errors first.</summary>
     public static IReadOnlyList<Advice> Of(StatusSnapshot snapshot)

@@ -34,14 +34,16 @@ internal sealed class LoadSampler
         if (micros < MinMicros)
             return null;
         double rate = Math.Round(Math.Max(0, requests - _requests) * 1e6 / micros, 1); // ZooKeeper's srst resets the counter
-        (_at, _requests) = (now.Micros, requests);
+        _at = now.Micros;
+        _requests = requests;
         Span<long> added = stackalloc long[_buckets.Length];
         for (int i = 0; i < added.Length; i++)
         {
             long total = 0;
             foreach (var operation in s_requests)
                 total += latencies.Of(operation).Counts[i];
-            (added[i], _buckets[i]) = (total - _buckets[i], total);
+            added[i] = total - _buckets[i];
+            _buckets[i] = total;
         }
         double? others = status.Members.All(static m => m.RequestsPerSecond is null)
             ? null

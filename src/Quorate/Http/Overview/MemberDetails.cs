@@ -9,8 +9,8 @@ namespace Quorate.Http.Overview;
 /// <param name="Newest">The start of its newest backup, or null if none is known.</param>
 internal sealed record BackupReport(string State, long? Newest = null, long? IntervalMs = null)
 {
-    public const string Ok = "ok",
-        Failed = "failed";
+    public const string Ok = "ok";
+    public const string Failed = "failed";
 
     /// <summary>The end of the year 9999, which bounds what a faulty peer can report.</summary>
     private const long MaxMillis = 253_402_300_799_999;
@@ -35,9 +35,9 @@ internal sealed record BackupReport(string State, long? Newest = null, long? Int
 /// <summary>What the console shows about a member besides its <see cref="MemberView"/>. Unknown values are null.</summary>
 internal sealed record MemberDetails(int Id)
 {
-    public const string NormalMemory = "normal",
-        HighMemory = "high",
-        FullMemory = "full";
+    public const string NormalMemory = "normal";
+    public const string HighMemory = "high";
+    public const string FullMemory = "full";
 
     public string? Version { get; init; }
 

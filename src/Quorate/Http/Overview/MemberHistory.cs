@@ -11,8 +11,8 @@ namespace Quorate.Http.Overview;
 /// </summary>
 internal sealed class MemberHistory
 {
-    public const int MaxSamples = 900,
-        MaxEvents = 200;
+    public const int MaxSamples = 900;
+    public const int MaxEvents = 200;
 
     private readonly LoadSampler _sampler = new();
     private volatile StatusSnapshot? _latest;

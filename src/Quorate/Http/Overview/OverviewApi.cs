@@ -51,7 +51,8 @@ internal sealed class OverviewApi(IServed member)
             var (firstSample, firstEvent) = ParseCursor(context.Request.Query["after"].ToString());
             if (Recent is not { } snapshot)
                 return Reply.ErrorAsync(context, 503, "the member is starting, stalled or stopped");
-            var (samples, events) = (_history.Samples.Read(firstSample), _history.Events.Read(firstEvent));
+            var samples = _history.Samples.Read(firstSample);
+            var events = _history.Events.Read(firstEvent);
             int? spare = snapshot.SpareVoters;
             var page = new OverviewPage(
                 BootClock.Now().WallMillis,

@@ -9,8 +9,8 @@ internal static class ResourceAdvice
     /// <summary>A member may wait two minutes after its start before it takes a backup that is due.</summary>
     internal const long BackupGraceMillis = 120_000;
 
-    private const string DiskSpace = "operations.md#disk-space",
-        Backups = "backup.md#scheduled-backups";
+    private const string DiskSpace = "operations.md#disk-space";
+    private const string Backups = "backup.md#scheduled-backups";
 
     private static readonly AdviceStep s_freeSpace = new(
         "Free space on that disk, or enlarge it. Never delete files in the data directory. No restart is needed.",

@@ -33,10 +33,13 @@ internal sealed class LoginApi(HttpAccess access, QuorateOptions options, Func<U
     private Task DescribeAsync(HttpContext context)
     {
         var caller = SiteRules.IsFromAnotherSite(context.Request) ? HttpCaller.None : HttpCaller.Of(context);
-        string? noPasswords = RefusePasswords(context),
-            notice = options.Users.Length > 0 ? noPasswords : null;
+        string? noPasswords = RefusePasswords(context);
+        string? notice = options.Users.Length > 0 ? noPasswords : null;
         if (caller.Kind == CallerKind.Open && !access.Sites.IsOwnSite(context.Request))
-            (caller, notice) = (HttpCaller.None, "this member requires a sign-in under this host name, but not under its IP address");
+        {
+            caller = HttpCaller.None;
+            notice = "this member requires a sign-in under this host name, but not under its IP address";
+        }
         bool hasKey = caller.Kind != CallerKind.None || access.Key.TryOpen() is not null; // this creates the key that the form asks for
         if (!hasKey)
             notice ??= "the operator's key cannot be stored in the member's data directory";

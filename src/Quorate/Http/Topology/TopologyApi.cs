@@ -32,7 +32,8 @@ internal sealed class TopologyApi(QuorateMember host)
     private async Task GroupsAsync(HttpContext context)
     {
         var query = context.Request.Query;
-        var (from, limit) = (query["from"].ToString(), MapApi.LimitOf(query["limit"].ToString()));
+        var from = query["from"].ToString();
+        var limit = MapApi.LimitOf(query["limit"].ToString());
         var list = await host.QueryAsync(member => List(member, from, limit), context.RequestAborted).ConfigureAwait(false);
         await SendAsync(context, list, TopologyJson.Default.GroupList).ConfigureAwait(false);
     }
@@ -40,7 +41,8 @@ internal sealed class TopologyApi(QuorateMember host)
     private async Task PartitionsAsync(HttpContext context)
     {
         var query = context.Request.Query;
-        var (from, limit) = (JsonPage.NumberFrom(context), MapApi.LimitOf(query["limit"].ToString()));
+        var from = JsonPage.NumberFrom(context);
+        var limit = MapApi.LimitOf(query["limit"].ToString());
         string name = query["group"].ToString() is { Length: > 0 } named ? named : GroupRow.DefaultName;
         bool onlyProblems = query["problems"].ToString() switch
         {

@@ -5,17 +5,17 @@ namespace Quorate.Http.Topology;
 /// <summary>What a replica is doing, as far as this member knows. docs/console.md describes the values.</summary>
 internal static class ReplicaRole
 {
-    public const string Leader = "leader",
-        Follower = "follower",
-        Peer = "peer",
-        Learner = "learner",
-        Unknown = "unknown";
-    public const string Behind = "behind",
-        Waiting = "waiting",
-        NoVote = "no-vote";
-    public const string Closed = "closed",
-        Silent = "silent",
-        Missing = "missing";
+    public const string Leader = "leader";
+    public const string Follower = "follower";
+    public const string Peer = "peer";
+    public const string Learner = "learner";
+    public const string Unknown = "unknown";
+    public const string Behind = "behind";
+    public const string Waiting = "waiting";
+    public const string NoVote = "no-vote";
+    public const string Closed = "closed";
+    public const string Silent = "silent";
+    public const string Missing = "missing";
 
     public static bool IsProblem(string role) => role is Behind or Waiting or NoVote or Closed or Silent or Missing;
 }
@@ -23,12 +23,12 @@ internal static class ReplicaRole
 /// <summary>The states of a partition, from the worst to the best.</summary>
 internal static class PartitionState
 {
-    public const string Unavailable = "unavailable",
-        UnderReplicated = "under-replicated",
-        Lagging = "lagging",
-        Moving = "moving";
-    public const string Unknown = "unknown",
-        Healthy = "healthy";
+    public const string Unavailable = "unavailable";
+    public const string UnderReplicated = "under-replicated";
+    public const string Lagging = "lagging";
+    public const string Moving = "moving";
+    public const string Unknown = "unknown";
+    public const string Healthy = "healthy";
 }
 
 /// <summary>One member's replica of a partition.</summary>
@@ -37,8 +37,8 @@ internal static class PartitionState
 /// <param name="Move"><see cref="Joining"/>, <see cref="Leaving"/> or null.</param>
 internal sealed record ReplicaCell(int Member, string Role, long? Lag = null, string? Move = null)
 {
-    public const string Joining = "joining",
-        Leaving = "leaving";
+    public const string Joining = "joining";
+    public const string Leaving = "leaving";
 
     /// <summary>Gets whether the replica lags. A replica that moves is expected to.</summary>
     internal bool Lags => Lag > 0 && Move is null;

@@ -16,8 +16,8 @@ internal sealed record ChildPage(List<(byte[] Name, TreeStat? Stat, long Owner)>
         var visible = new Dictionary<int, bool>();
         foreach (byte[] name in window.Names.Take(limit))
         {
-            int child = tree.Find(window.Query.PathOf(name)),
-                access = tree.Access(child);
+            int child = tree.Find(window.Query.PathOf(name));
+            int access = tree.Access(child);
             if (!visible.TryGetValue(access, out bool isVisible))
                 visible[access] = isVisible = tree.Allows(access, TreePerms.Read | TreePerms.Admin, identities);
             page.Children.Add((name, isVisible ? tree.Stat(child) : null, tree.OwnerOf(child)));

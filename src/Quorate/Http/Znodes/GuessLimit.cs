@@ -10,9 +10,9 @@ namespace Quorate.Http.Znodes;
 /// </summary>
 internal sealed class GuessLimit
 {
-    public const int MaxPerCaller = 20,
-        MaxCallers = 256,
-        PeriodMillis = 60_000;
+    public const int MaxPerCaller = 20;
+    public const int MaxCallers = 256;
+    public const int PeriodMillis = 60_000;
 
     private readonly Lock _gate = new();
     private readonly Dictionary<string, HashSet<string>> _seen = [];

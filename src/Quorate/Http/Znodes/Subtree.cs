@@ -8,8 +8,8 @@ namespace Quorate.Http.Znodes;
 /// <param name="Zxid">The zxid of the last create, delete or change of data in the subtree.</param>
 internal sealed record Subtree(IReadOnlyCollection<(byte[] Path, int Version)> ChildrenFirst, long Zxid)
 {
-    public const int MaxNodes = 10_000,
-        MaxPathBytes = 900_000;
+    public const int MaxNodes = 10_000;
+    public const int MaxPathBytes = 900_000;
 
     public static int FindDeletable(DataTree tree, ZnodePath path, byte[] identities)
     {
@@ -31,13 +31,14 @@ internal sealed record Subtree(IReadOnlyCollection<(byte[] Path, int Version)> C
             if (granted.Add((access, permission)) && !tree.Allows(access, permission, identities))
                 throw ZnodeErrors.Denied(Encoding.UTF8.GetString(current.Written), permission);
         }
-        long zxid = 0,
-            bytes = 0;
+        long zxid = 0;
+        long bytes = 0;
         for (int node = top; node != 0; node = tree.NextInSubtree(node, top))
         {
             current.Clear();
             tree.WritePath(node, current);
-            if (nodes.Count == MaxNodes || (bytes += current.Length) > MaxPathBytes)
+            bytes += current.Length;
+            if (nodes.Count == MaxNodes || bytes > MaxPathBytes)
                 throw new BadHttpRequestException(
                     $"the subtree {path} has more than {MaxNodes} znodes or {MaxPathBytes} bytes of paths; "
                         + "delete it in parts, or use deleteall in zkCli.sh",

@@ -11,8 +11,8 @@ namespace Quorate.Http.Znodes;
 /// <summary>Runs the steps of a znode request on the event loop. A step refuses the request with a <see cref="ZnodeErrors"/>.</summary>
 internal sealed class TreeQueries(QuorateMember member)
 {
-    private const int QuickAttempts = 200,
-        SlowPauseMillis = 10;
+    private const int QuickAttempts = 200;
+    private const int SlowPauseMillis = 10;
     private static readonly TimeSpan s_timeout = TimeSpan.FromSeconds(5);
 
     /// <summary>Repeats a step until it returns a value, in those turns in which a ZooKeeper client would be answered.</summary>

@@ -20,15 +20,16 @@ internal sealed record ZnodeCaller(string Name, string From, byte[] Identities, 
 internal sealed class ZnodeAccess(QuorateMember member)
 {
     public const string Header = "Quorate-ZooKeeper-Auth";
-    public const int MaxCredentials = 4,
-        MaxCredentialBytes = 1024;
+    public const int MaxCredentials = 4;
+    public const int MaxCredentialBytes = 1024;
 
     private readonly GuessLimit _guesses = new();
 
     public ZnodeCaller Admit(HttpContext context, bool writes)
     {
         context.Response.Headers.CacheControl = "no-store"; // a shared cache does not know that the header is a credential
-        var (http, connection) = (HttpCaller.Of(context), context.Connection);
+        var http = HttpCaller.Of(context);
+        var connection = context.Connection;
         bool mayWrite = http.User.Rights.Allows(Right.Write, []);
         if (!http.User.Rights.Allows(Right.Read, []))
             throw Refusal($"the user {http.Name} may not read znodes, which needs --read '*'");

@@ -16,17 +16,18 @@ internal sealed class ZnodeApi
 
     private const int MaxConcurrentWrites = 16;
 
-    private readonly DataRequestRunner _reads = new(ChildWindows.MaxWindows),
-        _writes = new(MaxConcurrentWrites);
+    private readonly DataRequestRunner _reads = new(ChildWindows.MaxWindows);
+    private readonly DataRequestRunner _writes = new(MaxConcurrentWrites);
     private readonly ZnodeAccess _access;
     private readonly TreeQueries _queries;
     private readonly ZnodeWriter _writer;
-    private readonly int _maxRequestBytes,
-        _maxBodyBytes;
+    private readonly int _maxRequestBytes;
+    private readonly int _maxBodyBytes;
 
     public ZnodeApi(QuorateMember member, Uploads uploads)
     {
-        (_access, _queries) = (new ZnodeAccess(member), new TreeQueries(member));
+        _access = new ZnodeAccess(member);
+        _queries = new TreeQueries(member);
         _writer = new ZnodeWriter(member, _queries);
         _maxRequestBytes = member.Options.JuteMaxBuffer;
         _maxBodyBytes = _maxRequestBytes / 2 * 3; // Base64 adds a third
@@ -97,8 +98,8 @@ internal sealed class ZnodeApi
         );
         if (query.Contains.Length > MaxSearchBytes)
             throw new FormatException($"the search text exceeds {MaxSearchBytes} bytes");
-        int limit = MapApi.LimitOf(Parameter(context, "limit")),
-            wanted = limit;
+        int limit = MapApi.LimitOf(Parameter(context, "limit"));
+        int wanted = limit;
         var page = await _queries
             .WhileServingAsync(
                 (frontend, sessions) =>
@@ -149,7 +150,8 @@ internal sealed class ZnodeApi
     {
         if (HttpMethods.IsPost(context.Request.Method))
             return ZnodeChange.Create(Parameter(context, "path"), Parameter(context, "mode"), body.Data ?? [], body.Acl, identities);
-        var (path, mzxid) = (PathOf(context), Condition(context, "mzxid"));
+        var path = PathOf(context);
+        var mzxid = Condition(context, "mzxid");
         return HttpMethods.IsDelete(context.Request.Method)
                 ? ZnodeChange.Delete(path, mzxid, identities).IfUnchanged(mzxid: null, OptionalCondition(context, "aversion"), identities)
             : body is { Data: { } data, Acl: null } ? ZnodeChange.SetData(path, data, mzxid, identities)

@@ -13,9 +13,9 @@ internal sealed record ZnodeChange(TreeOp Operation, ZnodePath Path, Action<Data
     /// <summary>The bytes that a ZooKeeper frame has beyond a tree request: an xid, and three more for the operation.</summary>
     public const int FrameBytes = 7;
 
-    private const int AnyVersion = -1,
-        SequentialFlag = 2,
-        ContainerFlag = 4;
+    private const int AnyVersion = -1;
+    private const int SequentialFlag = 2;
+    private const int ContainerFlag = 4;
 
     public static ZnodeChange Create(string name, string mode, byte[] data, ZnodeAcl[]? acl, byte[] identities)
     {

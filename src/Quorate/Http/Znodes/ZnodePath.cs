@@ -6,7 +6,11 @@ namespace Quorate.Http.Znodes;
 /// <summary>A valid path of a znode, or the prefix of a sequential znode's path.</summary>
 internal sealed class ZnodePath
 {
-    private ZnodePath(string text) => (Text, Bytes) = (text, Encoding.UTF8.GetBytes(text));
+    private ZnodePath(string text)
+    {
+        Text = text;
+        Bytes = Encoding.UTF8.GetBytes(text);
+    }
 
     public string Text { get; }
 

@@ -13,8 +13,8 @@ internal sealed record ZnodeView(TreeStat Stat, long Owner, ZnodeAcl[] Acl, int 
     /// <param name="known">The mzxid whose data the caller already has.</param>
     public static ZnodeView Read(DataTree tree, ZnodePath path, long? known, byte[] identities)
     {
-        int node = path.Find(tree, TreePerms.Read | TreePerms.Admin, identities),
-            perms = 0;
+        int node = path.Find(tree, TreePerms.Read | TreePerms.Admin, identities);
+        int perms = 0;
         for (int bit = TreePerms.Read; bit <= TreePerms.Admin; bit *= 2)
             if (tree.Allows(tree.Access(node), bit, identities))
                 perms |= bit;

@@ -26,8 +26,8 @@ internal sealed class ExportDirectory(string dataDir)
     /// <summary>Writes the snapshot, the epoch files and, unless it exists, <c>myid</c>.</summary>
     public void Write(ExportPosition position, long? serverId, Action<Stream> writeSnapshot)
     {
-        string partial = $"{Folder}.{Guid.NewGuid():N}{AtomicFile.TemporarySuffix}",
-            myId = Path.Combine(dataDir, "myid");
+        string partial = $"{Folder}.{Guid.NewGuid():N}{AtomicFile.TemporarySuffix}";
+        string myId = Path.Combine(dataDir, "myid");
         try
         {
             CreatePrivate(partial);

@@ -16,8 +16,8 @@ internal static class SampleDirectory
     public static void Write(string dataDir, int nodes, int dataBytes = 100)
     {
         int parents = (nodes + NodesPerParent - 1) / NodesPerParent;
-        long zxid = 1L << 32,
-            last = zxid + 1 + parents + nodes;
+        long zxid = 1L << 32;
+        long last = zxid + 1 + parents + nodes;
         string folder = Directory.CreateDirectory(Path.Combine(dataDir, "version-2")).FullName;
         using var file = new FileStream(Path.Combine(folder, SnapshotWriter.FileName(last)), FileMode.CreateNew);
         var writer = new SnapshotWriter(file, new Dictionary<long, int>(), []);
@@ -28,7 +28,8 @@ internal static class SampleDirectory
         }
         writer.WriteBuiltInNodes(rootCversion: 1);
         Add("/bench", [], parents);
-        var (random, value) = (new Random(1), new byte[dataBytes]);
+        var random = new Random(1);
+        var value = new byte[dataBytes];
         for (int node = 0; node < nodes; node++)
         {
             if (node % NodesPerParent == 0)

@@ -10,9 +10,9 @@ internal sealed class SnapshotWriter
     /// <summary>Stands for the ACL that grants all permissions to <c>world:anyone</c>, which needs no entry in the table.</summary>
     public const int OpenAcl = -1;
 
-    private const int Magic = 0x5a4b534e,
-        FormatVersion = 2,
-        FlushBytes = 256 * 1024;
+    private const int Magic = 0x5a4b534e;
+    private const int FormatVersion = 2;
+    private const int FlushBytes = 256 * 1024;
     private const long DatabaseId = -1;
 
     private readonly Stream _output;

@@ -18,7 +18,8 @@ internal sealed class TreeExport
 
     public TreeExport(DataTree tree, ExportedSessions sessions)
     {
-        (_tree, Sessions) = (tree, sessions);
+        _tree = tree;
+        Sessions = sessions;
         // ZooKeeper closes a session with one transaction that lists all of its nodes.
         var closingBytes = new Dictionary<long, long>();
         long largest = 0;
@@ -26,7 +27,8 @@ internal sealed class TreeExport
         {
             if (_aclIndexes.TryAdd(tree.Access(node), _acls.Count))
                 _acls.Add(Decode(tree.Acl(tree.Access(node))));
-            var (owner, pathBytes) = (tree.OwnerOf(node), PathOf(node).Length);
+            var owner = tree.OwnerOf(node);
+            var pathBytes = PathOf(node).Length;
             largest = Math.Max(largest, pathBytes + tree.Data(node).Length);
             if (NodeOwner.IsTtl(owner))
                 TtlNodes++;

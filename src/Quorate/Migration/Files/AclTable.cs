@@ -9,9 +9,9 @@ internal readonly record struct ZooKeeperAcl(int Permissions, string Scheme, str
 /// <summary>Numbers the distinct access control lists of a tree.</summary>
 internal sealed class AclTable
 {
-    public const int Missing = -1,
-        Open = 0,
-        ReadOnly = 1;
+    public const int Missing = -1;
+    public const int Open = 0;
+    public const int ReadOnly = 1;
 
     private readonly List<ZooKeeperAcl[]> _lists = [];
 

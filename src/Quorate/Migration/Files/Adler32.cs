@@ -15,8 +15,8 @@ internal static class Adler32
     [MethodImpl(MethodImplOptions.AggressiveOptimization)]
     public static uint Update(uint adler, ReadOnlySpan<byte> bytes)
     {
-        uint low = adler & 0xffff,
-            high = adler >> 16;
+        uint low = adler & 0xffff;
+        uint high = adler >> 16;
         while (!bytes.IsEmpty)
         {
             var block = bytes[..Math.Min(bytes.Length, BlockBytes)];

@@ -11,9 +11,9 @@ internal sealed class FileInput(Stream stream, long maxLength, Action reading)
     private const int ReadBytes = 1 << 20;
 
     private byte[] _buffer = new byte[4096];
-    private int _start,
-        _end,
-        _summed;
+    private int _start;
+    private int _end;
+    private int _summed;
     private uint _checksum = Adler32.Initial;
 
     public long Offset { get; private set; }

@@ -10,17 +10,17 @@ internal struct ImageRow : IHashed
     public PersistedStat Stat;
     public ulong NameHash;
     public NodeDigest Digest;
-    public uint Name,
-        Data;
-    public int NameLength,
-        DataLength,
-        PathLength,
-        Acl;
-    public int Parent,
-        FirstChild,
-        Next,
-        Previous,
-        Children;
+    public uint Name;
+    public uint Data;
+    public int NameLength;
+    public int DataLength;
+    public int PathLength;
+    public int Acl;
+    public int Parent;
+    public int FirstChild;
+    public int Next;
+    public int Previous;
+    public int Children;
 
     /// <summary>The node's position in the finished <see cref="ZooKeeperImage"/>.</summary>
     public int Index;
@@ -94,8 +94,11 @@ internal sealed class ImageTree
             return 0;
         int node = Root;
         foreach (var name in names.Split((byte)'/'))
-            if ((node = Child(node, names[name])) == 0)
+        {
+            node = Child(node, names[name]);
+            if (node == 0)
                 break;
+        }
         return node;
     }
 
@@ -124,8 +127,12 @@ internal sealed class ImageTree
         var name = TreePaths.Name(path);
         int node = _free.Count > 0 ? _free.Pop() : _rows.Extend();
         ref var row = ref _rows[node];
-        (row.Parent, row.Acl, row.PathLength) = (parent, acl, path.Length);
-        (row.Name, row.NameLength, row.NameHash) = (_bytes.Store(name), name.Length, Hash64.Of(name, (ulong)parent));
+        row.Parent = parent;
+        row.Acl = acl;
+        row.PathLength = path.Length;
+        row.Name = _bytes.Store(name);
+        row.NameLength = name.Length;
+        row.NameHash = Hash64.Of(name, (ulong)parent);
         SetData(node, path, data, dataIsNull, stat);
         Count++;
         if (parent == 0)
@@ -147,7 +154,10 @@ internal sealed class ImageTree
         ref var row = ref _rows[node];
         Digest.Remove(row);
         row.Data = _bytes.Replace(row.Data, row.DataLength, data);
-        (row.DataLength, row.DataIsNull, row.Stat, row.Digest) = (data.Length, dataIsNull, stat, NodeDigest.Of(path, data));
+        row.DataLength = data.Length;
+        row.DataIsNull = dataIsNull;
+        row.Stat = stat;
+        row.Digest = NodeDigest.Of(path, data);
         Digest.Add(row);
     }
 

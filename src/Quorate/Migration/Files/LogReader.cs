@@ -5,8 +5,8 @@ namespace Quorate.Migration.Files;
 /// <summary>The start of every logged transaction.</summary>
 internal readonly record struct TransactionHeader(long Session, long Zxid, long Time, int Type)
 {
-    public const int Size = 32,
-        ZxidOffset = 12;
+    public const int Size = 32;
+    public const int ZxidOffset = 12;
 
     public static TransactionHeader Read(ReadOnlySpan<byte> record) =>
         new(
@@ -20,8 +20,8 @@ internal readonly record struct TransactionHeader(long Session, long Zxid, long 
 /// <summary>Reads the records of a transaction log, and distinguishes a torn record from damage (zookeeper-files.md §3).</summary>
 internal static class LogReader
 {
-    private const int FileHeaderBytes = 16,
-        RecordHeaderBytes = 12;
+    private const int FileHeaderBytes = 16;
+    private const int RecordHeaderBytes = 12;
     private const byte Terminator = (byte)'B';
 
     /// <summary>Passes each record and its offset to <paramref name="visit"/>. Returns the offset of a torn last record, if any.</summary>

@@ -66,7 +66,8 @@ internal sealed class LogReplay(ImageTree tree, SnapshotExtent? snapshot, List<s
 
         var body = new RecordReader(record[TransactionHeader.Size..]);
         _applier.Apply(header, ref body);
-        (LastZxid, LastTime) = (header.Zxid, Math.Max(LastTime, header.Time));
+        LastZxid = header.Zxid;
+        LastTime = Math.Max(LastTime, header.Time);
         CompareSnapshotDigest();
         if (body.Rest.Length >= TransactionApplier.DigestBytes)
             Compare(new RecordedDigest(file, offset, LastZxid, body.ReadInt(), body.ReadLong()));

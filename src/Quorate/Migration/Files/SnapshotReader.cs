@@ -11,8 +11,8 @@ internal sealed record SnapshotExtent(ZooKeeperFile File, long FuzzyEnd, Recorde
 /// <summary>Loads a snapshot into an empty tree (zookeeper-files.md §2).</summary>
 internal sealed class SnapshotReader(FileInput input, ImageTree tree)
 {
-    private const int SealBytes = 13,
-        DigestBytes = 20;
+    private const int SealBytes = 13;
+    private const int DigestBytes = 20;
     private const long OpenAclReference = -1;
 
     private readonly Dictionary<long, int> _acls = new() { [OpenAclReference] = AclTable.Open };

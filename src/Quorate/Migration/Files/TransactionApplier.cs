@@ -8,20 +8,20 @@ internal sealed class TransactionApplier(ImageTree tree)
     /// <summary>The size of the version and the digest that follow a transaction since ZooKeeper 3.6.</summary>
     public const int DigestBytes = 12;
 
-    private const int Create = 1,
-        Delete = 2,
-        SetData = 5,
-        SetAcl = 7,
-        Check = 13,
-        Multi = 14,
-        Create2 = 15,
-        Reconfig = 16;
-    private const int CreateContainer = 19,
-        DeleteContainer = 20,
-        CreateTtl = 21,
-        Error = -1,
-        CreateSession = -10,
-        CloseSession = -11;
+    private const int Create = 1;
+    private const int Delete = 2;
+    private const int SetData = 5;
+    private const int SetAcl = 7;
+    private const int Check = 13;
+    private const int Multi = 14;
+    private const int Create2 = 15;
+    private const int Reconfig = 16;
+    private const int CreateContainer = 19;
+    private const int DeleteContainer = 20;
+    private const int CreateTtl = 21;
+    private const int Error = -1;
+    private const int CreateSession = -10;
+    private const int CloseSession = -11;
 
     private bool _rootChanged;
 
@@ -115,8 +115,8 @@ internal sealed class TransactionApplier(ImageTree tree)
     {
         var path = body.ReadBuffer();
         var data = body.ReadBuffer(out bool dataIsNull);
-        int version = body.ReadInt(),
-            node = Find(path);
+        int version = body.ReadInt();
+        int node = Find(path);
         if (node == 0)
             return;
         tree.SetData(node, path, data, dataIsNull, tree[node].Stat with { Version = version, Mzxid = header.Zxid, Mtime = header.Time });
@@ -124,9 +124,9 @@ internal sealed class TransactionApplier(ImageTree tree)
 
     private void ApplySetAcl(ref RecordReader body)
     {
-        int node = Find(body.ReadBuffer()),
-            acl = tree.Acls.Read(ref body),
-            version = body.ReadInt();
+        int node = Find(body.ReadBuffer());
+        int acl = tree.Acls.Read(ref body);
+        int version = body.ReadInt();
         if (node == 0)
             return;
         tree[node].Acl = acl;

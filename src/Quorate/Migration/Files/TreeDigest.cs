@@ -38,9 +38,9 @@ internal sealed class TreeDigest
         54936,
     ];
 
-    private long _utf8,
-        _usAscii,
-        _lastRecorded;
+    private long _utf8;
+    private long _usAscii;
+    private long _lastRecorded;
     private RecordedDigest? _firstMismatch;
     private string? _explanation;
 
@@ -65,7 +65,10 @@ internal sealed class TreeDigest
         IsVerified = recorded.Value == _utf8 || recorded.Value == _usAscii;
         _lastRecorded = recorded.Value;
         if (IsVerified)
-            (_firstMismatch, _explanation) = (null, null);
+        {
+            _firstMismatch = null;
+            _explanation = null;
+        }
         else
             _firstMismatch ??= recorded;
     }

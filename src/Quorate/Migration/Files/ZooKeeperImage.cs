@@ -18,7 +18,11 @@ internal sealed class ZooKeeperImage
     /// <summary>Takes over a tree, and numbers its nodes and the ACLs that are in use.</summary>
     public ZooKeeperImage(ImageTree tree, ZooKeeperPosition position, long lastTime, IReadOnlyList<string> warnings)
     {
-        (_tree, _order, Position, LastTime, Warnings) = (tree, new int[tree.Count], position, lastTime, warnings);
+        _tree = tree;
+        _order = new int[tree.Count];
+        Position = position;
+        LastTime = lastTime;
+        Warnings = warnings;
         var aclIndexes = new Dictionary<int, int>();
         var pending = new Stack<int>([ImageTree.Root]);
         for (int index = 0; pending.TryPop(out int node); index++)
@@ -33,7 +37,9 @@ internal sealed class ZooKeeperImage
                 row.Stat.EphemeralOwner |= PersistedStat.TtlOwner; // ZooKeeper 3.5.3 set only the top bit
             if (aclIndexes.TryAdd(row.Acl, _acls.Count))
                 _acls.Add(tree.Acls[row.Acl]);
-            (row.Acl, row.Index, _order[index]) = (aclIndexes[row.Acl], index, node);
+            row.Acl = aclIndexes[row.Acl];
+            row.Index = index;
+            _order[index] = node;
             DataBytes += row.DataLength;
             NameBytes += row.NameLength;
             LastTime = Math.Max(LastTime, row.Stat.Mtime);

@@ -18,14 +18,15 @@ internal sealed class DirectoryImport(IDisk disk, QuorateOptions options, IEvent
     private readonly string _data = Path.GetFullPath(options.Data);
     private readonly CompatibilityOptions _settings = options.Compatibility;
     private readonly Stopwatch _clock = Stopwatch.StartNew();
-    private long _loggedAt,
-        _memoryBytes;
+    private long _loggedAt;
+    private long _memoryBytes;
 
     private ServerLine? OwnLine => _settings.Servers.FirstOrDefault(line => line.Id == _settings.ServerId);
 
     public ImportedState Run()
     {
-        var (dataDir, dataLogDir) = (_settings.DataDir, _settings.DataLogDir);
+        var dataDir = _settings.DataDir;
+        var dataLogDir = _settings.DataLogDir;
         EnsureStopped();
         using var held = LockAndClean();
         ulong signature = ImportReceipt.SignatureOf(dataDir, dataLogDir);

@@ -22,7 +22,9 @@ internal sealed class ImageImport
 
     public ImageImport(ZooKeeperImage image, QuorateOptions options)
     {
-        (_image, _options, _encoder) = (image, options, new TreeSnapshotEncoder(image.NodeCount));
+        _image = image;
+        _options = options;
+        _encoder = new TreeSnapshotEncoder(image.NodeCount);
         _accessLists = [.. image.Acls.Select(AddAccessList)];
         long highestZxid = 0;
         for (int index = 0; index < image.NodeCount; index++)

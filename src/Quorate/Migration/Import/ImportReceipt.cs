@@ -47,8 +47,8 @@ internal sealed record ImportReceipt(string DataDir, string DataLogDir, ulong Si
         record.Text(DataLogDir);
         record.UInt64(Signature);
         State.Write(record);
-        string path = PathIn(dataDirectory),
-            part = path + StorePaths.Part;
+        string path = PathIn(dataDirectory);
+        string part = path + StorePaths.Part;
         disk.CreateDirectory(ImportSeed.FolderIn(dataDirectory));
         disk.SyncDirectory(dataDirectory);
         using (var file = new SeedFile(disk, part, create: true))

@@ -47,8 +47,8 @@ internal sealed class ImportStart(IDisk disk, QuorateOptions options, IEventLog 
     public bool IsDue(CancellationToken cancellation)
     {
         var receipt = ImportReceipt.Load(disk, _data);
-        bool isVersioned = Path.GetFileName(_data) == Versioned,
-            hasZooCfg = _settings.DataDir.Length > 0;
+        bool isVersioned = Path.GetFileName(_data) == Versioned;
+        bool hasZooCfg = _settings.DataDir.Length > 0;
         if (receipt is null && !hasZooCfg && !isVersioned && !Directory.Exists(Path.Join(_data, Versioned)))
             return false;
         var (dataDir, dataLogDir) = hasZooCfg ? (_settings.DataDir, _settings.DataLogDir) : (receipt?.DataDir, receipt?.DataLogDir);

@@ -6,8 +6,8 @@ namespace Quorate.Migration.Import;
 /// <summary>Converts ZooKeeper's sessions, of which its files hold only the ids and timeouts (import.md §2).</summary>
 internal static class ImportedSessions
 {
-    private const long CounterLimit = 1L << 56,
-        WantedCounters = 1L << 42;
+    private const long CounterLimit = 1L << 56;
+    private const long WantedCounters = 1L << 42;
 
     public static SessionTable TableOf(IReadOnlyDictionary<long, int> timeouts) =>
         SessionTable.Import(timeouts.Select(static s => (s.Key, PasswordOf(s.Key), Math.Max(s.Value, 1))), CounterFor(timeouts.Keys));
@@ -18,9 +18,9 @@ internal static class ImportedSessions
     /// <summary>Computes ZooKeeper's password: the first 16 bytes of a java.util.Random that is seeded from the id.</summary>
     public static UInt128 PasswordOf(long id)
     {
-        const ulong Salt = 0xB3415C00,
-            Multiplier = 0x5_DEEC_E66D,
-            Increment = 11;
+        const ulong Salt = 0xB3415C00;
+        const ulong Multiplier = 0x5_DEEC_E66D;
+        const ulong Increment = 11;
         ulong state = (ulong)id ^ Salt ^ Multiplier;
         UInt128 password = 0;
         for (int shift = 0; shift < 128; shift += 32)
