@@ -9,9 +9,9 @@ namespace Quorate.Kernel;
 /// <remarks>
 /// A planted bug takes one line, at the place of the rule that it violates:
 /// <code>
-/// Mutants.Swap(Mutant.VoteReplyUngated, ref after, Ticket.None);             // a wrong value or condition
+/// Mutants.Swap(Mutant.VoteReplyUngated, ref after, Ticket.None); // a wrong value or condition
 /// Mutants.Swap(Mutant.LearnerRefusesVotes, ref granted, false, when: !S.SelfVotes);
-/// Mutants.Run(Mutant.TimerResetByRefusedVote, ArmElection, when: !granted);  // an additional step
+/// Mutants.Run(Mutant.TimerResetByRefusedVote, () => ArmElection(), when: !granted); // an additional step
 /// </code>
 /// The arguments are evaluated even if the bug is not selected, so they must not have side effects, draw random numbers or throw. Compute
 /// such a value in the action of <c>Run</c>. Only a bug that needs its own state or control flow tests <c>Mutants.On</c> inside

@@ -57,7 +57,8 @@ internal sealed class ClientLink : IDisposable
         handshake.Bytes(key.ToBytes());
         handshake.Int64(number);
         handshake.Sized(card);
-        SendHandshake(output, _hello = handshake.Written.ToArray());
+        _hello = handshake.Written.ToArray();
+        SendHandshake(output, _hello);
     }
 
     /// <summary>Parses the member's response: its claimed identity, and the card that its key must have signed.</summary>

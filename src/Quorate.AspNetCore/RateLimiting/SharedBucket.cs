@@ -51,7 +51,8 @@ internal sealed class SharedBucket(QuorateMap<string, byte[]> map, string name, 
                 throw new QuorateUnavailableException(
                     $"The rate limiter \"{name}\" timed out, because too many instances are taking tokens at once. Try again."
                 );
-            Remember(entry = await map.GetAsync(name).ConfigureAwait(false));
+            entry = await map.GetAsync(name).ConfigureAwait(false);
+            Remember(entry);
         }
     }
 

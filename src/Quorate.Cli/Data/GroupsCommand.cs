@@ -196,7 +196,10 @@ internal static class GroupsCommand
                 break;
             string waits = await describe();
             if (waits != said)
-                Console.Error.WriteLine(said = waits);
+            {
+                said = waits;
+                Console.Error.WriteLine(said);
+            }
         }
         await change;
     }

@@ -23,9 +23,12 @@ internal sealed class DataSelection
     /// <summary>Adds the options to a command, with the specified descriptions.</summary>
     public DataSelection(Command command, string map, string group, string path)
     {
-        command.Options.Add(_map = Flag.Optional<string?>("--map", "NAME", map));
-        command.Options.Add(_group = Flag.Optional<string?>("--group", "NAME", group));
-        command.Options.Add(_path = Flag.Optional<string?>("--path", "PATH", path));
+        _map = Flag.Optional<string?>("--map", "NAME", map);
+        command.Options.Add(_map);
+        _group = Flag.Optional<string?>("--group", "NAME", group);
+        command.Options.Add(_group);
+        _path = Flag.Optional<string?>("--path", "PATH", path);
+        command.Options.Add(_path);
         command.Options.Add(_auth);
     }
 

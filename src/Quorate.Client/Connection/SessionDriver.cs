@@ -51,7 +51,10 @@ internal sealed class SessionDriver : ILoopClient
             _joining.Add(session);
             _hasJoining = true;
             if (_loop is null)
-                (_loop = ClientLoop.Reserve()).Join(this);
+            {
+                _loop = ClientLoop.Reserve();
+                _loop.Join(this);
+            }
         }
         OnWorkPosted();
         return true;

@@ -254,7 +254,10 @@ internal sealed class ClientCore : IConnectionOwner, ISessionOwner
         if (r.Failed)
             return false;
         if (zxid > 0)
-            _channel.Observe(Follows.LastReplyVersion = zxid); // otherwise the reply does not depend on the log
+        {
+            Follows.LastReplyVersion = zxid;
+            _channel.Observe(zxid); // otherwise the reply does not depend on the log
+        }
         return Queries.TryComplete(id, code, ref r) || Follows.ReceivePage(id, zxid, code, ref r);
     }
 

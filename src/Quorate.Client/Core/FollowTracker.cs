@@ -191,7 +191,8 @@ internal sealed class FollowTracker(SessionChannel channel, CallTimeouts timeout
     private void RequestPage(Follow follow)
     {
         _pages.Remove(follow.PageId);
-        _pages.Add(follow.PageId = reads.EnqueueNew(), follow);
+        follow.PageId = reads.EnqueueNew();
+        _pages.Add(follow.PageId, follow);
     }
 
     public bool ReceiveEvent(ref ByteReader r)

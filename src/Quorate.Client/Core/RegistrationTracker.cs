@@ -39,9 +39,17 @@ internal sealed class RegistrationTracker(SessionChannel channel, CallTimeouts t
         // Otherwise the row is removed when the answer to its creation arrives, which has the version that the removal needs.
     }
 
-    private void Create(Registration registration) => commands.Enqueue(registration.CurrentCommand = new CreateCommand(this, registration));
+    private void Create(Registration registration)
+    {
+        registration.CurrentCommand = new CreateCommand(this, registration);
+        commands.Enqueue(registration.CurrentCommand);
+    }
 
-    private void Remove(Registration registration) => commands.Enqueue(registration.CurrentCommand = new RemoveCommand(this, registration));
+    private void Remove(Registration registration)
+    {
+        registration.CurrentCommand = new RemoveCommand(this, registration);
+        commands.Enqueue(registration.CurrentCommand);
+    }
 
     private void OnCreateAnswer(Registration registration, long version, AnswerCode code, ref ByteReader rest)
     {

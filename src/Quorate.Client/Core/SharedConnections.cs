@@ -80,7 +80,10 @@ internal sealed class SharedConnections(INetwork network, int pingSlot) : INetwo
             return network.Connect(address, owner);
         bool isExtra = dialsAgain && connection is { IsReady: true } && !_connections.Exists(static one => one.IsExtra);
         if (connection is null || isExtra)
-            _connections.Add(connection = SharedConnection.Dial(this, network, address, isExtra));
+        {
+            connection = SharedConnection.Dial(this, network, address, isExtra);
+            _connections.Add(connection);
+        }
         return connection.Open(address, owner);
     }
 

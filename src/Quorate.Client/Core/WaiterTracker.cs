@@ -61,7 +61,8 @@ internal sealed class WaiterTracker(
             return;
         }
         waiter.State = WaiterState.Leaving;
-        commands.Enqueue(waiter.CurrentCommand = new LeaveCommand(this, waiter, number));
+        waiter.CurrentCommand = new LeaveCommand(this, waiter, number);
+        commands.Enqueue(waiter.CurrentCommand);
     }
 
     /// <summary>
@@ -257,7 +258,8 @@ internal sealed class WaiterTracker(
     {
         waiter.State = WaiterState.Joining;
         waiter.Token = 0;
-        commands.Enqueue(waiter.CurrentCommand = new JoinCommand(this, waiter));
+        waiter.CurrentCommand = new JoinCommand(this, waiter);
+        commands.Enqueue(waiter.CurrentCommand);
     }
 
     private void WriteJoin(Waiter waiter, long number, ByteWriter into)
@@ -299,7 +301,10 @@ internal sealed class WaiterTracker(
                 else if (waiter.HasFenceEnded)
                     Leave(waiter);
                 else
-                    _watches.Add(waiter.WatchId = reads.EnqueueNew(), waiter);
+                {
+                    waiter.WatchId = reads.EnqueueNew();
+                    _watches.Add(waiter.WatchId, waiter);
+                }
                 break;
             case AnswerCode.No:
                 End(waiter, WaitFailure.Taken, "");
@@ -337,7 +342,10 @@ internal sealed class WaiterTracker(
                 Limit(waiter, waiter.SentAt);
         }
         if (waiter.Kind == PrimitiveKind.Election)
-            _watches.Add(waiter.WatchId = reads.EnqueueNew(), waiter);
+        {
+            waiter.WatchId = reads.EnqueueNew();
+            _watches.Add(waiter.WatchId, waiter);
+        }
         waiter.OnGranted();
     }
 

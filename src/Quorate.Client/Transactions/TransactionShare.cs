@@ -39,7 +39,10 @@ internal sealed class TransactionShare(PartitionClient client)
     {
         var share = shares.Find(s => s.Client == rows.Client);
         if (share is null)
-            shares.Add(share = new TransactionShare(rows.Client));
+        {
+            share = new TransactionShare(rows.Client);
+            shares.Add(share);
+        }
         return share;
     }
 

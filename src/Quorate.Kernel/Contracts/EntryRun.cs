@@ -30,7 +30,10 @@ internal sealed class EntryRun(int maxEntryBytes, bool hasConfigurations)
                 return EntryRead.Gone; // another leader has overwritten the range
             w.Byte((byte)((byte)e.Kind | (e.Term == term ? 0 : NewTerm)));
             if (e.Term != term)
-                w.UInt64(term = e.Term);
+            {
+                term = e.Term;
+                w.UInt64(term);
+            }
             w.UInt32(e.Checksum);
             w.Sized(e.Payload);
         }

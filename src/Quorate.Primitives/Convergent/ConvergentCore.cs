@@ -75,7 +75,10 @@ internal sealed class ConvergentCore(long replica, ulong seed)
         foreach (var (id, isLegacy) in peers)
         {
             if (Find(id) is not { } peer)
-                _peers.Add(peer = new PeerState(this, id, _random.Next()));
+            {
+                peer = new PeerState(this, id, _random.Next());
+                _peers.Add(peer);
+            }
             peer.IsLegacy = isLegacy;
         }
         _wake = 0;

@@ -32,10 +32,11 @@ internal sealed class BoundedMaps(Rows own)
         long appliedSize = applied.Bytes + applied.Rows * (EntryBytes - ScopeBytes);
         long growth = SizeOf(map, key, value) - (map.TryGet(key, out var old) ? SizeOf(map, key, old.Value) : 0);
         bool fits = true;
-        while (
-            appliedSize + (net - appliedNet) + growth > limit && (fits = map.HasBudget) && TryChoose(map, key, ref cursor, out var victim)
-        )
+        while (appliedSize + (net - appliedNet) + growth > limit)
         {
+            fits = map.HasBudget;
+            if (!fits || !TryChoose(map, key, ref cursor, out var victim))
+                break;
             net -= SizeOf(map, victim.Key, victim.Value);
             map.Delete(victim.Key);
         }

@@ -44,7 +44,10 @@ internal sealed partial class RowStore
         {
             int bucket = BucketOf(_rows[row].Hash);
             if (bucket != last)
-                _bucketWatcher!.Changing(last = bucket);
+            {
+                last = bucket;
+                _bucketWatcher!.Changing(last);
+            }
         }
     }
 

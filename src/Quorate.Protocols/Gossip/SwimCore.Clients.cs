@@ -22,7 +22,10 @@ internal sealed partial class SwimCore
             return; // the client has since reconnected
         var incarnation = known?.Incarnation.Start == connection ? known.Incarnation.Next : new Incarnation(connection, 0);
         if (known is null)
-            S.Peers.Insert(~S.IndexOf(client), known = new SwimPeer(client));
+        {
+            known = new SwimPeer(client);
+            S.Peers.Insert(~S.IndexOf(client), known);
+        }
         known.IsConnected = true;
         MarkAlive(known, new Rumor(client, PeerState.Alive, incarnation, S.Self, properties));
     }

@@ -233,7 +233,10 @@ internal sealed class MultiPaxosCodec(int maxEntryBytes = Limits.MaxEntryBytes) 
                 return EntryRead.Gone; // the slot has since been overwritten in a higher ballot
             w.Byte((byte)((byte)e.Kind | (e.Term == stamp ? 0 : NewStamp)));
             if (e.Term != stamp)
-                w.UInt64(stamp = e.Term);
+            {
+                stamp = e.Term;
+                w.UInt64(stamp);
+            }
             w.UInt32(e.Checksum);
             w.Sized(e.Payload);
         }

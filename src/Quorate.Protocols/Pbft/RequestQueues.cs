@@ -91,7 +91,8 @@ internal sealed class RequestQueues
         {
             // Insert after all origins that still await their turn. Appending to the list would let clients that send one request at a time
             // be served repeatedly before the round restarts.
-            Origins.Insert(_turn, queue = new OriginQueue(envelope.Origin));
+            queue = new OriginQueue(envelope.Origin);
+            Origins.Insert(_turn, queue);
             _turn++;
             _byOrigin.Add(envelope.Origin, queue);
         }

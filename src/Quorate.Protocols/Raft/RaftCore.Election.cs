@@ -230,7 +230,7 @@ internal sealed partial class RaftCore
         bool granted = m.NextTerm > S.Term && IsUpToDate(m.LastTerm, m.LastIndex) && !IsSticky(from.Id);
         Mutants.Swap(Mutant.LearnerRefusesVotes, ref granted, false, when: !S.SelfVotes);
         Mutants.Swap(Mutant.PreVoteGrantIsContact, ref S.LeaderContactAt, S.CountedNow, when: granted);
-        Mutants.Run(Mutant.TimerResetByRefusedVote, ArmElection, when: !granted);
+        Mutants.Run(Mutant.TimerResetByRefusedVote, () => ArmElection(), when: !granted);
         Rules.Reached(Rule.PreVoteGranted, granted);
         Rules.Reached(Rule.PreVoteRefusedSticky, IsSticky(from.Id));
         Rules.Reached(Rule.PreVoteRefusedBehind, IsBehind(m.LastTerm, m.LastIndex, S.Log.LastTerm, S.Log.Last));
@@ -268,7 +268,7 @@ internal sealed partial class RaftCore
         bool free = S.VotedFor.IsNone || (S.VotedFor == from.Id && S.VotedForDirectory == from.Directory);
         bool granted = m.Term == S.Term && free && S.Role != Role.Leader && IsUpToDate(m.LastTerm, m.LastIndex);
         Mutants.Swap(Mutant.LearnerRefusesVotes, ref granted, false, when: !S.SelfVotes);
-        Mutants.Run(Mutant.TimerResetByRefusedVote, ArmElection, when: !granted);
+        Mutants.Run(Mutant.TimerResetByRefusedVote, () => ArmElection(), when: !granted);
         if (!granted)
         {
             Rules.Reached(Rule.VoteRefusedTaken, m.Term == S.Term && !free);

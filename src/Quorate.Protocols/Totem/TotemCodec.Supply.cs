@@ -50,7 +50,10 @@ internal sealed partial class TotemCodec
                 return EntryRead.Gone; // a later epoch truncated the range
             w.Byte((byte)((byte)e.Kind | (e.Term == term ? 0 : NewTerm)));
             if (e.Term != term)
-                w.UInt64(term = e.Term);
+            {
+                term = e.Term;
+                w.UInt64(term);
+            }
             w.UInt32(e.Checksum);
             w.Sized(e.Payload);
         }

@@ -143,7 +143,8 @@ internal sealed class FenceLookups(Member member, Partition root, GroupHost grou
             lookup.Catalog = CatalogState.Synchronizing;
             lookup.Floor = null;
         }
-        _asked.Add(lookup.Id = ++_lastId, lookup);
+        lookup.Id = ++_lastId;
+        _asked.Add(lookup.Id, lookup);
         Ask(now, lookup, isRetry: false);
     }
 

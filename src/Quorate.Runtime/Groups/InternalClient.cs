@@ -117,7 +117,8 @@ internal sealed class InternalClient(ISessions sessions, RulesMonitor rules)
         if (now.Micros < _notBefore)
             return;
         _openedAt = now.Micros;
-        sessions.Open(_link = new Link(this), TimeoutMillis);
+        _link = new Link(this);
+        sessions.Open(_link, TimeoutMillis);
     }
 
     private void Send(Instant now, Link link)

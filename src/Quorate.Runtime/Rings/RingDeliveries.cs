@@ -77,7 +77,8 @@ internal sealed class RingDeliveries(ReplicaId self) : IReplicaState
         Configurations++;
         if (present.Outgoing.Length > 0)
         {
-            Notify(_transitional = new RingDelivery(DeliveryKind.Transitional, Ring!.Ring, members));
+            _transitional = new RingDelivery(DeliveryKind.Transitional, Ring!.Ring, members);
+            Notify(_transitional);
             return;
         }
         _transitional = null;

@@ -62,7 +62,10 @@ internal sealed class SyncWaiters(SessionContext context, SessionProposals propo
             if (s.Proposal != 0 && !lost)
                 continue;
             if (proposal == 0)
-                proposals.Pending.Add(new Proposal(proposal = ProposalIds.OfState(++_lastRead), ProposalKind.Read));
+            {
+                proposal = ProposalIds.OfState(++_lastRead);
+                proposals.Pending.Add(new Proposal(proposal, ProposalKind.Read));
+            }
             s.Proposal = proposal;
             if (s.First == 0)
                 s.First = proposal;

@@ -182,7 +182,10 @@ internal sealed class ChannelConnection : Connection
     private void DeliverKept()
     {
         if (_unseen > 0)
-            Multiplexer!.TryHold(this, _unseen = 0);
+        {
+            _unseen = 0;
+            Multiplexer!.TryHold(this, 0);
+        }
         int used = Owner!.OnBytes(this, _input.Written);
         if (Owner is null)
             return;

@@ -250,7 +250,8 @@ internal abstract class Multiplexer(bool isMember, SpareBuffers spare) : IConnec
     {
         if (!isMember || id <= _lastId || first.IsEmpty)
             return false;
-        OnOpen(_lastId = id, first);
+        _lastId = id;
+        OnOpen(id, first);
         return true;
     }
 
@@ -295,7 +296,8 @@ internal abstract class Multiplexer(bool isMember, SpareBuffers spare) : IConnec
                 Fail("the connection has used all channel numbers");
                 return;
             }
-            _byId.Add(channel.Id = ++_lastId, channel);
+            channel.Id = ++_lastId;
+            _byId.Add(channel.Id, channel);
             Move(ChannelFrame.Open, channel, Math.Min(channel.Pending.Length, MaxOpenBytes));
         }
         int count = Math.Min(Math.Min(channel.Pending.Length, maxBytes), CreditOf(channel));

@@ -73,7 +73,8 @@ internal static class TlsHandshake
                         {
                             if (shown is null && policy != ClientCertificatePolicy.Need)
                                 return true;
-                            return (refused = TlsTrust.Validate(errors, shown, chain, "", identity)) is null;
+                            refused = TlsTrust.Validate(errors, shown, chain, "", identity);
+                            return refused is null;
                         },
                     },
                     timeout

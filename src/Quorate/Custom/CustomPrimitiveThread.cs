@@ -33,7 +33,10 @@ internal sealed class CustomPrimitiveThread(string name)
             _work = work;
             _workAvailable.Release();
             if (_thread is null)
-                (_thread = new Thread(Run) { IsBackground = true, Name = name }).Start();
+            {
+                _thread = new Thread(Run) { IsBackground = true, Name = name };
+                _thread.Start();
+            }
         }
         for (int turn = 0; turn < WaitSlices; turn++)
             if (_done.Wait(SliceMillis))

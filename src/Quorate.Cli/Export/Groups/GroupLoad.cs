@@ -76,7 +76,10 @@ internal sealed class GroupLoad(
         foreach (var line in file.ReadLines())
         {
             if (line.Has("kind"))
-                lines = new EntryLines(primitive = Admit(PrimitiveHeading.Read(line)));
+            {
+                primitive = Admit(PrimitiveHeading.Read(line));
+                lines = new EntryLines(primitive);
+            }
             else if (primitive is null)
                 throw new FormatException("an entry must follow a line with \"kind\" and \"name\"");
             else

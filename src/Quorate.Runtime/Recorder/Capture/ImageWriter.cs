@@ -50,7 +50,8 @@ internal sealed class ImageWriter(ImageExternals externals, Func<Connection, boo
         for (int i = 0; i < _pending.Count; i++)
         {
             var o = _pending[i];
-            var shape = ShapeOf(_owner = o.GetType());
+            _owner = o.GetType();
+            var shape = ShapeOf(_owner);
             if (shape.Element is not null)
                 shape.WriteElements!(this, (Array)o);
             else
