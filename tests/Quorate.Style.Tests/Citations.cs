@@ -3,14 +3,14 @@ using System.Text.RegularExpressions;
 namespace Quorate.Style;
 
 /// <summary>
-/// A comment that says "storage.md §2.4" leads to a heading: the page is in the clone, and the section has that number.
-/// Else the reason of a rule is nowhere. The same for a label ("pbft.md §17 H4") and for a numbered mistake ("raft.md, bug 16").
+/// Checks that each citation in a comment or page exists: a section ("storage.md §2.4"), a label ("pbft.md §17 H4") or a numbered bug
+/// ("raft.md, bug 16").
 /// </summary>
 public static partial class Citations
 {
-    public static IReadOnlyList<Breach> Judge(Source source, Chapters chapters)
+    public static IReadOnlyList<Violation> Check(Source source, Sections sections)
     {
-        var breaches = new List<Breach>();
+        var violations = new List<Violation>();
         string[] context = [];
         string[] lines = source.Text.Split('\n');
         for (int i = 0; i < lines.Length; i++)
@@ -18,27 +18,27 @@ public static partial class Citations
             string line = lines[i],
                 where = $"{source.Name}:{i + 1}";
             foreach (Match match in Cited().Matches(line))
-                JudgeOne(where, match, chapters, breaches);
+                CheckOne(where, match, sections, violations);
             if (Context(line, i > 0 ? lines[i - 1] : "") is { } named)
-                context = [.. named.Where(chapters.Knows)];
+                context = [.. named.Where(sections.Knows)];
             foreach (Match match in Bare().Matches(line))
             {
                 string section = match.Groups["section"].Value,
                     label = match.Groups["label"].Value;
-                if (context.Length > 0 && !context.Any(page => chapters.Has(page, section, label)))
-                    breaches.Add(new Breach(where, $"{string.Join(" or ", context)} has no {match.Value}"));
+                if (context.Length > 0 && !context.Any(page => sections.Has(page, section, label)))
+                    violations.Add(new Violation(where, $"{string.Join(" or ", context)} has no {match.Value}"));
             }
         }
-        return breaches;
+        return violations;
     }
 
-    private static void JudgeOne(string where, Match match, Chapters chapters, List<Breach> breaches)
+    private static void CheckOne(string where, Match match, Sections sections, List<Violation> violations)
     {
         string page = match.Groups["page"].Value,
             section = "";
-        if (!chapters.Knows(page))
+        if (!sections.Knows(page))
         {
-            breaches.Add(new Breach(where, page + " is no page below docs/ with numbered sections"));
+            violations.Add(new Violation(where, page + " is not a page in docs/ with numbered sections"));
             return;
         }
         foreach (Match part in Part().Matches(match.Groups["list"].Value))
@@ -46,20 +46,20 @@ public static partial class Citations
             if (part.Groups["section"].Success)
                 section = part.Groups["section"].Value;
             string label = part.Groups["label"].Value;
-            if (!chapters.Has(page, section, label))
-                breaches.Add(new Breach(where, $"{page} has no §{section} {label}".TrimEnd()));
+            if (!sections.Has(page, section, label))
+                violations.Add(new Violation(where, $"{page} has no §{section} {label}".TrimEnd()));
         }
         foreach (Capture number in match.Groups["number"].Captures)
         {
             string row = match.Groups["what"].Value + " " + number.Value;
-            if (!chapters.Has(page, "", row))
-                breaches.Add(new Breach(where, $"{page} has no {row}"));
+            if (!sections.Has(page, "", row))
+                violations.Add(new Violation(where, $"{page} has no {row}"));
         }
     }
 
     /// <summary>
-    /// In a list whose title, or a table whose head, names a page, "§2.4" at the begin of a column is that page's.
-    /// Null: the line changes nothing.
+    /// Returns the pages that a heading or table header names, to which a bare "§2.4" in the rows below refers. Returns null if the line
+    /// keeps the current pages.
     /// </summary>
     private static string[]? Context(string line, string before)
     {
@@ -69,11 +69,11 @@ public static partial class Citations
         return line.Length == 0 && before.StartsWith('|') ? [] : null;
     }
 
-    /// <summary>What may cite: sources, scripts, pages. This file's own examples are none.</summary>
+    /// <summary>Returns the files that can contain citations, except this one, whose examples are wrong on purpose.</summary>
     public static IEnumerable<Source> Citing() =>
         new[] { "src", "tests", "bench", "docs", "samples" }
-            .SelectMany(folder => House.Files(folder, ".cs", ".md", ".txt", ".csproj"))
-            .Concat(House.Files("", ".md", ".props"))
+            .SelectMany(folder => Files.Find(folder, ".cs", ".md", ".txt", ".csproj"))
+            .Concat(Files.Find("", ".md", ".props"))
             .Where(s => s.Name != "tests/Quorate.Style.Tests/Citations.cs");
 
     private const string Name = @"(?:[A-Za-z][\w-]*\.md|\bDESIGN)",
@@ -112,26 +112,26 @@ public static partial class Citations
 
 public class CitationTests
 {
-    private static readonly Chapters s_chapters = Chapters.OfThePages();
+    private static readonly Sections s_sections = Sections.ReadAll();
 
-    private static IReadOnlyList<Breach> Judge(Source source) => Citations.Judge(source, s_chapters);
+    private static IReadOnlyList<Violation> Check(Source source) => Citations.Check(source, s_sections);
 
     [Fact]
-    public void Every_section_that_a_comment_cites_has_a_heading() => Verdict.None([.. Citations.Citing().SelectMany(Judge)]);
+    public void Every_section_that_a_comment_cites_has_a_heading() => Violations.AssertNone([.. Citations.Citing().SelectMany(Check)]);
 
     [Theory]
-    [InlineData("// so that nobody votes twice (storage.md §2.99)", "storage.md has no §2.99")]
+    [InlineData("// so that no member votes twice (storage.md §2.99)", "storage.md has no §2.99")]
     [InlineData("// storage.md §2.4, §7.7: why", "storage.md has no §7.7")]
     [InlineData("// pbft.md §17 H4 and H99", "pbft.md has no §17 H99")]
     [InlineData("// raft.md, bugs 16 and 99", "raft.md has no bug 99")]
-    [InlineData("// nowhere.md §1", "nowhere.md is no page below docs/ with numbered sections")]
+    [InlineData("// nowhere.md §1", "nowhere.md is not a page in docs/ with numbered sections")]
     [InlineData("// DESIGN §77", "DESIGN has no §77")]
     [InlineData("| storage.md | rule |\n|---|---|\n| §2.4 | is there |\n| §2.98 | is not |", "storage.md has no §2.98")]
-    public void One_that_leads_nowhere_is_seen(string text, string what) =>
-        Assert.Equal(what, Assert.Single(Judge(new Source("src/Snippet.cs", text))).What);
+    public void A_citation_of_a_missing_section_is_reported(string text, string what) =>
+        Assert.Equal(what, Assert.Single(Check(new Source("src/Snippet.cs", text))).What);
 
     [Theory]
     [InlineData("// sessions.md §6.1, §6.2; storage.md §2.4: why; P §5.3; the paper's §99")]
     [InlineData("// totem.md §10 P1, P3 to P5; zab.md §1.5 L4, L5; paxos.md §15, bug 5; totem.md §12 race 13")]
-    public void One_that_leads_to_a_heading_passes(string text) => Assert.Empty(Judge(new Source("src/Snippet.cs", text)));
+    public void A_citation_of_an_existing_section_passes(string text) => Assert.Empty(Check(new Source("src/Snippet.cs", text)));
 }

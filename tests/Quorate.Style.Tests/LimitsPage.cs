@@ -18,14 +18,14 @@ public static partial class LimitsPage
 
         """;
 
-    public static string Make(string source)
+    public static string Create(string source)
     {
         var page = new StringBuilder(Introduction);
         foreach (Match match in Constant().Matches(source))
         {
             string name = match.Groups["name"].Value;
             var field = typeof(Limits).GetField(name, BindingFlags.Public | BindingFlags.Static)
-                ?? throw new InvalidOperationException("Limits." + name + " is not there");
+                ?? throw new InvalidOperationException("Limits." + name + " does not exist");
             long value = Convert.ToInt64(field.GetRawConstantValue(), CultureInfo.InvariantCulture);
             page.Append("| ")
                 .Append(name)
@@ -44,13 +44,13 @@ public static partial class LimitsPage
 
 public class LimitsPageTests
 {
-    private static string Source => File.ReadAllText(House.PathOf("src", "Quorate.Kernel", "Limits.cs"));
+    private static string Source => File.ReadAllText(Checkout.PathOf("src/Quorate.Kernel/Limits.cs"));
 
     [Fact]
-    public void The_page_of_limits_is_what_the_source_says()
+    public void The_limits_page_matches_the_source()
     {
-        string path = House.PathOf("docs", "reference", "limits.md"),
-            page = LimitsPage.Make(Source);
+        string path = Checkout.PathOf("docs/reference/limits.md"),
+            page = LimitsPage.Create(Source);
         if (Environment.GetEnvironmentVariable("QUORATE_REWRITE") == "1")
             File.WriteAllText(path, page);
         Assert.Equal(page, File.Exists(path) ? File.ReadAllText(path) : "");
@@ -59,12 +59,12 @@ public class LimitsPageTests
     [Fact]
     public void Every_limit_is_named_with_its_reason()
     {
-        string page = LimitsPage.Make(Source);
+        string page = LimitsPage.Create(Source);
         foreach (var field in typeof(Limits).GetFields(BindingFlags.Public | BindingFlags.Static))
             Assert.Contains("| " + field.Name + " |", page, StringComparison.Ordinal);
     }
 
     [Fact]
-    public void A_changed_number_is_seen() =>
-        Assert.NotEqual(LimitsPage.Make(Source), LimitsPage.Make(Source).Replace("4,194,304", "4,194,305", StringComparison.Ordinal));
+    public void A_changed_number_is_reported() =>
+        Assert.NotEqual(LimitsPage.Create(Source), LimitsPage.Create(Source).Replace("4,194,304", "4,194,305", StringComparison.Ordinal));
 }

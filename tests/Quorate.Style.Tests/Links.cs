@@ -2,12 +2,12 @@ using System.Text.RegularExpressions;
 
 namespace Quorate.Style;
 
-/// <summary>A relative link in a page leads to a file of the checkout, and to a heading in it when it names one.</summary>
+/// <summary>Checks that each relative link in a page points to an existing file and heading.</summary>
 public static partial class Links
 {
-    public static IReadOnlyList<Breach> Judge(Source page, Func<string, string?> read)
+    public static IReadOnlyList<Violation> Check(Source page, Func<string, string?> read)
     {
-        var breaches = new List<Breach>();
+        var violations = new List<Violation>();
         string folder = string.Join('/', page.Folders);
         foreach (Match match in Link().Matches(page.Text))
         {
@@ -18,14 +18,14 @@ public static partial class Links
             string path = parts[0].Length == 0 ? page.Name : Resolve(folder, parts[0]);
             string? text = path == page.Name ? page.Text : read(path);
             if (text is null)
-                breaches.Add(new Breach(page.Name, "links to " + target + ", which is not there"));
+                violations.Add(new Violation(page.Name, "links to " + target + ", which does not exist"));
             else if (parts.Length == 2 && !Anchors(text).Contains(parts[1]))
-                breaches.Add(new Breach(page.Name, "links to " + target + ", and no heading is called so"));
+                violations.Add(new Violation(page.Name, "links to " + target + ", but the page has no such heading"));
         }
-        return breaches;
+        return violations;
     }
 
-    /// <summary>What a link may name behind '#': the headings, as GitHub writes them.</summary>
+    /// <summary>Returns the anchors that GitHub generates for the headings.</summary>
     private static HashSet<string> Anchors(string text) =>
         [
             .. Heading()
@@ -60,23 +60,23 @@ public static partial class Links
 public class LinkTests
 {
     [Fact]
-    public void Every_link_of_a_page_leads_somewhere()
+    public void Every_link_has_a_target()
     {
-        var pages = new[] { "", "docs", "src", "tests", "bench", "samples" }.SelectMany(folder => House.Files(folder, ".md"));
-        Verdict.None([.. pages.SelectMany(p => Links.Judge(p, House.Read))]);
+        var pages = new[] { "", "docs", "src", "tests", "bench", "samples" }.SelectMany(folder => Files.Find(folder, ".md"));
+        Violations.AssertNone([.. pages.SelectMany(p => Links.Check(p, Files.Read))]);
     }
 
     [Theory]
-    [InlineData("[x](nowhere.md)", "which is not there")]
-    [InlineData("[x](client.md#nothing)", "no heading is called so")]
-    [InlineData("# Here\n[x](#there)", "no heading is called so")]
-    public void A_link_that_leads_nowhere_is_seen(string text, string what) =>
-        Assert.EndsWith(what, Assert.Single(Links.Judge(new Source("docs/page.md", text), House.Read)).What, StringComparison.Ordinal);
+    [InlineData("[x](nowhere.md)", "which does not exist")]
+    [InlineData("[x](client.md#nothing)", "no such heading")]
+    [InlineData("# Here\n[x](#there)", "no such heading")]
+    public void A_broken_link_is_reported(string text, string what) =>
+        Assert.EndsWith(what, Assert.Single(Links.Check(new Source("docs/page.md", text), Files.Read)).What, StringComparison.Ordinal);
 
     [Fact]
-    public void One_that_leads_somewhere_passes()
+    public void Valid_links_pass()
     {
         const string Text = "# A page, of words\n[a](#a-page-of-words) [b](client.md#limits) [c](../src/Quorate) [d](https://example.org)";
-        Assert.Empty(Links.Judge(new Source("docs/page.md", Text), House.Read));
+        Assert.Empty(Links.Check(new Source("docs/page.md", Text), Files.Read));
     }
 }

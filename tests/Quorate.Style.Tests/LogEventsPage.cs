@@ -12,7 +12,7 @@ public partial class LogEventsPageTests
     [Fact]
     public void The_page_lists_every_log_event()
     {
-        string path = House.PathOf("docs", "reference", "log-events.md"),
+        string path = Checkout.PathOf("docs/reference/log-events.md"),
             page = File.ReadAllText(path),
             table = CreateTable();
         int begin = page.IndexOf(Header, StringComparison.Ordinal);
@@ -30,7 +30,7 @@ public partial class LogEventsPageTests
     private static string CreateTable()
     {
         var declaration = new Regex($@"\benum {nameof(LogEvent)}\b(?<body>.*?)\n\}}", RegexOptions.Singleline);
-        var source = Assert.Single(House.Files("src", ".cs").Select(file => declaration.Match(file.Text)), match => match.Success);
+        var source = Assert.Single(Files.Find("src", ".cs").Select(file => declaration.Match(file.Text)), match => match.Success);
         var summaries = Member()
             .Matches(source.Groups["body"].Value)
             .ToDictionary(m => m.Groups["name"].Value, m => m.Groups["text"].Value);

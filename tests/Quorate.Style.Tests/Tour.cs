@@ -2,21 +2,21 @@ using System.Text.RegularExpressions;
 
 namespace Quorate.Style;
 
-/// <summary>docs/tour.md follows a write through the code: each file that it links to has the methods named behind the link.</summary>
+/// <summary>Checks that each file to which docs/tour.md links declares the methods named after the link.</summary>
 public static partial class Tour
 {
-    public static IReadOnlyList<Breach> Judge(string page, Func<string, string?> read)
+    public static IReadOnlyList<Violation> Check(string page, Func<string, string?> read)
     {
-        var breaches = new List<Breach>();
+        var violations = new List<Violation>();
         foreach (Match stop in Stop().Matches(page))
         {
             string file = stop.Groups["file"].Value;
             string? text = read(file);
             foreach (string method in stop.Groups["method"].Captures.Select(c => c.Value))
                 if (text is null || !Declares(text, method))
-                    breaches.Add(new Breach("docs/tour.md", $"{file} has no method {method}"));
+                    violations.Add(new Violation("docs/tour.md", $"{file} has no method {method}"));
         }
-        return breaches;
+        return violations;
     }
 
     private static bool Declares(string text, string method) =>
@@ -31,17 +31,17 @@ public static partial class Tour
 public class TourTests
 {
     [Fact]
-    public void The_tour_names_what_is_there()
+    public void The_tour_names_existing_methods()
     {
-        string page = File.ReadAllText(House.PathOf("docs", "tour.md"));
-        Assert.True(Tour.Stops(page) >= 25, "the tour's stops are not found any more");
-        Verdict.None(Tour.Judge(page, House.Read));
+        string page = File.ReadAllText(Checkout.PathOf("docs/tour.md"));
+        Assert.True(Tour.Stops(page) >= 25, "The pattern finds too few links in the tour.");
+        Violations.AssertNone(Tour.Check(page, Files.Read));
     }
 
     [Fact]
-    public void A_method_that_moved_is_seen()
+    public void A_method_that_moved_is_reported()
     {
-        var breaches = Tour.Judge("[x](../src/Quorate.Transport/Sockets/EventLoop.cs) `Turn`, `Fly`", House.Read);
-        Assert.EndsWith("EventLoop.cs has no method Fly", Assert.Single(breaches).What, StringComparison.Ordinal);
+        var violations = Tour.Check("[x](../src/Quorate.Transport/Sockets/EventLoop.cs) `Turn`, `Fly`", Files.Read);
+        Assert.EndsWith("EventLoop.cs has no method Fly", Assert.Single(violations).What, StringComparison.Ordinal);
     }
 }

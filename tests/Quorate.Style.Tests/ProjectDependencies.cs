@@ -2,8 +2,8 @@ using System.Xml.Linq;
 
 namespace Quorate.Style;
 
-/// <summary>Who may know whom (DESIGN §2). A project may reference what is named here and nothing else of ours; what it reaches through those it may use.</summary>
-public static class Arrows
+/// <summary>Checks the references between projects (DESIGN §2). A project may also use what it references indirectly.</summary>
+public static class ProjectDependencies
 {
     private static readonly SortedDictionary<string, string[]> s_mayReference = new(StringComparer.Ordinal)
     {
@@ -32,14 +32,14 @@ public static class Arrows
     /// <summary>The one exception: the framework cannot read ZooKeeper's Snappy snapshots.</summary>
     private static readonly (string Project, string Package) s_decompressor = ("Quorate", "Snappier");
 
-    public static IReadOnlyList<Breach> Judge(IEnumerable<(string Project, string Xml)> projects)
+    public static IReadOnlyList<Violation> Check(IEnumerable<(string Project, string Xml)> projects)
     {
-        var breaches = new List<Breach>();
+        var violations = new List<Violation>();
         foreach (var (project, xml) in projects)
         {
             if (!s_mayReference.TryGetValue(project, out string[]? allowed))
             {
-                breaches.Add(new Breach(project, "is no room of DESIGN §2"));
+                violations.Add(new Violation(project, "is not a project that DESIGN §2 lists"));
                 continue;
             }
             var document = XDocument.Parse(xml);
@@ -47,19 +47,19 @@ public static class Arrows
                 string name in Includes(document, "ProjectReference").Select(r => Path.GetFileNameWithoutExtension(r.Replace('\\', '/')))
             )
                 if (!allowed.Contains(name))
-                    breaches.Add(new Breach(project, "may not know " + name));
+                    violations.Add(new Violation(project, "may not reference " + name));
             document.Descendants("ItemGroup").Where(g => (string?)g.Attribute("Condition") == "'$(TargetFramework)' == 'net8.0'").Remove();
             if (!s_mayUsePackages.Contains(project))
                 foreach (string name in Includes(document, "PackageReference").Where(name => (project, name) != s_decompressor))
-                    breaches.Add(new Breach(project, "may not use the package " + name));
+                    violations.Add(new Violation(project, "may not use the package " + name));
         }
-        return breaches;
+        return violations;
     }
 
-    /// <summary>All the projects of src/.</summary>
+    /// <summary>Returns the projects in src/.</summary>
     public static IEnumerable<(string Project, string Xml)> Projects() =>
         Directory
-            .EnumerateFiles(House.PathOf("src"), "*.csproj", SearchOption.AllDirectories)
+            .EnumerateFiles(Checkout.PathOf("src"), "*.csproj", SearchOption.AllDirectories)
             .Select(p => (Path.GetFileNameWithoutExtension(p), File.ReadAllText(p)))
             .OrderBy(p => p.Item1, StringComparer.Ordinal);
 
@@ -67,16 +67,17 @@ public static class Arrows
         document.Descendants(element).Select(e => (string?)e.Attribute("Include")).OfType<string>();
 }
 
-public class ArrowTests
+public class ProjectDependencyTests
 {
     [Fact]
-    public void Projects_know_only_whom_the_design_lets_them_know() => Verdict.None(Arrows.Judge(Arrows.Projects()));
+    public void Projects_have_only_the_references_that_the_design_allows() =>
+        Violations.AssertNone(ProjectDependencies.Check(ProjectDependencies.Projects()));
 
     [Fact]
-    public void A_protocol_that_knows_the_storage_is_seen()
+    public void A_reference_from_the_protocols_to_storage_is_reported()
     {
-        var breach = Assert.Single(
-            Arrows.Judge([
+        var violation = Assert.Single(
+            ProjectDependencies.Check([
                 (
                     "Quorate.Protocols",
                     """
@@ -86,17 +87,18 @@ public class ArrowTests
                 ),
             ])
         );
-        Assert.Equal("Quorate.Protocols: may not know Quorate.Storage", breach.ToString());
+        Assert.Equal("Quorate.Protocols: may not reference Quorate.Storage", violation.ToString());
     }
 
     [Fact]
-    public void A_package_in_the_kernel_is_seen() =>
+    public void A_package_in_the_kernel_is_reported() =>
         Assert.Single(
-            Arrows.Judge([
+            ProjectDependencies.Check([
                 ("Quorate.Kernel", """<Project><ItemGroup><PackageReference Include="Newtonsoft.Json" /></ItemGroup></Project>"""),
             ])
         );
 
     [Fact]
-    public void A_room_that_the_design_does_not_name_is_seen() => Assert.Single(Arrows.Judge([("Quorate.Utilities", "<Project />")]));
+    public void A_project_that_the_design_does_not_list_is_reported() =>
+        Assert.Single(ProjectDependencies.Check([("Quorate.Utilities", "<Project />")]));
 }

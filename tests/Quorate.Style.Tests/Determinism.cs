@@ -7,11 +7,11 @@ namespace Quorate.Style;
 
 /// <summary>
 /// Checks that code in src/ is deterministic, so that the simulator can run it (DESIGN §2). Only the listed places are exempt.
-/// It reads the sources with the compiler's own eyes, so that an alias, a `var` or a using does not hide anything; a name that it cannot resolve is a breach too, lest it be blind.
+/// It uses the compiler's semantic model, so an alias or `var` hides nothing. A name that cannot be resolved is a violation too.
 /// </summary>
-public sealed class Fence
+public sealed class Determinism
 {
-    /// <summary>Whole namespaces whose every member is a door to the world or to chance.</summary>
+    /// <summary>Namespaces in which every member performs I/O or depends on timing.</summary>
     private static readonly string[] s_namespaces =
     [
         "System.Threading",
@@ -62,7 +62,7 @@ public sealed class Fence
         "System.Buffers.ArrayPool.Shared",
         "System.Buffers.MemoryPool.Shared",
         "string.GetHashCode",
-        "System.GC.AllocateUninitializedArray", // what the heap held before; a flight recorder copies buffers whole
+        "System.GC.AllocateUninitializedArray", // It exposes old heap contents, and the flight recorder copies whole buffers.
     ];
 
     private static readonly string[] s_hashContainers =
@@ -96,9 +96,6 @@ public sealed class Fence
         "Quorate.Kernel.PayloadChunks",
     ];
 
-    /// <summary>Who may stand outside, and why. A file's name and the words of the breach that it is excused for.</summary>
-    private static readonly (string File, string What, string Why)[] s_excused = [];
-
     private static readonly MetadataReference[] s_references =
     [
         .. ((string)AppContext.GetData("TRUSTED_PLATFORM_ASSEMBLIES")!)
@@ -108,15 +105,15 @@ public sealed class Fence
     ];
 
     private readonly CSharpCompilation _compilation;
-    private readonly List<Breach> _breaches = [];
+    private readonly List<Violation> _violations = [];
 
-    /// <summary>Of types that were looked at: to make them anew each time was a good part of the work.</summary>
+    /// <summary>Caches the names of types, which are expensive to format.</summary>
     private readonly Dictionary<ITypeSymbol, string> _names = new(SymbolEqualityComparer.Default);
-    private readonly Dictionary<ITypeSymbol, bool> _outside = new(SymbolEqualityComparer.Default);
+    private readonly Dictionary<ITypeSymbol, bool> _forbidden = new(SymbolEqualityComparer.Default);
 
-    private Fence(CSharpCompilation compilation) => _compilation = compilation;
+    private Determinism(CSharpCompilation compilation) => _compilation = compilation;
 
-    public static bool IsFenced(string name) =>
+    public static bool MustBeDeterministic(string name) =>
         name.StartsWith("src/Quorate.Client/Core/", StringComparison.Ordinal)
         || !Array.Exists(s_exempt, place => name.StartsWith("src/" + place, StringComparison.Ordinal));
 
@@ -139,17 +136,17 @@ public sealed class Fence
         "Quorate.Runtime/Signatures/Cryptography/",
     ];
 
-    /// <summary>Judges every fenced file among these sources; the others are only seen.</summary>
-    public static IReadOnlyList<Breach> Judge(IEnumerable<Source> sources)
+    /// <summary>Checks the files that must be deterministic. The other files are only used to resolve names.</summary>
+    public static IReadOnlyList<Violation> Check(IEnumerable<Source> sources)
     {
-        // No rule here asks what may be null, and the compiler would bind every method once more for it.
+        // No rule needs nullable analysis, for which the compiler would bind every method a second time.
         var options = new CSharpParseOptions(LanguageVersion.Latest, DocumentationMode.None).WithFeatures([
             new("run-nullable-analysis", "never"),
         ]);
         var trees = sources.Select(s => CSharpSyntaxTree.ParseText(s.Text, options, s.Name)).ToList();
         trees.Add(CSharpSyntaxTree.ParseText(GlobalUsings, options, "GlobalUsings.cs"));
         var compilation = CSharpCompilation.Create(
-            "house",
+            "sources",
             trees,
             s_references,
             new CSharpCompilationOptions(
@@ -158,20 +155,11 @@ public sealed class Fence
                 nullableContextOptions: NullableContextOptions.Enable
             )
         );
-        var fence = new Fence(compilation);
+        var check = new Determinism(compilation);
         foreach (var tree in trees)
-            if (tree.FilePath != "GlobalUsings.cs" && IsFenced(tree.FilePath))
-                fence.JudgeTree(tree);
-        return
-        [
-            .. fence
-                ._breaches.Where(b =>
-                    !s_excused.Any(e =>
-                        b.Where.StartsWith(e.File, StringComparison.Ordinal) && b.What.Contains(e.What, StringComparison.Ordinal)
-                    )
-                )
-                .Distinct(),
-        ];
+            if (tree.FilePath != "GlobalUsings.cs" && MustBeDeterministic(tree.FilePath))
+                check.CheckTree(tree);
+        return [.. check._violations.Distinct()];
     }
 
     private const string GlobalUsings = """
@@ -179,81 +167,81 @@ public sealed class Fence
         namespace Quorate.Kernel { }
         """;
 
-    /// <summary>Asked only where a name means nothing: to have all sources compiled for it took as long as all the rest.</summary>
-    private void SayWhatCannotBeSeen(SimpleNameSyntax name, SemanticModel model)
+    /// <summary>Requests diagnostics for one name only, because those of all sources would double the test's time.</summary>
+    private void ReportUnresolvedName(SimpleNameSyntax name, SemanticModel model)
     {
         foreach (var diagnostic in model.GetDiagnostics(name.Span))
             if (diagnostic.Id is "CS0103" or "CS0246" or "CS0234")
-                Say(diagnostic.Location, "the fence cannot see: " + diagnostic.GetMessage(CultureInfo.InvariantCulture));
+                Report(diagnostic.Location, "cannot resolve: " + diagnostic.GetMessage(CultureInfo.InvariantCulture));
     }
 
-    private void JudgeName(SimpleNameSyntax name, SemanticModel model)
+    private void CheckName(SimpleNameSyntax name, SemanticModel model)
     {
         var info = model.GetSymbolInfo(name);
         if (info.Symbol is not null)
-            JudgeSymbol(name, info.Symbol, model);
+            CheckSymbol(name, info.Symbol, model);
         else if (info.CandidateSymbols.IsEmpty && name.Identifier.Text is not ("var" or "nameof" or "notnull"))
-            SayWhatCannotBeSeen(name, model);
+            ReportUnresolvedName(name, model);
     }
 
-    private void JudgeTree(SyntaxTree tree)
+    private void CheckTree(SyntaxTree tree)
     {
         var model = _compilation.GetSemanticModel(tree);
         foreach (var node in tree.GetRoot().DescendantNodes())
         {
-            JudgeKeyword(node, model);
+            CheckKeyword(node, model);
             switch (node)
             {
                 case SimpleNameSyntax name:
-                    JudgeName(name, model);
+                    CheckName(name, model);
                     break;
                 case ImplicitObjectCreationExpressionSyntax created:
-                    JudgeSymbol(created, model.GetSymbolInfo(created).Symbol, model);
+                    CheckSymbol(created, model.GetSymbolInfo(created).Symbol, model);
                     break;
                 case CommonForEachStatementSyntax loop:
-                    JudgeOrder(loop.Expression, model.GetTypeInfo(loop.Expression).Type);
+                    CheckOrder(loop.Expression, model.GetTypeInfo(loop.Expression).Type);
                     break;
                 case SpreadElementSyntax spread:
-                    JudgeOrder(spread, model.GetTypeInfo(spread.Expression).Type);
+                    CheckOrder(spread, model.GetTypeInfo(spread.Expression).Type);
                     break;
             }
             if (node is ExpressionSyntax expression && MayBeConverted(expression))
-                JudgeConversion(expression, model);
+                CheckConversion(expression, model);
         }
     }
 
-    private void JudgeKeyword(SyntaxNode node, SemanticModel model)
+    private void CheckKeyword(SyntaxNode node, SemanticModel model)
     {
         switch (node)
         {
             case AwaitExpressionSyntax or LockStatementSyntax:
-                Say(node.GetLocation(), node is LockStatementSyntax ? "lock" : "await");
+                Report(node.GetLocation(), node is LockStatementSyntax ? "lock" : "await");
                 break;
             case FieldDeclarationSyntax field when field.Modifiers.Any(SyntaxKind.VolatileKeyword):
-                Say(node.GetLocation(), "volatile");
+                Report(node.GetLocation(), "volatile");
                 break;
             case MethodDeclarationSyntax { Modifiers: var m } when m.Any(SyntaxKind.AsyncKeyword):
-                Say(node.GetLocation(), "async");
+                Report(node.GetLocation(), "async");
                 break;
             case FieldDeclarationSyntax field when field.Modifiers.Any(SyntaxKind.StaticKeyword):
                 if (!field.Modifiers.Any(SyntaxKind.ConstKeyword))
-                    JudgeStatic(field, model);
+                    CheckStatic(field, model);
                 break;
             case PropertyDeclarationSyntax { AccessorList: { } accessors } property when property.Modifiers.Any(SyntaxKind.StaticKeyword):
                 if (accessors.Accessors.Any(a => a is { Body: null, ExpressionBody: null } && a.Keyword.IsKind(SyntaxKind.SetKeyword)))
-                    Say(node.GetLocation(), "static mutable state: " + property.Identifier.Text);
+                    Report(node.GetLocation(), "static mutable state: " + property.Identifier.Text);
                 break;
         }
     }
 
-    private void JudgeStatic(FieldDeclarationSyntax field, SemanticModel model)
+    private void CheckStatic(FieldDeclarationSyntax field, SemanticModel model)
     {
         string names = string.Join(", ", field.Declaration.Variables.Select(v => v.Identifier.Text));
         if (!field.Modifiers.Any(SyntaxKind.ReadOnlyKeyword) || s_mutable.Contains(NameOf(model.GetTypeInfo(field.Declaration.Type).Type)))
-            Say(field.GetLocation(), "static mutable state: " + names);
+            Report(field.GetLocation(), "static mutable state: " + names);
     }
 
-    private void JudgeSymbol(SyntaxNode node, ISymbol? symbol, SemanticModel model)
+    private void CheckSymbol(SyntaxNode node, ISymbol? symbol, SemanticModel model)
     {
         if (symbol is null or INamespaceSymbol)
             return;
@@ -261,36 +249,36 @@ public sealed class Fence
             return;
         var type = symbol as ITypeSymbol ?? symbol.ContainingType;
         for (var outer = type; outer is not null; outer = outer.ContainingType)
-            if (IsOutside(outer))
+            if (IsForbidden(outer))
             {
-                Say(node.GetLocation(), outer.Name + (symbol is ITypeSymbol ? "" : "." + symbol.Name));
+                Report(node.GetLocation(), outer.Name + (symbol is ITypeSymbol ? "" : "." + symbol.Name));
                 return;
             }
         if (symbol is not ITypeSymbol && type is not null)
         {
             string member = (type.SpecialType == SpecialType.System_String ? "string" : NameOf(type)) + "." + symbol.Name;
             if (s_members.Contains(member))
-                Say(node.GetLocation(), member);
+                Report(node.GetLocation(), member);
             if (symbol.Name == "GetEnumerator")
-                JudgeOrder(node, type);
+                CheckOrder(node, type);
             if (
                 symbol is IMethodSymbol { ReducedFrom: not null }
                 && node.Parent is MemberAccessExpressionSyntax access
                 && type.Name == "Enumerable"
             )
-                JudgeOrder(node, model.GetTypeInfo(access.Expression).Type);
+                CheckOrder(node, model.GetTypeInfo(access.Expression).Type);
         }
     }
 
-    private bool IsOutside(ITypeSymbol type)
+    private bool IsForbidden(ITypeSymbol type)
     {
-        if (_outside.TryGetValue(type, out bool outside))
-            return outside;
+        if (_forbidden.TryGetValue(type, out bool forbidden))
+            return forbidden;
         string space = type.ContainingNamespace?.ToDisplayString() ?? "";
-        return _outside[type] = s_types.Contains(NameOf(type)) || s_namespaces.Contains(space);
+        return _forbidden[type] = s_types.Contains(NameOf(type)) || s_namespaces.Contains(space);
     }
 
-    /// <summary>Not what is a part of a name, a type, or what is called or asked for a member: to ask for all of them takes long.</summary>
+    /// <summary>Excludes expressions that are never converted, because looking up a conversion is slow.</summary>
     private static bool MayBeConverted(ExpressionSyntax expression) =>
         expression is not (LiteralExpressionSyntax or PredefinedTypeSyntax)
         && expression.Parent is not (TypeSyntax or TypeArgumentListSyntax or VariableDeclarationSyntax or ParameterSyntax)
@@ -298,8 +286,8 @@ public sealed class Fence
         && expression.Parent is not (MemberAccessExpressionSyntax or InvocationExpressionSyntax or ElementAccessExpressionSyntax)
         && expression.Parent is not (PrefixUnaryExpressionSyntax or PostfixUnaryExpressionSyntax);
 
-    /// <summary>A hash container that goes where only a sequence is wanted is about to be walked in its own order.</summary>
-    private void JudgeConversion(ExpressionSyntax expression, SemanticModel model)
+    /// <summary>Reports a hash container that is converted to a sequence, because it will be enumerated in hash order.</summary>
+    private void CheckConversion(ExpressionSyntax expression, SemanticModel model)
     {
         var info = model.GetTypeInfo(expression);
         if (
@@ -315,19 +303,19 @@ public sealed class Fence
                 or "System.Collections.Generic.ICollection"
                 or "System.Collections.Generic.IReadOnlyCollection"
         )
-            JudgeOrder(expression, info.Type);
+            CheckOrder(expression, info.Type);
     }
 
-    private void JudgeOrder(SyntaxNode node, ITypeSymbol? type)
+    private void CheckOrder(SyntaxNode node, ITypeSymbol? type)
     {
         if (type is not null && s_hashContainers.Contains(NameOf(type)))
-            Say(
+            Report(
                 node.GetLocation(),
-                "walks a hash container in its own order: " + type.ToDisplayString(SymbolDisplayFormat.MinimallyQualifiedFormat)
+                "enumerates a hash container in hash order: " + type.ToDisplayString(SymbolDisplayFormat.MinimallyQualifiedFormat)
             );
     }
 
-    /// <summary>Namespace and type without type arguments.</summary>
+    /// <summary>Returns the full name of a type, without type arguments.</summary>
     private string NameOf(ITypeSymbol? type)
     {
         if (type is null)
@@ -340,9 +328,9 @@ public sealed class Fence
         return _names[type] = type.ContainingNamespace is { IsGlobalNamespace: false } space ? space.ToDisplayString() + "." + name : name;
     }
 
-    private void Say(Location location, string what)
+    private void Report(Location location, string what)
     {
         var span = location.GetLineSpan();
-        _breaches.Add(new Breach($"{span.Path}:{span.StartLinePosition.Line + 1}", what));
+        _violations.Add(new Violation($"{span.Path}:{span.StartLinePosition.Line + 1}", what));
     }
 }

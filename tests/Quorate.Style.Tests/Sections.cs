@@ -3,31 +3,31 @@ using System.Text.RegularExpressions;
 namespace Quorate.Style;
 
 /// <summary>
-/// The numbered sections of the pages below docs/, as comments cite them: "storage.md §2.4", "pbft.md §17 H4", "raft.md, bug 16".
+/// Indexes the numbered sections of the pages in docs/, as comments cite them: "storage.md §2.4", "pbft.md §17 H4", "raft.md, bug 16".
 /// </summary>
-public sealed partial class Chapters
+public sealed partial class Sections
 {
     /// <summary>Comments call the first page of the design by this name.</summary>
     public const string Design = "DESIGN";
 
     private readonly Dictionary<string, HashSet<string>> _places = new(StringComparer.OrdinalIgnoreCase);
 
-    public static Chapters OfThePages()
+    public static Sections ReadAll()
     {
-        var chapters = new Chapters();
-        foreach (var page in House.Files("docs", ".md"))
+        var sections = new Sections();
+        foreach (var page in Files.Find("docs", ".md"))
         {
             string name = page.Name == "docs/design/README.md" ? Design : Path.GetFileName(page.Name);
             if (page.IsIn("docs/design/") || page.IsIn("docs/protocols/"))
-                chapters.Add(name, page.Text);
+                sections.Add(name, page.Text);
         }
-        return chapters;
+        return sections;
     }
 
-    /// <summary>A page counts when it has numbered sections; the others are not cited by number.</summary>
+    /// <summary>Returns whether the page exists and has numbered sections.</summary>
     public bool Knows(string page) => _places.ContainsKey(page);
 
-    /// <summary>Whether the page has the section "2.4", the label "H4" in the section "17", or the numbered row "bug 16".</summary>
+    /// <summary>Returns whether the page has the section "2.4", the label "H4" in the section "17", or the numbered row "bug 16".</summary>
     public bool Has(string page, string section, string label = "") =>
         _places.TryGetValue(page, out var places) && places.Contains(Key(section, label));
 
@@ -63,7 +63,7 @@ public sealed partial class Chapters
             _places[page] = places;
     }
 
-    /// <summary>"§17 H4" is found whether H4 has a heading of its own or stands in a list of §17 or of a section below it.</summary>
+    /// <summary>"§17 H4" is found whether H4 has a heading of its own or is in a list of §17 or of a section below it.</summary>
     private static void Label(HashSet<string> places, string section, string label)
     {
         if (label.Length == 0)

@@ -3,22 +3,22 @@ using Microsoft.CodeAnalysis.CSharp.Syntax;
 
 namespace Quorate.Style;
 
-/// <summary>One protocol is one folder that can be read alone (DESIGN §2).</summary>
-public static class Rooms
+/// <summary>Checks that each protocol is one folder that can be read alone (DESIGN §2).</summary>
+public static class ProtocolFolders
 {
     private const string Protocols = "Quorate.Protocols.";
 
-    /// <summary>Whom a protocol's folder may use beside itself.</summary>
+    /// <summary>Returns whether code in a protocol's folder may use another folder.</summary>
     private static bool MayUse(string folder, string other) =>
         other == folder
         || other == "Quorums"
         || (other == "Paxos" && folder is "MultiPaxos" or "CasPaxos")
         || (other == "Leading" && folder is "Raft" or "Zab" or "MultiPaxos" or "PrimaryBackup");
 
-    /// <summary>A file of one protocol that names another's namespace.</summary>
-    public static IReadOnlyList<Breach> JudgeNeighbours(IEnumerable<Source> sources)
+    /// <summary>Finds files of one protocol that use the namespace of another.</summary>
+    public static IReadOnlyList<Violation> CheckDependencies(IEnumerable<Source> sources)
     {
-        var breaches = new List<Breach>();
+        var violations = new List<Violation>();
         foreach (var source in sources)
         {
             if (source.Folders is not ["src", "Quorate.Protocols", var folder, ..])
@@ -35,34 +35,34 @@ public static class Rooms
                 if (node.Parent is BaseNamespaceDeclarationSyntax)
                     continue;
                 if (!MayUse(folder, other))
-                    breaches.Add(new Breach(source.Name, "uses the protocol " + other));
+                    violations.Add(new Violation(source.Name, "uses the protocol " + other));
             }
             var space = root.DescendantNodes().OfType<BaseNamespaceDeclarationSyntax>().FirstOrDefault();
             if (space is not null && space.Name.ToString() != Protocols + folder)
-                breaches.Add(new Breach(source.Name, "stands in " + folder + "/ but in the namespace " + space.Name));
+                violations.Add(new Violation(source.Name, "is in " + folder + "/ but in the namespace " + space.Name));
         }
-        return [.. breaches.Distinct()];
+        return [.. violations.Distinct()];
     }
 
-    /// <summary>Protocol folders without a README.</summary>
-    public static IReadOnlyList<Breach> JudgeReadmes(IEnumerable<string> folders, Func<string, bool> exists) =>
-        [.. folders.Where(f => !exists(f + "/README.md")).Select(f => new Breach(f, "has no README.md"))];
+    /// <summary>Finds protocol folders without a README.</summary>
+    public static IReadOnlyList<Violation> CheckReadmes(IEnumerable<string> folders, Func<string, bool> exists) =>
+        [.. folders.Where(f => !exists(f + "/README.md")).Select(f => new Violation(f, "has no README.md"))];
 }
 
-public class RoomTests
+public class ProtocolFolderTests
 {
     [Fact]
-    public void No_protocol_uses_another() => Verdict.None(Rooms.JudgeNeighbours(House.Sources("src")));
+    public void No_protocol_uses_another() => Violations.AssertNone(ProtocolFolders.CheckDependencies(Files.Sources("src")));
 
     [Fact]
     public void Every_protocol_opens_with_a_README()
     {
-        var folders = House
+        var folders = Files
             .Sources("src")
             .Where(s => s.Folders is ["src", "Quorate.Protocols", _, ..])
             .Select(s => string.Join('/', s.Folders[..3]))
             .Distinct();
-        Verdict.None(Rooms.JudgeReadmes(folders, f => File.Exists(House.PathOf(f))));
+        Violations.AssertNone(ProtocolFolders.CheckReadmes(folders, f => File.Exists(Checkout.PathOf(f))));
     }
 
     [Theory]
@@ -70,16 +70,16 @@ public class RoomTests
     [InlineData("namespace Quorate.Protocols.Raft;\nclass Snippet { object X() => new Quorate.Protocols.Zab.ZabCore(); }")]
     [InlineData("namespace Quorate.Protocols.Raft;\nclass Snippet { object X() => Quorate.Protocols.Paxos.Rule.First; }")]
     [InlineData("namespace Quorate.Protocols.Zab;\nclass Snippet;")]
-    public void A_protocol_that_leans_on_another_is_seen(string text) =>
-        Assert.Single(Rooms.JudgeNeighbours([new Source("src/Quorate.Protocols/Raft/Snippet.cs", text)]));
+    public void A_protocol_that_uses_another_is_reported(string text) =>
+        Assert.Single(ProtocolFolders.CheckDependencies([new Source("src/Quorate.Protocols/Raft/Snippet.cs", text)]));
 
     [Theory]
     [InlineData("Raft", "Quorums")]
     [InlineData("MultiPaxos", "Paxos")]
     [InlineData("Zab", "Leading")]
-    public void What_the_design_lets_through_passes(string folder, string other) =>
+    public void An_allowed_dependency_passes(string folder, string other) =>
         Assert.Empty(
-            Rooms.JudgeNeighbours([
+            ProtocolFolders.CheckDependencies([
                 new Source(
                     $"src/Quorate.Protocols/{folder}/Snippet.cs",
                     $"using Quorate.Protocols.{other};\nnamespace Quorate.Protocols.{folder};\nclass Snippet;"
@@ -88,5 +88,6 @@ public class RoomTests
         );
 
     [Fact]
-    public void A_folder_without_a_README_is_seen() => Assert.Single(Rooms.JudgeReadmes(["src/Quorate.Protocols/Raft"], _ => false));
+    public void A_folder_without_a_README_is_reported() =>
+        Assert.Single(ProtocolFolders.CheckReadmes(["src/Quorate.Protocols/Raft"], _ => false));
 }

@@ -1,9 +1,10 @@
 namespace Quorate.Style;
 
-public class FenceTests
+public class DeterminismTests
 {
     [Fact]
-    public void Only_exempt_places_use_clocks_randomness_threads_or_hash_order() => Verdict.None(Fence.Judge(House.Sources("src")));
+    public void Only_exempt_places_use_clocks_randomness_threads_or_hash_order() =>
+        Violations.AssertNone(Determinism.Check(Files.Sources("src")));
 
     [Theory]
     [InlineData("long X() => DateTime.UtcNow.Ticks;", "DateTime")]
@@ -32,17 +33,17 @@ public class FenceTests
     [InlineData("List<int> X(HashSet<int> d) => new(d);", "hash container")]
     [InlineData("int[] X(HashSet<int> d) => [.. d];", "hash container")]
     [InlineData("string X() => File.ReadAllText(\"x\");", "File")]
-    [InlineData("int X() => NoSuchThing.Value;", "the fence cannot see")]
-    public void Each_way_over_the_fence_is_seen(string member, string what)
+    [InlineData("int X() => NoSuchThing.Value;", "cannot resolve")]
+    public void Each_source_of_nondeterminism_is_reported(string member, string what)
     {
-        var breaches = Fence.Judge([
+        var violations = Determinism.Check([
             new Source(
                 "src/Quorate.Protocols/Raft/Snippet.cs",
                 "namespace Quorate.Protocols.Raft;\npublic class Snippet\n{\n    " + member + "\n}\n"
             ),
         ]);
-        Assert.Contains(breaches, b => b.What.Contains(what, StringComparison.Ordinal));
-        Assert.All(breaches, b => Assert.StartsWith("src/Quorate.Protocols/Raft/Snippet.cs:4", b.Where));
+        Assert.Contains(violations, b => b.What.Contains(what, StringComparison.Ordinal));
+        Assert.All(violations, b => Assert.StartsWith("src/Quorate.Protocols/Raft/Snippet.cs:4", b.Where));
     }
 
     [Theory]
@@ -50,18 +51,18 @@ public class FenceTests
     [InlineData("src/Quorate.Client/Locks/Snippet.cs")]
     [InlineData("src/Quorate.Cli/Snippet.cs")]
     public void Exempt_places_are_not_checked(string name) =>
-        Assert.Empty(Fence.Judge([new Source(name, "class Snippet { long X() => DateTime.UtcNow.Ticks; }")]));
+        Assert.Empty(Determinism.Check([new Source(name, "class Snippet { long X() => DateTime.UtcNow.Ticks; }")]));
 
     [Theory]
     [InlineData("src/Quorate.Client/Core/Snippet.cs")]
-    [InlineData("src/Quorate.Storage/Doors/Snippet.cs")]
+    [InlineData("src/Quorate.Storage/Journal/Snippet.cs")]
     public void Other_places_are_checked(string name) =>
-        Assert.NotEmpty(Fence.Judge([new Source(name, "class Snippet { long X() => DateTime.UtcNow.Ticks; }")]));
+        Assert.NotEmpty(Determinism.Check([new Source(name, "class Snippet { long X() => DateTime.UtcNow.Ticks; }")]));
 
     [Fact]
-    public void Lookups_and_sorted_walks_pass() =>
+    public void Lookups_and_sorted_enumerations_pass() =>
         Assert.Empty(
-            Fence.Judge([
+            Determinism.Check([
                 new Source(
                     "src/Quorate.Kernel/Snippet.cs",
                     """
