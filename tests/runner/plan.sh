@@ -1,0 +1,97 @@
+# shellcheck shell=bash
+# The part of ./test that selects the projects and divides their tests into jobs.
+#
+# A job has one of two lanes. A "timed" job uses processes, sockets or real clocks, so it must get a processor when it needs one.
+# A "cpu" job only computes, and gets the processor time that the timed jobs leave idle.
+
+# The projects whose tests only compute. All others are timed, except for their tests with the trait Category=Simulated.
+cpu_projects=" Kernel Packages Primitives Protocols Runtime Simulation Style Typed ZooKeeper "
+# These start first, so that no long job starts when the other lanes are about to finish.
+longest_first=(Interop Contract Cli Browser Simulation Packages Protocols)
+# The projects that need a build of an earlier release.
+release_projects=" Packages Upgrade "
+# In --full, each class of these projects is a job of its own, so that an interrupted run loses little.
+divided_projects=" Interop Simulation "
+
+# tests/Quorate.Storage.Tests has the name Storage.
+name_of() {
+    local name=${1##*/}
+    name=${name#Quorate.}
+    echo "${name%.Tests}"
+}
+
+uses_trait() { grep -rqsE --include='*.cs' --exclude-dir=obj "Trait\(\"$2\", \"$3\"\)" "$1"; }
+
+is_selected() { [[ " ${projects[*]} " == *[./]$1.Tests\ * ]]; }
+
+matches_words() {
+    local word
+    for word in "${words[@]}"; do
+        [[ ${1##*/} != *"$word"* ]] || return 0
+    done
+    [ ${#words[@]} -eq 0 ]
+}
+
+is_in_tier() { [ "$tier" != quick ] || ! grep -qs 'AssemblyTrait("Tier", "Slow")' "$1"/*.cs; }
+
+list_projects() {
+    { printf 'tests/Quorate.%s.Tests\n' "${longest_first[@]}"; printf '%s\n' tests/*.Tests samples/*.Tests; } | awk '!seen[$0]++'
+}
+
+select_projects() {
+    local project word
+    for word in "${words[@]}"; do
+        list_projects | sed 's|.*/||' | grep -qF -- "$word" || abort "No test project has \"$word\" in its name."
+    done
+    projects=()
+    for project in $(list_projects); do
+        ! { [ -e "$project/${project##*/}.csproj" ] && matches_words "$project" && is_in_tier "$project"; } || projects+=("$project")
+    done
+    [ ${#projects[@]} -gt 0 ] || abort "The quick tier has no tests in these projects. Use: ./test --all ${words[*]}"
+}
+
+# Prints one line per class: LANE JOB STEP DLL FILTER.
+plan_classes() {
+    local lane=$1 name=$2 step=$3 dll=$4 class classes
+    classes=$(dotnet test "$dll" --list-tests | sed -nE 's/^    ([A-Za-z0-9_.+]+)\.[^.(]+(\(.*)?$/\1/p' | sort -u)
+    [ -n "$classes" ] || echo "$lane $name $step $dll"
+    for class in $classes; do
+        echo "$lane $name.${class#*.Tests.} $step $dll FullyQualifiedName~$class."
+    done
+}
+
+# Prints one line per job: LANE JOB STEP DLL [FILTER]. STEP is the build that the job needs, or "-".
+plan_project() {
+    local project=$1 name lane=timed step=- dll filter
+    name=$(name_of "$project")
+    dll=$project/bin/Release/net10.0/${project##*/}.dll
+    [ "$name" != Net8 ] || dll=${dll/net10.0/net8.0}
+    [[ $cpu_projects != *" $name "* ]] || lane=cpu
+    [[ $release_projects != *" $name "* ]] || step=releases
+    case $tier in
+        quick) filter='Tier!=Slow&Tier!=Full' ;;
+        all) filter='Tier!=Full' ;;
+        full) filter= ;;
+    esac
+    if [ "$tier" = full ] && [[ $divided_projects == *" $name "* ]]; then
+        plan_classes $lane "$name" $step "$dll"
+    elif [ "$tier" != quick ] && uses_trait "$project" Category Simulated; then
+        echo "$lane $name $step $dll ${filter:+$filter&}Category!=Simulated"
+        echo "cpu $name.Simulated $step $dll ${filter:+$filter&}Category=Simulated"
+    else
+        echo "$lane $name $step $dll $filter"
+    fi
+    if [ "$tier" != quick ] && uses_trait "$project" Category Mutants; then
+        [ "$name" = Cli ] || lane=cpu
+        echo "$lane $name.Mutants mutants ${dll/bin/bin/mutants} ${filter:+$filter&}Category=Mutants"
+    fi
+}
+
+# Writes the jobs of this run to $results/plan. Jobs that need a further build come after the others.
+plan_jobs() {
+    local project
+    {
+        for project in "${projects[@]}"; do plan_project "$project"; done
+        if [ "$tier" != quick ] && is_selected Style; then printf 'cpu %s - -\n' Format Workflow; fi
+    } | awk -v part="$part" -v parts="$parts" '(NR - 1) % parts == part - 1' >"$results/plan"
+}

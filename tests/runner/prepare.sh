@@ -1,0 +1,118 @@
+# shellcheck shell=bash
+# The part of ./test that installs and builds what the tests need.
+
+# Installs the Debian packages that the tests use. Without apt or root, the tests that need a missing program are skipped.
+install_packages() {
+    command -v apt-get >/dev/null && [ "$(id -u)" -eq 0 ] || return 0
+    local package missing=() packages=(xz-utils)
+    if [ "$tier" != quick ]; then
+        packages+=(zookeeper zookeeper-bin default-jdk-headless python3-kazoo python3-pure-sasl strace faketime chromium postgresql)
+        packages+=(prometheus docker-compose systemd iproute2 curl)
+        command -v npm >/dev/null || packages+=(npm)
+    fi
+    for package in "${packages[@]}"; do
+        dpkg -s "$package" 2>/dev/null | grep -q '^Status: install ok installed' || missing+=("$package")
+    done
+    [ ${#missing[@]} -gt 0 ] || return 0
+    say "installing ${missing[*]}"
+    { apt-get update -q && DEBIAN_FRONTEND=noninteractive apt-get install -q -y --no-install-recommends "${missing[@]}"; } \
+        >"$results/apt.log" 2>&1 || say "some packages could not be installed; see $results/apt.log"
+}
+
+# Runs beside the build, and leaves the location of each program in $results/programs.
+install_programs() {
+    local found=$results/programs
+    mkdir -p "$found"
+    install_packages
+    [ "$tier" != quick ] || return 0
+    {
+        ! is_selected Net8 || tests/find-dotnet8 >"$found/dotnet8"
+        ! is_selected Interop || tests/find-program helm kubernetes-helm >"$found/helm"
+        ! is_selected Style || tests/find-program actionlint actionlint >"$found/actionlint"
+        ! is_selected Interop || [ "$tier" != full ] || tests/find-spark-and-flink >"$found/spark-and-flink"
+    } 2>"$results/programs.log"
+} 8>&-
+
+find_programs() {
+    local found=$results/programs program
+    for program in helm actionlint; do
+        [ ! -s "$found/$program" ] || PATH=$PATH:$(<"$found/$program")
+    done
+    [ ! -s "$found/spark-and-flink" ] || export QUORATE_INTEROP_SYSTEMS=$(<"$found/spark-and-flink")
+}
+
+# Build servers outlive this script, so they must not inherit its lock.
+build() { dotnet build "$@" -c Release -v quiet -nologo 8>&-; }
+
+# build_only NAME PROJECT_FOLDER... [-- OPTION...]: builds these projects and what they reference, in one invocation.
+build_only() {
+    local solution=$results/$1.slnx
+    shift
+    echo '<Solution>' >"$solution"
+    while [ $# -gt 0 ] && [ "$1" != -- ]; do
+        echo "  <Project Path=\"../../../$1/${1##*/}.csproj\" />" >>"$solution"
+        shift
+    done
+    echo '</Solution>' >>"$solution"
+    build "$solution" -p:ShouldUnsetParentConfigurationAndPlatform=false "${@:2}"
+}
+
+print_errors() { grep -E 'error|warning' "$1" | sort -u | head -n 40; }
+
+# Prints the names of the projects with files that differ from the upstream branch, or from HEAD if there is none, as :A:B:.
+changed_projects() {
+    local base
+    base=$(git merge-base HEAD '@{upstream}' 2>/dev/null) || base=HEAD
+    { git diff --name-only "$base"; git ls-files --others --exclude-standard; } 2>/dev/null |
+        awk -F / 'BEGIN { printf ":" } NF > 2 && !seen[$2]++ { printf "%s:", $2 }'
+}
+
+# The quick tier builds only what its tests need, and analyzes only the changed projects.
+# The other tiers build and analyze everything, and test the command as users get it.
+build_projects() {
+    local log=$results/build.log
+    say building
+    if [ "$tier" = quick ]; then
+        export TESTED_COMMAND=$PWD/src/Quorate.Cli/bin/Release/net10.0/Quorate.Cli
+        build_only quick "${projects[@]}" -- "-p:AnalyzeOnly=$(changed_projects)" >"$log" 2>&1
+    else
+        export TESTED_COMMAND=$PWD/.build/current/Quorate.Cli
+        build Quorate.slnx >"$log" 2>&1 && say "building ./quorate" && ./quorate --version >>"$log" 2>&1 8>&-
+    fi || { wait; print_errors "$log"; abort "The build failed; see $log"; }
+}
+
+# Builds the tests with the planted bugs (src/Quorate.Kernel/Mutants.cs), in folders of their own.
+build_mutants() {
+    local project with_mutants=()
+    for project in "${projects[@]}"; do
+        ! uses_trait "$project" Category Mutants || with_mutants+=("$project")
+    done
+    build_only mutants "${with_mutants[@]}" -- -f net10.0 -p:Mutants=true -p:RunAnalyzers=false
+}
+
+has_history() { [ "$(git rev-parse --is-shallow-repository 2>/dev/null)" = false ]; }
+
+build_releases() {
+    if ! has_history; then
+        echo "This clone has no history, so the tests that need a release are skipped. To run them: git fetch --unshallow"
+    elif [ "$tier" = full ]; then
+        tests/build-release all 8>&-
+    else
+        tests/build-release newest 8>&-
+    fi
+}
+
+# Runs build_STEP once per run, and returns its result. A second caller waits for the first.
+require_step() {
+    local step=$results/steps/$1 start
+    {
+        flock 7
+        if [ ! -e "$step.code" ]; then
+            start=$SECONDS
+            "build_$1" >"$step.log" 2>&1 7>&-
+            echo $? >"$step.code"
+            say "built the $1 in $((SECONDS - start)) s"
+        fi
+    } 7>"$step.lock"
+    [ "$(<"$step.code")" -eq 0 ]
+}

@@ -1,0 +1,110 @@
+# shellcheck shell=bash
+# The part of ./test that runs the jobs of the plan.
+
+# Checks that are commands instead of test projects. Each counts as one test. Code 77 means that its program is missing.
+check_Format() { dotnet tool restore && dotnet csharpier check . ; }
+check_Workflow() {
+    command -v actionlint >/dev/null || { echo "[SKIP] needs actionlint"; return 77; }
+    actionlint
+}
+
+# execute JOB DLL FILTER: runs a job within the time limit, and prints its log. A .trx file gets the time of each test.
+execute() {
+    local job=$1 dll=$2 filter=$3 host=() seconds=2400 dotnet8=$results/programs/dotnet8
+    [ "$dll" != - ] || { "check_$job"; return; }
+    [ "$tier" != full ] || seconds=48000
+    if [[ $dll == */net8.0/* ]]; then
+        [ -s "$dotnet8" ] || { echo "[SKIP] needs the ASP.NET Core 8 runtime, or micromamba to install it"; return 77; }
+        host=(-- "RunConfiguration.DotNetHostPath=$(<"$dotnet8")")
+    fi
+    timeout -k 10 $seconds dotnet test "$dll" ${filter:+--filter "$filter"} --results-directory "$results" \
+        --logger "console;verbosity=minimal" --logger "trx;LogFileName=$job.trx" "${host[@]}"
+}
+
+# count JOB DLL CODE: prints "PASSED FAILED SKIPPED". A job that is aborted or runs no test counts as one failure.
+count() {
+    local job=$1 dll=$2 code=$3 log=$results/$1.log passed failed skipped
+    [ "$code" -ne 77 ] || { echo 0 0 1; return; }
+    [ "$code" -ne 0 ] || [ "$dll" != - ] || { echo 1 0 0; return; }
+    read -r passed failed skipped < <(
+        sed -nE 's/^(Passed|Failed|Skipped)! +- Failed: *([0-9]+), Passed: *([0-9]+), Skipped: *([0-9]+).*/\3 \2 \4/p' "$log"
+        echo 0 0 0
+    )
+    if [ "$failed" -eq 0 ] && { [ "$code" -ne 0 ] || [ $((passed + skipped)) -eq 0 ]; }; then
+        failed=1
+        case $code in
+            0) echo "  Failed $job: it ran no test" ;;
+            124) echo "  Failed $job: it exceeded its time limit" ;;
+            *) echo "  Failed $job: it exited with code $code" ;;
+        esac >>"$log"
+    fi
+    echo "$passed $failed $skipped"
+}
+
+run_job() {
+    local job=$1 step=$2 dll=$3 filter=${4:-} log=$results/$1.log TIMEFORMAT='%0R %0U %0S' code wall user system counts
+    rm -f "$results/$job.count"
+    if [ "$step" != - ] && ! require_step "$step"; then
+        { print_errors "$results/steps/$step.log"; echo "  Failed $job: the $step do not build; see $results/steps/$step.log"; } >"$log"
+        record "$job" 0 1 0 0 0
+        return
+    fi
+    { time execute "$job" "$dll" "$filter" >"$log" 2>&1 </dev/null 8>&-; } 2>"$results/$job.time"
+    code=$?
+    read -r wall user system < <(tail -n 1 "$results/$job.time")
+    read -ra counts < <(count "$job" "$dll" $code)
+    record "$job" "${counts[@]}" "$wall" $((user + system))
+}
+
+# Takes jobs from a lane's queue until it is empty. Several workers can share a queue.
+work() {
+    local queue=$results/$1.queue job
+    while read -ra job < <({ flock 9; sed -n 1p "$queue"; sed -i 1d "$queue"; } 9>"$queue.lock"); do
+        run_job "${job[@]}"
+    done
+}
+
+# Lowers the priority of this subshell and of what it starts, which includes a compiler server of its own.
+use_idle_time() {
+    chrt --idle -p 0 $BASHPID 2>/dev/null || renice -n 19 -p $BASHPID >/dev/null
+    export SharedCompilationId=quorate-idle MSBUILDDISABLENODEREUSE=1
+    # The simulations allocate much and keep little.
+    export DOTNET_gcConcurrent=0 DOTNET_GCgen0size=0x2000000
+}
+
+# Builds what later jobs need, while the first jobs run.
+build_steps() {
+    local step
+    for step in $(cat "$results"/*.queue | awk '$2 != "-" && !seen[$2]++ { print $2 }'); do
+        require_step "$step"
+    done
+}
+
+fill_queues() {
+    local lane job rest
+    : >"$results/timed.queue"
+    : >"$results/cpu.queue"
+    while read -r lane job rest; do
+        if has_passed "$job"; then say "$job has already passed"; else echo "$job $rest" >>"$results/$lane.queue"; fi
+    done < <(awk '$3 == "-"' "$results/plan"; awk '$3 != "-"' "$results/plan")
+}
+
+stop_children() {
+    local child
+    for child in $(pgrep -P "$1"); do
+        kill -STOP "$child" # so that it starts no further job
+        stop_children "$child"
+        kill "$child"
+        kill -CONT "$child"
+    done 2>/dev/null
+}
+
+run_jobs() {
+    # Background workers ignore Ctrl+C, so this script stops them.
+    trap 'stop_children $$; exit 130' INT TERM
+    fill_queues
+    work timed &
+    (use_idle_time; build_steps; work cpu) &
+    (use_idle_time; work cpu) &
+    wait
+}
