@@ -20,27 +20,27 @@ env:
   DOTNET_NOLOGO: 1
 
 jobs:
-  # Every test on each change, and every seed each night. ./test installs the other projects' programs from Debian, as root.
+  # ./test --all for each change, and ./test --full every night. ./test installs Debian's packages itself, as root.
   linux:
     runs-on: ubuntu-latest
     timeout-minutes: 360
     container:
       image: debian:bookworm
-      options: --init --privileged # the disk-full tests mount a small file system
+      options: --init --privileged # some tests mount a small file system, or create network namespaces
     strategy:
       fail-fast: false
       matrix:
-        arguments: >-
-          ${{ fromJSON(github.event_name == 'schedule'
-            && '["--full Simulation", "--full Interop", "--full Protocols Primitives Storage Runtime Kernel Transport",
-                 "--full Browser Cli Contract Typed ZooKeeper AspNetCore DistributedLock Docs Net8 Packages Release Samples Style WebService"]'
-            || '["--all"]') }}
+        part: [1, 2, 3, 4, 5]
+    env:
+      TIER: ${{ github.event_name == 'schedule' && 'full' || 'all' }}
     steps:
       - name: Install what the checkout and the SDK need
-        run: apt-get update -q && apt-get install -q -y --no-install-recommends ca-certificates clang curl git libicu72 openssl procps python3 zlib1g-dev
+        run: |
+          apt-get update -q
+          apt-get install -q -y --no-install-recommends ca-certificates clang curl git libicu72 openssl procps python3 zlib1g-dev zstd
       - uses: actions/checkout@v4
         with:
-          fetch-depth: 0 # the upgrade tests build older releases
+          fetch-depth: 0 # the upgrade tests build earlier releases
       - uses: actions/setup-dotnet@v4
         with:
           dotnet-version: |
@@ -49,29 +49,37 @@ jobs:
       - uses: actions/setup-node@v4 # for the web console's type checker and linter
         with:
           node-version: 22
+      - uses: azure/setup-helm@v4
+      - uses: actions/setup-go@v5
+        with:
+          go-version: stable
+          cache: false
+      - name: Install actionlint
+        run: GOBIN=/usr/local/bin go install github.com/rhysd/actionlint/cmd/actionlint@v1.7.12
       - name: Install Spark and Flink
-        if: matrix.arguments == '--full Interop'
+        if: env.TIER == 'full'
         run: |
           apt-get install -q -y --no-install-recommends python3-pip
           pip install --no-deps --target /opt/systems pyspark==4.1.2 apache-flink-libraries==2.1.0
           echo QUORATE_INTEROP_SYSTEMS=/opt/systems >>"$GITHUB_ENV"
+      - name: Cache the builds of earlier releases
+        uses: actions/cache@v4
+        with:
+          path: ~/.cache/quorate
+          key: releases-${{ env.TIER }}-${{ matrix.part }}-${{ hashFiles('tests/build-release', 'tests/releases.txt') }}
       - name: Test
-        shell: bash
-        env:
-          ARGUMENTS: ${{ matrix.arguments }}
         run: |
           git config --global --add safe.directory "$PWD"
-          read -ra arguments <<<"$ARGUMENTS"
-          ./test "${arguments[@]}"
+          ./test "--$TIER" --part ${{ matrix.part }}/${{ strategy.job-total }}
       - name: Keep the logs
         if: failure()
         uses: actions/upload-artifact@v4
         with:
-          name: logs-${{ strategy.job-index }}
-          path: .build/test/*.log
+          name: logs-${{ matrix.part }}
+          path: .build/test/**/*.log
           include-hidden-files: true
 
-  # The tests that need no Linux system call, signal or other project's program.
+  # The quick tests that need no Linux system call, signal or other project's program.
   portable:
     strategy:
       fail-fast: false
@@ -89,6 +97,8 @@ jobs:
       - name: Test
         shell: bash
         run: |
-          for project in Kernel Protocols Primitives Storage Transport Runtime Typed ZooKeeper; do
-            dotnet test "tests/Quorate.$project.Tests" -c Release --no-build --filter 'Tier!=Slow'
+          code=0
+          for project in Smoke Kernel Protocols Primitives Storage Transport Runtime Typed ZooKeeper; do
+            dotnet test "tests/Quorate.$project.Tests" -c Release --no-build --filter 'Tier!=Slow&Tier!=Full&Platform!=Linux' || code=1
           done
+          exit $code
