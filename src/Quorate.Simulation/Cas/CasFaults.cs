@@ -46,9 +46,9 @@ internal sealed class CasFaults(CasWorld world, LossyNetwork network, List<CasNo
         });
     }
 
-    protected override void Block(int from, int to) => Network.Block(from, to, true);
+    public override void Block(int from, int to) => Network.Block(from, to, true);
 
-    protected override void Unblock(int from, int to) => Network.Block(from, to, false);
+    public override void Unblock(int from, int to) => Network.Block(from, to, false);
 
     protected override bool Transfer() => false; // CASPaxos has no leader
 

@@ -22,14 +22,14 @@ internal sealed class CoreFaults(CoreWorld world, LossyNetwork network, List<Cor
             world.Operate();
     }
 
-    protected override void Block(int from, int to)
+    public override void Block(int from, int to)
     {
         Network.Block(from, to, true);
         if (Random.Chance(0.5))
             Machines[to - 1].Notify(new LinkDown(Machines[from - 1].Self));
     }
 
-    protected override void Unblock(int from, int to)
+    public override void Unblock(int from, int to)
     {
         Network.Block(from, to, false);
         var (sender, receiver) = (Machines[from - 1], Machines[to - 1]);

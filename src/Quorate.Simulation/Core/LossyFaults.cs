@@ -15,8 +15,8 @@ internal abstract class LossyFaults<TNode>(
     where TNode : PacketNode
 {
     protected LossyNetwork Network => network;
-    protected override int Endpoints => Machines.Count;
-    protected override int FirstEndpoint => 1;
+    public override int Endpoints => Machines.Count;
+    public override int FirstEndpoint => 1;
 
     protected override void ArrangeMore()
     {

@@ -1,84 +1,63 @@
 using Quorate.Simulation.Checkers;
-using Quorate.Simulation.Shrink;
 using Quorate.Simulation.Time;
 using Quorate.Storage;
 
 namespace Quorate.Simulation.Faults;
 
 /// <summary>
-/// Schedules and heals the faults common to all simulations. A subclass supplies the network, decides which members may lose a disk, and
-/// adds faults in <see cref="ArrangeMore"/>. The schedule and each fault have separate random streams, so other random choices do not
-/// affect them, and removing one fault (Shrink/) leaves the rest of the run nearly unchanged.
+/// Injects and heals the faults common to all simulations, and restarts the machines that they stop. A subclass supplies the network,
+/// decides which members may lose a disk, and adds faults in <see cref="ArrangeMore"/>.
 /// </summary>
-internal abstract partial class FaultSchedule<TMachine>(FaultPlan plan, Schedule schedule, Trace trace, List<TMachine> machines, ulong seed)
+internal abstract class FaultSchedule<TMachine> : FaultScheduler
     where TMachine : SimMachine
 {
-#pragma warning disable CA1051 // Prng is a struct, so a property would return copies
-    protected Prng Random = new(seed);
-#pragma warning restore CA1051
-    private Prng _times = new(seed ^ 0x71_4E5);
-    private FaultTarget? _target;
-    private readonly SortedSet<string> _known = new(StringComparer.Ordinal) { "pause-of-a-minority" }; // scheduled only at healing
+    private readonly DiskFaults<TMachine> _disks;
+    private bool _attending;
+    private int _phases;
+    private long _phasesSeen = -1;
 
-    /// <summary>The explicit faults to inject, or null to select them randomly.</summary>
-    public WorldScript? Script { get; init; }
-
-    public WorldRecord? Record { get; init; }
+    protected FaultSchedule(FaultPlan plan, Schedule schedule, Trace trace, List<TMachine> machines, ulong seed)
+        : base(plan, schedule, trace, seed)
+    {
+        Machines = machines;
+        _disks = new DiskFaults<TMachine>(this, seed);
+    }
 
     /// <summary>The faults injected so far, by kind and phase.</summary>
     public FaultTally Tally { get; } = new();
 
-    /// <summary>Whether the quorum has been restored permanently.</summary>
-    public bool Healed { get; private set; }
-
-    /// <summary>Whether the cluster is still bootstrapping.</summary>
-    public bool Forming { get; set; }
-
-    /// <summary>Whether fault injection is suspended.</summary>
-    public bool Held { get; set; }
-
-    private bool _calm,
-        _attending;
-    private int _phases;
-    private long _phasesSeen = -1;
-
-    protected Schedule Schedule { get; } = schedule;
-    protected List<TMachine> Machines { get; } = machines;
+    public List<TMachine> Machines { get; }
 
     /// <summary>The number of network endpoints, including the members, numbered from <see cref="FirstEndpoint"/>.</summary>
-    protected abstract int Endpoints { get; }
-    protected abstract int FirstEndpoint { get; }
+    public abstract int Endpoints { get; }
+    public abstract int FirstEndpoint { get; }
 
     public void Arrange()
     {
-        Every(plan.Crash, FaultKind.PowerCut, () => EndFor(AnyMachine(), power: true, 1_000 + Random.Below(plan.Pace * 400_000)));
-        Every(plan.Kill, FaultKind.Kill, () => EndFor(AnyMachine(), power: false, 1_000 + Random.Below(plan.Pace * 220_000)));
-        Every(plan.Pause, FaultKind.Pause, () => PauseFor(AnyMachine(), 20_000 + Random.Below(plan.Pace * 1_300_000)));
-        Every(plan.Partition, FaultKind.Partition, Partition);
-        Every(plan.OneWay, FaultKind.OneWay, () => BlockForAWhile(AnyEndpoint(), AnyEndpoint()));
-        Every(plan.DiskStall, FaultKind.DiskStalled, StallDisk);
-        Every(plan.WallJump, FaultKind.ClockJump, JumpWall);
-        Every(plan.AllWallJump, FaultKind.ClocksJump, JumpAllWalls);
-        Every(plan.Transfer, FaultKind.Transfer, Transfer);
-        AtOnce(plan.AllCrash, FaultKind.PowerCutOfAll, () =>
+        Every(Plan.Crash, FaultKind.PowerCut, () => EndFor(AnyMachine(), power: true, 1_000 + Random.Below(Plan.Pace * 400_000)));
+        Every(Plan.Kill, FaultKind.Kill, () => EndFor(AnyMachine(), power: false, 1_000 + Random.Below(Plan.Pace * 220_000)));
+        Every(Plan.Pause, FaultKind.Pause, () => PauseFor(AnyMachine(), 20_000 + Random.Below(Plan.Pace * 1_300_000)));
+        Every(Plan.Partition, FaultKind.Partition, Partition);
+        Every(Plan.OneWay, FaultKind.OneWay, () => BlockForAWhile(AnyEndpoint(), AnyEndpoint()));
+        Every(Plan.DiskStall, FaultKind.DiskStalled, _disks.StallDisk);
+        Every(Plan.WallJump, FaultKind.ClockJump, JumpWall);
+        Every(Plan.AllWallJump, FaultKind.ClocksJump, JumpAllWalls);
+        Every(Plan.Transfer, FaultKind.Transfer, Transfer);
+        AtOnce(Plan.AllCrash, FaultKind.PowerCutOfAll, () =>
         {
             bool any = false;
             foreach (var machine in Machines)
-                any |= EndFor(machine, power: true, 1_000 + Random.Below(plan.Pace * 250_000));
+                any |= EndFor(machine, power: true, 1_000 + Random.Below(Plan.Pace * 250_000));
             return any;
         });
-        Every(plan.DiskFull, FaultKind.DiskFull, FillDisk);
-        Every(plan.DiskFails, FaultKind.DiskError, FailDisk);
-        Every(plan.Damage, FaultKind.BitFlipped, () => WhenOthersAreHealthy(AnyMachine(), Damage), "damage");
-        Every(plan.Wipe, FaultKind.DiskLost, () => WhenOthersAreHealthy(AnyMachine(), Wipe));
-        ArrangeLinks();
-        ArrangeStops();
+        Every(Plan.DiskFull, FaultKind.DiskFull, _disks.FillDisk);
+        Every(Plan.DiskFails, FaultKind.DiskError, _disks.FailDisk);
+        Every(Plan.Damage, FaultKind.BitFlipped, () => WhenOthersAreHealthy(AnyMachine(), Damage), "damage");
+        Every(Plan.Wipe, FaultKind.DiskLost, () => WhenOthersAreHealthy(AnyMachine(), Wipe));
+        new LinkFaults<TMachine>(this).Arrange();
+        _disks.ArrangeCrashes();
         ArrangeMore();
-        if (Script is null)
-            return;
-        foreach (var fault in Script.Faults)
-            if (!_known.Contains(fault.Name))
-                throw new Scenarios.ScenarioException($"this simulation has no fault named '{fault.Name}'");
+        ValidateScript();
     }
 
     /// <summary>Starts counting the faults of the machines' disks and clocks.</summary>
@@ -87,8 +66,8 @@ internal abstract partial class FaultSchedule<TMachine>(FaultPlan plan, Schedule
         foreach (var machine in Machines)
         {
             machine.Disk.Struck = Count;
-            machine.Stopped = () => StopInTheMiddle(machine);
-            if (plan.SlowDisk)
+            machine.Stopped = () => _disks.StopInTheMiddle(machine);
+            if (Plan.SlowDisk)
                 Count(FaultKind.DiskSlow);
             Count(FaultKind.ClockSkew);
             if (machine.Clock.DriftPerMillion != 0)
@@ -97,14 +76,13 @@ internal abstract partial class FaultSchedule<TMachine>(FaultPlan plan, Schedule
         _attending = true;
     }
 
-    /// <summary>Counts a fault that had an effect.</summary>
-    public void Count(FaultKind kind) => Tally.Struck(kind, Phases);
+    public override void Count(FaultKind kind) => Tally.Struck(kind, Phases);
 
     /// <summary>Ends the fault phase and starts stopped members, except for a minority that may stay down permanently.</summary>
     public void Heal()
     {
         Healed = true;
-        Random = new Prng(seed ^ 0x4EA1);
+        Random = new Prng(Seed ^ 0x4EA1);
         Log("healed");
         RepairNetwork();
         bool leaveOne = MayLeaveOneDown && Machines.TrueForAll(m => m.DamageLevel == Harm.None) && Random.Chance(0.3);
@@ -123,18 +101,18 @@ internal abstract partial class FaultSchedule<TMachine>(FaultPlan plan, Schedule
                 Restart(machine);
         }
         // Faults that break no quorum continue, and all outstanding requests must complete despite them.
-        WhileLingering(plan.WallJump, FaultKind.ClockJump, JumpWall);
-        WhileLingering(plan.AllWallJump, FaultKind.ClocksJump, JumpAllWalls);
-        WhileLingering(plan.Pause, FaultKind.Pause, PauseOne, "pause of a minority");
+        WhileLingering(Plan.WallJump, FaultKind.ClockJump, JumpWall);
+        WhileLingering(Plan.AllWallJump, FaultKind.ClocksJump, JumpAllWalls);
+        WhileLingering(Plan.Pause, FaultKind.Pause, PauseOne, "pause of a minority");
         LingerMore();
     }
 
     /// <summary>Stops all remaining faults so that the simulation can become quiescent.</summary>
     public void Calm()
     {
-        if (_calm)
+        if (IsCalm)
             return;
-        _calm = true;
+        IsCalm = true;
         Quiesce();
         foreach (var machine in Machines)
         {
@@ -146,7 +124,7 @@ internal abstract partial class FaultSchedule<TMachine>(FaultPlan plan, Schedule
 
     /// <summary>Restarts a member that stopped itself (storage.md §2.5).</summary>
     public void OnStopped(TMachine machine) =>
-        With(seed ^ (ulong)(machine.Number * 1_000_003 + machine.Incarnation), () =>
+        With(Seed ^ (ulong)(machine.Number * 1_000_003 + machine.Incarnation), () =>
             EndFor(machine, power: false, 50_000 + Random.Below(200_000))
         );
 
@@ -161,9 +139,9 @@ internal abstract partial class FaultSchedule<TMachine>(FaultPlan plan, Schedule
     /// <summary>Whether no configuration change is in progress on any member.</summary>
     protected virtual bool Settled => true;
 
-    protected abstract void Block(int from, int to);
+    public abstract void Block(int from, int to);
 
-    protected abstract void Unblock(int from, int to);
+    public abstract void Unblock(int from, int to);
 
     protected abstract void RepairNetwork();
 
@@ -188,112 +166,21 @@ internal abstract partial class FaultSchedule<TMachine>(FaultPlan plan, Schedule
 
     protected virtual void Started(TMachine machine) { }
 
-    /// <summary>Schedules a recurring fault.</summary>
-    /// <param name="mean">The mean interval in microseconds, or 0 for never.</param>
-    /// <param name="strike">Injects the fault. It returns false if it had no effect, or if the fault is counted elsewhere.</param>
-    /// <param name="name">The name in scripts (Shrink/), if several faults have the same kind.</param>
-    protected void Every(long mean, FaultKind kind, Func<bool> strike, string? name = null)
-    {
-        name ??= FaultTally.NameOf(kind);
-        _known.Add(Word(name));
-        if (Script is not null)
-            Follow(Script.Of(Word(name)), 0, kind, name, strike, () => Healed);
-        else if (mean > 0)
-            Schedule.After(mean / 4 + _times.Below(mean * 3 / 2), () =>
-            {
-                if (Healed)
-                    return;
-                if (!Held)
-                    Inject(kind, name, strike);
-                Every(mean, kind, strike, name);
-            });
-    }
+    public TMachine AnyMachine() => Machines[Aimed('n', 1 + (int)Random.Below(Machines.Count), n => n >= 1 && n <= Machines.Count) - 1];
 
-    /// <summary>Like <see cref="Every"/>, but runs from healing until quiescence is required.</summary>
-    protected void WhileLingering(long mean, FaultKind kind, Func<bool> strike, string? name = null)
-    {
-        name ??= FaultTally.NameOf(kind);
-        long pause = Math.Max(mean, plan.Pace * 250_000);
-        if (Script is not null)
-            Follow(Script.Of(Word(name), Schedule.NowMicros), 0, kind, name, strike, () => _calm);
-        else if (mean > 0)
-            Schedule.After(pause / 4 + _times.Below(pause * 3 / 2), () =>
-            {
-                if (_calm)
-                    return;
-                Inject(kind, name, strike);
-                WhileLingering(mean, kind, strike, name);
-            });
-    }
+    public virtual int AnyEndpoint() => EndpointOf(AnyMachine());
 
-    protected void AtOnce(long at, FaultKind kind, Func<bool> strike)
-    {
-        string name = FaultTally.NameOf(kind);
-        _known.Add(Word(name));
-        if (Script is not null)
-            Follow(Script.Of(Word(name)), 0, kind, name, strike, () => Healed);
-        else if (at > 0)
-            Schedule.After(at, () =>
-            {
-                if (!Healed && !Forming)
-                    Inject(kind, name, strike);
-            });
-    }
-
-    /// <summary>Schedules an action with its own random stream, so that intervening faults do not affect it.</summary>
-    protected void Later(long micros, Action then)
-    {
-        ulong own = Random.Next();
-        Schedule.After(micros, () => With(own, then));
-    }
-
-    // Like random faults, each scripted fault is scheduled when the previous one occurs, so events in the same microsecond keep their
-    // order.
-    private void Follow(List<ScriptedFault> faults, int at, FaultKind kind, string name, Func<bool> strike, Func<bool> over)
-    {
-        if (at == faults.Count)
-            return;
-        Schedule.At(faults[at].Micros, () =>
-        {
-            if (over())
-                return;
-            Inject(kind, name, strike, faults[at]);
-            Follow(faults, at + 1, kind, name, strike, over);
-        });
-    }
-
-    private void With(ulong own, Action act)
-    {
-        var outer = Random;
-        Random = new Prng(own);
-        try
-        {
-            act();
-        }
-        finally
-        {
-            Random = outer;
-        }
-    }
-
-    protected TMachine AnyMachine() => Machines[Aimed('n', 1 + (int)Random.Below(Machines.Count), n => n >= 1 && n <= Machines.Count) - 1];
-
-    protected virtual int AnyEndpoint() => EndpointOf(AnyMachine());
-
-    protected virtual int EndpointOf(TMachine machine) => machine.Number;
+    public virtual int EndpointOf(TMachine machine) => machine.Number;
 
     /// <summary>Returns the name of a network endpoint in scripts and timelines.</summary>
     protected virtual string EndpointName(int place) => string.Create(System.Globalization.CultureInfo.InvariantCulture, $"n{place}");
 
-    /// <summary>Returns the target of the current fault: the scripted one if any, and otherwise the random one.</summary>
-    protected int Aimed(char kind, int drawn, Func<int, bool> exists) => _target is null ? drawn : _target.At(kind, drawn, exists);
-
     /// <summary>Ends a process and schedules its restart. Returns false if it is not running.</summary>
-    protected bool EndFor(TMachine machine, bool power, long micros)
+    public bool EndFor(TMachine machine, bool power, long micros)
     {
         if (!machine.Alive)
             return false;
-        trace.Add(Schedule.NowMicros, 4, machine.Number, power ? 1 : 0);
+        Trace.Add(Schedule.NowMicros, 4, machine.Number, power ? 1 : 0);
         machine.Note(1, power ? "loses power" : "is killed");
         if (power)
             machine.LosePower();
@@ -309,8 +196,8 @@ internal abstract partial class FaultSchedule<TMachine>(FaultPlan plan, Schedule
         if (from == to)
             return false;
         Block(from, to);
-        long micros = 20_000 + Random.Below(plan.Pace * 700_000);
-        trace.Timeline?.Lasts(
+        long micros = 20_000 + Random.Below(Plan.Pace * 700_000);
+        Trace.Timeline?.Lasts(
             "faults",
             Picture.TimelineSpanKind.Fault,
             Schedule.NowMicros,
@@ -319,36 +206,6 @@ internal abstract partial class FaultSchedule<TMachine>(FaultPlan plan, Schedule
         );
         Later(micros, () => Unblock(from, to));
         return true;
-    }
-
-    protected void Log(string what)
-    {
-        trace.Timeline?.Happens("faults", Picture.TimelineMarkKind.Fault, Schedule.NowMicros, what);
-        if (trace.Verbose)
-            trace.Line(Schedule.NowMicros, "", $"*** {what}");
-    }
-
-    private void Inject(FaultKind kind, string name, Func<bool> strike, ScriptedFault? scripted = null)
-    {
-        ulong own = scripted?.Random ?? _times.Next();
-        trace.Add(Schedule.NowMicros, 2, (long)kind, 0);
-        if (trace.Verbose)
-            trace.Line(Schedule.NowMicros, "", $"*** {name}");
-        var target = _target = new FaultTarget(scripted?.On ?? []);
-        try
-        {
-            With(own, () =>
-            {
-                if (strike())
-                    Count(kind);
-            });
-        }
-        finally
-        {
-            _target = null;
-            trace.Timeline?.Happens("faults", Picture.TimelineMarkKind.Fault, Schedule.NowMicros, $"{name} {string.Join(' ', target.Hit)}");
-            Record?.Faults.Add(new ScriptedFault(Schedule.NowMicros, Word(name), target.Hit, own));
-        }
     }
 
     // One bit per active FaultPhase. Every message fault reads this, so it is computed at most once per millisecond.
@@ -380,8 +237,6 @@ internal abstract partial class FaultSchedule<TMachine>(FaultPlan plan, Schedule
         }
     }
 
-    private static string Word(string name) => name.Replace(' ', '-');
-
     private void RestartAfter(TMachine machine, long micros)
     {
         int life = machine.Incarnation;
@@ -412,7 +267,7 @@ internal abstract partial class FaultSchedule<TMachine>(FaultPlan plan, Schedule
     private void Restart(TMachine machine)
     {
         machine.Clock.Restart(Random.Below(1L << 40));
-        bool cutShort = !Healed && Random.Chance(plan.CrashInRecovery);
+        bool cutShort = !Healed && Random.Chance(Plan.CrashInRecovery);
         if (cutShort)
             machine.Disk.CrashAfter(Random.Below(150));
         bool full = machine.Disk.Capacity != long.MaxValue;
@@ -465,8 +320,8 @@ internal abstract partial class FaultSchedule<TMachine>(FaultPlan plan, Schedule
     private bool Partition()
     {
         ulong sides = Random.Next();
-        if (_target is not null)
-            sides = _target.Sides(sides, FirstEndpoint, Endpoints, EndpointName);
+        if (Target is not null)
+            sides = Target.Sides(sides, FirstEndpoint, Endpoints, EndpointName);
         bool any = false;
         for (int a = FirstEndpoint; a < FirstEndpoint + Endpoints; a++)
         for (int b = a + 1; b < FirstEndpoint + Endpoints; b++)
@@ -482,30 +337,6 @@ internal abstract partial class FaultSchedule<TMachine>(FaultPlan plan, Schedule
     {
         machine.PausedUntil = Schedule.NowMicros + micros;
         return machine.Alive;
-    }
-
-    // The disk counts the fault when it delays some work.
-    private bool StallDisk()
-    {
-        AnyMachine()
-            .Disk.Stall(
-                Random.Chance(0.7) ? DiskQueue.Journal : DiskQueue.Background,
-                Schedule.NowMicros + 5_000 + Random.Below(plan.Pace * 400_000)
-            );
-        return false;
-    }
-
-    // The disk counts the fault when an operation fails.
-    private bool FailDisk()
-    {
-        AnyMachine()
-            .Disk.FailOnce(
-                Random.Chance(0.5) ? SimDiskOp.Write : SimDiskOp.Sync,
-                Random.Below(30),
-                DiskFailure.Broken,
-                Random.Chance(0.7) ? ".segment" : ""
-            );
-        return false;
     }
 
     protected virtual bool JumpWall()
@@ -531,17 +362,7 @@ internal abstract partial class FaultSchedule<TMachine>(FaultPlan plan, Schedule
         foreach (var other in Machines)
             if (other != machine && other.Alive && other.DamageLevel == Harm.None && other.PausedUntil <= Schedule.NowMicros)
                 others++;
-        return MajoritiesDecide && others > Machines.Count / 2 && PauseFor(machine, 20_000 + Random.Below(plan.Pace * 200_000));
-    }
-
-    // The disk counts the fault when a write fails.
-    private bool FillDisk()
-    {
-        var machine = AnyMachine();
-        var disk = machine.Disk;
-        disk.Capacity = disk.UsedBytes + Random.Below(128 * 1024);
-        Schedule.After(50_000 + Random.Below(plan.Pace * 800_000), () => disk.Capacity = long.MaxValue);
-        return false;
+        return MajoritiesDecide && others > Machines.Count / 2 && PauseFor(machine, 20_000 + Random.Below(Plan.Pace * 200_000));
     }
 
     private void Wipe(TMachine machine)
@@ -564,7 +385,7 @@ internal abstract partial class FaultSchedule<TMachine>(FaultPlan plan, Schedule
     private void Damage(TMachine machine)
     {
         // Cut the power first, so that only durable data is damaged. Damage to cached data would look like damage to the last batch.
-        EndFor(machine, power: true, 1_000 + Random.Below(plan.Pace * 300_000));
+        EndFor(machine, power: true, 1_000 + Random.Below(Plan.Pace * 300_000));
         for (int tries = 0; tries < 4 && machine.DamageLevel == Harm.None; tries++)
             machine.DamageLevel = DiskDamage.Inject(machine.Disk, machine.Directory, ref Random);
         machine.Note(1, $"has damage: {machine.DamageLevel}");
@@ -598,11 +419,11 @@ internal abstract partial class FaultSchedule<TMachine>(FaultPlan plan, Schedule
     // between them. The interval lets its disk finish its writes.
     private void WatchRepair(TMachine machine, int seenIn = -1)
     {
-        Schedule.After(plan.Pace * 450_000, () =>
+        Schedule.After(Plan.Pace * 450_000, () =>
         {
             bool whole =
                 machine.Alive
-                && machine.PausedUntil <= Schedule.NowMicros - plan.Pace * 450_000
+                && machine.PausedUntil <= Schedule.NowMicros - Plan.Pace * 450_000
                 && machine.IsUnmarked
                 && TakesPart(machine);
             if (whole && seenIn == machine.Incarnation)

@@ -19,8 +19,8 @@ internal sealed partial class ServedFaults(ServedWorld world, List<SimMember> me
 
     private readonly int _strayClock = 1 + (int)(seed % (ulong)Math.Max(1, world.Plan.Members));
 
-    protected override int Endpoints => Machines.Count + clients.Count;
-    protected override int FirstEndpoint => 0;
+    public override int Endpoints => Machines.Count + clients.Count;
+    public override int FirstEndpoint => 0;
 
     /// <summary>
     /// Whether typed clients can connect while a member is down. Until one typed request was applied, all members must have announced
@@ -88,10 +88,10 @@ internal sealed partial class ServedFaults(ServedWorld world, List<SimMember> me
         : clients.Find(c => c.Network.Number == place) is { } client ? "c" + client.Number
         : "place" + place;
 
-    protected override int EndpointOf(SimMember machine) => machine.Network.Number;
+    public override int EndpointOf(SimMember machine) => machine.Network.Number;
 
     // Links between members fail more often than client links.
-    protected override int AnyEndpoint() => Random.Chance(0.7) ? AnyMachine().Network.Number : AnyClient().Network.Number;
+    public override int AnyEndpoint() => Random.Chance(0.7) ? AnyMachine().Network.Number : AnyClient().Network.Number;
 
     // With PBFT, only one member's clock may be far off, and only until healing. A member beyond the protocol's bound (pbft.md §17 H10)
     // counts as faulty, and two of four would stop the group.
@@ -120,9 +120,9 @@ internal sealed partial class ServedFaults(ServedWorld world, List<SimMember> me
             member.Clock.WallOffsetMillis = world.WallMillis + Random.Between(-1_000, 1_000);
     }
 
-    protected override void Block(int from, int to) => world.Fabric.Block(from, to);
+    public override void Block(int from, int to) => world.Fabric.Block(from, to);
 
-    protected override void Unblock(int from, int to) => world.Fabric.Unblock(from, to);
+    public override void Unblock(int from, int to) => world.Fabric.Unblock(from, to);
 
     protected override void RepairNetwork()
     {
