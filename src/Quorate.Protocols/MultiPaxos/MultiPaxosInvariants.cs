@@ -18,7 +18,7 @@ internal sealed class MultiPaxosShadow
     internal MultiPaxosShadow Copy() => (MultiPaxosShadow)MemberwiseClone();
 }
 
-/// <summary>Checks the single-replica invariants of paxos.md §10. See also <see cref="MultiPaxosGlobalInvariants"/>.</summary>
+/// <summary>Checks the single-replica invariants of paxos.md §10. See also <c>MultiPaxosGlobalInvariants</c>.</summary>
 internal static class MultiPaxosInvariants
 {
     public static void CheckLocal(MultiPaxosCore core, MultiPaxosShadow shadow)

@@ -22,7 +22,7 @@ internal sealed class PbftShadow
     }
 }
 
-/// <summary>Checks the local invariants of pbft.md §13. See <see cref="PbftGlobalInvariants"/> for the global ones.</summary>
+/// <summary>Checks the local invariants of pbft.md §13. See <c>PbftGlobalInvariants</c> for the global ones.</summary>
 internal static class PbftInvariants
 {
     public static void CheckLocal(PbftCore core, PbftShadow shadow)

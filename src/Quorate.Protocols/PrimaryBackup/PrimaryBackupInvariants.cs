@@ -16,7 +16,7 @@ internal sealed class PrimaryBackupShadow
     internal PrimaryBackupShadow Copy() => (PrimaryBackupShadow)MemberwiseClone();
 }
 
-/// <summary>Checks the single-replica invariants of primary-backup.md §11. See also <see cref="PrimaryBackupGlobalInvariants"/>.</summary>
+/// <summary>Checks the single-replica invariants of primary-backup.md §11. See also <c>PrimaryBackupGlobalInvariants</c>.</summary>
 internal static class PrimaryBackupInvariants
 {
     public static void CheckLocal(PrimaryBackupCore core, PrimaryBackupShadow shadow)

@@ -21,7 +21,7 @@ internal sealed class RaftShadow
     internal RaftShadow Copy() => (RaftShadow)MemberwiseClone();
 }
 
-/// <summary>Checks the single-replica invariants of raft.md §19. See also <see cref="RaftGlobalInvariants"/>.</summary>
+/// <summary>Checks the single-replica invariants of raft.md §19. See also <c>RaftGlobalInvariants</c>.</summary>
 internal static class RaftInvariants
 {
     public static void CheckLocal(RaftCore core, RaftShadow shadow)

@@ -16,7 +16,7 @@ internal sealed class TotemShadow
     }
 }
 
-/// <summary>Checks the log's local invariants (totem.md §13). See <see cref="TotemGlobalInvariants"/> for the global ones.</summary>
+/// <summary>Checks the log's local invariants (totem.md §13). See <c>TotemGlobalInvariants</c> for the global ones.</summary>
 internal static class TotemInvariants
 {
     public static void CheckLocal(TotemCore core, TotemShadow shadow)

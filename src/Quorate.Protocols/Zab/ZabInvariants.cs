@@ -18,7 +18,7 @@ internal sealed class ZabShadow
     internal ZabShadow Copy() => (ZabShadow)MemberwiseClone();
 }
 
-/// <summary>Checks the single-member invariants of zab.md §2.4. See also <see cref="ZabGlobalInvariants"/>.</summary>
+/// <summary>Checks the single-member invariants of zab.md §2.4. See also <c>ZabGlobalInvariants</c>.</summary>
 internal static class ZabInvariants
 {
     public static void CheckLocal(ZabCore core, ZabShadow shadow)

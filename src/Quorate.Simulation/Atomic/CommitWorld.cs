@@ -1,5 +1,6 @@
 using Quorate.Protocols.AtomicCommit;
 using Quorate.Simulation.Faults;
+using Quorate.Simulation.Invariants;
 using Quorate.Simulation.Time;
 
 namespace Quorate.Simulation.Atomic;

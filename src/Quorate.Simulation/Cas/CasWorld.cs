@@ -3,6 +3,7 @@ using Quorate.Protocols.Paxos;
 using Quorate.Simulation.Checkers;
 using Quorate.Simulation.Core;
 using Quorate.Simulation.Faults;
+using Quorate.Simulation.Invariants;
 
 namespace Quorate.Simulation.Cas;
 

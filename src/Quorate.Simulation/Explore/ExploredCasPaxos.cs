@@ -1,5 +1,6 @@
 using Quorate.Protocols.CasPaxos;
 using Quorate.Protocols.Paxos;
+using Quorate.Simulation.Invariants;
 
 namespace Quorate.Simulation.Explore;
 

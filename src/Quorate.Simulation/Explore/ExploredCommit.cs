@@ -1,5 +1,6 @@
 using Quorate.Protocols.AtomicCommit;
 using Quorate.Simulation.Atomic;
+using Quorate.Simulation.Invariants;
 
 namespace Quorate.Simulation.Explore;
 

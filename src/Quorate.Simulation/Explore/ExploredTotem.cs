@@ -1,4 +1,5 @@
 using Quorate.Protocols.Totem;
+using Quorate.Simulation.Invariants;
 
 namespace Quorate.Simulation.Explore;
 

@@ -1,5 +1,6 @@
 using Quorate.Protocols.Zab;
 using Quorate.Simulation.Core;
+using Quorate.Simulation.Invariants;
 
 namespace Quorate.Simulation.Explore;
 

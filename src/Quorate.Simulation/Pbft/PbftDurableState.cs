@@ -1,4 +1,5 @@
 using Quorate.Protocols.Pbft;
+using Quorate.Simulation.Invariants;
 
 namespace Quorate.Simulation.Pbft;
 

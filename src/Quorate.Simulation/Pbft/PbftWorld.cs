@@ -1,6 +1,7 @@
 using Quorate.Protocols.Pbft;
 using Quorate.Protocols.Quorums;
 using Quorate.Simulation.Faults;
+using Quorate.Simulation.Invariants;
 using Quorate.Simulation.Time;
 
 namespace Quorate.Simulation.Pbft;

@@ -1,6 +1,7 @@
 using Quorate.Protocols.CasPaxos;
 using Quorate.Protocols.Paxos;
 using Quorate.Protocols.Tests.Paxos;
+using Quorate.Simulation.Invariants;
 
 namespace Quorate.Protocols.Tests.CasPaxos;
 

@@ -1,5 +1,6 @@
 using Quorate.Protocols.MultiPaxos;
 using Quorate.Protocols.Tests.Stage;
+using Quorate.Simulation.Invariants;
 using Ballot = Quorate.Protocols.Paxos.Ballot;
 
 namespace Quorate.Protocols.Tests.MultiPaxos;

@@ -1,4 +1,5 @@
 using Quorate.Protocols.Paxos;
+using Quorate.Simulation.Invariants;
 
 namespace Quorate.Protocols.Tests.Paxos;
 

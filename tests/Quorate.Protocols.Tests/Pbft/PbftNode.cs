@@ -1,5 +1,6 @@
 using Quorate.Protocols.Pbft;
 using Quorate.Protocols.Tests.Stage;
+using Quorate.Simulation.Invariants;
 using Quorate.Simulation.Pbft;
 using Sha = Quorate.Protocols.Pbft.Digest;
 

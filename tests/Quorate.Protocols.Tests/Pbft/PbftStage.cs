@@ -2,6 +2,7 @@ using System.Globalization;
 using System.Text;
 using Quorate.Protocols.Pbft;
 using Quorate.Protocols.Tests.Stage;
+using Quorate.Simulation.Invariants;
 using Quorate.Simulation.Pbft;
 using Sha = Quorate.Protocols.Pbft.Digest;
 

@@ -1,5 +1,6 @@
 using Quorate.Protocols.PrimaryBackup;
 using Quorate.Protocols.Tests.Stage;
+using Quorate.Simulation.Invariants;
 
 namespace Quorate.Protocols.Tests.PrimaryBackup;
 

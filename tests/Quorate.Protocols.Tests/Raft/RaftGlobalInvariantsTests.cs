@@ -1,4 +1,5 @@
 using Quorate.Protocols.Raft;
+using Quorate.Simulation.Invariants;
 
 namespace Quorate.Protocols.Tests.Raft;
 

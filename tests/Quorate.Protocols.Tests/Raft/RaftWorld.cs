@@ -1,5 +1,6 @@
 using Quorate.Protocols.Raft;
 using Quorate.Protocols.Tests.Stage;
+using Quorate.Simulation.Invariants;
 
 namespace Quorate.Protocols.Tests.Raft;
 

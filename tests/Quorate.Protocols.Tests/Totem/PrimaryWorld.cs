@@ -1,5 +1,6 @@
 using Quorate.Protocols.Tests.Stage;
 using Quorate.Protocols.Totem;
+using Quorate.Simulation.Invariants;
 
 namespace Quorate.Protocols.Tests.Totem;
 

@@ -1,6 +1,7 @@
 using System.Globalization;
 using Quorate.Protocols.Tests.Stage;
 using Quorate.Protocols.Totem;
+using Quorate.Simulation.Invariants;
 
 namespace Quorate.Protocols.Tests.Totem;
 

@@ -1,5 +1,6 @@
 using Quorate.Protocols.Tests.Stage;
 using Quorate.Protocols.Zab;
+using Quorate.Simulation.Invariants;
 
 namespace Quorate.Protocols.Tests.Zab;
 

@@ -11,7 +11,7 @@ internal sealed class RingShadow
     internal RingShadow Copy() => (RingShadow)MemberwiseClone();
 }
 
-/// <summary>Checks the ring's local invariants (totem.md §13). See <see cref="RingGlobalInvariants"/> for the global ones.</summary>
+/// <summary>Checks the ring's local invariants (totem.md §13). See <c>RingGlobalInvariants</c> for the global ones.</summary>
 internal static class RingInvariants
 {
     public static void CheckLocal(TotemRing ring, RingShadow shadow)

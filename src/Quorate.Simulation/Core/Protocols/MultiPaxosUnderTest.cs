@@ -1,5 +1,6 @@
 using Quorate.Protocols.MultiPaxos;
 using Quorate.Protocols.Quorums;
+using Quorate.Simulation.Invariants;
 using Ballot = Quorate.Protocols.Paxos.Ballot;
 
 namespace Quorate.Simulation.Core;

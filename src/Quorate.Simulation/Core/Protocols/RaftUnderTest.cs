@@ -1,5 +1,6 @@
 using Quorate.Protocols.Raft;
 using Quorate.Simulation.Frozen.V010;
+using Quorate.Simulation.Invariants;
 
 namespace Quorate.Simulation.Core;
 

@@ -1,4 +1,6 @@
-namespace Quorate.Protocols.Pbft;
+using Quorate.Protocols.Pbft;
+
+namespace Quorate.Simulation.Invariants;
 
 /// <summary>Gives <see cref="PbftGlobalInvariants"/> access to the durable state of simulated replicas.</summary>
 internal interface IPbftWitness

@@ -1,4 +1,6 @@
-namespace Quorate.Protocols.AtomicCommit;
+using Quorate.Protocols.AtomicCommit;
+
+namespace Quorate.Simulation.Invariants;
 
 /// <summary>
 /// Checks the global invariants of atomic commit (§1, §14). The simulator, a test or the explorer reports durable records, sent messages,

@@ -1,4 +1,4 @@
-namespace Quorate.Protocols;
+namespace Quorate.Simulation.Invariants;
 
 /// <summary>Every entry that any replica ever appended, by index and term. The global invariant checkers use it for log matching.</summary>
 internal sealed class AppendedEntries

@@ -1,7 +1,8 @@
+using Quorate.Protocols.CasPaxos;
 using Quorate.Protocols.Paxos;
 using Quorate.Protocols.Quorums;
 
-namespace Quorate.Protocols.CasPaxos;
+namespace Quorate.Simulation.Invariants;
 
 /// <summary>Gives the invariant checker access to the durable state of simulated replicas.</summary>
 internal interface ICasPaxosWitness

@@ -1,4 +1,6 @@
-namespace Quorate.Protocols.PrimaryBackup;
+using Quorate.Protocols.PrimaryBackup;
+
+namespace Quorate.Simulation.Invariants;
 
 /// <summary>
 /// Gives <see cref="PrimaryBackupGlobalInvariants"/> access to the disks and logs of all replicas. The simulator implements it.

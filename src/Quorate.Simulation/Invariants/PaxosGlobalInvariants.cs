@@ -1,6 +1,7 @@
+using Quorate.Protocols.Paxos;
 using Quorate.Protocols.Quorums;
 
-namespace Quorate.Protocols.Paxos;
+namespace Quorate.Simulation.Invariants;
 
 /// <summary>Gives the invariant checker access to the durable state of simulated replicas.</summary>
 internal interface IPaxosWitness

@@ -1,6 +1,8 @@
 using System.Buffers.Binary;
+using Quorate.Protocols;
+using Quorate.Protocols.Totem;
 
-namespace Quorate.Protocols.Totem;
+namespace Quorate.Simulation.Invariants;
 
 /// <summary>
 /// Checks the global invariants of extended virtual synchrony (totem.md §7, §13) on delivered messages and configurations. The first eight

@@ -1,7 +1,8 @@
+using Quorate.Protocols.MultiPaxos;
 using Quorate.Protocols.Quorums;
 using Ballot = Quorate.Protocols.Paxos.Ballot;
 
-namespace Quorate.Protocols.MultiPaxos;
+namespace Quorate.Simulation.Invariants;
 
 /// <summary>Gives <see cref="MultiPaxosGlobalInvariants"/> access to the disks of all replicas. The simulator implements it.</summary>
 internal interface IMultiPaxosWitness

@@ -1,6 +1,7 @@
 using Quorate.Protocols.Quorums;
+using Quorate.Protocols.Zab;
 
-namespace Quorate.Protocols.Zab;
+namespace Quorate.Simulation.Invariants;
 
 /// <summary>Gives <see cref="ZabGlobalInvariants"/> access to the disks and logs of all members. The simulator implements it.</summary>
 internal interface IZabWitness

@@ -1,4 +1,7 @@
-namespace Quorate.Protocols.Raft;
+using Quorate.Protocols.Quorums;
+using Quorate.Protocols.Raft;
+
+namespace Quorate.Simulation.Invariants;
 
 /// <summary>Gives <see cref="RaftGlobalInvariants"/> access to the disks and logs of all replicas. The simulator implements it.</summary>
 internal interface IRaftWitness
@@ -112,7 +115,7 @@ internal sealed class RaftGlobalInvariants(IRaftWitness witness)
                 votes++;
         }
         Invariant.That(
-            votes >= Quorums.Majorities.Of(voters),
+            votes >= Majorities.Of(voters),
             "ElectionSafety",
             $"{leader.Self} leads term {leader.Term} by {votes} votes of {voters}"
         );
@@ -200,7 +203,7 @@ internal sealed class RaftGlobalInvariants(IRaftWitness witness)
                     holders++;
             }
             Invariant.That(
-                holders >= Quorums.Majorities.Of(voters),
+                holders >= Majorities.Of(voters),
                 "QuorumDurable",
                 $"{leader.Self} commits ({index}, {term}) held by {holders} of {voters}"
             );

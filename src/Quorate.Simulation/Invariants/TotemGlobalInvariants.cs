@@ -1,6 +1,7 @@
 using Quorate.Protocols.Quorums;
+using Quorate.Protocols.Totem;
 
-namespace Quorate.Protocols.Totem;
+namespace Quorate.Simulation.Invariants;
 
 /// <summary>Gives <see cref="TotemGlobalInvariants"/> access to the durable state of simulated replicas.</summary>
 internal interface ITotemWitness

@@ -1,4 +1,6 @@
-namespace Quorate.Protocols.AtomicCommit;
+using Quorate.Protocols.AtomicCommit;
+
+namespace Quorate.Simulation.Invariants;
 
 /// <summary>Checks that two-phase commit sends no message before the state that it reports is durable.</summary>
 internal sealed class TwoPhaseGlobalInvariants : AtomicCommitInvariants
