@@ -72,6 +72,12 @@ internal sealed record SimOptions
     /// <summary>The number of members in a core simulation, or 0 to let the seed choose. A scale simulation grows to it.</summary>
     public int Members { get; init; }
 
+    /// <summary>
+    /// Whether a core simulation also varies the quorum rule, the limits and the faults (<see cref="Core.CoreVariant"/>), and checks the
+    /// core's contract with its host. It applies to Raft, Multi-Paxos, ZAB and Totem, and gives each seed a different run.
+    /// </summary>
+    public bool Varied { get; init; }
+
     /// <summary>The number of partitions in a scale simulation.</summary>
     public int Partitions { get; init; } = Scale.ScaleWorld.DefaultPartitions;
 

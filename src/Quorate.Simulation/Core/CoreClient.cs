@@ -54,6 +54,14 @@ internal sealed class CoreClient : ScheduledEvent
     /// <summary>Writes and reads each of the final keys, retrying until that succeeds, and then stops.</summary>
     public void Finish() => _finalStep = 0;
 
+    /// <summary>Repeats the final writes and reads.</summary>
+    public void FinishAgain()
+    {
+        Done = false;
+        Finish();
+        ScheduleNext();
+    }
+
     /// <summary>Returns whether the client is waiting for this attempt at this incarnation of the node.</summary>
     public bool WaitsFor(long asking, CoreNode node) =>
         _isWaiting && asking == _asking && node.Number == _target && node.Incarnation == _incarnation;
@@ -99,7 +107,8 @@ internal sealed class CoreClient : ScheduledEvent
         );
         _asking++;
         _isWaiting = true;
-        _timeout.Set(_world.Schedule.NowMicros + TimeoutMicros);
+        long timeout = _world.Plan.Variant is { } variant && !_world.Healed ? variant.ClientTimeoutMicros : TimeoutMicros;
+        _timeout.Set(_world.Schedule.NowMicros + timeout);
         _world.Trace.Timeline?.Begins(
             "c" + _number,
             Picture.TimelineSpanKind.Operation,

@@ -6,7 +6,14 @@ namespace Quorate.Simulation.Core;
 internal sealed class CoreFaults(CoreWorld world, LossyNetwork network, List<CoreNode> nodes, ulong seed)
     : LossyFaults<CoreNode>(world.Plan, world.Schedule, world.Trace, network, nodes, seed)
 {
-    protected override bool MayLeaveOneDown => world.Plan is { Members: >= 3, Membership: 0, Rot: 0 } && world.Protocol.MayDoWithoutOne;
+    private int _hub; // the only node whose links work after healing, or 0 if all links work
+
+    protected override bool MayLeaveOneDown =>
+        world.Plan is { Members: >= 3, Membership: 0, Rot: 0 } && MajoritiesDecide && world.Protocol.MayDoWithoutOne;
+
+    protected override bool MajoritiesDecide => world.Plan.Variant is null or { Rule.Kind: QuorumKind.Majority, KeepsHub: false };
+
+    protected override bool AnnouncesHealedLinks => world.Plan.Variant?.AnnouncesHealedLinks ?? true;
 
     protected override void ArrangeMore()
     {
@@ -17,9 +24,29 @@ internal sealed class CoreFaults(CoreWorld world, LossyNetwork network, List<Cor
         if (world.Plan.Dwindle > 0)
             Every(world.Plan.Dwindle, FaultKind.Kill, Dwindle, "one by one");
         Every(world.Plan.Membership, FaultKind.MembershipChange, world.ChangeMembership);
+        if (world.Plan.Variant is not null)
+            ArrangeVaried();
         // A wiped member rejoins through two changes (storage.md §6.3), and a demoted member is promoted again.
         if (world.Plan.Wipe + world.Plan.Damage + world.Plan.Membership > 0)
             world.Operate();
+    }
+
+    private void ArrangeVaried()
+    {
+        Every(world.Plan.LeaderCrash, FaultKind.PowerCut, () => Crash(world.Leader()), "power cut of the leader");
+        Every(world.Plan.JoinerCrash, FaultKind.PowerCut, CrashJoiner, "power cut of a joiner");
+        Every(world.Plan.Hub, FaultKind.PartialPartition, LeaveOnlyHub, "hub");
+        Every(world.Plan.FalseUndelivered, FaultKind.LyingHint, FalseUndelivered, "false undelivered");
+    }
+
+    protected override void RepairNetwork()
+    {
+        base.RepairNetwork();
+        if (world.Plan.Variant is not { KeepsHub: true })
+            return;
+        _hub = AnyMachine().Number;
+        foreach (var (from, to) in LinksThatAvoid(_hub))
+            Network.Block(from, to, true);
     }
 
     public override void Block(int from, int to)
@@ -31,6 +58,8 @@ internal sealed class CoreFaults(CoreWorld world, LossyNetwork network, List<Cor
 
     public override void Unblock(int from, int to)
     {
+        if (_hub != 0)
+            return;
         Network.Block(from, to, false);
         var (sender, receiver) = (Machines[from - 1], Machines[to - 1]);
         if (sender.Alive && receiver.Alive && Random.Chance(0.5))
@@ -78,6 +107,33 @@ internal sealed class CoreFaults(CoreWorld world, LossyNetwork network, List<Cor
                     EndFor(node, power: Random.Chance(0.5), 1_500_000);
             });
         }
+        return true;
+    }
+
+    private bool Crash(CoreNode? node) => node is not null && EndFor(node, power: true, 1_000 + Random.Below(400_000));
+
+    private bool CrashJoiner() => Crash(Machines.Find(node => node.Alive && world.Protocol.IsJoining(node)));
+
+    private bool LeaveOnlyHub()
+    {
+        bool any = false;
+        foreach (var (from, to) in LinksThatAvoid(AnyMachine().Number))
+            any |= BlockForAWhile(from, to);
+        return any;
+    }
+
+    private IEnumerable<(int From, int To)> LinksThatAvoid(int hub) =>
+        from sender in Machines
+        from receiver in Machines
+        where sender != receiver && sender.Number != hub && receiver.Number != hub
+        select (sender.Number, receiver.Number);
+
+    private bool FalseUndelivered()
+    {
+        var (at, about) = (AnyMachine(), AnyMachine());
+        if (at == about || !at.Alive)
+            return false;
+        at.Notify(new Undelivered(about.Self));
         return true;
     }
 

@@ -16,6 +16,7 @@ internal sealed partial class CoreNode : PacketNode
     private readonly List<(long Position, ProposalTag Asked)> _reads = [];
     private readonly List<Proposal> _batch = [];
     private IProtocolCore? _core;
+    private CoreContractChecker? _contract; // only in varied runs
     private DelayedSends? _delayed;
     private long _appliedReported;
     private Role _lastRole;
@@ -93,7 +94,8 @@ internal sealed partial class CoreNode : PacketNode
         ShadowOf = Directory;
         Shadow.OnRecovered(Number, recovered.Log, recovered.Promise, recovered.Snapshot);
         _world.Protocol.Starting(this);
-        _core = _world.Protocol.CreateCore();
+        _core = _world.Protocol.CreateCore(this);
+        _contract = _world.Plan.Variant is { } variant ? new CoreContractChecker(_world, this, variant.CopyEvery) : null;
         _outbox = new Outbox();
         _chunks = new PayloadChunks();
         _reported = default;
@@ -154,7 +156,7 @@ internal sealed partial class CoreNode : PacketNode
         Feed();
         while (_inbox.TryDequeue(out var corePacket))
             Receive(corePacket);
-        if (_asked.Count > 0)
+        while (_asked.Count > 0)
             Propose();
         if (_core!.NextWake <= _now.Micros)
         {
@@ -172,6 +174,8 @@ internal sealed partial class CoreNode : PacketNode
         if (_isFullTurn || _writing is not null || Applied != _snapshotSeenAt)
             WriteSnapshot();
         _isFullTurn = false;
+        if (_contract is not null)
+            _core = _contract.ReplaceWithCopy(_core, _reported);
         WakeAtOwn(Math.Min(_core!.NextWake, _storeWake), minPause: 5);
         WatchDisk();
     }
@@ -220,6 +224,8 @@ internal sealed partial class CoreNode : PacketNode
         }
         if (Codec.Decode(corePacket.Bytes.Written, _chunks, default) is { } message)
             Hand(corePacket, message);
+        else if (_contract is not null)
+            throw new BreachException("CodecWhole", $"n{Number} cannot decode a message from n{corePacket.From}");
         if (--corePacket.Copies == 0)
             _world.Recycle(corePacket);
     }
@@ -245,7 +251,7 @@ internal sealed partial class CoreNode : PacketNode
     private void Propose()
     {
         int room = Status.MayPropose;
-        while (_asked.TryDequeue(out var request))
+        while (MayJoinBatch() && _asked.TryDequeue(out var request))
         {
             long id = new ProposalTag(
                 request.Kind,
@@ -263,9 +269,10 @@ internal sealed partial class CoreNode : PacketNode
                         continue;
                     }
                     room -= payload.Length;
-                    _batch.Add(new Proposal(id, ProposalKind.Command, payload));
+                    _batch.Add(new Proposal(id, ProposalKind.Command, payload, Counts: _world.Protocol.TakesZxid(request.Command)));
                     continue;
                 case RequestKind.Read:
+                    _contract?.OnReadProposed(id);
                     _batch.Add(new Proposal(id, ProposalKind.Read));
                     continue;
                 case RequestKind.Configuration:
@@ -283,9 +290,16 @@ internal sealed partial class CoreNode : PacketNode
         Stepped();
     }
 
+    // In a varied run, an operator's request is proposed alone, because it could use up the capacity that was announced for commands.
+    private bool MayJoinBatch() =>
+        _contract is null
+        || _batch.Count == 0
+        || (_batch[^1].Kind is ProposalKind.Command or ProposalKind.Read && _asked.TryPeek(out var next) && next.Client is not null);
+
     protected override void Check()
     {
         _core!.CheckInvariants();
+        _contract?.OnStep(_outbox);
         _world.Protocol.Stepped(this);
         if ((!_world.Trace.Verbose && _world.Trace.Timeline is null) || (Status.Role is var role && role == _lastRole))
             return;

@@ -40,6 +40,8 @@ internal sealed class CorePlan : PacketPlan
         Wander = 0.1;
         if (options.World != WorldKind.Core)
             UseLongRun(ref aside, options.World == WorldKind.Busy);
+        if (options.Varied)
+            Variant = UseVariant(ref aside, options.Protocol);
         if (options.Members > 0)
             (Members, Spares) = (options.Members, 0);
         if (options.Protocol != "primary-backup")
@@ -72,6 +74,52 @@ internal sealed class CorePlan : PacketPlan
         SliceBytes = 2048;
         RecentBytes = busy ? 4 * 1024 * 1024 : 64 * 1024;
     }
+
+    /// <summary>Selects the group and the faults of a varied run. Unlike other runs, it damages disks while the membership changes.</summary>
+    private CoreVariant UseVariant(ref Prng prng, string protocol)
+    {
+        var variant = new CoreVariant(prng.Next(), protocol);
+        (Members, Spares) = (variant.Members, variant.Spares);
+        Membership = Spares > 0 ? Rate(ref prng, 1) : 0;
+        Wipe = Spares > 0 && variant.Rule.Kind == QuorumKind.Majority ? Rate(ref prng, 0.4) : 0;
+        Rot = Wipe == 0 && Members >= 2 ? Rate(ref prng, 0.3) : 0;
+        Damage = Upgrade = UseV010 = 0;
+        LeaderCrash = Rate(ref prng, 0.5);
+        JoinerCrash = Rate(ref prng, 0.4);
+        Hub = Rate(ref prng, 0.2);
+        FalseUndelivered = Rate(ref prng, 0.5);
+        Overtaking = prng.Chance(0.3) ? 0 : 1;
+        Wander = 0.3;
+        ThinkMicros = Pick(ref prng, 5_000, 20_000, 40_000);
+        ValueBytes = Pick(ref prng, 0, 20);
+        SnapshotBytes = Pick(ref prng, 500, 2_000, 1_000_000);
+        TrailingBytes = prng.Below(400);
+        SegmentBytes = 128 * 1024;
+        return variant;
+    }
+
+    public override SimDisk NewDisk(ulong seed)
+    {
+        var disk = base.NewDisk(seed);
+        if (Variant is not null)
+            disk.JournalMicros = (100, Variant.MaxJournalMicros);
+        return disk;
+    }
+
+    /// <summary>The additional parameters of a varied run, or null.</summary>
+    public CoreVariant? Variant { get; }
+
+    /// <summary>The mean interval at which the leader loses power.</summary>
+    public long LeaderCrash { get; private set; }
+
+    /// <summary>The mean interval at which a node loses power while it joins a new leader.</summary>
+    public long JoinerCrash { get; private set; }
+
+    /// <summary>The mean interval at which all links fail, except those of one node.</summary>
+    public long Hub { get; private set; }
+
+    /// <summary>The mean interval at which a node is falsely notified that a message was not delivered.</summary>
+    public long FalseUndelivered { get; private set; }
 
     /// <summary>The mean interval at which a member with the v0.1.0 message format restarts with the current one.</summary>
     public long Upgrade { get; private set; }

@@ -5,27 +5,29 @@ namespace Quorate.Simulation.Core;
 /// <summary>Operator actions: removing and adding members, and replacing directories.</summary>
 internal sealed partial class CoreWorld
 {
-    // Adds, promotes, demotes or removes a random node. Operate() repairs the configuration later.
+    // Changes the role of one or more random nodes. Operate() repairs the configuration later.
     public bool ChangeMembership()
     {
-        if (Leader() is not { } leader)
+        if (Leader() is not { } leader || ChangeOneNode(leader.Core.Configuration) is not { } next)
             return false;
-        var configuration = leader.Core.Configuration;
-        var node = _nodes[(int)_prng.Below(_nodes.Count)];
-        var me = configuration.Find(node.Self);
-        ClusterConfiguration next;
-        if (me is null)
-            next = configuration.With(new ConfiguredMember(node.Self, node.Alive ? node.Directory : 0, false, "n" + node.Number));
-        else if (!me.Voter)
-            next = _prng.Chance(0.5) ? configuration.With(me with { Voter = true }) : configuration.Without(node.Self);
-        else if (configuration.VoterCount <= 1)
-            return false;
-        else
-            next = _prng.Chance(0.5) ? configuration.With(me with { Voter = false }) : configuration.Without(node.Self);
-        if (me is null && !node.Alive)
-            return false;
+        if (Plan.Variant is { MaxVotersPerChange: > 1 } variant)
+            for (long more = _prng.Below(variant.MaxVotersPerChange); more > 0; more--)
+                next = ChangeOneNode(next) ?? next;
         Change(next);
         return true;
+    }
+
+    // Adds, promotes, demotes or removes a random node. Returns null if that is not possible.
+    private ClusterConfiguration? ChangeOneNode(ClusterConfiguration configuration)
+    {
+        var node = _nodes[(int)_prng.Below(_nodes.Count)];
+        if (configuration.Find(node.Self) is not { } me)
+            return node.Alive ? configuration.With(MemberOf(node, voter: false)) : null;
+        if (me.Directory != node.Directory && Plan.Variant is { MaxVotersPerChange: > 1 })
+            return configuration.With(MemberOf(node, me.Voter)); // replaces the directory in a single change
+        if (me.Voter && configuration.VoterCount <= 1)
+            return null;
+        return _prng.Chance(0.5) ? configuration.With(me with { Voter = !me.Voter }) : configuration.Without(node.Self);
     }
 
     /// <summary>Sometimes requests a change before the new leader has committed an entry of its term (Ongaro 2015).</summary>
@@ -73,7 +75,7 @@ internal sealed partial class CoreWorld
             var me = configuration.Find(node.Self);
             if (me is null && node.Number <= Plan.Members && _prng.Chance(_faults.Healed ? 1 : 0.2))
             {
-                Change(configuration.With(new ConfiguredMember(node.Self, node.Directory, false, "n" + node.Number)));
+                Change(configuration.With(MemberOf(node, voter: false)));
                 return;
             }
             if (me is not null && me.Directory != node.Directory)

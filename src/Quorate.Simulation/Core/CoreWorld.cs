@@ -21,6 +21,7 @@ internal sealed partial class CoreWorld : PacketWorld<CoreNode>
     private readonly Stack<CorePacket> _packets = new();
     private readonly LossyNetwork _network;
     private readonly CoreFaults _faults;
+    private readonly HealedGroupChecker? _healedGroup; // only in varied runs
     private readonly long _maxSteps;
 
     public CoreWorld(ulong seed, SimOptions options)
@@ -31,6 +32,11 @@ internal sealed partial class CoreWorld : PacketWorld<CoreNode>
         for (int i = 0; i < _registers.Length; i++)
             _registers[i] = new VersionedRegister();
         _network = NewNetwork(Plan);
+        if (Plan.Variant is not null)
+        {
+            _network.MaxDelayMicros = Plan.Variant.MaxDelayMicros;
+            _healedGroup = new HealedGroupChecker(this);
+        }
         _faults = new CoreFaults(this, _network, _nodes, NextSeed()) { Script = options.Script, Record = options.Record };
         Protocol = ProtocolUnderTest.Of(options.Protocol, this);
         Seen = new Coverage.MessageCoverage(Protocol.Classifier);
@@ -45,6 +51,11 @@ internal sealed partial class CoreWorld : PacketWorld<CoreNode>
     public long Operations { get; private set; }
 
     public bool Healed => _faults.Healed;
+
+    public IReadOnlyList<CoreNode> Nodes => _nodes;
+
+    /// <summary>The highest index that any core has delivered. It is maintained only in varied runs.</summary>
+    public long HighestDelivered { get; set; }
 
     /// <summary>Whether the run is still in its load phase, before the idle check.</summary>
     public bool Loaded { get; private set; } = true;
@@ -74,6 +85,8 @@ internal sealed partial class CoreWorld : PacketWorld<CoreNode>
         {
             Loaded = false;
             AwaitQuiescence();
+            if (_healedGroup is { HasIntactQuorums: true })
+                _healedGroup.Check(RepeatFinalRequests);
         }
         Check();
     }
@@ -89,6 +102,8 @@ internal sealed partial class CoreWorld : PacketWorld<CoreNode>
     public CoreClient ClientAt(int place) => _clients[place];
 
     public int NodeCount => _nodes.Count;
+
+    public bool Reaches(CoreNode from, CoreNode to) => !_network.IsBlocked(from.Number, to.Number);
 
     public void OnStopped(CoreNode node) => _faults.OnStopped(node);
 
@@ -150,19 +165,25 @@ internal sealed partial class CoreWorld : PacketWorld<CoreNode>
         {
             node.Open();
             if (node.Number <= Plan.Members)
-                list.Add(new ConfiguredMember(node.Self, node.Directory, true, "n" + node.Number));
+                list.Add(MemberOf(node, voter: true));
         }
         foreach (var node in _nodes)
         {
-            node.Form(node.Number <= Plan.Members ? new ClusterConfiguration(list) : ClusterConfiguration.None);
+            bool knowsMembers = node.Number <= Plan.Members || Plan.Variant is { SparesKnowMembers: true };
+            node.Form(knowsMembers ? new ClusterConfiguration(list, rule: Plan.Variant?.Rule ?? default) : ClusterConfiguration.None);
             node.Begin();
         }
         foreach (var node in _nodes)
             node.NotifyLinks(_nodes);
     }
 
-    private CoreNode NewNode(int number) =>
-        new(this, number, NewClock(), Plan.NewDisk(NextSeed()), NextSeed()) { UsesV010 = (Plan.UseV010 >> number & 1) != 0 };
+    private ConfiguredMember MemberOf(CoreNode node, bool voter)
+    {
+        var member = new ConfiguredMember(node.Self, node.Directory, voter, "n" + node.Number);
+        return Plan.Variant?.Place(member) ?? member;
+    }
+
+    private CoreNode NewNode(int number) => new(this, number, Plan.Variant is { } variant ? NewClock(variant.MaxDriftPerMillion) : NewClock(), Plan.NewDisk(NextSeed()), NextSeed()) { UsesV010 = (Plan.UseV010 >> number & 1) != 0 };
 
     /// <summary>Checks in full, once per simulated second, what each step checks only incrementally.</summary>
     private void CheckAll()
@@ -198,9 +219,22 @@ internal sealed partial class CoreWorld : PacketWorld<CoreNode>
         return true;
     }
 
+    private void RepeatFinalRequests()
+    {
+        foreach (var client in _clients)
+            client.FinishAgain();
+        RunUntilDone();
+        RunUntil(Schedule.NowMicros + 300_000);
+    }
+
+    private bool DamagePreventsProgress() =>
+        _healedGroup is not null
+            ? !_healedGroup.HasIntactQuorums
+            : Plan.Rot > 0 && (Protocol.LostBasesForbidProgress(_nodes) || (Leader() is null && Protocol.MarksForbidProgress(_nodes)));
+
     private bool MarksPreventElection()
     {
-        if (Plan.Rot == 0 || !(Protocol.LostBasesForbidProgress(_nodes) || (Leader() is null && Protocol.MarksForbidProgress(_nodes))))
+        if (!DamagePreventsProgress())
             return false;
         if (Trace.Verbose)
             Trace.Line(Schedule.NowMicros, "", "*** so much rotted that nobody may lead, or decide");
@@ -216,17 +250,12 @@ internal sealed partial class CoreWorld : PacketWorld<CoreNode>
         return AllCaughtUp();
     }
 
-    // Whether every running member of the configuration has applied all decided entries.
+    // Whether every running member that the leader reaches has applied all decided entries.
     private bool AllCaughtUp()
     {
         long end = DigestOracle.Last;
         foreach (var node in _nodes)
-            if (
-                node.Alive
-                && Leader()?.Core.Configuration.Find(node.Self) is { } me
-                && me.Directory == node.Directory
-                && node.Applied < end
-            )
+            if (node.Alive && Leader() is { } leader && leader.Core.Configuration.Find(node.Self) is { } me && me.Directory == node.Directory && node.Applied < end && Reaches(leader, node))
                 return false;
         return true;
     }

@@ -18,6 +18,9 @@ internal abstract class LossyFaults<TNode>(
     public override int Endpoints => Machines.Count;
     public override int FirstEndpoint => 1;
 
+    /// <summary>Whether the running nodes are notified of their links at healing.</summary>
+    protected virtual bool AnnouncesHealedLinks => true;
+
     protected override void ArrangeMore()
     {
         network.Struck = Count;
@@ -31,7 +34,7 @@ internal abstract class LossyFaults<TNode>(
         network.LateMicros = Math.Min(network.LateMicros, 20_000); // slow links must not prevent progress
         // Running nodes learn of each other here. A node that starts now is announced at its start.
         foreach (var node in Machines)
-            if (node.Alive)
+            if (node.Alive && AnnouncesHealedLinks)
                 node.NotifyLinks(Machines);
     }
 

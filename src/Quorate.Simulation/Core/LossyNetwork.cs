@@ -36,6 +36,9 @@ internal sealed class LossyNetwork(Schedule schedule, ulong seed, int machines) 
     public double Late { get; set; }
     public long LateMicros { get; set; }
 
+    /// <summary>The upper bound of the delay of a message that is not late.</summary>
+    public long MaxDelayMicros { get; set; } = 120;
+
     /// <summary>The probability that a message may overtake earlier ones on its link. Other messages stay in order, as over TCP.</summary>
     public double Overtaking { get; set; } = 1;
 
@@ -66,7 +69,7 @@ internal sealed class LossyNetwork(Schedule schedule, ulong seed, int machines) 
         var delivery = new Delivery(from, to, corePacket, arrive, ++_sent, IncarnationsOf(from, to));
         for (int i = 0; i < copies; i++)
         {
-            long delay = 40 + _prng.Below(80);
+            long delay = 40 + _prng.Below(MaxDelayMicros - 40);
             if (Late > 0 && _prng.Chance(Late))
             {
                 delay += _prng.Below(LateMicros);

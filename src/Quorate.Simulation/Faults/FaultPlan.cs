@@ -97,7 +97,7 @@ internal abstract class FaultPlan
     /// <summary>The probability that a startup is interrupted at a disk operation of its recovery.</summary>
     public double CrashInRecovery { get; }
 
-    public SimDisk NewDisk(ulong seed) =>
+    public virtual SimDisk NewDisk(ulong seed) =>
         new(seed) { JournalMicros = SlowDisk ? (500, 8_000) : (50, 400), ReadMicros = SlowDisk ? (500, 8_000) : (20, 1_000) };
 
     private protected long Rate(ref Prng prng, double on) =>

@@ -6,6 +6,9 @@ namespace Quorate.Simulation.Planted;
 internal enum DetectionTool
 {
     Core,
+
+    /// <summary>Seeds of the core simulation with <see cref="SimOptions.Varied"/>.</summary>
+    Varied,
     Served,
     Typed,
     Queues,
@@ -47,6 +50,7 @@ internal sealed record DetectionMethod(DetectionTool Tool, string Name, int Boun
             DetectionTool.Story => Name,
             DetectionTool.Explorer => "explorer",
             DetectionTool.Core => $"core, {Bound} seeds",
+            DetectionTool.Varied => $"varied core, {Bound} seeds of {Name}",
             DetectionTool.Typed => $"typed, {Bound} seeds{(Name.Length > 0 ? " of " + Name : "")}",
             DetectionTool.Queues => $"queues, {Bound} seeds",
             DetectionTool.Groups => $"groups, {Bound} seeds",

@@ -42,6 +42,7 @@ internal static class PlantedBugCatalog
         return words[0] switch
         {
             "core" => new DetectionMethod(DetectionTool.Core, "", Number(1), Number(2)),
+            "varied" => new DetectionMethod(DetectionTool.Varied, words[3], Number(1), Number(2)),
             "served" => new DetectionMethod(DetectionTool.Served, "", Number(1), Number(2)),
             "typed" => new DetectionMethod(DetectionTool.Typed, words.Length > 3 ? words[3] : "", Number(1), Number(2)),
             "queues" => new DetectionMethod(DetectionTool.Queues, "", Number(1), Number(2)),

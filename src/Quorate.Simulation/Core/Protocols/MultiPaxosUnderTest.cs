@@ -49,11 +49,16 @@ internal sealed class MultiPaxosUnderTest : ProtocolUnderTest, IMultiPaxosWitnes
                 LeaseMicros = chance.Chance(0.25) ? chance.Between(20_000, 100_000) : 0,
             }
         );
+        if (plan.Variant is not null)
+            _options = _options with { MaxOpenSlots = (int)chance.Between(1, 40), MaxPromiseRuns = (int)chance.Between(1, 8) };
     }
 
     public override bool EntriesAreVotes => true;
 
-    public override IProtocolCore CreateCore() => new MultiPaxosCore(_options);
+    public override IProtocolCore CreateCore(CoreNode node) => new MultiPaxosCore(_options);
+
+    public override IEnumerable<ClusterConfiguration> ConfigurationsOf(CoreNode node) =>
+        Of(node).Configurations.Where(c => c.Index >= Of(node).ActiveConfigSlot).Select(c => c.Configuration);
 
     private static MultiPaxosState Of(CoreNode node) => ((MultiPaxosCore)node.Core).State;
 

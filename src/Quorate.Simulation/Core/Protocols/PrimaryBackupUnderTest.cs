@@ -41,7 +41,7 @@ internal sealed class PrimaryBackupUnderTest : ProtocolUnderTest, IPrimaryBackup
         );
     }
 
-    public override IProtocolCore CreateCore() => new PrimaryBackupCore(_options);
+    public override IProtocolCore CreateCore(CoreNode node) => new PrimaryBackupCore(_options);
 
     public override void Asked(CoreNode node, in Payload query) => _catalog.Ask(node, query);
 

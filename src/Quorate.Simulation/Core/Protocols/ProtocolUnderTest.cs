@@ -43,10 +43,25 @@ internal abstract class ProtocolUnderTest(CoreWorld world, IProtocolCodec codec,
     /// <summary>Whether the others can continue if a node that is currently down stays down permanently.</summary>
     public virtual bool MayDoWithoutOne => true;
 
+    /// <summary>Whether only a fault ends a term.</summary>
+    public virtual bool KeepsLeader => true;
+
+    /// <summary>Whether learners also get the permission to serve clients.</summary>
+    public virtual bool LearnersServe => true;
+
+    /// <summary>Returns the configurations of which a node may need a quorum.</summary>
+    public virtual IEnumerable<ClusterConfiguration> ConfigurationsOf(CoreNode node) => [node.Core.Configuration];
+
+    /// <summary>Returns whether a node is between finding a new leader and following it.</summary>
+    public virtual bool IsJoining(CoreNode node) => false;
+
+    /// <summary>Returns whether a command consumes a zxid when it is applied.</summary>
+    public virtual bool TakesZxid(in RegisterCommand command) => false;
+
     /// <summary>Handles a node's query to the root.</summary>
     public virtual void Asked(CoreNode node, in Payload query) { }
 
-    public abstract IProtocolCore CreateCore();
+    public abstract IProtocolCore CreateCore(CoreNode node);
 
     public virtual IProtocolCodec CodecOf(CoreNode node) => codec;
 
@@ -97,8 +112,7 @@ internal abstract class ProtocolUnderTest(CoreWorld world, IProtocolCodec codec,
 
     /// <summary>Returns the options with the sizes and windows that the seed selected.</summary>
     protected T WithPlannedLimits<T>(T options)
-        where T : ReplicationOptions =>
-        options with
+        where T : ReplicationOptions => World.Plan.Variant is { } variant ? WithTinyLimits(options, variant) : options with
         {
             TrailingBytes = World.Plan.TrailingBytes,
             MaxEntryBytes = CoreWorld.MaxEntryBytes,
@@ -107,6 +121,22 @@ internal abstract class ProtocolUnderTest(CoreWorld world, IProtocolCodec codec,
             MaxAppendBytes = World.Plan.SmallWindows ? 3_000 : Limits.MaxAppendBytes,
             MaxUncommittedBytes = World.Plan.SmallWindows ? 40_000 : Limits.MaxUncommittedBytes,
         };
+
+    private T WithTinyLimits<T>(T options, CoreVariant variant)
+        where T : ReplicationOptions
+    {
+        var prng = variant.NewOptionsStream();
+        return options with
+        {
+            TrailingBytes = World.Plan.TrailingBytes,
+            MaxEntryBytes = CoreVariant.MaxEntryBytes,
+            MaxPendingReads = CoreVariant.MaxPendingReads,
+            MaxInflightMessages = (int)prng.Between(1, 12),
+            MaxInflightBytes = prng.Between(1, 1_000),
+            MaxAppendBytes = (int)prng.Between(1, 200),
+            MaxUncommittedBytes = prng.Between(100, 2_000),
+        };
+    }
 
     /// <summary>The highest term passed to <see cref="OnLed"/>, or null.</summary>
     protected ulong? HighestLed => _led.Count == 0 ? null : _led[^1].Term;
@@ -128,6 +158,8 @@ internal abstract class ProtocolUnderTest(CoreWorld world, IProtocolCodec codec,
     protected void Permitted(CoreNode node, ulong term, long sentAt)
     {
         long sent = node.Clock.WorldOf(sentAt) - 5; // allows for the rounding of both clocks
+        if (World.Plan.Variant is not null)
+            Invariant.That(sent <= World.Schedule.NowMicros, "ServeProven", $"{node.Self} serves by a proof from the future");
         for (int i = _led.Count - 1; i >= 0 && _led[i].Term > term; i--)
             CheckPermission(node.Self, term, sent, _led[i].Term, _led[i].At);
     }

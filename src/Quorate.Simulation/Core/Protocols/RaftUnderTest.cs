@@ -34,7 +34,7 @@ internal sealed class RaftUnderTest : ProtocolUnderTest, IRaftWitness
         _options = WithPlannedLimits(new RaftOptions());
     }
 
-    public override IProtocolCore CreateCore() => new RaftCore(_options);
+    public override IProtocolCore CreateCore(CoreNode node) => new RaftCore(_options);
 
     public override IProtocolCodec CodecOf(CoreNode node) => node.UsesV010 ? _frozen[node.Number] : base.CodecOf(node);
 

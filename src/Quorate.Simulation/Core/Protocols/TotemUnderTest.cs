@@ -47,9 +47,28 @@ internal sealed class TotemUnderTest : ProtocolUnderTest, ITotemWitness
             AheadBytes = plan.SmallWindows ? 20_000 : 8 * 1024 * 1024,
             FarBehindBytes = plan.SmallWindows ? 30_000 : 16 * 1024 * 1024,
         };
+        if (plan.Variant is not null)
+            _options = WithTinyLimits(_options, plan.Variant.NewOptionsStream());
     }
 
-    public override IProtocolCore CreateCore() => new TotemCore(_options);
+    public override bool LearnersServe => false;
+
+    private static TotemOptions WithTinyLimits(TotemOptions options, Prng prng) =>
+        options with
+        {
+            MaxEntryBytes = CoreVariant.MaxEntryBytes,
+            MaxPendingReads = CoreVariant.MaxPendingReads,
+            MessageBytes = (int)prng.Between(1, 200),
+            MaxMessages = (int)prng.Between(1, 20),
+            WindowMessages = (int)prng.Between(10, 60),
+            SupplyBytes = (int)prng.Between(1, 300),
+            FarBehindBytes = prng.Between(100, 3_000),
+            AheadBytes = prng.Between(50, 1_000),
+            CaughtUpBytes = 200,
+            MaxUncommittedBytes = prng.Between(100, 2_000),
+        };
+
+    public override IProtocolCore CreateCore(CoreNode node) => new TotemCore(_options);
 
     private static TotemCore Of(CoreNode node) => (TotemCore)node.Core;
 

@@ -9,6 +9,7 @@ internal sealed class ZabUnderTest : ProtocolUnderTest, IZabWitness
     private readonly ZabOptions _options;
     private readonly ZabGlobalInvariants _all;
     private readonly Seen[] _seen;
+    private readonly bool _electsRandomly;
 
     /// <summary>The node state at the previous check, so that only the changes of each step are checked.</summary>
     private struct Seen
@@ -36,9 +37,27 @@ internal sealed class ZabUnderTest : ProtocolUnderTest, IZabWitness
                 },
             }
         );
+        if (plan.Variant is null)
+            return;
+        var prng = new Prng(world.NextSeed());
+        _electsRandomly = prng.Chance(0.15);
+        if (prng.Chance(0.2))
+            _options = _options with { CounterLimit = prng.Between(2, 40) };
     }
 
-    public override IProtocolCore CreateCore() => new ZabCore(_options);
+    public override bool KeepsLeader => _options.CounterLimit == Limits.EpochCounterLimit;
+
+    public override IProtocolCore CreateCore(CoreNode node) => new ZabCore(_options, _electsRandomly ? new RandomElection(World, node) : null);
+
+    public override IEnumerable<ClusterConfiguration> ConfigurationsOf(CoreNode node) =>
+        Of(node).Outgoing is { } outgoing ? [node.Core.Configuration, outgoing] : [node.Core.Configuration];
+
+    // Half of the known bugs occur between the start of a stream and its opening entry (zab.md §6).
+    public override bool IsJoining(CoreNode node) => Of(node).Phase is ZabPhase.Discovery or ZabPhase.Synchronisation;
+
+    public override bool TakesZxid(in RegisterCommand command) => World.Plan.Variant is not null && command.Value % 4 != 0;
+
+    private bool TakesZxid(EntryKind kind, ReadOnlySpan<byte> payload) => kind == EntryKind.Command && TakesZxid(RegisterCommand.Decode(payload));
 
     public override bool RulesAlone(CoreNode leader) => Of(leader).Outgoing is null;
 
@@ -114,15 +133,27 @@ internal sealed class ZabUnderTest : ProtocolUnderTest, IZabWitness
         }
     }
 
+    /// <summary>Also records the zxids that a leader assigns, so that they can be compared with those of the state machine.</summary>
+    public override void Persisted(CoreNode node, in OutboxAction action, ReadOnlySpan<Entry> entries, ulong termBefore)
+    {
+        base.Persisted(node, action, entries, termBefore);
+        var state = Of(node);
+        if (World.Plan.Variant is null || action.Persist != PersistKind.Append || state.Role != Role.Leader || state.Accepted != action.Term)
+            return;
+        var counts = new bool[entries.Length];
+        for (int i = 0; i < entries.Length; i++)
+            counts[i] = TakesZxid(entries[i].Kind, entries[i].Payload.Span);
+        _all.Numbered(action.First, action.Term, counts, state.Counter);
+    }
+
     protected override void Appended(long index, ulong term, ulong termBefore, in Entry entry) =>
         _all.Appended(index, term, termBefore, entry.Kind, entry.Payload.Checksum);
 
     public override void Leaves(CoreNode node, ReplicaId to, ProtocolMessage message) =>
         _all.OnSend(node.Self, node.Directory, to, message);
 
-    /// <summary>Skips the zxid check, because register commands do not consume zxids.</summary>
     public override void Delivered(CoreNode node, in EntryView entry, uint checksum) =>
-        _all.Delivered(node.Self, Of(node).Accepted, entry.Index, entry.Term, entry.Kind, checksum, counts: false);
+        _all.Delivered(node.Self, Of(node).Accepted, entry.Index, entry.Term, entry.Kind, checksum, TakesZxid(entry.Kind, entry.Payload));
 
     public override void Installed(CoreNode node, in SnapshotIdentity snapshot) => _all.Installed(node.Self, snapshot);
 
