@@ -183,7 +183,17 @@ internal sealed partial class CoreWorld : PacketWorld<CoreNode>
         return Plan.Variant?.Place(member) ?? member;
     }
 
-    private CoreNode NewNode(int number) => new(this, number, Plan.Variant is { } variant ? NewClock(variant.MaxDriftPerMillion) : NewClock(), Plan.NewDisk(NextSeed()), NextSeed()) { UsesV010 = (Plan.UseV010 >> number & 1) != 0 };
+    private CoreNode NewNode(int number) =>
+        new(
+            this,
+            number,
+            Plan.Variant is { } variant ? NewClock(variant.MaxDriftPerMillion) : NewClock(),
+            Plan.NewDisk(NextSeed()),
+            NextSeed()
+        )
+        {
+            UsesV010 = (Plan.UseV010 >> number & 1) != 0,
+        };
 
     /// <summary>Checks in full, once per simulated second, what each step checks only incrementally.</summary>
     private void CheckAll()
@@ -255,7 +265,14 @@ internal sealed partial class CoreWorld : PacketWorld<CoreNode>
     {
         long end = DigestOracle.Last;
         foreach (var node in _nodes)
-            if (node.Alive && Leader() is { } leader && leader.Core.Configuration.Find(node.Self) is { } me && me.Directory == node.Directory && node.Applied < end && Reaches(leader, node))
+            if (
+                node.Alive
+                && Leader() is { } leader
+                && leader.Core.Configuration.Find(node.Self) is { } me
+                && me.Directory == node.Directory
+                && node.Applied < end
+                && Reaches(leader, node)
+            )
                 return false;
         return true;
     }

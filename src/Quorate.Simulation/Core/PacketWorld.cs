@@ -30,7 +30,8 @@ internal abstract class PacketWorld<TNode>(ulong seed, ulong salt, SimOptions op
 
     public void Log(TNode node, string what) => Trace.Line(Schedule.NowMicros, "n" + node.Number, what);
 
-    protected SimClock NewClock(int maxDriftPerMillion = 300) => new(_prng.Below(1L << 40), (int)_prng.Between(-maxDriftPerMillion, maxDriftPerMillion), 1_700_000_000_000 + _prng.Below(1_000_000));
+    protected SimClock NewClock(int maxDriftPerMillion = 300) =>
+        new(_prng.Below(1L << 40), (int)_prng.Between(-maxDriftPerMillion, maxDriftPerMillion), 1_700_000_000_000 + _prng.Below(1_000_000));
 
     protected LossyNetwork NewNetwork(PacketPlan plan)
     {

@@ -39,14 +39,21 @@ internal sealed class DiskFaults<TMachine>(FaultSchedule<TMachine> faults, ulong
     // Returns false, because the disk counts the fault. It causes no damage, because such a snapshot is never published.
     private bool LoseSnapshotWrite()
     {
-        faults.AnyMachine().Disk.LoseWriteOnce(faults.Random.Below(4), ".snapshot", faults.Random.Chance(0.5) ? 0 : Limits.BlockBytes * (1 + faults.Random.Below(3)));
+        faults
+            .AnyMachine()
+            .Disk.LoseWriteOnce(
+                faults.Random.Below(4),
+                ".snapshot",
+                faults.Random.Chance(0.5) ? 0 : Limits.BlockBytes * (1 + faults.Random.Below(3))
+            );
         return false;
     }
 
     // The disk counts the fault when it delays some work.
     public bool StallDisk()
     {
-        faults.AnyMachine()
+        faults
+            .AnyMachine()
             .Disk.Stall(
                 faults.Random.Chance(0.7) ? DiskQueue.Journal : DiskQueue.Background,
                 faults.Schedule.NowMicros + 5_000 + faults.Random.Below(faults.Plan.Pace * 400_000)
@@ -57,7 +64,8 @@ internal sealed class DiskFaults<TMachine>(FaultSchedule<TMachine> faults, ulong
     // The disk counts the fault when an operation fails.
     public bool FailDisk()
     {
-        faults.AnyMachine()
+        faults
+            .AnyMachine()
             .Disk.FailOnce(
                 faults.Random.Chance(0.5) ? SimDiskOp.Write : SimDiskOp.Sync,
                 faults.Random.Below(30),

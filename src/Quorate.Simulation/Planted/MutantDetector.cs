@@ -30,7 +30,18 @@ internal static class MutantDetector
             var caught = method.Tool switch
             {
                 DetectionTool.Core => Seeds(bug, method, mutant, Options with { World = WorldKind.Core }, seenFirst, stopped),
-                DetectionTool.Varied => Seeds(bug, method, mutant, Options with { Varied = true, Protocol = method.Name }, seenFirst, stopped),
+                DetectionTool.Varied => Seeds(
+                    bug,
+                    method,
+                    mutant,
+                    Options with
+                    {
+                        Varied = true,
+                        Protocol = method.Name,
+                    },
+                    seenFirst,
+                    stopped
+                ),
                 DetectionTool.Served => Seeds(bug, method, mutant, Options with { World = WorldKind.Served }, seenFirst, stopped),
                 DetectionTool.Typed => Seeds(bug, method, mutant, Typed(method.Name), seenFirst, stopped),
                 DetectionTool.Queues => Seeds(

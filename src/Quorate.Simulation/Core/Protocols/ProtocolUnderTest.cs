@@ -112,15 +112,18 @@ internal abstract class ProtocolUnderTest(CoreWorld world, IProtocolCodec codec,
 
     /// <summary>Returns the options with the sizes and windows that the seed selected.</summary>
     protected T WithPlannedLimits<T>(T options)
-        where T : ReplicationOptions => World.Plan.Variant is { } variant ? WithTinyLimits(options, variant) : options with
-        {
-            TrailingBytes = World.Plan.TrailingBytes,
-            MaxEntryBytes = CoreWorld.MaxEntryBytes,
-            MaxInflightMessages = World.Plan.SmallWindows ? 3 : Limits.MaxInflightMessages,
-            MaxInflightBytes = World.Plan.SmallWindows ? 8_000 : Limits.MaxInflightBytes,
-            MaxAppendBytes = World.Plan.SmallWindows ? 3_000 : Limits.MaxAppendBytes,
-            MaxUncommittedBytes = World.Plan.SmallWindows ? 40_000 : Limits.MaxUncommittedBytes,
-        };
+        where T : ReplicationOptions =>
+        World.Plan.Variant is { } variant
+            ? WithTinyLimits(options, variant)
+            : options with
+            {
+                TrailingBytes = World.Plan.TrailingBytes,
+                MaxEntryBytes = CoreWorld.MaxEntryBytes,
+                MaxInflightMessages = World.Plan.SmallWindows ? 3 : Limits.MaxInflightMessages,
+                MaxInflightBytes = World.Plan.SmallWindows ? 8_000 : Limits.MaxInflightBytes,
+                MaxAppendBytes = World.Plan.SmallWindows ? 3_000 : Limits.MaxAppendBytes,
+                MaxUncommittedBytes = World.Plan.SmallWindows ? 40_000 : Limits.MaxUncommittedBytes,
+            };
 
     private T WithTinyLimits<T>(T options, CoreVariant variant)
         where T : ReplicationOptions

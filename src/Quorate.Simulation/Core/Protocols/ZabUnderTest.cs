@@ -47,7 +47,8 @@ internal sealed class ZabUnderTest : ProtocolUnderTest, IZabWitness
 
     public override bool KeepsLeader => _options.CounterLimit == Limits.EpochCounterLimit;
 
-    public override IProtocolCore CreateCore(CoreNode node) => new ZabCore(_options, _electsRandomly ? new RandomElection(World, node) : null);
+    public override IProtocolCore CreateCore(CoreNode node) =>
+        new ZabCore(_options, _electsRandomly ? new RandomElection(World, node) : null);
 
     public override IEnumerable<ClusterConfiguration> ConfigurationsOf(CoreNode node) =>
         Of(node).Outgoing is { } outgoing ? [node.Core.Configuration, outgoing] : [node.Core.Configuration];
@@ -57,7 +58,8 @@ internal sealed class ZabUnderTest : ProtocolUnderTest, IZabWitness
 
     public override bool TakesZxid(in RegisterCommand command) => World.Plan.Variant is not null && command.Value % 4 != 0;
 
-    private bool TakesZxid(EntryKind kind, ReadOnlySpan<byte> payload) => kind == EntryKind.Command && TakesZxid(RegisterCommand.Decode(payload));
+    private bool TakesZxid(EntryKind kind, ReadOnlySpan<byte> payload) =>
+        kind == EntryKind.Command && TakesZxid(RegisterCommand.Decode(payload));
 
     public override bool RulesAlone(CoreNode leader) => Of(leader).Outgoing is null;
 
@@ -138,7 +140,12 @@ internal sealed class ZabUnderTest : ProtocolUnderTest, IZabWitness
     {
         base.Persisted(node, action, entries, termBefore);
         var state = Of(node);
-        if (World.Plan.Variant is null || action.Persist != PersistKind.Append || state.Role != Role.Leader || state.Accepted != action.Term)
+        if (
+            World.Plan.Variant is null
+            || action.Persist != PersistKind.Append
+            || state.Role != Role.Leader
+            || state.Accepted != action.Term
+        )
             return;
         var counts = new bool[entries.Length];
         for (int i = 0; i < entries.Length; i++)
