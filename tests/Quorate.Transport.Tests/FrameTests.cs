@@ -4,7 +4,7 @@ namespace Quorate.Transport.Tests;
 
 public sealed class FrameTests
 {
-    private static ByteWriter Whole(string text)
+    private static ByteWriter FrameOf(string text)
     {
         var writer = new ByteWriter();
         int start = Frame.Begin(writer, FrameKind.Session);
@@ -14,9 +14,9 @@ public sealed class FrameTests
     }
 
     [Fact]
-    public void A_frame_reads_back_and_waits_for_its_last_byte()
+    public void A_frame_is_incomplete_until_its_last_byte_and_then_reads_back()
     {
-        var bytes = Whole("hello").Written;
+        var bytes = FrameOf("hello").Written;
         for (int n = 0; n < bytes.Length; n++)
             Assert.Equal(FrameReadResult.Incomplete, Frame.Read(bytes[..n], 100, out _, out _, out _));
         Assert.Equal(FrameReadResult.Complete, Frame.Read(bytes, 100, out var kind, out var body, out int size));
@@ -26,9 +26,9 @@ public sealed class FrameTests
     }
 
     [Fact]
-    public void Every_flipped_bit_is_noticed()
+    public void Every_flipped_bit_in_a_frame_is_detected()
     {
-        var bytes = Whole("a body of some bytes").Written.ToArray();
+        var bytes = FrameOf("a body of some bytes").Written.ToArray();
         for (int bit = 0; bit < bytes.Length * 8; bit++)
         {
             bytes[bit / 8] ^= (byte)(1 << (bit % 8));
@@ -43,7 +43,7 @@ public sealed class FrameTests
     [InlineData(0x7fffffffu)]
     [InlineData(0x80000000u)]
     [InlineData(0xffffffffu)]
-    public void An_impossible_length_is_refused_with_four_bytes(uint length)
+    public void An_invalid_length_is_refused_after_four_bytes(uint length)
     {
         var bytes = new byte[4];
         BinaryPrimitives.WriteUInt32LittleEndian(bytes, length);
@@ -51,7 +51,7 @@ public sealed class FrameTests
     }
 
     [Fact]
-    public void A_greeting_reads_back_and_one_of_a_newer_format_shows_only_its_format()
+    public void A_handshake_reads_back_and_one_of_a_newer_format_shows_only_its_format()
     {
         var writer = new ByteWriter();
         var mine = new HandshakeMessage(1, 5, new ReplicaId(2), new ReplicaId(3), 11, 12, 13, "host:1", "host:2");

@@ -1,109 +1,109 @@
-using Quorate.Transport.Tests.World;
+using Quorate.Transport.Tests.Support;
 
 namespace Quorate.Transport.Tests;
 
-/// <summary>Who is gone and who is back, as an operator reads it at three in the morning.</summary>
+/// <summary>Checks the log lines that tell an operator which members are gone and which are back.</summary>
 public class MeshAbsenceTests
 {
     private const long Second = 1_000_000;
 
     [Fact]
-    public void A_member_that_is_gone_and_one_that_is_back_are_named_once_with_address_and_reason()
+    public void A_member_that_leaves_and_returns_is_logged_once_each_time_with_address_and_reason()
     {
-        var (world, members) = MemoryWorld.Three(1);
-        world.Run(Second);
-        members[0].Attendance = "2 of 3 are there, one more may not fail";
+        var (network, members) = SimulatedNetwork.CreateWithThreeMembers(1);
+        network.Run(Second);
+        members[0].QuorumDescription = "2 of 3 voters are connected";
         members[2].Kill();
-        world.Run(10 * Second);
-        Assert.Equal(["member 3 (m3:1) is gone: connection refused; 2 of 3 are there, one more may not fail"], members[0].Absences);
-        members[0].Attendance = "3 of 3 are there";
+        network.Run(10 * Second);
+        Assert.Equal(["member 3 (m3:1) is gone: connection refused; 2 of 3 voters are connected"], members[0].AbsenceLines);
+        members[0].QuorumDescription = "3 of 3 voters are connected";
         members[2].Restart();
-        members[2].Know(members);
-        world.Run(Second);
-        Assert.Equal("member 3 (m3:1) is back after 10 s; 3 of 3 are there", members[0].Absences[^1]);
-        Assert.Equal(2, members[0].Absences.Count);
-        Assert.Empty(members[0].Notes);
+        members[2].SetPeers(members);
+        network.Run(Second);
+        Assert.Equal("member 3 (m3:1) is back after 10 s; 3 of 3 voters are connected", members[0].AbsenceLines[^1]);
+        Assert.Equal(2, members[0].AbsenceLines.Count);
+        Assert.Empty(members[0].LogLines);
     }
 
-    /// <summary>1 The process is gone: its machine refuses. 2 Then the machine is gone: nobody answers.</summary>
+    /// <summary>First the process is gone, so its machine refuses connections. Then the machine stops answering.</summary>
     [Fact]
-    public void A_new_reason_is_a_new_line()
+    public void A_new_reason_for_an_absence_is_logged()
     {
-        var (world, members) = MemoryWorld.Three(2);
-        world.Run(Second);
+        var (network, members) = SimulatedNetwork.CreateWithThreeMembers(2);
+        network.Run(Second);
         members[2].Kill();
-        world.Run(2 * Second);
+        network.Run(2 * Second);
         members[2].Restart();
-        world.Part(members[0], members[2], true);
-        world.Run(10 * Second);
-        Assert.Equal(["member 3 (m3:1) is gone: connection refused", "member 3 (m3:1) is still gone: no answer"], members[0].Absences);
+        network.SetPartitioned(members[0], members[2], true);
+        network.Run(10 * Second);
+        Assert.Equal(["member 3 (m3:1) is gone: connection refused", "member 3 (m3:1) is still gone: no answer"], members[0].AbsenceLines);
     }
 
     [Fact]
-    public void A_link_that_only_broke_is_no_absence()
+    public void A_link_that_reconnects_at_once_is_not_logged_as_an_absence()
     {
-        var (world, members) = MemoryWorld.Three(3);
-        world.Run(Second);
+        var (network, members) = SimulatedNetwork.CreateWithThreeMembers(3);
+        network.Run(Second);
         for (int i = 0; i < 20; i++)
         {
-            world.Connections[i % world.Connections.Count].Cut();
-            world.Run(Second / 2);
+            network.Connections[i % network.Connections.Count].Cut();
+            network.Run(Second / 2);
         }
-        Assert.Empty(members.SelectMany(m => m.Absences));
+        Assert.Empty(members.SelectMany(m => m.AbsenceLines));
     }
 
     [Fact]
-    public void A_member_that_never_came_is_told_when_the_others_had_the_time_to_start()
+    public void A_member_that_was_never_reached_is_logged_after_a_grace_period()
     {
-        var (world, members) = MemoryWorld.Three(4);
+        var (network, members) = SimulatedNetwork.CreateWithThreeMembers(4);
         members[2].Kill();
-        world.Run(2 * Second);
-        Assert.Empty(members[0].Absences);
-        world.Run(10 * Second);
-        Assert.Equal(["member 3 (m3:1) cannot be reached: connection refused"], members[0].Absences);
+        network.Run(2 * Second);
+        Assert.Empty(members[0].AbsenceLines);
+        network.Run(10 * Second);
+        Assert.Equal(["member 3 (m3:1) cannot be reached: connection refused"], members[0].AbsenceLines);
         members[2].Restart();
-        members[2].Know(members);
-        world.Run(Second);
-        Assert.Equal("member 3 (m3:1) is now reachable", members[0].Absences[^1]);
+        members[2].SetPeers(members);
+        network.Run(Second);
+        Assert.Equal("member 3 (m3:1) is now reachable", members[0].AbsenceLines[^1]);
     }
 
-    /// <summary>Before there is a cluster nobody is gone from it: formation waits, and asks the mesh for the reasons.</summary>
+    /// <summary>Before a cluster exists, no member is absent from it. Bootstrap gets the reasons from the mesh instead.</summary>
     [Fact]
-    public void While_no_cluster_is_formed_the_reasons_are_there_for_who_asks()
+    public void Before_bootstrap_the_reasons_are_described_but_not_logged()
     {
-        var world = new MemoryWorld(5);
-        MemoryMember[] members = [world.Add(1, 101, cluster: 0), world.Add(2, 102, cluster: 0), world.Add(3, 103, cluster: 0)];
+        var network = new SimulatedNetwork(5);
+        SimulatedMember[] members = [network.Add(1, 101, cluster: 0), network.Add(2, 102, cluster: 0), network.Add(3, 103, cluster: 0)];
         foreach (var member in members)
-            member.Know(members);
+            member.SetPeers(members);
         members[2].Kill();
-        world.Run(10 * Second);
-        Assert.Empty(members[0].Absences);
+        network.Run(10 * Second);
+        Assert.Empty(members[0].AbsenceLines);
         Assert.Equal("member 3 (m3:1: connection refused)", members[0].Mesh.Describe(new ReplicaId(3)));
         Assert.Equal("member 2 (m2:1)", members[0].Mesh.Describe(new ReplicaId(2)));
         Assert.Equal("member 9", members[0].Mesh.Describe(new ReplicaId(9)));
     }
 
     [Fact]
-    public void Who_left_the_list_is_not_missed()
+    public void A_removed_peer_is_not_logged_as_absent()
     {
-        var (world, members) = MemoryWorld.Three(6);
-        world.Run(Second);
+        var (network, members) = SimulatedNetwork.CreateWithThreeMembers(6);
+        network.Run(Second);
         foreach (var member in members[..2])
-            member.Know(members[0], members[1]);
+            member.SetPeers(members[0], members[1]);
         members[2].Kill();
-        world.Run(10 * Second);
-        Assert.Empty(members[0].Absences);
+        network.Run(10 * Second);
+        Assert.Empty(members[0].AbsenceLines);
     }
 
-    /// <summary>The list of the command line may name somebody whom the cluster does not have.</summary>
+    /// <summary>The list on the command line may name a member that the cluster does not have.</summary>
     [Fact]
-    public void Who_is_no_member_is_not_missed()
+    public void A_peer_outside_the_cluster_is_not_logged_as_absent()
     {
-        var (world, members) = MemoryWorld.Three(7);
-        members[0].Attendance = null;
+        var (network, members) = SimulatedNetwork.CreateWithThreeMembers(7);
+        members[0].QuorumDescription = null;
         members[2].Kill();
-        world.Run(10 * Second);
-        Assert.Empty(members[0].Absences);
+        network.Run(10 * Second);
+        Assert.Empty(members[0].AbsenceLines);
     }
 
     [Theory]
@@ -120,5 +120,6 @@ public class MeshAbsenceTests
     [InlineData("Name or service not known", "no such host")]
     [InlineData("the name server does not answer", "the name server does not answer")]
     [InlineData("it refuses this member: it belongs to cluster 1", "it refuses this member: it belongs to cluster 1")]
-    public void Reasons_are_the_same_words_on_every_system(string said, string plain) => Assert.Equal(plain, LinkReasons.Normalize(said));
+    public void Reasons_have_the_same_text_on_every_system(string systemText, string plain) =>
+        Assert.Equal(plain, LinkReasons.Normalize(systemText));
 }

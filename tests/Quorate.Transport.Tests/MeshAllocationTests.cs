@@ -1,30 +1,30 @@
-using Quorate.Transport.Tests.World;
+using Quorate.Transport.Tests.Support;
 
 namespace Quorate.Transport.Tests;
 
 public sealed class MeshAllocationTests
 {
-    /// <summary>Frames of one peer are received without a byte allocated, and begun and ended without one.</summary>
+    /// <summary>Covers receiving the frames of one peer, and beginning and ending frames to it.</summary>
     [Fact]
-    public void Warm_frames_allocate_nothing()
+    public void Frames_allocate_nothing_after_warmup()
     {
-        var notes = new MemoryWorld(1).Add(1, 101);
-        var quiet = new Quiet();
-        var sink = new Quiet();
-        var mesh = new Mesh(sink, notes, new MeshIdentity(new ReplicaId(3), 103, 1, 7, 1, "m3:1"), quiet);
+        var eventLog = new SimulatedNetwork(1).Add(1, 101);
+        var handler = new StubEndpoint();
+        var stubNetwork = new StubEndpoint();
+        var mesh = new Mesh(stubNetwork, eventLog, new MeshIdentity(new ReplicaId(3), 103, 1, 7, 1, "m3:1"), handler);
         mesh.Listen("m3:1");
         mesh.SetPeers([(new ReplicaId(1), "m1:1")]);
         mesh.Poll(new Instant(1000, 1));
 
-        // The other end's part, by hand: a welcome on what we dialled, a hello and frames on what it dialled.
+        // Play the peer: send a Welcome on the outgoing connection, and a Hello and frames on the incoming one.
         var bytes = new ByteWriter();
         new HandshakeMessage(1, 7, new ReplicaId(1), new ReplicaId(3), 101, 1, 0, "", "").Write(bytes, FrameKind.Welcome);
-        sink.Dialled!.Owner!.OnConnected(sink.Dialled);
-        sink.Dialled.Owner.OnBytes(sink.Dialled, bytes.Written);
+        stubNetwork.Dialed!.Owner!.OnConnected(stubNetwork.Dialed);
+        stubNetwork.Dialed.Owner.OnBytes(stubNetwork.Dialed, bytes.Written);
         bytes.Clear();
         new HandshakeMessage(1, 7, new ReplicaId(1), new ReplicaId(3), 101, 1, 1, "", "").Write(bytes, FrameKind.Hello);
-        var incoming = new Bare();
-        incoming.Owner = sink.Accept!(incoming);
+        var incoming = new StubConnection();
+        incoming.Owner = stubNetwork.Accept!(incoming);
         incoming.Owner!.OnBytes(incoming, bytes.Written);
         bytes.Clear();
         for (int i = 0; i < 100; i++)
@@ -47,17 +47,17 @@ public sealed class MeshAllocationTests
                 mesh.End(new ReplicaId(1));
             }
             mesh.Poll(new Instant(2000 + round, 2));
-            sink.Dialled.Output.Clear();
+            stubNetwork.Dialed.Output.Clear();
         }
         Assert.Equal(0, GC.GetAllocatedBytesForCurrentThread() - allocated);
         Assert.Equal(200L * bytes.Length, consumed);
-        Assert.Equal(20_000, quiet.Frames);
+        Assert.Equal(20_000, handler.Frames);
     }
 
-    private sealed class Quiet : IMeshHandler, INetwork
+    private sealed class StubEndpoint : IMeshHandler, INetwork
     {
         public int Frames { get; private set; }
-        public Bare? Dialled { get; private set; }
+        public StubConnection? Dialed { get; private set; }
         public Func<Connection, IConnectionOwner?>? Accept { get; private set; }
 
         public void OnLinkUp(ReplicaId peer, ulong directory, ulong run, long link) { }
@@ -72,7 +72,7 @@ public sealed class MeshAllocationTests
 
         public void OnBulkEnd(Sender from, bool whole) { }
 
-        public Connection Connect(string address, IConnectionOwner owner) => Dialled = new Bare { Owner = owner };
+        public Connection Connect(string address, IConnectionOwner owner) => Dialed = new StubConnection { Owner = owner };
 
         public string Listen(string address, Func<Connection, IConnectionOwner?> accept)
         {
@@ -81,7 +81,7 @@ public sealed class MeshAllocationTests
         }
     }
 
-    private sealed class Bare : Connection
+    private sealed class StubConnection : Connection
     {
         public override bool Reading { get; set; } = true;
 

@@ -1,13 +1,13 @@
-using Quorate.Transport.Tests.World;
+using Quorate.Transport.Tests.Support;
 
 namespace Quorate.Transport.Tests;
 
-/// <summary>Bytes that are no member's, and members' bytes that were damaged on their way.</summary>
+/// <summary>Checks how the mesh handles bytes from programs that are not members, and frames that were damaged in transit.</summary>
 public sealed class MeshGarbageTests
 {
     private const long Second = 1_000_000;
 
-    private sealed class Silent : IConnectionOwner
+    private sealed class SilentOwner : IConnectionOwner
     {
         public bool Closed { get; private set; }
 
@@ -18,20 +18,20 @@ public sealed class MeshGarbageTests
         public void OnClosed(Connection connection, string reason) => Closed = true;
     }
 
-    private static (MemoryWorld, MemoryMember Target, MemoryMember Stranger) Stage()
+    private static (SimulatedNetwork, SimulatedMember Target, SimulatedMember Stranger) CreatePair()
     {
-        var world = new MemoryWorld(1);
-        return (world, world.Add(1, 101), world.Add(9, 109));
+        var network = new SimulatedNetwork(1);
+        return (network, network.Add(1, 101), network.Add(9, 109));
     }
 
-    private static Silent Throw(MemoryWorld world, MemoryMember stranger, byte[] bytes)
+    private static SilentOwner SendRaw(SimulatedNetwork network, SimulatedMember stranger, byte[] bytes)
     {
-        var owner = new Silent();
+        var owner = new SilentOwner();
         var connection = stranger.Connect("m1:1", owner);
-        world.Run(Second / 10);
+        network.Run(Second / 10);
         connection.Output.Bytes(bytes);
         connection.Flush();
-        world.Run(Second / 10);
+        network.Run(Second / 10);
         return owner;
     }
 
@@ -47,77 +47,77 @@ public sealed class MeshGarbageTests
 
     [Theory]
     [MemberData(nameof(Garbage))]
-    public void A_stranger_is_closed_with_one_note(byte[] bytes)
+    public void A_connection_that_sends_garbage_is_closed_and_logged_once(byte[] bytes)
     {
-        var (world, target, stranger) = Stage();
+        var (network, target, stranger) = CreatePair();
         for (int i = 0; i < 5; i++)
-            Assert.True(Throw(world, stranger, bytes).Closed);
-        Assert.Contains("sent unrecognized data", Assert.Single(target.Notes));
+            Assert.True(SendRaw(network, stranger, bytes).Closed);
+        Assert.Contains("sent unrecognized data", Assert.Single(target.LogLines));
         Assert.Equal(5, target.Mesh.Refusals);
     }
 
     [Fact]
-    public void A_stranger_that_says_nothing_is_closed_after_5_s()
+    public void A_connection_without_a_handshake_is_closed_after_5_seconds()
     {
-        var (world, target, stranger) = Stage();
-        var owner = Throw(world, stranger, [3]);
-        world.Run(4 * Second);
+        var (network, target, stranger) = CreatePair();
+        var owner = SendRaw(network, stranger, [3]);
+        network.Run(4 * Second);
         Assert.False(owner.Closed);
-        world.Run(Second);
+        network.Run(Second);
         Assert.True(owner.Closed);
-        Assert.Contains("sent no handshake", Assert.Single(target.Notes));
+        Assert.Contains("sent no handshake", Assert.Single(target.LogLines));
         Assert.Equal(1, target.Mesh.Refusals);
     }
 
     [Fact]
-    public void Strangers_are_bounded()
+    public void The_number_of_pending_handshakes_is_limited()
     {
-        var (world, _, stranger) = Stage();
-        var owners = Enumerable.Range(0, LinkLimits.MaxPendingHandshakes + 10).Select(_ => new Silent()).ToArray();
+        var (network, _, stranger) = CreatePair();
+        var owners = Enumerable.Range(0, LinkLimits.MaxPendingHandshakes + 10).Select(_ => new SilentOwner()).ToArray();
         foreach (var owner in owners)
             stranger.Connect("m1:1", owner);
-        world.Run(Second);
+        network.Run(Second);
         Assert.Equal(10, owners.Count(owner => owner.Closed));
     }
 
     [Fact]
-    public void A_damaged_frame_closes_its_link_only_and_it_comes_back()
+    public void A_damaged_frame_closes_only_its_link_and_the_link_recovers()
     {
-        var (world, members) = MemoryWorld.Three(11);
-        world.Run(Second);
+        var (network, members) = SimulatedNetwork.CreateWithThreeMembers(11);
+        network.Run(Second);
         members[1].Send(1, "good");
-        world.Run(Second / 10);
+        network.Run(Second / 10);
         // The bytes of n2's next frame are damaged before they leave.
         members[1].Mesh.Begin(new ReplicaId(1), FrameKind.Protocol)!.Bytes("damaged"u8);
         members[1].Mesh.End(new ReplicaId(1));
-        foreach (var connection in world.Connections)
+        foreach (var connection in network.Connections)
             if (connection.Member == members[1] && connection.Output.Length > 0)
                 connection.Output.WrittenMutable[^1] ^= 4;
-        members[1].Touch();
-        world.Run(Second);
+        members[1].Wake();
+        network.Run(Second);
         Assert.Single(members[0].Frames);
-        Assert.Contains("member 2: sent a frame with a bad checksum", Assert.Single(members[0].Notes));
-        Assert.DoesNotContain("down n3", members[0].Heard);
+        Assert.Contains("member 2: sent a frame with a bad checksum", Assert.Single(members[0].LogLines));
+        Assert.DoesNotContain("down n3", members[0].Events);
         Assert.True(MeshLinkTests.AllUp(members));
         members[1].Send(1, "good again");
-        world.Run(Second);
+        network.Run(Second);
         Assert.Equal(2, members[0].Frames.Count);
     }
 
     [Fact]
-    public void A_whole_frame_that_its_receiver_cannot_read_is_counted_and_closes_its_link()
+    public void An_intact_frame_that_its_receiver_cannot_decode_is_counted_and_closes_its_link()
     {
-        var (world, members) = MemoryWorld.Three(12);
-        world.Run(Second);
+        var (network, members) = SimulatedNetwork.CreateWithThreeMembers(12);
+        network.Run(Second);
         members[0].CanRead = body => !body.AsSpan().SequenceEqual("of another protocol"u8);
         members[1].Send(1, "of another protocol");
-        world.Run(Second);
+        network.Run(Second);
         Assert.Equal(1, members[0].Mesh.Refusals);
-        Assert.Contains("down n2", members[0].Heard);
-        Assert.DoesNotContain("down n3", members[0].Heard);
-        Assert.Contains("member 2: sent an invalid frame of kind", Assert.Single(members[0].Notes));
+        Assert.Contains("down n2", members[0].Events);
+        Assert.DoesNotContain("down n3", members[0].Events);
+        Assert.Contains("member 2: sent an invalid frame of kind", Assert.Single(members[0].LogLines));
         members[1].Send(1, "of this one");
-        world.Run(Second);
+        network.Run(Second);
         Assert.Equal(2, members[0].Frames.Count);
     }
 }

@@ -5,7 +5,7 @@ namespace Quorate.Transport.Tests;
 public sealed class MessageBoundariesTests
 {
     [Fact]
-    public void The_ends_are_found_wherever_the_stream_is_cut()
+    public void Message_boundaries_are_found_wherever_the_stream_is_split()
     {
         byte[] stream = [0, 0, 0, 2, 7, 7, 0, 0, 0, 0, 0, 0, 1, 0, .. new byte[256], 0, 0, 0, 1, 9];
         for (int cut = 1; cut < stream.Length; cut++)

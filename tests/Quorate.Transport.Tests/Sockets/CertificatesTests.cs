@@ -2,45 +2,46 @@ using Quorate.Wire.Tls;
 
 namespace Quorate.Transport.Tests.Sockets;
 
-/// <summary>Certificates are read again when their files rest after a change; what cannot be used changes nothing.</summary>
+/// <summary>Certificates are reloaded once their files stop changing. An unusable file leaves the previous certificate in use.</summary>
 public sealed class CertificatesTests : IDisposable
 {
     private readonly Authority _authority = new();
-    private readonly List<string> _said = [];
+    private readonly List<string> _lines = [];
 
     public void Dispose() => _authority.Dispose();
 
     [Fact]
-    public void A_new_file_is_taken_and_a_broken_one_is_one_warning()
+    public void A_new_certificate_is_loaded_and_an_unusable_one_causes_one_warning()
     {
         string file = _authority.Give("first", file: "own.pem");
-        var certificates = new Certificates(new TlsFiles(file), (_, text) => _said.Add(text));
-        Looks(certificates);
+        var certificates = new Certificates(new TlsFiles(file), (_, text) => _lines.Add(text));
+        CheckTwice(certificates);
         Assert.Equal("CN=first", certificates.Current.Certificate!.Subject);
-        Assert.Empty(_said);
+        Assert.Empty(_lines);
 
         File.WriteAllText(file, "-----BEGIN CERTIFICATE-----\n");
-        Looks(certificates);
+        CheckTwice(certificates);
         Assert.Equal("CN=first", certificates.Current.Certificate!.Subject);
         Assert.StartsWith(
             "a new certificate cannot be used, so the previous one stays in use: ",
-            Assert.Single(_said),
+            Assert.Single(_lines),
             StringComparison.Ordinal
         );
 
         _authority.Give("second", file: "own.pem");
-        Looks(certificates);
+        CheckTwice(certificates);
         Assert.Equal("CN=second", certificates.Current.Certificate!.Subject);
-        Assert.Equal(2, _said.Count);
+        Assert.Equal(2, _lines.Count);
 
         _authority.Give("late", days: -2, file: "own.pem");
-        Looks(certificates);
+        CheckTwice(certificates);
         Assert.Equal("CN=second", certificates.Current.Certificate!.Subject);
-        Assert.Contains("this certificate expired on ", _said[2], StringComparison.Ordinal);
+        Assert.Contains("this certificate expired on ", _lines[2], StringComparison.Ordinal);
     }
 
     [Fact]
-    public void What_cannot_be_used_is_said_in_one_line()
+    [Trait("Platform", "Linux")]
+    public void An_unusable_file_is_explained_in_one_line()
     {
         string own = _authority.Give("own"),
             other = _authority.Give("other"),
@@ -57,8 +58,8 @@ public sealed class CertificatesTests : IDisposable
 
     private static string Refusal(TlsFiles files) => Assert.Throws<TlsException>(() => TlsIdentity.Read(files)).Message;
 
-    /// <summary>A change counts at the second look that finds the same.</summary>
-    private static void Looks(Certificates certificates)
+    /// <summary>Checks twice, because a change is applied only when two checks see the same file.</summary>
+    private static void CheckTwice(Certificates certificates)
     {
         certificates.CheckForChanges();
         certificates.CheckForChanges();

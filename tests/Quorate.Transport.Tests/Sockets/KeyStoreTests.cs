@@ -5,6 +5,7 @@ using Quorate.Wire.Tls;
 namespace Quorate.Transport.Tests.Sockets;
 
 /// <summary>Uses the stores that keytool wrote (tests/KeyStores/generate), and ZooKeeper's TLS rules, in real handshakes.</summary>
+[Trait("Platform", "Linux")]
 public sealed class KeyStoreTests : IDisposable
 {
     private const string Password = "secret",
@@ -84,8 +85,6 @@ public sealed class KeyStoreTests : IDisposable
         Assert.False(Connects(Of("TLSv1.3"), Of("TLSv1.2")));
         foreach (var rules in new TlsRules[] { new("TLSv1.1"), new("TLS9"), new("", "4865"), new("TLSv1.3", Aes128), new("", ",") })
             Assert.Throws<TlsException>(() => rules.Resolve());
-        if (!OperatingSystem.IsLinux())
-            return;
         Assert.True(Connects(Of("", Aes128), Of("")) && Connects(Of(""), Of("", "TLS_AES_256_GCM_SHA384")));
         Assert.False(Connects(Of("", Aes128), Of("", "TLS_ECDHE_RSA_WITH_AES_256_GCM_SHA384,TLS_AES_256_GCM_SHA384")));
     }
@@ -137,20 +136,20 @@ public sealed class KeyStoreTests : IDisposable
     /// <summary>Returns whether a byte travels from the client to the server and back.</summary>
     private static bool Connects(TlsFiles server, TlsFiles? client = null)
     {
-        using var stage = new Stage("managed");
-        stage.Strand.Start();
+        using var host = new TestHost("managed");
+        host.Loop.Start();
         TlsNetwork Of(TlsFiles files) =>
             new(
-                stage.Network,
+                host.Network,
                 new Certificates(files, static (_, _) => { }),
                 ClientCertificatePolicy.Need,
-                new HandshakeFailureLog(stage.Notes, areMembers: true)
+                new HandshakeFailureLog(host.EventLog, areMembers: true)
             );
         var (listening, dialing, echoed) = (Of(server), Of(client ?? server), new TaskCompletionSource<bool>());
-        stage.Ask(() =>
+        host.Invoke(() =>
             dialing.Connect(
-                listening.Listen("127.0.0.1:0", _ => Owner.Echo()),
-                new Owner
+                listening.Listen("127.0.0.1:0", _ => DelegateOwner.Echo()),
+                new DelegateOwner
                 {
                     Connected = connection =>
                     {
@@ -162,7 +161,7 @@ public sealed class KeyStoreTests : IDisposable
                 }
             )
         );
-        Stage.Until(() => echoed.Task.IsCompleted, "the connection echoes or closes");
+        Wait.Until(() => echoed.Task.IsCompleted, "the connection echoes or closes");
         return echoed.Task.Result;
     }
 }

@@ -1,6 +1,6 @@
 namespace Quorate.Transport.Tests.Sockets;
 
-/// <summary>Marks a test that uses Linux system calls. Other systems report it as skipped.</summary>
+/// <summary>Skips a test on other systems than Linux. The test also needs the trait Platform=Linux, by which CI filters.</summary>
 public sealed class LinuxFactAttribute : FactAttribute
 {
     public LinuxFactAttribute()

@@ -4,7 +4,10 @@ using Quorate.Transport.Sockets;
 
 namespace Quorate.Transport.Tests.Sockets;
 
-[Collection("doors")]
+[Collection(nameof(RealSockets))]
+[Trait("Platform", "Linux")]
+[Trait("Tier", "Slow")]
+[Trait("Category", "Exclusive")]
 public sealed partial class ManyConnectionsTests
 {
     [StructLayout(LayoutKind.Sequential)]
@@ -22,7 +25,10 @@ public sealed partial class ManyConnectionsTests
 
     private const int Descriptors = 7;
 
-    /// <summary>Both ends are in this process, so 4,500 connections are 9,000 descriptors; the client ends are bare descriptors that cost no managed bytes.</summary>
+    /// <summary>
+    /// Both ends are in this process, so each connection takes two descriptors. The client ends are plain descriptors, which take almost no
+    /// managed memory.
+    /// </summary>
     [LinuxFact]
     public void Idle_connections_cost_under_a_kibibyte_each()
     {
@@ -35,19 +41,19 @@ public sealed partial class ManyConnectionsTests
         var clients = new List<Descriptor>(count);
         try
         {
-            using var stage = new Stage("epoll");
-            stage.Strand.Start();
-            var owner = Owner.Echo();
-            string address = stage.Listen(_ => owner);
+            using var host = new TestHost("epoll");
+            host.Loop.Start();
+            var owner = DelegateOwner.Echo();
+            string address = host.Listen(_ => owner);
             long held = GC.GetTotalMemory(true);
             Dial(address, count, clients);
-            Stage.Until(() => stage.Ask(() => stage.Network.Count) == count, "all accepted");
+            Wait.Until(() => host.Invoke(() => host.Network.Count) == count, "the server accepts all connections");
             long each = (GC.GetTotalMemory(true) - held) / count;
             Assert.InRange(each, 1, 600);
-            Assert.InRange(stage.Ask(() => 1), 1, 1);
-            long turns = stage.Strand.Turns;
+            Assert.Equal(1, host.Invoke(() => 1)); // the loop still responds
+            long turns = host.Loop.Turns;
             Thread.Sleep(300);
-            Assert.InRange(stage.Strand.Turns - turns, 0, 2);
+            Assert.InRange(host.Loop.Turns - turns, 0, 2);
             Console.WriteLine($"{count} idle connections: {each} managed bytes each");
         }
         finally
@@ -70,18 +76,18 @@ public sealed partial class ManyConnectionsTests
         }
     }
 
-    /// <summary>Out of descriptors: one note, no spin, and accepting goes on when there are some again.</summary>
+    /// <summary>The event loop logs one line, does not spin, and accepts again when descriptors are available.</summary>
     [LinuxFact]
     public void Running_out_of_descriptors_pauses_accepting()
     {
         var before = default(Limit);
         getrlimit(Descriptors, ref before);
-        using var stage = new Stage("epoll");
-        stage.Strand.Start();
-        string address = stage.Listen(_ => Owner.Echo());
-        using var first = Stage.Client(address);
+        using var host = new TestHost("epoll");
+        host.Loop.Start();
+        string address = host.Listen(_ => DelegateOwner.Echo());
+        using var first = TestHost.Connect(address);
         first.Send("x"u8);
-        Stage.ReadAll(first, 1);
+        TestHost.ReadAll(first, 1);
         using var second = new Socket(AddressFamily.InterNetwork, SocketType.Stream, ProtocolType.Tcp) { ReceiveTimeout = 5000 };
         long turns;
         try
@@ -90,9 +96,9 @@ public sealed partial class ManyConnectionsTests
             setrlimit(Descriptors, ref none);
             second.Connect(System.Net.IPEndPoint.Parse(address));
             Thread.Sleep(350);
-            turns = stage.Strand.Turns;
+            turns = host.Loop.Turns;
             Thread.Sleep(500);
-            turns = stage.Strand.Turns - turns;
+            turns = host.Loop.Turns - turns;
         }
         finally
         {
@@ -101,9 +107,9 @@ public sealed partial class ManyConnectionsTests
         Assert.InRange(turns, 1, 20);
         Assert.Contains(
             "cannot accept connections for 100 ms: Too many open files",
-            Assert.Single(stage.Notes.Texts, text => text.StartsWith("cannot accept", StringComparison.Ordinal))
+            Assert.Single(host.EventLog.Lines, text => text.StartsWith("cannot accept", StringComparison.Ordinal))
         );
         second.Send("y"u8);
-        Assert.Equal("y"u8.ToArray(), Stage.ReadAll(second, 1));
+        Assert.Equal("y"u8.ToArray(), TestHost.ReadAll(second, 1));
     }
 }

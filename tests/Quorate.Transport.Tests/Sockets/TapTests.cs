@@ -2,26 +2,30 @@ using Quorate.Transport.Sockets;
 
 namespace Quorate.Transport.Tests.Sockets;
 
-/// <summary>What a flight recorder hears is what its replay does: as many sends, of the same bytes.</summary>
-[Collection("doors")]
+/// <summary>The flight recorder must see the same sends, with the same bytes, as its replay performs.</summary>
+[Collection(nameof(RealSockets))]
+[Trait("Platform", "Linux")]
 public sealed class TapTests
 {
-    /// <summary>A socket took more after its connection was marked for the turn's send: it stood in the list twice, was heard twice, and the replay of a healthy member stopped at a difference.</summary>
-    [Theory, MemberData(nameof(Stage.Kinds), MemberType = typeof(Stage))]
-    public void A_turn_s_last_send_is_heard_once_a_connection(string kind)
+    /// <summary>
+    /// A socket can become writable after its connection was marked for the send at the end of the turn. If the connection were then listed
+    /// twice, the tap would see two sends, and the replay of a healthy member would diverge.
+    /// </summary>
+    [Theory, MemberData(nameof(TestHost.Kinds), MemberType = typeof(TestHost))]
+    public void The_tap_sees_the_last_send_of_a_turn_once_per_connection(string kind)
     {
-        using var stage = new Stage(kind);
+        using var host = new TestHost(kind);
         var tap = new CountingTap();
-        stage.Network.Tap = tap;
-        stage.Strand.Start();
+        host.Network.Tap = tap;
+        host.Loop.Start();
         Connection? connection = null;
-        string address = stage.Listen(c =>
+        string address = host.Listen(c =>
         {
             connection = c;
-            return new Owner();
+            return new DelegateOwner();
         });
-        using var client = Stage.Client(address);
-        Stage.Until(() => stage.Ask(() => connection is not null), "the connection");
+        using var client = TestHost.Connect(address);
+        Wait.Until(() => host.Invoke(() => connection is not null), "the server accepts");
 
         void Add(int bytes)
         {
@@ -30,7 +34,7 @@ public sealed class TapTests
         }
 
         var taken = new byte[1_000_000];
-        stage.Ask(() =>
+        host.Invoke(() =>
         {
             Add(40_000_000);
             return 0;
@@ -38,45 +42,45 @@ public sealed class TapTests
         for (int i = 0; i < 5; i++)
         {
             int step = 0;
-            stage.Pumped.OnPump = _ =>
+            host.Pollable.OnPoll = _ =>
             {
                 tap.Sends = 0;
                 if (step == 1)
-                    stage.Strand.Post(() =>
+                    host.Loop.Post(() =>
                     {
                         Add(1);
                         step = 2;
-                    }); // the next turn marks it before it hears that the socket takes more
+                    }); // the next turn marks the connection before it sees that the socket is writable
                 else if (step == 2)
-                    Add(1); // and once more when it pumps
+                    Add(1); // and marks it again while it polls
                 if (step > 0)
                     step++;
                 return Instant.Never;
             };
-            stage.Ask(() =>
+            host.Invoke(() =>
             {
                 while (client.Available > 0)
-                    client.Receive(taken); // there is room again
+                    client.Receive(taken); // makes the server's socket writable
                 return step = 1;
             });
-            Stage.Until(() => stage.Ask(() => step > 2), "three turns");
+            Wait.Until(() => host.Invoke(() => step > 2), "three turns have run");
         }
-        stage.Ask(() => stage.Pumped.OnPump = _ => Instant.Never);
-        Assert.True(tap.Lefts > 0, "the socket took everything");
-        Assert.Equal(1, tap.Most);
+        host.Invoke(() => host.Pollable.OnPoll = _ => Instant.Never);
+        Assert.True(tap.PartialSends > 0, "the socket accepted all bytes at once");
+        Assert.Equal(1, tap.MostSendsPerTurn);
     }
 
     private sealed class CountingTap : NetworkTap
     {
         public int Sends { get; set; }
-        public int Most { get; private set; }
-        public int Lefts { get; private set; }
+        public int MostSendsPerTurn { get; private set; }
+        public int PartialSends { get; private set; }
 
         public override void Output(Connection connection, ReadOnlySpan<byte> fresh) => Sends++;
 
-        public override void Left(Connection connection, int length, int unsent) => Lefts++;
+        public override void Left(Connection connection, int length, int unsent) => PartialSends++;
 
-        public override void Flushed() => Most = Math.Max(Most, Sends);
+        public override void Flushed() => MostSendsPerTurn = Math.Max(MostSendsPerTurn, Sends);
 
         public override void Listening(Func<Connection, IConnectionOwner?> accept) { }
 

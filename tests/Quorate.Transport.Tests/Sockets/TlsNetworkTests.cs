@@ -7,10 +7,9 @@ using Quorate.Wire.Tls;
 
 namespace Quorate.Transport.Tests.Sockets;
 
-/// <summary>
-/// TLS in front of the strand: with good certificates bytes pass as on a plain socket, and everybody else is refused with a reason.
-/// </summary>
-public sealed class SecureDoorsTests : IDisposable
+/// <summary>With valid certificates, bytes pass through TLS as on a plain socket. Any other peer is refused with a reason.</summary>
+[Trait("Platform", "Linux")]
+public sealed class TlsNetworkTests : IDisposable
 {
     private readonly Authority _authority = new(),
         _foreign = new();
@@ -21,17 +20,21 @@ public sealed class SecureDoorsTests : IDisposable
         _foreign.Dispose();
     }
 
-    private static TlsNetwork Doors(Stage stage, TlsFiles files, ClientCertificatePolicy asked = ClientCertificatePolicy.None) =>
+    private static TlsNetwork CreateTlsNetwork(
+        TestHost host,
+        TlsFiles files,
+        ClientCertificatePolicy policy = ClientCertificatePolicy.None
+    ) =>
         new(
-            stage.Network,
-            new Certificates(files, (_, text) => stage.Notes.Log(LogEvent.Setting, 2, text)),
-            asked,
-            new HandshakeFailureLog(stage.Notes, areMembers: false)
+            host.Network,
+            new Certificates(files, (_, text) => host.EventLog.Log(LogEvent.Setting, 2, text)),
+            policy,
+            new HandshakeFailureLog(host.EventLog, areMembers: false)
         );
 
     private static SslStream Connect(string address, string authority, string? own = null)
     {
-        var stream = new SslStream(new NetworkStream(Stage.Client(address), ownsSocket: true));
+        var stream = new SslStream(new NetworkStream(TestHost.Connect(address), ownsSocket: true));
         var policy = new X509ChainPolicy { TrustMode = X509ChainTrustMode.CustomRootTrust, RevocationMode = X509RevocationMode.NoCheck };
         policy.CustomTrustStore.ImportFromPemFile(authority);
         var options = new SslClientAuthenticationOptions { TargetHost = "127.0.0.1", CertificateChainPolicy = policy };
@@ -53,8 +56,8 @@ public sealed class SecureDoorsTests : IDisposable
         }
     }
 
-    /// <summary>Closed with bytes that nobody read, a socket resets.</summary>
-    private static bool IsHungUp(Socket socket)
+    /// <summary>Accepts a reset too, because closing a socket with unread bytes resets it.</summary>
+    private static bool IsDisconnected(Socket socket)
     {
         try
         {
@@ -75,48 +78,48 @@ public sealed class SecureDoorsTests : IDisposable
     }
 
     [Theory]
-    [MemberData(nameof(Stage.Kinds), MemberType = typeof(Stage))]
+    [MemberData(nameof(TestHost.Kinds), MemberType = typeof(TestHost))]
     public void A_shared_port_serves_both_kinds_and_limits_only_real_handshakes(string kind)
     {
-        using var stage = new Stage(kind);
-        stage.Strand.Start();
+        using var host = new TestHost(kind);
+        host.Loop.Start();
         var tls = new TlsNetwork(
-            stage.Network,
+            host.Network,
             new Certificates(new(_authority.Give("server"), Authority: _authority.File), (_, _) => { }),
             ClientCertificatePolicy.Need,
-            new HandshakeFailureLog(stage.Notes, areMembers: false)
+            new HandshakeFailureLog(host.EventLog, areMembers: false)
         )
         {
             SharesPorts = true,
         };
-        string address = stage.Listen(_ => Owner.Echo());
-        stage.Ask(() => tls.Listen(address, connection => connection.Certificate == "client" ? Owner.Echo() : null));
-        var silent = Enumerable.Range(0, TlsNetwork.MaxPendingHandshakes + 1).Select(_ => Stage.Client(address)).ToList();
+        string address = host.Listen(_ => DelegateOwner.Echo());
+        host.Invoke(() => tls.Listen(address, connection => connection.Certificate == "client" ? DelegateOwner.Echo() : null));
+        var silent = Enumerable.Range(0, TlsNetwork.MaxPendingHandshakes + 1).Select(_ => TestHost.Connect(address)).ToList();
         using var secure = Connect(address, _authority.File, _authority.Give("client"));
         Assert.True(Echoes(secure, [1, 2, 3]));
 
         foreach (var socket in silent)
             socket.Send([TlsHandshake.HandshakeRecordType]);
-        Stage.Until(() => stage.Ask(() => stage.Network.Count) == 1, "all sockets are handed over");
-        Assert.Contains(stage.Notes.Texts, text => text.EndsWith("256 other handshakes are in progress", StringComparison.Ordinal));
-        using var plain = Stage.Client(address);
+        Wait.Until(() => host.Invoke(() => host.Network.Count) == 1, "all sockets are handed over");
+        Assert.Contains(host.EventLog.Lines, text => text.EndsWith("256 other handshakes are in progress", StringComparison.Ordinal));
+        using var plain = TestHost.Connect(address);
         foreach (byte next in new byte[] { 0, TlsHandshake.HandshakeRecordType })
         {
             plain.Send([next]);
-            Assert.Equal([next], Stage.ReadAll(plain, 1));
+            Assert.Equal([next], TestHost.ReadAll(plain, 1));
         }
         Assert.True(Echoes(secure, [4]));
         silent.ForEach(socket => socket.Dispose());
     }
 
     [Theory]
-    [MemberData(nameof(Stage.Kinds), MemberType = typeof(Stage))]
-    public async Task Bytes_pass_both_ways_however_many(string kind)
+    [MemberData(nameof(TestHost.Kinds), MemberType = typeof(TestHost))]
+    public async Task Small_and_large_messages_pass_in_both_directions(string kind)
     {
-        using var stage = new Stage(kind);
-        stage.Strand.Start();
-        var doors = Doors(stage, new TlsFiles(_authority.Give("server")));
-        string address = stage.Ask(() => doors.Listen("127.0.0.1:0", _ => Owner.Echo()));
+        using var host = new TestHost(kind);
+        host.Loop.Start();
+        var tls = CreateTlsNetwork(host, new TlsFiles(_authority.Give("server")));
+        string address = host.Invoke(() => tls.Listen("127.0.0.1:0", _ => DelegateOwner.Echo()));
         using var stream = Connect(address, _authority.File);
         Assert.True(Echoes(stream, [1, 2, 3]));
         byte[] large = new byte[3_000_000];
@@ -125,19 +128,19 @@ public sealed class SecureDoorsTests : IDisposable
         byte[] back = new byte[large.Length];
         stream.ReadExactly(back);
         Assert.Equal(large, back);
-        await sending.WaitAsync(TimeSpan.FromSeconds(10));
-        Assert.Equal(1, stage.Ask(() => stage.Network.Count));
+        await sending.WaitAsync(Wait.Timeout);
+        Assert.Equal(1, host.Invoke(() => host.Network.Count));
         stream.Dispose();
-        Stage.Until(() => stage.Ask(() => stage.Network.Count) == 0, "the connection is still open");
+        Wait.Until(() => host.Invoke(() => host.Network.Count) == 0, "the connection is removed");
     }
 
     [Fact]
-    public void What_was_sent_before_a_close_arrives()
+    public void Bytes_sent_before_a_close_arrive()
     {
-        using var stage = new Stage("managed");
-        stage.Strand.Start();
-        var doors = Doors(stage, new TlsFiles(_authority.Give("server")));
-        string address = stage.Ask(() => doors.Listen("127.0.0.1:0", _ => new Owner
+        using var host = new TestHost("managed");
+        host.Loop.Start();
+        var tls = CreateTlsNetwork(host, new TlsFiles(_authority.Give("server")));
+        string address = host.Invoke(() => tls.Listen("127.0.0.1:0", _ => new DelegateOwner
             {
                 Bytes = (connection, bytes) =>
                 {
@@ -154,18 +157,18 @@ public sealed class SecureDoorsTests : IDisposable
     }
 
     [Fact]
-    public void An_owner_that_reads_nothing_for_a_while_gets_everything_later()
+    public void An_owner_that_pauses_reading_receives_all_bytes_later()
     {
-        using var stage = new Stage("epoll");
-        stage.Strand.Start();
-        var doors = Doors(stage, new TlsFiles(_authority.Give("server")));
+        using var host = new TestHost("epoll");
+        host.Loop.Start();
+        var tls = CreateTlsNetwork(host, new TlsFiles(_authority.Give("server")));
         Connection? held = null;
         int got = 0;
-        string address = stage.Ask(() => doors.Listen("127.0.0.1:0", connection =>
+        string address = host.Invoke(() => tls.Listen("127.0.0.1:0", connection =>
             {
                 held = connection;
                 connection.Reading = false;
-                return new Owner
+                return new DelegateOwner
                 {
                     Bytes = (_, bytes) =>
                     {
@@ -176,19 +179,19 @@ public sealed class SecureDoorsTests : IDisposable
             }));
         using var stream = Connect(address, _authority.File);
         stream.Write(new byte[100_000]);
-        Stage.Until(() => Volatile.Read(ref held) is not null, "nobody was accepted");
-        Assert.Equal(0, stage.Ask(() => got));
-        stage.Ask(() => held!.Reading = true);
-        Stage.Until(() => Volatile.Read(ref got) == 100_000, "it did not get everything");
+        Wait.Until(() => Volatile.Read(ref held) is not null, "the server accepts");
+        Assert.Equal(0, host.Invoke(() => got));
+        host.Invoke(() => held!.Reading = true);
+        Wait.Until(() => Volatile.Read(ref got) == 100_000, "all bytes arrive");
     }
 
     [Fact]
-    public void Who_has_to_show_a_certificate_is_told_apart_by_it()
+    public void A_required_client_certificate_must_be_present_valid_and_trusted()
     {
-        using var stage = new Stage("epoll");
-        stage.Strand.Start();
-        var doors = Doors(stage, new TlsFiles(_authority.Give("server"), Authority: _authority.File), ClientCertificatePolicy.Need);
-        string address = stage.Ask(() => doors.Listen("127.0.0.1:0", _ => Owner.Echo()));
+        using var host = new TestHost("epoll");
+        host.Loop.Start();
+        var tls = CreateTlsNetwork(host, new TlsFiles(_authority.Give("server"), Authority: _authority.File), ClientCertificatePolicy.Need);
+        string address = host.Invoke(() => tls.Listen("127.0.0.1:0", _ => DelegateOwner.Echo()));
         using (var good = Connect(address, _authority.File, _authority.Give("good")))
             Assert.True(Echoes(good, [1]));
         Refused(null, "the peer presented no certificate");
@@ -202,43 +205,43 @@ public sealed class SecureDoorsTests : IDisposable
                 using var stream = Connect(address, _authority.File, own);
                 Echoes(stream, [1]);
             });
-            Stage.Until(() => stage.Notes.Texts.Any(t => t.Contains("was refused: " + reason, StringComparison.Ordinal)), reason);
+            Wait.Until(() => host.EventLog.Lines.Any(t => t.Contains("was refused: " + reason, StringComparison.Ordinal)), reason);
         }
     }
 
     [Fact]
-    public void Who_refuses_our_certificate_or_speaks_plainly_is_one_line_however_often()
+    public void Clients_that_reject_the_certificate_or_use_no_TLS_are_logged_once()
     {
-        using var stage = new Stage("epoll");
-        stage.Strand.Start();
-        var doors = Doors(stage, new TlsFiles(_authority.Give("server")));
-        string address = stage.Ask(() => doors.Listen("127.0.0.1:0", _ => Owner.Echo()));
+        using var host = new TestHost("epoll");
+        host.Loop.Start();
+        var tls = CreateTlsNetwork(host, new TlsFiles(_authority.Give("server")));
+        string address = host.Invoke(() => tls.Listen("127.0.0.1:0", _ => DelegateOwner.Echo()));
         Assert.Throws<AuthenticationException>(() => Connect(address, _foreign.File));
         for (int i = 0; i < 3; i++)
         {
-            using var plain = Stage.Client(address);
+            using var plain = TestHost.Connect(address);
             plain.Send("ruok"u8);
-            Assert.True(IsHungUp(plain));
+            Assert.True(IsDisconnected(plain));
         }
-        Stage.Until(() => stage.Notes.Texts.Length >= 2, string.Join(" | ", stage.Notes.Texts));
-        string[] said = stage.Notes.Texts;
-        Assert.Equal(2, said.Length);
-        Assert.Contains(said, s => s.Contains("the peer connected without TLS", StringComparison.Ordinal));
-        Assert.Contains(said, s => s.Contains("the local certificate", StringComparison.Ordinal));
+        Wait.Until(() => host.EventLog.LinesExceptStalls.Length >= 2, details: () => string.Join(" | ", host.EventLog.Lines));
+        string[] lines = host.EventLog.LinesExceptStalls;
+        Assert.Equal(2, lines.Length);
+        Assert.Contains(lines, s => s.Contains("the peer connected without TLS", StringComparison.Ordinal));
+        Assert.Contains(lines, s => s.Contains("the local certificate", StringComparison.Ordinal));
     }
 
     [Fact]
-    public void A_dial_stands_when_both_certificates_are_good_and_says_why_it_does_not()
+    public void An_outgoing_connection_succeeds_with_valid_certificates_and_otherwise_reports_why()
     {
-        using var stage = new Stage("epoll");
-        stage.Strand.Start();
-        var doors = Doors(stage, new TlsFiles(_authority.Give("member"), Authority: _authority.File), ClientCertificatePolicy.Need);
-        string address = stage.Ask(() => doors.Listen("127.0.0.1:0", _ => Owner.Echo()));
+        using var host = new TestHost("epoll");
+        host.Loop.Start();
+        var tls = CreateTlsNetwork(host, new TlsFiles(_authority.Give("member"), Authority: _authority.File), ClientCertificatePolicy.Need);
+        string address = host.Invoke(() => tls.Listen("127.0.0.1:0", _ => DelegateOwner.Echo()));
         string got = "";
-        stage.Ask(() =>
-            doors.Connect(
+        host.Invoke(() =>
+            tls.Connect(
                 address,
-                new Owner
+                new DelegateOwner
                 {
                     Connected = c =>
                     {
@@ -253,17 +256,17 @@ public sealed class SecureDoorsTests : IDisposable
                 }
             )
         );
-        Stage.Until(() => Volatile.Read(ref got) == "hello", "no answer");
+        Wait.Until(() => Volatile.Read(ref got) == "hello", "the echo arrives");
 
-        var elsewhere = Doors(
-            stage,
+        var elsewhere = CreateTlsNetwork(
+            host,
             new TlsFiles(_authority.Give("wrong", host: "other.example"), Authority: _authority.File),
             ClientCertificatePolicy.Need
         );
-        string wrong = stage.Ask(() => elsewhere.Listen("127.0.0.1:0", _ => Owner.Echo())),
+        string wrong = host.Invoke(() => elsewhere.Listen("127.0.0.1:0", _ => DelegateOwner.Echo())),
             reason = "";
-        stage.Ask(() => doors.Connect(wrong, new Owner { Closed = (_, why) => Volatile.Write(ref reason, why) }));
-        Stage.Until(() => Volatile.Read(ref reason).Length > 0, "the dial did not end");
+        host.Invoke(() => tls.Connect(wrong, new DelegateOwner { Closed = (_, why) => Volatile.Write(ref reason, why) }));
+        Wait.Until(() => Volatile.Read(ref reason).Length > 0, "the connection attempt fails");
         Assert.Equal("TLS: the peer's certificate is not for 127.0.0.1: it names other.example", reason);
     }
 }

@@ -1,11 +1,12 @@
-using System.Diagnostics;
-
 namespace Quorate.Transport.Tests.Sockets;
 
-/// <summary>What the strand costs by itself: a trivial owner, small frames, many in flight. The client is a second strand on the same two cores.</summary>
-[Collection("doors")]
+/// <summary>
+/// Measures the allocations of the event loop itself, with a trivial owner and small frames. The client is a second event loop.
+/// </summary>
+[Collection(nameof(RealSockets))]
 [Trait("Tier", "Slow")]
-public sealed class EchoFigureTests
+[Trait("Category", "Exclusive")]
+public sealed class EchoAllocationTests
 {
     private const int Frame = 100;
 
@@ -58,47 +59,45 @@ public sealed class EchoFigureTests
     }
 
     [LinuxFact]
-    public void Epoll_echoes_on_many_connections() => Echo("epoll", 30, 16);
+    [Trait("Platform", "Linux")]
+    public void Epoll_echoes_on_many_connections_without_allocating() => Echo("epoll", 30, 16);
 
     [LinuxFact]
-    public void Epoll_echoes_one_request_at_a_time() => Echo("epoll", 1, 1);
+    [Trait("Platform", "Linux")]
+    public void Epoll_echoes_one_request_at_a_time_without_allocating() => Echo("epoll", 1, 1);
 
     [Fact]
     public void Managed_sockets_echo_on_many_connections() => Echo("managed", 30, 16);
 
     private void Echo(string kind, int connections, int inFlight)
     {
-        using var server = new Stage(kind);
-        using var client = new Stage(kind);
+        using var server = new TestHost(kind);
+        using var client = new TestHost(kind);
         var owner = new Server();
-        long allocated = 0,
-            bytes = -1;
-        server.Pumped.OnPump = _ =>
+        long bytes = -1;
+        server.Pollable.OnPoll = _ =>
         {
             bytes = GC.GetAllocatedBytesForCurrentThread();
             return Instant.Never;
         };
-        server.Strand.Start();
-        client.Strand.Start();
+        server.Loop.Start();
+        client.Loop.Start();
         string address = server.Listen(_ => owner);
         for (int i = 0; i < connections; i++)
-            client.Ask(() => client.Network.Connect(address, new Load(inFlight)));
-        Thread.Sleep(1500);
-        long frames = Volatile.Read(ref owner.Frames),
-            turns = server.Strand.Turns;
-        allocated = Volatile.Read(ref bytes);
-        var clock = Stopwatch.StartNew();
-        Thread.Sleep(1500);
-        double seconds = clock.Elapsed.TotalSeconds;
-        frames = Volatile.Read(ref owner.Frames) - frames;
-        turns = server.Strand.Turns - turns;
-        allocated = Volatile.Read(ref bytes) - allocated;
-        Console.WriteLine(
-            $"{kind} {connections}x{inFlight}: {frames / seconds / 1000:F0} k ops/s, {(double)frames / turns:F1} frames a turn, {allocated} bytes allocated in {frames} requests"
-        );
-        Assert.True(frames > 1000);
-        // The portable side asks Select, which makes its own arrays at each turn.
+            client.Invoke(() => client.Network.Connect(address, new Load(inFlight)));
+        long frames = (long)Amounts.Of(1, 20) * (5_000 + 100 * connections * inFlight);
+        EchoFrames(); // the buffers reach their final size
+        long before = Volatile.Read(ref bytes);
+        EchoFrames();
+        long allocated = Volatile.Read(ref bytes) - before;
+        // The portable network calls Select, which allocates arrays in every turn.
         if (kind == "epoll")
             Assert.InRange(allocated, 0, 4096);
+
+        void EchoFrames()
+        {
+            long end = Volatile.Read(ref owner.Frames) + frames;
+            Wait.Until(() => Volatile.Read(ref owner.Frames) >= end, $"{frames} frames are echoed");
+        }
     }
 }
