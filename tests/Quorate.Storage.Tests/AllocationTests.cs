@@ -1,20 +1,20 @@
 namespace Quorate.Storage.Tests;
 
-/// <summary>DESIGN §9: the steady state of the journal allocates nothing an entry.</summary>
+/// <summary>In its steady state, the journal allocates nothing per entry (DESIGN §9).</summary>
 public class AllocationTests
 {
     [Fact]
-    public void Gathering_sealing_and_completing_allocate_nothing_an_entry()
+    public void Gathering_sealing_and_completing_allocate_nothing_per_entry()
     {
-        using var g = new Ground(
+        using var member = new TestMember(
             StorageLevel.Disk,
             simulated: false,
             segmentBytes: 4 * 1024 * 1024,
             maxEntryBytes: 64 * 1024,
             recentBytes: 8 * 1024 * 1024
         );
-        g.Open();
-        g.Settle();
+        member.Open();
+        member.Settle();
         var payload = Payload.Of(new byte[120]);
         var entries = new Entry[8];
         Array.Fill(entries, new Entry(EntryKind.Command, payload));
@@ -34,25 +34,25 @@ public class AllocationTests
                 box.PersistLogBegin(index - 2048, 1, stored);
             }
             foreach (ref readonly var v in box.Actions)
-                g.Log.Gather(v, box.EntriesOf(v));
+                member.Log.Gather(v, box.EntriesOf(v));
             box.Clear();
-            g.Now += 50;
-            g.Store.Poll(new Instant(g.Now, 0));
-            while (box.LastTicket.Value - g.Log.Durable.Value > 100)
-                g.Store.Poll(new Instant(g.Now, 0)); // as a window would hold it back
+            member.Now += 50;
+            member.Store.Poll(new Instant(member.Now, 0));
+            while (box.LastTicket.Value - member.Log.Durable.Value > 100)
+                member.Store.Poll(new Instant(member.Now, 0)); // wait for the disk, as flow control would
         }
         for (int i = 0; i < 3_000; i++)
             Turn();
         long before = GC.GetAllocatedBytesForCurrentThread(),
             from = index,
-            batches = g.Store.Journal.BatchesWritten;
+            batches = member.Store.Journal.BatchesWritten;
         for (int i = 0; i < 20_000; i++)
             Turn();
         long bytes = GC.GetAllocatedBytesForCurrentThread() - before;
-        // 640,000 entries and some hundreds of batches: what is left are new segments' works and arrays that grow, a few times in all.
+        // Only the creation of segments and a few growing arrays allocate.
         Assert.True(
             bytes < (index - from) / 4,
-            $"{bytes} bytes for {index - from} entries in {g.Store.Journal.BatchesWritten - batches} batches"
+            $"{bytes} bytes for {index - from} entries in {member.Store.Journal.BatchesWritten - batches} batches"
         );
     }
 }

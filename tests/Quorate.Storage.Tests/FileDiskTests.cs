@@ -3,41 +3,43 @@ using Quorate.Storage.FileSystem;
 
 namespace Quorate.Storage.Tests;
 
-/// <summary>The real door.</summary>
+/// <summary>Checks the real file system.</summary>
 public class FileDiskTests
 {
     [Fact]
-    public void A_first_start_with_full_segments_is_quick_and_serves_before_the_spare_ones_are_made()
+    [Trait("Tier", "Slow")]
+    [Trait("Category", "Exclusive")]
+    public void A_first_start_with_default_segments_is_quick_and_does_not_wait_for_the_spares()
     {
-        using var g = new Ground(
+        using var member = new TestMember(
             StorageLevel.Disk,
             simulated: false,
             segmentBytes: Limits.SegmentBytes,
             maxEntryBytes: Limits.MaxEntryBytes
         );
         var watch = Stopwatch.StartNew();
-        g.Open();
+        member.Open();
         long opened = watch.ElapsedMilliseconds;
-        var ticket = g.Append(1, 1, "a");
-        while (g.Log.Durable < ticket && watch.ElapsedMilliseconds < 10_000)
-            g.Pump(100);
-        Assert.Equal(ticket, g.Log.Durable);
+        var ticket = member.Append(1, 1, "a");
+        member.AdvanceUntil(() => member.Log.Durable >= ticket, "the first write is durable");
+        Assert.InRange(watch.ElapsedMilliseconds, 0, 10_000);
+        Assert.Equal(ticket, member.Log.Durable);
         Assert.True(opened < 5_000, $"{opened} ms");
         Console.WriteLine($"first start: opened after {opened} ms, first write durable after {watch.ElapsedMilliseconds} ms");
-        g.Settle();
-        Assert.True(g.Store.Journal.Segments.Spare >= 2);
+        member.Settle();
+        Assert.True(member.Store.Journal.Segments.Spare >= 2);
         watch.Restart();
-        g.KillAndOpen();
+        member.KillAndOpen();
         Console.WriteLine($"restart with three segments of 64 MiB: {watch.ElapsedMilliseconds} ms");
-        Assert.Equal("a", g.Read(1));
+        Assert.Equal("a", member.Read(1));
     }
 
     [Theory, InlineData(false), InlineData(true)]
-    public void Files_do_what_the_door_promises(bool portable)
+    public void The_real_disk_supports_every_operation_of_IDisk(bool portable)
     {
         string directory = Path.Join(Path.GetTempPath(), "quorate-disk-" + Path.GetRandomFileName());
-        int bells = 0;
-        using var disk = new FileDisk(() => Interlocked.Increment(ref bells), portable);
+        int wakeups = 0;
+        using var disk = new FileDisk(() => Interlocked.Increment(ref wakeups), portable);
         try
         {
             disk.CreateDirectory(Path.Join(directory, "b"));
@@ -70,16 +72,18 @@ public class FileDiskTests
             for (int i = 0; i < 3; i++)
                 disk.Submit(i % 2 == 0 ? DiskQueue.Journal : DiskQueue.Background, new Failing(i == 1));
             var done = new List<DiskWork>();
-            for (int i = 0; i < 2_000 && done.Count < 3; i++)
-            {
-                if (disk.TryComplete(out var work))
-                    done.Add(work);
-                else
-                    Thread.Sleep(1);
-            }
+            Wait.Until(
+                () =>
+                {
+                    while (disk.TryComplete(out var work))
+                        done.Add(work);
+                    return done.Count == 3;
+                },
+                "all work completes"
+            );
             Assert.Equal(1, done.Count(w => w.Failure is not null));
-            // A work is there to be taken before its bell rings.
-            Assert.True(SpinWait.SpinUntil(() => Volatile.Read(ref bells) == 3, TimeSpan.FromSeconds(10)));
+            // Work can be taken before its wakeup is called.
+            Wait.Until(() => Volatile.Read(ref wakeups) == 3);
             Assert.NotEmpty(disk.BootId);
         }
         finally
@@ -89,7 +93,7 @@ public class FileDiskTests
     }
 
     [Fact]
-    public void What_is_appended_stands_in_order_and_ends_where_it_was_closed()
+    public void An_appended_file_keeps_its_bytes_in_order_and_loses_its_padding_when_closed()
     {
         string path = Path.Join(Path.GetTempPath(), "quorate-appended-" + Path.GetRandomFileName());
         var random = new Random(7);
@@ -105,9 +109,9 @@ public class FileDiskTests
                     expected.AddRange(bytes);
                     bytes.CopyTo(file.Take(length));
                     if (length == 70)
-                        continue; // goes with the next ones
+                        continue; // written together with the next bytes
                     file.Write();
-                    byte[] now = File.ReadAllBytes(path);
+                    byte[] now = ReadWhileOpen(path);
                     Assert.Equal(expected, now.Take(expected.Count));
                     Assert.All(now.Skip(expected.Count), b => Assert.Equal(0, b));
                 }
@@ -140,16 +144,39 @@ public class FileDiskTests
     [Fact]
     public void Batches_become_durable_when_the_event_loop_writes_them()
     {
-        using var g = new Ground(StorageLevel.Disk, simulated: false);
-        g.Open();
-        g.Settle();
-        ((FileDisk)g.Disk).MaySyncHere = true;
+        using var member = new TestMember(StorageLevel.Disk, simulated: false);
+        member.Open();
+        member.Settle();
+        ((FileDisk)member.Disk).MaySyncHere = true;
         for (int i = 1; i <= 100; i++)
         {
-            var ticket = g.Append(i, 1, "x");
-            g.Settle();
-            Assert.Equal(ticket, g.Log.Durable);
+            var ticket = member.Append(i, 1, "x");
+            member.Settle();
+            Assert.Equal(ticket, member.Log.Durable);
         }
+    }
+
+    [Fact]
+    public void A_second_process_is_refused()
+    {
+        using var member = new TestMember(StorageLevel.Disk, simulated: false);
+        member.Open();
+        Assert.Contains(
+            "in use",
+            Assert
+                .Throws<StorageRefusal>(() => MemberStore.Open(member.Disk, member.Options, member.RandomSource, member.EventLog))
+                .Message,
+            StringComparison.Ordinal
+        );
+    }
+
+    /// <summary>Reads a file that is open for writing, which File.ReadAllBytes cannot do on Windows.</summary>
+    private static byte[] ReadWhileOpen(string path)
+    {
+        using var file = new FileStream(path, FileMode.Open, FileAccess.Read, FileShare.ReadWrite | FileShare.Delete);
+        var bytes = new byte[file.Length];
+        file.ReadExactly(bytes);
+        return bytes;
     }
 
     private sealed class RecordsItsThread : DiskWork
@@ -164,7 +191,7 @@ public class FileDiskTests
         public override void Run(IDisk disk)
         {
             if (fail)
-                throw new DiskException(DiskFailure.Broken, "told to");
+                throw new DiskException(DiskFailure.Broken, "injected failure");
         }
     }
 }

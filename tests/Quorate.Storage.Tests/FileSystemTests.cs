@@ -5,6 +5,7 @@ namespace Quorate.Storage.Tests;
 
 /// <summary>Checks file modes, and how errors and missing features of a file system are handled.</summary>
 [SupportedOSPlatform("linux")]
+[Trait("Platform", "Linux")]
 public sealed class FileSystemTests : IDisposable
 {
     private readonly string _directory = Directory.CreateTempSubdirectory("quorate-files-").FullName;

@@ -1,21 +1,21 @@
 using System.IO.Compression;
 using System.Runtime.CompilerServices;
 using Quorate.Simulation;
-using Quorate.Storage;
 
 namespace Quorate.Storage.Tests;
 
 /// <summary>
-/// A data directory as v0.1.0 wrote it (v0.1.0.gz: every file of it, from the steps of <see cref="Written"/>). Formats of number 1 are today's as well: the same steps give the same bytes, and what stands there is read.
-/// When a format gets another number, the first test goes with it and the second stays for ever.
+/// Compares storage with v0.1.0.gz, the data directory that release 0.1.0 wrote for the steps in <see cref="WriteDirectory"/>. When a format gets
+/// a new number, the test of identical bytes is removed, but the test that reads the directory stays.
 /// </summary>
+[Trait("Platform", "Linux")]
 public class FrozenDirectoryTests
 {
     [Fact]
-    public void The_same_steps_write_byte_for_byte_what_v010_wrote()
+    public void The_same_steps_write_the_same_bytes_as_release_0_1_0()
     {
-        var g = Written();
-        var today = ImageOf(g.Sim!);
+        var member = WriteDirectory();
+        var today = ImageOf(member.Sim!);
         if (!File.Exists(Fixture()) && Environment.GetEnvironmentVariable("QUORATE_REWRITE") == "1")
             Save(today);
         var frozen = Load();
@@ -28,61 +28,61 @@ public class FrozenDirectoryTests
     }
 
     [Fact]
-    public void What_v010_wrote_is_read()
+    public void The_directory_of_release_0_1_0_is_recovered()
     {
-        var g = new Ground(StorageLevel.Disk, simulated: true, seed: 99);
+        var member = new TestMember(StorageLevel.Disk, simulated: true, seed: 99);
         foreach (var (path, bytes) in Load())
         {
             string folder = Path.GetDirectoryName(path)!;
-            g.Sim!.CreateDirectory(folder);
-            var file = g.Sim.Open(path, create: true);
+            member.Sim!.CreateDirectory(folder);
+            var file = member.Sim.Open(path, create: true);
             file.Write(0, bytes);
             file.Sync();
             for (string? d = folder; d is { Length: > 1 }; d = Path.GetDirectoryName(d))
-                g.Sim.SyncDirectory(d);
+                member.Sim.SyncDirectory(d);
         }
-        g.Sim!.Crash();
-        g.Open();
-        Assert.Empty(g.Store.Damage);
-        Assert.False(g.Store.Fresh);
-        var recovered = g.Log.Recover(new ReplicaId(1), 1);
+        member.Sim!.Crash();
+        member.Open();
+        Assert.Empty(member.Store.Damage);
+        Assert.False(member.Store.Fresh);
+        var recovered = member.Log.Recover(new ReplicaId(1), 1);
         Assert.Equal(new Promise(4, 2, 14), recovered.Promise);
         Assert.Equal(30, recovered.Snapshot.Index);
         Assert.Equal(52, recovered.Log.Last);
         Assert.Equal(4ul, recovered.Log.LastTerm);
         for (int i = 31; i <= 50; i++)
-            Assert.Equal($"entry {i} " + new string('e', 200), g.Read(i));
-        Assert.Equal("of the next term", g.Read(51));
-        Assert.Equal("the last", g.Read(52));
-        g.Append(53, 4, "today's");
-        g.Settle();
-        g.KillAndOpen();
-        Assert.Equal("today's", g.Read(53));
-        Assert.Equal("the last", g.Read(52));
+            Assert.Equal($"entry {i} " + new string('e', 200), member.Read(i));
+        Assert.Equal("of the next term", member.Read(51));
+        Assert.Equal("the last", member.Read(52));
+        member.Append(53, 4, "today's");
+        member.Settle();
+        member.KillAndOpen();
+        Assert.Equal("today's", member.Read(53));
+        Assert.Equal("the last", member.Read(52));
     }
 
-    /// <summary>Votes, entries in many batches and over several segments, a snapshot with the log behind it begun anew, a stop that is clean.</summary>
-    private static Ground Written()
+    /// <summary>Writes votes, entries in several segments and a snapshot that shortens the log, and then stops cleanly.</summary>
+    private static TestMember WriteDirectory()
     {
-        var g = new Ground(StorageLevel.Disk, simulated: true, seed: 10);
-        g.Open();
-        g.Vote(3, 1);
+        var member = new TestMember(StorageLevel.Disk, simulated: true, seed: 10);
+        member.Open();
+        member.Vote(3, 1);
         for (int i = 1; i <= 50; i++)
         {
-            g.Append(i, 3, $"entry {i} " + new string('e', 200));
-            g.Pump(1_000);
+            member.Append(i, 3, $"entry {i} " + new string('e', 200));
+            member.Advance(1_000);
         }
-        g.Settle();
-        var stored = g.Snapshot(30, 3, "what the state was ", "at thirty");
-        g.LogBegin(30, 3, stored.Identity);
-        g.Vote(4, 2);
-        g.Append(51, 4, "of the next term", "the last");
-        g.Settle();
-        g.Store.BeginClose();
-        for (int i = 0; i < 2_000 && !g.Store.IsClosed; i++)
-            g.Pump(500);
-        Assert.True(g.Store.IsClosed);
-        return g;
+        member.Settle();
+        var stored = member.Snapshot(30, 3, "what the state was ", "at thirty");
+        member.LogBegin(30, 3, stored.Identity);
+        member.Vote(4, 2);
+        member.Append(51, 4, "of the next term", "the last");
+        member.Settle();
+        member.Store.BeginClose();
+        for (int i = 0; i < 2_000 && !member.Store.IsClosed; i++)
+            member.Advance(500);
+        Assert.True(member.Store.IsClosed);
+        return member;
     }
 
     private static List<(string Path, byte[] Bytes)> ImageOf(SimDisk disk) => [.. disk.Paths.Select(p => (p, disk.Peek(p)))];

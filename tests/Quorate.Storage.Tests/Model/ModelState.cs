@@ -2,11 +2,12 @@ using System.Collections.Immutable;
 
 namespace Quorate.Storage.Tests;
 
-/// <summary>An entry as the model knows it. A configuration's text is its encoding.</summary>
+/// <summary>An entry of the model. The text of a configuration is its encoding in hexadecimal.</summary>
 internal readonly record struct ModelEntry(ulong Term, string Text, bool IsConfiguration);
 
 /// <summary>
-/// What a partition holds after one record that its core persisted: each kind of storage.md §1.4 in one line of plain meaning. Immutable, so that a world may keep every state that a crash could leave.
+/// The expected state of a partition after one write, with a method for each record kind of storage.md §1.4. It is immutable, so that the
+/// simulation can keep every state that a crash could leave.
 /// </summary>
 internal sealed record ModelState(
     Promise Promise,
@@ -29,7 +30,7 @@ internal sealed record ModelState(
 
     public long Last => Begin + Log.Count;
 
-    /// <summary>Beside the log (docs/decisions/0051), by number; the first that was not let go; those that rotted.</summary>
+    /// <summary>Gets the local records (docs/decisions/0051) by number.</summary>
     public ImmutableSortedDictionary<long, string> Records { get; init; } = ImmutableSortedDictionary<long, string>.Empty;
     public long FirstRecord { get; init; } = 1;
     public ImmutableSortedSet<long> LostRecords { get; init; } = [];
@@ -84,7 +85,7 @@ internal sealed record ModelState(
 
     public ModelState ForgetStaged() => this with { Staged = Staged.Clear() };
 
-    /// <summary>Cut here, adopt the staged run.</summary>
+    /// <summary>Truncates the log at the first staged index, and adopts the staged entries.</summary>
     public ModelState Adopt()
     {
         var state = this;

@@ -1,90 +1,69 @@
+using System.Runtime.CompilerServices;
+
 namespace Quorate.Storage.Tests;
 
-/// <summary>Thousands of random lives (<see cref="ModelWorld"/>). QUORATE_STORAGE_SEEDS=FROM..TO runs others.</summary>
+/// <summary>Runs <see cref="ModelSimulation"/> with many seeds. QUORATE_STORAGE_SEEDS=FROM..TO selects other seeds.</summary>
+[Trait("Platform", "Linux")]
 public class ModelTests
 {
-    /// <summary>The same lives, of cores that keep records beside their logs (docs/decisions/0051).</summary>
+    /// <summary>The cores also write local records (docs/decisions/0051).</summary>
     [Fact]
-    public void No_record_beside_a_log_is_lost_or_comes_back()
+    public void Recovery_neither_loses_records_nor_restores_released_ones()
     {
-        var range = (Environment.GetEnvironmentVariable("QUORATE_STORAGE_SEEDS") ?? "0..100").Split("..");
-        int recoveries = 0,
-            lost = 0;
-        for (ulong seed = ulong.Parse(range[0]); seed < ulong.Parse(range[1]); seed++)
-        {
-            var world = new ModelWorld(seed, records: true);
-            try
-            {
-                world.Run(lives: 8);
-            }
-            catch (Exception e)
-            {
-                Assert.Fail($"{world}: {e}");
-            }
-            recoveries += world.Recoveries;
-            lost += world.RecordsLost;
-        }
-        Assert.True(recoveries > 500 && lost > 5, $"{recoveries} recoveries, {lost} with lost records: the worlds are too tame");
+        var runs = Run(Amounts.Of(30, 100), records: true);
+        AssertAverageAbove(5, runs, static r => r.Recoveries);
+        AssertAverageAbove(0.05, runs, static r => r.RecordsLost);
     }
 
     [Fact]
-    public void Nothing_durable_is_lost_no_vote_forgotten_no_damage_guessed_and_no_innocent_refused()
+    public void Recovery_keeps_all_durable_writes_and_reports_exactly_the_injected_damage()
     {
-        var range = (Environment.GetEnvironmentVariable("QUORATE_STORAGE_SEEDS") ?? "0..300").Split("..");
-        int recoveries = 0,
-            flips = 0,
-            marks = 0,
-            unknown = 0,
-            full = 0,
-            failures = 0,
-            installs = 0,
-            adoptions = 0,
-            fetched = 0;
+        var runs = Run(Amounts.Of(60, 300), records: false);
+        AssertAverageAbove(6.67, runs, static r => r.Recoveries);
+        AssertAverageAbove(1.67, runs, static r => r.Corruptions);
+        AssertAverageAbove(0.34, runs, static r => r.Marks);
+        AssertAverageAbove(0.17, runs, static r => r.UnknownLosses);
+        AssertAverageAbove(1.34, runs, static r => r.FullDisks);
+        AssertAverageAbove(0.5, runs, static r => r.Failures);
+        AssertAverageAbove(1, runs, static r => r.Installs);
+        AssertAverageAbove(0.5, runs, static r => r.Adoptions);
+        AssertAverageAbove(167, runs, static r => r.Fetched);
+    }
+
+    private static string? SelectedSeeds => Environment.GetEnvironmentVariable("QUORATE_STORAGE_SEEDS");
+
+    private static List<ModelCounts> Run(ulong seeds, bool records)
+    {
+        string[] range = (SelectedSeeds ?? $"0..{seeds}").Split("..");
+        var runs = new List<ModelCounts>();
         for (ulong seed = ulong.Parse(range[0]); seed < ulong.Parse(range[1]); seed++)
         {
-            var world = new ModelWorld(seed);
-            try
-            {
-                world.Run(lives: 8);
-            }
-            catch (Exception e)
-            {
-                var again = new ModelWorld(seed, tell: true);
-                try
-                {
-                    again.Run(lives: 8);
-                }
-                catch (Exception)
-                {
-                    Assert.Fail($"{world}: {e.Message}\n{string.Join('\n', again.Story.TakeLast(150))}\n{e}");
-                }
-                Assert.Fail($"{world}: not the same twice: {e}");
-            }
-            recoveries += world.Recoveries;
-            flips += world.Flips;
-            marks += world.Marks;
-            unknown += world.Unknown;
-            full += world.FullDisks;
-            failures += world.Failures;
-            installs += world.Installs;
-            adoptions += world.Adoptions;
-            fetched += world.Fetched;
+            var simulation = new ModelSimulation(seed, records: records);
+            if (Record.Exception(simulation.Run) is { } failure)
+                FailWithTrace(seed, records, failure);
+            runs.Add(simulation.Counts);
         }
-        string seen =
-            $"{recoveries} recoveries, {flips} flips, {marks} marks, {unknown} losses of unknown content, {full} full disks, {failures} failing operations, {installs} installed snapshots, {adoptions} adopted runs, {fetched} fetched entries";
-        Console.WriteLine(seen);
-        if (range[0] == "0" && range[1] == "300")
-            Assert.True(
-                recoveries > 2000
-                    && flips > 500
-                    && marks > 100
-                    && unknown > 50
-                    && full > 400
-                    && failures > 150
-                    && installs > 300
-                    && adoptions > 150
-                    && fetched > 50_000,
-                $"{seen}: the worlds are too tame"
-            );
+        return runs;
+    }
+
+    /// <summary>Repeats a failed run with tracing, and reports the end of the trace.</summary>
+    private static void FailWithTrace(ulong seed, bool records, Exception failure)
+    {
+        var traced = new ModelSimulation(seed, trace: true, records);
+        if (Record.Exception(traced.Run) is null)
+            Assert.Fail($"{traced} failed only in the first of two runs: {failure}");
+        Assert.Fail($"{traced}: {failure.Message}\n{string.Join('\n', traced.Trace.TakeLast(150))}\n{failure}");
+    }
+
+    /// <summary>Checks that the default seeds reach an event often enough to test it.</summary>
+    private static void AssertAverageAbove(
+        double min,
+        List<ModelCounts> runs,
+        Func<ModelCounts, int> count,
+        [CallerArgumentExpression(nameof(count))] string name = ""
+    )
+    {
+        double average = runs.Average(count);
+        Assert.True(SelectedSeeds is not null || average > min, $"{name} averages {average:F2} per run, but must exceed {min}");
     }
 }

@@ -3,34 +3,15 @@ using Quorate.Storage.FileSystem;
 
 namespace Quorate.Storage.Tests;
 
-/// <summary>Notes that a test can read.</summary>
-internal sealed class ListNotes : IEventLog
-{
-    public List<string> Lines { get; } = [];
-
-    public void Log(LogEvent kind, int level, string text) => Lines.Add($"{level} {text}");
-}
-
-/// <summary>The door of chance, seeded.</summary>
-public sealed class TestSeed(ulong seed) : IRandomSource
-{
-    private Prng _prng = new(seed);
-
-    public void Fill(Span<byte> bytes)
-    {
-        for (int i = 0; i < bytes.Length; i++)
-            bytes[i] = (byte)_prng.Next();
-    }
-}
-
-/// <summary>One member's store over one of the disks, with the steps that a core's outbox would make.</summary>
-internal sealed class Ground : IDisposable
+/// <summary>One member's store on a simulated or real disk, with methods for the writes that a core would request.</summary>
+/// <remarks>The simulated disk needs paths with forward slashes, so tests that use it have the trait Platform=Linux.</remarks>
+internal sealed class TestMember : IDisposable
 {
     private readonly string? _temp;
     private readonly FileDisk? _fileDisk;
     private readonly Dictionary<int, Outbox> _outboxes = [];
 
-    public Ground(
+    public TestMember(
         StorageLevel level,
         bool simulated,
         ulong seed = 1,
@@ -41,7 +22,7 @@ internal sealed class Ground : IDisposable
         long recentBytes = 256 * 1024
     )
     {
-        Seed = new TestSeed(seed);
+        RandomSource = new SeededRandom(seed);
         if (simulated)
         {
             Sim = new SimDisk(seed);
@@ -66,8 +47,8 @@ internal sealed class Ground : IDisposable
     }
 
     public StorageOptions Options { get; set; }
-    public TestSeed Seed { get; }
-    public ListNotes Notes { get; } = new();
+    public SeededRandom RandomSource { get; }
+    public RecordingEventLog EventLog { get; } = new();
     public SimDisk? Sim { get; }
     public IDisk Disk { get; }
     public MemberStore Store { get; private set; } = null!;
@@ -77,10 +58,10 @@ internal sealed class Ground : IDisposable
     public MemberStore Open()
     {
         _outboxes.Clear();
-        return Store = MemberStore.Open(Disk, Options, Seed, Notes);
+        return Store = MemberStore.Open(Disk, Options, RandomSource, EventLog);
     }
 
-    /// <summary>Ends it as SIGKILL would, and opens it again.</summary>
+    /// <summary>Stops the store as SIGKILL would, and opens it again.</summary>
     public MemberStore KillAndOpen()
     {
         Kill();
@@ -98,22 +79,48 @@ internal sealed class Ground : IDisposable
         }
     }
 
-    public void Pump(long micros = 0)
+    /// <summary>Advances the store's clock, runs the simulated disk's due work, and polls the store.</summary>
+    public void Advance(long micros = 0)
     {
         Now += micros;
         Sim?.RunDue(Now);
         Store.Poll(new Instant(Now, 0));
     }
 
-    /// <summary>Pumps until nothing is under way.</summary>
-    public void Settle(long most = 5_000_000)
+    /// <summary>Advances the clock, and gives a real disk a millisecond to work.</summary>
+    public void AdvanceWithDisk(long micros)
     {
-        long until = Now + most;
+        Advance(micros);
+        if (Sim is null)
+            Thread.Sleep(1);
+    }
+
+    /// <summary>Advances the clock in steps until the condition is true, for at most 10 simulated seconds on the simulated disk.</summary>
+    public void AdvanceUntil(Func<bool> condition, string what, long stepMicros = 500)
+    {
+        long end = Now + 10_000_000;
+        bool Step()
+        {
+            if (condition())
+                return true;
+            Advance(stepMicros);
+            return false;
+        }
+        if (Sim is null)
+            Wait.Until(Step, what);
+        else
+            while (!Step())
+                if (Now > end)
+                    throw new TimeoutException($"Still false after 10 simulated seconds: {what}");
+    }
+
+    /// <summary>Polls the store until it has no work in progress, or has failed.</summary>
+    public void Settle(long maxMicros = 5_000_000)
+    {
+        long until = Now + maxMicros;
         while (Now < until && Store.Failed is null)
         {
-            Pump(Sim is not null ? 500 : 200);
-            if (Sim is null)
-                Thread.Sleep(1);
+            AdvanceWithDisk(Sim is not null ? 500 : 200);
             if (
                 Store.Journal.IsQuiet
                 && !Store.Snapshots.IsBusy
@@ -126,16 +133,17 @@ internal sealed class Ground : IDisposable
         }
     }
 
-    public Outbox Box(int partition = 0)
+    public Outbox OutboxOf(int partition = 0)
     {
         if (!_outboxes.TryGetValue(partition, out var box))
             _outboxes.Add(partition, box = new Outbox());
         return box;
     }
 
-    public void Hand(int partition = 0)
+    /// <summary>Passes the writes in a partition's outbox to the journal.</summary>
+    public void Gather(int partition = 0)
     {
-        var box = Box(partition);
+        var box = OutboxOf(partition);
         foreach (ref readonly var v in box.Actions)
             Store.Journal.Partition(partition).Gather(v, box.EntriesOf(v));
         box.Clear();
@@ -146,22 +154,22 @@ internal sealed class Ground : IDisposable
 
     public Ticket AppendTo(int partition, long first, ulong term, params Entry[] entries)
     {
-        var ticket = Box(partition).PersistAppend(first, term, entries);
-        Hand(partition);
+        var ticket = OutboxOf(partition).PersistAppend(first, term, entries);
+        Gather(partition);
         return ticket;
     }
 
     public Ticket Vote(ulong term, ulong vote, int partition = 0)
     {
-        var ticket = Box(partition).PersistPromise(new Promise(term, vote, vote * 7));
-        Hand(partition);
+        var ticket = OutboxOf(partition).PersistPromise(new Promise(term, vote, vote * 7));
+        Gather(partition);
         return ticket;
     }
 
     public string? Read(long index, int partition = 0) =>
         Store.Journal.Partition(partition).TryReadNow(index, out var e) ? System.Text.Encoding.UTF8.GetString(e.Payload) : null;
 
-    /// <summary>Writes a snapshot of some text slices and waits for its event.</summary>
+    /// <summary>Writes a snapshot that consists of the specified slices, and waits for its event.</summary>
     public SnapshotEvent Snapshot(long index, ulong term, params string[] slices)
     {
         var writer = Store.Snapshots.BeginWrite(0, new SnapshotIdentity(index, term, (ulong)index * 31));
@@ -173,32 +181,21 @@ internal sealed class Ground : IDisposable
 
     public SnapshotEvent NextEvent()
     {
-        for (int i = 0; i < 20_000; i++)
-        {
-            if (Store.Snapshots.TryTakeEvent(out var e))
-                return e;
-            Pump(500);
-            if (Sim is null)
-                Thread.Sleep(1);
-        }
-        throw new InvalidOperationException("no event");
+        SnapshotEvent next = default;
+        AdvanceUntil(() => Store.Snapshots.TryTakeEvent(out next), "a snapshot event arrives");
+        return next;
     }
 
-    /// <summary>A stored body's bytes, as a stream hands them out.</summary>
-    public byte[] Raw(in BodyHandle body)
+    /// <summary>Reads a stored snapshot through the stream that would send it to a peer.</summary>
+    public byte[] ReadSnapshot(in BodyHandle body)
     {
         var stream = Store.Snapshots.OpenBody(body)!;
-        var raw = ReadAll(stream, () =>
-        {
-            Pump(500);
-            if (Sim is null)
-                Thread.Sleep(1);
-        });
+        var raw = ReadAll(stream, () => AdvanceWithDisk(500));
         stream.End();
         return raw;
     }
 
-    internal static byte[] ReadAll(BodyStream stream, Action pump)
+    internal static byte[] ReadAll(BodyStream stream, Action advance)
     {
         var raw = new byte[stream.Body.Bytes];
         for (int at = 0, rounds = 0; at < raw.Length && rounds < 20_000; rounds++)
@@ -207,7 +204,7 @@ internal sealed class Ground : IDisposable
             if (count == BodyStream.Gone)
                 throw new InvalidOperationException($"the body ends at {at}");
             if (count == BodyStream.Later)
-                pump();
+                advance();
             at += count;
         }
         return raw;
@@ -215,8 +212,8 @@ internal sealed class Ground : IDisposable
 
     public void LogBegin(long index, ulong term, SnapshotIdentity snapshot)
     {
-        Box().PersistLogBegin(index, term, snapshot);
-        Hand();
+        OutboxOf().PersistLogBegin(index, term, snapshot);
+        Gather();
     }
 
     public string Folder => Path.GetDirectoryName(Sim!.Paths.First(p => p.EndsWith(".segment", StringComparison.Ordinal)))!;

@@ -1,41 +1,40 @@
 using System.Text;
 using Quorate.Simulation;
-using Quorate.Storage;
 
 namespace Quorate.Storage.Tests;
 
-/// <summary>Starting, and what must hold then.</summary>
-public sealed partial class ModelWorld
+/// <summary>Opens the store, and checks what it recovered.</summary>
+public sealed partial class ModelSimulation
 {
-    private long _opening = 60; // operations of the last start
+    private long _operationsPerStart = 60; // disk operations of the last start
 
-    /// <summary>False when the world ends here, having seen a refusal as it must be.</summary>
+    /// <summary>Opens the store, despite injected crashes. Returns false after an expected refusal, which ends the simulation.</summary>
     private bool TryOpen()
     {
         for (int tries = 0; ; tries++)
         {
-            // Cut short anywhere, or among the last operations of a start, where the opening is written.
-            if (tries < 5 && _chance.Chance(0.25))
-                _disk.CrashAfter(_chance.Chance(0.5) ? _chance.Below(100) : Math.Max(0, _opening - _chance.Below(10)));
+            // Crash at any operation, or at one of the last ones, which write the opening.
+            if (tries < 5 && _random.Chance(0.25))
+                _disk.CrashAfter(_random.Chance(0.5) ? _random.Below(100) : Math.Max(0, _operationsPerStart - _random.Below(10)));
             long began = _disk.Operations;
-            if (tries < 5 && _chance.Chance(0.05))
+            if (tries < 5 && _random.Chance(0.05))
                 FailSoon();
             try
             {
-                _store = MemberStore.Open(_disk, _options, _doorSeed, _notes);
+                _store = MemberStore.Open(_disk, _options, _randomSource, _eventLog);
                 _disk.CrashAfter(long.MaxValue);
                 DisarmFaults();
-                _opening = _disk.Operations - began;
+                _operationsPerStart = _disk.Operations - began;
                 break;
             }
             catch (SimCrash)
             {
-                _notes.Log(LogEvent.Protocol, 0, "stopped while opening");
+                _eventLog.Log(LogEvent.Protocol, 0, "stopped while opening");
                 StopAgain();
             }
             catch (DiskException e) when (_armed || (_full && e.Failure == DiskFailure.Full))
             {
-                _notes.Log(LogEvent.Protocol, 0, $"the disk failed while opening: {e.Message}");
+                _eventLog.Log(LogEvent.Protocol, 0, $"the disk failed while opening: {e.Message}");
                 if (!_armed)
                     EmptyDisk();
                 StopAgain();
@@ -43,53 +42,55 @@ public sealed partial class ModelWorld
             catch (StorageRefusal r)
             {
                 if (!_unknownExpected || _options.MayResetDirectory is not null || !r.Message.Contains("offset", StringComparison.Ordinal))
-                    throw new BrokenPromise($"refused: {r.Message}");
-                Unknown++;
+                    throw new ModelViolationException($"refused: {r.Message}");
+                Counts.UnknownLosses++;
                 return false;
             }
         }
-        Recoveries++;
-        _rottenBehindCache = false;
-        _notes.Log(LogEvent.Protocol, 0, $"opened: {_store.Identity.Directory:x} run {_store.Identity.Run}");
-        JudgeIdentity();
+        Counts.Recoveries++;
+        _isDamagedBelowUnsynced = false;
+        _eventLog.Log(LogEvent.Protocol, 0, $"opened: {_store.Identity.Directory:x} run {_store.Identity.Run}");
+        CheckIdentity();
         for (int p = 0; p < _models.Length; p++)
-            Recovered(p, _models[p]);
+            CheckRecovered(p, _models[p]);
         _hits.Clear();
-        NoteNumbers();
+        CheckBatchNumbers();
         return true;
     }
 
     private void StopAgain()
     {
-        if (_chance.Chance(0.5) && !_rottenBehindCache)
+        if (_random.Chance(0.5) && !_isDamagedBelowUnsynced)
             _disk.Crash();
         else
             _disk.Kill();
         DisarmFaults();
     }
 
-    /// <summary>A run is never used twice; another directory is drawn when, and only when, something of unknown content was lost (§2.1, §6.1).</summary>
-    private void JudgeIdentity()
+    /// <summary>
+    /// Checks that no run is used twice, and that the directory id changes exactly after a loss of unknown content (§2.1, §6.1).
+    /// </summary>
+    private void CheckIdentity()
     {
         var identity = _store!.Identity;
         if (identity.Run <= _lastRun)
-            throw new BrokenPromise($"run {identity.Run} after run {_lastRun}");
+            throw new ModelViolationException($"run {identity.Run} after run {_lastRun}");
         _lastRun = identity.Run;
-        bool anew = _directory != 0 && identity.Directory != _directory;
-        if (anew != (_unknownExpected && _directory != 0))
-            throw new BrokenPromise(
-                anew
-                    ? "another directory though nothing of unknown content was lost"
-                    : "something of unknown content was lost and nobody says so"
+        bool isNewDirectory = _directory != 0 && identity.Directory != _directory;
+        if (isNewDirectory != (_unknownExpected && _directory != 0))
+            throw new ModelViolationException(
+                isNewDirectory
+                    ? "the directory id changed without a loss of unknown content"
+                    : "a loss of unknown content did not change the directory id"
             );
         _directory = identity.Directory;
         _key = identity.Key.ToArray();
-        if (!anew)
+        if (!isNewDirectory)
             return;
         _unknownExpected = false;
-        Unknown++;
+        Counts.UnknownLosses++;
         _hits.Clear();
-        _rottenSegments.Clear();
+        _damagedSegments.Clear();
         foreach (var m in _models)
         {
             m.Reset(ModelState.Empty);
@@ -97,11 +98,11 @@ public sealed partial class ModelWorld
             m.Stored = default;
             m.BaseLost = false;
         }
-        if (_chance.Chance(0.5))
+        if (_random.Chance(0.5))
             _store.RemoveOldDirectories();
     }
 
-    private void Recovered(int p, Model m)
+    private void CheckRecovered(int p, Model m)
     {
         var log = LogOf(p);
         CheckSnapshot(p, m, log);
@@ -118,18 +119,19 @@ public sealed partial class ModelWorld
             break;
         }
         if (found < 0)
-            throw new BrokenPromise(
-                $"p{p}: nothing between the durable step {m.DurableStep} and the last {m.Steps.Count - 1} was recovered; against the last: {nearest}; against the durable: {Difference(p, m.Steps[m.DurableStep].State, _hits)}"
+            throw new ModelViolationException(
+                $"p{p}: the recovered state matches no step from {m.DurableStep} (durable) to {m.Steps.Count - 1} (last); "
+                    + $"difference from the last: {nearest}; from the durable one: {Difference(p, m.Steps[m.DurableStep].State, _hits)}"
             );
         var state = m.Steps[found].State;
         if (log.Map.BeginIndex > state.Begin)
             state = state.BeginAt(log.Map.BeginIndex);
         foreach (long i in MarkOf(log))
         {
-            if (!_store!.Damage.Any(d => d.Partition == p && (_rottenSegments.Contains(d.File) || state.Lost.Contains(i))))
-                throw new BrokenPromise($"p{p}: no damage names where entry {i} was lost");
+            if (!_store!.Damage.Any(d => d.Partition == p && (_damagedSegments.Contains(d.File) || state.Lost.Contains(i))))
+                throw new ModelViolationException($"p{p}: no damage report names the file of entry {i}");
             if (!state.Lost.Contains(i))
-                Marks++;
+                Counts.Marks++;
             state = state with { Lost = state.Lost.Add(i) };
         }
         while (state.Staged.Count > 0 && !log.TryReadNow(state.Staged.Keys.Last(), out _, staged: true))
@@ -147,15 +149,15 @@ public sealed partial class ModelWorld
         var body = _store!.Snapshots.Newest(p);
         if (log.BaseLost)
         {
-            if (!_store.Damage.Any(d => d.Partition == p && _rottenSnapshots.Contains(d.File)))
-                throw new BrokenPromise($"p{p}: the base is lost, and what rotted is not named");
-            Marks++;
+            if (!_store.Damage.Any(d => d.Partition == p && _damagedSnapshots.Contains(d.File)))
+                throw new ModelViolationException($"p{p}: the base is lost, but no damage report names the snapshot");
+            Counts.Marks++;
             return;
         }
         if (body.Snapshot.Index < log.Map.BeginIndex)
-            throw new BrokenPromise($"p{p}: the log begins at {log.Map.BeginIndex}, the snapshot is at {body.Snapshot.Index}");
-        if (m.Stored.Index > body.Snapshot.Index && _rottenSnapshots.Count == 0)
-            throw new BrokenPromise($"p{p}: the stored snapshot at {m.Stored.Index} is gone, {body.Snapshot.Index} is there");
+            throw new ModelViolationException($"p{p}: the log begins at {log.Map.BeginIndex}, the snapshot is at {body.Snapshot.Index}");
+        if (m.Stored.Index > body.Snapshot.Index && _damagedSnapshots.Count == 0)
+            throw new ModelViolationException($"p{p}: the stored snapshot at {m.Stored.Index} is gone, {body.Snapshot.Index} is there");
         if (body.Snapshot.IsNone)
             return;
         var reader = _store.Snapshots.OpenForRestore(body);
@@ -163,42 +165,42 @@ public sealed partial class ModelWorld
         while (reader.ReadSlice(out var s))
             text.Append(Encoding.UTF8.GetString(s));
         if (reader.Failed || text.ToString() != _snapshots[(p, body.Snapshot.Index)])
-            throw new BrokenPromise($"p{p}: the snapshot at {body.Snapshot.Index} does not read back");
+            throw new ModelViolationException($"p{p}: the snapshot at {body.Snapshot.Index} does not read back");
     }
 
-    /// <summary>Null when the partition holds this state, but for what rotted.</summary>
+    /// <summary>Describes how a partition differs from a state, apart from injected damage. Returns null if it does not.</summary>
     private string? Difference(int p, ModelState s, HashSet<(int Partition, long Index)> hits)
     {
         var log = LogOf(p);
         if (log.Promise != s.Promise)
-            return Say($"promise {log.Promise}, expected {s.Promise}");
+            return Format($"promise {log.Promise}, expected {s.Promise}");
         if (log.Map.Last != s.Last)
-            return Say($"last {log.Map.Last}, expected {s.Last}");
+            return Format($"last {log.Map.Last}, expected {s.Last}");
         var mark = MarkOf(log);
         foreach (long i in mark)
             if (!s.Lost.Contains(i) && !hits.Contains((p, i)))
-                return Say($"a mark of {i} without damage");
+                return Format($"a mark of {i} without damage");
         foreach (long i in s.Lost)
             if (i > log.Map.BeginIndex && !mark.Contains(i))
-                return Say($"the mark of {i} is gone");
+                return Format($"the mark of {i} is gone");
         if (log.Map.BeginIndex != s.Begin)
         {
-            // What is damaged below a whole snapshot is dropped: the log begins there (§2.4).
+            // If an intact snapshot covers damaged entries, the log begins at that snapshot (§2.4).
             bool below = s.Lost.Any(i => i <= log.Map.BeginIndex) || hits.Any(h => h.Partition == p && h.Index <= log.Map.BeginIndex);
             if (!below || log.Map.BeginIndex < s.Begin || log.Map.BeginIndex != _store!.Snapshots.Newest(p).Snapshot.Index)
-                return Say($"begin {log.Map.BeginIndex}, expected {s.Begin}");
+                return Format($"begin {log.Map.BeginIndex}, expected {s.Begin}");
         }
         for (long i = log.Map.First; i <= log.Map.Last; i++)
         {
             var expected = s.Log[i];
             if (!log.Map.TryTermOf(i, out ulong term) || term != expected.Term)
-                return Say($"term {term} at {i}, expected {expected.Term}");
+                return Format($"term {term} at {i}, expected {expected.Term}");
             if (mark.Contains(i))
                 continue;
             if (!log.TryReadNow(i, out var e))
-                return Say($"entry {i} cannot be read");
+                return Format($"entry {i} cannot be read");
             if (TextOf(e) != expected.Text)
-                return Say($"entry {i} is {TextOf(e)}, expected {expected.Text}");
+                return Format($"entry {i} is {TextOf(e)}, expected {expected.Text}");
         }
         return DifferentConfigurations(s, log) ?? DifferentStaged(p, s, log, hits) ?? DifferentRecords(p, s, hits);
     }
@@ -210,11 +212,11 @@ public sealed partial class ModelWorld
             .Configurations.Where(c => c.Index > log.Map.BeginIndex)
             .Select(c => (c.Index, Convert.ToHexString(c.Configuration.Encode())));
         if (!above.SequenceEqual(own))
-            return Say(
+            return Format(
                 $"configurations at {string.Join(',', own.Select(c => c.Index))}, expected {string.Join(',', above.Select(c => c.Key))}"
             );
         long below = s.Configurations.Keys.Where(k => k <= log.Map.BeginIndex).DefaultIfEmpty(0).Max();
-        return below > 0 && !log.Configurations.Any(c => c.Index == below) ? Say($"the configuration at {below} is gone") : null;
+        return below > 0 && !log.Configurations.Any(c => c.Index == below) ? Format($"the configuration at {below} is gone") : null;
     }
 
     private string? DifferentStaged(int p, ModelState s, PartitionLog log, HashSet<(int Partition, long Index)> hits)
@@ -223,17 +225,17 @@ public sealed partial class ModelWorld
         foreach (var (i, expected) in s.Staged)
         {
             bool read = log.TryReadNow(i, out var e, staged: true);
-            cut |= !read && hits.Contains((p, i)); // what is staged behind damage cannot be adopted any more
+            cut |= !read && hits.Contains((p, i)); // staged entries after a damaged one cannot be adopted
             if (read == cut)
-                return Say($"staged {i} {(read ? "stands behind damage" : "cannot be read")}");
+                return Format($"staged {i} {(read ? "follows a damaged entry" : "cannot be read")}");
             if (read && (TextOf(e) != expected.Text || e.Term != expected.Term))
-                return Say($"staged {i} is {TextOf(e)}, expected {expected.Text}");
+                return Format($"staged {i} is {TextOf(e)}, expected {expected.Text}");
         }
         long first = s.Staged.Count > 0 ? s.Staged.Keys.First() : 0,
             last = s.Staged.Count > 0 ? s.Staged.Keys.Last() : 0;
         for (long i = 1; i <= _highestStaged; i++)
             if ((i < first || i > last) && log.TryReadNow(i, out _, staged: true))
-                return Say($"{i} is staged");
+                return Format($"{i} is staged");
         return null;
     }
 }

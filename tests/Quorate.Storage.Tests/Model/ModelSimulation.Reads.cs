@@ -1,24 +1,20 @@
-using Quorate.Storage;
-
 namespace Quorate.Storage.Tests;
 
-/// <summary>What is fetched beside the work: while it is on its way the log changes under it, and what comes out is what the log says then, or nothing.</summary>
-public sealed partial class ModelWorld
+/// <summary>Fetches entries in the background while the log changes. A fetch must return the log's current entry or none.</summary>
+public sealed partial class ModelSimulation
 {
     private readonly List<(int Partition, long First, long Last, bool Staged, EntryFetch Fetch)> _fetches = [];
-    private Prng _fetchChance; // of its own
+    private Prng _fetchRandom; // separate, so that fetches do not affect the other random choices
 
-    public int Fetched { get; private set; }
-
-    private void PumpFetches()
+    private void AdvanceFetches()
     {
-        if (_fetches.Count < 3 && _fetchChance.Chance(0.05))
+        if (_fetches.Count < 3 && _fetchRandom.Chance(0.05))
             BeginFetch();
         for (int i = _fetches.Count - 1; i >= 0; i--)
         {
             var f = _fetches[i];
-            bool over = !f.Fetch.IsReading && _fetchChance.Chance(0.3); // it may lie about for a while
-            if (over || _fetchChance.Chance(0.1))
+            bool over = !f.Fetch.IsReading && _fetchRandom.Chance(0.3); // a finished fetch may stay in use for a while
+            if (over || _fetchRandom.Chance(0.1))
                 CheckFetch(f);
             if (over)
                 _fetches.RemoveAt(i);
@@ -27,15 +23,15 @@ public sealed partial class ModelWorld
 
     private void BeginFetch()
     {
-        int p = (int)_fetchChance.Below(_models.Length);
+        int p = (int)_fetchRandom.Below(_models.Length);
         var m = _models[p];
-        bool staged = m.Now.Staged.Count > 0 && _fetchChance.Chance(0.3);
+        bool staged = m.Now.Staged.Count > 0 && _fetchRandom.Chance(0.3);
         long low = staged ? m.Now.Staged.Keys.First() : m.Now.Begin + 1,
             high = staged ? m.Now.Staged.Keys.Last() : m.Now.Last;
         if (high < low)
             return;
-        long first = _fetchChance.Between(low, high + 1),
-            last = Math.Min(high, first + _fetchChance.Below(60));
+        long first = _fetchRandom.Between(low, high + 1),
+            last = Math.Min(high, first + _fetchRandom.Below(60));
         var fetch = new EntryFetch(LogOf(p), staged);
         fetch.Begin(first, last);
         _fetches.Add((p, first, last, staged, fetch));
@@ -51,18 +47,18 @@ public sealed partial class ModelWorld
             if (!log.TryGetValue(i, out var expected))
             {
                 if (read != EntryRead.Gone)
-                    throw new BrokenPromise(Say($"p{f.Partition}: entry {i} is not in the log, and is handed out"));
+                    throw new ModelViolationException(Format($"p{f.Partition}: entry {i} is returned although it is not in the log"));
                 continue;
             }
             bool lost = m.Now.Lost.Contains(i) || _hits.Contains((f.Partition, i));
             if (read == EntryRead.Gone && !lost)
-                throw new BrokenPromise(Say($"p{f.Partition}: entry {i} was fetched, and is said to be gone"));
+                throw new ModelViolationException(Format($"p{f.Partition}: entry {i} is reported as gone although it is in the log"));
             if (read != EntryRead.Here)
                 continue;
-            Fetched++;
+            Counts.Fetched++;
             if (e.Term != expected.Term || TextOf(e) != expected.Text)
-                throw new BrokenPromise(
-                    Say(
+                throw new ModelViolationException(
+                    Format(
                         $"p{f.Partition}: entry {i} was fetched as {TextOf(e)} of term {e.Term}, expected {expected.Text} of term {expected.Term}"
                     )
                 );

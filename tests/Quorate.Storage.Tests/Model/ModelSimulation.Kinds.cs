@@ -1,19 +1,20 @@
 using System.Text;
-using Quorate.Storage;
 
 namespace Quorate.Storage.Tests;
 
-/// <summary>The kinds of record that Raft does not use (storage.md §1.4): put, stamp, stage, switch to a staged run.</summary>
-public sealed partial class ModelWorld
+/// <summary>
+/// Generates the record kinds that Raft does not use: put, stamp, stage, and the switch to a staged run (storage.md §1.4).
+/// </summary>
+public sealed partial class ModelSimulation
 {
-    private long _highestStaged; // of all partitions, ever
+    private long _highestStaged; // the highest index that any partition has ever staged
 
     private void OtherKind(int p, Model m)
     {
-        switch (_chance.Below(6))
+        switch (_random.Below(6))
         {
             case 0 when m.Now.Last > m.Commit:
-                long first = _chance.Between(m.Commit + 1, m.Now.Last + 2);
+                long first = _random.Between(m.Commit + 1, m.Now.Last + 2);
                 var (entries, models) = Entries(p, m, first);
                 Gather(
                     p,
@@ -27,12 +28,12 @@ public sealed partial class ModelWorld
                     entries
                 );
                 for (int i = 0; i < entries.Length; i++)
-                    m.Steps.Add((m.Box.LastTicket, m.Now.Put(first + i, models[i])));
+                    m.Steps.Add((m.Outbox.LastTicket, m.Now.Put(first + i, models[i])));
                 break;
             case 1 when m.Now.Last > m.Commit:
-                long from = _chance.Between(m.Commit + 1, m.Now.Last + 1),
-                    to = _chance.Between(from, m.Now.Last + 1);
-                ulong term = m.Term + (ulong)_chance.Below(2);
+                long from = _random.Between(m.Commit + 1, m.Now.Last + 1),
+                    to = _random.Between(from, m.Now.Last + 1);
+                ulong term = m.Term + (ulong)_random.Below(2);
                 Gather(
                     p,
                     m,
@@ -45,7 +46,7 @@ public sealed partial class ModelWorld
                     },
                     []
                 );
-                m.Steps.Add((m.Box.LastTicket, m.Now.Stamp(from, to, term)));
+                m.Steps.Add((m.Outbox.LastTicket, m.Now.Stamp(from, to, term)));
                 break;
             case 2 or 3:
                 Stage(p, m);
@@ -53,26 +54,26 @@ public sealed partial class ModelWorld
             case 4
             or 5 when m.Now.Staged.Count > 0 && m.Now.Staged.Keys.First() is var at && at > m.Commit && at <= m.Now.Last + 1 && !m.BaseLost:
                 Gather(p, m, new OutboxAction { Persist = PersistKind.Switch }, []);
-                m.Steps.Add((m.Box.LastTicket, m.Now.Adopt()));
-                Adoptions++;
+                m.Steps.Add((m.Outbox.LastTicket, m.Now.Adopt()));
+                Counts.Adoptions++;
                 break;
         }
     }
 
-    /// <summary>Behind what is staged, or in its place from some index on, or anew.</summary>
+    /// <summary>Extends the staged entries, replaces some of them, or discards them.</summary>
     private void Stage(int p, Model m)
     {
         var staged = m.Now.Staged;
         long first =
-            staged.Count > 0 && _chance.Chance(0.7)
-                ? _chance.Chance(0.7)
+            staged.Count > 0 && _random.Chance(0.7)
+                ? _random.Chance(0.7)
                     ? staged.Keys.Last() + 1
-                    : _chance.Between(staged.Keys.First(), staged.Keys.Last() + 2)
-                : _chance.Between(m.Commit + 1, m.Now.Last + 2);
+                    : _random.Between(staged.Keys.First(), staged.Keys.Last() + 2)
+                : _random.Between(m.Commit + 1, m.Now.Last + 2);
         if (staged.Count > 0 && first > staged.Keys.Last() + 1)
         {
             Gather(p, m, new OutboxAction { Persist = PersistKind.Stage, First = 1 }, []);
-            m.Steps.Add((m.Box.LastTicket, m.Now.ForgetStaged()));
+            m.Steps.Add((m.Outbox.LastTicket, m.Now.ForgetStaged()));
             return;
         }
         var (entries, models) = Entries(p, m, first);
@@ -88,14 +89,14 @@ public sealed partial class ModelWorld
             entries
         );
         for (int i = 0; i < entries.Length; i++)
-            m.Steps.Add((m.Box.LastTicket, m.Now.Stage(first + i, models[i])));
+            m.Steps.Add((m.Outbox.LastTicket, m.Now.Stage(first + i, models[i])));
         _highestStaged = Math.Max(_highestStaged, first + entries.Length - 1);
     }
 
-    /// <summary>A peer sent the lost entry again.</summary>
+    /// <summary>Writes a lost entry again, as if a peer had sent it.</summary>
     private void Repair(int p, Model m)
     {
-        long index = m.Now.Lost[(int)_chance.Below(m.Now.Lost.Count)];
+        long index = m.Now.Lost[(int)_random.Below(m.Now.Lost.Count)];
         var e = m.Now.Log[index];
         var entry = e.IsConfiguration
             ? new Entry(EntryKind.Configuration, Payload.Of(Convert.FromHexString(e.Text)))
@@ -111,14 +112,14 @@ public sealed partial class ModelWorld
             },
             [entry]
         );
-        m.Steps.Add((m.Box.LastTicket, m.Now.Put(index, e)));
+        m.Steps.Add((m.Outbox.LastTicket, m.Now.Put(index, e)));
     }
 
-    private void Gather(int p, Model m, OutboxAction verb, ReadOnlySpan<Entry> entries)
+    private void Gather(int p, Model m, OutboxAction action, ReadOnlySpan<Entry> entries)
     {
-        m.Box.LastTicket = new Ticket(m.Box.LastTicket.Value + 1);
-        verb.Kind = OutboxActionKind.Persist;
-        verb.Ticket = m.Box.LastTicket;
-        LogOf(p).Gather(verb, entries);
+        m.Outbox.LastTicket = new Ticket(m.Outbox.LastTicket.Value + 1);
+        action.Kind = OutboxActionKind.Persist;
+        action.Ticket = m.Outbox.LastTicket;
+        LogOf(p).Gather(action, entries);
     }
 }

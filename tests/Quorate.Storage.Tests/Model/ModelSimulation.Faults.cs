@@ -1,20 +1,19 @@
 using Quorate.Simulation;
-using Quorate.Storage;
 
 namespace Quorate.Storage.Tests;
 
-/// <summary>What the world does to the disk: no room, failing operations, rot. And what it then expects to be told.</summary>
-public sealed partial class ModelWorld
+/// <summary>Injects a full disk, failing operations and corruption, and records what storage must then report.</summary>
+public sealed partial class ModelSimulation
 {
     private static readonly HashSet<(int Partition, long Index)> NoHits = [];
-    private readonly HashSet<(int Partition, long Index)> _hits = []; // entries that stood in a run that rotted
-    private readonly HashSet<string> _rottenSnapshots = [];
-    private readonly HashSet<string> _rottenSegments = [];
+    private readonly HashSet<(int Partition, long Index)> _hits = []; // entries in a run that was corrupted
+    private readonly HashSet<string> _damagedSnapshots = [];
+    private readonly HashSet<string> _damagedSegments = [];
     private readonly Dictionary<(ulong Directory, ulong Number), uint> _numbers = [];
     private bool _full,
         _armed;
     private bool _unknownExpected;
-    private bool _rottenBehindCache; // the highest batch may stand in the page cache alone: with the power it would go, and what rotted below it would be the highest
+    private bool _isDamagedBelowUnsynced; // a power failure could drop the unsynced highest batch, and leave a damaged one on top
 
     private ulong _directory,
         _lastRun;
@@ -25,10 +24,10 @@ public sealed partial class ModelWorld
     private void FailSoon()
     {
         _armed = true;
-        Failures++;
-        var ops = _chance.Chance(0.5) ? SimDiskOp.Sync : SimDiskOp.Write;
-        _notes.Log(LogEvent.Protocol, 0, $"one {ops} will fail");
-        _disk.FailOnce(ops, _chance.Below(60), DiskFailure.Broken, _chance.Chance(0.7) ? ".segment" : "");
+        Counts.Failures++;
+        var ops = _random.Chance(0.5) ? SimDiskOp.Sync : SimDiskOp.Write;
+        _eventLog.Log(LogEvent.Protocol, 0, $"one {ops} will fail");
+        _disk.FailOnce(ops, _random.Below(60), DiskFailure.Broken, _random.Chance(0.7) ? ".segment" : "");
     }
 
     private void DisarmFaults()
@@ -42,65 +41,65 @@ public sealed partial class ModelWorld
         if (!_full)
         {
             _full = _wasFull = true;
-            FullDisks++;
-            _disk.Capacity = _disk.UsedBytes + _chance.Below(150_000);
-            _notes.Log(LogEvent.Protocol, 0, "the disk is full");
+            Counts.FullDisks++;
+            _disk.Capacity = _disk.UsedBytes + _random.Below(150_000);
+            _eventLog.Log(LogEvent.Protocol, 0, "the disk is full");
             return;
         }
         EmptyDisk();
-        // It recovers by itself (§3.1).
+        // The journal must resume automatically (§3.1).
         for (int i = 0; i < 100 && _store!.Failed is null; i++)
-            Pump(50_000);
+            Advance(50_000);
         if (_store!.Failed is not null)
             return;
         if (_store.Journal.LowSpace)
-            throw new BrokenPromise("there is room, and the journal says that there is none");
+            throw new ModelViolationException("the journal reports low space although the disk has space");
         for (int p = 0; p < _models.Length; p++)
             if (_models[p].DurableStep != _models[p].Steps.Count - 1)
-                throw new BrokenPromise($"p{p}: there is room, and what was held does not go out");
+                throw new ModelViolationException($"p{p}: waiting writes are not durable although the disk has space");
     }
 
     private void EmptyDisk()
     {
         _full = false;
         _disk.Capacity = long.MaxValue;
-        _notes.Log(LogEvent.Protocol, 0, "the disk has room");
+        _eventLog.Log(LogEvent.Protocol, 0, "the disk has space");
     }
 
     /// <summary>
-    /// Some bits or blocks rot, anywhere but in the highest batch: that it rots before its successor's header is durable is two faults at once (storage.md §2.4).
-    /// What is found now, before, says what must be told.
+    /// Corrupts some bits or blocks, and works out which damage recovery must report. It spares the highest batch, because damage to that
+    /// batch cannot be distinguished from a torn write (storage.md §2.4).
     /// </summary>
-    private void Damage()
+    private void InjectDamage()
     {
         if (_directory == 0)
             return;
-        var before = Analysed();
-        int count = (int)_chance.Between(1, 4);
+        var before = Analyze();
+        int count = (int)_random.Between(1, 4);
         var bad = new List<(string Path, long From, long To)>();
         bool identity = false;
         for (int i = 0; i < count; i++)
         {
-            switch (_chance.Below(8))
+            switch (_random.Below(8))
             {
                 case 0 when before.Live.Count > 1:
-                    var b = before.Live[(int)_chance.Below(before.Live.Count)];
-                    Rot(before, bad, b.Segment.Path, b.Header.Offset + _chance.Below(b.Header.HeaderLength));
-                    Rot(before, bad, b.Segment.Path, b.Header.Offset + b.Header.BackOffset + _chance.Below(b.Header.HeaderLength));
+                    var b = before.Live[(int)_random.Below(before.Live.Count)];
+                    Corrupt(before, bad, b.Segment.Path, b.Header.Offset + _random.Below(b.Header.HeaderLength));
+                    Corrupt(before, bad, b.Segment.Path, b.Header.Offset + b.Header.BackOffset + _random.Below(b.Header.HeaderLength));
                     break;
                 case 1:
-                    RotSnapshot();
+                    CorruptSnapshot();
                     break;
                 case 2:
-                    if (!identity && _chance.Chance(0.3))
-                        RotIdentity();
+                    if (!identity && _random.Chance(0.3))
+                        CorruptIdentity();
                     identity = true; // one slot, not both
                     break;
                 default:
                     if (before.Found.Count == 0)
                         break;
-                    var at = before.Found[(int)_chance.Below(before.Found.Count)];
-                    Rot(before, bad, at.Segment.Path, at.Header.Offset + _chance.Below(at.Header.Length));
+                    var at = before.Found[(int)_random.Below(before.Found.Count)];
+                    Corrupt(before, bad, at.Segment.Path, at.Header.Offset + _random.Below(at.Header.Length));
                     break;
             }
         }
@@ -122,54 +121,52 @@ public sealed partial class ModelWorld
 
     private sealed record Analysis(FoundBatch? Top, List<FoundBatch> Live, List<FoundBatch> Found);
 
-    /// <summary>The true recovery's view, which changes nothing on the disk (§2: steps 1 to 3).</summary>
-    private Analysis Analysed()
+    /// <summary>
+    /// Reads the journal with steps 1 to 3 of recovery (§2), which change nothing on the disk, and without any planted bug.
+    /// </summary>
+    private Analysis Analyze()
     {
 #if MUTANTS
-        var planted = Mutants.Planted;
-        Mutants.Planted = Mutant.None;
-        try
-        {
-#endif
-            var recovery = new JournalRecovery(_disk, _options, Folder, _key);
-            recovery.Read(begun: true);
-            var found = new List<FoundBatch>();
-            foreach (var segment in recovery.Segments)
-            {
-                var scan = new JournalScan(_key);
-                scan.Read(segment);
-                found.AddRange(scan.Found.Values);
-            }
-            return new Analysis(recovery.Top, [.. recovery.Live], found);
-#if MUTANTS
-        }
-        finally
-        {
-            Mutants.Planted = planted;
-        }
+        return PlantedBug.With(Mutant.None, ReadJournal);
+#else
+        return ReadJournal();
 #endif
     }
 
-    private void Rot(Analysis before, List<(string, long, long)> bad, string path, long offset)
+    private Analysis ReadJournal()
     {
-        bool block = _chance.Chance(0.2);
+        var recovery = new JournalRecovery(_disk, _options, Folder, _key);
+        recovery.Read(begun: true);
+        var found = new List<FoundBatch>();
+        foreach (var segment in recovery.Segments)
+        {
+            var scan = new JournalScan(_key);
+            scan.Read(segment);
+            found.AddRange(scan.Found.Values);
+        }
+        return new Analysis(recovery.Top, [.. recovery.Live], found);
+    }
+
+    private void Corrupt(Analysis before, List<(string, long, long)> bad, string path, long offset)
+    {
+        bool block = _random.Chance(0.2);
         long from = block ? offset & -Limits.BlockBytes : offset,
             to = block ? from + Limits.BlockBytes : offset + 1;
         if (before.Top is { } top && top.Segment.Path == path && from < top.Header.Offset + top.Header.Length && to > top.Header.Offset)
             return;
         if (bad.Contains((path, from, to)))
-            return; // a bit that flips twice is whole again
+            return; // a second flip would restore the bit
         if (block)
             _disk.MakeUnreadable(path, offset);
         else
-            _disk.FlipBit(path, offset, (int)_chance.Below(8));
-        _notes.Log(LogEvent.Protocol, 0, Say($"rot in {path} at {offset}{(block ? ", the block cannot be read" : "")}"));
+            _disk.FlipBit(path, offset, (int)_random.Below(8));
+        _eventLog.Log(LogEvent.Protocol, 0, Format($"corruption in {path} at {offset}{(block ? ", the block cannot be read" : "")}"));
         bad.Add((path, from, to));
-        _rottenSegments.Add(path);
-        Flips++;
+        _damagedSegments.Add(path);
+        Counts.Corruptions++;
     }
 
-    private void RotSnapshot()
+    private void CorruptSnapshot()
     {
         var files = _disk
             .Paths.Where(f =>
@@ -178,25 +175,25 @@ public sealed partial class ModelWorld
             .ToArray();
         if (files.Length == 0)
             return;
-        string path = files[_chance.Below(files.Length)];
-        long offset = _chance.Below(_disk.LengthOf(path));
-        _disk.FlipBit(path, offset, (int)_chance.Below(8));
-        _notes.Log(LogEvent.Protocol, 0, Say($"rot in {path} at {offset}"));
-        _rottenSnapshots.Add(path);
-        Flips++;
+        string path = files[_random.Below(files.Length)];
+        long offset = _random.Below(_disk.LengthOf(path));
+        _disk.FlipBit(path, offset, (int)_random.Below(8));
+        _eventLog.Log(LogEvent.Protocol, 0, Format($"corruption in {path} at {offset}"));
+        _damagedSnapshots.Add(path);
+        Counts.Corruptions++;
     }
 
-    private void RotIdentity()
+    private void CorruptIdentity()
     {
-        _disk.FlipBit("/data/disk/identity", _chance.Below(2) * Limits.BlockBytes + _chance.Below(120), (int)_chance.Below(8));
-        _notes.Log(LogEvent.Protocol, 0, "rot in one slot of the identity");
-        Flips++;
+        _disk.FlipBit("/data/disk/identity", _random.Below(2) * Limits.BlockBytes + _random.Below(120), (int)_random.Below(8));
+        _eventLog.Log(LogEvent.Protocol, 0, "corruption in one slot of the identity");
+        Counts.Corruptions++;
     }
 
     private static bool Hit(List<(string Path, long From, long To)> bad, string path, long at, long length) =>
         bad.Exists(x => x.Path == path && x.From < at + length && x.To > at);
 
-    /// <summary>Every header that can be read in the journal, each once for each place. Two of one number are a broken promise (§1.2).</summary>
+    /// <summary>Returns every readable copy of a header, and checks that no two batches have the same number (§1.2).</summary>
     private List<BatchHeader> Headers()
     {
         var all = new List<BatchHeader>();
@@ -214,22 +211,22 @@ public sealed partial class ModelWorld
                     all.Find(o => o.Number == h.Number && (o.Checksum != h.Checksum || o.Segment != h.Segment || o.Offset != h.Offset))
                     is not null
                 )
-                    throw new BrokenPromise(Say($"two batches have the number {h.Number}"));
+                    throw new ModelViolationException(Format($"two batches have the number {h.Number}"));
                 all.Add(h);
             }
         }
         return all;
     }
 
-    /// <summary>Called when what is seen is what is on the device.</summary>
-    private void NoteNumbers()
+    /// <summary>Checks that no batch number was ever used twice. Everything that is visible on the disk must be durable.</summary>
+    private void CheckBatchNumbers()
     {
         foreach (var h in Headers())
         {
             if (!_numbers.TryGetValue((_directory, h.Number), out uint checksum))
                 _numbers.Add((_directory, h.Number), h.Checksum);
             else if (checksum != h.Checksum)
-                throw new BrokenPromise(Say($"the number {h.Number} was used twice"));
+                throw new ModelViolationException(Format($"the number {h.Number} was used twice"));
         }
     }
 }

@@ -1,14 +1,15 @@
-namespace Quorate.Storage.Tests.Stories;
+namespace Quorate.Storage.Tests;
 
 /// <summary>A replica knows its share of a group's keys after a restart, without the catalog (keys.md §3).</summary>
+[Trait("Platform", "Linux")]
 public class KeyShareTests
 {
     [Theory, InlineData(1), InlineData(2), InlineData(3)]
     public void Key_shares_and_incarnations_survive_a_restart_in_any_combination(ulong seed)
     {
         var random = new Prng(seed);
-        var g = new Ground(StorageLevel.Disk, simulated: true);
-        g.Open();
+        var member = new TestMember(StorageLevel.Disk, simulated: true);
+        member.Open();
         List<ReplicaAssignment> written = [];
         for (int partition = 1; partition <= 20; partition++)
         {
@@ -20,16 +21,16 @@ public class KeyShareTests
                     Incarnation = partition % 3 == 0 ? 1 + (uint)random.Below(100) : 0,
                 }
             );
-            g.Store.Assignments.Set(written[^1]);
+            member.Store.Assignments.Set(written[^1]);
         }
-        while (g.Store.Assignments.Saved < g.Store.Assignments.Version)
-            g.Pump(1_000);
+        while (member.Store.Assignments.Saved < member.Store.Assignments.Version)
+            member.Advance(1_000);
 
-        g.KillAndOpen();
+        member.KillAndOpen();
 
         Assert.Equal(
             written.Select(static a => (a.Partition, a.Keys, a.Incarnation)),
-            g.Store.Assignments.All.Select(static a => (a.Partition, a.Keys, a.Incarnation))
+            member.Store.Assignments.All.Select(static a => (a.Partition, a.Keys, a.Incarnation))
         );
     }
 }
