@@ -1,5 +1,4 @@
 using System.Globalization;
-using Quorate.Interop.Tests.Ground;
 
 namespace Quorate.Interop.Tests;
 
@@ -7,10 +6,10 @@ namespace Quorate.Interop.Tests;
 [Trait("Tier", "Smoke")]
 public sealed class SmokeTests
 {
-    [InteropFact(Needs.Quorate)]
+    [Fact]
     public void Three_members_keep_a_map_and_a_lock_when_the_leader_is_killed()
     {
-        using var members = Ensemble.Start(zookeeper: false, 3);
+        using var members = ProcessCluster.Start(3);
         Run(members, "map", "put", "settings", "color", "blue");
         long first = TakeLock(members);
 
@@ -25,16 +24,16 @@ public sealed class SmokeTests
         Assert.Equal("green", Run(leader.Address, "map", "get", "settings", "color"));
     }
 
-    private static long TakeLock(Ensemble members) =>
+    private static long TakeLock(ProcessCluster members) =>
         long.Parse(Run(members, "lock", "report", "--", "sh", "-c", "echo $QUORATE_FENCE"), CultureInfo.InvariantCulture);
 
-    private static string Run(Ensemble members, params string[] words) => Run(members.Servers, words);
+    private static string Run(ProcessCluster members, params string[] words) => Run(members.Servers, words);
 
     private static string Run(string servers, params string[] words)
     {
         int options = Array.IndexOf(words, "--") is >= 0 and var end ? end : words.Length;
-        string[] command = [Mode.Quorate, .. words[..options], "--servers", servers, .. words[options..]];
-        var (code, output, error) = Child.Run(Path.Combine(Mode.Scratch, "smoke"), command, 60);
+        string[] command = [TestedCommand.Path, .. words[..options], "--servers", servers, .. words[options..]];
+        var (code, output, error) = ChildProcess.Run(command);
         Assert.True(code == 0, $"{string.Join(' ', words)} ended with {code}: {error}");
         return output.Trim();
     }

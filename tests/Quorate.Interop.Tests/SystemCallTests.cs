@@ -1,5 +1,4 @@
-using Quorate.Interop.Tests.Ground;
-using Quorate.Interop.Tests.Wire;
+using Quorate.TestKit.Jute;
 
 namespace Quorate.Interop.Tests;
 
@@ -9,17 +8,22 @@ public sealed class SystemCallTests
     private const int Writes = 300,
         Requests = 2 * Writes;
 
-    [InteropFact(Needs.Quorate | Needs.Strace)]
+    [NeedsFact(Needs.Strace)]
     public void A_request_costs_one_receive_and_one_send_and_a_write_also_one_sync()
     {
-        Missing.Demand(Needs.Strace);
-        using var ensemble = Ensemble.Start(false, 1);
+        Prerequisites.Require(Needs.Strace);
+        using var ensemble = ProcessCluster.Start(1);
         using var session = new RawSession(ensemble[0].Port, 30000);
         _ = session.Must(Op.Create, Op.CreateBody("/n", [], Acl.Open, 0));
-        using var strace = new Child(
-            BadInput.Refusals.Scratch(),
-            ["/usr/bin/strace", "-f", "-y", "-e", "trace=%network,epoll_ctl,pwrite64,fdatasync", "-p", $"{ensemble[0].Child!.Pid}"]
-        );
+        using var strace = ChildProcess.Start([
+            "/usr/bin/strace",
+            "-f",
+            "-y",
+            "-e",
+            "trace=%network,epoll_ctl,pwrite64,fdatasync",
+            "-p",
+            $"{ensemble[0].Process.Pid}",
+        ]);
         strace.WaitForOutput("attached");
 
         for (int i = 0; i < Writes; i++)
@@ -27,10 +31,10 @@ public sealed class SystemCallTests
             _ = session.Must(Op.SetData, Op.SetDataBody("/n", new byte[100], -1));
             _ = session.Must(Op.GetData, Op.PathWatch("/n", false));
         }
-        strace.Signal(Child.SigTerm);
+        strace.Signal(ChildProcess.SigTerm);
         Assert.True(strace.WaitForExit(30));
 
-        string[] calls = strace.ErrText.Split('\n');
+        string[] calls = strace.Error.Split('\n');
         AssertCalls(Requests, "recvfrom(", "socket:");
         AssertCalls(Requests, "sendto(", "socket:");
         AssertCalls(2 * Requests, "(", "socket:");

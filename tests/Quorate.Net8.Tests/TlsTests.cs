@@ -8,7 +8,7 @@ public sealed class TlsTests
     {
         using var authority = new Authority();
         int port = Ports.Free();
-        using var cluster = Cluster.Start(
+        using var cluster = ContractCluster.Start(
             1,
             $"secureClientPort={port}",
             $"tlsCertificate={authority.Give("member")}",

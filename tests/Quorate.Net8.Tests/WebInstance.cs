@@ -5,25 +5,25 @@ namespace Quorate.Net8.Tests;
 /// <summary>One process of the web application. The instances of a test share their cookies, like one browser.</summary>
 internal sealed class WebInstance : IDisposable
 {
-    private readonly Child _process;
+    private readonly ChildProcess _process;
     private readonly HttpClient _http;
 
     public WebInstance(int runtime, string servers, CookieContainer cookies)
     {
         string url = $"http://127.0.0.1:{Ports.Free()}",
             configuration = new DirectoryInfo(AppContext.BaseDirectory).Parent!.Name;
-        string program = Path.Combine(Mode.Root, $"tests/Quorate.Net8.Tests/WebApp/bin/{configuration}/net{runtime}.0/WebApp.dll");
+        string program = Path.Combine(Checkout.Root, $"tests/Quorate.Net8.Tests/WebApp/bin/{configuration}/net{runtime}.0/WebApp.dll");
         string host = runtime == Environment.Version.Major ? Environment.ProcessPath! : "dotnet";
-        string directory = Path.Combine(Mode.Scratch, Guid.NewGuid().ToString("n"));
-        _process = new Child(directory, [host, program, "--urls", url, "--ConnectionStrings:quorate", servers]);
+
+        _process = ChildProcess.Start([host, program, "--urls", url, "--ConnectionStrings:quorate", servers]);
         _http = new(new HttpClientHandler { CookieContainer = cookies }) { BaseAddress = new Uri(url), Timeout = Wait.Timeout };
     }
 
     public Task WaitUntilListeningAsync() =>
         Wait.UntilAsync(() =>
         {
-            Assert.False(_process.HasExited, _process.ErrText);
-            return _process.OutText.Contains("Application started");
+            Assert.False(_process.HasExited, _process.Error);
+            return _process.Output.Contains("Application started");
         });
 
     /// <summary>Returns the body, or the status code if it is not 200.</summary>

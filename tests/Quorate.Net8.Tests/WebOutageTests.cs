@@ -13,7 +13,7 @@ public sealed class WebOutageTests
     [Fact]
     public async Task The_site_answers_through_every_outage_and_loses_nothing()
     {
-        using var cluster = Cluster.Start(3);
+        using var cluster = ContractCluster.Start(3);
         await using var client = cluster.Connect();
         var settings = client.GetMap<string, string>("settings");
         await settings.SetAsync("Color", "blue");
@@ -37,9 +37,9 @@ public sealed class WebOutageTests
         await late.WaitUntilListeningAsync();
         Assert.Equal(("none", "500"), (await late.GetAsync("/setting"), await late.GetAsync("/visits"))); // it has no keys for cookies
 
-        foreach (var member in cluster.Ensemble.Members)
+        foreach (var member in cluster.Members)
             member.Start();
-        cluster.Ensemble.WaitUntilAllServe(120);
+        cluster.WaitUntilAllServe(120);
         await settings.SetAsync("Color", "green");
         await CheckServingAsync(instances, "green", visits);
         await Wait.UntilAsync(async () => await late.GetAsync("/setting") == "green" && await late.GetAsync("/visits") == "1");

@@ -3,7 +3,7 @@ namespace Quorate.Contract.Tests.Client;
 /// <summary>What docs/client.md, docs/primitives and docs/gossip.md promise when a client's member stops or is killed.</summary>
 public sealed class FailoverTests : IDisposable
 {
-    private readonly Cluster _cluster = Cluster.Start(3);
+    private readonly ProcessCluster _cluster = ContractCluster.Start(3);
     private readonly CancellationTokenSource _timeout = new(3 * Wait.Timeout);
     private volatile bool _isKilled;
 
@@ -15,7 +15,7 @@ public sealed class FailoverTests : IDisposable
         await SharedCluster.CreateGroupsAsync(_cluster);
         string[] groups = ["default", SharedCluster.Group];
         await Task.WhenAll(Enumerable.Range(0, 3).Select(BeginRememberingAsync));
-        var leader = _cluster.Ensemble.Leader(60);
+        var leader = _cluster.Leader(60);
         var log = new ClientLog();
         await using var client = _cluster.Connect(options => (options.ConnectionString, options.LoggerFactory) = (leader.Address, log));
         var scenes = await Task.WhenAll(groups.Select(group => PrepareAsync(client, client.GetGroup(group))));
@@ -31,8 +31,8 @@ public sealed class FailoverTests : IDisposable
     [Fact]
     public async Task The_only_subscriber_of_a_topic_misses_nothing_when_its_member_fails()
     {
-        var leader = _cluster.Ensemble.Leader(60);
-        var follower = _cluster.Ensemble.Members.First(member => member != leader);
+        var leader = _cluster.Leader(60);
+        var follower = _cluster.Members.First(member => member != leader);
         await using var subscriber = _cluster.Connect(options => options.ConnectionString = follower.Address);
         await using var publisher = _cluster.Connect(options => options.ConnectionString = leader.Address);
         var messages = await subscriber.GetTopic<int>("news").SubscribeAsync(Stop);
@@ -60,7 +60,7 @@ public sealed class FailoverTests : IDisposable
         await maps[0].RemoveAsync(-1, null, Stop);
         await Task.WhenAll(Enumerable.Range(0, 100).Select(key => maps[0].PutAsync(key, key, null, Stop)));
         Assert.Equal(0, _cluster[0].Stop(60));
-        _cluster[2].Continue();
+        _cluster[2].Resume();
         foreach (var map in maps) // the first client continues at a member that it was not given
             await Wait.UntilAsync(async () => await map.SeeAllAsync(Stop).ToArrayAsync(Stop) is { Length: 100 } and [{ Key: 0 }, ..]);
     }
@@ -82,7 +82,7 @@ public sealed class FailoverTests : IDisposable
         await Assert.ThrowsAsync<QuorateOutcomeUnknownException>(() => map.PutAsync(1, 1, null, Stop));
         await map.RemoveAsync(1, null, Stop);
         await map.PutAsync(2, 2, null, Stop);
-        _cluster[0].Continue();
+        _cluster[0].Resume();
 
         await using var reader = _cluster.Connect(options => options.ConnectionString = _cluster[0].Address);
         var resumed = reader.GetGossip(SharedCluster.GossipGroup).GetMap<int, int>("stalled");

@@ -11,7 +11,7 @@ public sealed class IdentityTests : IDisposable
         "groups=orders=2,presence=1:gossip",
     ];
 
-    private readonly Cluster _cluster = Cluster.Start(1, s_settings);
+    private readonly ProcessCluster _cluster = ContractCluster.Start(1, s_settings);
     private readonly CancellationTokenSource _timeout = new(3 * Wait.Timeout);
     private readonly ClientLog _log = new();
 
@@ -20,7 +20,7 @@ public sealed class IdentityTests : IDisposable
     [Fact]
     public async Task A_client_never_fails_over_to_an_unrelated_cluster()
     {
-        using var other = Cluster.Start(1, s_settings);
+        using var other = ContractCluster.Start(1, s_settings);
         await WaitForGroupsAsync(other);
         other[0].Stop();
         await WaitForGroupsAsync(_cluster);
@@ -53,7 +53,7 @@ public sealed class IdentityTests : IDisposable
             checks.Add(await KeepStateAsync(group));
 
         // The new cluster is filled at other ports, so that the client first meets it with the same versions and other values.
-        using (var successor = Cluster.Start(1, s_settings))
+        using (var successor = ContractCluster.Start(1, s_settings))
         {
             await WaitForGroupsAsync(successor);
             await using (var writer = successor.Connect())
@@ -116,7 +116,7 @@ public sealed class IdentityTests : IDisposable
     private QuorateClient Connect(string servers) =>
         _cluster.Connect(options => (options.ConnectionString, options.LoggerFactory) = (servers, _log));
 
-    private async Task WaitForGroupsAsync(Cluster cluster)
+    private async Task WaitForGroupsAsync(ProcessCluster cluster)
     {
         await using var client = cluster.Connect();
         await Wait.UntilAsync(async () =>

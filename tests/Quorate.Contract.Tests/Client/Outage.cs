@@ -25,10 +25,10 @@ public sealed class Outage : IAsyncLifetime
         }
         await Task.WhenAll(scenes.Select(scene => scene.IsPrepared));
         _member.Cluster[0].Pause();
-        await Wait.UntilAsync(() => IsStopped(_member.Cluster[0].Child!.Pid));
+        await Wait.UntilAsync(() => IsStopped(_member.Cluster[0].Process.Pid));
         paused.SetResult();
         await Task.WhenAll(scenes.Select(scene => scene.HasSeenOutage));
-        _member.Cluster[0].Continue();
+        _member.Cluster[0].Resume();
         continued.SetResult();
     }
 
@@ -39,7 +39,7 @@ public sealed class Outage : IAsyncLifetime
 }
 
 /// <summary>One scene's clients, and its view of the <see cref="Outage"/>.</summary>
-internal sealed class OutageScene(Cluster cluster, string group, Task paused, Task continued)
+internal sealed class OutageScene(ProcessCluster cluster, string group, Task paused, Task continued)
 {
     private readonly TaskCompletionSource _prepared = NewSignal(),
         _seen = NewSignal();

@@ -133,7 +133,7 @@ public sealed class ProtocolTests(SingleMember member) : IClassFixture<SingleMem
         Assert.True(elapsed.ElapsedMilliseconds >= 4000, $"free after {elapsed.ElapsedMilliseconds} ms");
         Assert.Equal(0, await client.GetGroup(group).GetMap<string, byte[]>(_name).CountAsync());
         string expired = $"session 0x{welcome.ReadInt64():x} expires";
-        await Wait.UntilAsync(() => (member.Cluster[0].Child!.OutText + member.Cluster[0].Child!.ErrText).Contains(expired));
+        await Wait.UntilAsync(() => (member.Cluster[0].Process.Output + member.Cluster[0].Process.Error).Contains(expired));
     }
 
     [Theory, MemberData(nameof(Groups))]

@@ -28,7 +28,7 @@ public sealed class TimeoutTests(SingleMember member) : IClassFixture<SingleMemb
             Assert.True(hasTimedOut, $"Call {Array.IndexOf(calls, call)}: {failure}");
         }
 
-        member.Cluster[0].Continue();
+        member.Cluster[0].Resume();
         await held.DisposeAsync();
         await holder.GetWorkQueue<int>("empty").AddAsync(5, stop);
         await using var grant = await acquiring;

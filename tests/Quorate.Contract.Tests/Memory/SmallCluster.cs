@@ -5,36 +5,19 @@ namespace Quorate.Contract.Tests.Memory;
 /// <summary>Real members with the default budgets and the heap of a container of 256 MiB, and one client.</summary>
 internal sealed class SmallCluster : IAsyncDisposable
 {
-    private static readonly string[] s_timeouts = ["electionTimeoutMs=1000", "minSessionTimeout=8s", "maxSessionTimeout=2min"];
-
-    private readonly Ensemble _ensemble;
+    private readonly ProcessCluster _ensemble;
 
     public SmallCluster(int members)
     {
-        _ensemble = Ensemble.Make(
-            zookeeper: false,
-            members,
-            new Setting { HeapLimit = 192 << 20, More = [.. s_timeouts.SelectMany(static setting => new[] { "--set", setting })] }
-        );
-        foreach (var member in _ensemble.Members.Cast<QuorateMember>())
-        {
-            member.Program = Cluster.Command;
-            member.Start();
-        }
-        Client = QuorateClient.Create(
-            new QuorateClientOptions { ConnectionString = _ensemble.Servers, SessionTimeout = TimeSpan.FromMinutes(1) }
-        );
+        _ensemble = ProcessCluster.Start(members, new ClusterOptions { HeapLimit = 192 << 20, Settings = ["maxSessionTimeout=2min"] });
+        Client = _ensemble.Connect();
     }
 
     public QuorateClient Client { get; }
 
-    public QuorateMember this[int index] => (QuorateMember)_ensemble[index];
+    public ClusterMember this[int index] => _ensemble[index];
 
-    public Task CreateAsync(string group, QuorateGroupOptions options)
-    {
-        _ensemble.WaitUntilAllServe(120);
-        return Client.Groups.CreateAsync(group, options);
-    }
+    public Task CreateAsync(string group, QuorateGroupOptions options) => Client.Groups.CreateAsync(group, options);
 
     /// <summary>Repeats an idempotent call while the members are slow or briefly full, and fails as soon as one has exited.</summary>
     public Task CallAsync(Func<Task> call) =>
@@ -59,8 +42,8 @@ internal sealed class SmallCluster : IAsyncDisposable
 
     public void AssertAllRun()
     {
-        if (!_ensemble.Members.All(static member => member.Runs))
-            Assert.Fail("A member has exited.\n" + _ensemble.Words());
+        if (!_ensemble.Members.All(static member => member.IsRunning))
+            Assert.Fail("A member has exited.\n" + _ensemble.Output());
     }
 
     /// <summary>Waits until the member has caught up after a start.</summary>

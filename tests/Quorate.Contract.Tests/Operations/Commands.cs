@@ -15,29 +15,32 @@ internal sealed record CommandResult(string Line, int Code, string Out, string E
 /// <summary>Runs the command as an operator does. A command line is split at its spaces.</summary>
 internal static class Commands
 {
-    public static string NewDirectory() => Directory.CreateDirectory(Path.Combine(Mode.Scratch, Guid.NewGuid().ToString("n"))).FullName;
-
     public static CommandResult Run(string line, params (string, string)[] environment)
     {
-        var (code, output, error) = Child.Run(NewDirectory(), [Cluster.Command, .. line.Split(' ')], 90, environment);
+        var (code, output, error) = ChildProcess.Run(
+            [TestedCommand.Path, .. line.Split(' ')],
+            90,
+            new ChildOptions { Environment = environment }
+        );
         return new CommandResult(line, code, output, error);
     }
 
     /// <summary>Starts a command that keeps running. The caller disposes it.</summary>
-    public static Child Start(string line) => new(NewDirectory(), [Cluster.Command, .. line.Split(' ')]);
+    public static ChildProcess Start(string line) => ChildProcess.Start([TestedCommand.Path, .. line.Split(' ')]);
 
     /// <summary>Runs a command that uses the client port, such as <c>groups create</c>.</summary>
-    public static CommandResult Command(this Cluster cluster, string line) => Run($"{line} --servers {cluster.Servers}");
+    public static CommandResult Command(this ProcessCluster cluster, string line) => Run($"{line} --servers {cluster.Servers}");
 
     /// <summary>Runs a command that uses the HTTP port, such as <c>status</c>.</summary>
-    public static CommandResult Command(this QuorateMember member, string line) => Run($"{line} --http 127.0.0.1:{member.HttpPort}");
+    public static CommandResult Command(this ClusterMember member, string line) => Run($"{line} --http 127.0.0.1:{member.HttpPort}");
 
     /// <summary>Repeats a change of the members, which an election may interrupt, until the command prints one of the texts.</summary>
-    public static Task RepeatAsync(this QuorateMember member, string line, params string[] texts) =>
+    public static Task RepeatAsync(this ClusterMember member, string line, params string[] texts) =>
         RepeatAsync(() => member.Command(line), texts);
 
     /// <summary>Repeats a change of a group, which is refused while a member stalls, until the command prints the text.</summary>
-    public static Task RepeatAsync(this Cluster cluster, string line, string text) => RepeatAsync(() => cluster.Command(line), [text]);
+    public static Task RepeatAsync(this ProcessCluster cluster, string line, string text) =>
+        RepeatAsync(() => cluster.Command(line), [text]);
 
     private static async Task RepeatAsync(Func<CommandResult> run, string[] texts)
     {

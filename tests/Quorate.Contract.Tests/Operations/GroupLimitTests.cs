@@ -26,7 +26,7 @@ public sealed partial class GroupLimitTests
     public async Task Of_simultaneous_creations_that_fit_only_one_at_a_time_the_others_are_refused()
     {
         using var cluster = Procedures.StartCluster(3);
-        var clients = cluster.Members().Select(member => cluster.Connect(options => options.ConnectionString = member.Address)).ToArray();
+        var clients = cluster.Members.Select(member => cluster.Connect(options => options.ConnectionString = member.Address)).ToArray();
         await Task.WhenAll(clients.Select(client => client.Groups.ListAsync()));
         var failures = await Task.WhenAll(
             clients.Select(

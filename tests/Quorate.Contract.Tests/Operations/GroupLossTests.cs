@@ -65,7 +65,7 @@ public sealed class GroupLossTests
         foreach (var member in new[] { stale, lost })
         {
             member.Terminate();
-            member.More = ["--label", "pair=yes", "--label", $"member={member.Id}"];
+            member.Arguments = ["--label", "pair=yes", "--label", $"member={member.Id}"];
             await member.StartUntilReadyAsync();
         }
         await cluster.UntilOkAsync();
@@ -97,11 +97,11 @@ public sealed class GroupLossTests
 
     private static string Entry(string group) => $"/api/maps/stock/bolts?group={group}";
 
-    private static Task<Response> GetAsync(QuorateMember member, string group) =>
+    private static Task<Response> GetAsync(ClusterMember member, string group) =>
         member.UntilAsync(Entry(group), response => response.Code < 500);
 
     /// <summary>Repeats a write until it is acknowledged, and returns its version.</summary>
-    private static async Task<long> PutAsync(QuorateMember member, string group, string value = "17")
+    private static async Task<long> PutAsync(ClusterMember member, string group, string value = "17")
     {
         var last = new Response(0, "");
         await Wait.UntilAsync(async () => (last = await member.SendAsync("PUT " + Entry(group), value)).Code == 200);

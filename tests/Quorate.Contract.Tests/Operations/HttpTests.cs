@@ -65,7 +65,7 @@ public sealed class HttpTests(SharedCluster shared) : SharedClusterTest(shared)
     [Fact]
     public async Task Every_metric_that_the_metrics_reference_names_is_exported()
     {
-        string page = await File.ReadAllTextAsync(Path.Combine(Mode.Root, "docs", "reference", "metrics.md"), Stop);
+        string page = await File.ReadAllTextAsync(Path.Combine(Checkout.Root, "docs", "reference", "metrics.md"), Stop);
         page = page[..page.IndexOf("## Protocol-specific metrics", StringComparison.Ordinal)];
         string[] names = [.. page.Split('`', ' ', '(', ')', '[').Where(word => word.StartsWith("quorate_"))];
         Assert.Contains("quorate_status_level", names);

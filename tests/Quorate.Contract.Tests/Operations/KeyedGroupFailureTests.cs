@@ -114,7 +114,7 @@ public sealed class KeyedGroupFailureTests
     }
 
     /// <summary>Writes every key to the member's only partition, as a client would that places maps by name.</summary>
-    private static void AssertForeignKeyIsRefused(QuorateMember member, string own)
+    private static void AssertForeignKeyIsRefused(ClusterMember member, string own)
     {
         int partition = Array.IndexOf(s_keys, own) + 1;
         using var wire = new WireConnection(member.Port, [.. "quop"u8, .. BitConverter.GetBytes(partition)]);

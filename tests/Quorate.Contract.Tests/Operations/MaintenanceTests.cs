@@ -31,10 +31,10 @@ public sealed class MaintenanceTests
     public Task One_member_at_a_time_loses_no_write_and_no_lock_in_any_kind_of_group(string procedure) =>
         UnderLoadAsync(procedure == Restart ? RestartAsync : ReplaceDisksAsync);
 
-    private static async Task RestartAsync(Cluster cluster)
+    private static async Task RestartAsync(ProcessCluster cluster)
     {
-        var leader = cluster.Ensemble.Leader(60);
-        foreach (var member in cluster.Members().OrderBy(member => member == leader))
+        var leader = cluster.Leader(60);
+        foreach (var member in cluster.Members.OrderBy(member => member == leader))
         {
             await member.UntilAsync("/health/safe-to-stop", response => response.Code == 200);
             member.Terminate();
@@ -43,9 +43,9 @@ public sealed class MaintenanceTests
         }
     }
 
-    private static async Task ReplaceDisksAsync(Cluster cluster)
+    private static async Task ReplaceDisksAsync(ProcessCluster cluster)
     {
-        foreach (var member in cluster.Members())
+        foreach (var member in cluster.Members)
         {
             var witness = cluster[member.Id % 3];
             member.Kill();
@@ -56,7 +56,7 @@ public sealed class MaintenanceTests
         }
     }
 
-    private static async Task UnderLoadAsync(Func<Cluster, Task> procedure)
+    private static async Task UnderLoadAsync(Func<ProcessCluster, Task> procedure)
     {
         using var cluster = Procedures.StartCluster(3);
         await using var client = cluster.Connect();
@@ -66,7 +66,7 @@ public sealed class MaintenanceTests
         await Task.WhenAll(groups.Select(group => group.FillAsync()));
         var grants = await Task.WhenAll(groups.Select(group => group.GetLock("night").AcquireAsync()));
         await client.GetGossip(Gossip).GetMap<string, string>("rooms").PutAsync("kitchen", "Ada");
-        await Task.WhenAll(cluster.Members().Select(UntilItHasTheGossipAsync));
+        await Task.WhenAll(cluster.Members.Select(UntilItHasTheGossipAsync));
         await cluster.UntilOkAsync();
 
         var done = Task.Run(() => procedure(cluster));
@@ -75,7 +75,7 @@ public sealed class MaintenanceTests
         await Task.WhenAll(groups.Select(group => group.AssertFilledAsync()));
         foreach (var (group, grant) in groups.Zip(grants))
             Assert.Equal((true, grant.Fence.Token), (grant.IsHeld, (await group.GetLock("night").GetHolderAsync())?.Token));
-        await Task.WhenAll(cluster.Members().Select(UntilItHasTheGossipAsync));
+        await Task.WhenAll(cluster.Members.Select(UntilItHasTheGossipAsync));
         await cluster.UntilOkAsync();
     }
 
@@ -89,7 +89,7 @@ public sealed class MaintenanceTests
         }
     }
 
-    private static async Task UntilItHasTheGossipAsync(QuorateMember member)
+    private static async Task UntilItHasTheGossipAsync(ClusterMember member)
     {
         await using var client = QuorateClient.Create(member.Address);
         var rooms = client.GetGossip(Gossip).GetMap<string, string>("rooms");

@@ -27,7 +27,7 @@ internal static class MemberProbes
 
     /// <summary>Sends a request such as <c>GET /health</c>.</summary>
     public static async Task<Response> SendAsync(
-        this QuorateMember member,
+        this ClusterMember member,
         string line,
         string? body = null,
         params (string Name, string Value)[] headers
@@ -52,7 +52,7 @@ internal static class MemberProbes
     }
 
     /// <summary>Repeats a GET until its response satisfies the condition.</summary>
-    public static async Task<Response> UntilAsync(this QuorateMember member, string path, Func<Response, bool> condition)
+    public static async Task<Response> UntilAsync(this ClusterMember member, string path, Func<Response, bool> condition)
     {
         var last = new Response(0, "");
         try
@@ -62,20 +62,20 @@ internal static class MemberProbes
         }
         catch (TimeoutException timeout)
         {
-            throw new TimeoutException($"Member {member.Id} answers {path} with {last}\n{member.Words()}", timeout);
+            throw new TimeoutException($"Member {member.Id} answers {path} with {last}\n{member.Output()}", timeout);
         }
     }
 
-    public static async Task<JsonElement> UntilStatusAsync(this QuorateMember member, Func<JsonElement, bool> condition) =>
+    public static async Task<JsonElement> UntilStatusAsync(this ClusterMember member, Func<JsonElement, bool> condition) =>
         (await member.UntilAsync("/api/status", response => response.Code == 200 && condition(response.Json))).Json;
 
-    public static Task UntilLevelAsync(this QuorateMember member, string level, string summary = "") =>
+    public static Task UntilLevelAsync(this ClusterMember member, string level, string summary = "") =>
         member.UntilStatusAsync(status =>
             status.GetProperty("level").GetString() == level && status.GetProperty("summary").GetString()!.Contains(summary)
         );
 
     /// <summary>Waits until a group serves and the member holds a number of its partitions, none of which is moving.</summary>
-    public static Task UntilHoldsAsync(this QuorateMember member, string group, Func<int, bool> count) =>
+    public static Task UntilHoldsAsync(this ClusterMember member, string group, Func<int, bool> count) =>
         member.UntilStatusAsync(status =>
             status
                 .GetProperty("groups")
@@ -88,20 +88,20 @@ internal static class MemberProbes
                 )
         );
 
-    public static Task UntilMetricAsync(this QuorateMember member, string name, int value) =>
+    public static Task UntilMetricAsync(this ClusterMember member, string name, int value) =>
         member.UntilAsync("/metrics", response =>
             response.Body.Contains(string.Create(CultureInfo.InvariantCulture, $"\n{name}{{id=\"{member.Id}\"}} {value}\n"))
         );
 
-    public static async Task UntilLogAsync(this QuorateMember member, string text)
+    public static async Task UntilLogAsync(this ClusterMember member, string text)
     {
         try
         {
-            await Wait.UntilAsync(() => member.Child!.OutText.Contains(text));
+            await Wait.UntilAsync(() => member.Process.Output.Contains(text));
         }
         catch (TimeoutException timeout)
         {
-            throw new TimeoutException($"Member {member.Id} has not logged '{text}'\n{member.Words()}", timeout);
+            throw new TimeoutException($"Member {member.Id} has not logged '{text}'\n{member.Output()}", timeout);
         }
     }
 }

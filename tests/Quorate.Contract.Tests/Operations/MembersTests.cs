@@ -24,7 +24,7 @@ public sealed class MembersTests(SharedCluster shared) : SharedClusterTest(share
                 .Where(peer => peer.IsMember && peer.Load % 10 == 0)
                 .Select(peer => peer.Address)
                 .ToHashSet()
-                .SetEquals(Cluster.Members().Select(member => member.Address))
+                .SetEquals(Cluster.Members.Select(member => member.Address))
         );
         await Cluster[1].UntilAsync("/api/members", response => response.Body.Contains(Name));
         await Cluster[1].RepeatAsync("members", "role=billing");

@@ -17,16 +17,16 @@ public sealed class MembershipTests
         await client.GetGroup("orders").FillAsync();
         first.Command($"members add 2 127.0.0.1:{Ports.Free()}").Expect(1, "start it again with --members 1=HOST:PORT");
         first.Terminate();
-        first.More = ["--members", $"1=127.0.0.1:{first.PeerPort}"];
+        first.Arguments = ["--members", $"1=127.0.0.1:{first.PeerPort}"];
         await first.StartUntilReadyAsync();
 
-        using var second = await Procedures.AddLearnerAsync(first);
+        using var second = await cluster.AddLearnerAsync();
         await second.UntilLogAsync("ready: "); // a learner does not wait for a vote
         await second.UntilStatusAsync(status => status.GetProperty("role").GetString() == "learner");
         await second.UntilLevelAsync("warning", "group orders: partitions 1, 2 have a single copy");
         await second.PromoteAsync();
         await second.UntilHoldsAsync("orders", count => count == 2);
-        using var third = await Procedures.AddLearnerAsync(first, second);
+        using var third = await cluster.AddLearnerAsync();
         await third.UntilLogAsync("ready: ");
         await third.PromoteAsync();
         await third.UntilHoldsAsync("orders", count => count == 2);
@@ -49,13 +49,13 @@ public sealed class MembershipTests
             groups.Select(name => client.Groups.CreateAsync(name, new QuorateGroupOptions { Protocol = name, Partitions = 2 }))
         );
         await Task.WhenAll(groups.Select(name => client.GetGroup(name).FillAsync()));
-        using var fourth = await Procedures.AddLearnerAsync(cluster.Members());
-        using var fifth = await Procedures.AddLearnerAsync([.. cluster.Members(), fourth]);
+        using var fourth = await cluster.AddLearnerAsync();
+        using var fifth = await cluster.AddLearnerAsync();
         await fourth.PromoteAsync();
         await fifth.PromoteAsync();
 
         cluster.Command("groups balance --timeout 60").Expect(0);
-        foreach (var member in cluster.Members().Append(fourth).Append(fifth)) // 24 replicas on five members
+        foreach (var member in cluster.Members.Append(fourth).Append(fifth)) // 24 replicas on five members
         {
             await member.UntilStatusAsync(status =>
                 status.GetProperty("groups").EnumerateArray().Sum(group => group.GetProperty("held").GetInt32()) is 4 or 5
@@ -74,7 +74,7 @@ public sealed class MembershipTests
         await fourth.UntilLevelAsync("error"); // a removed member keeps running
         fourth.Terminate();
         fifth.Terminate();
-        foreach (var member in cluster.Members())
+        foreach (var member in cluster.Members)
         foreach (string group in groups)
             await member.UntilHoldsAsync(group, count => count == 2);
         await cluster.UntilOkAsync();
@@ -88,7 +88,7 @@ public sealed class MembershipTests
         using var cluster = Procedures.StartCluster(1);
         var first = cluster[0];
         first.Terminate();
-        first.More = ["--members", $"1=127.0.0.1:{first.PeerPort}"];
+        first.Arguments = ["--members", $"1=127.0.0.1:{first.PeerPort}"];
         await first.StartUntilReadyAsync();
         await using var client = cluster.Connect();
         await client.Groups.CreateAsync("notes", new QuorateGroupOptions { Protocol = "gossip" });
@@ -97,7 +97,7 @@ public sealed class MembershipTests
             await written.PutAsync($"k{i}", new byte[1_000_000]);
         (await first.SendAsync("GET /api/maps/large?group=notes")).Expect(400, "uses the gossip protocol");
 
-        using var second = await Procedures.AddLearnerAsync(first);
+        using var second = await cluster.AddLearnerAsync();
         await second.PromoteAsync();
         await first.RepeatAsync("members remove 1 --timeout 60", "done", "was removed from the cluster");
         first.Kill();
@@ -136,7 +136,7 @@ public sealed class MembershipTests
         Assert.Equal([1, 2, 3], (await client.GroupAsync("orders")).Members); // replicas that have moved stay
 
         cluster[3].Terminate();
-        cluster[3].More = ["--label", "Zone=B", "--label", "disk=ssd"];
+        cluster[3].Arguments = ["--label", "Zone=B", "--label", "disk=ssd"];
         await cluster[3].StartUntilReadyAsync();
         await cluster.UntilOkAsync();
         cluster.Command("groups balance --timeout 60").Expect(0);

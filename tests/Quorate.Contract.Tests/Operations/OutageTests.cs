@@ -58,7 +58,7 @@ public sealed class OutageTests
         using var cluster = Procedures.StartCluster(3);
         cluster[2].Terminate();
         using (var create = Commands.Start($"groups create orders --partitions 1 --servers {cluster.Servers}"))
-            await Wait.UntilAsync(() => create.ErrText.Contains("the first group needs all members"));
+            await Wait.UntilAsync(() => create.Error.Contains("the first group needs all members"));
         cluster[1].Kill();
         await cluster[0].UntilLevelAsync("error");
 
@@ -71,12 +71,12 @@ public sealed class OutageTests
         cluster[1].Start();
         cluster[2].Start();
         await Wait.UntilAsync(() => patient.HasExited);
-        Assert.Equal((0, "1\n"), (patient.ExitCode, patient.OutText));
+        Assert.Equal((0, "1\n"), (patient.ExitCode, patient.Output));
         Assert.Single(await Task.WhenAll(reads), response => response.Body.Contains("too many concurrent requests (limit 64)"));
         await cluster[0].UntilHoldsAsync("orders", count => count == 1); // ending the command did not end the creation
     }
 
-    private static async Task AssertMetricsAsync(QuorateMember member, int level, int mayFail, int safeToStop)
+    private static async Task AssertMetricsAsync(ClusterMember member, int level, int mayFail, int safeToStop)
     {
         await member.UntilMetricAsync("quorate_status_level", level);
         await member.UntilMetricAsync("quorate_cluster_may_fail", mayFail);

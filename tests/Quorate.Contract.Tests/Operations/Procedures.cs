@@ -3,42 +3,32 @@ namespace Quorate.Contract.Tests.Operations;
 /// <summary>The steps that docs/operations.md tells an operator to take.</summary>
 internal static class Procedures
 {
-    /// <summary>Starts a cluster that notices failures sooner than the default of <see cref="Cluster"/> does.</summary>
-    public static Cluster StartCluster(int count, params string[] settings) =>
-        Cluster.Start(count, ["electionTimeoutMs=250", "minSessionTimeout=4s", .. settings]);
+    /// <summary>Starts a cluster that notices failures sooner than the default of <see cref="ContractCluster"/> does.</summary>
+    public static ProcessCluster StartCluster(int count, params string[] settings) =>
+        ContractCluster.Start(count, ["electionTimeoutMs=250", "minSessionTimeout=4s", .. settings]);
 
-    public static QuorateMember[] Members(this Cluster cluster) => [.. cluster.Ensemble.Members.Cast<QuorateMember>()];
-
-    public static Task UntilOkAsync(this Cluster cluster) => Task.WhenAll(cluster.Members().Select(member => member.UntilLevelAsync("ok")));
+    public static Task UntilOkAsync(this ProcessCluster cluster) =>
+        Task.WhenAll(cluster.Members.Select(member => member.UntilLevelAsync("ok")));
 
     /// <summary>Sends SIGTERM, and checks the exit code.</summary>
-    public static void Terminate(this QuorateMember member) => Assert.Equal(0, member.Stop(Wait.Timeout.TotalSeconds));
+    public static void Terminate(this ClusterMember member) => Assert.Equal(0, member.Stop(Wait.Timeout.TotalSeconds));
 
-    public static Task StartUntilReadyAsync(this QuorateMember member)
+    public static Task StartUntilReadyAsync(this ClusterMember member)
     {
         member.Start();
         return member.UntilLogAsync("ready: ");
     }
 
     /// <summary>Adds a learner to the members, and starts it with the longer list. The caller disposes it.</summary>
-    public static async Task<QuorateMember> AddLearnerAsync(params QuorateMember[] members)
+    public static async Task<ClusterMember> AddLearnerAsync(this ProcessCluster cluster)
     {
-        int[] free = Ports.Free(3);
-        var learner = new QuorateMember(
-            Commands.NewDirectory(),
-            members.Length + 1,
-            members[0].Setting,
-            [.. members.Select(member => (member.Port, member.PeerPort, member.HttpPort)), (free[0], free[1], free[2])]
-        )
-        {
-            Program = Cluster.Command,
-        };
-        await members[0].RepeatAsync($"members add {learner.Id} 127.0.0.1:{learner.PeerPort}", "done", "already in the configuration");
+        var learner = cluster.CreateJoiningMember();
+        await cluster[0].RepeatAsync($"members add {learner.Id} 127.0.0.1:{learner.PeerPort}", "done", "already in the configuration");
         learner.Start();
         return learner;
     }
 
-    public static Task PromoteAsync(this QuorateMember member) =>
+    public static Task PromoteAsync(this ClusterMember member) =>
         member.RepeatAsync($"members promote {member.Id}", "done", "already a voter");
 
     public static async Task<QuorateGroupView> GroupAsync(this QuorateClient client, string name) =>

@@ -5,7 +5,7 @@ public sealed class SecuredMember : IDisposable
 {
     public const string Password = "correct;horse";
 
-    private readonly Cluster _cluster;
+    private readonly ProcessCluster _cluster;
 
     public SecuredMember()
     {
@@ -25,7 +25,7 @@ public sealed class SecuredMember : IDisposable
     }
 
     internal Authority Authority { get; } = new();
-    internal QuorateMember Member => _cluster[0];
+    internal ClusterMember Member => _cluster[0];
     internal int SecurePort { get; } = Ports.Free();
     internal string Users { get; }
     internal string AuditLog { get; }
@@ -33,8 +33,8 @@ public sealed class SecuredMember : IDisposable
     /// <summary>Runs <c>user add</c>, which reads the password from its standard input.</summary>
     internal void AddUser(string arguments, string password = Password)
     {
-        string[] add = [Cluster.Command, "user", "add", .. arguments.Split(' '), "--file", Users];
-        var (code, _, error) = Child.Run(Commands.NewDirectory(), ["/bin/sh", "-c", "echo \"$0\" | \"$@\"", password, .. add], 60);
+        string[] add = [TestedCommand.Path, "user", "add", .. arguments.Split(' '), "--file", Users];
+        var (code, _, error) = ChildProcess.Run(["/bin/sh", "-c", "echo \"$0\" | \"$@\"", password, .. add]);
         Assert.True(code == 0, error);
     }
 

@@ -170,18 +170,15 @@ public sealed class SecurityTests(SecuredMember secured) : IClassFixture<Secured
         cluster.Command("map put m k 17 --timeout 60").Expect(0);
         var member = cluster[2];
         member.Terminate();
-        member.More = ["--tls-certificate", foreign.Give("member")];
+        member.Arguments = ["--tls-certificate", foreign.Give("member")];
         member.Start();
         await cluster[0].UntilLogAsync("was issued by an untrusted CA");
         await member.UntilLevelAsync("error");
         member.Terminate();
 
-        member.More = [];
+        member.Arguments = [];
         string https = $"https://127.0.0.1:{member.HttpPort}";
-        using var process = new Child(
-            Commands.NewDirectory(),
-            [.. member.Command().Select(word => word == $"127.0.0.1:{member.HttpPort}" ? https : word)]
-        );
+        using var process = ChildProcess.Start([.. member.Command().Select(word => word == $"127.0.0.1:{member.HttpPort}" ? https : word)]);
         await Wait.UntilAsync(() => Commands.Run($"status --http {https} --tls-authority {authority.File}").Says("all 3 members are up"));
         Commands.Run($"status --http {https} --tls-authority {foreign.File}").Expect(1, "was issued by an untrusted CA");
     }

@@ -58,7 +58,7 @@ public sealed class SettingsTests
         var member = cluster[0];
         cluster.Command("groups create orders --partitions 1 --timeout 60").Expect(0);
         member.Kill();
-        member.More = ["--set", "groups=orders=2"];
+        member.Arguments = ["--set", "groups=orders=2"];
         await member.StartUntilReadyAsync();
         await member.UntilLogAsync("exists with 1 partitions instead of 2");
         await member.UntilHoldsAsync("orders", count => count == 1);
@@ -67,7 +67,7 @@ public sealed class SettingsTests
         string[] events =
         [
             .. member
-                .Child!.OutText.Split('\n')
+                .Process.Output.Split('\n')
                 .Where(line => line.StartsWith('{'))
                 .Select(line => JsonSerializer.Deserialize<JsonElement>(line))
                 .Select(line => $"{line.GetProperty("event")} {line.GetProperty("kind")} {line.GetProperty("level")}"),
@@ -81,8 +81,8 @@ public sealed class SettingsTests
     [Fact]
     public async Task A_register_has_a_key_of_1024_bytes_and_a_value_of_65536()
     {
-        using var ensemble = Ensemble.Make(zookeeper: false, 1);
-        var member = (QuorateMember)ensemble[0];
+        using var ensemble = ProcessCluster.Create(1);
+        var member = ensemble[0];
         using var process = Commands.Start($"serve --protocol caspaxos --data {member.Data} --http 127.0.0.1:{member.HttpPort}");
         await member.UntilMetricAsync("quorate_status_level", 0);
         string path = "/registers/" + new string('k', 1024),
@@ -100,7 +100,7 @@ public sealed class SettingsTests
             settings["protocol"] = protocol;
         if (members > 0)
             settings["members"] = Enumerable.Range(1, members).ToDictionary(id => id, id => $"127.0.0.1:{7100 + id}");
-        string file = Path.Combine(Commands.NewDirectory(), "quorate.json");
+        string file = Path.Combine(Scratch.NewDirectory(), "quorate.json");
         File.WriteAllText(file, JsonSerializer.Serialize(settings));
         return file;
     }

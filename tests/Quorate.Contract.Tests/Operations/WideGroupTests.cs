@@ -54,7 +54,7 @@ public sealed class WideGroupTests
                 await Task.WhenAll(s_keys.Select(key => before.GetGroup(name).GetMap<string, int>("stock").SetAsync(key, 1)));
             }
         }
-        foreach (var member in cluster.Members())
+        foreach (var member in cluster.Members)
             member.Kill();
         Commands.Run($"recover --data {cluster[0].Data} --also {cluster[1].Data} --yes").Expect(0, "will hold 258 replicas");
         await cluster[0].StartUntilReadyAsync();

@@ -6,7 +6,7 @@ public sealed class ExhaustedMemoryTests
     [Fact]
     public async Task Concurrent_conditions_deletes_and_releases_each_take_effect_once()
     {
-        using var cluster = Cluster.Start(1, "memoryBudget=1MiB");
+        using var cluster = ContractCluster.Start(1, "memoryBudget=1MiB");
         await using var client = cluster.Connect();
         var map = client.GetMap<int, string>("m");
         await Task.WhenAll(Enumerable.Range(1, 100).Select(key => map.SetAsync(key, "x")));
@@ -30,7 +30,7 @@ public sealed class ExhaustedMemoryTests
     [Fact]
     public async Task A_full_budget_refuses_growth_of_every_collection_and_allows_reads_and_removals()
     {
-        using var cluster = Cluster.Start(1, "memoryBudget=8MiB");
+        using var cluster = ContractCluster.Start(1, "memoryBudget=8MiB");
         await using var client = cluster.Connect();
         var p = new PrimitiveSet(client);
         await p.FillCommonAsync();

@@ -228,7 +228,7 @@ public sealed class KeyedGroupTests(SharedCluster shared) : SharedClusterTest(sh
     {
         var map = Connect(Group).GetMap<int, int>(Name);
         await map.SetAsync(7, 70, Stop);
-        using var http = Cluster.Http();
+        using var http = Cluster[0].CreateHttpClient();
         for (int key = 1; key <= 6; key++)
         {
             using var body = new StringContent($"{key * 10}");

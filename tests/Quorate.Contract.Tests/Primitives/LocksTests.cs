@@ -128,7 +128,7 @@ public sealed class LocksTests(SharedCluster shared) : SharedClusterTest(shared)
         var holder = await mutex.GetHolderAsync(Stop);
         Assert.Equal(("billing", grant.Fence.Token), (holder!.Name, holder.Token));
         Assert.Contains("billing", Cluster.Run("holder", "lock", Name, "--group", group).Out);
-        using var http = Cluster.Http();
+        using var http = Cluster[0].CreateHttpClient();
         Assert.Contains("billing", await http.GetStringAsync($"/api/locks/{Name}?group={group}", Stop));
     }
 
@@ -236,7 +236,7 @@ public sealed class LocksTests(SharedCluster shared) : SharedClusterTest(shared)
     [Theory, MemberData(nameof(Groups))]
     public async Task A_lease_over_http_lasts_at_most_24_hours(string group)
     {
-        using var http = Cluster.Http();
+        using var http = Cluster[0].CreateHttpClient();
         using var tooLong = await http.PostAsync($"/api/locks/{Name}?group={group}&lease=86401s", null, Stop);
         using var longest = await http.PostAsync($"/api/locks/{Name}?group={group}&lease=86400s", null, Stop);
         Assert.Equal((HttpStatusCode.BadRequest, true), (tooLong.StatusCode, longest.IsSuccessStatusCode));

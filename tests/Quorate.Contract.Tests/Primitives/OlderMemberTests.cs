@@ -3,10 +3,13 @@ namespace Quorate.Contract.Tests.Primitives;
 /// <summary>Runs the current client against a member of commit a2f511f.</summary>
 public sealed class OlderMemberTests
 {
-    [InteropFact(Needs.Quorate | Needs.Release)]
+    [NeedsFact(Needs.Release)]
     public async Task Newer_operations_work_or_ask_for_an_upgrade_and_the_session_continues()
     {
-        using var cluster = Cluster.StartProgram(Path.Combine(Mode.Release, "Quorate.Cli"), 1);
+        using var cluster = ProcessCluster.Start(
+            1,
+            new ClusterOptions { Program = Path.Combine(OldReleases.Release, "Quorate.Cli"), Settings = ["maxSessionTimeout=2min"] }
+        );
         await using var client = cluster.Connect();
         var p = new PrimitiveSet(client);
         await using var leadership = await p.Election.CampaignAsync();

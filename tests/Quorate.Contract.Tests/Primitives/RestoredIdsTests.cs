@@ -10,7 +10,11 @@ public sealed class RestoredIdsTests
     [Fact]
     public async Task Ids_never_repeat_and_all_groups_share_one_wait()
     {
-        using var cluster = Cluster.Start(1, "maxSessionTimeout=10s", "groups=disk=1,backed=1:primary-backup,cache=1:storage=memory");
+        using var cluster = ContractCluster.Start(
+            1,
+            "maxSessionTimeout=10s",
+            "groups=disk=1,backed=1:primary-backup,cache=1:storage=memory"
+        );
         var member = cluster[0];
         Assert.All(await NextIdsAsync(cluster, "early"), id => Assert.Equal(1, id));
         Assert.Equal(0, member.Stop(60));
@@ -25,7 +29,7 @@ public sealed class RestoredIdsTests
         Assert.Equal(0, member.Stop(60));
         Directory.Delete(member.Data, recursive: true);
         Directory.Move(backup, member.Data);
-        Run(Cluster.Command, "recover", "--data", member.Data, "--yes");
+        Run(TestedCommand.Path, "recover", "--data", member.Data, "--yes");
         member.Start();
         Assert.All(await NextIdsAsync(cluster, "early"), id => Assert.True(id > early.Max(), $"{id} after {early.Max()}"));
         Assert.All(await NextIdsAsync(cluster, "late"), id => Assert.True(id > late.Max(), $"{id} after {late.Max()}"));
@@ -33,18 +37,18 @@ public sealed class RestoredIdsTests
         // A group that began its own wait after the default group's would serve more than a session timeout later.
         var root = await ServingSinceAsync(member, "info  serving clients");
         foreach (string group in s_groups[1..])
-            Assert.True(await ServingSinceAsync(member, $"group {group},") - root < TimeSpan.FromSeconds(10), member.Words());
-        Assert.Matches(@"clients are refused for 1\d s", member.Child!.OutText + member.Child.ErrText);
-        Assert.DoesNotMatch(@"group backed,.*clients are refused for 1\d s", member.Child.OutText + member.Child.ErrText);
+            Assert.True(await ServingSinceAsync(member, $"group {group},") - root < TimeSpan.FromSeconds(10), member.Output());
+        Assert.Matches(@"clients are refused for 1\d s", member.Process.Output + member.Process.Error);
+        Assert.DoesNotMatch(@"group backed,.*clients are refused for 1\d s", member.Process.Output + member.Process.Error);
     }
 
-    private static async Task<DateTimeOffset> ServingSinceAsync(QuorateMember member, string subject)
+    private static async Task<DateTimeOffset> ServingSinceAsync(ClusterMember member, string subject)
     {
         string? line = null;
         await Wait.UntilAsync(() =>
             (
                 line = member
-                    .Child!.OutText.Split('\n')
+                    .Process.Output.Split('\n')
                     .FirstOrDefault(l =>
                         l.Contains(subject, StringComparison.Ordinal) && l.Contains("serving clients", StringComparison.Ordinal)
                     )
@@ -55,7 +59,7 @@ public sealed class RestoredIdsTests
     }
 
     /// <summary>Takes one id in each group with a new client, which has no block yet.</summary>
-    private static async Task<long[]> NextIdsAsync(Cluster cluster, string name)
+    private static async Task<long[]> NextIdsAsync(ProcessCluster cluster, string name)
     {
         cluster[0].WaitUntilServing(120);
         await using var client = cluster.Connect();
@@ -82,7 +86,7 @@ public sealed class RestoredIdsTests
 
     private static void Run(params string[] command)
     {
-        var (code, said, error) = Child.Run(Path.Combine(Mode.Scratch, Guid.NewGuid().ToString("n")), command, 60);
+        var (code, said, error) = ChildProcess.Run(command);
         Assert.True(code == 0, said + error);
     }
 }

@@ -16,7 +16,7 @@ public sealed class SharedCluster : IAsyncLifetime
     public const string GossipGroup = "presence";
 
     /// <summary>Gets the members. Their election timeout is so long that a stall of two seconds disconnects no client.</summary>
-    internal Cluster Cluster { get; } = Cluster.Start(3, "electionTimeoutMs=3000", "minSessionTimeout=24s");
+    internal ProcessCluster Cluster { get; } = ContractCluster.Start(3, "electionTimeoutMs=3000", "minSessionTimeout=24s");
 
     public async Task InitializeAsync()
     {
@@ -26,13 +26,13 @@ public sealed class SharedCluster : IAsyncLifetime
         await client.Groups.CreateAsync(KeyedGroup, byKey);
     }
 
-    internal static async Task CreateGroupsAsync(Cluster cluster)
+    internal static async Task CreateGroupsAsync(ProcessCluster cluster)
     {
         await using var client = cluster.Connect();
         using var timeout = new CancellationTokenSource(2 * Wait.Timeout);
         await client.Groups.CreateAsync(Group, new QuorateGroupOptions { Partitions = Partitions }, timeout.Token);
         await client.Groups.CreateAsync(GossipGroup, new QuorateGroupOptions { Protocol = "gossip" }, timeout.Token);
-        foreach (var member in cluster.Ensemble.Members)
+        foreach (var member in cluster.Members)
         {
             await using var local = cluster.Connect(options => options.ConnectionString = member.Address);
             var flag = local.GetGossip(GossipGroup).GetFlag("probe"); // a member that lags does not know the group yet

@@ -13,7 +13,7 @@ public abstract class SharedClusterTest(SharedCluster shared) : IAsyncLifetime
     /// <summary>Gets <see cref="Groups"/> and a group that is partitioned by key.</summary>
     public static TheoryData<string> AllGroups => ["default", SharedCluster.Group, SharedCluster.KeyedGroup];
 
-    internal Cluster Cluster => shared.Cluster;
+    internal ProcessCluster Cluster => shared.Cluster;
 
     /// <summary>Gets a name that no other test uses.</summary>
     protected string Name { get; } = Guid.NewGuid().ToString("n");

@@ -4,7 +4,8 @@ namespace Quorate.Contract.Tests.Support;
 public sealed class SingleMember : IAsyncLifetime
 {
     /// <summary>Gets the member. Its budget for clients is so large that the fixed limits come first on every machine.</summary>
-    internal Cluster Cluster { get; } = Cluster.Start(1, "electionTimeoutMs=500", "minSessionTimeout=4s", "clientMemoryBudget=2000MiB");
+    internal ProcessCluster Cluster { get; } =
+        ContractCluster.Start(1, "electionTimeoutMs=500", "minSessionTimeout=4s", "clientMemoryBudget=2000MiB");
 
     public Task InitializeAsync() => SharedCluster.CreateGroupsAsync(Cluster);
 

@@ -52,7 +52,7 @@ public sealed class KeyTests(SharedCluster shared) : SharedClusterTest(shared)
     {
         var map = Connect().GetMap<(string, int), string>(Name);
         await map.SetAsync(("north", 5), "bolt", Stop);
-        using var http = Cluster.Http();
+        using var http = Cluster[0].CreateHttpClient();
 
         Assert.Equal(0, Cluster.Run("map", "put", Name, """["north",6]""", "nut").Code);
         Assert.Equal(1, Cluster.Run("map", "put", Name, "[null,6]", "nut").Code);
@@ -79,7 +79,7 @@ public sealed class KeyTests(SharedCluster shared) : SharedClusterTest(shared)
         var (code, _, error) = Cluster.Run("map", "list", Name);
         Assert.Equal(1, code);
         Assert.Contains("--key-type", Assert.Single(error.TrimEnd().Split('\n')));
-        using var http = Cluster.Http();
+        using var http = Cluster[0].CreateHttpClient();
         string page = await http.GetStringAsync($"/api/maps/{Name}?keyType=integer", Stop);
         Assert.Contains("\"key\":\"5\"", page);
         Assert.Contains("\"unreadableKeys\":1", page);

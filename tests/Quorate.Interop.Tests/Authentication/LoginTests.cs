@@ -1,5 +1,4 @@
 using System.Net;
-using Quorate.Interop.Tests.Ground;
 
 namespace Quorate.Interop.Tests.Authentication;
 
@@ -28,33 +27,23 @@ public sealed class LoginTests : IDisposable
         openssl pkcs12 -export -in client.pem -inkey client.key -passout pass:secret -out client.p12
         """;
 
-    private readonly string _directory = Directory.CreateDirectory(Path.Combine(Mode.Scratch, $"logins-{Guid.NewGuid():N}")).FullName;
+    private readonly string _directory = Scratch.NewDirectory();
 
     public LoginTests() => File.WriteAllText(In("users.jaas"), Jaas);
 
     public void Dispose() => Directory.Delete(_directory, true);
 
-    [InteropFact(Needs.Quorate | Needs.CommandLineJava)]
+    [NeedsFact(Needs.CommandLineJava)]
     public async Task Java_logs_in_where_authentication_is_required_and_the_record_replays()
     {
         string secure = $"127.0.0.1:{Ports.Free()}";
         string[] settings = ["x509=true", "requiredAuthSchemes=sasl,x509", "saslSuperUsers=root", "auditLog=" + In("audit")];
-        using var cluster = Ensemble.Start(false, 1, With([.. Tls(secure), .. settings, "httpChanges=anyone"]) with { Record = true });
-        var member = (QuorateMember)cluster[0];
-        Expect(
-            "OK",
-            "/usr/bin/java",
-            "-XX:TieredStopAtLevel=1",
-            "-cp",
-            ZooKeeperMember.ClassPath,
-            Script("Logins.java"),
-            _directory,
-            member.Address,
-            secure
-        );
-        Expect("quorate user add", Mode.Quorate, "map", "get", "m", "k", "--servers", member.Address);
-        Expect("quorate user add", Mode.Quorate, "backup", In("backup"), "--servers", member.Address);
-        Shell($"{Mode.Quorate} status --servers {member.Address}");
+        using var cluster = ProcessCluster.Start(1, With([.. Tls(secure), .. settings, "httpChanges=anyone"]) with { Record = true });
+        var member = cluster[0];
+        Expect("OK", [.. Java.Command(Java.ZooKeeper38), Script("Logins.java"), _directory, member.Address, secure]);
+        Expect("quorate user add", TestedCommand.Path, "map", "get", "m", "k", "--servers", member.Address);
+        Expect("quorate user add", TestedCommand.Path, "backup", In("backup"), "--servers", member.Address);
+        Shell($"{TestedCommand.Path} status --servers {member.Address}");
 
         using var http = new HttpClient();
         var sessions = new Uri($"http://127.0.0.1:{member.HttpPort}/api/sessions");
@@ -64,17 +53,17 @@ public sealed class LoginTests : IDisposable
 
         member.Stop();
         Assert.Contains("the user eve does not exist", await File.ReadAllTextAsync(In("audit")), StringComparison.Ordinal);
-        Shell($"{Mode.Quorate} replay {member.RecordDirectory}");
+        Shell($"{TestedCommand.Path} replay {member.RecordDirectory}");
     }
 
-    [InteropTheory(Needs.Quorate | Needs.KazooSasl)]
+    [NeedsTheory(Needs.KazooSasl)]
     [InlineData("raft", 3)]
     [InlineData("totem", 3)]
     [InlineData("pbft", 4)]
     public void Kazoo_logs_in_at_a_new_cluster_that_lacks_a_member(string protocol, int members)
     {
-        using var cluster = Ensemble.Make(false, members, With($"formWithQuorum={protocol != "pbft"}") with { Protocol = protocol });
-        var running = cluster.Members[..^1];
+        using var cluster = ProcessCluster.Create(members, With($"formWithQuorum={protocol != "pbft"}") with { Protocol = protocol });
+        var running = cluster.Members.SkipLast(1).ToList();
         foreach (var member in running)
             member.Start();
         foreach (var member in running)
@@ -82,13 +71,13 @@ public sealed class LoginTests : IDisposable
         Kazoo("passwords", string.Join(',', running.Select(static m => m.Address)));
     }
 
-    [InteropFact(Needs.Quorate | Needs.Kazoo)]
+    [NeedsFact(Needs.Kazoo)]
     public void Administration_needs_a_login_and_so_does_data_if_the_root_is_closed()
     {
-        using var cluster = Ensemble.Start(false, 1, With());
-        var member = (QuorateMember)cluster[0];
-        string[] put = [Mode.Quorate, "map", "put", "m", "k", "v", "--servers", member.Address];
-        string[] backup = [Mode.Quorate, "backup", In("backup"), "--servers", member.Address];
+        using var cluster = ProcessCluster.Start(1, With());
+        var member = cluster[0];
+        string[] put = [TestedCommand.Path, "map", "put", "m", "k", "v", "--servers", member.Address];
+        string[] backup = [TestedCommand.Path, "backup", In("backup"), "--servers", member.Address];
         Shell(string.Join(' ', put));
         Expect("administration requires a login", backup);
         Expect("the password is wrong", ["/usr/bin/env", "QUORATE_PASSWORD=guess", .. backup, "--user", "(http)"]);
@@ -96,19 +85,21 @@ public sealed class LoginTests : IDisposable
         Expect("the ACL of the root znode", put);
 
         member.Stop();
-        Shell($"for u in admin anyone; do echo pw | {Mode.Quorate} user add $u --file users --read '*' --write '*' --manage '*'; done");
-        member.More = ["--users", In("users")];
+        Shell(
+            $"for u in admin anyone; do echo pw | {TestedCommand.Path} user add $u --file users --read '*' --write '*' --manage '*'; done"
+        );
+        member.Arguments = ["--users", In("users")];
         member.Start();
         member.WaitUntilServing(60);
         Expect("administration requires a login", backup);
         Shell($"{string.Join(' ', put)}; QUORATE_PASSWORD=pw {string.Join(' ', backup)} --user admin");
     }
 
-    [InteropFact(Needs.Quorate | Needs.Kazoo)]
+    [NeedsFact(Needs.Kazoo)]
     public void A_certificate_is_no_identity_by_default_and_the_ACL_settings_apply()
     {
         string secure = $"127.0.0.1:{Ports.Free()}";
-        using var cluster = Ensemble.Start(false, 1, With([.. Tls(secure), "checkAcls=false", "digestAlgorithm=SHA-256"]));
+        using var cluster = ProcessCluster.Start(1, With([.. Tls(secure), "checkAcls=false", "digestAlgorithm=SHA-256"]));
         Kazoo("without_x509_and_acls", secure);
     }
 
@@ -124,17 +115,17 @@ public sealed class LoginTests : IDisposable
         ];
     }
 
-    private Setting With(params string[] settings) =>
-        new() { More = [.. settings.Append("jaasFile=" + In("users.jaas")).SelectMany(static setting => new[] { "--set", setting })] };
+    private ClusterOptions With(params string[] settings) => new() { Settings = [.. settings, "jaasFile=" + In("users.jaas")] };
 
-    private void Kazoo(string function, string servers) => Expect("OK", Missing.Python, Script("logins.py"), function, servers, _directory);
+    private void Kazoo(string function, string servers) =>
+        Expect("OK", Prerequisites.Python, Script("logins.py"), function, servers, _directory);
 
     private void Shell(string script) => Expect("OK", "/bin/bash", "-ec", $"cd {_directory}\n{script}\necho OK");
 
     /// <summary>Runs a command, which must succeed if the expected text is OK, and must fail otherwise.</summary>
     private void Expect(string text, params string[] command)
     {
-        var (code, output, error) = Child.Run(In(Guid.NewGuid().ToString()), command, 120);
+        var (code, output, error) = ChildProcess.Run(command, 120);
         Assert.True((code == 0) == (text == "OK") && (output + error).Contains(text, StringComparison.Ordinal), output + error);
     }
 

@@ -1,8 +1,7 @@
 using System.Globalization;
 using System.Text.Json;
 using System.Text.RegularExpressions;
-using Quorate.Interop.Tests.Ground;
-using Quorate.Interop.Tests.Wire;
+using Quorate.TestKit.Jute;
 
 namespace Quorate.Interop.Tests.BadInput;
 
@@ -13,12 +12,12 @@ public sealed class AcceptedLossTests
         Damaged = 100,
         All = 120;
 
-    [InteropFact(Needs.Quorate)]
+    [Fact]
     public void A_cluster_whose_damaged_entries_nobody_has_waits_for_an_operator()
     {
-        using var e = Ensemble.Start(false, 3, new Setting { More = ["--set", "segmentBytes=25165824"] });
-        var marked = (QuorateMember)e.Leader();
-        var (absent, gone) = ((QuorateMember)e.Members.First(m => m != marked), (QuorateMember)e.Members.Last(m => m != marked));
+        using var e = ProcessCluster.Start(3, new ClusterOptions { Settings = ["segmentBytes=25165824"] });
+        var marked = e.Leader();
+        var (absent, gone) = (e.Members.First(m => m != marked), e.Members.Last(m => m != marked));
         using (var s = new RawSession(marked.Port, 30000))
         {
             for (var i = 0; i < Early; i++)
@@ -38,15 +37,15 @@ public sealed class AcceptedLossTests
         var index = WaitForMark(marked);
         Assert.Matches(
             new Regex($@"entries {index} to {index} .* are damaged in batch \d+ \(file .*{Path.GetFileName(at.File)}, offset \d+\)"),
-            marked.Child!.ErrText + marked.Child.OutText
+            marked.Process.Error + marked.Process.Output
         );
-        Assert.True(marked.Role().Length == 0 && absent.Role().Length == 0, "somebody serves without what was acknowledged\n" + e.Words());
+        Assert.True(marked.Role().Length == 0 && absent.Role().Length == 0, "somebody serves without what was acknowledged\n" + e.Output());
         Refuses("the damaged indexes are " + index.ToString(CultureInfo.InvariantCulture), marked, index + 1);
         Refuses("nothing is damaged at this member", absent, index);
         Assert.Equal(index, WaitForMark(marked));
 
         var (code, output, error) = Accept(marked, index);
-        Assert.True(code == 0, output + error + e.Words());
+        Assert.True(code == 0, output + error + e.Output());
         marked.WaitUntilServing(60);
         absent.WaitUntilServing(60);
         Holds(absent, Damaged);
@@ -60,38 +59,29 @@ public sealed class AcceptedLossTests
 
     private static string Text(int i) => "needle-" + i.ToString("000", CultureInfo.InvariantCulture) + "-" + new string('n', 300);
 
-    private static (int Code, string Out, string Err) Accept(QuorateMember m, long index) =>
-        Child.Run(
-            Refusals.Scratch(),
-            [
-                Mode.Quorate,
-                "members",
-                "accept-loss",
-                "--http",
-                "127.0.0.1:" + m.HttpPort,
-                "--indexes",
-                index.ToString(CultureInfo.InvariantCulture),
-            ],
-            60
+    private static ProcessResult Accept(ClusterMember m, long index) =>
+        TestedCommand.Run(
+            "members",
+            "accept-loss",
+            "--http",
+            "127.0.0.1:" + m.HttpPort,
+            "--indexes",
+            index.ToString(CultureInfo.InvariantCulture)
         );
 
-    private static void Refuses(string says, QuorateMember m, long index)
+    private static void Refuses(string says, ClusterMember m, long index)
     {
         var (code, output, error) = Accept(m, index);
         Assert.True(code == 1 && error.Contains(says, StringComparison.Ordinal), $"exit code {code}, and not '{says}': {output}{error}");
     }
 
     /// <summary>The highest damaged index, once its own status names it.</summary>
-    private static long WaitForMark(QuorateMember m)
+    private static long WaitForMark(ClusterMember m)
     {
         var said = "";
         for (var end = DateTime.UtcNow.AddSeconds(60); DateTime.UtcNow < end; Thread.Sleep(100))
         {
-            var (code, output, error) = Child.Run(
-                Refusals.Scratch(),
-                [Mode.Quorate, "status", "--json", "--http", "127.0.0.1:" + m.HttpPort],
-                60
-            );
+            var (code, output, error) = TestedCommand.Run("status", "--json", "--http", "127.0.0.1:" + m.HttpPort);
             said = output + error;
             if (code != 1 || !output.StartsWith('{'))
                 continue;
@@ -99,11 +89,11 @@ public sealed class AcceptedLossTests
             if (status.GetProperty("damaged").GetInt32() == 1)
                 return status.GetProperty("damagedHighest").GetInt64();
         }
-        throw new InvalidOperationException("no mark at member " + m.Id + "\n" + said + m.Words());
+        throw new InvalidOperationException("no mark at member " + m.Id + "\n" + said + m.Output());
     }
 
     /// <summary>Everything below the loss is there, and nothing from it on.</summary>
-    private static void Holds(QuorateMember m, int count)
+    private static void Holds(ClusterMember m, int count)
     {
         using var s = new RawSession(m.Port);
         _ = s.Must(Op.Sync, Op.JustPath("/"));

@@ -1,5 +1,4 @@
 using System.Text.Json;
-using Quorate.Interop.Tests.Ground;
 
 namespace Quorate.Interop.Tests.BadInput;
 
@@ -13,25 +12,22 @@ public sealed class BadPartitionsTests : IDisposable
     private const string Needle = "needle-";
 
     private readonly HttpClient _http = new() { Timeout = TimeSpan.FromSeconds(60) };
-    private readonly Ensemble _all = Ensemble.Make(
-        zookeeper: false,
+    private readonly ProcessCluster _all = ProcessCluster.Create(
         3,
-        new Setting
+        new ClusterOptions
         {
             TickTime = 500,
-            More =
+            ElectionTimeoutMs = null,
+            Settings =
             [
-                "--set",
                 "segmentBytes=25165824",
-                "--set",
                 "maxSessionTimeout=2000",
-                "--set",
                 "groups=shop=3:replicas=1,beside=2,cache=1:primary-backup:replicas=2",
             ],
         }
     );
 
-    private QuorateMember _well = null!; // it holds no replica of cache, and runs all the time
+    private ClusterMember _well = null!; // it holds no replica of cache, and runs all the time
     private int _written;
 
     public void Dispose()
@@ -40,17 +36,17 @@ public sealed class BadPartitionsTests : IDisposable
         _all.Dispose();
     }
 
-    [InteropFact(Needs.Quorate)]
+    [Fact]
     public async Task Whatever_is_wrong_with_one_partition_is_named_and_the_group_beside_writes()
     {
         foreach (var m in _all.Members)
             m.Start();
         _all.WaitUntilAllServe();
-        _well = (QuorateMember)_all[0];
+        _well = _all[0];
         await UntilAsync("cache\",\"state\":\"serving", "beside\",\"state\":\"serving", "shop\",\"state\":\"serving");
         int[] holders = await HoldersOfCacheAsync();
-        _well = (QuorateMember)_all.Members.Single(m => !holders.Contains(m.Id));
-        var (first, second) = ((QuorateMember)_all[holders[0] - 1], (QuorateMember)_all[holders[1] - 1]);
+        _well = _all.Members.Single(m => !holders.Contains(m.Id));
+        var (first, second) = (_all[holders[0] - 1], _all[holders[1] - 1]);
         string[] shops = [.. Enumerable.Range(0, 12).Select(i => Needle + i)];
         foreach (string name in shops)
             await PutAsync("shop", name, name);
@@ -77,7 +73,7 @@ public sealed class BadPartitionsTests : IDisposable
 
         string trouble = await GroupsAsync();
         string[] words = trouble[trouble.IndexOf(promote, StringComparison.Ordinal)..].Split('"')[0].Split(';')[0].Split(' ');
-        var (code, output, error) = Child.Run(Refusals.Scratch(), [Mode.Quorate, .. words[1..], "--yes", "--servers", _all.Servers], 60);
+        var (code, output, error) = TestedCommand.Run([.. words[1..], "--yes", "--servers", _all.Servers]);
         Assert.True(code == 0, output + error);
         Assert.Equal("\"old\"", await _http.GetStringAsync(UriOf("cache", "stock")));
         await PutAsync("cache", "stock", "newest");
@@ -112,7 +108,7 @@ public sealed class BadPartitionsTests : IDisposable
     private async Task PutAsync(string group, string name, string text)
     {
         using var answer = await _http.PutAsync(UriOf(group, name), new StringContent('"' + text + '"'));
-        Assert.True(answer.IsSuccessStatusCode, $"{group}: {await answer.Content.ReadAsStringAsync()}\n{_all.Words()}");
+        Assert.True(answer.IsSuccessStatusCode, $"{group}: {await answer.Content.ReadAsStringAsync()}\n{_all.Output()}");
     }
 
     private Uri UriOf(string group, string name) => new($"http://127.0.0.1:{_well.HttpPort}/api/maps/{name}/bolts?group={group}");
@@ -136,7 +132,7 @@ public sealed class BadPartitionsTests : IDisposable
         string groups = "";
         for (var end = DateTime.UtcNow.AddSeconds(30); !said.All(s => groups.Contains(s, StringComparison.Ordinal)); await Task.Delay(50))
         {
-            Assert.True(DateTime.UtcNow < end, $"nobody says {string.Join(" and ", said)}: {groups}\n{_all.Words()}");
+            Assert.True(DateTime.UtcNow < end, $"nobody says {string.Join(" and ", said)}: {groups}\n{_all.Output()}");
             groups = await GroupsAsync();
         }
     }

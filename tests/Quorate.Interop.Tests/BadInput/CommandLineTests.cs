@@ -1,16 +1,15 @@
 using System.Net;
 using System.Net.Sockets;
-using Quorate.Interop.Tests.Ground;
 
 namespace Quorate.Interop.Tests.BadInput;
 
 /// <summary>What a person may type wrong.</summary>
 public sealed class CommandLineTests
 {
-    [InteropFact(Needs.Quorate)]
+    [Fact]
     public void A_wrong_flag_command_or_setting()
     {
-        var data = Path.Combine(Refusals.Scratch(), "data");
+        var data = Path.Combine(Scratch.NewDirectory(), "data");
         Refusals.Refused(["--nope"], Refusals.Serve(data, "--nope"));
         Refusals.Refused(["serv"], "serv");
         Refusals.Refused(["tickTim"], Refusals.Serve(data, "--set", "tickTim=2000"));
@@ -21,7 +20,7 @@ public sealed class CommandLineTests
         Assert.False(Directory.Exists(data), "a refused start touched the data directory");
     }
 
-    [InteropTheory(Needs.Quorate)]
+    [Theory]
     [InlineData("127.0.0.1")]
     [InlineData("127.0.0.1:99999")]
     [InlineData("127.0.0.1:x")]
@@ -29,26 +28,26 @@ public sealed class CommandLineTests
     [InlineData("")]
     public void A_wrong_address(string address)
     {
-        var data = Path.Combine(Refusals.Scratch(), "data");
+        var data = Path.Combine(Scratch.NewDirectory(), "data");
         Refusals.Refused(["zookeeper"], "serve", "--data", data, "--zookeeper", address, "--http", "none");
         Assert.False(Directory.Exists(data));
     }
 
-    [InteropFact(Needs.Quorate)]
+    [Fact]
     public void An_address_of_another_machine() =>
         // 192.0.2.0/24 is nobody's (RFC 5737): it cannot be bound here.
         Refusals.Refused(
             ["192.0.2.1"],
             "serve",
             "--data",
-            Path.Combine(Refusals.Scratch(), "data"),
+            Path.Combine(Scratch.NewDirectory(), "data"),
             "--zookeeper",
             "192.0.2.1:2181",
             "--http",
             "none"
         );
 
-    [InteropTheory(Needs.Quorate)]
+    [Theory]
     [InlineData("1=127.0.0.1:{a},1=127.0.0.1:{b}", "1")]
     [InlineData("1=127.0.0.1:{a},2=127.0.0.1:{a}", "{a}")]
     [InlineData("2=127.0.0.1:{a},3=127.0.0.1:{b}", "id")]
@@ -60,11 +59,11 @@ public sealed class CommandLineTests
         string Fill(string s) => s.Replace("{a}", a).Replace("{b}", b);
         Refusals.Refused(
             [Fill(mention)],
-            Refusals.Serve(Path.Combine(Refusals.Scratch(), "data"), "--id", "1", "--members", Fill(members))
+            Refusals.Serve(Path.Combine(Scratch.NewDirectory(), "data"), "--id", "1", "--members", Fill(members))
         );
     }
 
-    [InteropTheory(Needs.Quorate)]
+    [Theory]
     [InlineData("--zookeeper")]
     [InlineData("--http")]
     [InlineData("--peer")]
@@ -73,7 +72,7 @@ public sealed class CommandLineTests
         using var held = new TcpListener(IPAddress.Loopback, 0);
         held.Start();
         var port = ((IPEndPoint)held.LocalEndpoint).Port;
-        var arguments = new List<string> { "serve", "--data", Path.Combine(Refusals.Scratch(), "data") };
+        var arguments = new List<string> { "serve", "--data", Path.Combine(Scratch.NewDirectory(), "data") };
         foreach (var f in new[] { "--zookeeper", "--http" })
             arguments.AddRange([f, "127.0.0.1:" + (f == flag ? port : Ports.Free())]);
         if (flag == "--peer")

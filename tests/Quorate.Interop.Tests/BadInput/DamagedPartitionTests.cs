@@ -1,6 +1,5 @@
 using System.Globalization;
-using Quorate.Interop.Tests.Ground;
-using Quorate.Interop.Tests.Wire;
+using Quorate.TestKit.Jute;
 
 namespace Quorate.Interop.Tests.BadInput;
 
@@ -15,17 +14,21 @@ public sealed class DamagedPartitionTests : IDisposable
 
     public void Dispose() => _http.Dispose();
 
-    [InteropFact(Needs.Quorate)]
+    [Fact]
     public async Task A_member_with_a_damaged_partition_serves_all_others()
     {
-        using var e = Ensemble.Start(false, 3, new Setting { TickTime = 1000, More = ["--set", "segmentBytes=25165824"] });
-        var (member, other) = ((QuorateMember)e[0], (QuorateMember)e[1]);
-        var made = Child.Run(
-            Refusals.Scratch(),
-            [Mode.Quorate, "groups", "create", "shop", "--partitions", "6", "--replicas", "1", "--servers", e.Servers],
-            60
+        using var e = ProcessCluster.Start(
+            3,
+            new ClusterOptions
+            {
+                TickTime = 1000,
+                ElectionTimeoutMs = null,
+                Settings = ["segmentBytes=25165824"],
+            }
         );
-        Assert.True(made.Code == 0, made.Out + made.Err);
+        var (member, other) = (e[0], e[1]);
+        var made = TestedCommand.Run("groups", "create", "shop", "--partitions", "6", "--replicas", "1", "--servers", e.Servers);
+        Assert.True(made.Code == 0, made.Output + made.Error);
         for (var i = 0; i < 2 * Maps; i++) // the later half stands behind what is damaged
             _ = (await _http.PutAsync(UriOf(other, i), new StringContent('"' + Text(i) + '"'))).EnsureSuccessStatusCode();
         member.Kill();
@@ -59,11 +62,11 @@ public sealed class DamagedPartitionTests : IDisposable
         async Task UntilAsync(Func<Task<bool>> isSo, string what)
         {
             for (var end = DateTime.UtcNow.AddSeconds(30); !await isSo(); await Task.Delay(50))
-                Assert.True(DateTime.UtcNow < end, $"it never came to that: {what}\n{e.Words()}");
+                Assert.True(DateTime.UtcNow < end, $"it never came to that: {what}\n{e.Output()}");
         }
     }
 
-    private static Uri UriOf(QuorateMember member, int i) =>
+    private static Uri UriOf(ClusterMember member, int i) =>
         new($"http://127.0.0.1:{member.HttpPort}/api/maps/stock-{i % Maps}/bolts?group=shop");
 
     private static string Text(int i) => "needle-" + i.ToString("000", CultureInfo.InvariantCulture) + "-" + new string('n', 300);

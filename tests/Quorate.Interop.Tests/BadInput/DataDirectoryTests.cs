@@ -1,27 +1,27 @@
 using System.Diagnostics;
 using System.Text;
 using System.Text.RegularExpressions;
-using Quorate.Interop.Tests.Ground;
-using Quorate.Interop.Tests.Wire;
+using Quorate.TestKit.Jute;
 
 namespace Quorate.Interop.Tests.BadInput;
 
 /// <summary>Directories that are not this member's to use, and bytes in them that are not what was written.</summary>
 public sealed class DataDirectoryTests
 {
-    private static readonly Setting Small = new() { More = ["--set", "segmentBytes=20971520"] };
+    private const string SmallSegments = "segmentBytes=20971520";
+    private static readonly ClusterOptions Small = new() { Settings = [SmallSegments] };
 
     /// <summary>A lone member on its data, killed in the end so that the directory stands as SIGKILL leaves it.</summary>
-    private static QuorateMember Made(Action<RawSession> write, int idleMs = 400, Setting? setting = null)
+    private static ClusterMember Made(Action<RawSession> write, int idleMs = 400, ClusterOptions? setting = null)
     {
-        var e = Ensemble.Start(false, 1, setting ?? Small);
+        var e = ProcessCluster.Start(1, setting ?? Small);
         try
         {
             using (var s = new RawSession(e[0].Port, 30000))
                 write(s);
             Thread.Sleep(idleMs);
             e[0].Kill();
-            return (QuorateMember)e[0];
+            return e[0];
         }
         catch
         {
@@ -30,8 +30,20 @@ public sealed class DataDirectoryTests
         }
     }
 
-    private static string[] Again(QuorateMember m, string? data = null, string id = "1") =>
-        ["serve", "--id", id, "--data", data ?? m.Data, "--zookeeper", "127.0.0.1:" + Ports.Free(), "--http", "none", .. m.Setting.More];
+    private static string[] Again(ClusterMember m, string? data = null, string id = "1") =>
+        [
+            "serve",
+            "--id",
+            id,
+            "--data",
+            data ?? m.Data,
+            "--zookeeper",
+            "127.0.0.1:" + Ports.Free(),
+            "--http",
+            "none",
+            "--set",
+            SmallSegments,
+        ];
 
     internal static void Write(RawSession s, string path, string data) =>
         _ = s.Must(Op.Create, Op.CreateBody(path, Encoding.ASCII.GetBytes(data), Acl.Open, 0));
@@ -59,10 +71,10 @@ public sealed class DataDirectoryTests
         f.WriteByte((byte)(b ^ 4));
     }
 
-    [InteropFact(Needs.Quorate)]
+    [Fact]
     public void A_directory_that_cannot_be_written()
     {
-        var file = Path.Combine(Refusals.Scratch(), "file");
+        var file = Path.Combine(Scratch.NewDirectory(), "file");
         File.WriteAllText(file, "x");
         Refusals.Refused([file], Refusals.Serve(file));
         Refusals.Refused([file], Refusals.Serve(Path.Combine(file, "below")));
@@ -70,7 +82,7 @@ public sealed class DataDirectoryTests
         Assert.Equal("x", File.ReadAllText(file));
     }
 
-    [InteropFact(Needs.Quorate | Needs.Root)]
+    [NeedsFact(Needs.Root)]
     public void A_file_system_that_is_read_only()
     {
         using var disk = TinyDisk.Mount(16);
@@ -78,7 +90,7 @@ public sealed class DataDirectoryTests
         Refusals.Refused([disk.Path], Refusals.Serve(Path.Combine(disk.Path, "data")));
     }
 
-    [InteropFact(Needs.Quorate)]
+    [Fact]
     public void Another_members_directory()
     {
         using var m = Made(s => Write(s, "/a", "x"));
@@ -90,16 +102,16 @@ public sealed class DataDirectoryTests
         _ = s.Must(Op.Exists, Op.PathWatch("/a", false));
     }
 
-    [InteropFact(Needs.Quorate)]
+    [Fact]
     public void A_directory_that_a_running_member_holds()
     {
-        using var e = Ensemble.Start(false, 1, Small);
-        Refusals.Refused([((QuorateMember)e[0]).Data], Again((QuorateMember)e[0]));
+        using var e = ProcessCluster.Start(1, Small);
+        Refusals.Refused([e[0].Data], Againe[0]);
         using var s = new RawSession(e[0].Port);
         _ = s.Must(Op.Exists, Op.PathWatch("/", false));
     }
 
-    [InteropFact(Needs.Quorate)]
+    [Fact]
     public void Segments_without_an_identity_and_an_identity_that_is_damaged()
     {
         using var m = Made(s => Write(s, "/a", "x"));
@@ -122,7 +134,7 @@ public sealed class DataDirectoryTests
         _ = s.Must(Op.Exists, Op.PathWatch("/a", false));
     }
 
-    [InteropFact(Needs.Quorate)]
+    [Fact]
     public void A_torn_tail_is_cut_and_everything_before_it_is_there()
     {
         for (var round = 0; round < 3; round++)
@@ -163,7 +175,7 @@ public sealed class DataDirectoryTests
         }
     }
 
-    [InteropFact(Needs.Quorate)]
+    [Fact]
     public void A_flipped_bit_in_the_log_is_named_and_a_lone_member_refuses()
     {
         using var m = Made(s =>
@@ -183,10 +195,10 @@ public sealed class DataDirectoryTests
             _ = s.Must(Op.Exists, Op.PathWatch("/n" + i, false));
     }
 
-    [InteropFact(Needs.Quorate)]
+    [Fact]
     public void A_flipped_bit_in_the_snapshot_is_named_and_a_lone_member_refuses()
     {
-        var small = new Setting { More = ["--set", "segmentBytes=20971520", "--set", "snapshotDueBytes=16777216"] };
+        var small = new ClusterOptions { Settings = ["segmentBytes=20971520", "snapshotDueBytes=16777216"] };
         using var m = Made(
             s =>
             {
@@ -214,21 +226,21 @@ public sealed class DataDirectoryTests
         RefusesDamage(m, at);
     }
 
-    [InteropFact(Needs.Quorate)]
+    [Fact]
     public void A_flipped_bit_at_one_member_of_three_is_named_and_repaired_from_the_others()
     {
-        using var e = Ensemble.Start(false, 3, new Setting { More = ["--set", "segmentBytes=25165824"] }); // three windows of 4 MiB are half of it
+        using var e = ProcessCluster.Start(3, new ClusterOptions { Settings = ["segmentBytes=25165824"] }); // three windows of 4 MiB are half of it
         using (var s = new RawSession(e.Leader().Port, 30000))
             for (var i = 0; i < 200; i++)
                 Write(s, "/n" + i, "needle-" + i.ToString("000") + "-" + new string('n', 300));
         Thread.Sleep(400);
-        var m = (QuorateMember)e.Follower();
+        var m = e.Follower();
         m.Kill();
         var at = Find(m.Data, "needle-100-").First();
         FlipBit(at.File, at.Offset + 3);
         m.Start();
         m.WaitUntilServing(60);
-        Assert.Contains(Path.GetFileName(at.File), m.Child!.ErrText + m.Child.OutText, StringComparison.Ordinal);
+        Assert.Contains(Path.GetFileName(at.File), m.Process.Error + m.Process.Output, StringComparison.Ordinal);
         using var after = new RawSession(m.Port);
         _ = after.Must(Op.Sync, Op.JustPath("/"));
         for (var i = 0; i < 200; i++)
@@ -239,18 +251,18 @@ public sealed class DataDirectoryTests
     }
 
     /// <summary>The member ends by itself, with a line that names the file and an offset; it never serves.</summary>
-    private static void RefusesDamage(QuorateMember m, (string File, long Offset) at)
+    private static void RefusesDamage(ClusterMember m, (string File, long Offset) at)
     {
         m.Start();
         var watch = Stopwatch.StartNew();
-        while (!m.Child!.HasExited && watch.Elapsed.TotalSeconds < 30)
+        while (!m.Process.HasExited && watch.Elapsed.TotalSeconds < 30)
         {
-            Assert.True(m.Role().Length == 0, "it serves on a damaged log\n" + m.Words());
+            Assert.True(m.Role().Length == 0, "it serves on a damaged log\n" + m.Output());
             Thread.Sleep(50);
         }
-        Assert.True(m.Child.HasExited, "it neither serves nor ends\n" + m.Words());
-        Assert.NotEqual(0, m.Child.ExitCode);
-        var error = m.Child.ErrText;
+        Assert.True(m.Process.HasExited, "it neither serves nor ends\n" + m.Output());
+        Assert.NotEqual(0, m.Process.ExitCode);
+        var error = m.Process.Error;
         Assert.Contains(Path.GetFileName(at.File), error, StringComparison.Ordinal);
         Assert.Matches(new Regex(@"offset\D{0,12}\d+|at byte \d+", RegexOptions.IgnoreCase), error);
         Assert.DoesNotContain("   at ", error);

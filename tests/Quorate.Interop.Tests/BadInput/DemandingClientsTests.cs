@@ -1,7 +1,6 @@
 using System.Diagnostics;
 using System.Globalization;
-using Quorate.Interop.Tests.Ground;
-using Quorate.Interop.Tests.Wire;
+using Quorate.TestKit.Jute;
 using Xunit.Abstractions;
 
 namespace Quorate.Interop.Tests.BadInput;
@@ -17,8 +16,8 @@ public sealed class DemandingClientsTests(ITestOutputHelper output)
         EachMulti = 2_000,
         SlowAnswers = 1_000;
 
-    private static string Term(Member member) =>
-        member.Word("mntr", 30).Split('\n').Single(l => l.StartsWith("zk_term\t", StringComparison.Ordinal));
+    private static string Term(ClusterMember member) =>
+        member.FourLetterWord("mntr", 30).Split('\n').Single(l => l.StartsWith("zk_term\t", StringComparison.Ordinal));
 
     private static string Big(int n) => "/big" + n.ToString(CultureInfo.InvariantCulture);
 
@@ -52,10 +51,10 @@ public sealed class DemandingClientsTests(ITestOutputHelper output)
         return w.Strings([.. Enumerable.Range(from, count).Select(Child)]).Strings([]).Strings([]).ToArray();
     }
 
-    [InteropFact(Needs.Quorate)]
+    [Fact]
     public void One_expensive_request_neither_moves_the_leader_nor_cuts_anybody_off()
     {
-        using var ensemble = Ensemble.Start(zookeeper: false, 3);
+        using var ensemble = ProcessCluster.Start(3);
         var leader = ensemble.Leader();
         using var writer = new RawSession(leader.Port, 30000);
         Plant(writer);
@@ -80,7 +79,7 @@ public sealed class DemandingClientsTests(ITestOutputHelper output)
         Tell("100,000 watches set again", clock);
 
         clock.Restart();
-        Assert.Equal(Children, leader.Word("wchc", 60).Split("\n\t").Length - 1);
+        Assert.Equal(Children, leader.FourLetterWord("wchc", 60).Split("\n\t").Length - 1);
         Tell("wchc", clock);
 
         clock.Restart();
@@ -106,15 +105,15 @@ public sealed class DemandingClientsTests(ITestOutputHelper output)
         }
         for (var end = DateTime.UtcNow.AddSeconds(20); DateTime.UtcNow < end && !Said(leader, "GET / HTTP/1.1"); )
             Thread.Sleep(20);
-        Assert.True(Said(leader, "was disconnected: it does not speak ZooKeeper's protocol: it sent 'GET / HTTP/1.1'"), leader.Words());
-        Assert.False(Said(leader, "it is not reading"), leader.Words());
+        Assert.True(Said(leader, "was disconnected: it does not speak ZooKeeper's protocol: it sent 'GET / HTTP/1.1'"), leader.Output());
+        Assert.False(Said(leader, "it is not reading"), leader.Output());
     }
 
-    private static bool Said(Member member, string what) =>
-        (member.Child!.OutText + member.Child.ErrText).Contains(what, StringComparison.Ordinal);
+    private static bool Said(ClusterMember member, string what) =>
+        (member.Process.Output + member.Process.Error).Contains(what, StringComparison.Ordinal);
 
     /// <summary>More than a member ever keeps for one client is asked for at once, and read at some 40 MB/s.</summary>
-    private static void ReadSlowly(Member leader, Stopwatch clock)
+    private static void ReadSlowly(ClusterMember leader, Stopwatch clock)
     {
         using var s = new RawSession(leader.Port, 30000);
         _ = s.Must(Op.Create, Op.CreateBody("/hundred", new byte[100_000], Acl.Open, 0));

@@ -1,6 +1,5 @@
 using System.Text;
-using Quorate.Interop.Tests.Ground;
-using Quorate.Interop.Tests.Wire;
+using Quorate.TestKit.Jute;
 using Xunit.Abstractions;
 
 namespace Quorate.Interop.Tests.BadInput;
@@ -10,16 +9,12 @@ public sealed class DiskTests(ITestOutputHelper output)
 {
     private const int Piece = 400_000;
 
-    [InteropFact(Needs.Quorate | Needs.Root)]
+    [NeedsFact(Needs.Root)]
     public void A_full_disk_refuses_writes_keeps_everything_and_recovers_by_itself()
     {
         using var disk = TinyDisk.Mount(400);
-        using var e = Ensemble.Make(
-            false,
-            1,
-            new Setting { More = ["--set", "segmentBytes=20971520", "--set", "snapshotDueBytes=33554432"] },
-            disk.Path
-        );
+        using var e = ProcessCluster.Create(1, new ClusterOptions { Settings = ["segmentBytes=20971520", "snapshotDueBytes=33554432"] });
+        e[0].Data = Path.Combine(disk.Path, "data");
         e[0].Start();
         e[0].WaitUntilServing(120);
         var ballast = disk.Fill(24 << 20);
@@ -34,7 +29,7 @@ public sealed class DiskTests(ITestOutputHelper output)
         }
         output.WriteLine($"{held} nodes of {Piece} bytes were taken, then {refused}; {disk.Free} bytes free");
         Assert.True(refused < 0, "600 MB went onto a disk with 24 MB of room");
-        Assert.True(e[0].Runs, "a full disk stopped the member\n" + e.Words());
+        Assert.True(e[0].IsRunning, "a full disk stopped the member\n" + e.Output());
         _ = s.Must(Op.GetData, Op.PathWatch("/n0", false));
         _ = s.Must(Op.Ping, []);
         // Deleting goes on, out of the first spare segment (sessions.md §4.4).
@@ -70,35 +65,30 @@ public sealed class DiskTests(ITestOutputHelper output)
     }
 
     /// <remarks>strace makes the system call of the living process answer EIO: the nearest thing to a failing disk without a device of our own.</remarks>
-    [InteropFact(Needs.Quorate | Needs.Strace)]
+    [NeedsFact(Needs.Strace)]
     public void A_sync_that_fails_stops_the_member_and_loses_nothing()
     {
-        Missing.Demand(Needs.Strace);
-        using var e = Ensemble.Start(false, 1);
+        Prerequisites.Require(Needs.Strace);
+        using var e = ProcessCluster.Start(1);
         using var s = new RawSession(e[0].Port, 30000);
         for (var i = 0; i < 50; i++)
             _ = s.Must(Op.Create, Op.CreateBody("/n" + i, Encoding.ASCII.GetBytes("x"), Acl.Open, 0));
-        using var strace = new Child(
-            Refusals.Scratch(),
-            [
-                "/usr/bin/strace",
-                "-f",
-                "-qq",
-                "-o",
-                "/dev/null",
-                "-e",
-                "trace=fsync,fdatasync,pwritev2,io_uring_enter",
-                "-e",
-                "inject=fsync,fdatasync,pwritev2:error=EIO",
-                "-p",
-                e[0].Child!.Pid.ToString(),
-            ],
-            null,
-            60
-        );
+        using var strace = ChildProcess.Start([
+            "/usr/bin/strace",
+            "-f",
+            "-qq",
+            "-o",
+            "/dev/null",
+            "-e",
+            "trace=fsync,fdatasync,pwritev2,io_uring_enter",
+            "-e",
+            "inject=fsync,fdatasync,pwritev2:error=EIO",
+            "-p",
+            e[0].Process.Pid.ToString(),
+        ]);
         var end = DateTime.UtcNow.AddSeconds(20);
         while (
-            File.ReadAllText($"/proc/{e[0].Child!.Pid}/status").Contains("TracerPid:\t0\n", StringComparison.Ordinal)
+            File.ReadAllText($"/proc/{e[0].Process.Pid}/status").Contains("TracerPid:\t0\n", StringComparison.Ordinal)
             && DateTime.UtcNow < end
         )
             Thread.Sleep(20);
@@ -113,9 +103,9 @@ public sealed class DiskTests(ITestOutputHelper output)
             output.WriteLine($"after {acknowledged} acknowledged writes: {x.Message}");
         }
         Assert.True(acknowledged < 400, "no sync failed: strace did not reach the member, or its syncs are other calls");
-        Assert.True(e[0].Child!.WaitForExit(10), "a failed sync did not stop the member\n" + e.Words());
-        Assert.NotEqual(0, e[0].Child!.ExitCode);
-        Assert.Matches("(segment|reserve).*Input/output error", e[0].Child!.ErrText); // preallocation may be the first to sync
+        Assert.True(e[0].Process.WaitForExit(10), "a failed sync did not stop the member\n" + e.Output());
+        Assert.NotEqual(0, e[0].Process.ExitCode);
+        Assert.Matches("(segment|reserve).*Input/output error", e[0].Process.Error); // preallocation may be the first to sync
         e[0].Start();
         e[0].WaitUntilServing(30);
         using var again = new RawSession(e[0].Port);

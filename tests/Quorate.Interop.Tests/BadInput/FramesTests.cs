@@ -2,8 +2,7 @@ using System.Buffers.Binary;
 using System.Diagnostics;
 using System.Globalization;
 using System.Net.Sockets;
-using Quorate.Interop.Tests.Ground;
-using Quorate.Interop.Tests.Wire;
+using Quorate.TestKit.Jute;
 using Xunit.Abstractions;
 
 namespace Quorate.Interop.Tests.BadInput;
@@ -11,18 +10,19 @@ namespace Quorate.Interop.Tests.BadInput;
 public sealed class LoneMember : IDisposable
 {
     private readonly Lazy<Ensemble> _ensemble = new(() =>
-        Ensemble.OfThisRun(
+        ServerUnderTest.Start(
             1,
-            new Setting
+            new ClusterOptions
             {
-                FileLimit = Missing.Thing(Needs.ManyFiles) is null ? 15000 : 0,
+                ElectionTimeoutMs = null,
+                FileLimit = Prerequisites.FindMissing(Needs.ManyFiles) is null ? 15000 : 0,
                 // Recompiling hot methods adds about 5 MB of resident memory at an arbitrary time, which would count as the clients' memory.
-                Variables = [("DOTNET_TieredCompilation", "0")],
+                Environment = [("DOTNET_TieredCompilation", "0")],
             }
         )
     );
 
-    internal Member Member => _ensemble.Value[0];
+    internal ServerProcess Member => _ensemble.Value[0];
 
     public void Dispose()
     {
@@ -53,12 +53,12 @@ public sealed class FramesTests(LoneMember lone, ITestOutputHelper output) : ICl
         s.Close();
     }
 
-    [InteropFact(Needs.Ensemble)]
+    [Fact]
     public void Garbage()
     {
         var random = new Random(4);
         StillServes();
-        var pid = lone.Member.Child!.Pid;
+        var pid = lone.Member.Process.Pid;
         var before = Resident(pid);
         for (var i = 0; i < 300; i++)
         {
@@ -89,11 +89,11 @@ public sealed class FramesTests(LoneMember lone, ITestOutputHelper output) : ICl
             }
         }
         StillServes();
-        Assert.Equal(pid, lone.Member.Child!.Pid);
+        Assert.Equal(pid, lone.Member.Process.Pid);
         Assert.True(Resident(pid) - before < 100 << 20, $"grew from {before} to {Resident(pid)} bytes");
     }
 
-    [InteropFact(Needs.Ensemble)]
+    [Fact]
     public void Lengths_that_are_none_close_at_once()
     {
         foreach (var inside in new[] { false, true })
@@ -113,7 +113,7 @@ public sealed class FramesTests(LoneMember lone, ITestOutputHelper output) : ICl
         StillServes();
     }
 
-    [InteropFact(Needs.Ensemble)]
+    [Fact]
     public void Truncated_requests_of_every_kind_are_answered_and_change_nothing()
     {
         using var s = new RawSession(lone.Member.Port);
@@ -144,12 +144,12 @@ public sealed class FramesTests(LoneMember lone, ITestOutputHelper output) : ICl
         s.Close();
     }
 
-    [InteropFact(Needs.Quorate)]
+    [Fact]
     public void A_client_that_never_reads_is_cut_off_after_its_time_out_and_memory_stays_bounded()
     {
         using var s = new RawSession(lone.Member.Port);
         _ = s.Must(Op.Create, Op.CreateBody("/fat", new byte[1_000_000], Acl.Open, 0));
-        var pid = lone.Member.Child!.Pid;
+        var pid = lone.Member.Process.Pid;
         var before = Resident(pid);
         using var deaf = new RawConnection(lone.Member.Port, 2);
         deaf.Socket.ReceiveBufferSize = 8192;
@@ -187,9 +187,9 @@ public sealed class FramesTests(LoneMember lone, ITestOutputHelper output) : ICl
         Assert.True(most - before < 50L << 20, $"resident grew by {(most - before) >> 20} MiB");
         const string reason = "was disconnected: it is not reading its responses: nothing was read for 4 s";
         var until = DateTime.UtcNow.AddSeconds(10); // the log comes after the deed
-        while (DateTime.UtcNow < until && !lone.Member.Child!.OutText.Contains(reason, StringComparison.Ordinal))
+        while (DateTime.UtcNow < until && !lone.Member.Process.Output.Contains(reason, StringComparison.Ordinal))
             Thread.Sleep(20);
-        Assert.Contains(reason, lone.Member.Child!.ErrText + lone.Member.Child.OutText, StringComparison.Ordinal);
+        Assert.Contains(reason, lone.Member.Process.Error + lone.Member.Process.Output, StringComparison.Ordinal);
         Assert.True(slowest.TotalSeconds < 2, "another client's ping took " + slowest);
         _ = s.Must(Op.Delete, Op.PathVersion("/fat", -1));
         s.Close();
@@ -203,11 +203,11 @@ public sealed class FramesTests(LoneMember lone, ITestOutputHelper output) : ICl
             Assert.Equal(16, (c.ReadFrame() ?? throw new IOException("an idle connection was closed")).Length);
     }
 
-    [InteropFact(Needs.Ensemble | Needs.ManyFiles)]
+    [NeedsFact(Needs.ManyFiles)]
     public void Ten_thousand_idle_connections()
     {
         StillServes();
-        var pid = lone.Member.Child!.Pid;
+        var pid = lone.Member.Process.Pid;
         long before = 0;
         var idle = new List<RawConnection>();
         try
@@ -234,7 +234,7 @@ public sealed class FramesTests(LoneMember lone, ITestOutputHelper output) : ICl
             output.WriteLine($"10,000 idle sessions: {grown / 8000} bytes of resident memory each");
             StillServes();
             // 2 KiB each, and 4 MiB for what the runtime itself grows by meanwhile (its compiler, its heap's budget): 1,444 to 2,071 were seen.
-            if (!Mode.ZooKeeperOnly)
+            if (!ServerUnderTest.IsZooKeeper)
                 Assert.True(grown < 8000 * 2048 + (4 << 20), $"{grown / 8000} bytes each");
             PingAll(idle);
         }

@@ -1,5 +1,4 @@
 using System.Diagnostics;
-using Quorate.Interop.Tests.Ground;
 using Xunit.Abstractions;
 
 namespace Quorate.Interop.Tests.BadInput;
@@ -9,17 +8,13 @@ public sealed class FullMemberTests(ITestOutputHelper output)
 {
     private const int Large = 400_000;
 
-    [InteropFact(Needs.Quorate | Needs.Root)]
+    [NeedsFact(Needs.Root)]
     public async Task A_member_without_room_hands_its_partitions_over_and_catches_up_when_it_has_some()
     {
         using var disk = TinyDisk.Mount(400);
-        using var all = Ensemble.Make(
-            zookeeper: false,
-            3,
-            new Setting { More = ["--set", "segmentBytes=25165824", "--set", "groups=films=1,shop=3"] }
-        );
-        var (well, full) = ((QuorateMember)all[0], (QuorateMember)all[2]);
-        full.DataDirectory = Path.Combine(disk.Path, "data");
+        using var all = ProcessCluster.Create(3, new ClusterOptions { Settings = ["segmentBytes=25165824", "groups=films=1,shop=3"] });
+        var (well, full) = (all[0], all[2]);
+        full.Data = Path.Combine(disk.Path, "data");
         foreach (var m in all.Members)
             m.Start();
         all.WaitUntilAllServe();
@@ -33,7 +28,7 @@ public sealed class FullMemberTests(ITestOutputHelper output)
         {
             await PutAsync("films", "reel" + written, new string('x', Large));
             await WriteBesideAsync();
-            return full.Child!.OutText.Contains("the disk of this member is full", StringComparison.Ordinal);
+            return full.Process.Output.Contains("the disk of this member is full", StringComparison.Ordinal);
         });
         await UntilAsync("the others lead", async () =>
         {
@@ -79,10 +74,10 @@ public sealed class FullMemberTests(ITestOutputHelper output)
         async Task UntilAsync(string what, Func<Task<bool>> isSo)
         {
             for (var end = DateTime.UtcNow.AddSeconds(90); !await isSo(); await Task.Delay(5))
-                Assert.True(DateTime.UtcNow < end, $"it never came to that: {what}\n{all.Words()}");
+                Assert.True(DateTime.UtcNow < end, $"it never came to that: {what}\n{all.Output()}");
         }
     }
 
-    private static Uri UriOf(QuorateMember at, string group, string name) =>
+    private static Uri UriOf(ClusterMember at, string group, string name) =>
         new($"http://127.0.0.1:{at.HttpPort}/api/maps/{name}/bolts?group={group}");
 }

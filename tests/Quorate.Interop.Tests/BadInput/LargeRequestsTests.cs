@@ -1,5 +1,4 @@
-using Quorate.Interop.Tests.Ground;
-using Quorate.Interop.Tests.Wire;
+using Quorate.TestKit.Jute;
 
 namespace Quorate.Interop.Tests.BadInput;
 
@@ -12,11 +11,11 @@ public sealed class LargeRequestsTests
         EightMebibytes - 8 - Op.CreateBody("/n0", [], Acl.Open, 0).Length
     );
 
-    [InteropFact(Needs.Quorate)]
+    [Fact]
     public void The_largest_request_is_kept_over_a_kill_in_log_and_snapshot()
     {
-        var setting = new Setting { More = ["--set", "jute.maxbuffer=" + Largest, "--set", "snapshotDueBytes=65536"] };
-        using var ensemble = Ensemble.Start(zookeeper: false, 1, setting);
+        var setting = new ClusterOptions { Settings = ["jute.maxbuffer=" + Largest, "snapshotDueBytes=65536"] };
+        using var ensemble = ProcessCluster.Start(1, setting);
         var member = ensemble[0];
         var data = new byte[Largest - 8 - Op.CreateBody("/n0", [], Acl.Open, 0).Length];
         new Random(5).NextBytes(data);
@@ -30,7 +29,7 @@ public sealed class LargeRequestsTests
         }
         for (var end = DateTime.UtcNow.AddSeconds(20); DateTime.UtcNow < end && !Said(member, "Raise jute.maxbuffer"); )
             Thread.Sleep(20);
-        Assert.True(Said(member, "larger than jute.maxbuffer allows: 4,186,113 bytes; the limit is 4,186,112. Raise"), member.Words());
+        Assert.True(Said(member, "larger than jute.maxbuffer allows: 4,186,113 bytes; the limit is 4,186,112. Raise"), member.Output());
         member.Kill();
         member.Start();
         member.WaitUntilServing(60);
@@ -40,13 +39,13 @@ public sealed class LargeRequestsTests
         again.Close();
     }
 
-    [InteropTheory(Needs.Quorate)]
+    [Theory]
     [InlineData("raft", 5)] // five full windows do not fit into half a segment
     [InlineData("zab", 3)]
     [InlineData("multi-paxos", 3)]
     public void A_new_cluster_replicates_requests_of_8_MiB(string protocol, int members)
     {
-        using var ensemble = Ensemble.Start(zookeeper: false, members, new Setting { Protocol = protocol, More = Limit(EightMebibytes) });
+        using var ensemble = ProcessCluster.Start(members, new ClusterOptions { Protocol = protocol, Arguments = Limit(EightMebibytes) });
         var late = ensemble.Follower();
         late.Kill();
         using (var s = new RawSession(ensemble.Follower().Port))
@@ -60,14 +59,17 @@ public sealed class LargeRequestsTests
         AssertHasLargeNode(late, "/n2");
     }
 
-    [InteropFact(Needs.Quorate)]
+    [Fact]
     public void A_cluster_keeps_its_limit_until_it_is_restored()
     {
-        using var ensemble = Ensemble.Start(zookeeper: false, 1, new Setting { More = ["--set", "maxSessionTimeout=4000"] });
-        var member = (QuorateMember)ensemble[0];
+        using var ensemble = ProcessCluster.Start(
+            1,
+            new ClusterOptions { ElectionTimeoutMs = null, Settings = ["maxSessionTimeout=4000"] }
+        );
+        var member = ensemble[0];
         BackUp(member, "small.qbk");
         Refusals.Refused(["formed with jute.maxbuffer of at most 4186112"], Refusals.Serve(member.Data, Limit(Largest + 1)));
-        member.More = Limit(EightMebibytes);
+        member.Arguments = Limit(EightMebibytes);
         Restore(member, "small.qbk");
         using (var s = new RawSession(member.Port))
             _ = s.Must(Op.Create, Op.CreateBody("/n0", s_large, Acl.Open, 0));
@@ -78,35 +80,35 @@ public sealed class LargeRequestsTests
         AssertHasLargeNode(member, "/n0");
     }
 
-    [InteropFact(Needs.Quorate)]
+    [Fact]
     public void A_member_with_the_usual_limit_does_not_join_a_cluster_with_the_large_one()
     {
-        using var ensemble = Ensemble.Start(zookeeper: false, 3, new Setting { More = Limit(EightMebibytes) });
-        var member = (QuorateMember)ensemble.Follower();
+        using var ensemble = ProcessCluster.Start(3, new ClusterOptions { Arguments = Limit(EightMebibytes) });
+        var member = ensemble.Follower();
         member.Kill();
         Directory.Delete(member.Data, recursive: true);
-        member.More = Limit(Largest);
+        member.Arguments = Limit(Largest);
         member.Start();
-        Assert.True(SpinWait.SpinUntil(() => Said(member, "formed with jute.maxbuffer above 4186112"), 20_000), member.Words());
+        Assert.True(SpinWait.SpinUntil(() => Said(member, "formed with jute.maxbuffer above 4186112"), 20_000), member.Output());
         Assert.Equal("", member.Role());
     }
 
     private static string[] Limit(int bytes) => ["--set", "jute.maxbuffer=" + bytes];
 
-    private static void AssertHasLargeNode(Member member, string path)
+    private static void AssertHasLargeNode(ClusterMember member, string path)
     {
         member.WaitUntilServing(60);
         using var s = new RawSession(member.Port);
         Assert.True(s_large.AsSpan().SequenceEqual(new JuteReader(s.Must(Op.GetData, Op.PathWatch(path, false)).Body).Buffer()));
     }
 
-    private static void BackUp(Member member, string file)
+    private static void BackUp(ClusterMember member, string file)
     {
         Run(member, "backup", file, "--servers", member.Address);
         member.Kill();
     }
 
-    private static void Restore(QuorateMember member, string file)
+    private static void Restore(ClusterMember member, string file)
     {
         Directory.Delete(member.Data, recursive: true);
         Run(member, "restore", file, "--data", member.Data);
@@ -114,12 +116,11 @@ public sealed class LargeRequestsTests
         member.WaitUntilServing(60);
     }
 
-    private static void Run(Member member, params string[] arguments)
+    private static void Run(ClusterMember member, params string[] arguments)
     {
-        var (code, output, error) = Child.Run(member.Directory, [Mode.Quorate, .. arguments], 60);
-        Assert.True(code == 0, output + error);
+        ChildProcess.Run([TestedCommand.Path, .. arguments], options: new() { WorkingDirectory = member.Directory }).AssertSuccess();
     }
 
-    private static bool Said(Member member, string what) =>
-        (member.Child!.OutText + member.Child.ErrText).Contains(what, StringComparison.Ordinal);
+    private static bool Said(ClusterMember member, string what) =>
+        (member.Process.Output + member.Process.Error).Contains(what, StringComparison.Ordinal);
 }

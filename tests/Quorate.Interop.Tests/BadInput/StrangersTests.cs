@@ -1,13 +1,12 @@
 using System.Globalization;
-using Quorate.Interop.Tests.Ground;
-using Quorate.Interop.Tests.Wire;
+using Quorate.TestKit.Jute;
 
 namespace Quorate.Interop.Tests.BadInput;
 
 /// <summary>Members that do not belong: of another cluster, with an id that is taken, and strangers on the peers' port.</summary>
 public sealed class StrangersTests
 {
-    private static void Serves(Member m)
+    private static void Serves(ClusterMember m)
     {
         using var s = new RawSession(m.Port);
         var r = s.Must(Op.Create, Op.CreateBody("/ok-", [], Acl.Open, 2));
@@ -15,10 +14,10 @@ public sealed class StrangersTests
         s.Close();
     }
 
-    private static string Words(Member m) => m.Child!.OutText + m.Child.ErrText;
+    private static string Words(ClusterMember m) => m.Process.Output + m.Process.Error;
 
     /// <summary>It has ended with exit code 2, or it runs and serves nobody.</summary>
-    private static void NeverServes(Child c, int port, double seconds)
+    private static void NeverServes(ChildProcess c, int port, double seconds)
     {
         for (var end = DateTime.UtcNow.AddSeconds(seconds); DateTime.UtcNow < end; Thread.Sleep(100))
         {
@@ -55,44 +54,35 @@ public sealed class StrangersTests
         }
     }
 
-    [InteropFact(Needs.Quorate)]
+    [Fact]
     public void A_member_of_another_cluster()
     {
-        using var ours = Ensemble.Start(false, 3);
-        using var theirs = Ensemble.Start(false, 3);
+        using var ours = ProcessCluster.Start(3);
+        using var theirs = ProcessCluster.Start(3);
         Serves(ours[0]);
         Serves(theirs[0]);
-        var (mine, other) = ((QuorateMember)ours[2], (QuorateMember)theirs[2]);
+        var (mine, other) = (ours[2], theirs[2]);
         mine.Kill();
         foreach (var m in theirs.Members)
             m.Kill(); // else it would find them, and serve with them
         // Their third member, with their data, is told to join our two.
         var port = Ports.Free();
-        using var stranger = new Child(
-            Refusals.Scratch(),
-            [
-                Mode.Quorate,
-                "serve",
-                "--id",
-                "3",
-                "--data",
-                other.Data,
-                "--zookeeper",
-                "127.0.0.1:" + port.ToString(CultureInfo.InvariantCulture),
-                "--http",
-                "none",
-                "--members",
-                string.Join(',', ours.Members.Cast<QuorateMember>().Select(m => $"{m.Id}=127.0.0.1:{m.PeerPort}")),
-            ],
-            null,
-            120
-        );
+        using var stranger = ChildProcess.Start([
+            TestedCommand.Path,
+            "serve",
+            "--id",
+            "3",
+            "--data",
+            other.Data,
+            "--zookeeper",
+            "127.0.0.1:" + port.ToString(CultureInfo.InvariantCulture),
+            "--http",
+            "none",
+            "--members",
+            string.Join(',', ours.Members.Select(m => $"{m.Id}=127.0.0.1:{m.PeerPort}")),
+        ]);
         NeverServes(stranger, port, 6);
-        Assert.Contains(
-            "cluster",
-            stranger.OutText + stranger.ErrText + Words(ours[0]) + Words(ours[1]),
-            StringComparison.OrdinalIgnoreCase
-        );
+        Assert.Contains("cluster", stranger.Output + stranger.Error + Words(ours[0]) + Words(ours[1]), StringComparison.OrdinalIgnoreCase);
         Serves(ours[0]);
         Serves(ours[1]);
         stranger.Dispose();
@@ -101,53 +91,48 @@ public sealed class StrangersTests
         Serves(mine);
     }
 
-    [InteropFact(Needs.Quorate)]
+    [Fact]
     public void An_id_that_is_taken()
     {
-        using var e = Ensemble.Start(false, 3);
-        var twin = (QuorateMember)e[1];
+        using var e = ProcessCluster.Start(3);
+        var twin = e[1];
         var port = Ports.Free();
         var peer = Ports.Free();
         // Same id, empty directory, beside the living member.
-        using var child = new Child(
-            Refusals.Scratch(),
-            [
-                Mode.Quorate,
-                "serve",
-                "--id",
-                "2",
-                "--data",
-                Path.Combine(Refusals.Scratch(), "data"),
-                "--zookeeper",
-                "127.0.0.1:" + port.ToString(CultureInfo.InvariantCulture),
-                "--http",
-                "none",
-                "--peer",
-                "127.0.0.1:" + peer.ToString(CultureInfo.InvariantCulture),
-                "--members",
-                string.Join(',', e.Members.Cast<QuorateMember>().Select(m => $"{m.Id}=127.0.0.1:{(m == twin ? peer : m.PeerPort)}")),
-            ],
-            null,
-            120
-        );
+        using var child = ChildProcess.Start([
+            TestedCommand.Path,
+            "serve",
+            "--id",
+            "2",
+            "--data",
+            Path.Combine(Scratch.NewDirectory(), "data"),
+            "--zookeeper",
+            "127.0.0.1:" + port.ToString(CultureInfo.InvariantCulture),
+            "--http",
+            "none",
+            "--peer",
+            "127.0.0.1:" + peer.ToString(CultureInfo.InvariantCulture),
+            "--members",
+            string.Join(',', e.Members.Select(m => $"{m.Id}=127.0.0.1:{(m == twin ? peer : m.PeerPort)}")),
+        ]);
         NeverServes(child, port, 6);
         foreach (var m in e.Members)
         {
-            Assert.True(m.Runs, "member " + m.Id + " ended\n" + m.Words());
+            Assert.True(m.IsRunning, "member " + m.Id + " ended\n" + m.Output());
             Serves(m);
         }
         Assert.Matches(
             "a second member 2, with a different data directory",
-            child.OutText + child.ErrText + string.Join('\n', e.Members.Select(Words))
+            child.Output + child.Error + string.Join('\n', e.Members.Select(Words))
         );
     }
 
-    [InteropFact(Needs.Quorate)]
+    [Fact]
     public void Garbage_on_the_peers_port()
     {
-        using var e = Ensemble.Start(false, 3);
+        using var e = ProcessCluster.Start(3);
         var random = new Random(9);
-        var leader = (QuorateMember)e.Leader();
+        var leader = e.Leader();
         for (var i = 0; i < 100; i++)
         {
             using var c = new RawConnection(leader.PeerPort);

@@ -1,5 +1,4 @@
 using System.Globalization;
-using Quorate.Interop.Tests.Ground;
 
 namespace Quorate.Interop.Tests.BadInput;
 
@@ -12,8 +11,8 @@ internal sealed class TinyDisk : IDisposable
 
     public static TinyDisk Mount(int mebibytes)
     {
-        Missing.Demand(Needs.Root);
-        var path = System.IO.Path.Combine(Refusals.Scratch(), "disk");
+        Prerequisites.Require(Needs.Root);
+        var path = System.IO.Path.Combine(Scratch.NewDirectory(), "disk");
         Directory.CreateDirectory(path);
         Run("/bin/mount", "-t", "tmpfs", "-o", "size=" + mebibytes.ToString(CultureInfo.InvariantCulture) + "m", "tmpfs", path);
         return new TinyDisk(path);
@@ -36,14 +35,14 @@ internal sealed class TinyDisk : IDisposable
 
     public void Dispose()
     {
-        var (code, _, error) = Child.Run(Refusals.Scratch(), ["/bin/umount", "-l", Path], 10);
+        var (code, _, error) = ChildProcess.Run(["/bin/umount", "-l", Path]);
         if (code != 0)
             throw new InvalidOperationException("umount: " + error);
     }
 
     private static void Run(params string[] command)
     {
-        var (code, _, error) = Child.Run(Refusals.Scratch(), command, 10);
+        var (code, _, error) = ChildProcess.Run(command);
         if (code != 0)
             throw new InvalidOperationException(string.Join(' ', command) + ": " + error);
     }

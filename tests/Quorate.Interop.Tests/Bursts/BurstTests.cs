@@ -1,6 +1,5 @@
 using System.Diagnostics;
-using Quorate.Interop.Tests.Ground;
-using Quorate.Interop.Tests.Wire;
+using Quorate.TestKit.Jute;
 using Xunit.Abstractions;
 
 namespace Quorate.Interop.Tests.Bursts;
@@ -15,7 +14,7 @@ public sealed class BurstTests(ITestOutputHelper output)
     private const int Writes = 30,
         Bytes = 900_000;
 
-    [InteropTheory(Needs.Quorate)]
+    [Theory]
     [InlineData("raft")]
     [InlineData("multi-paxos")]
     [InlineData("zab")]
@@ -23,7 +22,7 @@ public sealed class BurstTests(ITestOutputHelper output)
     [InlineData("pbft")]
     public void A_burst_at_fresh_members_cuts_nobody_off(string protocol)
     {
-        using var members = Ensemble.Start(false, protocol == "pbft" ? 4 : 3, new Setting { Protocol = protocol });
+        using var members = ProcessCluster.Start(protocol == "pbft" ? 4 : 3, new ClusterOptions { Protocol = protocol });
         var writers = members.Members.Select(m => new RawSession(m.Port)).ToArray();
         var idle = members.Members.Select(m => new RawSession(m.Port)).ToArray();
         foreach (var w in writers)
@@ -41,7 +40,7 @@ public sealed class BurstTests(ITestOutputHelper output)
         }
         catch (Exception cut)
         {
-            throw new InvalidOperationException($"{cut.Message}\n{members.Words()}", cut);
+            throw new InvalidOperationException($"{cut.Message}\n{members.Output()}", cut);
         }
         output.WriteLine($"{protocol}: {Writes} writes of {Bytes / 1000} KB in {clock.ElapsedMilliseconds} ms");
 
@@ -51,7 +50,7 @@ public sealed class BurstTests(ITestOutputHelper output)
             _ = client.Must(Op.Ping, []);
             client.Dispose();
         }
-        Assert.DoesNotContain("not serving", members.Words(), StringComparison.Ordinal);
+        Assert.DoesNotContain("not serving", members.Output(), StringComparison.Ordinal);
     }
 
     /// <summary>All of them at once, and then the answers.</summary>

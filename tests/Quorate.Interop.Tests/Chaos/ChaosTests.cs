@@ -1,6 +1,5 @@
 using System.Globalization;
 using System.Text.RegularExpressions;
-using Quorate.Interop.Tests.Ground;
 using Xunit.Abstractions;
 
 namespace Quorate.Interop.Tests.Chaos;
@@ -20,16 +19,15 @@ public sealed partial class ChaosTests(ITestOutputHelper output)
             }
             : new() { { "raft", 5 } };
 
-    [InteropTheory(Needs.Quorate)]
+    [Theory]
     [MemberData(nameof(Kills))]
     public void Members_are_killed_and_stopped_and_every_promise_holds(string protocol, int kills)
     {
-        string directory = Path.Combine(Mode.Scratch, "chaos-" + protocol);
+        string directory = Scratch.NewDirectory();
         Directory.CreateDirectory(directory);
-        var (code, text, error) = Child.Run(
-            directory,
+        var (code, text, error) = ChildProcess.Run(
             [
-                Mode.Quorate,
+                TestedCommand.Path,
                 "chaos",
                 "--protocol",
                 protocol,

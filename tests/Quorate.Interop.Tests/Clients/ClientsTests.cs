@@ -1,4 +1,3 @@
-using Quorate.Interop.Tests.Ground;
 using Quorate.Interop.Tests.Kazoo;
 
 namespace Quorate.Interop.Tests.Clients;
@@ -13,14 +12,14 @@ public sealed class ClientsTests(ThreeMembers three)
     private const string Feed =
         "(sleep 0.7; while IFS= read -r line; do echo \"$line\"; sleep \"$1\"; done < \"$0\"; sleep 0.3; echo quit) | { shift; exec \"$@\" 2>&1; }";
 
-    [InteropFact(Needs.CommandLineC | Needs.Ensemble)]
+    [NeedsFact(Needs.CommandLineC)]
     public void Cli_mt_plays_a_session()
     {
-        Missing.Demand(Needs.CommandLineC);
+        Prerequisites.Require(Needs.CommandLineC);
         var p = "/cli-mt-" + Interlocked.Increment(ref _n);
         var text = Session(
             0.08,
-            [Missing.CliMt, three.Ensemble.Servers],
+            [Prerequisites.CliMt, three.Ensemble.Servers],
             [
                 $"create {p}",
                 $"create {p}",
@@ -85,14 +84,14 @@ public sealed class ClientsTests(ThreeMembers three)
             Assert.Contains(name, text);
     }
 
-    [InteropFact(Needs.CommandLineJava | Needs.Ensemble)]
+    [NeedsFact(Needs.CommandLineJava)]
     public void ZkCli_plays_a_session()
     {
-        Missing.Demand(Needs.CommandLineJava);
+        Prerequisites.Require(Needs.CommandLineJava);
         var p = "/zkcli-" + Interlocked.Increment(ref _n);
         var text = Session(
             0.02,
-            ["/bin/bash", Missing.ZkCli, "-server", three.Ensemble.Servers],
+            ["/bin/bash", Prerequisites.ZkCli, "-server", three.Ensemble.Servers],
             [
                 $"create {p} hello",
                 $"create {p} again",
@@ -164,28 +163,28 @@ public sealed class ClientsTests(ThreeMembers three)
         Assert.Contains("type:PersistentWatchRemoved", text, StringComparison.Ordinal);
     }
 
-    [InteropFact(Needs.CommandLineJava | Needs.Ensemble)]
+    [NeedsFact(Needs.CommandLineJava)]
     public void ZkCli_ends_with_the_code_of_one_command()
     {
         var p = "/zkcli-one-" + Interlocked.Increment(ref _n);
         int Code(params string[] command) =>
-            Child.Run(Dir(), ["/bin/bash", Missing.ZkCli, "-server", three.Ensemble.Servers, .. command], 30).Code;
+            ChildProcess.Run(["/bin/bash", Prerequisites.ZkCli, "-server", three.Ensemble.Servers, .. command]).Code;
         Assert.Equal([0, 1, 0, 1], [Code("create", p, "x"), Code("create", p, "x"), Code("get", p), Code("get", p + "/none")]);
     }
 
-    private static string Dir() => Path.Combine(Mode.Scratch, "client-" + Interlocked.Increment(ref _n));
-
     private static string Session(double pause, string[] program, string[] lines)
     {
-        var dir = Dir();
-        Directory.CreateDirectory(dir);
+        var dir = Scratch.NewDirectory();
         var input = Path.Combine(dir, "input");
         File.WriteAllLines(input, lines);
-        var (code, output, error) = Child.Run(
-            dir,
-            ["/bin/bash", "-c", Feed, input, pause.ToString(System.Globalization.CultureInfo.InvariantCulture), .. program],
-            60
-        );
+        var (code, output, error) = ChildProcess.Run([
+            "/bin/bash",
+            "-c",
+            Feed,
+            input,
+            pause.ToString(System.Globalization.CultureInfo.InvariantCulture),
+            .. program,
+        ]);
         Assert.True(code == 0, "exit code " + code + "\n" + output + error);
         return output;
     }

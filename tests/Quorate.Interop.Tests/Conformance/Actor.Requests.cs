@@ -1,5 +1,5 @@
 using System.Text;
-using Quorate.Interop.Tests.Wire;
+using Quorate.TestKit.Jute;
 
 namespace Quorate.Interop.Tests.Conformance;
 
@@ -50,7 +50,7 @@ internal sealed partial class Actor
 
     public Step Auth(string scheme, string auth) => Call(Op.Auth, Op.AuthBody(scheme, auth), -4);
 
-    public Step Super() => Auth("digest", "super:" + Interop.Tests.Ground.Setting.SuperPassword).Err(0);
+    public Step Super() => Auth("digest", "super:" + ClusterOptions.SuperPassword).Err(0);
 
     public Step WhoAmI() => Call(Op.WhoAmI, []);
 

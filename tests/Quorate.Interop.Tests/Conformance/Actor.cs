@@ -1,11 +1,10 @@
 using System.Net.Sockets;
-using Quorate.Interop.Tests.Ground;
-using Quorate.Interop.Tests.Wire;
+using Quorate.TestKit.Jute;
 
 namespace Quorate.Interop.Tests.Conformance;
 
 /// <summary>One client of a row: sends bytes, and tells every answer as a step of the transcript.</summary>
-internal sealed partial class Actor(Stage stage, string name, Member at)
+internal sealed partial class Actor(Stage stage, string name, ServerProcess at)
 {
     private RawConnection _connection = new(at.Port);
     private readonly Queue<(string Name, int Op)> _due = new();
@@ -72,7 +71,7 @@ internal sealed partial class Actor(Stage stage, string name, Member at)
     }
 
     /// <summary>The same session on a new connection, at another member if given; the old one is left open.</summary>
-    public Actor Again(Member? where = null, byte[]? password = null, long? lastZxid = null, int? timeOut = null) =>
+    public Actor Again(ServerProcess? where = null, byte[]? password = null, long? lastZxid = null, int? timeOut = null) =>
         stage.Connect(
             new Hello
             {
@@ -195,7 +194,7 @@ internal sealed partial class Actor(Stage stage, string name, Member at)
     public void End()
     {
         _connection.Dispose();
-        if (SessionId == 0 || _ended || !at.Runs)
+        if (SessionId == 0 || _ended || !at.IsRunning)
             return;
         try
         {

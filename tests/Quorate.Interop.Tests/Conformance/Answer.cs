@@ -1,6 +1,6 @@
 using System.Globalization;
 using System.Text;
-using Quorate.Interop.Tests.Wire;
+using Quorate.TestKit.Jute;
 
 namespace Quorate.Interop.Tests.Conformance;
 

@@ -1,5 +1,3 @@
-using Quorate.Interop.Tests.Ground;
-
 namespace Quorate.Interop.Tests.Conformance;
 
 /// <summary>The rows of zookeeper.md §7: each holds on Quorate, and is answered as ZooKeeper 3.8.0 answers it but for the table.</summary>
@@ -7,15 +5,15 @@ public sealed class ConformanceTests(Theatre theatre) : IClassFixture<Theatre>
 {
     public static TheoryData<string> Ids => [.. Rows.All.Select(r => r.ToString())];
 
-    [InteropTheory(Needs.Quorate)]
+    [Theory]
     [MemberData(nameof(Ids))]
     public void Row_holds_on_Quorate(string row) => Holds(theatre.Quorate, row);
 
-    [InteropTheory(Needs.ZooKeeper)]
+    [NeedsTheory(Needs.ZooKeeper)]
     [MemberData(nameof(Ids))]
     public void Row_holds_on_ZooKeeper(string row) => Holds(theatre.ZooKeeper, row);
 
-    [InteropTheory(Needs.Quorate | Needs.ZooKeeper)]
+    [NeedsTheory(Needs.ZooKeeper)]
     [MemberData(nameof(Ids))]
     public void Row_is_answered_alike(string row)
     {

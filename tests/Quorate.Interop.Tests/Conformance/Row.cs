@@ -23,7 +23,7 @@ internal enum Venue
 internal sealed record Row(string Id, string What, Venue Venue, Action<Stage> Script)
 {
     /// <summary>For rows with a server of their own.</summary>
-    public Ground.Setting? Setting { get; init; }
+    public ClusterOptions? Options { get; init; }
 
     public override string ToString() => Id + " " + What;
 }

@@ -1,4 +1,4 @@
-using Quorate.Interop.Tests.Wire;
+using Quorate.TestKit.Jute;
 
 namespace Quorate.Interop.Tests.Conformance;
 
@@ -17,7 +17,7 @@ internal static partial class Rows
             {
                 var a = s.Session();
                 // ZooKeeper logs the transaction and dies of it at every start: never sent there.
-                if (s.Target.IsZooKeeper)
+                if (s.Target is ZooKeeperServer)
                     s.Step("a.createTTL").Add("outcome", "not sent");
                 else
                     a.CreateTtl(s.P("t"), 0, -1).Err(-8);
@@ -28,7 +28,7 @@ internal static partial class Rows
                 a.CreateTtl(s.P("t"), 5, 100000).Err(-6);
                 a.CreateTtl(s.P("t"), 0, 5).Err(-8);
                 a.Create(s.P("n")).Err(0);
-            }) with { Setting = new Ground.Setting { ExtendedTypes = false } }, Shared("51", "children of TTL nodes and containers", s =>
+            }) with { Options = new ClusterOptions { Settings = ["extendedTypesEnabled=false"] } }, Shared("51", "children of TTL nodes and containers", s =>
             {
                 var a = s.Session();
                 a.CreateTtl(s.P("t"), 5, 1000000).Err(0);

@@ -1,5 +1,5 @@
 using System.Text;
-using Quorate.Interop.Tests.Wire;
+using Quorate.TestKit.Jute;
 
 namespace Quorate.Interop.Tests.Conformance;
 

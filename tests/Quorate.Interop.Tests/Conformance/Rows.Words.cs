@@ -1,5 +1,5 @@
 using System.Text.RegularExpressions;
-using Quorate.Interop.Tests.Wire;
+using Quorate.TestKit.Jute;
 
 namespace Quorate.Interop.Tests.Conformance;
 
@@ -71,18 +71,18 @@ internal static partial class Rows
                     b.Send(Bytes(w));
                     b.Hangup().Closed().Has("bytes", "");
                 }
-            }), Shared("srvr", "the text of srvr", s => s.Is("text", Shape(s.Target.Word("srvr")), "Zookeeper version: V|Latency min/avg/max: N/N/N|Received: N|Sent: N|Connections: N|Outstanding: N|Zxid: 0xN|Mode: standalone|Node count: N|")), Shared("srvr2", "figures of srvr that are no statistics", s =>
+            }), Shared("srvr", "the text of srvr", s => s.Is("text", Shape(s.Target.FourLetterWord("srvr")), "Zookeeper version: V|Latency min/avg/max: N/N/N|Received: N|Sent: N|Connections: N|Outstanding: N|Zxid: 0xN|Mode: standalone|Node count: N|")), Shared("srvr2", "figures of srvr that are no statistics", s =>
             {
                 var a = s.Session();
                 a.Create(s.P("n")).Err(0);
-                var text = s.Target.Word("srvr");
+                var text = s.Target.FourLetterWord("srvr");
                 s.Is("zxid is the last one", text.Contains("Zxid: 0x" + a.Seen.ToString("x") + "\n", StringComparison.Ordinal), true);
                 a.AllChildren("/").Err(0);
                 s.Is("version line", Regex.IsMatch(text, @"^Zookeeper version: \d+\.\d+\.\d+[^\n]*, built on [^\n]+\n"), true);
             }), Shared("stat", "the text of stat", s =>
             {
                 using var other = new RawSession(s.Target.Port);
-                var text = s.Target.Word("stat");
+                var text = s.Target.FourLetterWord("stat");
                 other.Close();
                 var lines = Shape(text).Split('|');
                 s.Is("head", string.Join('|', lines.Take(2)), "Zookeeper version: V|Clients:");
@@ -96,7 +96,7 @@ internal static partial class Rows
             {
                 var a = s.Session();
                 a.Exists(s.Root).Err(0);
-                var text = s.Target.Word("cons");
+                var text = s.Target.FourLetterWord("cons");
                 var line = text.Split('\n').FirstOrDefault(l => l.Contains("sid=0x" + a.SessionId.ToString("x"), StringComparison.Ordinal))
                     ?? "none";
                 s.Is(
@@ -108,7 +108,7 @@ internal static partial class Rows
                 s.Is("ends with a blank line", text.EndsWith("\n\n", StringComparison.Ordinal), true);
             }), Shared("conf", "the text of conf", s =>
             {
-                var text = s.Target.Word("conf");
+                var text = s.Target.FourLetterWord("conf");
                 var keys = string.Join(' ', text.Split('\n', StringSplitOptions.RemoveEmptyEntries).Select(l => l.Split('=')[0]));
                 s.Is(
                     "keys",
@@ -130,7 +130,7 @@ internal static partial class Rows
             {
                 var a = s.Session();
                 a.Create(s.P("e"), 1).Err(0);
-                var text = s.Target.Word("dump");
+                var text = s.Target.FourLetterWord("dump");
                 var headings = string.Join(' ', text.Split('\n').Where(l => l.EndsWith("dump:", StringComparison.Ordinal)));
                 s.Is("headings", headings, "SessionTracker dump: ephemeral nodes dump: Connections dump:");
                 var sessions = text[..text.IndexOf("ephemeral", StringComparison.Ordinal)];
@@ -148,10 +148,10 @@ internal static partial class Rows
                 a.Create(s.P("c")).Err(0);
                 a.GetData(s.P("d"), true).Err(0);
                 a.GetChildren(s.P("c"), true).Err(0);
-                s.Is("wchs", Shape(s.Target.Word("wchs")), "N connections watching N paths|Total watches:N|");
+                s.Is("wchs", Shape(s.Target.FourLetterWord("wchs")), "N connections watching N paths|Total watches:N|");
                 foreach (var word in new[] { "wchc", "wchp" })
                 {
-                    var text = s.Target.Word(word);
+                    var text = s.Target.FourLetterWord(word);
                     s.Is(word + " has the data watch", text.Contains(s.P("d") + "\n", StringComparison.Ordinal), true);
                     s.Is(word + " has the child watch", text.Contains(s.P("c") + "\n", StringComparison.Ordinal), false);
                     s.Is(word + " ends with a blank line", text.EndsWith("\n\n", StringComparison.Ordinal), true);
@@ -162,7 +162,7 @@ internal static partial class Rows
                 a.Create(s.P("e"), 1).Err(0);
                 a.GetData(s.P("e"), true).Err(0);
                 var d = s
-                    .Target.Word("mntr")
+                    .Target.FourLetterWord("mntr")
                     .Split('\n', StringSplitOptions.RemoveEmptyEntries)
                     .Select(l => l.Split('\t'))
                     .ToLookup(p => p[0], p => p.Length > 1 ? p[1] : "no value");
@@ -179,10 +179,10 @@ internal static partial class Rows
                 var leader = s.Ensemble.Leader();
                 s.Is(
                     "leader's srvr",
-                    Shape(leader.Word("srvr")),
+                    Shape(leader.FourLetterWord("srvr")),
                     "Zookeeper version: V|Latency min/avg/max: N/N/N|Received: N|Sent: N|Connections: N|Outstanding: N|Zxid: 0xN|Mode: leader|Node count: N|Proposal sizes last/min/max: N/N/N|"
                 );
-                var text = leader.Word("mntr");
+                var text = leader.FourLetterWord("mntr");
                 foreach (
                     var k in new[]
                     {
@@ -200,7 +200,9 @@ internal static partial class Rows
                     );
                 s.Is(
                     "follower's state",
-                    s.Ensemble.Follower().Word("mntr").Contains("zk_peer_state\tfollowing - broadcast\n", StringComparison.Ordinal),
+                    s.Ensemble.Follower()
+                        .FourLetterWord("mntr")
+                        .Contains("zk_peer_state\tfollowing - broadcast\n", StringComparison.Ordinal),
                     true
                 );
             }), Quorum("140", "no quorum", s =>
@@ -213,13 +215,13 @@ internal static partial class Rows
                 // Between losing its peers and saying so a server has a moment.
                 for (
                     var end = DateTime.UtcNow.AddSeconds(20);
-                    DateTime.UtcNow < end && s.Ensemble[0].Word("srvr").Contains("Mode:", StringComparison.Ordinal);
+                    DateTime.UtcNow < end && s.Ensemble[0].FourLetterWord("srvr").Contains("Mode:", StringComparison.Ordinal);
 
                 )
                     Thread.Sleep(100);
                 foreach (var w in NotServing)
-                    s.Is(w, s.Ensemble[0].Word(w), "This ZooKeeper instance is not currently serving requests\n");
-                s.Is("ruok", s.Ensemble[0].Word("ruok"), "imok");
+                    s.Is(w, s.Ensemble[0].FourLetterWord(w), "This ZooKeeper instance is not currently serving requests\n");
+                s.Is("ruok", s.Ensemble[0].FourLetterWord("ruok"), "imok");
                 s.Connect(new Hello()).Connected!.Closed();
                 s.Ensemble[1].Start();
                 s.Ensemble[2].Start();

@@ -1,6 +1,5 @@
 using System.Globalization;
-using Quorate.Interop.Tests.Ground;
-using Quorate.Interop.Tests.Wire;
+using Quorate.TestKit.Jute;
 
 namespace Quorate.Interop.Tests.Conformance;
 
@@ -26,7 +25,7 @@ internal sealed class Stage : IDisposable
 
     public Row Row { get; }
     public Ensemble Ensemble { get; }
-    public Member Target => Ensemble[0];
+    public ServerProcess Target => Ensemble[0];
     public Transcript Transcript { get; } = new();
     public string Root { get; }
     public RawSession Admin => _admin;
@@ -54,7 +53,7 @@ internal sealed class Stage : IDisposable
     }
 
     /// <summary>A new session, named a, b, c in order.</summary>
-    public Actor Session(int timeOut = 30000, Member? at = null)
+    public Actor Session(int timeOut = 30000, ServerProcess? at = null)
     {
         var a = Connect(new Hello { TimeOut = timeOut }, at);
         if (a.Welcome is null)
@@ -63,7 +62,7 @@ internal sealed class Stage : IDisposable
     }
 
     /// <summary>A connection with the given first frame; its answer is a step.</summary>
-    public Actor Connect(Hello hello, Member? at = null)
+    public Actor Connect(Hello hello, ServerProcess? at = null)
     {
         if (at is not null)
             AwaitReplication();
@@ -79,10 +78,10 @@ internal sealed class Stage : IDisposable
     /// </summary>
     public void AwaitReplication()
     {
-        var running = Ensemble.Members.Where(m => m.Runs).ToList();
+        var running = Ensemble.Members.Where(m => m.IsRunning).ToList();
         long newest = running.Max(m => m.AppliedZxid());
         foreach (var member in running)
-            member.WaitUntilItHas(newest);
+            member.WaitUntilApplied(newest);
     }
 
     /// <summary>A connection on which nothing was said.</summary>
@@ -113,7 +112,7 @@ internal sealed class Stage : IDisposable
     {
         foreach (var a in _actors)
             a.End();
-        if (!Target.Runs)
+        if (!Target.IsRunning)
             return;
         try
         {
@@ -130,7 +129,7 @@ internal sealed class Stage : IDisposable
 
     private void Remove(string path)
     {
-        _ = _admin.Call(Op.Auth, Op.AuthBody("digest", "super:" + Setting.SuperPassword));
+        _ = _admin.Call(Op.Auth, Op.AuthBody("digest", "super:" + ClusterOptions.SuperPassword));
         RemoveBelow(path);
     }
 

@@ -1,5 +1,4 @@
 using System.Collections.Concurrent;
-using Quorate.Interop.Tests.Ground;
 
 namespace Quorate.Interop.Tests.Conformance;
 
@@ -17,9 +16,9 @@ internal sealed class House : IDisposable
     public House(bool zookeeper)
     {
         _zookeeper = zookeeper;
-        _shared = new(() => Ensemble.Start(zookeeper, 1, new Setting { EnforceQuota = true }));
-        _slow = new(() => Ensemble.Start(zookeeper, 1, new Setting { TickTime = 1000, SweepMs = 1000 }));
-        _quorum = new(() => Ensemble.Start(zookeeper, 3));
+        _shared = new(() => Start(1, new ClusterOptions { Settings = ["enforceQuota=true"] }));
+        _slow = new(() => Start(1, new ClusterOptions { TickTime = 1000, Settings = ["znode.container.checkIntervalMs=1000"] }));
+        _quorum = new(() => Start(3));
         foreach (var row in Rows.All.Where(r => r.Venue == Venue.Slow))
             _done[row.Id] = Background(() => Run(row, _slow.Value));
         var alone = Rows
@@ -55,14 +54,21 @@ internal sealed class House : IDisposable
                 e.Value.Dispose();
     }
 
-    private static Task<T> Background<T>(Func<T> work) =>
+    /// <summary>Starts servers with ZooKeeper's range of session timeouts, which the rows observe.</summary>
+private Ensemble Start(int count, ClusterOptions? options = null)
+{
+options = (options ?? new ClusterOptions()) with { SuperUser = true, ElectionTimeoutMs = count > 1 ? 500 : null };
+return _zookeeper ? ZooKeeperEnsemble.Start(count, options) : ProcessCluster.Start(count, options);
+}
+
+private static Task<T> Background<T>(Func<T> work) =>
         Task.Factory.StartNew(work, CancellationToken.None, TaskCreationOptions.LongRunning, TaskScheduler.Default);
 
     private Transcript RunAlone(Row row)
     {
         try
         {
-            using var e = Ensemble.Start(_zookeeper, 1, row.Setting);
+            using var e = Start(1, row.Options);
             return Run(row, e);
         }
         catch (InvalidOperationException x)
@@ -88,7 +94,7 @@ internal sealed class House : IDisposable
             // A row that could not be played to its end is broken, with the reason; the next row still runs.
             t ??= new Transcript();
             t.Broken.Add(
-                "the row ended early: " + x.GetType().Name + ": " + x.Message + (e.Members.All(m => m.Runs) ? "" : "\n" + e.Words())
+                "the row ended early: " + x.GetType().Name + ": " + x.Message + (e.Members.All(m => m.IsRunning) ? "" : "\n" + e.Output())
             );
         }
         return t;
@@ -103,9 +109,8 @@ public sealed class Theatre : IDisposable
     public Theatre()
     {
         // Both at once, so that the rows that wait wait together.
-        if (!Mode.ZooKeeperOnly)
-            _ = _quorate.Value;
-        if (!Mode.QuorateOnly && Missing.Thing(Needs.ZooKeeper) is null)
+        _ = _quorate.Value;
+        if ( Prerequisites.FindMissing(Needs.ZooKeeper) is null)
             _ = _zookeeper.Value;
     }
 

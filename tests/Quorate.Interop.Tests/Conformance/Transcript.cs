@@ -70,7 +70,7 @@ internal sealed class Step(Stage stage, string label)
     {
         var want = Convert.ToString(expected, System.Globalization.CultureInfo.InvariantCulture)!;
         var key = Label + "." + field;
-        if (stage.Target.IsZooKeeper && ExpectedDifferences.Of(stage.Row.Id).FirstOrDefault(d => d.Covers(key)) is { } d)
+        if (stage.Target is ZooKeeperServer && ExpectedDifferences.Of(stage.Row.Id).FirstOrDefault(d => d.Covers(key)) is { } d)
         {
             if (d.IsWide)
                 return this;

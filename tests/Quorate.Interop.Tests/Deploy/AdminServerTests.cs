@@ -2,8 +2,6 @@ using System.Net;
 using System.Net.Http;
 using System.Net.Sockets;
 using System.Text.Json;
-using Quorate.Interop.Tests.Ground;
-using static Quorate.Interop.Tests.Typed.Workers;
 
 namespace Quorate.Interop.Tests.Deploy;
 
@@ -23,26 +21,23 @@ public sealed class AdminServerTests
     private readonly string _admin = $"127.0.0.1:{Ports.Free()}",
         _metrics = $"127.0.0.1:{Ports.Free()}";
 
-    [InteropFact(Needs.Quorate | Needs.ZooKeeper)]
+    [NeedsFact(Needs.ZooKeeper)]
     public void The_commands_answer_as_those_of_a_real_server()
     {
-        using var all = Ensemble.Start(zookeeper: false, 1, new Setting { More = ["--set", "adminServer=" + _admin] });
+        using var all = ProcessCluster.Start(1, new ClusterOptions { Settings = ["adminServer=" + _admin] });
         var (port, admin, directory) = (Ports.Free(), Ports.Free(), all[0].Directory + "/real");
         File.WriteAllText(
             directory + ".cfg",
             $"dataDir={directory}\nclientPort={port}\nclientPortAddress=127.0.0.1\n"
                 + $"admin.serverAddress=127.0.0.1\nadmin.serverPort={admin}\n"
         );
-        string jars = ZooKeeperMember.ClassPath + string.Concat(s_jetty.Select(name => $":/usr/share/java/jetty9-{name}.jar"));
-        using var real = new Child(
-            directory,
-            ["/usr/bin/java", "-XX:TieredStopAtLevel=1", "-cp", jars, "org.apache.zookeeper.server.ZooKeeperServerMain", directory + ".cfg"]
-        );
+        string jars = Java.ZooKeeper38 + string.Concat(s_jetty.Select(name => $":/usr/share/java/jetty9-{name}.jar"));
+        using var real = ChildProcess.Start([.. Java.Command(jars), "org.apache.zookeeper.server.ZooKeeperServerMain", directory + ".cfg"]);
         (int Status, string Body) Real(string name) => Get($"127.0.0.1:{admin}/commands/{name}");
-        WaitFor(() => Real("ruok").Body.Contains("null") && Command("ruok").Body.Contains("null"), "both servers are ready");
+        Wait.Until(() => Real("ruok").Body.Contains("null") && Command("ruok").Body.Contains("null"), "both servers are ready");
         using TcpClient ours = new("127.0.0.1", all[0].Port),
             theirs = new("127.0.0.1", port);
-        WaitFor(() => Real("stat").Body.Contains("interest_ops") && Command("stat").Body.Contains("interest_ops"), "both list a client");
+        Wait.Until(() => Real("stat").Body.Contains("interest_ops") && Command("stat").Body.Contains("interest_ops"), "both list a client");
 
         Assert.All("ruok unknown ruok/".Split(' '), name => Assert.Equal(Real(name), Command(name)));
         Assert.All("leader lead srvr server_stats stat stats".Split(' '), name =>
@@ -57,13 +52,13 @@ public sealed class AdminServerTests
         Assert.Subset(Real("").Body.Split('\n').ToHashSet(), Command("").Body.Split('\n').ToHashSet());
     }
 
-    [InteropFact(Needs.Quorate | Needs.Promtool)]
+    [NeedsFact(Needs.Promtool)]
     public void The_ports_follow_the_quorum_and_serve_nothing_else()
     {
-        using var all = Ensemble.Make(zookeeper: false, 2, new Setting { More = ["--set", "adminServer=" + _admin] });
-        ((QuorateMember)all[0]).More = ["--set", "prometheus=" + _metrics];
+        using var all = ProcessCluster.Create(2, new ClusterOptions { Settings = ["adminServer=" + _admin] });
+        all[0].Arguments = ["--set", "prometheus=" + _metrics];
         all[0].Start();
-        WaitFor(() => Command("ruok").Status == 200, "the AdminServer listens");
+        Wait.Until(() => Command("ruok").Status == 200, "the AdminServer listens");
         Assert.All("ruok srvr stat leader mntr".Split(' '), name =>
             Assert.Equal(
                 (
@@ -76,10 +71,13 @@ public sealed class AdminServerTests
         Assert.Contains("\nelection_time_count 0\n", Get(_metrics + "/metrics").Body);
 
         all[1].Start();
-        WaitFor(() => all[1].Child!.OutText.Contains("The member runs without the AdminServer"), "the busy port is reported");
+        Wait.Until(() => all[1].Process.Output.Contains("The member runs without the AdminServer"), "the busy port is reported");
         all.WaitUntilAllServe();
-        WaitFor(() => Command("leader").Body.Contains($"\"leader_id\" : {all.Leader().Id},\n  \"leader_ip\" : \"127.0.0.1\""), "a leader");
-        Assert.All(all.Leader().Word("mntr").TrimEnd().Split('\n'), line =>
+        Wait.Until(
+            () => Command("leader").Body.Contains($"\"leader_id\" : {all.Leader().Id},\n  \"leader_ip\" : \"127.0.0.1\""),
+            "a leader"
+        );
+        Assert.All(all.Leader().FourLetterWord("mntr").TrimEnd().Split('\n'), line =>
             Assert.Matches(@"^zk_((version|server_state|peer_state)\t.+|\w+\t-?\d+(\.\d+)?)$", line)
         );
         string scrape = Get(_metrics + "/metrics").Body,
@@ -88,11 +86,7 @@ public sealed class AdminServerTests
             Assert.Matches($"\n{name} [1-9]", scrape)
         );
         File.WriteAllText(file, scrape);
-        var (code, _, error) = Child.Run(
-            file + ".run",
-            ["/bin/sh", "-c", "exec \"$0\" check metrics < \"$1\"", Missing.Promtool, file],
-            60
-        );
+        var (code, _, error) = ChildProcess.Run(["/bin/sh", "-c", "exec \"$0\" check metrics < \"$1\"", Prerequisites.Promtool, file]);
         Assert.True(code == 0, error);
 
         Assert.All(
@@ -102,35 +96,39 @@ public sealed class AdminServerTests
         Assert.Equal(405, Get(_admin + "/commands/ruok", HttpMethod.Post).Status);
         Assert.Equal(414, Command(new string('x', 33_000)).Status);
         all[1].Kill();
-        WaitFor(() => Command("ruok").Body.Contains("not currently serving"), "the lost quorum shows");
+        Wait.Until(() => Command("ruok").Body.Contains("not currently serving"), "the lost quorum shows");
     }
 
-    [InteropFact(Needs.Quorate)]
+    [Fact]
     public void An_ensemble_of_one_reports_the_values_of_a_leader()
     {
-        string directory = Directory.CreateDirectory(Path.Combine(Mode.Scratch, "ensemble-of-one")).FullName;
+        string directory = Scratch.NewDirectory();
         File.WriteAllText(directory + "/myid", "0");
         File.WriteAllText(
             directory + "/zoo.cfg",
             $"dataDir={directory}\ninitLimit=5\nsyncLimit=5\nstandaloneEnabled=false\n"
                 + $"server.0=127.0.0.1:{Ports.Free()}:{Ports.Free()};127.0.0.1:{Ports.Free()}\n"
         );
-        using var member = new Child(
-            directory + "/run",
-            [Mode.Quorate, "serve", "--zoo-cfg", directory + "/zoo.cfg", "--set", "adminServer=" + _admin]
-        );
-        WaitFor(() => Command("leader").Body.Contains("\"leader_id\" : 0,"), "the server leads");
+        using var member = ChildProcess.Start([
+            TestedCommand.Path,
+            "serve",
+            "--zoo-cfg",
+            directory + "/zoo.cfg",
+            "--set",
+            "adminServer=" + _admin,
+        ]);
+        Wait.Until(() => Command("leader").Body.Contains("\"leader_id\" : 0,"), "the server leads");
         Assert.Contains("proposal_stats last_buffer_size Number", Shape(Command("srvr").Body));
         Assert.Contains("peer_state String", Shape(Command("mntr").Body));
     }
 
-    [InteropFact(Needs.Quorate)]
+    [Fact]
     public void A_busy_Prometheus_port_stops_the_start()
     {
         using var busy = new TcpListener(IPEndPoint.Parse(_metrics));
         busy.Start();
-        using var all = Ensemble.Make(zookeeper: false, 1, new Setting { More = ["--set", "prometheus=" + _metrics] });
-        var (code, _, error) = Child.Run(all[0].Directory, ((QuorateMember)all[0]).Command(), 60);
+        using var all = ProcessCluster.Create(1, new ClusterOptions { Settings = ["prometheus=" + _metrics] });
+        var (code, _, error) = ChildProcess.Run(all[0].Command());
         Assert.True(code == 2 && error.Contains($"prometheus: {_metrics} is in use"), error);
     }
 

@@ -1,5 +1,4 @@
 using System.Globalization;
-using Quorate.Interop.Tests.Ground;
 using YamlDotNet.RepresentationModel;
 
 namespace Quorate.Interop.Tests.Deploy;
@@ -7,7 +6,7 @@ namespace Quorate.Interop.Tests.Deploy;
 /// <summary>Renders the Helm chart, and derives the pods from its StatefulSet as Kubernetes does.</summary>
 internal sealed class Chart(params string[] options)
 {
-    public static readonly string Folder = Path.Combine(Mode.Root, "deploy", "helm", "quorate");
+    public static readonly string Folder = Path.Combine(Checkout.Root, "deploy", "helm", "quorate");
 
     private readonly YamlNode _set = Yaml.PrintedBy(["helm", "template", "quorate", Folder, "--namespace", "prod", .. options])
         .Single(static document => document["kind"].ToString() == "StatefulSet");

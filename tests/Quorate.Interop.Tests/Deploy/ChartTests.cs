@@ -1,5 +1,3 @@
-using Quorate.Interop.Tests.Ground;
-
 namespace Quorate.Interop.Tests.Deploy;
 
 /// <summary>Checks the Helm chart with Helm, and starts real members with the commands, environments and mounts that it renders.</summary>
@@ -8,7 +6,7 @@ public sealed class ChartTests
     private const string Secure = "tls.secretName=certificates,users.secretName=accounts";
     private static readonly string[] s_probes = ["startupProbe", "livenessProbe", "readinessProbe"];
 
-    [InteropTheory(Needs.Helm)]
+    [NeedsTheory(Needs.Helm)]
     [InlineData("replicas=3", true)]
     [InlineData(Secure, true)]
     [InlineData("replicas=1,maintenance=true,antiAffinity=preferred,networkPolicy.enabled=false", true)]
@@ -20,23 +18,23 @@ public sealed class ChartTests
         Assert.True(code == 0 == isValid, output + error);
     }
 
-    [InteropFact(Needs.Helm)]
+    [NeedsFact(Needs.Helm)]
     public void The_network_policy_opens_no_port_to_every_source()
     {
         var policy = Yaml.PrintedBy("helm", "template", Chart.Folder, "--show-only", "templates/network-policy.yaml").Single();
         Assert.All(policy["spec"]["ingress"].Items(), static rule => Assert.NotEmpty(rule["from"].Items()));
     }
 
-    [InteropFact(Needs.Quorate | Needs.Helm)]
+    [NeedsFact(Needs.Helm)]
     public void The_chart_has_the_version_and_the_user_of_the_image()
     {
         var pod = new Chart().PodSpec;
         string image = pod["containers"][0]["image"].ToString();
-        Assert.StartsWith(image.Replace(':', ' '), Run(Mode.Quorate, "--version").Out, StringComparison.Ordinal);
+        Assert.StartsWith(image.Replace(':', ' '), Run(TestedCommand.Path, "--version").Output, StringComparison.Ordinal);
         Assert.Equal(Containers.User, $"{pod["securityContext"]["runAsUser"]}:{pod["securityContext"]["runAsGroup"]}");
     }
 
-    [InteropFact(Needs.Quorate | Needs.Helm | Needs.Namespaces)]
+    [NeedsFact(Needs.Helm | Needs.Namespaces)]
     public void The_default_chart_serves_and_grows_by_a_member()
     {
         var chart = new Chart();
@@ -56,7 +54,7 @@ public sealed class ChartTests
         Assert.Equal("blue", containers.Exec(grown[3], "quorate", "map", "get", "colors", "sky"));
     }
 
-    [InteropFact(Needs.Quorate | Needs.Helm | Needs.Namespaces)]
+    [NeedsFact(Needs.Helm | Needs.Namespaces)]
     public void Certificates_and_users_come_from_secrets()
     {
         var chart = new Chart("--set", Secure);
@@ -80,7 +78,7 @@ public sealed class ChartTests
             containers.TryExec(Containers.Outsider, "quorate", "status", "--servers", $"{pods[0].Host}:{port}").Text;
     }
 
-    [InteropFact(Needs.Quorate | Needs.Helm | Needs.Namespaces)]
+    [NeedsFact(Needs.Helm | Needs.Namespaces)]
     public void A_backup_is_restored_in_maintenance_mode()
     {
         var pods = new Chart("--set", "settings.tickTime=200,settings.minSessionTimeout=2s").Pods;
@@ -99,6 +97,5 @@ public sealed class ChartTests
         Assert.Equal("blue", containers.Exec(pods[2], "quorate", "map", "get", "colors", "sky"));
     }
 
-    private static (int Code, string Out, string Err) Run(params string[] command) =>
-        Child.Run(Path.Combine(Mode.Scratch, "chart"), command, 60);
+    private static ProcessResult Run(params string[] command) => ChildProcess.Run(command);
 }

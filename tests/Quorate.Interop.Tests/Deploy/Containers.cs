@@ -1,6 +1,5 @@
 using System.Runtime.InteropServices;
 using System.Text.Json;
-using Quorate.Interop.Tests.Ground;
 
 namespace Quorate.Interop.Tests.Deploy;
 
@@ -31,16 +30,16 @@ internal sealed class Containers : IDisposable
         exec sleep infinity
         """;
 
-    private static readonly string[] s_dockerfile = File.ReadAllLines(Path.Combine(Mode.Root, "deploy", "Dockerfile"));
-    private readonly string _directory = Path.Combine(Mode.Scratch, "containers-" + Guid.NewGuid().ToString("N")[..8]);
-    private readonly Dictionary<string, Child> _running = [];
+    private static readonly string[] s_dockerfile = File.ReadAllLines(Path.Combine(Checkout.Root, "deploy", "Dockerfile"));
+    private readonly string _directory = Scratch.NewDirectory();
+    private readonly Dictionary<string, ChildProcess> _running = [];
     private readonly List<string> _hosts;
-    private readonly Child _network;
+    private readonly ChildProcess _network;
 
     public Containers(IEnumerable<Container> containers)
     {
         _hosts = [.. containers.Select(static c => c.Host), Outsider.Host];
-        _network = new Child(_directory, ["unshare", "--net", "--mount", "bash", "-c", Network, $"{_hosts.Count}"]);
+        _network = ChildProcess.Start(["unshare", "--net", "--mount", "bash", "-c", Network, $"{_hosts.Count}"]);
         File.WriteAllLines(HostsFile, ["127.0.0.1 localhost", .. _hosts.Select(static (host, i) => $"10.0.0.{i + 1} {host}")]);
         WaitUntilReady(_network);
     }
@@ -59,7 +58,7 @@ internal sealed class Containers : IDisposable
         {
             Stop(container);
             string[] command = [.. Words("ENTRYPOINT"), .. container.Arguments.Length > 0 ? container.Arguments : Words("CMD")];
-            _running[container.Host] = new Child(Path.Combine(_directory, container.Host), Inside(container, command));
+            _running[container.Host] = ChildProcess.Start(Inside(container, command));
         }
         foreach (var container in containers)
             WaitUntilReady(_running[container.Host]);
@@ -73,7 +72,7 @@ internal sealed class Containers : IDisposable
 
     public (int Code, string Text) TryExec(Container container, params string[] command)
     {
-        var (code, output, error) = Child.Run(Path.Combine(_directory, "exec"), Inside(container, command), 90);
+        var (code, output, error) = ChildProcess.Run(Inside(container, command), 90);
         return (code, output + error);
     }
 
@@ -100,15 +99,15 @@ internal sealed class Containers : IDisposable
 
     private static string[] Words(string instruction) => JsonSerializer.Deserialize<string[]>(Instructions(instruction).Single())!;
 
-    private static void WaitUntilReady(Child child)
+    private static void WaitUntilReady(ChildProcess child)
     {
-        for (int i = 0; !child.OutText.Contains("ready", StringComparison.Ordinal); i++)
-            Assert.True(!child.WaitForExit(0.1) && i < 900, "not ready: " + child.OutText + child.ErrText);
+        for (int i = 0; !child.Output.Contains("ready", StringComparison.Ordinal); i++)
+            Assert.True(!child.WaitForExit(0.1) && i < 900, "not ready: " + child.Output + child.Error);
     }
 
     private string[] Inside(Container container, string[] command)
     {
-        string built = Environment.GetEnvironmentVariable("TESTED_COMMAND") ?? Path.Combine(Mode.Root, ".build", "current", "Quorate.Cli");
+        string built = TestedCommand.Path;
         return
         [
             "nsenter",
@@ -120,7 +119,7 @@ internal sealed class Containers : IDisposable
             "exec",
             $"host{_hosts.IndexOf(container.Host) + 1}",
             "sh",
-            Path.Combine(Mode.Root, "tests", "Quorate.Interop.Tests", "Deploy", "container.sh"),
+            Path.Combine(Checkout.Root, "tests", "Quorate.Interop.Tests", "Deploy", "container.sh"),
             Path.GetDirectoryName(built)!,
             Path.Combine(RuntimeEnvironment.GetRuntimeDirectory(), "..", "..", ".."),
             HostsFile,

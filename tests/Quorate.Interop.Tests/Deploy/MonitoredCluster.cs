@@ -1,7 +1,4 @@
 using System.Globalization;
-using Quorate.Interop.Tests.Ground;
-using Quorate.Tests;
-using static Quorate.Interop.Tests.Typed.Workers;
 
 namespace Quorate.Interop.Tests.Deploy;
 
@@ -9,13 +6,13 @@ namespace Quorate.Interop.Tests.Deploy;
 public sealed class MonitoredCluster : IDisposable
 {
     private readonly HttpClient _http = new(new SocketsHttpHandler { UseProxy = false });
-    private readonly Lazy<Ensemble> _members;
-    private Ensemble? _started;
+    private readonly Lazy<ProcessCluster> _members;
+    private ProcessCluster? _started;
 
     public MonitoredCluster() => _members = new(Start);
 
     internal Authority Authority { get; } = new();
-    internal Ensemble Members => _members.Value;
+    internal ProcessCluster Members => _members.Value;
 
     public void Dispose()
     {
@@ -27,13 +24,12 @@ public sealed class MonitoredCluster : IDisposable
     /// <summary>Runs a command that must succeed, and returns its output.</summary>
     internal static string Run(params string[] command)
     {
-        var (code, output, error) = Child.Run(Path.Combine(Mode.Scratch, "monitoring-" + Guid.NewGuid().ToString("N")), command, 60);
+        var (code, output, error) = ChildProcess.Run(command);
         Assert.True(code == 0, output + error);
         return output;
     }
 
-    internal string HttpOf(int index) =>
-        string.Create(CultureInfo.InvariantCulture, $"127.0.0.1:{((QuorateMember)Members[index]).HttpPort}");
+    internal string HttpOf(int index) => string.Create(CultureInfo.InvariantCulture, $"127.0.0.1:{Members[index].HttpPort}");
 
     /// <summary>Sends a GET request, or a PUT request if there is a body.</summary>
     internal string Send(int index, string path, string? body = null)
@@ -57,16 +53,16 @@ public sealed class MonitoredCluster : IDisposable
     internal string Scrape()
     {
         string[] sampled = ["quorate_partition_voters", "quorate_gossip_caught_up", "quorate_disk_used_bytes"];
-        WaitFor(() => sampled.All(name => Metric(0, name) > 0), "the metrics are sampled");
+        Wait.Until(() => sampled.All(name => Metric(0, name) > 0), "the metrics are sampled");
         return Send(0, "/metrics");
     }
 
-    private Ensemble Start()
+    private ProcessCluster Start()
     {
-        var members = _started = Ensemble.Make(zookeeper: false, 2);
-        foreach (var member in members.Members.Cast<QuorateMember>())
+        var members = _started = ProcessCluster.Create(2);
+        foreach (var member in members.Members)
         {
-            member.More =
+            member.Arguments =
             [
                 "--tls-certificate",
                 Authority.Give($"member{member.Id}"),
@@ -83,7 +79,7 @@ public sealed class MonitoredCluster : IDisposable
         }
         members.WaitUntilAllServe(120);
         foreach (string group in new[] { "orders --partitions 2", "solo --partitions 1 --replicas 1", "presence --protocol gossip" })
-            Run([Mode.Quorate, "groups", "create", .. group.Split(' '), "--servers", members.Servers]);
+            Run([TestedCommand.Path, "groups", "create", .. group.Split(' '), "--servers", members.Servers]);
         return members;
     }
 }

@@ -1,10 +1,8 @@
 using System.Text.Json;
 using System.Text.Json.Nodes;
 using System.Text.RegularExpressions;
-using Quorate.Interop.Tests.Ground;
-using Quorate.Interop.Tests.Wire;
+using Quorate.TestKit.Jute;
 using static Quorate.Interop.Tests.Deploy.MonitoredCluster;
-using static Quorate.Interop.Tests.Typed.Workers;
 
 namespace Quorate.Interop.Tests.Deploy;
 
@@ -18,8 +16,8 @@ public sealed class MonitoringTests(MonitoredCluster cluster) : IClassFixture<Mo
 
     private static string[] Rules => Read("deploy/prometheus/alerts.yml").Split("- alert: ")[1..];
 
-    [InteropFact(Needs.Promtool)]
-    public void The_rule_tests_pass() => Run(Missing.Promtool, "test", "rules", Path.Combine(Mode.Root, RuleTests));
+    [NeedsFact(Needs.Promtool)]
+    public void The_rule_tests_pass() => Run(Prerequisites.Promtool, "test", "rules", Path.Combine(Checkout.Root, RuleTests));
 
     [Fact]
     public void Every_alert_has_a_rule_test_and_a_section_in_the_guide()
@@ -29,11 +27,17 @@ public sealed class MonitoringTests(MonitoredCluster cluster) : IClassFixture<Mo
         Assert.Equal(alerts, Find(Read(RuleTests), "alertname=\"(\\w+)\"").Distinct());
     }
 
-    [InteropFact(Needs.Quorate | Needs.Promtool)]
+    [NeedsFact(Needs.Promtool)]
     public void Promtool_accepts_a_real_scrape() =>
-        Run("/bin/sh", "-c", "exec \"$0\" check metrics < \"$1\"", Missing.Promtool, cluster.Authority.Write("scrape", cluster.Scrape()));
+        Run(
+            "/bin/sh",
+            "-c",
+            "exec \"$0\" check metrics < \"$1\"",
+            Prerequisites.Promtool,
+            cluster.Authority.Write("scrape", cluster.Scrape())
+        );
 
-    [InteropFact(Needs.Promtool)]
+    [NeedsFact(Needs.Promtool)]
     public void Every_dashboard_query_parses()
     {
         var rules = DashboardQueries()
@@ -42,10 +46,10 @@ public sealed class MonitoringTests(MonitoredCluster cluster) : IClassFixture<Mo
                     new { record = $"query{i}", expr = query.Expression.Replace("$__rate_interval", "1m", StringComparison.Ordinal) }
             );
         string file = JsonSerializer.Serialize(new { groups = new[] { new { name = "dashboard", rules } } });
-        Run(Missing.Promtool, "check", "rules", cluster.Authority.Write("dashboard.yml", file));
+        Run(Prerequisites.Promtool, "check", "rules", cluster.Authority.Write("dashboard.yml", file));
     }
 
-    [InteropFact(Needs.Quorate)]
+    [Fact]
     public void Every_metric_and_label_in_the_rules_and_the_dashboard_is_exported()
     {
         var series = cluster.Scrape().Split('\n').ToLookup(static line => line.Split('{', ' ')[0]);
@@ -66,7 +70,7 @@ public sealed class MonitoringTests(MonitoredCluster cluster) : IClassFixture<Mo
         });
     }
 
-    [InteropFact(Needs.Quorate)]
+    [Fact]
     public void Requests_commits_and_syncs_are_measured_and_pings_are_not()
     {
         using var session = new RawSession(cluster.Members[0].Port, 30_000);
@@ -74,13 +78,13 @@ public sealed class MonitoringTests(MonitoredCluster cluster) : IClassFixture<Mo
         for (int i = 0; i < 3; i++)
             session.Must(Op.GetData, Op.PathWatch("/", false));
         session.Must(Op.Create, Op.CreateBody("/measured", [], Acl.Open, 0));
-        WaitFor(() => Requests("zookeeper", "write") == 1, "the write is counted");
+        Wait.Until(() => Requests("zookeeper", "write") == 1, "the write is counted");
         Assert.Equal(3, Requests("zookeeper", "read"));
 
         var (reads, writes) = (Requests("typed", "read"), Requests("typed", "write"));
         cluster.Send(0, "/api/maps/measured/key?group=orders", "1");
         cluster.Send(0, "/api/maps/measured/key?group=orders");
-        WaitFor(() => Requests("typed", "read") > reads && Requests("typed", "write") > writes, "the typed requests are counted");
+        Wait.Until(() => Requests("typed", "read") > reads && Requests("typed", "write") > writes, "the typed requests are counted");
         Assert.True(cluster.Metric(0, "quorate_request_duration_seconds_sum", "api=\"zookeeper\",type=\"read\"") > 0);
         Assert.True(cluster.Metric(0, "quorate_fsync_duration_seconds_sum") > 0);
         Assert.True(Enumerable.Range(0, 2).Sum(i => cluster.Metric(i, "quorate_commit_duration_seconds_sum")) > 0);
@@ -89,7 +93,7 @@ public sealed class MonitoringTests(MonitoredCluster cluster) : IClassFixture<Mo
             cluster.Metric(0, "quorate_request_duration_seconds_bucket", $"api=\"{api}\",type=\"{type}\",le=\"10\"");
     }
 
-    [InteropFact(Needs.Quorate)]
+    [Fact]
     public void Every_member_shows_the_size_of_every_group_even_without_a_replica()
     {
         string[] groups = ["default", "solo"];
@@ -98,11 +102,11 @@ public sealed class MonitoringTests(MonitoredCluster cluster) : IClassFixture<Mo
                 cluster.Send(0, $"/api/maps/large/{i}?group={group}", $"\"{new string('x', 500_000)}\"");
         for (int i = 0; i < 2; i++)
         {
-            WaitFor(() => groups.All(g => cluster.Metric(i, "quorate_group_size_bytes", $"\"{g}\"") > 2e6), "the sizes are reported");
-            string status = Run(Mode.Quorate, "status", "--http", cluster.HttpOf(i));
+            Wait.Until(() => groups.All(g => cluster.Metric(i, "quorate_group_size_bytes", $"\"{g}\"") > 2e6), "the sizes are reported");
+            string status = Run(TestedCommand.Path, "status", "--http", cluster.HttpOf(i));
             Assert.Matches("data .* 4 MB, 2 MB of it in the default group", status);
             Assert.Matches("solo .* 2 MB", status);
-            WaitFor(
+            Wait.Until(
                 () =>
                     cluster.Metric(i, "quorate_snapshots_written_total") > 0 && cluster.Metric(i, "quorate_snapshots_size_bytes") > 500_000,
                 "a snapshot of the data is counted"
@@ -110,14 +114,14 @@ public sealed class MonitoringTests(MonitoredCluster cluster) : IClassFixture<Mo
         }
     }
 
-    [InteropFact(Needs.Quorate)]
+    [Fact]
     public void The_expiry_follows_a_reloaded_certificate_and_other_members_warn_of_it()
     {
         Assert.Equal(30, DaysLeft());
         cluster.Authority.Give("member1", days: 2);
-        WaitFor(() => DaysLeft() == 2 && Warns(), "the certificate is due");
+        Wait.Until(() => DaysLeft() == 2 && Warns(), "the certificate is due");
         cluster.Authority.Give("member1", days: 90);
-        WaitFor(() => DaysLeft() == 90 && !Warns(), "the certificate is renewed");
+        Wait.Until(() => DaysLeft() == 90 && !Warns(), "the certificate is renewed");
 
         double DaysLeft() =>
             Math.Round(
@@ -142,7 +146,7 @@ public sealed class MonitoringTests(MonitoredCluster cluster) : IClassFixture<Mo
             yield return (selector, "");
     }
 
-    private static string Read(string path) => File.ReadAllText(Path.Combine(Mode.Root, path));
+    private static string Read(string path) => File.ReadAllText(Path.Combine(Checkout.Root, path));
 
     private static string[] Find(string text, string pattern) => [.. Regex.Matches(text, pattern).Select(static m => m.Groups[1].Value)];
 }

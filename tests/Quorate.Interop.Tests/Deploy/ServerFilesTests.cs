@@ -1,11 +1,9 @@
-using Quorate.Interop.Tests.Ground;
-
 namespace Quorate.Interop.Tests.Deploy;
 
 /// <summary>Checks the Compose file and the systemd unit with their own tools, and starts real members as they specify.</summary>
 public sealed class ServerFilesTests
 {
-    [InteropFact(Needs.Quorate | Needs.Compose | Needs.Namespaces)]
+    [NeedsFact(Needs.Compose | Needs.Namespaces)]
     public void The_services_of_the_compose_file_form_a_cluster()
     {
         var services = Yaml.PrintedBy("docker-compose", "-f", PathOf("compose.yaml"), "config")[0]["services"].Fields();
@@ -29,7 +27,7 @@ public sealed class ServerFilesTests
         Assert.Equal("403", containers.StatusCodeOf("http://quorate-1:8080/api/maps/colors/sky"));
     }
 
-    [InteropFact(Needs.Quorate | Needs.Systemd | Needs.Namespaces)]
+    [NeedsFact(Needs.Systemd | Needs.Namespaces)]
     public void The_unit_is_valid_and_its_configuration_forms_a_cluster()
     {
         Container[] members =
@@ -66,7 +64,7 @@ public sealed class ServerFilesTests
         Assert.Equal("403", containers.StatusCodeOf("http://server1:8080/api/maps/colors/sky"));
     }
 
-    private static string PathOf(string file) => Path.Combine(Mode.Root, "deploy", file);
+    private static string PathOf(string file) => Path.Combine(Checkout.Root, "deploy", file);
 
     private static string Unit(string key) =>
         File.ReadLines(PathOf("systemd/quorate.service")).Select(static line => line.Split('=', 2)).Single(pair => pair[0] == key)[1];

@@ -1,4 +1,3 @@
-using Quorate.Interop.Tests.Ground;
 using YamlDotNet.RepresentationModel;
 
 namespace Quorate.Interop.Tests.Deploy;
@@ -8,7 +7,7 @@ internal static class Yaml
 {
     public static YamlNode[] PrintedBy(params string[] command)
     {
-        var (code, output, error) = Child.Run(Path.Combine(Mode.Scratch, Path.GetRandomFileName()), command, 60);
+        var (code, output, error) = ChildProcess.Run(command);
         Assert.True(code == 0, error);
         var stream = new YamlStream();
         stream.Load(new StringReader(output));

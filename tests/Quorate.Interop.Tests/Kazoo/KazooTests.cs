@@ -1,12 +1,10 @@
-using Quorate.Interop.Tests.Ground;
-
 namespace Quorate.Interop.Tests.Kazoo;
 
 /// <summary>Debian's python3-kazoo, unchanged, at three real members: one script a recipe, each with what it must see.</summary>
 [Collection(ForeignClients.Name)]
 public sealed class KazooTests(ThreeMembers three)
 {
-    [InteropTheory(Needs.Kazoo | Needs.Ensemble)]
+    [NeedsTheory(Needs.Kazoo)]
     [InlineData("basics")]
     [InlineData("locks")]
     [InlineData("election")]
@@ -22,11 +20,10 @@ public sealed class KazooTests(ThreeMembers three)
     [InlineData("partition")]
     public void Script_ends_with_OK(string name)
     {
-        Missing.Demand(Needs.Kazoo);
+        Prerequisites.Require(Needs.Kazoo);
         var scripts = Path.Combine(AppContext.BaseDirectory, "Kazoo", "scripts");
-        var (code, output, error) = Child.Run(
-            Path.Combine(Mode.Scratch, "kazoo-" + name),
-            [Missing.Python, "-B", Path.Combine(scripts, name + ".py"), three.Ensemble.Servers],
+        var (code, output, error) = ChildProcess.Run(
+            [Prerequisites.Python, "-B", Path.Combine(scripts, name + ".py"), three.Ensemble.Servers],
             90
         );
         Assert.True(

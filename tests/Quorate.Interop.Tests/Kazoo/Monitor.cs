@@ -1,5 +1,4 @@
 using System.Text.RegularExpressions;
-using Quorate.Interop.Tests.Ground;
 
 namespace Quorate.Interop.Tests.Kazoo;
 
@@ -15,7 +14,7 @@ internal static partial class Monitor
     /// <summary>One leader, who reports as many followers as there are, and whatever a value's type was it stays.</summary>
     public static void SeesAHealthyEnsemble(Ensemble ensemble, int voters)
     {
-        var members = ensemble.Members.Where(m => m.Runs).Select(Read).ToList();
+        var members = ensemble.Members.Where(m => m.IsRunning).Select(Read).ToList();
         var leader = Assert.Single(members, m => m["zk_server_state"] == "leader");
         var followers = members.Count(m => m["zk_server_state"] == "follower");
         Assert.Equal(members.Count - 1, followers);
@@ -26,18 +25,18 @@ internal static partial class Monitor
         Assert.All(members, m => Assert.True(long.Parse(m["dataLogSize"]) >= 64 << 20, m["dataLogSize"]));
     }
 
-    private static Dictionary<string, string> Read(Member member)
+    private static Dictionary<string, string> Read(ServerProcess member)
     {
-        Assert.Equal("imok", member.Word("ruok"));
+        Assert.Equal("imok", member.FourLetterWord("ruok"));
         var seen = new Dictionary<string, string>();
-        foreach (var line in member.Word("mntr").Split('\n', StringSplitOptions.RemoveEmptyEntries))
+        foreach (var line in member.FourLetterWord("mntr").Split('\n', StringSplitOptions.RemoveEmptyEntries))
         {
             Assert.Matches(TelegrafsLine(), line);
             var parts = line.Split('\t');
             Assert.Equal(2, parts.Length);
             seen.Add(parts[0], parts[1]);
         }
-        foreach (var line in member.Word("conf").Split('\n', StringSplitOptions.RemoveEmptyEntries))
+        foreach (var line in member.FourLetterWord("conf").Split('\n', StringSplitOptions.RemoveEmptyEntries))
         {
             var parts = line.Split('=');
             if (parts.Length >= 2)

@@ -1,5 +1,3 @@
-using Quorate.Interop.Tests.Ground;
-
 namespace Quorate.Interop.Tests.Kazoo;
 
 /// <summary>The other protocols behind the same port: an unchanged client sees no difference. Three members of their own, and one of them is away in the middle.</summary>
@@ -8,16 +6,16 @@ public sealed class ProtocolTests
     /// <summary>The others with ./test --full; OutagesTests use each of them in every run.</summary>
     public static TheoryData<string> Protocols => Amounts.Full ? ["multi-paxos", "zab", "totem"] : ["zab"];
 
-    [InteropTheory(Needs.Kazoo | Needs.Quorate)]
+    [NeedsTheory(Needs.Kazoo)]
     [MemberData(nameof(Protocols))]
     public void Kazoos_recipes_work_over(string protocol)
     {
-        Missing.Demand(Needs.Kazoo);
-        using var three = Ensemble.Start(zookeeper: false, 3, new Setting { Protocol = protocol });
+        Prerequisites.Require(Needs.Kazoo);
+        using var three = ProcessCluster.Start(3, new ClusterOptions { Protocol = protocol });
         Monitor.SeesAHealthyEnsemble(three, voters: 3);
         Run("basics", "locks", "watchers", "transactions");
-        var killed = three.Leader().Child!;
-        killed.Signal(Child.SigKill);
+        var killed = three.Leader().Process;
+        killed.Signal(ChildProcess.SigKill);
         Assert.True(killed.WaitForExit(10)); // or the scripts would be told of its port
         Run("election", "queues", "counters", "reconnect");
         Monitor.SeesAHealthyEnsemble(three, voters: 3);
@@ -27,15 +25,11 @@ public sealed class ProtocolTests
             foreach (string name in scripts)
             {
                 string script = Path.Combine(AppContext.BaseDirectory, "Kazoo", "scripts", name + ".py"),
-                    servers = string.Join(',', three.Members.Where(m => m.Runs).Select(m => m.Address));
-                var (code, output, error) = Child.Run(
-                    Path.Combine(Mode.Scratch, protocol + "-" + name),
-                    [Missing.Python, "-B", script, servers],
-                    90
-                );
+                    servers = string.Join(',', three.Members.Where(m => m.IsRunning).Select(m => m.Address));
+                var (code, output, error) = ChildProcess.Run([Prerequisites.Python, "-B", script, servers], 90);
                 Assert.True(
                     code == 0 && output.TrimEnd().EndsWith("OK", StringComparison.Ordinal),
-                    $"{name} over {protocol}: exit code {code}\n{output}\n{error}\n{three.Words()}"
+                    $"{name} over {protocol}: exit code {code}\n{output}\n{error}\n{three.Output()}"
                 );
             }
         }

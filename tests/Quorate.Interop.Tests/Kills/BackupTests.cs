@@ -1,5 +1,4 @@
 using System.Globalization;
-using Quorate.Interop.Tests.Ground;
 
 namespace Quorate.Interop.Tests.Kills;
 
@@ -7,16 +6,21 @@ namespace Quorate.Interop.Tests.Kills;
 public sealed class BackupTests
 {
     // The longest session time-out is 20 ticks, so a recovered cluster admits clients soon.
-    private static readonly Setting s_setting = new() { TickTime = 100, More = ["--set", "segmentBytes=25165824"] };
+    private static readonly ClusterOptions s_setting = new()
+    {
+        TickTime = 100,
+        ElectionTimeoutMs = null,
+        Settings = ["segmentBytes=25165824"],
+    };
 
     private const string Groups = "groups=raft=2,paxos=1:multi-paxos,backed=1:primary-backup,cache=1:storage=memory";
     private static readonly string[] s_groups = ["default", "raft", "paxos", "backed", "cache"];
 
-    [InteropFact(Needs.Quorate)]
+    [Fact]
     public void A_second_recovery_of_one_copy_issues_tokens_above_the_given_one_in_every_group()
     {
-        using var all = Ensemble.Start(zookeeper: false, 1, s_setting with { More = [.. s_setting.More, "--set", Groups] });
-        var member = (QuorateMember)all[0];
+        using var all = ProcessCluster.Start(1, s_setting with { Settings = [.. s_setting.Settings, Groups] });
+        var member = all[0];
         _ = Tokens(all); // waits until the groups serve
         Ask(all, "groups", "create", "presence", "--protocol", "gossip");
         Ask(all, "map", "put", "stock", "bolts", "17", "--group", "raft");
@@ -40,11 +44,11 @@ public sealed class BackupTests
         Assert.Equal("17", Ask(all, "map", "get", "stock", "bolts", "--group", "raft"));
     }
 
-    [InteropFact(Needs.Quorate)]
+    [Fact]
     public void A_recovered_group_is_still_partitioned_by_key()
     {
-        using var all = Ensemble.Start(zookeeper: false, 1, s_setting);
-        var member = (QuorateMember)all[0];
+        using var all = ProcessCluster.Start(1, s_setting);
+        var member = all[0];
         string[] keys = ["a", "b", "c", "d", "e", "f"];
         Ask(all, "groups", "create", "carts", "--partitions", "3", "--partition-by", "key");
         foreach (string key in keys[..3])
@@ -56,11 +60,11 @@ public sealed class BackupTests
         Assert.Equal(keys, Ask(all, "map", "list", "stock", "--group", "carts").Split('\n').Select(line => line[..1]));
     }
 
-    [InteropFact(Needs.Quorate)]
+    [Fact]
     public void A_group_that_was_created_after_the_backup_does_not_repeat_its_tokens()
     {
-        using var all = Ensemble.Start(zookeeper: false, 1, s_setting);
-        var member = (QuorateMember)all[0];
+        using var all = ProcessCluster.Start(1, s_setting);
+        var member = all[0];
         string backup = BackUp(member);
         Ask(all, "groups", "create", "later", "--partitions", "1");
         long before = Token(all, "later", "night");
@@ -70,11 +74,11 @@ public sealed class BackupTests
         Assert.True(after > before, $"{after} after {before}");
     }
 
-    [InteropFact(Needs.Quorate)]
+    [Fact]
     public void The_tokens_that_follow_the_largest_estimate_can_be_named_in_the_next_restore()
     {
-        using var all = Ensemble.Start(zookeeper: false, 1, s_setting with { More = [.. s_setting.More, "--set", "groups=raft=1"] });
-        var member = (QuorateMember)all[0];
+        using var all = ProcessCluster.Start(1, s_setting with { Settings = [.. s_setting.Settings, "groups=raft=1"] });
+        var member = all[0];
         _ = Token(all, "raft", "night");
         string backup = BackUp(member);
         Assert.Contains("add --accept-high-token", Refusal(backup, "--above", "2305843009213693952"), StringComparison.Ordinal);
@@ -91,17 +95,18 @@ public sealed class BackupTests
 
     private static string Refusal(string data, params string[] options)
     {
-        var (code, _, error) = Child.Run(Mode.Scratch, [Mode.Quorate, "recover", "--data", data, "--yes", .. options], 60);
+        var (code, _, error) = TestedCommand.Run(["recover", "--data", data, "--yes", .. options]);
         Assert.Equal(2, code);
         return error;
     }
 
     /// <summary>Takes locks in the default group and in every other one.</summary>
-    private static long[] Tokens(Ensemble all) => [.. s_groups.Select(group => Token(all, group, "night")), Token(all, "raft", "token")];
+    private static long[] Tokens(ProcessCluster all) =>
+        [.. s_groups.Select(group => Token(all, group, "night")), Token(all, "raft", "token")];
 
-    private static long Token(Ensemble all, string group, string name)
+    private static long Token(ProcessCluster all, string group, string name)
     {
-        var member = (QuorateMember)all[0];
+        var member = all[0];
         using var http = new HttpClient(new SocketsHttpHandler { UseProxy = false });
         string url = $"http://127.0.0.1:{member.HttpPort}/api/locks/{name}?group={group}";
         for (var end = DateTime.UtcNow.AddSeconds(60); ; Thread.Sleep(50))
@@ -112,11 +117,11 @@ public sealed class BackupTests
             string body = reader.ReadToEnd();
             if (answer.IsSuccessStatusCode)
                 return long.Parse(body.Split('"')[3], CultureInfo.InvariantCulture);
-            Assert.True(DateTime.UtcNow < end, $"{url}: {body}\n{member.Words()}");
+            Assert.True(DateTime.UtcNow < end, $"{url}: {body}\n{member.Output()}");
         }
     }
 
-    private static string BackUp(QuorateMember member)
+    private static string BackUp(ClusterMember member)
     {
         Assert.Equal(0, member.Stop());
         string backup = member.Data + ".backup";
@@ -126,22 +131,22 @@ public sealed class BackupTests
         return backup;
     }
 
-    private static string Restore(QuorateMember member, string backup, params string[] options)
+    private static string Restore(ClusterMember member, string backup, params string[] options)
     {
         Assert.Equal(0, member.Stop());
         Directory.Delete(member.Data, recursive: true);
         Run("/bin/cp", "-a", backup, member.Data);
-        string said = Run([Mode.Quorate, "recover", "--data", member.Data, "--yes", .. options]);
+        string said = Run([TestedCommand.Path, "recover", "--data", member.Data, "--yes", .. options]);
         member.Start();
         member.WaitUntilServing(60);
         return said;
     }
 
-    private static string Ask(Ensemble all, params string[] words) => Run([Mode.Quorate, .. words, "--servers", all.Servers]);
+    private static string Ask(ProcessCluster all, params string[] words) => Run([TestedCommand.Path, .. words, "--servers", all.Servers]);
 
     private static string Run(params string[] command)
     {
-        var (code, said, error) = Child.Run(Mode.Scratch, command, 60);
+        var (code, said, error) = ChildProcess.Run(command);
         Assert.True(code == 0, $"{string.Join(' ', command)}: exit code {code}, {said}{error}");
         return said.Trim();
     }

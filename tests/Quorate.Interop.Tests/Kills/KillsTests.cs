@@ -1,4 +1,3 @@
-using Quorate.Interop.Tests.Ground;
 using Xunit.Abstractions;
 
 namespace Quorate.Interop.Tests.Kills;
@@ -6,7 +5,7 @@ namespace Quorate.Interop.Tests.Kills;
 /// <summary>Kill -9 and SIGSTOP of members under load: what clients were told against what stands in the tree.</summary>
 public sealed class KillsTests(Storm storm, ITestOutputHelper output) : IClassFixture<Storm>
 {
-    [InteropFact(Needs.Ensemble)]
+    [Fact]
     public void Service_comes_back_after_each_fault()
     {
         var s = storm.Played;
@@ -22,11 +21,11 @@ public sealed class KillsTests(Storm storm, ITestOutputHelper output) : IClassFi
         Assert.All(s.History.Faults, f => Assert.True(f.BackAfter < 30, text));
     }
 
-    [InteropFact(Needs.Ensemble)]
+    [Fact]
     public void No_client_saw_what_may_not_be() =>
         Assert.True(storm.Played.History.Breaches.IsEmpty, string.Join('\n', storm.Played.History.Breaches.Take(30)));
 
-    [InteropFact(Needs.Ensemble)]
+    [Fact]
     public void Nothing_acknowledged_is_lost()
     {
         var s = storm.Played;
@@ -34,7 +33,7 @@ public sealed class KillsTests(Storm storm, ITestOutputHelper output) : IClassFi
         Assert.Empty(s.History.LostIn(s.Finally));
     }
 
-    [InteropFact(Needs.Ensemble)]
+    [Fact]
     public void Versions_and_zxids_are_one_line()
     {
         foreach (var line in storm.Played.History.Registers.Concat(storm.Played.History.Counter).GroupBy(w => w.Path))
@@ -50,7 +49,7 @@ public sealed class KillsTests(Storm storm, ITestOutputHelper output) : IClassFi
         Assert.Equal(all.Count, all.Distinct().Count());
     }
 
-    [InteropFact(Needs.Ensemble)]
+    [Fact]
     public void The_counter_is_exact()
     {
         var s = storm.Played;
@@ -59,10 +58,10 @@ public sealed class KillsTests(Storm storm, ITestOutputHelper output) : IClassFi
         Assert.InRange(version, s.History.Counter.Count, s.History.Counter.Count + s.History.Unknown);
     }
 
-    [InteropFact(Needs.Ensemble)]
+    [Fact]
     public void The_log_gave_each_name_once() => Assert.Equal(storm.Played.History.Log.Count, storm.Played.History.Log.Distinct().Count());
 
-    [InteropFact(Needs.Ensemble)]
+    [Fact]
     public void The_lock_had_one_holder_at_a_time()
     {
         var held = storm.Played.History.Lock.Where(h => h.To > h.From).OrderBy(h => h.From).ToList();
@@ -77,9 +76,9 @@ public sealed class KillsTests(Storm storm, ITestOutputHelper output) : IClassFi
         }
     }
 
-    [InteropFact(Needs.Ensemble)]
+    [Fact]
     public void Ephemerals_went_with_their_sessions() => Assert.Empty(storm.Played.Finally.Ephemerals);
 
-    [InteropFact(Needs.Ensemble)]
+    [Fact]
     public void All_members_end_with_the_same_tree() => Assert.Empty(storm.Played.DifferencesFinally);
 }

@@ -1,7 +1,6 @@
 using System.Globalization;
 using System.Text.Json;
-using Quorate.Interop.Tests.Ground;
-using Quorate.Interop.Tests.Wire;
+using Quorate.TestKit.Jute;
 using Xunit.Abstractions;
 
 namespace Quorate.Interop.Tests.Kills;
@@ -21,22 +20,22 @@ public sealed class OutagesTests(ITestOutputHelper output)
             { "pbft", 4 },
         };
 
-    [InteropTheory(Needs.Quorate)]
+    [Theory]
     [MemberData(nameof(Protocols))]
     public void Power_cut_rolling_restart_and_lost_disk(string protocol, int members)
     {
-        using var all = Ensemble.Start(zookeeper: false, members, new Setting { Protocol = protocol });
+        using var all = ProcessCluster.Start(members, new ClusterOptions { Protocol = protocol, ElectionTimeoutMs = null });
         try
         {
             Play(all);
         }
         catch (Exception e)
         {
-            throw new InvalidOperationException($"{protocol}: {e.Message}\n{all.Words()}", e);
+            throw new InvalidOperationException($"{protocol}: {e.Message}\n{all.Output()}", e);
         }
     }
 
-    private void Play(Ensemble all)
+    private void Play(ProcessCluster all)
     {
         using (var s = new RawSession(all[0].Port, 30000))
         {
@@ -59,7 +58,7 @@ public sealed class OutagesTests(ITestOutputHelper output)
             Step("the power goes", all, () =>
             {
                 foreach (var m in all.Members)
-                    m.Child!.Signal(Child.SigKill);
+                    m.Process.Signal(ChildProcess.SigKill);
                 foreach (var m in all.Members)
                     m.Kill();
                 foreach (var m in all.Members)
@@ -74,7 +73,7 @@ public sealed class OutagesTests(ITestOutputHelper output)
                     m.WaitUntilServing(30);
                 }
             });
-            Step("a disk is lost", all, () => Replace(all, (QuorateMember)all.Members[^1]));
+            Step("a disk is lost", all, () => Replace(all, all.Members[^1]));
             Step("another one dies", all, () => all[0].Kill());
         }
         finally
@@ -94,7 +93,7 @@ public sealed class OutagesTests(ITestOutputHelper output)
     }
 
     /// <summary>Everything asked of the members, then as much time as it takes until a write is acknowledged that was asked for behind it.</summary>
-    private void Step(string what, Ensemble all, Action harm)
+    private void Step(string what, ProcessCluster all, Action harm)
     {
         for (
             var (began, before) = (_history.Now, _history.Registers.Count);
@@ -117,24 +116,24 @@ public sealed class OutagesTests(ITestOutputHelper output)
         );
         Assert.True(_history.First < double.PositiveInfinity, what + ": no service after 30 s");
         foreach (var m in all.Members)
-            if (m.Runs)
+            if (m.IsRunning)
                 m.WaitUntilServing(30);
     }
 
     /// <summary>An empty directory and the same command; where members have keys, a new one, of which more operators approve than members may lie.</summary>
-    private static void Replace(Ensemble all, QuorateMember member)
+    private static void Replace(ProcessCluster all, ClusterMember member)
     {
         member.Kill();
         Directory.Delete(member.Data, true);
-        if (member.Keys.Length > 0)
+        if (member.KeysFile is not null)
         {
             var others = string.Join(
                 ',',
-                all.Members.Take(2).Cast<QuorateMember>().Select(m => "127.0.0.1:" + m.HttpPort.ToString(CultureInfo.InvariantCulture))
+                all.Members.Take(2).Select(m => "127.0.0.1:" + m.HttpPort.ToString(CultureInfo.InvariantCulture))
             );
-            _ = Members(["approve", "--http", others, .. member.NewKey().Split(' ')]);
-            member.Keys += ".new";
-            File.WriteAllText(member.Keys, Members(["keys", "--http", others]));
+            _ = Members(["approve", "--http", others, .. member.CreateKey().Split(' ')]);
+            member.KeysFile += ".new";
+            File.WriteAllText(member.KeysFile, Members(["keys", "--http", others]));
         }
         member.Start();
         member.WaitUntilServing(30);
@@ -144,17 +143,18 @@ public sealed class OutagesTests(ITestOutputHelper output)
 
         string Members(string[] words)
         {
-            var (code, said, error) = Child.Run(Path.Combine(member.Directory, words[0]), [Mode.Quorate, "members", .. words], 30);
+            var (code, said, error) = TestedCommand.Run(["members", .. words]);
             return code == 0 ? said : throw new InvalidOperationException($"members {words[0]}: {said}{error}");
         }
     }
 
-    private static bool Votes(QuorateMember member)
+    private static bool Votes(ClusterMember member)
     {
-        var (code, said, _) = Child.Run(
-            Path.Combine(member.Directory, "status"),
-            [Mode.Quorate, "status", "--json", "--http", "127.0.0.1:" + member.HttpPort.ToString(CultureInfo.InvariantCulture)],
-            30
+        var (code, said, _) = TestedCommand.Run(
+            "status",
+            "--json",
+            "--http",
+            "127.0.0.1:" + member.HttpPort.ToString(CultureInfo.InvariantCulture)
         );
         if (code != 0)
             return false;

@@ -1,19 +1,23 @@
 using System.Globalization;
 using System.Text.Json;
-using Quorate.Interop.Tests.Ground;
 
 namespace Quorate.Interop.Tests.Kills;
 
 /// <summary>Recovers one partition from its last copy while the rest of the cluster keeps running.</summary>
 public sealed class PartitionRecoveryTests
 {
-    private static readonly Setting s_setting = new() { TickTime = 100, More = ["--set", "segmentBytes=41943040"] };
+    private static readonly ClusterOptions s_setting = new()
+    {
+        TickTime = 100,
+        ElectionTimeoutMs = null,
+        Settings = ["segmentBytes=41943040"],
+    };
 
     /// <summary>With five members, two of a partition's three disks can be lost at once while the root keeps its quorum.</summary>
-    [InteropFact(Needs.Quorate)]
+    [Fact]
     public void The_last_copy_of_a_partition_is_recovered_and_copied_again()
     {
-        using var all = Ensemble.Start(zookeeper: false, 5, s_setting);
+        using var all = ProcessCluster.Start(5, s_setting);
         Ask(all, "groups", "create", "orders", "--partitions", "1");
         var holders = HoldersOf(all);
         var last = holders[0];
@@ -34,7 +38,7 @@ public sealed class PartitionRecoveryTests
             lost.Start();
         all.WaitUntilAllServe(60);
         // After this write the last holder knows the new directories, which are its evidence of the loss.
-        last.WaitUntilItHas(long.Parse(Ask(all, "map", "put", "root", "k", "0"), CultureInfo.InvariantCulture));
+        last.WaitUntilApplied(long.Parse(Ask(all, "map", "put", "root", "k", "0"), CultureInfo.InvariantCulture));
         Assert.Equal(0, last.Stop());
         (code, said) = Recover(last);
         Assert.True(code == 0, said);
@@ -45,17 +49,17 @@ public sealed class PartitionRecoveryTests
         Assert.InRange((after >> 32) - (before >> 32), 4_096, 9_000); // 50 such jumps must fit into that of a restore
 
         // Both replaced members get their votes back, so the partition no longer depends on the recovered one.
-        WaitFor(all, () => holders[1..].All(static m => m.Child!.OutText.Split('\n').Any(HasThreeVotersAfterRecovery)));
+        WaitFor(all, () => holders[1..].All(static m => m.Process.Output.Split('\n').Any(HasThreeVotersAfterRecovery)));
         last.Kill();
         Assert.True(Put(all, "screws") > after);
         Assert.Equal("17", Ask(all, "map", "get", "stock", "bolts", "--group", "orders"));
     }
 
     /// <summary>Two of four replicas are no quorum, so two copies are left, and both members are stopped when the operator tries.</summary>
-    [InteropFact(Needs.Quorate)]
+    [Fact]
     public void A_partition_with_two_copies_left_is_recovered_at_only_one_of_them()
     {
-        using var all = Ensemble.Start(zookeeper: false, 5, s_setting);
+        using var all = ProcessCluster.Start(5, s_setting);
         Ask(all, "groups", "create", "orders", "--partitions", "1", "--replicas", "4");
         var holders = HoldersOf(all);
         long before = Put(all, "bolts");
@@ -68,7 +72,7 @@ public sealed class PartitionRecoveryTests
         all.WaitUntilAllServe(60);
         long known = long.Parse(Ask(all, "map", "put", "root", "k", "0"), CultureInfo.InvariantCulture);
         foreach (var left in holders[..2])
-            left.WaitUntilItHas(known);
+            left.WaitUntilApplied(known);
         foreach (var left in holders[..2])
             Assert.Equal(0, left.Stop());
 
@@ -81,9 +85,9 @@ public sealed class PartitionRecoveryTests
         Assert.True(Put(all, "nuts") > before);
     }
 
-    private static QuorateMember[] HoldersOf(Ensemble all)
+    private static ClusterMember[] HoldersOf(ProcessCluster all)
     {
-        using var listed = JsonDocument.Parse(Get((QuorateMember)all[0], "/api/groups"));
+        using var listed = JsonDocument.Parse(Get(all[0], "/api/groups"));
         return
         [
             .. listed
@@ -92,7 +96,7 @@ public sealed class PartitionRecoveryTests
                 .EnumerateArray()
                 .Select(static id => id.GetInt32())
                 .Order()
-                .Select(id => (QuorateMember)all[id - 1]),
+                .Select(id => all[id - 1]),
         ];
     }
 
@@ -102,28 +106,24 @@ public sealed class PartitionRecoveryTests
         && line.Contains("configuration at index 10737", StringComparison.Ordinal)
         && !line.Contains("learner", StringComparison.Ordinal);
 
-    private static (int Code, string Said) Recover(QuorateMember member, params string[] more)
+    private static (int Code, string Said) Recover(ClusterMember member, params string[] more)
     {
-        var (code, said, error) = Child.Run(
-            Mode.Scratch,
-            [Mode.Quorate, "recover", "--data", member.Data, "--group", "orders", "--yes", .. more],
-            60
-        );
+        var (code, said, error) = TestedCommand.Run(["recover", "--data", member.Data, "--group", "orders", "--yes", .. more]);
         return (code, said + error);
     }
 
-    private static long Put(Ensemble all, string key) =>
+    private static long Put(ProcessCluster all, string key) =>
         long.Parse(Ask(all, "map", "put", "stock", key, "17", "--group", "orders"), CultureInfo.InvariantCulture);
 
     /// <summary>Repeats the command while no client is let in yet.</summary>
-    private static string Ask(Ensemble all, params string[] words)
+    private static string Ask(ProcessCluster all, params string[] words)
     {
-        (int Code, string Said, string Error) result = (0, "", "");
-        WaitFor(all, () => (result = Child.Run(Mode.Scratch, [Mode.Quorate, .. words, "--servers", all.Servers], 60)).Code == 0);
-        return result.Said.Trim();
+        ProcessResult result = default;
+        WaitFor(all, () => (result = TestedCommand.Run([.. words, "--servers", all.Servers])).Code == 0);
+        return result.Output.Trim();
     }
 
-    private static string Get(QuorateMember member, string path)
+    private static string Get(ClusterMember member, string path)
     {
         using var http = new HttpClient(new SocketsHttpHandler { UseProxy = false });
         using var request = new HttpRequestMessage(HttpMethod.Get, $"http://127.0.0.1:{member.HttpPort}{path}");
@@ -132,10 +132,10 @@ public sealed class PartitionRecoveryTests
         return reader.ReadToEnd();
     }
 
-    private static void WaitFor(Ensemble all, Func<bool> condition)
+    private static void WaitFor(ProcessCluster all, Func<bool> condition)
     {
         for (var end = DateTime.UtcNow.AddSeconds(60); !condition(); Thread.Sleep(50))
             if (DateTime.UtcNow > end)
-                Assert.Fail(all.Words());
+                Assert.Fail(all.Output());
     }
 }

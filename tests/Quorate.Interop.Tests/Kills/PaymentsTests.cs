@@ -1,5 +1,4 @@
 using System.Globalization;
-using Quorate.Interop.Tests.Ground;
 using static Quorate.Interop.Tests.Typed.Workers;
 
 namespace Quorate.Interop.Tests.Kills;
@@ -15,31 +14,27 @@ public sealed class PaymentsTests
     [Fact]
     public void Payments_whose_clients_are_killed_happen_whole_or_not_at_all()
     {
-        using var members = Ensemble.Start(zookeeper: false, 3, new Setting { TickTime = 1000 });
-        string scratch = Path.Combine(Mode.Scratch, "payments"),
-            connection = members.Servers + ";sessionTimeout=00:00:03";
-        var made = Child.Run(scratch, [Mode.Quorate, "groups", "create", "pay", "--partitions", "4", "--servers", members.Servers], 60);
-        Assert.True(made.Code == 0, made.Err);
+        using var members = ProcessCluster.Start(3, new ClusterOptions { TickTime = 1000, ElectionTimeoutMs = null });
+        string connection = members.Servers + ";sessionTimeout=00:00:03";
+        var made = TestedCommand.Run("groups", "create", "pay", "--partitions", "4", "--servers", members.Servers);
+        Assert.True(made.Code == 0, made.Error);
         var chance = new Random(1);
         var paid = new SortedDictionary<string, int>(StringComparer.Ordinal);
         for (int kill = 0; kill < s_kills; kill++)
         {
-            using var payers = Start(scratch, $"payers{kill}", connection, "pay", kill * 10);
-            WaitFor(() => Lines(payers, "paid").Any(), "somebody pays:\n" + payers.ErrText);
+            using var payers = Start(connection, "pay", kill * 10);
+            Wait.Until(() => Lines(payers, "paid").Any(), "somebody pays:\n" + payers.Error);
             if (kill == s_kills / 2)
                 members[0].Kill();
             Thread.Sleep(chance.Next(200));
-            payers.KillHard();
+            payers.Kill();
             if (kill == s_kills / 2)
                 members[0].Start();
             foreach (string[] line in Lines(payers, "paid"))
                 paid[line[1]] = Number(line[2]);
         }
-        using var sum = Start(scratch, "sum", connection, "paid", 0);
-        Assert.True(
-            sum.WaitForExit(60) && sum.ExitCode == 0,
-            "the accounts cannot be read:\n" + sum.OutText + sum.ErrText + members.Words()
-        );
+        using var sum = Start(connection, "paid", 0);
+        Assert.True(sum.WaitForExit(60) && sum.ExitCode == 0, "the accounts cannot be read:\n" + sum.Output + sum.Error + members.Output());
         Assert.Equal("0", Lines(sum, "sum").Single()[1]);
         var receipts = Lines(sum, "receipt").ToDictionary(static line => line[1], static line => Number(line[2]));
         Assert.NotEmpty(paid);

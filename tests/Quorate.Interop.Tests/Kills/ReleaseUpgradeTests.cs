@@ -1,7 +1,6 @@
 using System.Globalization;
 using System.Text.Json;
 using System.Text.RegularExpressions;
-using Quorate.Interop.Tests.Ground;
 using static Quorate.Interop.Tests.Typed.Workers;
 
 namespace Quorate.Interop.Tests.Kills;
@@ -13,10 +12,9 @@ namespace Quorate.Interop.Tests.Kills;
 public sealed partial class ReleaseUpgradeTests
 {
     private const int Locks = 10;
-    private static readonly string s_oldCommand = Path.Combine(Mode.Release, "Quorate.Cli");
-    private readonly string _scratch = Path.Combine(Mode.Scratch, "release-upgrade-" + Guid.NewGuid().ToString("N"));
+    private static readonly string s_oldCommand = Path.Combine(OldReleases.Release, "Quorate.Cli");
 
-    [InteropFact(Needs.Quorate | Needs.Release)]
+    [NeedsFact(Needs.Release)]
     public void A_rolling_upgrade_with_groups_under_load_loses_nothing()
     {
         using var members = StartOld("raft");
@@ -24,45 +22,45 @@ public sealed partial class ReleaseUpgradeTests
             Run(s_oldCommand, "groups", "create", name, "--partitions", "2", "--protocol", protocol, "--servers", members.Servers);
         RunOldClient(members, "fill", "default", "p", "z", "b");
 
-        using (var payers = Start(_scratch, "payers", members.Servers, "pay", 0))
+        using (var payers = Start(members.Servers, "pay", 0))
         {
-            Upgrade(members, () => Lines(payers, "paid").Count(), () => payers.ErrText);
-            payers.KillHard();
+            Upgrade(members, () => Lines(payers, "paid").Count(), () => payers.Error);
+            payers.Kill();
             AssertPaymentsAreWhole(members, payers);
         }
         AssertOldClientFindsItsData(members, "default", "p", "z", "b");
 
-        Run(Mode.Quorate, "groups", "create", "r", "--partitions", "4", "--servers", members.Servers);
+        Run(TestedCommand.Path, "groups", "create", "r", "--partitions", "4", "--servers", members.Servers);
         RunOldClient(members, "fill", "r");
         AssertOldClientFindsItsData(members, "r");
         AssertOldClientCannotUseKeyedGroup(members);
-        AssertOldReleaseIsRefused((QuorateMember)members[0]);
+        AssertOldReleaseIsRefusedmembers[0];
     }
 
     /// <summary>Totem runs the primitives at every member, so rules that changed at different log positions would split them.</summary>
-    [InteropFact(Needs.Quorate | Needs.Release)]
+    [NeedsFact(Needs.Release)]
     public void Totem_members_stay_equal_through_a_rolling_upgrade()
     {
         using var members = StartOld("totem");
         RunOldClient(members, "fill", "default");
-        using (var locker = Start(_scratch, "locker", members.Servers, "busy", 1))
+        using (var locker = Start(members.Servers, "busy", 1))
         {
-            Upgrade(members, () => Grants(locker).Count, () => locker.ErrText);
+            Upgrade(members, () => Grants(locker).Count, () => locker.Error);
             OneAtATime(Ends(locker), atLeast: 3);
         }
         AssertOldClientFindsItsData(members, "default");
 
         // Each member replays its log, which has entries of both levels, and must arrive at the same state as the others.
         foreach (var member in members.Members)
-            Restart(member, Mode.Quorate);
-        WaitFor(() => members.Members.Select(StateOf).Distinct().Count() == 1, "all members have the same state");
-        AssertOldReleaseIsRefused((QuorateMember)members[0]);
+            Restart(member, TestedCommand.Path);
+        Wait.Until(() => members.Members.Select(StateOf).Distinct().Count() == 1, "all members have the same state");
+        AssertOldReleaseIsRefusedmembers[0];
     }
 
-    private static Ensemble StartOld(string protocol)
+    private static ProcessCluster StartOld(string protocol)
     {
-        var members = Ensemble.Make(zookeeper: false, 3, new Setting { Protocol = protocol });
-        foreach (var member in members.Members.Cast<QuorateMember>())
+        var members = ProcessCluster.Create(3, new ClusterOptions { Protocol = protocol, ElectionTimeoutMs = null });
+        foreach (var member in members.Members)
         {
             member.Program = s_oldCommand;
             member.Start();
@@ -73,14 +71,14 @@ public sealed partial class ReleaseUpgradeTests
     }
 
     /// <summary>Replaces each member. The load must advance before and after each step, and a client must keep its locks.</summary>
-    private void Upgrade(Ensemble members, Func<int> progress, Func<string> errors)
+    private void Upgrade(ProcessCluster members, Func<int> progress, Func<string> errors)
     {
-        using var holder = Start(_scratch, "holder", members.Servers, $"kept*{Locks}", 0);
-        WaitFor(() => Grants(holder).Count == Locks, "a client has all its locks");
+        using var holder = Start(members.Servers, $"kept*{Locks}", 0);
+        Wait.Until(() => Grants(holder).Count == Locks, "a client has all its locks");
         AwaitProgress();
         foreach (var member in members.Members)
         {
-            Restart(member, Mode.Quorate);
+            Restart(member, TestedCommand.Path);
             AwaitProgress();
         }
         Assert.Empty(Lines(holder, "lost"));
@@ -88,25 +86,25 @@ public sealed partial class ReleaseUpgradeTests
         void AwaitProgress()
         {
             int goal = progress() + 20;
-            WaitFor(() => progress() >= goal || errors().Length > 0, "the load goes on");
+            Wait.Until(() => progress() >= goal || errors().Length > 0, "the load goes on");
             Assert.Equal("", errors());
         }
     }
 
-    private static void Restart(Member member, string program)
+    private static void Restart(ClusterMember member, string program)
     {
         Assert.Equal(0, member.Stop());
-        var ours = (QuorateMember)member;
+        var ours = member;
         ours.Program = program;
         ours.Start();
-        WaitFor(() => ours.ReadyLine is not null || !ours.Runs, $"member {member.Id} is ready");
-        Assert.True(ours.Runs, ours.Words());
+        Wait.Until(() => ours.ReadyLine is not null || !ours.IsRunning, $"member {member.Id} is ready");
+        Assert.True(ours.IsRunning, ours.Output());
     }
 
-    private void AssertPaymentsAreWhole(Ensemble members, Child payers)
+    private void AssertPaymentsAreWhole(ProcessCluster members, ChildProcess payers)
     {
-        using var sum = Start(_scratch, "sum", members.Servers, "paid", 0);
-        Assert.True(sum.WaitForExit(60) && sum.ExitCode == 0, sum.ErrText + members.Words());
+        using var sum = Start(members.Servers, "paid", 0);
+        Assert.True(sum.WaitForExit(60) && sum.ExitCode == 0, sum.Error + members.Output());
         Assert.Equal("0", Lines(sum, "sum").Single()[1]);
         var receipts = Lines(sum, "receipt").ToDictionary(line => line[1], line => Number(line[2]));
         foreach (var payments in Lines(payers, "paid").GroupBy(line => line[1], line => Number(line[2])))
@@ -114,9 +112,9 @@ public sealed partial class ReleaseUpgradeTests
     }
 
     /// <summary>Compares the output with that of the release, except for versions, which depend on the log.</summary>
-    private void AssertOldClientFindsItsData(Ensemble members, params string[] groups)
+    private void AssertOldClientFindsItsData(ProcessCluster members, params string[] groups)
     {
-        string recorded = Path.Combine(Mode.Root, "tests/Quorate.Release.Tests/Released/a2f511f/typed/typed-groups.typed");
+        string recorded = Path.Combine(Checkout.Root, "tests/Quorate.Release.Tests/Released/a2f511f/typed/typed-groups.typed");
         using var facts = JsonDocument.Parse(File.ReadAllText(recorded));
         var expected = facts
             .RootElement.GetProperty("lines")
@@ -127,40 +125,40 @@ public sealed partial class ReleaseUpgradeTests
         Assert.Equal(expected.Select(WithoutVersion), printed.Select(WithoutVersion));
     }
 
-    private void AssertOldClientCannotUseKeyedGroup(Ensemble members)
+    private void AssertOldClientCannotUseKeyedGroup(ProcessCluster members)
     {
-        Run(Mode.Quorate, "groups", "create", "k", "--partitions", "2", "--partition-by", "key", "--servers", members.Servers);
-        var put = Child.Run(_scratch, [s_oldCommand, "map", "put", "m", "a", "1", "--group", "k", "--servers", members.Servers], 60);
+        Run(TestedCommand.Path, "groups", "create", "k", "--partitions", "2", "--partition-by", "key", "--servers", members.Servers);
+        var put = ChildProcess.Run([s_oldCommand, "map", "put", "m", "a", "1", "--group", "k", "--servers", members.Servers]);
         Assert.NotEqual(0, put.Code);
-        Assert.Contains("partitioned by key", put.Err, StringComparison.Ordinal);
-        var list = Child.Run(_scratch, [s_oldCommand, "groups", "--json", "--servers", members.Servers], 60);
+        Assert.Contains("partitioned by key", put.Error, StringComparison.Ordinal);
+        var list = ChildProcess.Run([s_oldCommand, "groups", "--json", "--servers", members.Servers]);
         Assert.Equal(0, list.Code);
-        Assert.Contains("upgrade the client", list.Out, StringComparison.Ordinal);
+        Assert.Contains("upgrade the client", list.Output, StringComparison.Ordinal);
     }
 
-    private static void AssertOldReleaseIsRefused(QuorateMember member)
+    private static void AssertOldReleaseIsRefused(ClusterMember member)
     {
         Assert.Equal(0, member.Stop());
         member.Program = s_oldCommand;
         member.Start();
-        Assert.True(member.Child!.WaitForExit(60), "a2f511f serves a directory that follows newer rules\n" + member.Words());
-        Assert.Equal(2, member.Child.ExitCode);
-        Assert.Contains("written by a newer version (format 10", member.Child.ErrText, StringComparison.Ordinal);
+        Assert.True(member.Process.WaitForExit(60), "a2f511f serves a directory that follows newer rules\n" + member.Output());
+        Assert.Equal(2, member.Process.ExitCode);
+        Assert.Contains("written by a newer version (format 10", member.Process.Error, StringComparison.Ordinal);
     }
 
     /// <summary>Returns the state digest, which a2f511f prints in hexadecimal.</summary>
-    private static long StateOf(Member member) =>
+    private static long StateOf(ClusterMember member) =>
         Convert.ToInt64(
-            member.Word("mntr").Split("zk_state_digest\t")[1].Split('\n')[0],
-            ((QuorateMember)member).Program == s_oldCommand ? 16 : 10
+            member.FourLetterWord("mntr").Split("zk_state_digest\t")[1].Split('\n')[0],
+            member.Program == s_oldCommand ? 16 : 10
         );
 
-    private string RunOldClient(Ensemble members, string verb, params string[] groups) =>
-        Run([Path.Combine(Mode.Release, "stored", "Stored"), verb, members.Servers, .. groups]);
+    private string RunOldClient(ProcessCluster members, string verb, params string[] groups) =>
+        Run([Path.Combine(OldReleases.Release, "stored", "Stored"), verb, members.Servers, .. groups]);
 
     private string Run(params string[] command)
     {
-        var (code, output, error) = Child.Run(Path.Combine(_scratch, "command"), command, 180);
+        var (code, output, error) = ChildProcess.Run(command, 180);
         Assert.True(code == 0, $"{string.Join(' ', command)} ended with {code}: {error}");
         return output;
     }

@@ -1,6 +1,5 @@
 using System.Text;
-using Quorate.Interop.Tests.Ground;
-using Quorate.Interop.Tests.Wire;
+using Quorate.TestKit.Jute;
 
 namespace Quorate.Interop.Tests.Kills;
 
@@ -14,7 +13,7 @@ internal sealed class Shown
     /// <summary>Everything that lasts, with its stat: the same at every member at rest.</summary>
     public string Text { get; private set; } = "";
 
-    public static Shown By(Member member)
+    public static Shown By(ServerProcess member)
     {
         var shown = new Shown();
         using var s = new RawSession(member.Port, 30000);

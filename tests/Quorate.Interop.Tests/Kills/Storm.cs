@@ -1,5 +1,4 @@
-using Quorate.Interop.Tests.Ground;
-using Quorate.Interop.Tests.Wire;
+using Quorate.TestKit.Jute;
 
 namespace Quorate.Interop.Tests.Kills;
 
@@ -28,7 +27,7 @@ public sealed class Storm : IDisposable
 
     private void Run()
     {
-        var e = _ensemble = Ensemble.OfThisRun(3);
+        var e = _ensemble = ServerUnderTest.Start(3, new ClusterOptions { ElectionTimeoutMs = 500, SuperUser = true });
         using (var s = new RawSession(e.Leader().Port, 30000))
         {
             for (var i = 0; i < 4; i++)
@@ -96,7 +95,7 @@ public sealed class Storm : IDisposable
             m =>
             {
                 Thread.Sleep(1500);
-                m.Continue();
+                m.Resume();
             },
             e
         );
@@ -111,7 +110,7 @@ public sealed class Storm : IDisposable
             m =>
             {
                 Thread.Sleep(1500);
-                m.Continue();
+                m.Resume();
             },
             e
         );
@@ -154,7 +153,7 @@ public sealed class Storm : IDisposable
         );
     }
 
-    private void Fault(string what, Func<Member> harm, Action<Member> heal, Ensemble e)
+    private void Fault(string what, Func<ServerProcess> harm, Action<ServerProcess> heal, Ensemble e)
     {
         var at = History.Now;
         var harmed = harm();

@@ -1,8 +1,7 @@
 using System.Globalization;
 using System.Text;
 using Quorate.Interop.Tests.BadInput;
-using Quorate.Interop.Tests.Ground;
-using Quorate.Interop.Tests.Wire;
+using Quorate.TestKit.Jute;
 using Xunit.Abstractions;
 
 namespace Quorate.Interop.Tests.Kills;
@@ -12,14 +11,14 @@ namespace Quorate.Interop.Tests.Kills;
 public sealed class SurvivorTests(ITestOutputHelper output)
 {
     // A short longest session time-out (20 ticks), so that the new cluster lets clients in soon.
-    private static readonly Setting s_setting = new() { TickTime = 100 };
+    private static readonly ClusterOptions s_setting = new() { TickTime = 100, ElectionTimeoutMs = null };
 
-    [InteropFact(Needs.Quorate)]
+    [Fact]
     public void An_older_copy_is_not_believed_and_one_survivor_is_enough_for_a_new_cluster()
     {
-        using var all = Ensemble.Start(zookeeper: false, 3, s_setting);
+        using var all = ProcessCluster.Start(3, s_setting);
         Write(all[0], "/precious", "1");
-        PutOlderCopyBack(all, (QuorateMember)all[2]);
+        PutOlderCopyBack(all, all[2]);
         all.WaitUntilAllServe();
         Write(all[0], "/later", "2");
         foreach (var (group, options) in s_groups)
@@ -34,21 +33,21 @@ public sealed class SurvivorTests(ITestOutputHelper output)
         foreach (int lost in new[] { 1, 2 })
         {
             all[lost].Kill();
-            Directory.Delete(((QuorateMember)all[lost]).Data, recursive: true);
+            Directory.Delete(all[lost].Data, recursive: true);
             all[lost].Start();
         }
-        var survivor = (QuorateMember)all[0];
+        var survivor = all[0];
         WaitForWords(survivor, "group lost", "copy " + survivor.Data, "quorate recover --data " + survivor.Data);
-        var (code, _, error) = Child.Run(Mode.Scratch, [Mode.Quorate, "recover", "--data", survivor.Data, "--yes"], 60);
+        var (code, _, error) = TestedCommand.Run("recover", "--data", survivor.Data, "--yes");
         Assert.True(code == 2 && error.Contains("in use by another process", StringComparison.Ordinal), error);
         Assert.Equal(0, survivor.Stop());
-        (code, string said, error) = Child.Run(Mode.Scratch, [Mode.Quorate, "recover", "--data", survivor.Data, "--yes"], 60);
+        (code, string said, error) = TestedCommand.Run("recover", "--data", survivor.Data, "--yes");
         output.WriteLine(said);
         Assert.True(code == 0, said + error);
         foreach (int lost in new[] { 1, 2 }) // they had formed themselves into what is left of the old cluster
         {
             Assert.Equal(0, all[lost].Stop());
-            Directory.Delete(((QuorateMember)all[lost]).Data, recursive: true);
+            Directory.Delete(all[lost].Data, recursive: true);
         }
         foreach (var m in all.Members)
             m.Start();
@@ -71,11 +70,11 @@ public sealed class SurvivorTests(ITestOutputHelper output)
     ];
 
     /// <summary>Where no client is let in yet, the same question is asked again: nothing has happened.</summary>
-    private static string Ask(Ensemble all, params string[] words)
+    private static string Ask(ProcessCluster all, params string[] words)
     {
         for (var end = DateTime.UtcNow.AddSeconds(40); ; )
         {
-            var (code, said, error) = Child.Run(Mode.Scratch, [Mode.Quorate, .. words, "--servers", all.Servers], 60);
+            var (code, said, error) = TestedCommand.Run([.. words, "--servers", all.Servers]);
             if (code == 0)
                 return said.Trim();
             Assert.True(DateTime.UtcNow < end, $"{string.Join(' ', words)}: exit code {code}, {said}{error}");
@@ -83,7 +82,7 @@ public sealed class SurvivorTests(ITestOutputHelper output)
     }
 
     /// <summary>1 It is stopped and copied. 2 It is started, takes part in more, and is stopped. 3 The copy is put back.</summary>
-    private static void PutOlderCopyBack(Ensemble all, QuorateMember member)
+    private static void PutOlderCopyBack(ProcessCluster all, ClusterMember member)
     {
         Assert.Equal(0, member.Stop());
         string copy = member.Data + ".copy";
@@ -100,16 +99,12 @@ public sealed class SurvivorTests(ITestOutputHelper output)
         Assert.Equal("x", Read(member, "/since"));
     }
 
-    [InteropFact(Needs.Quorate | Needs.Root)]
+    [NeedsFact(Needs.Root)]
     public void A_leader_whose_disk_is_full_hands_over_and_everybody_names_it()
     {
         using var disk = TinyDisk.Mount(400);
-        using var all = Ensemble.Make(
-            false,
-            3,
-            new Setting { More = ["--set", "segmentBytes=25165824", "--set", "snapshotDueBytes=33554432"] }
-        );
-        var first = (QuorateMember)all[0];
+        using var all = ProcessCluster.Create(3, new ClusterOptions { Settings = ["segmentBytes=25165824", "snapshotDueBytes=33554432"] });
+        var first = all[0];
         Directory.CreateSymbolicLink(first.Data, disk.Path);
         foreach (var m in all.Members)
             m.Start();
@@ -122,26 +117,26 @@ public sealed class SurvivorTests(ITestOutputHelper output)
         for (; kept < 300; kept++)
             while (s.Call(Op.Create, Op.CreateBody("/n" + kept, new byte[400_000], Acl.Open, 0), 20).Err is not 0 and var err)
             {
-                Assert.True(++refused < 200, $"after {kept} nodes writes are refused for good: {err}\n{all.Words()}");
+                Assert.True(++refused < 200, $"after {kept} nodes writes are refused for good: {err}\n{all.Output()}");
                 Thread.Sleep(50);
             }
         output.WriteLine($"{kept} nodes of 400 kB, {refused} refusals while the leadership moved");
         Assert.NotEqual(1, all.Leader().Id);
         WaitForWords(first, "the disk of this member is full", "transferring leadership to member");
         WaitForWords(all[1], "the disk of member 1 (");
-        Assert.DoesNotContain("the disk of member", first.Child!.OutText, StringComparison.Ordinal);
+        Assert.DoesNotContain("the disk of member", first.Process.Output, StringComparison.Ordinal);
     }
 
-    private static void Lead(Ensemble all, QuorateMember member)
+    private static void Lead(ProcessCluster all, ClusterMember member)
     {
         for (var end = DateTime.UtcNow.AddSeconds(20); all.Leader() != member; Thread.Sleep(100))
         {
-            Assert.True(DateTime.UtcNow < end, "member 1 does not come to lead\n" + all.Words());
-            _ = Child.Run(Mode.Scratch, [Mode.Quorate, "transfer-leadership", "--to", "1", "--http", "127.0.0.1:" + member.HttpPort], 20);
+            Assert.True(DateTime.UtcNow < end, "member 1 does not come to lead\n" + all.Output());
+            _ = TestedCommand.Run("transfer-leadership", "--to", "1", "--http", "127.0.0.1:" + member.HttpPort);
         }
     }
 
-    private static void Write(Member member, string path, string data)
+    private static void Write(ClusterMember member, string path, string data)
     {
         using var s = Connect(member);
         _ = s.Must(Op.Create, Op.CreateBody(path, Encoding.ASCII.GetBytes(data), Acl.Open, 0));
@@ -149,7 +144,7 @@ public sealed class SurvivorTests(ITestOutputHelper output)
     }
 
     /// <summary>A member that comes back may hang up in the middle, too: the same question is asked again.</summary>
-    private static string Read(Member member, string path)
+    private static string Read(ClusterMember member, string path)
     {
         for (var end = DateTime.UtcNow.AddSeconds(20); ; Thread.Sleep(100))
         {
@@ -161,7 +156,7 @@ public sealed class SurvivorTests(ITestOutputHelper output)
         }
     }
 
-    private static string ReadOnce(Member member, string path)
+    private static string ReadOnce(ClusterMember member, string path)
     {
         using var s = Connect(member);
         _ = s.Must(Op.Sync, Op.JustPath(path));
@@ -172,7 +167,7 @@ public sealed class SurvivorTests(ITestOutputHelper output)
     }
 
     /// <summary>A member that comes back may hang up once more, while it gets a snapshot.</summary>
-    private static RawSession Connect(Member member)
+    private static RawSession Connect(ClusterMember member)
     {
         for (var end = DateTime.UtcNow.AddSeconds(20); ; Thread.Sleep(100))
         {
@@ -184,14 +179,14 @@ public sealed class SurvivorTests(ITestOutputHelper output)
         }
     }
 
-    private static void WaitForWords(Member member, params string[] words)
+    private static void WaitForWords(ClusterMember member, params string[] words)
     {
         for (
             var end = DateTime.UtcNow.AddSeconds(40);
-            !Array.TrueForAll(words, w => member.Child!.OutText.Contains(w, StringComparison.Ordinal));
+            !Array.TrueForAll(words, w => member.Process.Output.Contains(w, StringComparison.Ordinal));
             Thread.Sleep(100)
         )
-            Assert.True(DateTime.UtcNow < end, $"member {member.Id} does not say '{string.Join("', '", words)}'\n{member.Words()}");
+            Assert.True(DateTime.UtcNow < end, $"member {member.Id} does not say '{string.Join("', '", words)}'\n{member.Output()}");
     }
 
     private static void Copy(string from, string to)

@@ -1,8 +1,7 @@
 using System.Globalization;
 using System.Text.Json;
-using Quorate.Interop.Tests.Ground;
 using Quorate.Interop.Tests.Typed;
-using Quorate.Interop.Tests.Wire;
+using Quorate.TestKit.Jute;
 using Xunit.Abstractions;
 
 namespace Quorate.Interop.Tests.Kills;
@@ -19,24 +18,24 @@ public sealed class UpgradeTests(ITestOutputHelper output)
 
     public static TheoryData<string> Protocols => Amounts.Full ? ["multi-paxos", "zab", "raft"] : ["raft"];
 
-    [InteropTheory(Needs.Quorate | Needs.Before), MemberData(nameof(Protocols))]
+    [NeedsTheory(Needs.Before), MemberData(nameof(Protocols))]
     public void Members_are_upgraded_and_set_back_under_load_until_there_is_a_group(string protocol)
     {
-        using var all = Ensemble.Make(zookeeper: false, 3, new Setting { Protocol = protocol });
+        using var all = ProcessCluster.Create(3, new ClusterOptions { Protocol = protocol, ElectionTimeoutMs = null });
         try
         {
             Play(all);
         }
         catch (Exception e)
         {
-            throw new InvalidOperationException($"{e.Message}\n{all.Words()}", e);
+            throw new InvalidOperationException($"{e.Message}\n{all.Output()}", e);
         }
     }
 
-    private void Play(Ensemble all)
+    private void Play(ProcessCluster all)
     {
         foreach (var m in all.Members)
-            Begin(m, Mode.Before);
+            Begin(m, OldReleases.Before);
         all.WaitUntilAllServe();
         using (var s = new RawSession(all[0].Port, 30000))
         {
@@ -47,20 +46,20 @@ public sealed class UpgradeTests(ITestOutputHelper output)
         Worker[] workers = [new Registrar(0, all, _history), new Logger(1, all, _history), new Locker(2, all, _history)];
         foreach (var w in workers)
             w.Start();
-        using var holder = Workers.Start(all[0].Directory, "holder", all.Servers + ";sessionTimeout=00:00:04", $"kept*{Locks}", 0);
+        using var holder = Workers.Start(all.Servers + ";sessionTimeout=00:00:04", $"kept*{Locks}", 0);
         try
         {
-            Workers.WaitFor(() => Workers.Grants(holder).Count == Locks, "a client has all its locks");
-            Replace(all[0], Mode.Quorate);
+            Wait.Until(() => Workers.Grants(holder).Count == Locks, "a client has all its locks");
+            Replace(all[0], TestedCommand.Path);
             var (code, _, error) = Groups(all[0], "create", "early", "--partitions", "1");
             Assert.Equal(1, code);
             Assert.Equal("quorate: member 2 runs a release without partition groups: upgrade it\n", error);
-            Replace(all[1], Mode.Quorate);
-            Replace(all[2], Mode.Quorate);
+            Replace(all[1], TestedCommand.Path);
+            Replace(all[2], TestedCommand.Path);
             foreach (var m in all.Members)
-                Replace(m, Mode.Before);
+                Replace(m, OldReleases.Before);
             foreach (var m in all.Members)
-                Replace(m, Mode.Quorate);
+                Replace(m, TestedCommand.Path);
         }
         finally
         {
@@ -80,30 +79,30 @@ public sealed class UpgradeTests(ITestOutputHelper output)
     }
 
     /// <summary>Who holds nothing of the group is bound by it, too: it may have to lead the root, where all groups are made.</summary>
-    private static void NoWayBack(Ensemble all)
+    private static void NoWayBack(ProcessCluster all)
     {
         var (code, said, error) = Groups(all[0], "create", "orders", "--partitions", "1", "--replicas", "1", "--json");
         Assert.True(code == 0, error);
         using var group = JsonDocument.Parse(said);
         var holders = group.RootElement.GetProperty("members").EnumerateArray().Select(m => m.GetInt32()).ToList();
-        var member = (QuorateMember)all.Members.First(m => !holders.Contains(m.Id));
+        var member = all.Members.First(m => !holders.Contains(m.Id));
         Assert.Equal(0, member.Stop());
-        member.Program = Mode.Before;
+        member.Program = OldReleases.Before;
         member.Start();
-        Assert.True(member.Child!.WaitForExit(60), "the older release serves a directory that knows groups\n" + member.Words());
-        Assert.Equal(2, member.Child.ExitCode);
-        Assert.Contains("written by a newer version", Assert.Single(member.Child.ErrText.TrimEnd().Split('\n')), StringComparison.Ordinal);
-        Begin(member, Mode.Quorate);
+        Assert.True(member.Process.WaitForExit(60), "the older release serves a directory that knows groups\n" + member.Output());
+        Assert.Equal(2, member.Process.ExitCode);
+        Assert.Contains("written by a newer version", Assert.Single(member.Process.Error.TrimEnd().Split('\n')), StringComparison.Ordinal);
+        Begin(member, TestedCommand.Path);
         member.WaitUntilServing(60);
     }
 
-    private static void Begin(Member member, string program)
+    private static void Begin(ClusterMember member, string program)
     {
-        ((QuorateMember)member).Program = program;
+        member.Program = program;
         member.Start();
     }
 
-    private void Replace(Member member, string program)
+    private void Replace(ClusterMember member, string program)
     {
         var (began, written) = (_history.Now, _history.Registers.Count);
         Assert.Equal(0, member.Stop());
@@ -111,7 +110,7 @@ public sealed class UpgradeTests(ITestOutputHelper output)
         member.WaitUntilServing(60);
         for (double end = _history.Now + 30; _history.Registers.Count < written + 50; Thread.Sleep(10))
             Assert.True(_history.Now < end, "clients do not write any more");
-        string release = program == Mode.Before ? "the older" : "this";
+        string release = program == OldReleases.Before ? "the older" : "this";
         output.WriteLine(
             string.Create(
                 CultureInfo.InvariantCulture,
@@ -121,6 +120,6 @@ public sealed class UpgradeTests(ITestOutputHelper output)
         );
     }
 
-    private static (int Code, string Out, string Err) Groups(Member member, params string[] words) =>
-        Child.Run(Path.Combine(member.Directory, "groups"), [Mode.Quorate, "groups", .. words, "--servers", member.Address], 60);
+    private static ProcessResult Groups(ClusterMember member, params string[] words) =>
+        TestedCommand.Run(["groups", .. words, "--servers", member.Address]);
 }

@@ -1,8 +1,7 @@
 using System.Globalization;
 using System.Net.Sockets;
 using System.Text;
-using Quorate.Interop.Tests.Ground;
-using Quorate.Interop.Tests.Wire;
+using Quorate.TestKit.Jute;
 
 namespace Quorate.Interop.Tests.Kills;
 
@@ -105,7 +104,7 @@ internal abstract class Worker(int number, Ensemble ensemble, History history)
 
     private RawSession Connect()
     {
-        var port = ensemble[(number + _moves) % ensemble.Members.Length].Port;
+        var port = ensemble[(number + _moves) % ensemble.Members.Count].Port;
         var resumed = _sessionId != 0;
         var s = new RawSession(port, TimeOut, _sessionId, _password, resumed ? _seen : 0, 2.5);
         (_sessionId, _password) = (s.Welcome.SessionId, s.Welcome.Password);

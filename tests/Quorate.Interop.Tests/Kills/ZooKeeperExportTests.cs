@@ -1,5 +1,4 @@
-using Quorate.Interop.Tests.Ground;
-using Quorate.Interop.Tests.Wire;
+using Quorate.TestKit.Jute;
 
 namespace Quorate.Interop.Tests.Kills;
 
@@ -12,15 +11,18 @@ public sealed class ZooKeeperExportTests
         Container = 4,
         WithTtl = 5;
 
-    [InteropFact(Needs.Quorate | Needs.ZooKeeper)]
+    [NeedsFact(Needs.ZooKeeper)]
     public void A_standalone_server_shows_every_field_and_continues_the_counters()
     {
-        using var ours = Ensemble.Start(zookeeper: false, 1);
-        using var theirs = Ensemble.Make(zookeeper: true, 1, new Setting { SweepMs = 100 });
+        using var ours = ProcessCluster.Start(1);
+        using var theirs = ZooKeeperEnsemble.Create(1, new ClusterOptions { Settings = ["znode.container.checkIntervalMs=100"] });
         using var before = new RawSession(ours[0].Port, 40_000);
         Create(before, "/app");
         before.Must(Op.SetData, Op.SetDataBody("/", [1, 2], -1));
-        before.Must(Op.SetAcl, Op.SetAclBody("/app", [.. Acl.Open, new(1, "ip", "10.0.0.0/8"), new(3, "digest", Setting.SuperDigest)], 0));
+        before.Must(
+            Op.SetAcl,
+            Op.SetAclBody("/app", [.. Acl.Open, new(1, "ip", "10.0.0.0/8"), new(3, "digest", ClusterOptions.SuperDigest)], 0)
+        );
         before.Must(Op.Delete, Op.PathVersion(Create(before, "/app/n", Sequential), -1));
         before.Must(Op.CreateContainer, Op.CreateBody("/app/box", [], Acl.Open, Container));
         before.Must(Op.CreateTtl, Op.CreateTtlBody("/app/ttl", [3], Acl.Open, WithTtl, 3_600_000));
@@ -36,23 +38,23 @@ public sealed class ZooKeeperExportTests
         using var after = new RawSession(theirs[0].Port, lastZxid: before.LastZxid);
         Assert.Equal(expected, Dump(after, "/"));
         Assert.Equal("/app/n0000000003", Create(after, "/app/n", Sequential));
-        Assert.Contains("zk_digest_mismatches_count\t0", theirs[0].Word("mntr"));
+        Assert.Contains("zk_digest_mismatches_count\t0", theirs[0].FourLetterWord("mntr"));
         after.Must(Op.Delete, Op.PathVersion("/app/box/lock", -1));
         Assert.True(SpinWait.SpinUntil(() => after.Call(Op.Exists, Op.PathWatch("/app/box", false)).Err != 0, 30_000));
     }
 
-    [InteropTheory(Needs.Quorate | Needs.ZooKeeper)]
+    [NeedsTheory(Needs.ZooKeeper)]
     [InlineData("raft")]
     [InlineData("zab")]
     public void An_ensemble_keeps_all_acknowledged_writes_if_the_most_advanced_server_starts_last(string protocol)
     {
-        using var ours = Ensemble.Start(zookeeper: false, 3, new Setting { Protocol = protocol });
-        using var theirs = Ensemble.Make(zookeeper: true, 3);
+        using var ours = ProcessCluster.Start(3, new ClusterOptions { Protocol = protocol });
+        using var theirs = ZooKeeperEnsemble.Create(3);
         var leader = ours.Leader();
         var (current, behind) = (ours.Members.First(m => m != leader), ours.Members.Last(m => m != leader)); // a higher id wins a tie
         using var before = new RawSession(leader.Port);
         Create(before, "/app");
-        behind.WaitUntilItHas(before.LastZxid);
+        behind.WaitUntilApplied(before.LastZxid);
         behind.Kill();
         for (int i = 0; i < 20; i++)
             Create(before, "/app/n", Sequential);
@@ -80,7 +82,7 @@ public sealed class ZooKeeperExportTests
     private static string Create(RawSession session, string path, int flags = 0) =>
         new JuteReader(session.Must(Op.Create, Op.CreateBody(path, null, Acl.Open, flags)).Body).String()!;
 
-    private static void Start(params Member[] servers)
+    private static void Start(params ServerProcess[] servers)
     {
         foreach (var server in servers)
             server.Start();
@@ -88,13 +90,9 @@ public sealed class ZooKeeperExportTests
             server.WaitUntilServing(60);
     }
 
-    private static string Export(Member from, Member to)
+    private static string Export(ClusterMember from, ServerProcess to)
     {
-        var (code, _, warnings) = Child.Run(
-            Path.Combine(from.Directory, "export"),
-            [Mode.Quorate, "export", "--data", ((QuorateMember)from).Data, "--zookeeper-dir", Path.Combine(to.Directory, "data")],
-            120
-        );
+        var (code, _, warnings) = TestedCommand.Run("export", "--data", from.Data, "--zookeeper-dir", Path.Combine(to.Directory, "data"));
         Assert.True(code == 0, warnings);
         return warnings;
     }

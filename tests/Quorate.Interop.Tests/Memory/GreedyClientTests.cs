@@ -1,8 +1,7 @@
 using System.Net;
 using System.Net.Sockets;
-using Quorate.Interop.Tests.Wire;
+using Quorate.TestKit.Jute;
 using static Quorate.Interop.Tests.Memory.TypedWire;
-using static Quorate.Interop.Tests.Typed.Workers;
 
 namespace Quorate.Interop.Tests.Memory;
 
@@ -30,7 +29,7 @@ public sealed class GreedyClientTests : IDisposable
 
     private static void AssertTakesWrites(LimitedMember member)
     {
-        WaitFor(() => member.Ask(HttpMethod.Put, "/api/maps/other/k", "1").Code == HttpStatusCode.OK, "the member takes a write");
+        Wait.Until(() => member.Ask(HttpMethod.Put, "/api/maps/other/k", "1").Code == HttpStatusCode.OK, "the member takes a write");
         Assert.DoesNotContain("OutOfMemory", member.Log, StringComparison.Ordinal);
     }
 
@@ -77,7 +76,7 @@ public sealed class GreedyClientTests : IDisposable
         Keep(new RawSession(port, Timeout, node.Welcome.SessionId, node.Welcome.Password, seconds: 60));
         Assert.Equal(Done, admin.Do(Remove));
         Assert.Null(Keep(new TypedWire(port, remote, first)).Refusal);
-        WaitFor(() => Keep(new TypedWire(port, remote)).Refusal is null, "sessions open again");
+        Wait.Until(() => Keep(new TypedWire(port, remote)).Refusal is null, "sessions open again");
     }
 
     [Fact]
@@ -102,7 +101,7 @@ public sealed class GreedyClientTests : IDisposable
                 session.Dispose(); // the member has closed it
             }
         }
-        WaitFor(() => member.Log.Contains("memory for incoming requests is used up", StringComparison.Ordinal), "the log says so");
+        Wait.Until(() => member.Log.Contains("memory for incoming requests is used up", StringComparison.Ordinal), "the log says so");
         AssertTakesWrites(member);
     }
 
@@ -113,7 +112,7 @@ public sealed class GreedyClientTests : IDisposable
         for (int i = 0; i < 250; i++)
             Keep(new TypedWire(member.Process.Port)).Watch();
         Keep(new TypedWire(member.Process.Port)).Post(Set, Large);
-        WaitFor(() => member.Metric("quorate_memory_used_bytes") > Large, "the change is applied");
+        Wait.Until(() => member.Metric("quorate_memory_used_bytes") > Large, "the change is applied");
         AssertTakesWrites(member);
     }
 }

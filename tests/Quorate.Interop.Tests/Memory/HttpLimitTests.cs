@@ -1,6 +1,5 @@
 using System.Net;
 using System.Net.Sockets;
-using static Quorate.Interop.Tests.Typed.Workers;
 
 namespace Quorate.Interop.Tests.Memory;
 
@@ -27,7 +26,7 @@ public sealed class HttpLimitTests
         }
         Assert.DoesNotContain(Warning, member.Log, StringComparison.Ordinal);
         AssertProbesAnswer(member);
-        WaitFor(() => member.Log.Contains(Warning, StringComparison.Ordinal), "the log says so");
+        Wait.Until(() => member.Log.Contains(Warning, StringComparison.Ordinal), "the log says so");
         Assert.Throws<IOException>(() => ReadMuch(idle[0]));
         idle[^1].Send("GET /health HTTP/1.1\r\nHost: 127.0.0.1\r\nConnection: close\r\n\r\n"u8);
         Assert.Throws<EndOfStreamException>(() => ReadMuch(idle[^1])); // answered, and closed in order
@@ -49,7 +48,7 @@ public sealed class HttpLimitTests
             Assert.True(member.TryWatch("m"));
         Assert.False(member.TryWatch("m"));
         var waits = Enumerable.Range(0, 129).Select(_ => member.Send("POST /api/locks/night?wait=60s", "Content-Length: 0\r\n")).ToList();
-        WaitFor(() => waits.Exists(static wait => wait.Available > 0), "one lock wait is refused");
+        Wait.Until(() => waits.Exists(static wait => wait.Available > 0), "one lock wait is refused");
         Assert.Equal(503, LimitedMember.StatusOf(waits.Single(static wait => wait.Available > 0)));
 
         // Enough of each body arrives that the server's minimum data rate never ends the upload.
@@ -57,13 +56,13 @@ public sealed class HttpLimitTests
             .Range(0, 129)
             .Select(i => member.Send($"PUT /api/maps/m/{i}", "Content-Length: 100000\r\n", new string('1', 50_000)))
             .ToList();
-        WaitFor(() => uploads.Exists(static upload => upload.Available > 0), "one upload is refused");
+        Wait.Until(() => uploads.Exists(static upload => upload.Available > 0), "one upload is refused");
         var stalled = uploads.First(static upload => upload.Available == 0);
         for (int i = 0; i < 200; i++)
             Assert.Equal(200, LimitedMember.StatusOf(member.Send("GET /health")));
         AssertProbesAnswer(member);
         Assert.Equal((HttpStatusCode.OK, "1"), member.Ask(HttpMethod.Get, "/api/maps/m/k"));
-        WaitFor(() => member.Log.Contains(Warning, StringComparison.Ordinal), "the log says so");
+        Wait.Until(() => member.Log.Contains(Warning, StringComparison.Ordinal), "the log says so");
         Assert.Equal(408, LimitedMember.StatusOf(stalled));
     }
 }

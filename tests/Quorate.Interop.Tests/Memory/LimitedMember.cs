@@ -2,31 +2,26 @@ using System.Globalization;
 using System.Net;
 using System.Net.Sockets;
 using System.Text;
-using Quorate.Interop.Tests.Ground;
 
 namespace Quorate.Interop.Tests.Memory;
 
 /// <summary>One real member with a limited heap, and its HTTP port.</summary>
 internal sealed class LimitedMember : IDisposable
 {
-    private readonly Ensemble _ensemble;
+    private readonly ProcessCluster _ensemble;
     private readonly List<Socket> _sockets = [];
 
     public LimitedMember(long heapMebibytes, params string[] settings)
     {
-        _ensemble = Ensemble.Start(
-            zookeeper: false,
-            1,
-            new Setting { HeapLimit = heapMebibytes << 20, More = [.. settings.SelectMany(static s => new[] { "--set", s })] }
-        );
-        Process = (QuorateMember)_ensemble[0];
+        _ensemble = ProcessCluster.Start(1, new ClusterOptions { HeapLimit = heapMebibytes << 20, Settings = settings });
+        Process = _ensemble[0];
         Http = new HttpClient { BaseAddress = new Uri($"http://127.0.0.1:{Process.HttpPort}"), Timeout = TimeSpan.FromSeconds(60) };
-        Typed.Workers.WaitFor(() => Process.ReadyLine is not null, "the member is ready");
+        Wait.Until(() => Process.ReadyLine is not null, "the member is ready");
     }
 
-    public QuorateMember Process { get; }
+    public ClusterMember Process { get; }
     public HttpClient Http { get; }
-    public string Log => Process.Child!.OutText + Process.Child.ErrText;
+    public string Log => Process.Process.Output + Process.Process.Error;
 
     /// <summary>Sends a request on a new connection, as a probe does.</summary>
     public (HttpStatusCode Code, string Text) Ask(HttpMethod method, string path, string? body = null)
@@ -80,11 +75,7 @@ internal sealed class LimitedMember : IDisposable
     /// <summary>Runs a command of the client against this member.</summary>
     public (int Code, string Text) Run(params string[] words)
     {
-        var (code, output, error) = Child.Run(
-            Path.Combine(Process.Directory, "command"),
-            [Mode.Quorate, .. words, "--servers", Process.Address],
-            60
-        );
+        var (code, output, error) = TestedCommand.Run([.. words, "--servers", Process.Address]);
         return (code, output + error);
     }
 

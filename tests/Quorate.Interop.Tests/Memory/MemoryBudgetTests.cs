@@ -1,6 +1,5 @@
 using System.Net;
-using Quorate.Interop.Tests.Wire;
-using static Quorate.Interop.Tests.Typed.Workers;
+using Quorate.TestKit.Jute;
 
 namespace Quorate.Interop.Tests.Memory;
 
@@ -55,7 +54,7 @@ public sealed class MemoryBudgetTests
         }
         member.Process.Kill();
         member.Process.Start();
-        WaitFor(() => member.Process.ReadyLine is not null, "the member opens its data:\n" + member.Log);
+        Wait.Until(() => member.Process.ReadyLine is not null, "the member opens its data:\n" + member.Log);
 
         using var again = new RawSession(member.Process.Port, 40_000);
         ballast = Fill(again, ballast, Large); // at most what a restart releases
@@ -64,7 +63,7 @@ public sealed class MemoryBudgetTests
         again.Must(Op.Create, Op.CreateBody("/lock-", [], Acl.Open, EphemeralSequential));
         for (int batch = 0; batch < batches; batch++)
             Assert.Equal(0, Batch(again, Op.Delete, batch, size));
-        WaitFor(() => member.Metric("quorate_memory_used_bytes") < 16 << 20, "usage falls");
+        Wait.Until(() => member.Metric("quorate_memory_used_bytes") < 16 << 20, "usage falls");
         Assert.True(Fill(again, 0, laterSize) > 22, member.Log);
     }
 
@@ -73,8 +72,8 @@ public sealed class MemoryBudgetTests
     {
         using var member = new LimitedMember(Heap, "groups=shop=2,presence=1:gossip");
         string value = $"\"{new string('x', Large)}\"";
-        WaitFor(() => member.Ask(HttpMethod.Put, "/api/maps/m/first?group=shop", "1").Code == HttpStatusCode.OK, "the group serves");
-        WaitFor(() => member.Run("gossip", "put", "rooms", "a", "1", "--group", "presence").Code == 0, "the gossip group serves");
+        Wait.Until(() => member.Ask(HttpMethod.Put, "/api/maps/m/first?group=shop", "1").Code == HttpStatusCode.OK, "the group serves");
+        Wait.Until(() => member.Run("gossip", "put", "rooms", "a", "1", "--group", "presence").Code == 0, "the gossip group serves");
         int count = 0;
         for (; count < 37; count++)
             Assert.Equal(HttpStatusCode.OK, member.Ask(HttpMethod.Put, $"/api/maps/m/{count}", value).Code);
@@ -83,9 +82,9 @@ public sealed class MemoryBudgetTests
         Assert.Contains("memory budget", status, StringComparison.Ordinal);
 
         member.Process.Stop();
-        member.Process.More = ["--set", "memoryBudget=8MiB"];
+        member.Process.Arguments = ["--set", "memoryBudget=8MiB"];
         member.Process.Start();
-        WaitFor(() => member.Process.ReadyLine is not null, "the member opens its data:\n" + member.Log);
+        Wait.Until(() => member.Process.ReadyLine is not null, "the member opens its data:\n" + member.Log);
         foreach (string path in (string[])["/api/maps/m/more", "/api/maps/m/more?group=shop"])
         {
             var (code, text) = member.Ask(HttpMethod.Put, path, "1");
@@ -97,10 +96,10 @@ public sealed class MemoryBudgetTests
         Assert.Equal(0, member.Run("gossip", "remove", "rooms", "a", "--group", "presence").Code);
         Assert.Equal(HttpStatusCode.OK, member.Ask(HttpMethod.Post, "/api/locks/night").Code);
         Assert.Equal(value, member.Ask(HttpMethod.Get, "/api/maps/m/0").Text);
-        WaitFor(() => member.Metric("quorate_writes_refused") == 1, "the metric says so");
+        Wait.Until(() => member.Metric("quorate_writes_refused") == 1, "the metric says so");
         while (count > 0)
             Assert.Equal(HttpStatusCode.NoContent, member.Ask(HttpMethod.Delete, $"/api/maps/m/{--count}").Code);
-        WaitFor(() => member.Ask(HttpMethod.Put, "/api/maps/m/more", "1").Code == HttpStatusCode.OK, "writes work again");
+        Wait.Until(() => member.Ask(HttpMethod.Put, "/api/maps/m/more", "1").Code == HttpStatusCode.OK, "writes work again");
     }
 
     [Fact]
@@ -118,7 +117,7 @@ public sealed class MemoryBudgetTests
             modest.Must(Op.Exists, Op.PathWatch("/zookeeper", true));
             Assert.NotEqual(SystemError, greedy.Call(Op.Exists, Op.PathWatch(Path(0), true)).Err);
         }
-        WaitFor(() => modest.Call(Op.Exists, Op.PathWatch(Path(1_000), true)).Err != SystemError, "the memory is released");
+        Wait.Until(() => modest.Call(Op.Exists, Op.PathWatch(Path(1_000), true)).Err != SystemError, "the memory is released");
     }
 
     [Fact]

@@ -1,9 +1,7 @@
-using Quorate.Interop.Tests.Ground;
-
 namespace Quorate.Interop.Tests.Migration;
 
 /// <summary>One zoo.cfg with SASL and TLS, on which ZooKeeper and Quorate run in turn.</summary>
-internal sealed class ReplacedServer : Member
+internal sealed class ReplacedServer : ServerProcess
 {
     private const string Logger = "/usr/share/java/slf4j-api.jar:/usr/share/java/slf4j-simple.jar:";
     private static readonly string[] s_folders = ["data", "log"];
@@ -11,9 +9,9 @@ internal sealed class ReplacedServer : Member
     private readonly string[] _flags;
 
     private ReplacedServer(string root, int id, string servers, string classPath)
-        : base(Path.Join(root, "server" + id), id, new Setting())
+        : base(Path.Join(root, "server" + id), id, Ports.Free())
     {
-        (Port, _classPath) = (Ports.Free(), classPath);
+        _classPath = classPath;
         _flags = [$"-Djava.security.auth.login.config={root}/server.jaas", "-Dzookeeper.extendedTypesEnabled=true"];
         System.IO.Directory.CreateDirectory(Path.Join(Directory, "data"));
         File.WriteAllText(Path.Join(Directory, "data", "myid"), id + "\n");
@@ -46,11 +44,9 @@ internal sealed class ReplacedServer : Member
 
     public bool RunsQuorate { get; set; }
 
-    public override bool IsZooKeeper => !RunsQuorate;
-
     private string Configuration => Path.Join(Directory, "zoo.cfg");
 
-    private (string, string) Flags => ("SERVER_JVMFLAGS", string.Join(' ', _flags));
+    private ChildOptions Options => new() { WorkingDirectory = Directory, Environment = [("SERVER_JVMFLAGS", string.Join(' ', _flags))] };
 
     /// <summary>Writes the key store, the JAAS file and the configurations of an ensemble.</summary>
     public static ReplacedServer[] Create(string root, string classPath, params int[] ids)
@@ -96,22 +92,24 @@ internal sealed class ReplacedServer : Member
     /// <summary>Runs a command with this server's configuration, checks its exit code, and returns what it printed.</summary>
     public string Run(int expectedCode, params string[] arguments)
     {
-        var (code, output, error) = Ground.Child.Run(Directory, [Mode.Quorate, .. arguments, "--zoo-cfg", Configuration], 60, Flags);
+        var (code, output, error) = ChildProcess.Run([TestedCommand.Path, .. arguments, "--zoo-cfg", Configuration], options: Options);
         Assert.True(code == expectedCode, $"exit code {code}\n{output}{error}");
         return output + error;
     }
 
     private static void Keytool(string root, string arguments)
     {
-        var (code, output, error) = Ground.Child.Run(root, $"keytool {arguments} -storetype JKS -storepass changeit".Split(' '), 60);
-        Assert.True(code == 0, output + error);
+        string line = $"keytool -J-XX:TieredStopAtLevel=1 {arguments} -storetype JKS -storepass changeit";
+        ChildProcess.Run(line.Split(' '), options: new() { WorkingDirectory = root }).AssertSuccess();
     }
 
-    protected override Child Spawn(string directory) =>
+    protected override ChildProcess Spawn() =>
         RunsQuorate
-            ? new Child(directory, [Mode.Quorate, "serve", "--zoo-cfg", Configuration, "--import"], environment: Flags)
-            : new Child(
-                directory,
-                [.. Java.Command(Logger + _classPath), .. _flags, "org.apache.zookeeper.server.quorum.QuorumPeerMain", Configuration]
-            );
+            ? ChildProcess.Start([TestedCommand.Path, "serve", "--zoo-cfg", Configuration, "--import"], Options)
+            : ChildProcess.Start([
+                .. Java.Command(Logger + _classPath),
+                .. _flags,
+                "org.apache.zookeeper.server.quorum.QuorumPeerMain",
+                Configuration,
+            ]);
 }

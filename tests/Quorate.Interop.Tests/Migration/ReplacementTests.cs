@@ -1,24 +1,25 @@
-using Quorate.Interop.Tests.Ground;
-
 namespace Quorate.Interop.Tests.Migration;
 
 /// <summary>Follows docs/migration.md, forward and back, on a real ensemble with SASL, TLS, write load and connected clients.</summary>
 public sealed class ReplacementTests : IDisposable
 {
-    private static readonly string s_sources = Path.Join(Mode.Root, "tests", "Quorate.Interop.Tests", "Migration");
-    private readonly string _root = Path.Join(Mode.Scratch, "migration-" + Guid.NewGuid());
-    private readonly List<Child> _clients = [];
+    private static readonly string s_sources = Path.Join(Checkout.Root, "tests", "Quorate.Interop.Tests", "Migration");
+    private readonly string _root = Scratch.NewDirectory("migration");
+    private readonly List<ChildProcess> _clients = [];
     private ReplacedServer[] _servers = [];
 
-    [InteropTheory(Needs.Quorate | Needs.ZooKeeper | Needs.Kazoo)]
-    [InlineData(Child.SigKill)]
-    [InlineData(Child.SigTerm)]
-    public void ZooKeeper_3_8_is_replaced_and_returns(int signal) => Replace(ZooKeeperMember.ClassPath, signal);
+    /// <summary>Gets the options of the clients, which wait for files in their working directory.</summary>
+    private ChildOptions InRoot => new() { WorkingDirectory = _root };
 
-    [InteropTheory(Needs.Quorate | Needs.ZooKeeper | Needs.Kazoo | Needs.SparkAndFlink)]
+    [NeedsTheory(Needs.ZooKeeper | Needs.Kazoo)]
+    [InlineData(ChildProcess.SigKill)]
+    [InlineData(ChildProcess.SigTerm)]
+    public void ZooKeeper_3_8_is_replaced_and_returns(int signal) => Replace(Java.ZooKeeper38, signal);
+
+    [NeedsTheory(Needs.ZooKeeper | Needs.Kazoo | Needs.SparkAndFlink)]
     [Trait("Tier", "Full")]
-    [InlineData(Child.SigKill)]
-    [InlineData(Child.SigTerm)]
+    [InlineData(ChildProcess.SigKill)]
+    [InlineData(ChildProcess.SigTerm)]
     public void ZooKeeper_3_9_is_replaced_and_returns(int signal) => Replace(Java.ZooKeeper39, signal);
 
     public void Dispose()
@@ -77,8 +78,7 @@ public sealed class ReplacementTests : IDisposable
     private void StartClients(string classPath)
     {
         _clients.Add(
-            new Child(
-                Path.Join(_root, "java"),
+            ChildProcess.Start(
                 [
                     .. Java.Command(classPath),
                     .. ReplacedServer.Stores("-Dzookeeper.ssl", _root),
@@ -90,20 +90,19 @@ public sealed class ReplacementTests : IDisposable
                     Path.Join(s_sources, "Witness.java"),
                     string.Join(',', _servers.Select(static server => "127.0.0.1:" + server.SecurePort)),
                     .. _servers.Select(CopyOf),
-                ]
+                ],
+                InRoot
             )
         );
         string plainPorts = string.Join(',', _servers.Select(static server => server.Address));
-        _clients.Add(new Child(Path.Join(_root, "kazoo"), [Missing.Python, "-B", Path.Join(s_sources, "witness.py"), plainPorts]));
+        _clients.Add(ChildProcess.Start([Prerequisites.Python, "-B", Path.Join(s_sources, "witness.py"), plainPorts], InRoot));
     }
 
     private void Step(string name)
     {
+        File.WriteAllText(Path.Join(_root, name), "");
         foreach (var client in _clients)
-        {
-            File.WriteAllText(Path.Join(Path.GetDirectoryName(client.Out), name), "");
             client.WaitForOutput("DONE " + name);
-        }
     }
 
     private static string CopyOf(ReplacedServer server) => Path.Join(server.Directory, "copy");

@@ -1,12 +1,11 @@
 using System.Collections.Concurrent;
 using System.Net.Sockets;
-using Quorate.Interop.Tests.Ground;
-using Quorate.Interop.Tests.Wire;
+using Quorate.TestKit.Jute;
 
 namespace Quorate.Interop.Tests.Migration;
 
 /// <summary>Creates nodes below /load through every server until the servers stop, and remembers the acknowledged ones.</summary>
-internal sealed class WriteLoad(IReadOnlyList<Member> servers)
+internal sealed class WriteLoad(IReadOnlyList<ServerProcess> servers)
 {
     private const int Sequential = 2,
         WritesPerRun = 600;
@@ -22,10 +21,10 @@ internal sealed class WriteLoad(IReadOnlyList<Member> servers)
                 Task.Factory.StartNew(() => Write(server), CancellationToken.None, TaskCreationOptions.LongRunning, TaskScheduler.Default)
             ),
         ];
-        Assert.True(SpinWait.SpinUntil(() => _acknowledged.Count >= goal, 60_000), servers[0].Words());
+        Assert.True(SpinWait.SpinUntil(() => _acknowledged.Count >= goal, 60_000), servers[0].Output());
         foreach (var server in servers)
-            server.Child!.Signal(signal);
-        Assert.All(servers, static server => Assert.True(server.Child!.WaitForExit(30)));
+            server.Process.Signal(signal);
+        Assert.All(servers, static server => Assert.True(server.Process.WaitForExit(30)));
         var failures = Assert.Throws<AggregateException>(() => Task.WaitAll(writers)).InnerExceptions;
         Assert.All(failures, static failure => Assert.True(failure is IOException or SocketException, failure.ToString()));
     }
@@ -42,7 +41,7 @@ internal sealed class WriteLoad(IReadOnlyList<Member> servers)
         }
     }
 
-    private void Write(Member server)
+    private void Write(ServerProcess server)
     {
         using var session = new RawSession(server.Port);
         _ = session.Call(Op.Create, Op.CreateBody("/load", [], Acl.Open, 0));

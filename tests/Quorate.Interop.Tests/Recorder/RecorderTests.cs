@@ -1,17 +1,15 @@
-using Quorate.Interop.Tests.Ground;
-
 namespace Quorate.Interop.Tests.Recorder;
 
 /// <summary>Three real members with their flight recorders on, foreign clients at them, one killed in the middle: each record runs again and is clean (docs/decisions/0011).</summary>
 public class RecorderTests
 {
-    private static void Script(Ensemble e, string name) => Script(e.Servers, name);
+    private static void Script(ProcessCluster e, string name) => Script(e.Servers, name);
 
     private static void Script(string servers, string name)
     {
-        Missing.Demand(Needs.Kazoo);
+        Prerequisites.Require(Needs.Kazoo);
         string script = Path.Combine(AppContext.BaseDirectory, "Kazoo", "scripts", name + ".py");
-        var (code, output, error) = Child.Run(Path.Combine(Mode.Scratch, "recorded-" + name), [Missing.Python, "-B", script, servers], 90);
+        var (code, output, error) = ChildProcess.Run([Prerequisites.Python, "-B", script, servers], 90);
         Assert.True(
             code == 0 && output.TrimEnd().EndsWith("OK", StringComparison.Ordinal),
             "exit code " + code + "\n" + output + "\n" + error
@@ -20,27 +18,21 @@ public class RecorderTests
 
     private static string Replay(string record, string key, string name, int expected)
     {
-        var (code, output, error) = Child.Run(
-            Path.Combine(Mode.Scratch, "replay-" + name),
-            [Mode.Quorate, "replay", record, "--key", key],
-            120
-        );
+        var (code, output, error) = TestedCommand.Run("replay", record, "--key", key);
         Assert.True(code == expected, name + ": exit code " + code + "\n" + output + "\n" + error);
         return output;
     }
 
     private static string Newest(string record) => Directory.GetFiles(record, "*.record").Order(StringComparer.Ordinal).Last();
 
-    [InteropFact(Needs.Kazoo | Needs.Ensemble)]
+    [NeedsFact(Needs.Kazoo)]
     public void Each_of_three_members_runs_again_as_it_ran()
     {
-        if (Mode.ZooKeeperOnly)
-            return;
-        using var e = Ensemble.Start(zookeeper: false, 3, new Setting { Record = true });
+        using var e = ProcessCluster.Start(3, new ClusterOptions { Record = true });
         Thread.Sleep(500);
         Script(e, "basics");
         Script(e, "acl");
-        var killed = (QuorateMember)e.Leader();
+        var killed = e.Leader();
         string others = string.Join(',', e.Servers.Split(',').Where((_, i) => e[i] != killed)); // a client that knows the killed one alone would wait for ever
         var storm = Task.Run(() => Script(others, "locks"));
         Thread.Sleep(700);
@@ -71,7 +63,7 @@ public class RecorderTests
         Script(e, "watchers");
         foreach (var member in e.Members)
             Assert.Equal(0, member.Stop());
-        foreach (var member in e.Members.Cast<QuorateMember>())
+        foreach (var member in e.Members)
         {
             string output = Replay(member.RecordDirectory, Path.Combine(member.Data, "record.key"), "member" + member.Id, 0);
             Assert.Contains("the member stopped: asked to", output, StringComparison.Ordinal);

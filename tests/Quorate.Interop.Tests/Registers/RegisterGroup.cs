@@ -3,7 +3,6 @@ using System.Net;
 using System.Net.Http.Headers;
 using System.Net.Sockets;
 using System.Text.Json;
-using Quorate.Interop.Tests.Ground;
 
 namespace Quorate.Interop.Tests.Registers;
 
@@ -12,8 +11,8 @@ internal sealed class RegisterGroup : IDisposable
 {
     private readonly string _directory = Path.Combine(Path.GetTempPath(), "quorate-registers-" + Guid.NewGuid().ToString("n"));
     private readonly (int Peer, int Http)[] _ports;
-    private readonly Child?[] _children;
-    private readonly int[] _starts;
+    private readonly ChildProcess?[] _children;
+
     private readonly int _formed;
 
     /// <param name="formed">Members that are started with a list of themselves.</param>
@@ -24,8 +23,8 @@ internal sealed class RegisterGroup : IDisposable
         int members = formed + standBy;
         int[] ports = Ports.Free(members * 2);
         _ports = [.. Enumerable.Range(0, members).Select(i => (ports[i], ports[members + i]))];
-        _children = new Child?[members];
-        _starts = new int[members];
+        _children = new ChildProcess?[members];
+
         Http = new HttpClient(new SocketsHttpHandler { UseProxy = false, ConnectTimeout = TimeSpan.FromSeconds(2) })
         {
             Timeout = TimeSpan.FromSeconds(15),
@@ -39,7 +38,7 @@ internal sealed class RegisterGroup : IDisposable
 
     public IReadOnlyList<string> Command(int member, string protocol = "caspaxos") =>
         [
-            Mode.Quorate,
+            TestedCommand.Path,
             "serve",
             "--protocol",
             protocol,
@@ -64,9 +63,9 @@ internal sealed class RegisterGroup : IDisposable
     /// <summary>What a command of the command line says.</summary>
     public string Ask(params string[] words)
     {
-        using var child = new Child(Path.Combine(_directory, "ask" + Guid.NewGuid().ToString("n")), [Mode.Quorate, .. words], null, 60, 0);
+        using var child = ChildProcess.Start([TestedCommand.Path, .. words]);
         Assert.True(child.WaitForExit(60), string.Join(' ', words));
-        return (child.OutText + child.ErrText).Trim();
+        return (child.Output + child.Error).Trim();
     }
 
     /// <summary>Everybody of these says that these vote, and nobody else.</summary>
@@ -115,26 +114,15 @@ internal sealed class RegisterGroup : IDisposable
         Assert.Fail($"no record of member {member} holds '{text}'");
     }
 
-    public Child Start(int member, string protocol = "caspaxos")
+    public ChildProcess Start(int member, string protocol = "caspaxos")
     {
-        string run = Path.Combine(
-            _directory,
-            member.ToString(CultureInfo.InvariantCulture),
-            "run" + (++_starts[member - 1]).ToString(CultureInfo.InvariantCulture)
-        );
-        Directory.CreateDirectory(run);
-        return _children[member - 1] = new Child(
-            run,
-            [.. Command(member, protocol)],
-            Path.Combine(_directory, "pid" + member.ToString(CultureInfo.InvariantCulture)),
-            300,
-            0
-        );
+        Directory.CreateDirectory(_directory);
+        return _children[member - 1] = ChildProcess.Start([.. Command(member, protocol)]);
     }
 
-    public void Kill(int member) => _children[member - 1]!.KillHard();
+    public void Kill(int member) => _children[member - 1]!.Kill();
 
-    public string Words(int member) => _children[member - 1] is { } c ? c.OutText + c.ErrText : "";
+    public string Words(int member) => _children[member - 1] is { } c ? c.Output + c.Error : "";
 
     public void WaitUntilServing(int member)
     {

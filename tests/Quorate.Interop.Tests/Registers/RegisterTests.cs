@@ -1,4 +1,3 @@
-using Quorate.Interop.Tests.Ground;
 using Xunit.Abstractions;
 
 namespace Quorate.Interop.Tests.Registers;
@@ -6,7 +5,7 @@ namespace Quorate.Interop.Tests.Registers;
 /// <summary>`serve --protocol caspaxos`: registers over HTTP, without a leader, at any member, through kill -9.</summary>
 public sealed class RegisterTests(ITestOutputHelper output)
 {
-    [InteropFact(Needs.Quorate)]
+    [Fact]
     public async Task Registers_are_read_and_written_at_any_member()
     {
         using var group = Started(3);
@@ -29,7 +28,7 @@ public sealed class RegisterTests(ITestOutputHelper output)
         Assert.True(again.Code == 200 && again.Version > forced.Version, "a version is never used again, after a deletion neither");
     }
 
-    [InteropFact(Needs.Quorate)]
+    [Fact]
     public async Task A_number_takes_effect_once()
     {
         using var group = Started(1);
@@ -39,7 +38,7 @@ public sealed class RegisterTests(ITestOutputHelper output)
         Assert.Equal((200, first.Version, "x"), await group.SendAsync(HttpMethod.Get, 1, "a"));
     }
 
-    [InteropFact(Needs.Quorate)]
+    [Fact]
     public async Task Bad_requests_are_said_to_be_bad()
     {
         using var group = Started(1);
@@ -53,7 +52,7 @@ public sealed class RegisterTests(ITestOutputHelper output)
         Assert.Contains("quorate_registers_serving", await group.Http.GetStringAsync(group.Uri(1, "/metrics")), StringComparison.Ordinal);
     }
 
-    [InteropFact(Needs.Quorate)]
+    [Fact]
     public void A_directory_of_one_protocol_refuses_the_other()
     {
         using var group = Started(1);
@@ -64,7 +63,7 @@ public sealed class RegisterTests(ITestOutputHelper output)
         Assert.Contains("formed with the protocol caspaxos", group.Words(1), StringComparison.Ordinal);
     }
 
-    [InteropFact(Needs.Quorate)]
+    [Fact]
     public async Task Nothing_acknowledged_is_lost_through_kills()
     {
         using var group = Started(3);
@@ -82,7 +81,7 @@ public sealed class RegisterTests(ITestOutputHelper output)
     }
 
     /// <summary>The group changes under writes: a fourth member comes, one loses its disk, one has damage in its records, one goes.</summary>
-    [InteropFact(Needs.Quorate)]
+    [Fact]
     public async Task Members_come_and_go_and_lose_their_disks_under_writes()
     {
         using var group = Started(3, standBy: 1);

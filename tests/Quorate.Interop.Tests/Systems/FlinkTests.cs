@@ -1,5 +1,4 @@
 using System.Text.RegularExpressions;
-using Quorate.Interop.Tests.Ground;
 
 namespace Quorate.Interop.Tests.Systems;
 
@@ -7,28 +6,28 @@ namespace Quorate.Interop.Tests.Systems;
 [Trait("Tier", "Full")]
 public sealed partial class FlinkTests
 {
-    private static readonly string s_directory = Path.Join(Mode.Scratch, "flink");
+    private static readonly string s_directory = Scratch.NewDirectory("flink");
     private static readonly string s_classPath = $"{Java.FlinkHome}/lib/*:{s_directory}";
 
-    [InteropFact(Needs.Quorate | Needs.SparkAndFlink)]
+    [NeedsFact(Needs.SparkAndFlink)]
     public void The_standby_job_manager_continues_from_the_last_checkpoint()
     {
-        using var ensemble = Ensemble.Start(zookeeper: false, 3);
-        Java.Compile("Systems/FlinkJob.java", s_classPath, s_directory);
+        using var ensemble = ProcessCluster.Start(3);
+        Java.Compile("tests/Quorate.Interop.Tests/Systems/FlinkJob.java", s_classPath, s_directory);
         Configure(ensemble.Servers);
-        using var active = StartJobManager("active");
-        using var tasks = Start("tasks", "org.apache.flink.runtime.taskexecutor.TaskManagerRunner");
+        using var active = StartJobManager();
+        using var tasks = Start("org.apache.flink.runtime.taskexecutor.TaskManagerRunner");
         active.WaitForOutput("Completed checkpoint");
 
         ensemble.Leader().Kill();
         int before = Checkpoints(active).Max();
         active.WaitUntil(() => Checkpoints(active).Max() > before + 2, "further checkpoints");
 
-        using var standby = StartJobManager("standby");
+        using var standby = StartJobManager();
         standby.WaitForOutput("Rest endpoint listening");
-        active.KillHard();
+        active.Kill();
         standby.WaitForOutput("Completed checkpoint");
-        int restored = int.Parse(Restored().Match(standby.OutText).Groups[1].Value);
+        int restored = int.Parse(Restored().Match(standby.Output).Groups[1].Value);
         Assert.InRange(restored, Checkpoints(active).Max(), Checkpoints(standby).Min() - 1);
     }
 
@@ -59,25 +58,22 @@ public sealed partial class FlinkTests
             """
         );
 
-    private static Child StartJobManager(string name) =>
-        Start(name, "org.apache.flink.container.entrypoint.StandaloneApplicationClusterEntryPoint", "--job-classname", "FlinkJob");
+    private static ChildProcess StartJobManager() =>
+        Start("org.apache.flink.container.entrypoint.StandaloneApplicationClusterEntryPoint", "--job-classname", "FlinkJob");
 
-    private static Child Start(string name, params string[] arguments) =>
-        new(
-            Path.Join(s_directory, name),
-            [
-                .. Java.Command(s_classPath),
-                "-Dlog4j2.level=INFO",
-                "--add-opens=java.base/java.util=ALL-UNNAMED",
-                "--add-opens=java.base/java.lang=ALL-UNNAMED",
-                .. arguments,
-                "--configDir",
-                s_directory,
-            ]
-        );
+    private static ChildProcess Start(params string[] arguments) =>
+        ChildProcess.Start([
+            .. Java.Command(s_classPath),
+            "-Dlog4j2.level=INFO",
+            "--add-opens=java.base/java.util=ALL-UNNAMED",
+            "--add-opens=java.base/java.lang=ALL-UNNAMED",
+            .. arguments,
+            "--configDir",
+            s_directory,
+        ]);
 
-    private static IEnumerable<int> Checkpoints(Child jobManager) =>
-        Completed().Matches(jobManager.OutText).Select(static match => int.Parse(match.Groups[1].Value));
+    private static IEnumerable<int> Checkpoints(ChildProcess jobManager) =>
+        Completed().Matches(jobManager.Output).Select(static match => int.Parse(match.Groups[1].Value));
 
     [GeneratedRegex(@"Completed checkpoint (\d+)")]
     private static partial Regex Completed();

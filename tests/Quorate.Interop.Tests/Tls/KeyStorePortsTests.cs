@@ -1,6 +1,3 @@
-using Quorate.Interop.Tests.Ground;
-using static Quorate.Interop.Tests.Typed.Workers;
-
 namespace Quorate.Interop.Tests.Tls;
 
 /// <summary>Runs members on Java key stores, with each arrangement of ports that a zoo.cfg can ask for.</summary>
@@ -12,77 +9,73 @@ public sealed class KeyStorePortsTests
         "tlsAuthority=" + Store("root.jks")
     );
 
-    [InteropFact(Needs.Quorate | Needs.CommandLineJava)]
+    [NeedsFact(Needs.CommandLineJava)]
     public void One_port_serves_every_kind_of_client_with_and_without_TLS_and_is_replayed()
     {
         string admin = $"127.0.0.1:{Ports.Free()}";
-        using var all = Ensemble.Start(
-            zookeeper: false,
+        using var all = ProcessCluster.Start(
             1,
-            new Setting { Record = true, More = [.. s_clientTls, .. Set("tlsOnClientPort=true", "adminServer=" + admin)] }
+            new ClusterOptions { Record = true, Arguments = [.. s_clientTls, .. Set("tlsOnClientPort=true", "adminServer=" + admin)] }
         );
-        var member = (QuorateMember)all[0];
-        Run(member, Mode.Quorate, "map", "put", "m", "k", "42", "--servers", member.Address);
-        Assert.Contains("42", Run(member, Mode.Quorate, "map", "get", "m", "k", "--servers", WithTls(member.Address)));
+        var member = all[0];
+        Run(member, TestedCommand.Path, "map", "put", "m", "k", "42", "--servers", member.Address);
+        Assert.Contains("42", Run(member, TestedCommand.Path, "map", "get", "m", "k", "--servers", WithTls(member.Address)));
         Assert.Contains(
             "Created /secure",
             Run(
                 member,
-                "/usr/bin/java",
-                "-XX:TieredStopAtLevel=1",
-                "-cp",
-                ZooKeeperMember.ClassPath,
-                "-Dzookeeper.clientCnxnSocket=org.apache.zookeeper.ClientCnxnSocketNetty",
-                "-Dzookeeper.client.secure=true",
-                "-Dzookeeper.ssl.keyStore.location=" + Store("both.jks"),
-                "-Dzookeeper.ssl.keyStore.password=secret",
-                "-Dzookeeper.ssl.trustStore.location=" + Store("both.jks"),
-                "-Dzookeeper.ssl.trustStore.password=secret",
-                "org.apache.zookeeper.ZooKeeperMain",
-                "-server",
-                member.Address,
-                "create",
-                "/secure"
+                [
+                    .. Java.Command(Java.ZooKeeper38),
+                    "-Dzookeeper.clientCnxnSocket=org.apache.zookeeper.ClientCnxnSocketNetty",
+                    "-Dzookeeper.client.secure=true",
+                    "-Dzookeeper.ssl.keyStore.location=" + Store("both.jks"),
+                    "-Dzookeeper.ssl.keyStore.password=secret",
+                    "-Dzookeeper.ssl.trustStore.location=" + Store("both.jks"),
+                    "-Dzookeeper.ssl.trustStore.password=secret",
+                    "org.apache.zookeeper.ZooKeeperMain",
+                    "-server",
+                    member.Address,
+                    "create",
+                    "/secure",
+                ]
             )
         );
         Assert.Contains("open_file_descriptor_count", Deploy.AdminServerTests.Get($"{admin}/commands/mntr").Body);
-        WaitFor(() => member.Word("mntr").Contains("zk_num_alive_connections\t1\n"), "no connection that was handed over is counted");
+        Wait.Until(
+            () => member.FourLetterWord("mntr").Contains("zk_num_alive_connections\t1\n"),
+            "no connection that was handed over is counted"
+        );
         Assert.Equal(0, member.Stop());
-        Assert.Contains("clean: ", Run(member, Mode.Quorate, "replay", member.RecordDirectory, "--key", member.Data + "/record.key"));
+        Assert.Contains("clean: ", Run(member, TestedCommand.Path, "replay", member.RecordDirectory, "--key", member.Data + "/record.key"));
     }
 
-    [InteropFact(Needs.Quorate)]
+    [Fact]
     public void A_member_without_a_plaintext_port_serves_clients_and_HTTP_and_takes_backups()
     {
-        using var all = Ensemble.Make(zookeeper: false, 1);
-        var member = (QuorateMember)all[0];
+        using var all = ProcessCluster.Create(1);
+        var member = all[0];
         string backups = Directory.CreateDirectory(Path.Combine(member.Directory, "backups")).FullName;
-        using var child = new Child(
-            member.Directory,
-            [
-                .. member.Command().Select(a => a == member.Address ? "none" : a),
-                .. s_clientTls,
-                .. Set("secureClientPort=" + member.Address, "backupDirectory=" + backups, "backupIntervalMs=1000"),
-            ],
-            member.PidFile
-        );
-        WaitFor(() => child.OutText.Contains("ready: id=1 zookeeper=none "), "the member is ready");
-        Run(member, Mode.Quorate, "map", "put", "m", "k", "42", "--servers", WithTls(member.Address));
+        using var child = ChildProcess.Start([
+            .. member.Command().Select(a => a == member.Address ? "none" : a),
+            .. s_clientTls,
+            .. Set("secureClientPort=" + member.Address, "backupDirectory=" + backups, "backupIntervalMs=1000"),
+        ]);
+        Wait.Until(() => child.Output.Contains("ready: id=1 zookeeper=none "), "the member is ready");
+        Run(member, TestedCommand.Path, "map", "put", "m", "k", "42", "--servers", WithTls(member.Address));
         Assert.Equal(200, Deploy.AdminServerTests.Get($"127.0.0.1:{member.HttpPort}/api/maps/m/k").Status);
-        WaitFor(() => Directory.GetFiles(backups, "*.qbak").Length > 0, "a backup is written");
+        Wait.Until(() => Directory.GetFiles(backups, "*.qbak").Length > 0, "a backup is written");
     }
 
-    [InteropFact(Needs.Quorate)]
+    [Fact]
     public void Members_use_and_reload_their_own_stores_without_client_TLS()
     {
-        string keys = Path.Combine(Directory.CreateDirectory(Mode.Scratch).FullName, "quorum-store");
+        string keys = Path.Combine(Scratch.NewDirectory(), "quorum-store");
         File.Copy(Store("first.jks"), keys, overwrite: true);
-        using var all = Ensemble.Start(
-            zookeeper: false,
+        using var all = ProcessCluster.Start(
             2,
-            new Setting
+            new ClusterOptions
             {
-                More = Set(
+                Arguments = Set(
                     "tlsMembersCertificate=" + keys,
                     "tlsMembersPassword=secret",
                     "tlsMembers=" + Store("servers.p12"),
@@ -93,10 +86,10 @@ public sealed class KeyStorePortsTests
             }
         );
         File.Copy(Store("chain.p12"), keys, overwrite: true);
-        WaitFor(() => all[0].Child!.OutText.Contains("the certificates were reloaded: CN=leaf"), "the store is reloaded");
+        Wait.Until(() => all[0].Process.Output.Contains("the certificates were reloaded: CN=leaf"), "the store is reloaded");
     }
 
-    [InteropFact(Needs.Quorate)]
+    [Fact]
     public void Settings_that_cannot_be_honored_are_refused_by_name()
     {
         string[] settings =
@@ -111,26 +104,26 @@ public sealed class KeyStorePortsTests
             "adminServer=8080",
             "adminServerPath=x",
         ];
-        using var all = Ensemble.Make(zookeeper: false, 1);
-        string[] serve = [.. ((QuorateMember)all[0]).Command().Where(a => a != "--zookeeper" && a != all[0].Address)];
+        using var all = ProcessCluster.Create(1);
+        string[] serve = [.. all[0].Command().Where(a => a != "--zookeeper" && a != all[0].Address)];
         foreach (string setting in settings)
         {
-            var (code, _, error) = Child.Run(all[0].Directory, [.. serve, .. Set("zookeeper=" + all[0].Address, setting)], 60);
+            var (code, _, error) = ChildProcess.Run([.. serve, .. Set("zookeeper=" + all[0].Address, setting)]);
             Assert.True(code == 2 && error.Contains(setting.Split('=')[0] + ": "), setting + "\n" + error);
         }
     }
 
-    private static string Store(string name) => Path.Combine(Mode.Root, "tests", "KeyStores", name);
+    private static string Store(string name) => Path.Combine(Checkout.Root, "tests", "KeyStores", name);
 
     private static string[] Set(params string[] settings) => [.. settings.SelectMany(setting => new[] { "--set", setting })];
 
     private static string WithTls(string address) =>
         $"{address};tlsCertificate={Store("chain.jks")};tlsAuthority={Store("root.jks")};tlsPassword=secret";
 
-    private static string Run(Member member, params string[] command)
+    private static string Run(ClusterMember member, params string[] command)
     {
-        var (code, output, error) = Child.Run(Path.Combine(member.Directory, Path.GetRandomFileName()), command, 60);
-        Assert.True(code == 0, output + error + member.Words());
+        var (code, output, error) = ChildProcess.Run(command);
+        Assert.True(code == 0, output + error + member.Output());
         return output + error;
     }
 }

@@ -1,5 +1,4 @@
 using System.Globalization;
-using Quorate.Interop.Tests.Ground;
 
 namespace Quorate.Interop.Tests.Tls;
 
@@ -20,22 +19,20 @@ public sealed class TlsTests : IDisposable
         keytool -importcert -noprompt -alias ours -file ours.pem -keystore trust.p12 -storetype PKCS12 -storepass secret1
         """;
 
-    private readonly string _directory = Directory
-        .CreateDirectory(Path.Combine(Mode.Scratch, "tls-" + Guid.NewGuid().ToString("N")[..8]))
-        .FullName;
+    private readonly string _directory = Scratch.NewDirectory("tls");
 
     public void Dispose() => Directory.Delete(_directory, true);
 
-    [InteropFact(Needs.Quorate | Needs.CommandLineJava | Needs.Kazoo)]
+    [NeedsFact(Needs.CommandLineJava | Needs.Kazoo)]
     public void Java_and_kazoo_are_served_over_TLS_and_wrong_certificates_are_refused_by_name()
     {
-        var (made, _, why) = Child.Run(_directory, ["/bin/bash", "-c", $"cd {_directory}\n{Make}"], 60);
+        var (made, _, why) = ChildProcess.Run(["/bin/bash", "-c", $"cd {_directory}\n{Make}"]);
         Assert.True(made == 0, why);
-        int[] ports = Ports.Free(4);
-        string secure = "127.0.0.1:" + ports[3].ToString(CultureInfo.InvariantCulture);
-        var setting = new Setting
+
+        string secure = $"127.0.0.1:{Ports.Free()}";
+        var setting = new ClusterOptions
         {
-            More =
+            Arguments =
             [
                 "--storage",
                 "memory",
@@ -49,37 +46,29 @@ public sealed class TlsTests : IDisposable
                 In("ours.pem"),
             ],
         };
-        using var member = new QuorateMember(In("member"), 1, setting, [(ports[0], ports[1], ports[2])]);
-        member.Start();
-        member.WaitUntilServing(60);
+        using var cluster = ProcessCluster.Start(1, setting);
+        var member = cluster[0];
 
-        var (_, said, more) = Child.Run(
-            In("java"),
-            [
-                "/usr/bin/java",
-                "-XX:TieredStopAtLevel=1",
-                "-cp",
-                ZooKeeperMember.ClassPath,
-                "-Dzookeeper.clientCnxnSocket=org.apache.zookeeper.ClientCnxnSocketNetty",
-                "-Dzookeeper.client.secure=true",
-                "-Dzookeeper.ssl.keyStore.location=" + In("client.p12"),
-                "-Dzookeeper.ssl.keyStore.password=secret1",
-                "-Dzookeeper.ssl.trustStore.location=" + In("trust.p12"),
-                "-Dzookeeper.ssl.trustStore.password=secret1",
-                "org.apache.zookeeper.ZooKeeperMain",
-                "-server",
-                secure,
-                "create",
-                "/over-tls",
-                "x",
-            ],
-            60
-        );
+        var (_, said, more) = ChildProcess.Run([
+            .. Java.Command(Java.ZooKeeper38),
+            "-Dzookeeper.clientCnxnSocket=org.apache.zookeeper.ClientCnxnSocketNetty",
+            "-Dzookeeper.client.secure=true",
+            "-Dzookeeper.ssl.keyStore.location=" + In("client.p12"),
+            "-Dzookeeper.ssl.keyStore.password=secret1",
+            "-Dzookeeper.ssl.trustStore.location=" + In("trust.p12"),
+            "-Dzookeeper.ssl.trustStore.password=secret1",
+            "org.apache.zookeeper.ZooKeeperMain",
+            "-server",
+            secure,
+            "create",
+            "/over-tls",
+            "x",
+        ]);
         Assert.Contains("Created /over-tls", said + more, StringComparison.Ordinal);
 
         string script = Path.Combine(AppContext.BaseDirectory, "Kazoo", "scripts", "pipelined_tls.py");
-        var kazoo = Child.Run(In("kazoo"), [Missing.Python, "-B", script, secure, In("ours.pem"), In("client.pem"), In("client.key")], 60);
-        Assert.True(kazoo is { Code: 0, Out: "OK\n" }, kazoo.Err);
+        var kazoo = ChildProcess.Run([Prerequisites.Python, "-B", script, secure, In("ours.pem"), In("client.pem"), In("client.key")]);
+        Assert.True(kazoo is { Code: 0, Output: "OK\n" }, kazoo.Error);
 
         Refused("expired", "the peer's certificate expired on ");
         Refused("stranger", "the peer's certificate was issued by an untrusted CA");
@@ -88,11 +77,11 @@ public sealed class TlsTests : IDisposable
         {
             string own = $"-cert {In(who)}.pem -key {In(who)}.key -CAfile {In("ours.pem")}";
             string ask = $"echo ruok | timeout 5 openssl s_client -connect {secure} {own} -quiet";
-            Child.Run(In(who), ["/bin/bash", "-c", ask], 20);
+            ChildProcess.Run(["/bin/bash", "-c", ask]);
             var end = DateTime.UtcNow.AddSeconds(10);
-            while (!member.Child!.OutText.Contains("was refused: " + reason, StringComparison.Ordinal))
+            while (!member.Process.Output.Contains("was refused: " + reason, StringComparison.Ordinal))
             {
-                Assert.True(DateTime.UtcNow < end, reason + "\n" + member.Words());
+                Assert.True(DateTime.UtcNow < end, reason + "\n" + member.Output());
                 Thread.Sleep(10);
             }
         }

@@ -1,5 +1,4 @@
 using System.Text.Json;
-using Quorate.Interop.Tests.Ground;
 
 namespace Quorate.Interop.Tests.Typed;
 
@@ -11,11 +10,11 @@ public sealed class FenceTests
     [Fact]
     public async Task A_lock_fences_data_in_every_partition_also_when_a_member_is_killed()
     {
-        using var members = Ensemble.Start(zookeeper: false, 3);
-        Run([Mode.Quorate, "groups", "create", "Orders", "--partitions", "4", "--servers", members.Servers]);
+        using var members = ProcessCluster.Start(3);
+        Run([TestedCommand.Path, "groups", "create", "Orders", "--partitions", "4", "--servers", members.Servers]);
         await CheckTokensOfOtherInterfacesAsync(members);
 
-        using var worker = Workers.Start(Path.Combine(Mode.Scratch, "fences"), "worker", members.Servers, "fences", 0);
+        using var worker = Workers.Start(members.Servers, "fences", 0);
         for (int steps = 1; steps <= 10; steps++)
             WaitForLines(worker, "used", steps, members); // it uses 100,000 fences first
         WaitForLines(worker, "round", 3, members);
@@ -24,11 +23,11 @@ public sealed class FenceTests
     }
 
     /// <summary>The token of "quorate lock" fences data, until a holder with a lease over HTTP has used its own.</summary>
-    private static async Task CheckTokensOfOtherInterfacesAsync(Ensemble members)
+    private static async Task CheckTokensOfOtherInterfacesAsync(ProcessCluster members)
     {
         string[] write = ["dotnet", s_worker, members.Servers, "fence-by-name", "0"];
         string[] said = Run([
-                Mode.Quorate,
+                TestedCommand.Path,
                 "lock",
                 "leased",
                 "--group",
@@ -46,23 +45,22 @@ public sealed class FenceTests
         Assert.Equal("written", said[1]);
 
         using var http = new HttpClient();
-        var address = new Uri($"http://127.0.0.1:{((QuorateMember)members[0]).HttpPort}/api/locks/leased?group=Orders&lease=10m&wait=30s");
+        var address = new Uri($"http://127.0.0.1:{members[0].HttpPort}/api/locks/leased?group=Orders&lease=10m&wait=30s");
         using var response = await http.PostAsync(address, null);
         using var lease = JsonDocument.Parse(await response.EnsureSuccessStatusCode().Content.ReadAsStringAsync());
         Assert.Equal("written", Run(write, ("QUORATE_FENCE", lease.RootElement.GetProperty("fence").GetString()!)));
         Assert.Equal("refused", Run(write, ("QUORATE_FENCE", said[0])));
     }
 
-    private static void WaitForLines(Child worker, string word, int count, Ensemble members)
+    private static void WaitForLines(ChildProcess worker, string word, int count, ProcessCluster members)
     {
-        Workers.WaitFor(() => worker.HasExited || Workers.Lines(worker, word).Count() >= count, $"the worker has printed {count} x {word}");
-        Assert.False(worker.HasExited, $"{worker.OutText}\n{worker.ErrText}\n{members.Words()}");
+        Wait.Until(() => worker.HasExited || Workers.Lines(worker, word).Count() >= count, $"the worker has printed {count} x {word}");
+        Assert.False(worker.HasExited, $"{worker.Output}\n{worker.Error}\n{members.Output()}");
     }
 
     private static string Run(string[] command, params (string, string)[] environment)
     {
-        string directory = Path.Combine(Mode.Scratch, "fences" + Guid.NewGuid().ToString("n"));
-        var (code, output, error) = Child.Run(directory, command, 90, environment);
+        var (code, output, error) = ChildProcess.Run(command, 90, new ChildOptions { Environment = environment });
         Assert.True(code == 0, $"{string.Join(' ', command)}: exit code {code}\n{output}{error}");
         return output.Trim();
     }

@@ -1,6 +1,4 @@
 using System.Globalization;
-using Quorate.Interop.Tests.Ground;
-using static Quorate.Interop.Tests.Typed.Workers;
 
 namespace Quorate.Interop.Tests.Typed;
 
@@ -14,19 +12,19 @@ public sealed class GossipRestartTests
     {
         const int Entries = 25_000,
             Additions = 200;
-        using var members = Ensemble.Start(zookeeper: false, 3);
+        using var members = ProcessCluster.Start(3);
         Create(members);
         Fill(members[0], Entries);
         foreach (var member in members.Members)
-            WaitFor(() => Count(member) == Entries, $"member {member.Id} has all entries");
-        foreach (var member in members.Members.Cast<QuorateMember>())
+            Wait.Until(() => Count(member) == Entries, $"member {member.Id} has all entries");
+        foreach (var member in members.Members)
         {
             using (var wire = GossipWire.Connect(member, Group))
                 for (int i = 0; i < Additions; i++)
                     Assert.Equal(GossipWire.Done, wire.Add(1).Code);
             Assert.Equal(0, member.Stop(30));
             member.Start();
-            WaitFor(() => member.ReadyLine is not null, $"member {member.Id} is ready");
+            Wait.Until(() => member.ReadyLine is not null, $"member {member.Id} is ready");
             using var restarted = GossipWire.Connect(member, Group);
             Assert.Equal(member.Id * Additions, restarted.Add(0).Value);
             Assert.Equal(Entries, restarted.Count());
@@ -36,7 +34,7 @@ public sealed class GossipRestartTests
     [Fact]
     public void A_member_that_restarts_without_a_quorum_serves_the_group_and_enforces_its_limits()
     {
-        using var members = Ensemble.Start(zookeeper: false, 3);
+        using var members = ProcessCluster.Start(3);
         Create(members);
         GossipWire.Connect(members[0], Group).Dispose();
         Assert.Equal(0, members[0].Stop(30));
@@ -51,21 +49,17 @@ public sealed class GossipRestartTests
 
         members[1].Start();
         members[0].WaitUntilServing(60);
-        WaitFor(() => Count(members[1]) == 2, "what was written without a quorum reaches the next member");
+        Wait.Until(() => Count(members[1]) == 2, "what was written without a quorum reaches the next member");
         Assert.Equal(2, alone.Count());
     }
 
-    private static void Create(Ensemble members)
+    private static void Create(ProcessCluster members)
     {
-        var (code, output, error) = Child.Run(
-            Path.Combine(members[0].Directory, "create"),
-            [Mode.Quorate, "groups", "create", Group, "--protocol", "gossip", "--servers", members.Servers],
-            60
-        );
-        Assert.True(code == 0, output + error + members.Words());
+        var (code, output, error) = TestedCommand.Run("groups", "create", Group, "--protocol", "gossip", "--servers", members.Servers);
+        Assert.True(code == 0, output + error + members.Output());
     }
 
-    private static void Fill(Member member, int entries)
+    private static void Fill(ClusterMember member, int entries)
     {
         const int Batch = 100;
         using var wire = GossipWire.Connect(member, Group);
@@ -78,7 +72,7 @@ public sealed class GossipRestartTests
         }
     }
 
-    private static int Count(Member member)
+    private static int Count(ClusterMember member)
     {
         using var wire = GossipWire.Connect(member, Group);
         return wire.Count();

@@ -1,7 +1,6 @@
 using System.Net;
 using System.Net.Sockets;
 using System.Text;
-using Quorate.Interop.Tests.Ground;
 
 namespace Quorate.Interop.Tests.Typed;
 
@@ -16,7 +15,7 @@ internal sealed class GossipWire : IDisposable
     private readonly Socket _socket = new(SocketType.Stream, ProtocolType.Tcp) { NoDelay = true, ReceiveTimeout = 60_000 };
     private readonly BinaryReader _reader;
 
-    private GossipWire(Member member)
+    private GossipWire(ClusterMember member)
     {
         _socket.Connect(IPAddress.Loopback, member.Port);
         _reader = new BinaryReader(new BufferedStream(new NetworkStream(_socket)));
@@ -24,10 +23,10 @@ internal sealed class GossipWire : IDisposable
     }
 
     /// <summary>Connects as soon as the member listens and knows the group.</summary>
-    public static GossipWire Connect(Member member, string group)
+    public static GossipWire Connect(ClusterMember member, string group)
     {
         GossipWire? wire = null;
-        Workers.WaitFor(() => (wire = TryConnect(member, group)) is not null, $"member {member.Id} serves the gossip group {group}");
+        Wait.Until(() => (wire = TryConnect(member, group)) is not null, $"member {member.Id} serves the gossip group {group}");
         return wire!;
     }
 
@@ -77,9 +76,9 @@ internal sealed class GossipWire : IDisposable
         _socket.Dispose();
     }
 
-    private static GossipWire? TryConnect(Member member, string group)
+    private static GossipWire? TryConnect(ClusterMember member, string group)
     {
-        if (member.Runs && !IsListening(member))
+        if (member.IsRunning && !IsListening(member))
             return null;
         var wire = new GossipWire(member);
         wire.Send(1, [.. Text(group), .. Text(""), .. Text("")]);
@@ -89,11 +88,11 @@ internal sealed class GossipWire : IDisposable
         return null;
     }
 
-    private static bool IsListening(Member member)
+    private static bool IsListening(ClusterMember member)
     {
         try
         {
-            member.Word("srvr", 60);
+            member.FourLetterWord("srvr", 60);
             return true;
         }
         catch (SocketException refused) when (refused.SocketErrorCode == SocketError.ConnectionRefused)

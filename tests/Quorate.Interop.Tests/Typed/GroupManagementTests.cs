@@ -1,16 +1,14 @@
-using Quorate.Interop.Tests.Ground;
-
 namespace Quorate.Interop.Tests.Typed;
 
 /// <summary>The commands that manage groups, on three real members (docs/groups.md).</summary>
 public sealed class GroupManagementTests
 {
-    [InteropFact(Needs.Quorate)]
+    [Fact]
     public void Refusals_change_nothing_and_replicas_go_and_come_back()
     {
-        using var all = Ensemble.Start(zookeeper: false, 3);
+        using var all = ProcessCluster.Start(3);
         string[] servers = ["--servers", all.Servers],
-            http = ["--http", $"127.0.0.1:{((QuorateMember)all[0]).HttpPort}"];
+            http = ["--http", $"127.0.0.1:{all[0].HttpPort}"];
         try
         {
             Run(0, "created group", ["groups", "create", "orders", "--partitions", "1", .. servers]);
@@ -35,14 +33,13 @@ public sealed class GroupManagementTests
         }
         catch (Exception e)
         {
-            throw new InvalidOperationException($"{e.Message}\n{all.Words()}", e);
+            throw new InvalidOperationException($"{e.Message}\n{all.Output()}", e);
         }
     }
 
     private static void Run(int expectedCode, string expectedText, string[] words)
     {
-        string directory = Path.Combine(Mode.Scratch, "ask" + Guid.NewGuid().ToString("n"));
-        var (code, output, error) = Child.Run(directory, [Mode.Quorate, .. words], 60);
+        var (code, output, error) = TestedCommand.Run(words);
         Assert.True(
             code == expectedCode && (output + error).Contains(expectedText, StringComparison.Ordinal),
             $"{string.Join(' ', words)}: exit code {code}, {output}{error}"

@@ -1,5 +1,4 @@
 using System.Globalization;
-using Quorate.Interop.Tests.Ground;
 using static Quorate.Interop.Tests.Typed.Workers;
 
 namespace Quorate.Interop.Tests.Typed;
@@ -16,9 +15,9 @@ public sealed class LinksTests
     [Fact]
     public void Nobody_is_wronged_while_members_do_not_hear_each_other()
     {
-        using var members = Ensemble.Make(zookeeper: false, 3, new Setting { TickTime = 1000 });
+        using var members = ProcessCluster.Create(3, new ClusterOptions { TickTime = 1000, ElectionTimeoutMs = null });
         using var relays = new Relays(members);
-        var workers = new List<Child>();
+        var workers = new List<ChildProcess>();
         try
         {
             foreach (var member in members.Members)
@@ -28,18 +27,18 @@ public sealed class LinksTests
             var leader = members.Leader();
             var racers = Enumerable.Range(0, 3).Select(i => Start(workers, "racer" + i, members.Servers, "fenced")).ToArray();
             var sleeper = Start(workers, "sleeper", OnlyOf(leader), "slept", "3600000");
-            WaitFor(() => Grants(sleeper).Count == 1, "the sleeper gets its lock");
+            Wait.Until(() => Grants(sleeper).Count == 1, "the sleeper gets its lock");
             var next = Start(workers, "next", members.Servers, "slept", "3600000");
             AllGoOn(racers, "begins");
 
             CutOff(relays, members, leader, bothWays: true);
-            WaitFor(() => Grants(next).Count == 1, "the next one gets the lock of the client that reaches the old leader only");
-            WaitFor(() => Ends(sleeper).Count == 1, "that client learns of its loss");
+            Wait.Until(() => Grants(next).Count == 1, "the next one gets the lock of the client that reaches the old leader only");
+            Wait.Until(() => Ends(sleeper).Count == 1, "that client learns of its loss");
             Assert.True(Ends(sleeper)[0].WasLost);
             AllGoOn(racers, "goes on without the old leader");
             relays.Heal();
-            next.Signal(Child.SigTerm);
-            WaitFor(() => Grants(sleeper).Count == 2, "the client of the old leader gets its lock again");
+            next.Signal(ChildProcess.SigTerm);
+            Wait.Until(() => Grants(sleeper).Count == 2, "the client of the old leader gets its lock again");
 
             CutOff(relays, members, members.Leader(), bothWays: false);
             AllGoOn(racers, "goes on though the leader is not heard", atLeast: 1);
@@ -47,7 +46,7 @@ public sealed class LinksTests
             AllGoOn(racers, "goes on after healing");
 
             foreach (var worker in workers)
-                worker.Signal(Child.SigTerm);
+                worker.Signal(ChildProcess.SigTerm);
             foreach (var worker in workers)
                 Assert.True(worker.WaitForExit(30), "a worker does not end");
             var sum = Start(workers, "sum", members.Servers, "sum");
@@ -59,8 +58,8 @@ public sealed class LinksTests
         }
         catch (Exception failed)
         {
-            string said = string.Join('\n', workers.Select(w => w.OutText[^Math.Min(w.OutText.Length, 500)..] + w.ErrText));
-            throw new InvalidOperationException($"{failed.Message}\n{said}\n{members.Words()}", failed);
+            string said = string.Join('\n', workers.Select(w => w.Output[^Math.Min(w.Output.Length, 500)..] + w.Error));
+            throw new InvalidOperationException($"{failed.Message}\n{said}\n{members.Output()}", failed);
         }
         finally
         {
@@ -73,20 +72,17 @@ public sealed class LinksTests
     /// A client that stays on the cut off member's side. Members tell clients where the others are, but a loopback address counts for those
     /// only that came by one: 127.0.0.1 in this spelling is an address like any other.
     /// </summary>
-    private static string OnlyOf(Member member) => "0x7f.0.0.1:" + member.Port.ToString(CultureInfo.InvariantCulture);
+    private static string OnlyOf(ClusterMember member) => "0x7f.0.0.1:" + member.Port.ToString(CultureInfo.InvariantCulture);
 
-    private static Child Start(List<Child> workers, string name, string servers, string what, string? argument = null)
+    private static ChildProcess Start(List<ChildProcess> workers, string name, string servers, string what, string? argument = null)
     {
         string program = Path.Combine(AppContext.BaseDirectory, "worker", "Quorate.Worker.dll");
-        var worker = new Child(
-            Path.Combine(Mode.Scratch, "links", name),
-            ["dotnet", program, servers + ";sessionTimeout=00:00:02", what, argument ?? name]
-        );
+        var worker = ChildProcess.Start(["dotnet", program, servers + ";sessionTimeout=00:00:02", what, argument ?? name]);
         workers.Add(worker);
         return worker;
     }
 
-    private static void CutOff(Relays relays, Ensemble members, Member one, bool bothWays)
+    private static void CutOff(Relays relays, ProcessCluster members, ClusterMember one, bool bothWays)
     {
         foreach (var other in members.Members.Where(m => m != one))
         {
@@ -97,16 +93,19 @@ public sealed class LinksTests
     }
 
     /// <summary>Each of them is told something new of each kind.</summary>
-    private static void AllGoOn(Child[] racers, string what, int atLeast = 3)
+    private static void AllGoOn(ChildProcess[] racers, string what, int atLeast = 3)
     {
         int[][] before = [.. racers.Select(Counts)];
-        WaitFor(() => racers.Zip(before).All(r => Counts(r.First).Zip(r.Second).All(c => c.First >= c.Second + atLeast)), "each " + what);
+        Wait.Until(
+            () => racers.Zip(before).All(r => Counts(r.First).Zip(r.Second).All(c => c.First >= c.Second + atLeast)),
+            "each " + what
+        );
 
-        static int[] Counts(Child racer) => [.. s_kinds.Select(kind => Lines(racer, kind).Count())];
+        static int[] Counts(ChildProcess racer) => [.. s_kinds.Select(kind => Lines(racer, kind).Count())];
     }
 
     /// <summary>A write under a fence that begins after a write under a later one was answered is refused.</summary>
-    private static void NoStaleWrites(Child[] racers)
+    private static void NoStaleWrites(ChildProcess[] racers)
     {
         var writes = racers.SelectMany(r => Lines(r, "wrote")).Select(line => Numbers(line[1..])).OrderBy(w => w[1]).ToList();
         var answered = new Queue<long[]>(writes.OrderBy(w => w[2]));
@@ -121,7 +120,7 @@ public sealed class LinksTests
         Assert.True(refused > 10, $"only {refused} writes came too late");
     }
 
-    private static void NothingLost(Child[] racers, Child sum)
+    private static void NothingLost(ChildProcess[] racers, ChildProcess sum)
     {
         long count = Numbers(Lines(sum, "sum").Single()[1..])[0];
         Assert.InRange(count, racers.Sum(r => Lines(r, "count").Count()), racers.Sum(r => Lines(r, "try-count").Count()));

@@ -1,8 +1,6 @@
 using System.Globalization;
 using System.Net;
 using System.Text.Json;
-using Quorate.Interop.Tests.Ground;
-using static Quorate.Interop.Tests.Typed.Workers;
 
 namespace Quorate.Interop.Tests.Typed;
 
@@ -10,7 +8,6 @@ namespace Quorate.Interop.Tests.Typed;
 public sealed class MaintenanceTests : IDisposable
 {
     private readonly HttpClient _http = new(new SocketsHttpHandler { UseProxy = false });
-    private readonly string _scratch = Path.Combine(Mode.Scratch, "maintenance-" + Guid.NewGuid().ToString("N"));
 
     public static TheoryData<string> Groups =>
         !Amounts.Full
@@ -32,12 +29,12 @@ public sealed class MaintenanceTests : IDisposable
         using var members = Start(group);
         string name = group.Split('=')[0];
         Bulk(members, "fill", name, 100);
-        WaitFor(() => Ask(members[0], "/health/safe-to-stop").Code == HttpStatusCode.OK, "the first member is safe to stop");
-        foreach (var member in members.Members.Cast<QuorateMember>())
+        Wait.Until(() => Ask(members[0], "/health/safe-to-stop").Code == HttpStatusCode.OK, "the first member is safe to stop");
+        foreach (var member in members.Members)
         {
             Assert.Equal(0, member.Stop());
             member.Start();
-            WaitFor(() => member.ReadyLine is not null, $"member {member.Id} is ready");
+            Wait.Until(() => member.ReadyLine is not null, $"member {member.Id} is ready");
         }
         Assert.StartsWith("missing 0 of", Bulk(members, "count", name, 100), StringComparison.Ordinal);
     }
@@ -48,14 +45,14 @@ public sealed class MaintenanceTests : IDisposable
         int megabytes = Amounts.Full ? 100 : 16;
         using var members = Start("orders=8");
         Bulk(members, "fill", "orders", megabytes);
-        foreach (var member in members.Members.Cast<QuorateMember>())
+        foreach (var member in members.Members)
         {
             var witness = members[member.Id % 3];
             Assert.Equal(0, member.Stop());
-            WaitFor(() => LevelAt(witness) != "ok", "the stop is noticed");
+            Wait.Until(() => LevelAt(witness) != "ok", "the stop is noticed");
             Directory.Delete(member.Data, recursive: true);
             member.Start();
-            WaitFor(() => LevelAt(witness) == "ok", $"member {member.Id} has its votes back");
+            Wait.Until(() => LevelAt(witness) == "ok", $"member {member.Id} has its votes back");
         }
         Assert.StartsWith("missing 0 of", Bulk(members, "count", "orders", megabytes), StringComparison.Ordinal);
     }
@@ -69,19 +66,19 @@ public sealed class MaintenanceTests : IDisposable
         string reason = "not safe to stop: partition 1 of group solo would have too few replicas left\n";
         Assert.Equal((HttpStatusCode.ServiceUnavailable, reason), Ask(holder, "/health/safe-to-stop"));
         Assert.Equal((1, $"member {holder.Id} is {reason}"), SafeToStop(holder));
-        WaitFor(() => SafeToStop(other) == (0, $"member {other.Id} is safe to stop\n"), "the other member may stop");
-        WaitFor(
+        Wait.Until(() => SafeToStop(other) == (0, $"member {other.Id} is safe to stop\n"), "the other member may stop");
+        Wait.Until(
             () => HasMetric(other, "quorate_cluster_may_fail", 0) && HasMetric(other, "quorate_member_safe_to_stop", 1),
             "metrics agree"
         );
 
         Assert.Equal(0, holder.Stop());
-        Directory.Delete(((QuorateMember)holder).Data, recursive: true);
+        Directory.Delete(holder.Data, recursive: true);
         holder.Start();
-        WaitFor(() => ((QuorateMember)holder).ReadyLine is not null, "the dead partition does not block readiness");
+        Wait.Until(() => holder.ReadyLine is not null, "the dead partition does not block readiness");
         foreach (var member in members.Members)
         {
-            WaitFor(
+            Wait.Until(
                 () =>
                     Ask(member, "/api/groups").Body.Contains("partition 1 cannot elect a leader", StringComparison.Ordinal)
                     && HasMetric(member, "quorate_groups_troubled", 1)
@@ -94,20 +91,20 @@ public sealed class MaintenanceTests : IDisposable
 
     public void Dispose() => _http.Dispose();
 
-    private Ensemble Start(string groups)
+    private ProcessCluster Start(string groups)
     {
         bool isGossip = groups == "gossip"; // settings cannot name such a group
-        var members = Ensemble.Start(zookeeper: false, 3, new Setting { More = isGossip ? [] : ["--set", "groups=" + groups] });
+        var members = ProcessCluster.Start(3, new ClusterOptions { Arguments = isGossip ? [] : ["--set", "groups=" + groups] });
         try
         {
-            string[] create = [Mode.Quorate, "groups", "create", groups, "--protocol", "gossip", "--servers", members.Servers];
+            string[] create = [TestedCommand.Path, "groups", "create", groups, "--protocol", "gossip", "--servers", members.Servers];
             if (isGossip)
-                Assert.Equal(0, Child.Run(Path.Combine(_scratch, "create"), create, 60).Item1);
-            WaitFor(
+                Assert.Equal(0, ChildProcess.Run(create).Code);
+            Wait.Until(
                 () =>
-                    members
-                        .Members.Cast<QuorateMember>()
-                        .All(m => m.ReadyLine is not null && Status(m).GetProperty("groups").GetArrayLength() == 1 && LevelAt(m) == "ok"),
+                    members.Members.All(m =>
+                        m.ReadyLine is not null && Status(m).GetProperty("groups").GetArrayLength() == 1 && LevelAt(m) == "ok"
+                    ),
                 "the group serves"
             );
             return members;
@@ -119,40 +116,35 @@ public sealed class MaintenanceTests : IDisposable
         }
     }
 
-    private string Bulk(Ensemble members, string verb, string group, int megabytes)
+    private string Bulk(ProcessCluster members, string verb, string group, int megabytes)
     {
         string worker = Path.Combine(AppContext.BaseDirectory, "worker", "Quorate.Worker.dll");
-        var (code, output, error) = Child.Run(
-            Path.Combine(_scratch, verb),
+        var (code, output, error) = ChildProcess.Run(
             ["dotnet", worker, members.Servers, verb, group, megabytes.ToString(CultureInfo.InvariantCulture)],
             120
         );
-        Assert.True(code == 0, output + error + members.Words());
+        Assert.True(code == 0, output + error + members.Output());
         return output;
     }
 
-    private (int Code, string Output) SafeToStop(Member member)
+    private (int Code, string Output) SafeToStop(ClusterMember member)
     {
-        var (code, output, _) = Child.Run(
-            Path.Combine(_scratch, "status"),
-            [Mode.Quorate, "status", "--safe-to-stop", "--http", HttpOf(member)],
-            60
-        );
+        var (code, output, _) = TestedCommand.Run("status", "--safe-to-stop", "--http", HttpOf(member));
         return (code, output);
     }
 
-    private bool HasMetric(Member member, string name, int value) =>
+    private bool HasMetric(ClusterMember member, string name, int value) =>
         Ask(member, "/metrics")
             .Body.Contains(
                 string.Create(CultureInfo.InvariantCulture, $"\n{name}{{id=\"{member.Id}\"}} {value}\n"),
                 StringComparison.Ordinal
             );
 
-    private string? LevelAt(Member member) => Status(member).TryGetProperty("level", out var level) ? level.GetString() : null;
+    private string? LevelAt(ClusterMember member) => Status(member).TryGetProperty("level", out var level) ? level.GetString() : null;
 
-    private JsonElement Status(Member member) => JsonSerializer.Deserialize<JsonElement>(Ask(member, "/api/status").Body);
+    private JsonElement Status(ClusterMember member) => JsonSerializer.Deserialize<JsonElement>(Ask(member, "/api/status").Body);
 
-    private (HttpStatusCode Code, string Body) Ask(Member member, string path)
+    private (HttpStatusCode Code, string Body) Ask(ClusterMember member, string path)
     {
         using var request = new HttpRequestMessage(HttpMethod.Get, $"http://{HttpOf(member)}{path}");
         using var response = _http.Send(request);
@@ -160,6 +152,5 @@ public sealed class MaintenanceTests : IDisposable
         return (response.StatusCode, reader.ReadToEnd());
     }
 
-    private static string HttpOf(Member member) =>
-        string.Create(CultureInfo.InvariantCulture, $"127.0.0.1:{((QuorateMember)member).HttpPort}");
+    private static string HttpOf(ClusterMember member) => string.Create(CultureInfo.InvariantCulture, $"127.0.0.1:{member.HttpPort}");
 }

@@ -1,5 +1,4 @@
 using System.Globalization;
-using Quorate.Interop.Tests.Ground;
 using static Quorate.Interop.Tests.Typed.Workers;
 
 namespace Quorate.Interop.Tests.Typed;
@@ -10,9 +9,8 @@ public sealed class MessagesTests
     [Fact]
     public void Everybody_hears_everybody_in_order_and_goes_on_when_a_member_is_killed()
     {
-        using var members = Ensemble.Start(zookeeper: false, 3);
-        string scratch = Path.Combine(Mode.Scratch, "messages");
-        Child[] clients = [.. Enumerable.Range(0, 3).Select(i => Start(scratch, $"{i}", members.Servers, "messages", i))];
+        using var members = ProcessCluster.Start(3);
+        ChildProcess[] clients = [.. Enumerable.Range(0, 3).Select(i => Start(members.Servers, "messages", i))];
         try
         {
             AllHearAll(clients, "all hear all");
@@ -24,7 +22,7 @@ public sealed class MessagesTests
         catch (Exception failed)
         {
             throw new InvalidOperationException(
-                $"{failed.Message}\n{string.Join('\n', clients.Select(c => c.OutText + c.ErrText))}\n{members.Words()}",
+                $"{failed.Message}\n{string.Join('\n', clients.Select(c => c.Output + c.Error))}\n{members.Output()}",
                 failed
             );
         }
@@ -36,21 +34,21 @@ public sealed class MessagesTests
     }
 
     /// <summary>Ten more of each than until now.</summary>
-    private static void AllHearAll(Child[] clients, string what)
+    private static void AllHearAll(ChildProcess[] clients, string what)
     {
         int[,] before = new int[3, 3];
         for (int i = 0; i < 9; i++)
             before[i / 3, i % 3] = Heard(clients[i / 3], i % 3).Count;
-        WaitFor(() => Enumerable.Range(0, 9).All(i => Heard(clients[i / 3], i % 3).Count >= before[i / 3, i % 3] + 10), what);
+        Wait.Until(() => Enumerable.Range(0, 9).All(i => Heard(clients[i / 3], i % 3).Count >= before[i / 3, i % 3] + 10), what);
     }
 
-    private static void Each(Child[] clients, Action<List<int>> check)
+    private static void Each(ChildProcess[] clients, Action<List<int>> check)
     {
         foreach (var client in clients)
             for (int from = 0; from < 3; from++)
                 check(Heard(client, from));
     }
 
-    private static List<int> Heard(Child client, int from) =>
+    private static List<int> Heard(ChildProcess client, int from) =>
         [.. Lines(client, "heard").Where(line => line[1] == $"{from}").Select(line => int.Parse(line[2], CultureInfo.InvariantCulture))];
 }

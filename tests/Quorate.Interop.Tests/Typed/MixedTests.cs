@@ -1,5 +1,4 @@
 using System.Globalization;
-using Quorate.Interop.Tests.Ground;
 
 namespace Quorate.Interop.Tests.Typed;
 
@@ -17,18 +16,17 @@ public sealed class MixedTests
     [Fact]
     public void What_many_processes_were_told_fits_together()
     {
-        using var members = Ensemble.Start(zookeeper: false, 3, new Setting { TickTime = 1000 });
-        string connection = members.Servers + ";sessionTimeout=00:00:03",
-            scratch = Path.Combine(Mode.Scratch, "mixed");
+        using var members = ProcessCluster.Start(3, new ClusterOptions { TickTime = 1000, ElectionTimeoutMs = null });
+        string connection = members.Servers + ";sessionTimeout=00:00:03";
         int started = 0;
-        Child Start(string what)
+        ChildProcess Start(string what)
         {
             string name = $"{what}{started++}",
                 program = Path.Combine(AppContext.BaseDirectory, "worker", "Quorate.Worker.dll");
-            return new Child(Path.Combine(scratch, name), ["dotnet", program, connection, what, name], limitSeconds: s_seconds + 300);
+            return ChildProcess.Start(["dotnet", program, connection, what, name]);
         }
         var running = Enumerable.Range(0, s_workers).Select(_ => Start("mixed")).ToList();
-        var all = new List<Child>(running);
+        var all = new List<ChildProcess>(running);
         try
         {
             AllGoOn(running, "begins");
@@ -40,20 +38,20 @@ public sealed class MixedTests
             });
             AllGoOn(running, "goes on after the last disturbance");
             foreach (var worker in running)
-                worker.Signal(Child.SigTerm);
+                worker.Signal(ChildProcess.SigTerm);
             foreach (var worker in running)
                 Assert.True(worker.WaitForExit(60), "a worker does not end:\n" + Tail(worker));
             var sum = Start("sum");
             all.Add(sum);
             Assert.True(sum.WaitForExit(120), "the sum does not end:\n" + Tail(sum));
-            Assert.EndsWith("ended\n", sum.OutText, StringComparison.Ordinal);
-            var told = new Told(all.Select(worker => worker.OutText));
+            Assert.EndsWith("ended\n", sum.Output, StringComparison.Ordinal);
+            var told = new Told(all.Select(worker => worker.Output));
             told.Check();
         }
         catch (Exception failed)
         {
-            string errors = string.Join('\n', all.Select(worker => worker.ErrText).Where(text => text.Length > 0));
-            throw new InvalidOperationException($"{failed.Message}\n{errors}\n{members.Words()}", failed);
+            string errors = string.Join('\n', all.Select(worker => worker.Error).Where(text => text.Length > 0));
+            throw new InvalidOperationException($"{failed.Message}\n{errors}\n{members.Output()}", failed);
         }
         finally
         {
@@ -63,7 +61,7 @@ public sealed class MixedTests
     }
 
     /// <summary>One at a time, so that a majority of the members always runs.</summary>
-    private static void Disturb(Ensemble members, List<Child> running, Func<Child> another)
+    private static void Disturb(ProcessCluster members, List<ChildProcess> running, Func<ChildProcess> another)
     {
         var random = new Random(Seed);
         var end = DateTime.UtcNow.AddSeconds(s_seconds);
@@ -82,23 +80,23 @@ public sealed class MixedTests
                 case 1:
                     member.Pause();
                     Thread.Sleep(random.Next(3_000));
-                    member.Continue();
+                    member.Resume();
                     break;
                 case 2:
-                    running[place].KillHard();
+                    running[place].Kill();
                     running[place] = another();
                     break;
                 default:
-                    running[place].Signal(Child.SigStop);
+                    running[place].Signal(ChildProcess.SigStop);
                     Thread.Sleep(random.Next(5_000)); // longer than its session lives, now and then
-                    running[place].Signal(Child.SigCont);
+                    running[place].Signal(ChildProcess.SigCont);
                     break;
             }
         }
     }
 
     /// <summary>Nobody is stuck: each worker is told something new of each kind.</summary>
-    private static void AllGoOn(List<Child> running, string what)
+    private static void AllGoOn(List<ChildProcess> running, string what)
     {
         string[] kinds = ["guarded", "count", "done", "led", "entered", "read", "appended", "id"];
         int[][] before = [.. running.Select(Counts)];
@@ -114,14 +112,14 @@ public sealed class MixedTests
                 Thread.Sleep(50);
             }
 
-        int[] Counts(Child worker)
+        int[] Counts(ChildProcess worker)
         {
-            string text = "\n" + worker.OutText;
+            string text = "\n" + worker.Output;
             return [.. kinds.Select(kind => text.Split($"\n{kind}").Length - 1)];
         }
     }
 
-    private static string Tail(Child worker) => worker.OutText[^Math.Min(worker.OutText.Length, 1000)..];
+    private static string Tail(ChildProcess worker) => worker.Output[^Math.Min(worker.Output.Length, 1000)..];
 }
 
 /// <summary>The lines of all workers (tests/Quorate.Interop.Tests/Typed/Worker/Mixed.cs).</summary>

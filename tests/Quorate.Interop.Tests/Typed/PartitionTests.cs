@@ -1,6 +1,5 @@
 using System.Globalization;
 using System.Text.RegularExpressions;
-using Quorate.Interop.Tests.Ground;
 
 namespace Quorate.Interop.Tests.Typed;
 
@@ -10,11 +9,7 @@ public sealed partial class PartitionTests
     [Fact]
     public void Of_a_member_that_is_cut_off_only_gossip_answers_and_keeps_what_both_sides_wrote()
     {
-        var (code, output, error) = Child.Run(
-            Path.Combine(Mode.Scratch, "partition"),
-            [Mode.Quorate, "bench", "partition", "--seconds", "4"],
-            60
-        );
+        var (code, output, error) = TestedCommand.Run("bench", "partition", "--seconds", "4");
         Assert.True(code == 0, output + error);
         Assert.Equal([true, true, false], Answered(output, "raft map, writes"));
         Assert.Equal([true, true, false], Answered(output, "raft map, reads"));

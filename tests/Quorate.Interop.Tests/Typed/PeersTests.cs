@@ -1,4 +1,3 @@
-using Quorate.Interop.Tests.Ground;
 using static Quorate.Interop.Tests.Typed.Workers;
 
 namespace Quorate.Interop.Tests.Typed;
@@ -9,26 +8,25 @@ public sealed class PeersTests
     [Fact]
     public void Everybody_hears_who_comes_and_who_goes()
     {
-        using var members = Ensemble.Start(zookeeper: false, 3);
-        string scratch = Path.Combine(Mode.Scratch, "peers");
+        using var members = ProcessCluster.Start(3);
         string[] names = ["one", "two", "three", "four"];
-        Child[] clients = [.. names.Select((name, i) => Start(scratch, name, $"{members[i % 3].Address};clientName={name}", "peers", 0))];
+        ChildProcess[] clients = [.. names.Select((name, i) => Start($"{members[i % 3].Address};clientName={name}", "peers", 0))];
         try
         {
-            WaitFor(() => clients.All(c => "1 2 3 one two three four".Split(' ').All(who => StateOf(c, who) == "Here")), "all know all");
-            clients[3].Signal(Child.SigTerm);
-            WaitFor(() => clients[..3].All(c => StateOf(c, "four") == "Left"), "all know who left");
-            clients[2].KillHard();
+            Wait.Until(() => clients.All(c => "1 2 3 one two three four".Split(' ').All(who => StateOf(c, who) == "Here")), "all know all");
+            clients[3].Signal(ChildProcess.SigTerm);
+            Wait.Until(() => clients[..3].All(c => StateOf(c, "four") == "Left"), "all know who left");
+            clients[2].Kill();
             members[0].Kill();
-            WaitFor(() => clients[..2].All(c => StateOf(c, "three") == "Gone" && StateOf(c, "1") == "Gone"), "all know who was killed");
-            WaitFor(() => clients[..2].All(c => StateOf(c, "one") == "Here"), "whose member was killed is there by another one");
+            Wait.Until(() => clients[..2].All(c => StateOf(c, "three") == "Gone" && StateOf(c, "1") == "Gone"), "all know who was killed");
+            Wait.Until(() => clients[..2].All(c => StateOf(c, "one") == "Here"), "whose member was killed is there by another one");
             members[0].Start();
-            WaitFor(() => clients[..2].All(c => StateOf(c, "1") == "Here"), "all know who is back");
+            Wait.Until(() => clients[..2].All(c => StateOf(c, "1") == "Here"), "all know who is back");
         }
         catch (Exception failed)
         {
             throw new InvalidOperationException(
-                $"{failed.Message}\n{string.Join('\n', clients.Select(c => c.OutText + c.ErrText))}\n{members.Words()}",
+                $"{failed.Message}\n{string.Join('\n', clients.Select(c => c.Output + c.Error))}\n{members.Output()}",
                 failed
             );
         }
@@ -40,5 +38,5 @@ public sealed class PeersTests
     }
 
     /// <summary>As this client heard it last.</summary>
-    private static string StateOf(Child client, string who) => Lines(client, "peer").LastOrDefault(line => line[1] == who)?[2] ?? "";
+    private static string StateOf(ChildProcess client, string who) => Lines(client, "peer").LastOrDefault(line => line[1] == who)?[2] ?? "";
 }

@@ -1,4 +1,3 @@
-using Quorate.Interop.Tests.Ground;
 using Quorate.Interop.Tests.Kazoo;
 
 namespace Quorate.Interop.Tests.Typed;
@@ -7,19 +6,19 @@ namespace Quorate.Interop.Tests.Typed;
 [Collection(ForeignClients.Name)]
 public sealed class ProtocolTests(ThreeMembers three)
 {
-    [InteropFact(Needs.Quorate | Needs.Kazoo | Needs.Ensemble)]
+    [NeedsFact(Needs.Kazoo)]
     public void The_client_on_the_page_takes_a_lock_and_writes_under_it()
     {
-        string directory = Path.Combine(Mode.Scratch, "protocol"),
+        string directory = Scratch.NewDirectory(),
             program = Path.Combine(directory, "client.py");
-        string page = File.ReadAllText(Path.Combine(Mode.Root, "docs", "protocol.md"));
+        string page = File.ReadAllText(Path.Combine(Checkout.Root, "docs", "protocol.md"));
         string printed = page.Split("```python\n")[1].Split("\n```")[0];
         Assert.Contains("2181", printed, StringComparison.Ordinal);
-        Directory.CreateDirectory(directory);
+
         File.WriteAllText(program, printed.Replace("2181", three.Ensemble[1].Address.Split(':')[1], StringComparison.Ordinal));
-        Assert.Equal((0, "written\n", ""), Child.Run(directory, [Missing.Python, program], 30));
+        Assert.Equal(new ProcessResult(0, "written\n", ""), ChildProcess.Run([Prerequisites.Python, program]));
         string servers = three.Ensemble.Servers;
-        Assert.Equal((0, "blue\n", ""), Child.Run(directory, [Mode.Quorate, "map", "get", "settings", "colour", "--servers", servers], 30));
-        Assert.Equal(0, Child.Run(directory, [Mode.Quorate, "lock", "orders", "--wait", "0", "--servers", servers, "--", "true"], 30).Code);
+        Assert.Equal(new ProcessResult(0, "blue\n", ""), TestedCommand.Run("map", "get", "settings", "colour", "--servers", servers));
+        Assert.Equal(0, TestedCommand.Run("lock", "orders", "--wait", "0", "--servers", servers, "--", "true").Code);
     }
 }

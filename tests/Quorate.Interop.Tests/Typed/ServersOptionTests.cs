@@ -1,23 +1,21 @@
-using Quorate.Interop.Tests.Ground;
-
 namespace Quorate.Interop.Tests.Typed;
 
 /// <summary>Checks that every command finds the cluster from <c>--servers</c> or <c>QUORATE_SERVERS</c>.</summary>
 public sealed class ServersOptionTests
 {
-    private static readonly Setting s_inMemory = new() { More = ["--storage", "memory"] };
+    private static readonly ClusterOptions s_inMemory = new() { Arguments = ["--storage", "memory"] };
 
-    [InteropFact(Needs.Quorate)]
+    [Fact]
     public void Commands_find_the_cluster_with_and_without_a_quorum()
     {
-        using var cluster = Ensemble.Start(zookeeper: false, 3, s_inMemory);
+        using var cluster = ProcessCluster.Start(3, s_inMemory);
         string nowhere = $"127.0.0.1:{Ports.Free()}";
         Expect(0, "", cluster.Servers, "map", "put", "colors", "sky", "blue");
         Expect(0, "blue", nowhere, "map", "get", "colors", "sky", "--servers", cluster.Servers);
         Expect(0, "member 3", $" {nowhere}, {cluster.Servers};sessionTimeout=5s", "members");
         Expect(0, "done", cluster.Follower().Address, "transfer-leadership");
         cluster.WaitUntilAllServe();
-        Expect(0, "", nowhere, "status", "--http", $"127.0.0.1:{((QuorateMember)cluster[0]).HttpPort}");
+        Expect(0, "", nowhere, "status", "--http", $"127.0.0.1:{cluster[0].HttpPort}");
         Expect(2, "one member at a time", $"{nowhere},{cluster[0].Address}", "status", "--safe-to-stop");
 
         cluster[0].Kill();
@@ -27,7 +25,7 @@ public sealed class ServersOptionTests
         Assert.Matches("\"serving\": ?false", text);
     }
 
-    [InteropFact(Needs.Quorate)]
+    [Fact]
     public void The_variable_is_named_in_errors_and_its_password_is_never_printed()
     {
         const string Value = "host:port;user=ann;password=hunter2";
@@ -40,7 +38,7 @@ public sealed class ServersOptionTests
         Assert.DoesNotContain("QUORATE_SERVERS", Expect(0, "", Value, "settings"), StringComparison.Ordinal);
     }
 
-    [InteropFact(Needs.Quorate | Needs.Namespaces)]
+    [NeedsFact(Needs.Namespaces)]
     public void A_loopback_address_of_another_machine_is_not_taken_for_the_local_member()
     {
         Deploy.Container local = Alone("local", "127.0.0.1:8080");
@@ -60,8 +58,11 @@ public sealed class ServersOptionTests
 
     private static string Expect(int code, string text, string variable, params string[] arguments)
     {
-        var result = Child.Run(Path.Combine(Mode.Scratch, "servers"), [Mode.Quorate, .. arguments], 60, ("QUORATE_SERVERS", variable));
-        string printed = result.Out + result.Err;
+        var result = ChildProcess.Run(
+            [TestedCommand.Path, .. arguments],
+            options: new ChildOptions { Environment = [("QUORATE_SERVERS", variable)] }
+        );
+        string printed = result.Output + result.Error;
         Assert.True(result.Code == code && printed.Contains(text, StringComparison.Ordinal), $"exit code {result.Code}: {printed}");
         return printed;
     }

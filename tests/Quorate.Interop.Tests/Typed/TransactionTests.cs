@@ -1,4 +1,3 @@
-using Quorate.Interop.Tests.Ground;
 using static Quorate.Interop.Tests.Typed.Workers;
 
 namespace Quorate.Interop.Tests.Typed;
@@ -20,23 +19,22 @@ public sealed class TransactionTests(TransactionTests.Bank bank) : IClassFixture
 
     public sealed class Bank : IDisposable
     {
-        private readonly Ensemble _members = Ensemble.Start(zookeeper: false, 3);
-        private readonly string _scratch = Path.Combine(Mode.Scratch, "transactions");
+        private readonly ProcessCluster _members = ProcessCluster.Start(3);
 
         public Bank()
         {
-            string[] create = [Mode.Quorate, "groups", "create", "bank", "--partitions", "4", "--servers", _members.Servers];
-            var made = Child.Run(_scratch, create, 60);
+            string[] create = [TestedCommand.Path, "groups", "create", "bank", "--partitions", "4", "--servers", _members.Servers];
+            var made = ChildProcess.Run(create);
             if (made.Code != 0)
                 Dispose();
-            Assert.True(made.Code == 0, made.Err);
+            Assert.True(made.Code == 0, made.Error);
         }
 
         /// <summary>Runs a scenario of Worker/Transactions.cs, and returns the lines of its output that begin with a word.</summary>
         public List<string[]> Run(string scenario, int count, string word)
         {
-            using var worker = Start(_scratch, scenario, _members.Servers, "transactions:" + scenario, count);
-            Assert.True(worker.WaitForExit(90) && worker.ExitCode == 0, worker.OutText + worker.ErrText + _members.Words());
+            using var worker = Start(_members.Servers, "transactions:" + scenario, count);
+            Assert.True(worker.WaitForExit(90) && worker.ExitCode == 0, worker.Output + worker.Error + _members.Output());
             return [.. Lines(worker, word)];
         }
 

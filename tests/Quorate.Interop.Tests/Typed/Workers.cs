@@ -1,5 +1,4 @@
 using System.Globalization;
-using Quorate.Interop.Tests.Ground;
 
 namespace Quorate.Interop.Tests.Typed;
 
@@ -20,16 +19,17 @@ internal static class Workers
         }
     }
 
-    public static Child Start(string scratch, string name, string connection, string held, int millis)
-    {
-        string program = Path.Combine(AppContext.BaseDirectory, "worker", "Quorate.Worker.dll");
-        return new Child(Path.Combine(scratch, name), ["dotnet", program, connection, held, millis.ToString(CultureInfo.InvariantCulture)]);
-    }
+    /// <summary>Gets the path of the worker's assembly.</summary>
+    public static string Program { get; } = Path.Combine(AppContext.BaseDirectory, "worker", "Quorate.Worker.dll");
 
-    public static List<long> Grants(Child worker) =>
+    /// <summary>Starts a worker. Worker/Program.cs lists the tasks and their arguments.</summary>
+    public static ChildProcess Start(string connection, string task, object argument) =>
+        ChildProcess.Start(["dotnet", Program, connection, task, $"{argument}"]);
+
+    public static List<long> Grants(ChildProcess worker) =>
         [.. Lines(worker, "got").Select(line => long.Parse(line[1], CultureInfo.InvariantCulture))];
 
-    public static List<Held> Ends(Child worker) =>
+    public static List<Held> Ends(ChildProcess worker) =>
         [
             .. Lines(worker, "held")
                 .Select(line => new Held(
@@ -41,16 +41,9 @@ internal static class Workers
         ];
 
     /// <summary>Whole lines that begin with this word.</summary>
-    public static IEnumerable<string[]> Lines(Child worker, string word)
+    public static IEnumerable<string[]> Lines(ChildProcess worker, string word)
     {
-        string text = worker.OutText;
+        string text = worker.Output;
         return text[..(text.LastIndexOf('\n') + 1)].Split('\n').Select(line => line.Split(' ')).Where(line => line[0] == word);
-    }
-
-    public static void WaitFor(Func<bool> happens, string what)
-    {
-        for (var end = DateTime.UtcNow.AddSeconds(60); !happens(); Thread.Sleep(20))
-            if (DateTime.UtcNow > end)
-                throw new TimeoutException("waited in vain until " + what);
     }
 }

@@ -1,7 +1,7 @@
 using System.Net;
 using System.Net.Sockets;
 
-namespace Quorate.Interop.Tests.Ground;
+namespace Quorate.Interop.Tests.Support;
 
 /// <summary>
 /// The links between our members: each dials the others here. What one sends another waits while that direction is cut, as the network's
@@ -12,27 +12,24 @@ internal sealed class Relays : IDisposable
     /// <summary>In a member's first frame, behind length, checksum, kind, the word QRM1, the format and the cluster.</summary>
     private const int IdAt = 8 + 1 + 4 + 2 + 8;
 
-    private readonly QuorateMember[] _members;
+    private readonly ClusterMember[] _members;
     private readonly TcpListener[] _listeners;
     private readonly TaskCompletionSource?[,] _cuts;
     private readonly CancellationTokenSource _over = new();
 
     /// <param name="ensemble">Of ours, not started yet.</param>
-    public Relays(Ensemble ensemble)
+    public Relays(ProcessCluster ensemble)
     {
-        _members = [.. ensemble.Members.Cast<QuorateMember>()];
+        _members = [.. ensemble.Members];
         _cuts = new TaskCompletionSource?[_members.Length + 1, _members.Length + 1];
         _listeners = [.. _members.Select(_ => new TcpListener(IPAddress.Loopback, Ports.Free()))];
         for (int i = 0; i < _members.Length; i++)
         {
             _listeners[i].Start();
-            _members[i].Relays = this;
+            _members[i].AdvertisedPeerPort = ((IPEndPoint)_listeners[i].LocalEndpoint).Port;
             _ = AcceptAsync(_listeners[i], _members[i]);
         }
     }
-
-    /// <summary>Where the others find this member.</summary>
-    public int PortOf(int member) => ((IPEndPoint)_listeners[member - 1].LocalEndpoint).Port;
 
     /// <summary>Nothing that one sends comes to the other until <see cref="Heal"/>.</summary>
     public void Cut(int from, int to)
@@ -60,7 +57,7 @@ internal sealed class Relays : IDisposable
         _over.Dispose();
     }
 
-    private async Task AcceptAsync(TcpListener listener, QuorateMember to)
+    private async Task AcceptAsync(TcpListener listener, ClusterMember to)
     {
         while (!_over.IsCancellationRequested)
         {
@@ -75,7 +72,7 @@ internal sealed class Relays : IDisposable
         }
     }
 
-    private async Task RelayAsync(Socket dialler, QuorateMember to)
+    private async Task RelayAsync(Socket dialler, ClusterMember to)
     {
         using var target = new Socket(AddressFamily.InterNetwork, SocketType.Stream, ProtocolType.Tcp) { NoDelay = true };
         using var _ = dialler;
