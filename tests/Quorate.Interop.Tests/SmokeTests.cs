@@ -17,24 +17,14 @@ public sealed class SmokeTests
         leader.Kill();
 
         Assert.Equal("blue", Run(members, "map", "get", "settings", "color"));
-        Assert.True(TakeLock(members) > first, "the fencing token did not rise");
+        Assert.True(TakeLock(members) > first, "The fencing token did not increase.");
         Run(members, "map", "put", "settings", "color", "green");
-        leader.Start();
-        leader.WaitUntilServing(60);
-        Assert.Equal("green", Run(leader.Address, "map", "get", "settings", "color"));
+        leader.Restart();
+        Assert.Equal("green", TestedCommand.Run("map", "get", "settings", "color", "--servers", leader.Address).AssertSuccess().Trim());
     }
 
     private static long TakeLock(ProcessCluster members) =>
         long.Parse(Run(members, "lock", "report", "--", "sh", "-c", "echo $QUORATE_FENCE"), CultureInfo.InvariantCulture);
 
-    private static string Run(ProcessCluster members, params string[] words) => Run(members.Servers, words);
-
-    private static string Run(string servers, params string[] words)
-    {
-        int options = Array.IndexOf(words, "--") is >= 0 and var end ? end : words.Length;
-        string[] command = [TestedCommand.Path, .. words[..options], "--servers", servers, .. words[options..]];
-        var (code, output, error) = ChildProcess.Run(command);
-        Assert.True(code == 0, $"{string.Join(' ', words)} ended with {code}: {error}");
-        return output.Trim();
-    }
+    private static string Run(ProcessCluster members, params string[] arguments) => members.Run(arguments).AssertSuccess().Trim();
 }

@@ -1,5 +1,7 @@
 namespace Quorate.Net8.Tests;
 
+/// <summary>Checks the client's TLS on .NET 8. The test blocks the thread pool, so no other test of this process may run with it.</summary>
+[Collection(nameof(TlsTests)), CollectionDefinition(nameof(TlsTests), DisableParallelization = true)]
 public sealed class TlsTests
 {
     /// <summary>The member is a process of its own, because its side of TLS does use the thread pool.</summary>

@@ -18,8 +18,8 @@ public sealed class FailoverTests : IDisposable
         var leader = _cluster.Leader(60);
         var log = new ClientLog();
         await using var client = _cluster.Connect(options => (options.ConnectionString, options.LoggerFactory) = (leader.Address, log));
-        var scenes = await Task.WhenAll(groups.Select(group => PrepareAsync(client, client.GetGroup(group))));
-        var running = scenes.Select(run => run()).ToArray();
+        var scenarios = await Task.WhenAll(groups.Select(group => PrepareAsync(client, client.GetGroup(group))));
+        var running = scenarios.Select(run => run()).ToArray();
         await Wait.UntilAsync(async () => await client.GetCounter("data").GetAsync(Stop) >= 20);
         leader.Kill();
         _isKilled = true;

@@ -4,6 +4,7 @@ namespace Quorate.Contract.Tests.Client;
 /// docs/messages.md. Killed members are in Interop's MessagesTests, permissions in Client.Tests' UsersTests, and members that do not read
 /// or whose link is cut in Runtime.Tests' MessengerTests.
 /// </summary>
+[Trait("Tier", Tier.FullOnNet8)]
 public sealed class MessagesTests(SharedCluster shared) : SharedClusterTest(shared)
 {
     private const int Largest = 256 * 1024;
@@ -60,7 +61,7 @@ public sealed class MessagesTests(SharedCluster shared) : SharedClusterTest(shar
     }
 
     [Fact]
-    public async Task A_question_fails_as_unavailable_if_nobody_got_it_and_as_unknown_if_the_answerer_is_slow_or_gone()
+    public async Task A_question_fails_as_unavailable_if_it_was_not_delivered_and_as_unknown_if_the_answerer_is_slow_or_gone()
     {
         var (asker, answerer) = (ConnectTo(0), ConnectTo(1));
         await Assert.ThrowsAsync<QuorateUnavailableException>(() => asker.Messages.AskAsync<int, int>(Name, 0, null, null, Stop));

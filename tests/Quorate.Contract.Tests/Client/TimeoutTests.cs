@@ -1,6 +1,7 @@
 namespace Quorate.Contract.Tests.Client;
 
 /// <summary>docs/client.md: timeouts. The sessions outlast the test, so only the operation timeout can end a call.</summary>
+[Trait("Tier", Tier.FullOnNet8)]
 public sealed class TimeoutTests(SingleMember member) : IClassFixture<SingleMember>
 {
     [Fact]
@@ -17,7 +18,7 @@ public sealed class TimeoutTests(SingleMember member) : IClassFixture<SingleMemb
 
         member.Cluster[0].Pause();
         await Wait.UntilAsync(async () => await Record.ExceptionAsync(() => counter.GetAsync(stop)) is QuorateUnavailableException);
-        var patient = holder.GetCounter("patient").IncrementAsync(stop);
+        var waiting = holder.GetCounter("patient").IncrementAsync(stop);
         var sent = counter.IncrementAsync(stop);
         Task[] calls = [.. Calls(client, stop), .. Calls(client.GetGroup(SharedCluster.Group), stop), .. RootCalls(client, stop)];
         await Assert.ThrowsAsync<QuorateOutcomeUnknownException>(() => sent);
@@ -33,7 +34,7 @@ public sealed class TimeoutTests(SingleMember member) : IClassFixture<SingleMemb
         await holder.GetWorkQueue<int>("empty").AddAsync(5, stop);
         await using var grant = await acquiring;
         await using var item = await taking;
-        Assert.Equal((true, 5, 1), (grant.IsHeld, item.Value, await patient));
+        Assert.Equal((true, 5, 1), (grant.IsHeld, item.Value, await waiting));
     }
 
     private static Task[] Calls(QuorateGroup group, CancellationToken stop) =>

@@ -3,11 +3,11 @@ namespace Quorate.Contract.Tests.Operations;
 /// <summary>What a finished command printed.</summary>
 internal sealed record CommandResult(string Line, int Code, string Out, string Err)
 {
-    public bool Says(string text) => (Out + Err).Contains(text, StringComparison.Ordinal);
+    public bool Contains(string text) => (Out + Err).Contains(text, StringComparison.Ordinal);
 
     public CommandResult Expect(int code, string text = "")
     {
-        Assert.True(Code == code && Says(text), $"quorate {Line}: expected exit code {code} and '{text}', got {Code}: {Out}{Err}");
+        Assert.True(Code == code && Contains(text), $"quorate {Line}: expected exit code {code} and '{text}', got {Code}: {Out}{Err}");
         return this;
     }
 }
@@ -42,16 +42,13 @@ internal static class Commands
     public static Task RepeatAsync(this ProcessCluster cluster, string line, string text) =>
         RepeatAsync(() => cluster.Command(line), [text]);
 
-    private static async Task RepeatAsync(Func<CommandResult> run, string[] texts)
+    private static Task RepeatAsync(Func<CommandResult> run, string[] texts)
     {
         CommandResult? last = null;
-        try
-        {
-            await Wait.UntilAsync(() => texts.Any((last = run()).Says));
-        }
-        catch (TimeoutException timeout)
-        {
-            throw new TimeoutException(last?.ToString(), timeout);
-        }
+        return Wait.UntilAsync(
+            () => texts.Any((last = run()).Contains),
+            $"the command prints {string.Join(" or ", texts)}",
+            details: () => $"{last}"
+        );
     }
 }

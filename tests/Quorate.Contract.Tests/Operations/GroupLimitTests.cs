@@ -5,12 +5,13 @@ namespace Quorate.Contract.Tests.Operations;
 /// <summary>The limits of docs/groups.md that take a cluster of their own.</summary>
 public sealed partial class GroupLimitTests
 {
+    public static TheoryData<string> Protocols => Amounts.Full ? ["raft", "multi-paxos", "zab", "primary-backup"] : ["raft"];
+
     /// <summary>A creation that restarts gives its partitions new numbers.</summary>
-    [Theory]
-    [InlineData("raft"), InlineData("multi-paxos"), InlineData("zab"), InlineData("primary-backup")]
+    [Theory, MemberData(nameof(Protocols))]
     public async Task Three_members_create_256_partitions_without_a_restart_and_refuse_one_more(string protocol)
     {
-        using var cluster = Procedures.StartCluster(3);
+        using var cluster = ContractCluster.Start(3);
         await using var client = cluster.Connect();
         await client.Groups.CreateAsync("large", new QuorateGroupOptions { Partitions = 256, Protocol = protocol });
         var metrics = await cluster[0].UntilAsync("/metrics", response => PartitionNumber().Count(response.Body) == 256);
@@ -25,7 +26,7 @@ public sealed partial class GroupLimitTests
     [Fact]
     public async Task Of_simultaneous_creations_that_fit_only_one_at_a_time_the_others_are_refused()
     {
-        using var cluster = Procedures.StartCluster(3);
+        using var cluster = ContractCluster.Start(3);
         var clients = cluster.Members.Select(member => cluster.Connect(options => options.ConnectionString = member.Address)).ToArray();
         await Task.WhenAll(clients.Select(client => client.Groups.ListAsync()));
         var failures = await Task.WhenAll(

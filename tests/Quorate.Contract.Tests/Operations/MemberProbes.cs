@@ -55,15 +55,12 @@ internal static class MemberProbes
     public static async Task<Response> UntilAsync(this ClusterMember member, string path, Func<Response, bool> condition)
     {
         var last = new Response(0, "");
-        try
-        {
-            await Wait.UntilAsync(async () => (last = await member.SendAsync("GET " + path)).Code != 0 && condition(last));
-            return last;
-        }
-        catch (TimeoutException timeout)
-        {
-            throw new TimeoutException($"Member {member.Id} answers {path} with {last}\n{member.Output()}", timeout);
-        }
+        await Wait.UntilAsync(
+            async () => (last = await member.SendAsync("GET " + path)).Code != 0 && condition(last),
+            $"member {member.Id} returns the expected {path}",
+            details: () => $"{last}\n{member.Output()}"
+        );
+        return last;
     }
 
     public static async Task<JsonElement> UntilStatusAsync(this ClusterMember member, Func<JsonElement, bool> condition) =>
@@ -93,15 +90,6 @@ internal static class MemberProbes
             response.Body.Contains(string.Create(CultureInfo.InvariantCulture, $"\n{name}{{id=\"{member.Id}\"}} {value}\n"))
         );
 
-    public static async Task UntilLogAsync(this ClusterMember member, string text)
-    {
-        try
-        {
-            await Wait.UntilAsync(() => member.Process.Output.Contains(text));
-        }
-        catch (TimeoutException timeout)
-        {
-            throw new TimeoutException($"Member {member.Id} has not logged '{text}'\n{member.Output()}", timeout);
-        }
-    }
+    public static Task UntilLogAsync(this ClusterMember member, string text) =>
+        Wait.UntilAsync(() => member.Process.Output.Contains(text), $"member {member.Id} has logged '{text}'", details: member.Output);
 }

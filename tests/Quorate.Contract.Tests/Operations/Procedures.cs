@@ -5,7 +5,7 @@ internal static class Procedures
 {
     /// <summary>Starts a cluster that notices failures sooner than the default of <see cref="ContractCluster"/> does.</summary>
     public static ProcessCluster StartCluster(int count, params string[] settings) =>
-        ContractCluster.Start(count, ["electionTimeoutMs=250", "minSessionTimeout=4s", .. settings]);
+        ContractCluster.Start(count, ["electionTimeoutMs=500", "minSessionTimeout=4s", .. settings]);
 
     public static Task UntilOkAsync(this ProcessCluster cluster) =>
         Task.WhenAll(cluster.Members.Select(member => member.UntilLevelAsync("ok")));

@@ -179,7 +179,9 @@ public sealed class SecurityTests(SecuredMember secured) : IClassFixture<Secured
         member.Arguments = [];
         string https = $"https://127.0.0.1:{member.HttpPort}";
         using var process = ChildProcess.Start([.. member.Command().Select(word => word == $"127.0.0.1:{member.HttpPort}" ? https : word)]);
-        await Wait.UntilAsync(() => Commands.Run($"status --http {https} --tls-authority {authority.File}").Says("all 3 members are up"));
+        await Wait.UntilAsync(() =>
+            Commands.Run($"status --http {https} --tls-authority {authority.File}").Contains("all 3 members are up")
+        );
         Commands.Run($"status --http {https} --tls-authority {foreign.File}").Expect(1, "was issued by an untrusted CA");
     }
 

@@ -4,6 +4,7 @@ namespace Quorate.Contract.Tests.Primitives;
 /// Runs seeded random operations, alone and in transactions, and compares every result and change with a model. Each watch first receives
 /// the removal of an existing entry, which shows that it has listed all partitions.
 /// </summary>
+[Trait("Tier", Tier.FullOnNet8)]
 public sealed class CollectionModelTests(SharedCluster shared) : SharedClusterTest(shared)
 {
     private const int Steps = 100,

@@ -1,6 +1,7 @@
 namespace Quorate.Contract.Tests.Primitives;
 
 /// <summary>The counter map of docs/primitives/numbers.md. <see cref="CollectionModelTests"/> has its sequential behavior.</summary>
+[Trait("Tier", Tier.FullOnNet8)]
 public sealed class CounterMapTests(SharedCluster shared) : SharedClusterTest(shared)
 {
     private static readonly string[] s_keyInEach = Slots.KeyInEach(SharedCluster.Partitions);

@@ -3,6 +3,7 @@ using System.Net;
 namespace Quorate.Contract.Tests.Primitives;
 
 /// <summary>docs/groups.md, "Partitioning by key", while all partitions serve.</summary>
+[Trait("Tier", Tier.FullOnNet8)]
 public sealed class KeyedGroupTests(SharedCluster shared) : SharedClusterTest(shared)
 {
     private const string Group = SharedCluster.KeyedGroup;
@@ -235,7 +236,7 @@ public sealed class KeyedGroupTests(SharedCluster shared) : SharedClusterTest(sh
             Assert.Equal(HttpStatusCode.OK, (await http.PutAsync($"/api/maps/{Name}/{key}?group={Group}", body, Stop)).StatusCode);
         }
         Assert.Equal(Enumerable.Range(1, 7), await KeysAsync(map));
-        Assert.Equal("70", Cluster.Run("map", "get", Name, "7", "--group", Group).Out.Trim());
+        Assert.Equal("70", Cluster.Run("map", "get", Name, "7", "--group", Group).Output.Trim());
         string page = await http.GetStringAsync($"/api/maps/{Name}?group={Group}&limit=3", Stop);
         Assert.Matches("\"1\".*\"2\".*\"3\"", page.ReplaceLineEndings(""));
     }

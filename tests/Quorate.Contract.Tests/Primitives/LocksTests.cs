@@ -11,7 +11,7 @@ namespace Quorate.Contract.Tests.Primitives;
 public sealed class LocksTests(SharedCluster shared) : SharedClusterTest(shared)
 {
     [Theory, MemberData(nameof(Groups))]
-    public async Task A_lock_is_granted_in_the_order_of_asking_and_each_token_is_higher(string group)
+    public async Task A_lock_is_granted_in_request_order_and_each_token_is_higher(string group)
     {
         QuorateGroup[] clients = [Connect(group), Connect(group)];
         var holder = await clients[0].GetLock(Name).AcquireAsync(Stop);
@@ -71,7 +71,7 @@ public sealed class LocksTests(SharedCluster shared) : SharedClusterTest(shared)
     }
 
     [Theory, MemberData(nameof(Groups))]
-    public async Task No_lock_is_reentrant_and_a_try_that_timed_out_leaves_the_line(string group)
+    public async Task No_lock_is_reentrant_and_a_try_that_timed_out_leaves_the_wait_queue(string group)
     {
         var client = Connect(group);
         var (mutex, rw) = (client.GetLock(Name), client.GetReaderWriterLock(Name));
@@ -127,7 +127,7 @@ public sealed class LocksTests(SharedCluster shared) : SharedClusterTest(shared)
         await using var grant = await mutex.AcquireAsync(Stop);
         var holder = await mutex.GetHolderAsync(Stop);
         Assert.Equal(("billing", grant.Fence.Token), (holder!.Name, holder.Token));
-        Assert.Contains("billing", Cluster.Run("holder", "lock", Name, "--group", group).Out);
+        Assert.Contains("billing", Cluster.Run("holder", "lock", Name, "--group", group).Output);
         using var http = Cluster[0].CreateHttpClient();
         Assert.Contains("billing", await http.GetStringAsync($"/api/locks/{Name}?group={group}", Stop));
     }
@@ -145,7 +145,7 @@ public sealed class LocksTests(SharedCluster shared) : SharedClusterTest(shared)
     }
 
     [Theory, MemberData(nameof(Groups))]
-    public async Task A_forgotten_grant_is_given_back_and_logged(string group)
+    public async Task A_forgotten_grant_is_released_and_logged(string group)
     {
         var log = new ClientLog();
         var mutex = Connect(options => options.LoggerFactory = log).GetGroup(group).GetLock(Name);

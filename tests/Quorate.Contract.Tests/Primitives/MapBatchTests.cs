@@ -1,6 +1,7 @@
 namespace Quorate.Contract.Tests.Primitives;
 
 /// <summary>Batches, get-or-add and times to live in transactions (docs/primitives/maps.md and transactions.md).</summary>
+[Trait("Tier", Tier.FullOnNet8)]
 public sealed class MapBatchTests(SharedCluster shared) : SharedClusterTest(shared)
 {
     private static readonly string[] s_keyInEach = Slots.KeyInEach(SharedCluster.Partitions);

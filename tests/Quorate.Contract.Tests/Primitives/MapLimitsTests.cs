@@ -1,6 +1,7 @@
 namespace Quorate.Contract.Tests.Primitives;
 
 /// <summary>The limits of docs/primitives/maps.md. The size of a page in bytes is in <see cref="Client.ProtocolTests"/>.</summary>
+[Trait("Tier", Tier.FullOnNet8)]
 public sealed class MapLimitsTests(SharedCluster shared) : SharedClusterTest(shared)
 {
     [Theory, MemberData(nameof(Groups))]
@@ -73,7 +74,7 @@ public sealed class MapLimitsTests(SharedCluster shared) : SharedClusterTest(sha
         {
             read.Add(entry.Key);
             if (entry.Key % 1000 == 0)
-                await map.SetAsync(-1 - entry.Key, 0, Stop); // a change behind the reader shifts nothing
+                await map.SetAsync(-1 - entry.Key, 0, Stop); // a change before the reader's position shifts nothing
         }
         Assert.Equal(keys, read);
         Assert.Equal(6006, await map.CountAsync(Stop));

@@ -4,6 +4,7 @@ namespace Quorate.Contract.Tests.Primitives;
 /// docs/primitives/numbers.md. Lost sessions are in <see cref="Client.OutageTests"/>, broken connections in
 /// <see cref="Client.FailoverTests"/>, and the last id in <see cref="Client.ProtocolTests"/>.
 /// </summary>
+[Trait("Tier", Tier.FullOnNet8)]
 public sealed class NumbersTests(SharedCluster shared) : SharedClusterTest(shared)
 {
     [Theory, MemberData(nameof(Groups))]

@@ -1,33 +1,22 @@
-using System.Collections.Concurrent;
 using Microsoft.Extensions.Logging;
+using Microsoft.Extensions.Logging.Testing;
 
 namespace Quorate.Contract.Tests.Support;
 
-/// <summary>Records the events that a client logs.</summary>
-internal sealed class ClientLog : ILoggerFactory, ILogger
+/// <summary>Creates fake loggers for a client, and searches the events that they have recorded.</summary>
+internal sealed class ClientLog : ILoggerFactory
 {
-    private readonly ConcurrentQueue<(int Id, string Text)> _events = [];
+    private readonly FakeLogCollector _events = new();
 
-    public int Count(int id, string text = "") => _events.Count(logged => logged.Id == id && logged.Text.Contains(text));
+    /// <summary>Counts the events with this ID whose message or exception contains the text.</summary>
+    public int Count(int id, string text = "") =>
+        _events.GetSnapshot().Count(logged => logged.Id.Id == id && $"{logged.Message} {logged.Exception?.Message}".Contains(text));
 
     public Task WaitForAsync(int id, string text = "") => Wait.UntilAsync(() => Count(id, text) > 0, $"the log has {id} \"{text}\"");
 
-    public ILogger CreateLogger(string categoryName) => this;
+    public ILogger CreateLogger(string categoryName) => new FakeLogger(_events, categoryName);
 
     public void AddProvider(ILoggerProvider provider) => throw new NotSupportedException();
-
-    public IDisposable? BeginScope<TState>(TState state)
-        where TState : notnull => null;
-
-    public bool IsEnabled(LogLevel logLevel) => true;
-
-    public void Log<TState>(
-        LogLevel logLevel,
-        EventId eventId,
-        TState state,
-        Exception? exception,
-        Func<TState, Exception?, string> formatter
-    ) => _events.Enqueue((eventId.Id, $"{formatter(state, exception)} {exception?.Message}"));
 
     public void Dispose() => _events.Clear();
 }

@@ -61,7 +61,7 @@ public sealed class KeyTests(SharedCluster shared) : SharedClusterTest(shared)
 
         Assert.Equal((HttpStatusCode.OK, HttpStatusCode.BadRequest), (put.StatusCode, wrong.StatusCode));
         Assert.Equal([("north", 5), ("north", 6), ("south", -1)], await map.ReadAllAsync(Stop).Select(e => e.Key).ToListAsync(Stop));
-        Assert.StartsWith("[\"north\",5]\tbolt\n", Cluster.Run("map", "list", Name).Out);
+        Assert.StartsWith("[\"north\",5]\tbolt\n", Cluster.Run("map", "list", Name).Output);
         Assert.Contains("south", await http.GetStringAsync($"/api/maps/{Name}", Stop));
     }
 

@@ -29,6 +29,8 @@ public sealed class LoginTests : IDisposable
 
     private readonly string _directory = Scratch.NewDirectory();
 
+    public static TheoryData<string> Protocols => Amounts.Full ? ["raft", "totem"] : ["raft"];
+
     public LoginTests() => File.WriteAllText(In("users.jaas"), Jaas);
 
     public void Dispose() => Directory.Delete(_directory, true);
@@ -46,7 +48,7 @@ public sealed class LoginTests : IDisposable
         Shell($"{TestedCommand.Path} status --servers {member.Address}");
 
         using var http = new HttpClient();
-        var sessions = new Uri($"http://127.0.0.1:{member.HttpPort}/api/sessions");
+        var sessions = new Uri($"http://{member.HttpAddress}/api/sessions");
         Assert.Equal(HttpStatusCode.Forbidden, (await http.GetAsync(sessions)).StatusCode);
         http.DefaultRequestHeaders.Add("Quorate-Key", (await File.ReadAllTextAsync(Path.Combine(member.Data, "operator.key"))).Trim());
         Assert.Equal(HttpStatusCode.OK, (await http.GetAsync(sessions)).StatusCode);
@@ -57,10 +59,10 @@ public sealed class LoginTests : IDisposable
     }
 
     [NeedsTheory(Needs.KazooSasl)]
-    [InlineData("raft", 3)]
-    [InlineData("totem", 3)]
-    [InlineData("pbft", 4)]
-    public void Kazoo_logs_in_at_a_new_cluster_that_lacks_a_member(string protocol, int members)
+    [MemberData(nameof(Protocols))]
+    public void Kazoo_logs_in_at_a_new_cluster_that_lacks_a_member(string protocol) => LogInWithoutOneMember(protocol, 3);
+
+    internal void LogInWithoutOneMember(string protocol, int members)
     {
         using var cluster = ProcessCluster.Create(members, With($"formWithQuorum={protocol != "pbft"}") with { Protocol = protocol });
         var running = cluster.Members.SkipLast(1).ToList();
@@ -90,7 +92,7 @@ public sealed class LoginTests : IDisposable
         );
         member.Arguments = ["--users", In("users")];
         member.Start();
-        member.WaitUntilServing(60);
+        member.WaitUntilServing();
         Expect("administration requires a login", backup);
         Shell($"{string.Join(' ', put)}; QUORATE_PASSWORD=pw {string.Join(' ', backup)} --user admin");
     }

@@ -5,7 +5,10 @@ using Quorate.TestKit.Jute;
 
 namespace Quorate.Interop.Tests.BadInput;
 
-/// <summary>Storage.md §2.4 with real processes and a real flipped file: who could repair the damage is gone, nobody leads, and an operator's word is the only way on.</summary>
+/// <summary>
+/// Checks storage.md §2.4 with real processes and a corrupted file. The only member that could repair the damage is gone, so the cluster
+/// has no leader until an operator accepts the loss.
+/// </summary>
 public sealed class AcceptedLossTests
 {
     private const int Early = 60,
@@ -13,7 +16,7 @@ public sealed class AcceptedLossTests
         All = 120;
 
     [Fact]
-    public void A_cluster_whose_damaged_entries_nobody_has_waits_for_an_operator()
+    public void A_cluster_without_an_intact_copy_of_an_entry_waits_for_an_operator()
     {
         using var e = ProcessCluster.Start(3, new ClusterOptions { Settings = ["segmentBytes=25165824"] });
         var marked = e.Leader();
@@ -26,7 +29,7 @@ public sealed class AcceptedLossTests
             for (var i = Early; i < All; i++)
                 DataDirectoryTests.Write(s, "/n" + i, Text(i));
         }
-        Thread.Sleep(400); // the last batch is not the highest any more (storage.md §1.6)
+        Thread.Sleep(400); // the journal writes an empty batch after the last one (storage.md §1.6)
         gone.Kill();
         marked.Kill();
         var at = DataDirectoryTests.Find(marked.Data, Text(Damaged)).Single();
@@ -34,66 +37,62 @@ public sealed class AcceptedLossTests
         marked.Start();
         absent.Start();
 
-        var index = WaitForMark(marked);
+        var index = WaitForDamage(marked);
         Assert.Matches(
             new Regex($@"entries {index} to {index} .* are damaged in batch \d+ \(file .*{Path.GetFileName(at.File)}, offset \d+\)"),
             marked.Process.Error + marked.Process.Output
         );
-        Assert.True(marked.Role().Length == 0 && absent.Role().Length == 0, "somebody serves without what was acknowledged\n" + e.Output());
-        Refuses("the damaged indexes are " + index.ToString(CultureInfo.InvariantCulture), marked, index + 1);
-        Refuses("nothing is damaged at this member", absent, index);
-        Assert.Equal(index, WaitForMark(marked));
+        Assert.True(marked.Role().Length == 0 && absent.Role().Length == 0, "A member serves without acknowledged entries.\n" + e.Output());
+        AssertRefused("the damaged indexes are " + index.ToString(CultureInfo.InvariantCulture), marked, index + 1);
+        AssertRefused("nothing is damaged at this member", absent, index);
+        Assert.Equal(index, WaitForDamage(marked));
 
         var (code, output, error) = Accept(marked, index);
         Assert.True(code == 0, output + error + e.Output());
-        marked.WaitUntilServing(60);
-        absent.WaitUntilServing(60);
-        Holds(absent, Damaged);
+        marked.WaitUntilServing();
+        absent.WaitUntilServing();
+        AssertHasFirstNodes(absent, Damaged);
         using (var s = new RawSession(marked.Port))
             DataDirectoryTests.Write(s, "/after", "x");
-        // Whoever comes back with what was given up follows.
+        // A member that returns with the abandoned entries discards them.
         gone.Start();
-        gone.WaitUntilServing(60);
-        Holds(gone, Damaged);
+        gone.WaitUntilServing();
+        AssertHasFirstNodes(gone, Damaged);
     }
 
     private static string Text(int i) => "needle-" + i.ToString("000", CultureInfo.InvariantCulture) + "-" + new string('n', 300);
 
     private static ProcessResult Accept(ClusterMember m, long index) =>
-        TestedCommand.Run(
-            "members",
-            "accept-loss",
-            "--http",
-            "127.0.0.1:" + m.HttpPort,
-            "--indexes",
-            index.ToString(CultureInfo.InvariantCulture)
-        );
+        TestedCommand.Run("members", "accept-loss", "--http", m.HttpAddress, "--indexes", index.ToString(CultureInfo.InvariantCulture));
 
-    private static void Refuses(string says, ClusterMember m, long index)
+    private static void AssertRefused(string reason, ClusterMember m, long index)
     {
         var (code, output, error) = Accept(m, index);
-        Assert.True(code == 1 && error.Contains(says, StringComparison.Ordinal), $"exit code {code}, and not '{says}': {output}{error}");
+        Assert.True(
+            code == 1 && error.Contains(reason, StringComparison.Ordinal),
+            $"exit code {code}, and not '{reason}': {output}{error}"
+        );
     }
 
-    /// <summary>The highest damaged index, once its own status names it.</summary>
-    private static long WaitForMark(ClusterMember m)
+    /// <summary>Waits until the member's status reports damage, and returns the highest damaged index.</summary>
+    private static long WaitForDamage(ClusterMember m)
     {
-        var said = "";
-        for (var end = DateTime.UtcNow.AddSeconds(60); DateTime.UtcNow < end; Thread.Sleep(100))
-        {
-            var (code, output, error) = TestedCommand.Run("status", "--json", "--http", "127.0.0.1:" + m.HttpPort);
-            said = output + error;
-            if (code != 1 || !output.StartsWith('{'))
-                continue;
-            var status = JsonDocument.Parse(output).RootElement;
-            if (status.GetProperty("damaged").GetInt32() == 1)
-                return status.GetProperty("damagedHighest").GetInt64();
-        }
-        throw new InvalidOperationException("no mark at member " + m.Id + "\n" + said + m.Output());
+        ProcessResult status = default;
+        Wait.Until(
+            () =>
+                (status = TestedCommand.Run("status", "--json", "--http", m.HttpAddress)).Code == 1
+                && status.Output.StartsWith('{')
+                && Field("damaged") == 1,
+            $"member {m.Id} reports damage",
+            details: () => status + m.Output()
+        );
+        return Field("damagedHighest");
+
+        long Field(string name) => JsonElement.Parse(status.Output).GetProperty(name).GetInt64();
     }
 
-    /// <summary>Everything below the loss is there, and nothing from it on.</summary>
-    private static void Holds(ClusterMember m, int count)
+    /// <summary>Asserts that the member has the nodes before the loss, and none after it.</summary>
+    private static void AssertHasFirstNodes(ClusterMember m, int count)
     {
         using var s = new RawSession(m.Port);
         _ = s.Must(Op.Sync, Op.JustPath("/"));

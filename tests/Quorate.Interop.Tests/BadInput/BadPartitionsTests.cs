@@ -3,8 +3,8 @@ using System.Text.Json;
 namespace Quorate.Interop.Tests.BadInput;
 
 /// <summary>
-/// One bad partition hurts nobody else (partitions.md §5), on real processes: one that has too much to do, one without a quorum, one that
-/// lost its last whole replica, and one whose rules are broken. The group beside writes through all of it, and everybody is told the truth.
+/// Checks that a faulty partition does not affect others (partitions.md §5). In turn, a partition is overloaded, loses its quorum, loses
+/// its last complete replica, and violates an invariant. Another group accepts writes throughout, and the status reports each fault.
 /// </summary>
 public sealed class BadPartitionsTests : IDisposable
 {
@@ -14,20 +14,13 @@ public sealed class BadPartitionsTests : IDisposable
     private readonly HttpClient _http = new() { Timeout = TimeSpan.FromSeconds(60) };
     private readonly ProcessCluster _all = ProcessCluster.Create(
         3,
-        new ClusterOptions
+        ShortSessions.Options with
         {
-            TickTime = 500,
-            ElectionTimeoutMs = null,
-            Settings =
-            [
-                "segmentBytes=25165824",
-                "maxSessionTimeout=2000",
-                "groups=shop=3:replicas=1,beside=2,cache=1:primary-backup:replicas=2",
-            ],
+            Settings = ["segmentBytes=25165824", "groups=shop=3:replicas=1,beside=2,cache=1:primary-backup:replicas=2"],
         }
     );
 
-    private ClusterMember _well = null!; // it holds no replica of cache, and runs all the time
+    private ClusterMember _healthy = null!; // holds no replica of the group cache, and is never stopped
     private int _written;
 
     public void Dispose()
@@ -37,15 +30,13 @@ public sealed class BadPartitionsTests : IDisposable
     }
 
     [Fact]
-    public async Task Whatever_is_wrong_with_one_partition_is_named_and_the_group_beside_writes()
+    public async Task Each_fault_of_a_partition_is_reported_while_another_group_accepts_writes()
     {
-        foreach (var m in _all.Members)
-            m.Start();
-        _all.WaitUntilAllServe();
-        _well = _all[0];
+        _all.StartAll();
+        _healthy = _all[0];
         await UntilAsync("cache\",\"state\":\"serving", "beside\",\"state\":\"serving", "shop\",\"state\":\"serving");
         int[] holders = await HoldersOfCacheAsync();
-        _well = _all.Members.Single(m => !holders.Contains(m.Id));
+        _healthy = _all.Members.Single(m => !holders.Contains(m.Id));
         var (first, second) = (_all[holders[0] - 1], _all[holders[1] - 1]);
         string[] shops = [.. Enumerable.Range(0, 12).Select(i => Needle + i)];
         foreach (string name in shops)
@@ -54,13 +45,13 @@ public sealed class BadPartitionsTests : IDisposable
 
         await FloodAsync(shops[0]);
 
-        second.Kill(); // for the one replica that it has of shop there is no other; cache goes on with the first alone
+        second.Kill(); // one partition of shop loses its only replica, and cache continues with one
         await PutAsync("cache", "stock", "new");
         await UntilAsync($" waits for member {second.Id}, which is unreachable: start it");
         await WriteBesideAsync();
 
         first.Kill();
-        BreakRule(second.Data);
+        CorruptCommand(second.Data);
         second.Start();
         string promote = "quorate groups promote cache --partition ";
         await UntilAsync(
@@ -80,7 +71,7 @@ public sealed class BadPartitionsTests : IDisposable
         await WriteBesideAsync();
     }
 
-    /// <summary>One partition has large writes to do all the time, while the others write.</summary>
+    /// <summary>Keeps one partition busy with large writes while another group is written.</summary>
     private async Task FloodAsync(string name)
     {
         using var over = new CancellationTokenSource();
@@ -111,12 +102,12 @@ public sealed class BadPartitionsTests : IDisposable
         Assert.True(answer.IsSuccessStatusCode, $"{group}: {await answer.Content.ReadAsStringAsync()}\n{_all.Output()}");
     }
 
-    private Uri UriOf(string group, string name) => new($"http://127.0.0.1:{_well.HttpPort}/api/maps/{name}/bolts?group={group}");
+    private Uri UriOf(string group, string name) => new($"http://{_healthy.HttpAddress}/api/maps/{name}/bolts?group={group}");
 
-    /// <summary>While the cluster has no leader, why it cannot be said.</summary>
+    /// <summary>Returns the list of groups, or an error message while the cluster has no leader.</summary>
     private async Task<string> GroupsAsync()
     {
-        using var answer = await _http.GetAsync(new Uri($"http://127.0.0.1:{_well.HttpPort}/api/groups"));
+        using var answer = await _http.GetAsync(new Uri($"http://{_healthy.HttpAddress}/api/groups"));
         return await answer.Content.ReadAsStringAsync();
     }
 
@@ -127,22 +118,22 @@ public sealed class BadPartitionsTests : IDisposable
         return [.. cache.GetProperty("members").EnumerateArray().Select(static m => m.GetInt32())];
     }
 
-    private async Task UntilAsync(params string[] said)
+    private Task UntilAsync(params string[] texts)
     {
         string groups = "";
-        for (var end = DateTime.UtcNow.AddSeconds(30); !said.All(s => groups.Contains(s, StringComparison.Ordinal)); await Task.Delay(50))
-        {
-            Assert.True(DateTime.UtcNow < end, $"nobody says {string.Join(" and ", said)}: {groups}\n{_all.Output()}");
-            groups = await GroupsAsync();
-        }
+        return Wait.UntilAsync(
+            async () => texts.All((groups = await GroupsAsync()).Contains),
+            $"the groups show {string.Join(" and ", texts)}",
+            details: () => $"{groups}\n{_all.Output()}"
+        );
     }
 
-    /// <summary>A record that this member alone has becomes another command, and no checksum sees it.</summary>
-    private static void BreakRule(string data)
+    /// <summary>Corrupts a command that only this member stores, without changing its checksum.</summary>
+    private static void CorruptCommand(string data)
     {
         foreach (var (file, offset) in DataDirectoryTests.Find(data, Needle))
             if (JournalRecord.TryChangeUnseen(file, offset))
                 return;
-        Assert.Fail("this member has no record of the group");
+        Assert.Fail("The member has no record of the group.");
     }
 }

@@ -3,11 +3,11 @@ using System.Net.Sockets;
 
 namespace Quorate.Interop.Tests.BadInput;
 
-/// <summary>What a person may type wrong.</summary>
+/// <summary>Checks that invalid arguments are refused with a clear message.</summary>
 public sealed class CommandLineTests
 {
     [Fact]
-    public void A_wrong_flag_command_or_setting()
+    public void An_invalid_flag_command_or_setting_is_refused()
     {
         var data = Path.Combine(Scratch.NewDirectory(), "data");
         Refusals.Refused(["--nope"], Refusals.Serve(data, "--nope"));
@@ -26,7 +26,7 @@ public sealed class CommandLineTests
     [InlineData("127.0.0.1:x")]
     [InlineData("no such host:2181")]
     [InlineData("")]
-    public void A_wrong_address(string address)
+    public void An_invalid_address_is_refused(string address)
     {
         var data = Path.Combine(Scratch.NewDirectory(), "data");
         Refusals.Refused(["zookeeper"], "serve", "--data", data, "--zookeeper", address, "--http", "none");
@@ -34,8 +34,8 @@ public sealed class CommandLineTests
     }
 
     [Fact]
-    public void An_address_of_another_machine() =>
-        // 192.0.2.0/24 is nobody's (RFC 5737): it cannot be bound here.
+    public void An_address_of_another_machine_is_refused() =>
+        // 192.0.2.0/24 is reserved for documentation (RFC 5737), so it cannot be bound.
         Refusals.Refused(
             ["192.0.2.1"],
             "serve",
@@ -53,7 +53,7 @@ public sealed class CommandLineTests
     [InlineData("2=127.0.0.1:{a},3=127.0.0.1:{b}", "id")]
     [InlineData("1:127.0.0.1:{a}", "members")]
     [InlineData("0=127.0.0.1:{a},1=127.0.0.1:{b}", "0")]
-    public void A_wrong_list_of_members(string members, string mention)
+    public void An_invalid_list_of_members_is_refused(string members, string mention)
     {
         var (a, b) = (Ports.Free().ToString(), Ports.Free().ToString());
         string Fill(string s) => s.Replace("{a}", a).Replace("{b}", b);
@@ -67,7 +67,7 @@ public sealed class CommandLineTests
     [InlineData("--zookeeper")]
     [InlineData("--http")]
     [InlineData("--peer")]
-    public void A_port_in_use(string flag)
+    public void A_port_in_use_is_refused(string flag)
     {
         using var held = new TcpListener(IPAddress.Loopback, 0);
         held.Start();

@@ -1,18 +1,17 @@
-using System.Diagnostics;
 using System.Text;
 using System.Text.RegularExpressions;
 using Quorate.TestKit.Jute;
 
 namespace Quorate.Interop.Tests.BadInput;
 
-/// <summary>Directories that are not this member's to use, and bytes in them that are not what was written.</summary>
+/// <summary>Checks how a member handles a data directory that it cannot use, or whose files are corrupted.</summary>
 public sealed class DataDirectoryTests
 {
     private const string SmallSegments = "segmentBytes=20971520";
     private static readonly ClusterOptions Small = new() { Settings = [SmallSegments] };
 
-    /// <summary>A lone member on its data, killed in the end so that the directory stands as SIGKILL leaves it.</summary>
-    private static ClusterMember Made(Action<RawSession> write, int idleMs = 400, ClusterOptions? setting = null)
+    /// <summary>Starts a single member, writes to it, and kills it, so that its directory is in the state after a crash.</summary>
+    private static ClusterMember WriteAndKill(Action<RawSession> write, int idleMs = 400, ClusterOptions? setting = null)
     {
         var e = ProcessCluster.Start(1, setting ?? Small);
         try
@@ -30,7 +29,7 @@ public sealed class DataDirectoryTests
         }
     }
 
-    private static string[] Again(ClusterMember m, string? data = null, string id = "1") =>
+    private static string[] ServeArguments(ClusterMember m, string? data = null, string id = "1") =>
         [
             "serve",
             "--id",
@@ -48,7 +47,7 @@ public sealed class DataDirectoryTests
     internal static void Write(RawSession s, string path, string data) =>
         _ = s.Must(Op.Create, Op.CreateBody(path, Encoding.ASCII.GetBytes(data), Acl.Open, 0));
 
-    /// <summary>Where a text stands in the files below a directory.</summary>
+    /// <summary>Finds all occurrences of a string in the files below a directory.</summary>
     internal static List<(string File, long Offset)> Find(string directory, string text)
     {
         var needle = Encoding.ASCII.GetBytes(text);
@@ -72,7 +71,7 @@ public sealed class DataDirectoryTests
     }
 
     [Fact]
-    public void A_directory_that_cannot_be_written()
+    public void A_directory_that_cannot_be_written_is_refused()
     {
         var file = Path.Combine(Scratch.NewDirectory(), "file");
         File.WriteAllText(file, "x");
@@ -83,7 +82,7 @@ public sealed class DataDirectoryTests
     }
 
     [NeedsFact(Needs.Root)]
-    public void A_file_system_that_is_read_only()
+    public void A_read_only_file_system_is_refused()
     {
         using var disk = TinyDisk.Mount(16);
         disk.MakeReadOnly();
@@ -91,55 +90,55 @@ public sealed class DataDirectoryTests
     }
 
     [Fact]
-    public void Another_members_directory()
+    public void The_directory_of_another_member_is_refused()
     {
-        using var m = Made(s => Write(s, "/a", "x"));
-        Refusals.Refused([m.Data], Again(m, null, "2"));
-        // Nothing was touched: its owner starts on it as before.
+        using var m = WriteAndKill(s => Write(s, "/a", "x"));
+        Refusals.Refused([m.Data], ServeArguments(m, null, "2"));
+        // The refusal changed nothing, so the directory's owner still starts.
         m.Start();
-        m.WaitUntilServing(30);
+        m.WaitUntilServing();
         using var s = new RawSession(m.Port);
         _ = s.Must(Op.Exists, Op.PathWatch("/a", false));
     }
 
     [Fact]
-    public void A_directory_that_a_running_member_holds()
+    public void The_directory_of_a_running_member_is_refused()
     {
         using var e = ProcessCluster.Start(1, Small);
-        Refusals.Refused([e[0].Data], Againe[0]);
+        Refusals.Refused([e[0].Data], ServeArguments(e[0]));
         using var s = new RawSession(e[0].Port);
         _ = s.Must(Op.Exists, Op.PathWatch("/", false));
     }
 
     [Fact]
-    public void Segments_without_an_identity_and_an_identity_that_is_damaged()
+    public void A_missing_or_damaged_identity_is_refused_unless_one_slot_is_intact()
     {
-        using var m = Made(s => Write(s, "/a", "x"));
+        using var m = WriteAndKill(s => Write(s, "/a", "x"));
         var identity = Directory.EnumerateFiles(m.Data, "*identity*", SearchOption.AllDirectories).Single();
         var good = File.ReadAllBytes(identity);
         File.Delete(identity);
-        Refusals.Refused(["identity"], Again(m));
+        Refusals.Refused(["identity"], ServeArguments(m));
         var bad = (byte[])good.Clone();
         for (var at = 16; at < bad.Length; at += 4096)
             bad[at] ^= 1;
         File.WriteAllBytes(identity, bad);
-        Refusals.Refused([identity], Again(m));
-        // One slot of two is enough, and is mended.
+        Refusals.Refused([identity], ServeArguments(m));
+        // One intact slot of the two is enough, and the other is repaired.
         bad = (byte[])good.Clone();
         bad[16] ^= 1;
         File.WriteAllBytes(identity, bad);
         m.Start();
-        m.WaitUntilServing(30);
+        m.WaitUntilServing();
         using var s = new RawSession(m.Port);
         _ = s.Must(Op.Exists, Op.PathWatch("/a", false));
     }
 
     [Fact]
-    public void A_torn_tail_is_cut_and_everything_before_it_is_there()
+    public void A_torn_tail_is_truncated_and_all_earlier_writes_remain()
     {
         for (var round = 0; round < 3; round++)
         {
-            using var m = Made(
+            using var m = WriteAndKill(
                 s =>
                 {
                     for (var i = 0; i < 50; i++)
@@ -152,20 +151,20 @@ public sealed class DataDirectoryTests
             var at = Find(m.Data, "torn-torn-torn-").MaxBy(f => f.Offset);
             using (var f = new FileStream(at.File, FileMode.Open, FileAccess.ReadWrite))
             {
-                // The disk took the first part of the batch and not the rest: zeros, old bytes, and everything behind.
+                // Simulate a disk that stored only the first part of the batch.
                 f.Position = at.Offset + (round * 3000);
                 var n = (int)Math.Min(256 << 10, f.Length - f.Position);
                 f.Write(new byte[n]);
             }
             m.Start();
-            m.WaitUntilServing(30);
+            m.WaitUntilServing();
             using (var s = new RawSession(m.Port))
                 for (var i = 0; i < 50; i++)
                     _ = s.Must(Op.Exists, Op.PathWatch("/n" + i, false));
-            // A second start finds the same.
+            // A second start finds the same data.
             m.Kill();
             m.Start();
-            m.WaitUntilServing(30);
+            m.WaitUntilServing();
             using (var s = new RawSession(m.Port))
             {
                 for (var i = 0; i < 50; i++)
@@ -176,30 +175,30 @@ public sealed class DataDirectoryTests
     }
 
     [Fact]
-    public void A_flipped_bit_in_the_log_is_named_and_a_lone_member_refuses()
+    public void A_single_member_reports_a_flipped_bit_in_its_log_and_exits()
     {
-        using var m = Made(s =>
+        using var m = WriteAndKill(s =>
         {
             for (var i = 0; i < 200; i++)
                 Write(s, "/n" + i, "needle-" + i.ToString("000") + "-" + new string('n', 300));
         });
         var at = Find(m.Data, "needle-100-").Single();
         FlipBit(at.File, at.Offset + 3);
-        RefusesDamage(m, at);
-        // Put right, it is whole again: the refusal touched nothing.
+        AssertRefusesDamage(m, at);
+        // With the bit restored, the log is intact, because the refusal changed nothing.
         FlipBit(at.File, at.Offset + 3);
         m.Start();
-        m.WaitUntilServing(30);
+        m.WaitUntilServing();
         using var s = new RawSession(m.Port);
         for (var i = 0; i < 200; i++)
             _ = s.Must(Op.Exists, Op.PathWatch("/n" + i, false));
     }
 
     [Fact]
-    public void A_flipped_bit_in_the_snapshot_is_named_and_a_lone_member_refuses()
+    public void A_single_member_reports_a_flipped_bit_in_its_snapshot_and_exits()
     {
         var small = new ClusterOptions { Settings = ["segmentBytes=20971520", "snapshotDueBytes=16777216"] };
-        using var m = Made(
+        using var m = WriteAndKill(
             s =>
             {
                 Write(s, "/needle", "needle-in-the-snapshot");
@@ -220,26 +219,29 @@ public sealed class DataDirectoryTests
                 "no snapshot holds the node after 108 MB of log: "
                     + string.Join(' ', Directory.EnumerateFiles(m.Data, "*", SearchOption.AllDirectories))
             );
-        // Every snapshot that is left holds it; all are spoilt, so that there is nothing whole to fall back on: the log begins behind them (freed segments still hold old bytes, which count for nothing).
+        // Corrupt every remaining snapshot, so that the member has none to fall back on. The log begins after them.
         foreach (var f in found.Where(f => Path.GetFileName(f.File).EndsWith(".snapshot", StringComparison.Ordinal)))
             FlipBit(f.File, f.Offset + 3);
-        RefusesDamage(m, at);
+        AssertRefusesDamage(m, at);
     }
 
     [Fact]
-    public void A_flipped_bit_at_one_member_of_three_is_named_and_repaired_from_the_others()
+    public void A_flipped_bit_at_one_member_of_three_is_reported_and_repaired_from_the_others()
     {
-        using var e = ProcessCluster.Start(3, new ClusterOptions { Settings = ["segmentBytes=25165824"] }); // three windows of 4 MiB are half of it
+        // Three windows of 4 MiB fill half a segment.
+        using var e = ProcessCluster.Start(3, new ClusterOptions { Settings = ["segmentBytes=25165824"] });
         using (var s = new RawSession(e.Leader().Port, 30000))
             for (var i = 0; i < 200; i++)
                 Write(s, "/n" + i, "needle-" + i.ToString("000") + "-" + new string('n', 300));
-        Thread.Sleep(400);
         var m = e.Follower();
+        m.WaitUntilApplied(e.Leader().AppliedZxid());
+        Thread.Sleep(400); // the journal writes an empty batch after the last one (storage.md §1.6)
+
         m.Kill();
         var at = Find(m.Data, "needle-100-").First();
         FlipBit(at.File, at.Offset + 3);
         m.Start();
-        m.WaitUntilServing(60);
+        m.WaitUntilServing();
         Assert.Contains(Path.GetFileName(at.File), m.Process.Error + m.Process.Output, StringComparison.Ordinal);
         using var after = new RawSession(m.Port);
         _ = after.Must(Op.Sync, Op.JustPath("/"));
@@ -250,17 +252,19 @@ public sealed class DataDirectoryTests
         }
     }
 
-    /// <summary>The member ends by itself, with a line that names the file and an offset; it never serves.</summary>
-    private static void RefusesDamage(ClusterMember m, (string File, long Offset) at)
+    /// <summary>Asserts that the member exits without serving, and reports the file and an offset.</summary>
+    private static void AssertRefusesDamage(ClusterMember m, (string File, long Offset) at)
     {
         m.Start();
-        var watch = Stopwatch.StartNew();
-        while (!m.Process.HasExited && watch.Elapsed.TotalSeconds < 30)
-        {
-            Assert.True(m.Role().Length == 0, "it serves on a damaged log\n" + m.Output());
-            Thread.Sleep(50);
-        }
-        Assert.True(m.Process.HasExited, "it neither serves nor ends\n" + m.Output());
+        Wait.Until(
+            () =>
+            {
+                Assert.True(m.Role().Length == 0, "The member serves with damaged data.\n" + m.Output());
+                return !m.IsRunning;
+            },
+            "the member exits",
+            details: m.Output
+        );
         Assert.NotEqual(0, m.Process.ExitCode);
         var error = m.Process.Error;
         Assert.Contains(Path.GetFileName(at.File), error, StringComparison.Ordinal);

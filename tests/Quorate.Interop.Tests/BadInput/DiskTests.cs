@@ -4,7 +4,7 @@ using Xunit.Abstractions;
 
 namespace Quorate.Interop.Tests.BadInput;
 
-/// <summary>A disk that is full, and a disk that fails.</summary>
+/// <summary>Checks a member whose disk is full or fails.</summary>
 public sealed class DiskTests(ITestOutputHelper output)
 {
     private const int Piece = 400_000;
@@ -27,44 +27,29 @@ public sealed class DiskTests(ITestOutputHelper output)
             if (refused != 0)
                 break;
         }
-        output.WriteLine($"{held} nodes of {Piece} bytes were taken, then {refused}; {disk.Free} bytes free");
-        Assert.True(refused < 0, "600 MB went onto a disk with 24 MB of room");
+        output.WriteLine($"{held} nodes of {Piece} bytes were accepted, then {refused}; {disk.Free} bytes free");
+        Assert.True(refused < 0, "600 MB were written to a disk with 24 MB of free space.");
         Assert.True(e[0].IsRunning, "a full disk stopped the member\n" + e.Output());
         _ = s.Must(Op.GetData, Op.PathWatch("/n0", false));
         _ = s.Must(Op.Ping, []);
-        // Deleting goes on, out of the first spare segment (sessions.md §4.4).
+        // Deletions still succeed, because they use the first spare segment (sessions.md §4.4).
         Assert.Equal(0, s.Call(Op.Delete, Op.PathVersion("/n0", -1)).Err);
-        // Still full: a restart on it works too (storage.md §6.1: the identity's slots exist for that).
+        // A restart also works on the full disk, because the identity file has preallocated slots (storage.md §6.1).
         e[0].Kill();
         e[0].Start();
-        e[0].WaitUntilServing(60);
+        e[0].WaitUntilServing();
         File.Delete(ballast);
-        // Until there is room again no session begins (sessions.md §4.4).
-        using var again = Patiently(e[0].Port);
-        var taken = -1;
-        for (var end = DateTime.UtcNow.AddSeconds(30); DateTime.UtcNow < end && taken != 0; Thread.Sleep(200))
-            taken = again.Call(Op.Create, Op.CreateBody("/after", new byte[Piece], Acl.Open, 0), 20).Err;
-        Assert.True(taken == 0, "there is room again, and writes are still refused: " + taken);
+        // No session can be opened until there is free space (sessions.md §4.4).
+        using var again = Sessions.OpenWhenAdmitted(e[0], 30000);
+        e.WaitUntil(
+            () => again.Call(Op.Create, Op.CreateBody("/after", new byte[Piece], Acl.Open, 0), 20).Err == 0,
+            "writes succeed again"
+        );
         for (var i = 1; i < held; i++)
             Assert.True(again.Call(Op.Exists, Op.PathWatch("/n" + i, false)).Err == 0, "/n" + i + " was acknowledged and is lost");
     }
 
-    private static RawSession Patiently(int port)
-    {
-        for (var end = DateTime.UtcNow.AddSeconds(30); ; Thread.Sleep(100))
-        {
-            try
-            {
-                return new RawSession(port, 30000);
-            }
-            catch (IOException) when (DateTime.UtcNow < end)
-            {
-                // Refused: there is no room yet.
-            }
-        }
-    }
-
-    /// <remarks>strace makes the system call of the living process answer EIO: the nearest thing to a failing disk without a device of our own.</remarks>
+    /// <remarks>strace makes the system calls of the running process fail with EIO, which needs no faulty device.</remarks>
     [NeedsFact(Needs.Strace)]
     public void A_sync_that_fails_stops_the_member_and_loses_nothing()
     {
@@ -86,12 +71,7 @@ public sealed class DiskTests(ITestOutputHelper output)
             "-p",
             e[0].Process.Pid.ToString(),
         ]);
-        var end = DateTime.UtcNow.AddSeconds(20);
-        while (
-            File.ReadAllText($"/proc/{e[0].Process.Pid}/status").Contains("TracerPid:\t0\n", StringComparison.Ordinal)
-            && DateTime.UtcNow < end
-        )
-            Thread.Sleep(20);
+        strace.WaitUntil(() => !File.ReadAllText($"/proc/{e[0].Process.Pid}/status").Contains("TracerPid:\t0\n"), "strace has attached");
         var acknowledged = 50;
         try
         {
@@ -107,7 +87,7 @@ public sealed class DiskTests(ITestOutputHelper output)
         Assert.NotEqual(0, e[0].Process.ExitCode);
         Assert.Matches("(segment|reserve).*Input/output error", e[0].Process.Error); // preallocation may be the first to sync
         e[0].Start();
-        e[0].WaitUntilServing(30);
+        e[0].WaitUntilServing();
         using var again = new RawSession(e[0].Port);
         for (var i = 0; i < acknowledged; i++)
             Assert.True(again.Call(Op.Exists, Op.PathWatch("/n" + i, false)).Err == 0, "/n" + i + " was acknowledged and is lost");

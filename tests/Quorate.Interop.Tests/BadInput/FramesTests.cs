@@ -7,7 +7,7 @@ using Xunit.Abstractions;
 
 namespace Quorate.Interop.Tests.BadInput;
 
-public sealed class LoneMember : IDisposable
+public sealed class SingleServer : IDisposable
 {
     private readonly Lazy<Ensemble> _ensemble = new(() =>
         ServerUnderTest.Start(
@@ -31,8 +31,10 @@ public sealed class LoneMember : IDisposable
     }
 }
 
-/// <summary>What strangers may send to the client port. The server stays up, stays small, and serves everybody else meanwhile.</summary>
-public sealed class FramesTests(LoneMember lone, ITestOutputHelper output) : IClassFixture<LoneMember>
+/// <summary>
+/// Sends malformed input to the client port. The server must keep running, limit its memory use, and serve other clients.
+/// </summary>
+public sealed class FramesTests(SingleServer server, ITestOutputHelper output) : IClassFixture<SingleServer>
 {
     private static readonly int[] Lengths = [-1, int.MinValue, int.MaxValue, 1048576, 0, 1, 7];
 
@@ -44,9 +46,9 @@ public sealed class FramesTests(LoneMember lone, ITestOutputHelper output) : ICl
             CultureInfo.InvariantCulture
         ) * 1024;
 
-    private void StillServes()
+    private void AssertStillServes()
     {
-        using var s = new RawSession(lone.Member.Port);
+        using var s = new RawSession(server.Member.Port);
         _ = s.Must(Op.Exists, Op.PathWatch("/", false));
         var c = s.Must(Op.Create, Op.CreateBody("/ok-", [], Acl.Open, 3));
         _ = s.Must(Op.Delete, Op.PathVersion(new JuteReader(c.Body).String(), -1));
@@ -54,15 +56,15 @@ public sealed class FramesTests(LoneMember lone, ITestOutputHelper output) : ICl
     }
 
     [Fact]
-    public void Garbage()
+    public void Random_bytes_neither_stop_the_server_nor_make_it_grow()
     {
         var random = new Random(4);
-        StillServes();
-        var pid = lone.Member.Process.Pid;
+        AssertStillServes();
+        var pid = server.Member.Process.Pid;
         var before = Resident(pid);
         for (var i = 0; i < 300; i++)
         {
-            using var c = new RawConnection(lone.Member.Port);
+            using var c = new RawConnection(server.Member.Port);
             try
             {
                 if (i % 2 == 0)
@@ -72,10 +74,10 @@ public sealed class FramesTests(LoneMember lone, ITestOutputHelper output) : ICl
                 }
                 var junk = new byte[random.Next(1, 5000)];
                 random.NextBytes(junk);
-                // A third of it in a frame of the right length, so that it is read as a request.
+                // A third of the inputs have a valid length, so that they are parsed as requests.
                 if (i % 3 == 0 && junk.Length > 4)
                     BinaryPrimitives.WriteInt32BigEndian(junk, junk.Length - 4);
-                // A well-framed request of any opcode with a body that means nothing.
+                // A quarter of the inputs are valid frames with a random opcode and a random body.
                 if (i % 4 == 0)
                     c.Send(RawConnection.Request(random.Next(), random.Next(-12, 110), junk));
                 else
@@ -85,21 +87,21 @@ public sealed class FramesTests(LoneMember lone, ITestOutputHelper output) : ICl
             }
             catch (Exception e) when (e is SocketException or TimeoutException or InvalidDataException)
             {
-                // Hung up on, or an answer that we cannot read: either is fine, what counts is that the server lives.
+                // A disconnect or an unreadable response is acceptable. The test only requires that the server survives.
             }
         }
-        StillServes();
-        Assert.Equal(pid, lone.Member.Process.Pid);
+        AssertStillServes();
+        Assert.Equal(pid, server.Member.Process.Pid);
         Assert.True(Resident(pid) - before < 100 << 20, $"grew from {before} to {Resident(pid)} bytes");
     }
 
     [Fact]
-    public void Lengths_that_are_none_close_at_once()
+    public void An_invalid_frame_length_closes_the_connection()
     {
         foreach (var inside in new[] { false, true })
         foreach (var n in Lengths)
         {
-            using var c = new RawConnection(lone.Member.Port);
+            using var c = new RawConnection(server.Member.Port);
             if (inside)
             {
                 c.Send(new Hello { TimeOut = 4000 }.ToFrame());
@@ -110,13 +112,13 @@ public sealed class FramesTests(LoneMember lone, ITestOutputHelper output) : ICl
             c.Send(bytes);
             Assert.Empty(c.ReadToEnd(30));
         }
-        StillServes();
+        AssertStillServes();
     }
 
     [Fact]
     public void Truncated_requests_of_every_kind_are_answered_and_change_nothing()
     {
-        using var s = new RawSession(lone.Member.Port);
+        using var s = new RawSession(server.Member.Port);
         _ = s.Must(Op.Create, Op.CreateBody("/cut", "x"u8.ToArray(), Acl.Open, 0));
         (int, byte[])[] requests =
         [
@@ -145,15 +147,15 @@ public sealed class FramesTests(LoneMember lone, ITestOutputHelper output) : ICl
     }
 
     [Fact]
-    public void A_client_that_never_reads_is_cut_off_after_its_time_out_and_memory_stays_bounded()
+    public void A_client_that_never_reads_is_disconnected_after_its_timeout_and_memory_stays_bounded()
     {
-        using var s = new RawSession(lone.Member.Port);
+        using var s = new RawSession(server.Member.Port);
         _ = s.Must(Op.Create, Op.CreateBody("/fat", new byte[1_000_000], Acl.Open, 0));
-        var pid = lone.Member.Process.Pid;
+        var pid = server.Member.Process.Pid;
         var before = Resident(pid);
-        using var deaf = new RawConnection(lone.Member.Port, 2);
-        deaf.Socket.ReceiveBufferSize = 8192;
-        deaf.Send(new Hello { TimeOut = 4000 }.ToFrame());
+        using var stalled = new RawConnection(server.Member.Port, 2);
+        stalled.Socket.ReceiveBufferSize = 8192;
+        stalled.Send(new Hello { TimeOut = 4000 }.ToFrame());
         var asked = 0;
         var most = before;
         var closed = false;
@@ -164,11 +166,11 @@ public sealed class FramesTests(LoneMember lone, ITestOutputHelper output) : ICl
             try
             {
                 for (var i = 0; i < 50; i++, asked++)
-                    deaf.Send(request);
+                    stalled.Send(request);
             }
             catch (SocketException e) when (e.SocketErrorCode is SocketError.TimedOut or SocketError.WouldBlock)
             {
-                // Not read any more: back-pressure.
+                // The server has stopped reading to apply backpressure.
             }
             catch (SocketException)
             {
@@ -181,15 +183,12 @@ public sealed class FramesTests(LoneMember lone, ITestOutputHelper output) : ICl
                 slowest = watch.Elapsed;
         }
         output.WriteLine(
-            $"{asked} requests of 1 MB asked, resident grew by {(most - before) >> 20} MiB, hung up: {closed}, slowest ping of another client {slowest.TotalMilliseconds:0} ms"
+            $"{asked} requests for 1 MB sent, resident grew by {(most - before) >> 20} MiB, disconnected: {closed}, slowest ping of another client {slowest.TotalMilliseconds:0} ms"
         );
-        Assert.True(closed, "a client that reads nothing was not hung up on in 25 s");
+        Assert.True(closed, "A client that reads nothing was not disconnected within 25 s.");
         Assert.True(most - before < 50L << 20, $"resident grew by {(most - before) >> 20} MiB");
         const string reason = "was disconnected: it is not reading its responses: nothing was read for 4 s";
-        var until = DateTime.UtcNow.AddSeconds(10); // the log comes after the deed
-        while (DateTime.UtcNow < until && !lone.Member.Process.Output.Contains(reason, StringComparison.Ordinal))
-            Thread.Sleep(20);
-        Assert.Contains(reason, lone.Member.Process.Error + lone.Member.Process.Output, StringComparison.Ordinal);
+        server.Member.Process.WaitForOutput(reason);
         Assert.True(slowest.TotalSeconds < 2, "another client's ping took " + slowest);
         _ = s.Must(Op.Delete, Op.PathVersion("/fat", -1));
         s.Close();
@@ -204,10 +203,10 @@ public sealed class FramesTests(LoneMember lone, ITestOutputHelper output) : ICl
     }
 
     [NeedsFact(Needs.ManyFiles)]
-    public void Ten_thousand_idle_connections()
+    public void Ten_thousand_idle_connections_use_2_KiB_each()
     {
-        StillServes();
-        var pid = lone.Member.Process.Pid;
+        AssertStillServes();
+        var pid = server.Member.Process.Pid;
         long before = 0;
         var idle = new List<RawConnection>();
         try
@@ -215,25 +214,25 @@ public sealed class FramesTests(LoneMember lone, ITestOutputHelper output) : ICl
             var hello = new Hello { TimeOut = 40000 }.ToFrame();
             for (var i = 0; i < 10000; i++)
             {
-                var c = new RawConnection(lone.Member.Port);
+                var c = new RawConnection(server.Member.Port);
                 idle.Add(c);
                 c.Send(hello);
                 if (i % 500 != 499)
                     continue;
                 foreach (var each in idle.Skip(i - 499))
                     Assert.Equal(37, each.ReadFrame(30)!.Length);
-                // The first 2,000 also pay for what a young process grows once, whoever comes.
+                // The first 2,000 connections also cause the one-time growth of a new process, so they are not measured.
                 if (i == 1999)
                     before = Resident(pid);
-                // A server that takes a minute for all of them must not expire the first ones meanwhile.
+                // Opening all connections can take longer than the session timeout of the first ones.
                 if (i % 2000 == 1999)
                     PingAll(idle);
             }
             Thread.Sleep(500);
             var grown = Resident(pid) - before;
             output.WriteLine($"10,000 idle sessions: {grown / 8000} bytes of resident memory each");
-            StillServes();
-            // 2 KiB each, and 4 MiB for what the runtime itself grows by meanwhile (its compiler, its heap's budget): 1,444 to 2,071 were seen.
+            AssertStillServes();
+            // The limit is 2 KiB per session, plus 4 MiB for the growth of the runtime's compiler and heap budget.
             if (!ServerUnderTest.IsZooKeeper)
                 Assert.True(grown < 8000 * 2048 + (4 << 20), $"{grown / 8000} bytes each");
             PingAll(idle);
@@ -243,6 +242,6 @@ public sealed class FramesTests(LoneMember lone, ITestOutputHelper output) : ICl
             foreach (var c in idle)
                 c.Dispose();
         }
-        StillServes();
+        AssertStillServes();
     }
 }

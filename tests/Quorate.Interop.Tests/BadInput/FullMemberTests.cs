@@ -3,28 +3,28 @@ using Xunit.Abstractions;
 
 namespace Quorate.Interop.Tests.BadInput;
 
-/// <summary>One group fills the disk of one member (partitions.md §5). The others have room, so every group goes on.</summary>
+/// <summary>
+/// Fills the disk of one member with the data of one group (partitions.md §5). The other members have space, so every group keeps working.
+/// </summary>
 public sealed class FullMemberTests(ITestOutputHelper output)
 {
     private const int Large = 400_000;
 
     [NeedsFact(Needs.Root)]
-    public async Task A_member_without_room_hands_its_partitions_over_and_catches_up_when_it_has_some()
+    public async Task A_member_with_a_full_disk_transfers_its_partitions_and_catches_up_when_space_is_freed()
     {
         using var disk = TinyDisk.Mount(400);
         using var all = ProcessCluster.Create(3, new ClusterOptions { Settings = ["segmentBytes=25165824", "groups=films=1,shop=3"] });
-        var (well, full) = (all[0], all[2]);
+        var (healthy, full) = (all[0], all[2]);
         full.Data = Path.Combine(disk.Path, "data");
-        foreach (var m in all.Members)
-            m.Start();
-        all.WaitUntilAllServe();
+        all.StartAll();
         using var http = new HttpClient { Timeout = TimeSpan.FromSeconds(60) };
-        await UntilAsync("it leads", IsWellAsync);
+        await UntilAsync("member 3 leads a partition", IsHealthyAsync);
         string ballast = disk.Fill(leave: 1 << 20);
 
         int written = 0;
         var longest = TimeSpan.Zero;
-        await UntilAsync("its disk is full", async () =>
+        await UntilAsync("the disk of member 3 is full", async () =>
         {
             await PutAsync("films", "reel" + written, new string('x', Large));
             await WriteBesideAsync();
@@ -35,15 +35,15 @@ public sealed class FullMemberTests(ITestOutputHelper output)
             await WriteBesideAsync();
             return await CountAsync("leader", full.Id) == 0;
         });
-        output.WriteLine($"the longest of {written} writes of the group beside took {longest.TotalMilliseconds:0} ms");
+        output.WriteLine($"the longest of {written} writes to the other group took {longest.TotalMilliseconds:0} ms");
 
         File.Delete(ballast);
-        await UntilAsync("it leads again", IsWellAsync);
-        well.Kill();
+        await UntilAsync("member 3 leads a partition again", IsHealthyAsync);
+        healthy.Kill();
         for (int i = 0; i < written; i++)
             Assert.Equal($"\"v{i}\"", await http.GetStringAsync(UriOf(full, "shop", "map" + i)));
 
-        async Task<bool> IsWellAsync() => await CountAsync("leader", full.Id) > 0 && await CountAsync("serving", 1) == 4;
+        async Task<bool> IsHealthyAsync() => await CountAsync("leader", full.Id) > 0 && await CountAsync("serving", 1) == 4;
 
         async Task WriteBesideAsync()
         {
@@ -56,13 +56,13 @@ public sealed class FullMemberTests(ITestOutputHelper output)
 
         async Task PutAsync(string group, string name, string text) => await UntilAsync($"{name} is written", async () =>
             {
-                using var answer = await http.PutAsync(UriOf(well, group, name), new StringContent('"' + text + '"'));
-                return answer.IsSuccessStatusCode; // refused while its leader has no room
+                using var answer = await http.PutAsync(UriOf(healthy, group, name), new StringContent('"' + text + '"'));
+                return answer.IsSuccessStatusCode; // refused while the leader's disk is full
             });
 
         async Task<int> CountAsync(string what, int value)
         {
-            string metrics = await http.GetStringAsync(new Uri($"http://127.0.0.1:{full.HttpPort}/metrics"));
+            string metrics = await http.GetStringAsync(new Uri($"http://{full.HttpAddress}/metrics"));
             return metrics
                 .Split('\n')
                 .Count(l =>
@@ -71,13 +71,9 @@ public sealed class FullMemberTests(ITestOutputHelper output)
                 );
         }
 
-        async Task UntilAsync(string what, Func<Task<bool>> isSo)
-        {
-            for (var end = DateTime.UtcNow.AddSeconds(90); !await isSo(); await Task.Delay(5))
-                Assert.True(DateTime.UtcNow < end, $"it never came to that: {what}\n{all.Output()}");
-        }
+        Task UntilAsync(string what, Func<Task<bool>> condition) => all.WaitUntilAsync(condition, what, 90);
     }
 
     private static Uri UriOf(ClusterMember at, string group, string name) =>
-        new($"http://127.0.0.1:{at.HttpPort}/api/maps/{name}/bolts?group={group}");
+        new($"http://{at.HttpAddress}/api/maps/{name}/bolts?group={group}");
 }

@@ -4,17 +4,18 @@ using System.Numerics;
 namespace Quorate.Interop.Tests.BadInput;
 
 /// <summary>
-/// An entry in a member's journal: length (4), CRC-32C of the payload (4), eight bytes more, the payload. It stands at a multiple of 8.
+/// Edits an entry of a member's journal. An entry starts at a multiple of 8, and consists of its length (4 bytes), the CRC-32C of its
+/// payload (4), eight further bytes, and the payload.
 /// </summary>
 internal static class JournalRecord
 {
     private const int HeadBytes = 16;
 
-    /// <summary>The polynomial of CRC-32C: whoever adds it to a text changes five bytes and no checksum.</summary>
-    private static ReadOnlySpan<byte> Unseen => [0xF1, 0x76, 0xEC, 0x05, 0x01];
+    /// <summary>Gets the polynomial of CRC-32C. Combining it with a payload by XOR changes five bytes, but not the checksum.</summary>
+    private static ReadOnlySpan<byte> Polynomial => [0xF1, 0x76, 0xEC, 0x05, 0x01];
 
     /// <summary>
-    /// Changes the first bytes of the payload in which this offset lies, as a fault of the program would have written them.
+    /// Changes the first bytes of the payload that contains the offset and keeps its checksum valid, as a software bug would.
     /// </summary>
     public static bool TryChangeUnseen(string file, long offset)
     {
@@ -26,15 +27,15 @@ internal static class JournalRecord
         for (int at = (int)((offset & -8) - from); at >= 0; at -= 8)
         {
             int length = BinaryPrimitives.ReadInt32LittleEndian(bytes.AsSpan(at));
-            if (length < Unseen.Length || length > read - at - HeadBytes || at + HeadBytes + length <= offset - from)
+            if (length < Polynomial.Length || length > read - at - HeadBytes || at + HeadBytes + length <= offset - from)
                 continue;
             var payload = bytes.AsSpan(at + HeadBytes, length);
             if (Checksum(payload) != BinaryPrimitives.ReadUInt32LittleEndian(bytes.AsSpan(at + 4)))
                 continue;
-            for (int i = 0; i < Unseen.Length; i++)
-                payload[i] ^= Unseen[i];
+            for (int i = 0; i < Polynomial.Length; i++)
+                payload[i] ^= Polynomial[i];
             f.Position = from + at + HeadBytes;
-            f.Write(payload[..Unseen.Length]);
+            f.Write(payload[..Polynomial.Length]);
             return true;
         }
         return false;

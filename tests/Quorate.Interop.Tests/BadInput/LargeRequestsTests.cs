@@ -2,7 +2,7 @@ using Quorate.TestKit.Jute;
 
 namespace Quorate.Interop.Tests.BadInput;
 
-/// <summary>jute.maxbuffer, raised as far as it goes: a request becomes one log entry.</summary>
+/// <summary>Checks requests at the largest values of jute.maxbuffer. Each request becomes one log entry.</summary>
 public sealed class LargeRequestsTests
 {
     private const int Largest = 4_186_112,
@@ -12,7 +12,7 @@ public sealed class LargeRequestsTests
     );
 
     [Fact]
-    public void The_largest_request_is_kept_over_a_kill_in_log_and_snapshot()
+    public void The_largest_request_survives_a_kill_in_the_log_and_in_a_snapshot()
     {
         var setting = new ClusterOptions { Settings = ["jute.maxbuffer=" + Largest, "snapshotDueBytes=65536"] };
         using var ensemble = ProcessCluster.Start(1, setting);
@@ -27,22 +27,28 @@ public sealed class LargeRequestsTests
             s.Connection.Send(RawConnection.Request(99, Op.Create, Op.CreateBody("/m0", [.. data, 1], Acl.Open, 0)).AsSpan(0, 64));
             Assert.Empty(s.Connection.ReadToEnd());
         }
-        for (var end = DateTime.UtcNow.AddSeconds(20); DateTime.UtcNow < end && !Said(member, "Raise jute.maxbuffer"); )
-            Thread.Sleep(20);
-        Assert.True(Said(member, "larger than jute.maxbuffer allows: 4,186,113 bytes; the limit is 4,186,112. Raise"), member.Output());
+        member.Process.WaitForOutput("larger than jute.maxbuffer allows: 4,186,113 bytes; the limit is 4,186,112. Raise jute.maxbuffer");
         member.Kill();
         member.Start();
-        member.WaitUntilServing(60);
+        member.WaitUntilServing();
         using var again = new RawSession(member.Port);
         for (var i = 0; i < 5; i++)
             Assert.Equal(data, new JuteReader(again.Must(Op.GetData, Op.PathWatch("/n" + i, false)).Body).Buffer());
         again.Close();
     }
 
-    [Theory]
-    [InlineData("raft", 5)] // five full windows do not fit into half a segment
-    [InlineData("zab", 3)]
-    [InlineData("multi-paxos", 3)]
+    /// <summary>Gets the clusters. Five members are a special case, because their full windows do not fit into half a segment.</summary>
+    public static TheoryData<string, int> Clusters =>
+        Amounts.Full
+            ? new()
+            {
+                { "raft", 5 },
+                { "zab", 3 },
+                { "multi-paxos", 3 },
+            }
+            : new() { { "raft", 5 } };
+
+    [Theory, MemberData(nameof(Clusters))]
     public void A_new_cluster_replicates_requests_of_8_MiB(string protocol, int members)
     {
         using var ensemble = ProcessCluster.Start(members, new ClusterOptions { Protocol = protocol, Arguments = Limit(EightMebibytes) });
@@ -89,7 +95,7 @@ public sealed class LargeRequestsTests
         Directory.Delete(member.Data, recursive: true);
         member.Arguments = Limit(Largest);
         member.Start();
-        Assert.True(SpinWait.SpinUntil(() => Said(member, "formed with jute.maxbuffer above 4186112"), 20_000), member.Output());
+        member.Process.WaitForOutput("formed with jute.maxbuffer above 4186112");
         Assert.Equal("", member.Role());
     }
 
@@ -97,7 +103,7 @@ public sealed class LargeRequestsTests
 
     private static void AssertHasLargeNode(ClusterMember member, string path)
     {
-        member.WaitUntilServing(60);
+        member.WaitUntilServing();
         using var s = new RawSession(member.Port);
         Assert.True(s_large.AsSpan().SequenceEqual(new JuteReader(s.Must(Op.GetData, Op.PathWatch(path, false)).Body).Buffer()));
     }
@@ -113,14 +119,11 @@ public sealed class LargeRequestsTests
         Directory.Delete(member.Data, recursive: true);
         Run(member, "restore", file, "--data", member.Data);
         member.Start();
-        member.WaitUntilServing(60);
+        member.WaitUntilServing();
     }
 
     private static void Run(ClusterMember member, params string[] arguments)
     {
         ChildProcess.Run([TestedCommand.Path, .. arguments], options: new() { WorkingDirectory = member.Directory }).AssertSuccess();
     }
-
-    private static bool Said(ClusterMember member, string what) =>
-        (member.Process.Output + member.Process.Error).Contains(what, StringComparison.Ordinal);
 }

@@ -2,7 +2,7 @@ using System.Globalization;
 
 namespace Quorate.Interop.Tests.BadInput;
 
-/// <summary>A small tmpfs (root only), unmounted whatever happens.</summary>
+/// <summary>A small tmpfs that is unmounted when it is disposed. Mounting it requires root.</summary>
 internal sealed class TinyDisk : IDisposable
 {
     private TinyDisk(string path) => Path = path;
@@ -22,14 +22,14 @@ internal sealed class TinyDisk : IDisposable
 
     public long Free => new DriveInfo(Path).AvailableFreeSpace;
 
-    /// <summary>Takes all room but so much; the returned path is the ballast, deleted to give it back.</summary>
+    /// <summary>Fills the disk except for the specified number of bytes, and returns the path of the file that occupies it.</summary>
     public string Fill(long leave)
     {
         var ballast = System.IO.Path.Combine(Path, "ballast");
         using var f = new FileStream(ballast, FileMode.Create);
         var block = new byte[1 << 20];
         while (Free - leave is > 0 and var n)
-            f.Write(block, 0, (int)Math.Min(n, block.Length)); // a member may take room meanwhile
+            f.Write(block, 0, (int)Math.Min(n, block.Length)); // a member may use space in the meantime
         return ballast;
     }
 

@@ -5,73 +5,78 @@ using Xunit.Abstractions;
 namespace Quorate.Interop.Tests.Bursts;
 
 /// <summary>
-/// The first large burst after a start: members whose code is cold and whose buffers are small, and thirty writes of 900 KB in flight.
-/// Heartbeats and acknowledgements once stood behind that on the members' links, and every client was cut off. A leader that waits for a
-/// processor may be replaced meanwhile, and no client notices.
+/// Sends thirty concurrent writes of 900 KB to members that have just started, so their code is cold and their buffers are small.
+/// Heartbeats and acknowledgements must not queue behind this data for so long that clients are disconnected. The leader may change.
 /// </summary>
+/// <remarks>The members use the product's default timeouts, because longer ones would hide the delay.</remarks>
+[Collection(Exclusive.Name), Trait("Category", "Exclusive")]
 public sealed class BurstTests(ITestOutputHelper output)
 {
-    private const int Writes = 30,
-        Bytes = 900_000;
+    private const int Writes = 30;
+    private const int Bytes = 900_000;
 
-    [Theory]
-    [InlineData("raft")]
-    [InlineData("multi-paxos")]
-    [InlineData("zab")]
-    [InlineData("totem")]
-    [InlineData("pbft")]
-    public void A_burst_at_fresh_members_cuts_nobody_off(string protocol)
+    /// <summary>The longest session timeout. A writer sends nothing between its last write and the end of the burst.</summary>
+    private const int SessionTimeoutMs = 40_000;
+
+    public static TheoryData<string> Protocols => Amounts.Full ? ["raft", "multi-paxos", "zab", "totem", "pbft"] : ["raft", "pbft"];
+
+    [Theory, MemberData(nameof(Protocols))]
+    public async Task A_burst_at_new_members_disconnects_no_client(string protocol)
     {
-        using var members = ProcessCluster.Start(protocol == "pbft" ? 4 : 3, new ClusterOptions { Protocol = protocol });
-        var writers = members.Members.Select(m => new RawSession(m.Port)).ToArray();
-        var idle = members.Members.Select(m => new RawSession(m.Port)).ToArray();
-        foreach (var w in writers)
-            _ = w.Must(Op.Create, Op.CreateBody(PathOf(w), [], Acl.Open, 0));
+        var options = new ClusterOptions
+        {
+            Protocol = protocol,
+            ElectionTimeoutMs = null,
+            Log = output.WriteLine,
+        };
+        using var cluster = ProcessCluster.Start(protocol == "pbft" ? 4 : 3, options);
+        var writers = cluster.Members.Select(OpenSession).ToArray();
+        var idle = cluster.Members.Select(OpenSession).ToArray();
+        foreach (var writer in writers)
+            writer.Must(Op.Create, Op.CreateBody(PathOf(writer), [], Acl.Open, 0));
 
-        var clock = Stopwatch.StartNew();
-        var writing = writers
-            .Select((w, i) => Task.Factory.StartNew(() => Write(w, (Writes + i) / writers.Length), TaskCreationOptions.LongRunning))
-            .ToArray();
-        try
-        {
-            while (!Task.WhenAll(writing).Wait(100))
-                foreach (var i in idle)
-                    _ = i.Must(Op.Ping, [], 20);
-        }
-        catch (Exception cut)
-        {
-            throw new InvalidOperationException($"{cut.Message}\n{members.Output()}", cut);
-        }
-        output.WriteLine($"{protocol}: {Writes} writes of {Bytes / 1000} KB in {clock.ElapsedMilliseconds} ms");
+        // While the cluster forms, a member may start and stop serving. Only what it logs from here on concerns the burst.
+        int[] logStarts = [.. cluster.Members.Select(static member => member.Process.Output.Length)];
+        var watch = Stopwatch.StartNew();
+        var writing = Task.WhenAll(writers.Select((writer, i) => OnOwnThread(() => Write(writer, (Writes + i) / writers.Length))));
+        while (await Task.WhenAny(writing, Task.Delay(100)) != writing)
+            Ping(idle);
+        await writing;
+        output.WriteLine($"{protocol}: {Writes} writes of {Bytes / 1000} KB in {watch.ElapsedMilliseconds} ms");
 
-        // Whoever was cut off would hear of it here at the latest.
-        foreach (var client in writers.Concat(idle))
-        {
-            _ = client.Must(Op.Ping, []);
-            client.Dispose();
-        }
-        Assert.DoesNotContain("not serving", members.Output(), StringComparison.Ordinal);
+        Ping([.. writers, .. idle]);
+        foreach (var session in writers.Concat(idle))
+            session.Dispose();
+        foreach (var (member, start) in cluster.Members.Zip(logStarts))
+            Assert.DoesNotContain("not serving", member.Process.Output[start..]);
     }
 
-    /// <summary>All of them at once, and then the answers.</summary>
-    private static void Write(RawSession session, int writes)
+    private static RawSession OpenSession(ClusterMember member) => Sessions.OpenWhenAdmitted(member, SessionTimeoutMs);
+
+    private static void Ping(RawSession[] sessions)
     {
-        const int first = 1000;
-        var data = new byte[Bytes];
+        foreach (var session in sessions)
+            session.Must(Op.Ping, [], 20);
+    }
+
+    /// <summary>Sends all writes without waiting, and reads the replies concurrently.</summary>
+    private static void Write(RawSession session, int count)
+    {
+        byte[] data = new byte[Bytes];
         Random.Shared.NextBytes(data);
         byte[] body = Op.SetDataBody(PathOf(session), data, -1);
-        var sending = Task.Factory.StartNew(
-            () =>
-            {
-                for (int i = 0; i < writes; i++)
-                    session.Connection.Send(RawConnection.Request(first + i, Op.SetData, body));
-            },
-            TaskCreationOptions.LongRunning
-        );
-        for (int i = 0; i < writes; i++)
-            Assert.Equal(0, session.Read(first + i, 30).Err);
+        var xids = Enumerable.Range(1000, count);
+        var sending = OnOwnThread(() =>
+        {
+            foreach (int xid in xids)
+                session.Connection.Send(RawConnection.Request(xid, Op.SetData, body));
+        });
+        foreach (int xid in xids)
+            Assert.Equal(0, session.Read(xid, 30).Err);
         sending.Wait();
     }
+
+    private static Task OnOwnThread(Action work) => Task.Factory.StartNew(work, TaskCreationOptions.LongRunning);
 
     private static string PathOf(RawSession session) => $"/burst-{session.Welcome.SessionId:x}";
 }

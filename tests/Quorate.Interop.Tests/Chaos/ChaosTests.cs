@@ -4,10 +4,12 @@ using Xunit.Abstractions;
 
 namespace Quorate.Interop.Tests.Chaos;
 
-/// <summary>`quorate chaos` with a seed of its own for every run of the tests: real members killed, stopped, cut off and filled, and nothing lost. Whole behind QUORATE_FULL=1.</summary>
+/// <summary>
+/// Runs <c>quorate chaos</c>, which kills, pauses and isolates real members and fills their disks, and checks that nothing is lost.
+/// </summary>
 public sealed partial class ChaosTests(ITestOutputHelper output)
 {
-    /// <summary>The other protocols with ./test --full; OutagesTests kill members of each in every run.</summary>
+    /// <summary>Gets the runs. Only ./test --full uses the other protocols, whose members OutagesTests kills in every run.</summary>
     public static TheoryData<string, int> Kills =>
         Amounts.Full
             ? new()
@@ -21,10 +23,10 @@ public sealed partial class ChaosTests(ITestOutputHelper output)
 
     [Theory]
     [MemberData(nameof(Kills))]
-    public void Members_are_killed_and_stopped_and_every_promise_holds(string protocol, int kills)
+    public void All_guarantees_hold_while_members_are_killed_and_paused(string protocol, int kills)
     {
         string directory = Scratch.NewDirectory();
-        Directory.CreateDirectory(directory);
+
         var (code, text, error) = ChildProcess.Run(
             [
                 TestedCommand.Path,
@@ -44,11 +46,11 @@ public sealed partial class ChaosTests(ITestOutputHelper output)
         Assert.True(code == 0, text + error);
         Assert.Contains("violations", text, StringComparison.Ordinal);
         Assert.InRange(Number(KillsLine(), text), kills, 2 * kills);
-        // A run in which nothing was asked would hold every promise as well.
+        // A run without operations would also report no violations.
         Assert.True(Number(AcknowledgedLine(), text) > 100 * kills, text);
         Assert.True(Number(EventsLine(), text) > 0, text);
         Assert.True(Number(OwnershipsLine(), text) > 0, text);
-        Assert.False(Directory.Exists(Path.Combine(directory, "members")), "data is kept only after a breach");
+        Assert.False(Directory.Exists(Path.Combine(directory, "members")), "The data must be kept only after a violation.");
     }
 
     private static long Number(Regex line, string text) =>

@@ -2,18 +2,18 @@ using Quorate.Interop.Tests.Kazoo;
 
 namespace Quorate.Interop.Tests.Clients;
 
-/// <summary>ZooKeeper's own command lines in C and Java, fed by hand as a person would, and their words checked in order.</summary>
+/// <summary>Runs a session in each of ZooKeeper's command-line clients for C and Java, and checks their output in order.</summary>
 [Collection(ForeignClients.Name)]
 public sealed class ClientsTests(ThreeMembers three)
 {
     private static int _n;
 
-    // Lines are fed slowly: both programs act on a line when they read it, connected or not.
+    // Both programs execute a line as soon as they read it, even if they are not connected, so the input is delayed.
     private const string Feed =
         "(sleep 0.7; while IFS= read -r line; do echo \"$line\"; sleep \"$1\"; done < \"$0\"; sleep 0.3; echo quit) | { shift; exec \"$@\" 2>&1; }";
 
     [NeedsFact(Needs.CommandLineC)]
-    public void Cli_mt_plays_a_session()
+    public void Cli_mt_completes_a_session()
     {
         Prerequisites.Require(Needs.CommandLineC);
         var p = "/cli-mt-" + Interlocked.Increment(ref _n);
@@ -85,7 +85,7 @@ public sealed class ClientsTests(ThreeMembers three)
     }
 
     [NeedsFact(Needs.CommandLineJava)]
-    public void ZkCli_plays_a_session()
+    public void ZkCli_completes_a_session()
     {
         Prerequisites.Require(Needs.CommandLineJava);
         var p = "/zkcli-" + Interlocked.Increment(ref _n);
@@ -158,13 +158,13 @@ public sealed class ClientsTests(ThreeMembers three)
             $"Node not empty: {p}",
             $"Node does not exist: {p}",
             "[config, quota]"
-        ); // its last event, "Closed", races with the end of its own process
-        // Another thread says this, before the count or after it.
+        ); // its last event, "Closed", races with the exit of the process
+        // Another thread prints this, so its position varies.
         Assert.Contains("type:PersistentWatchRemoved", text, StringComparison.Ordinal);
     }
 
     [NeedsFact(Needs.CommandLineJava)]
-    public void ZkCli_ends_with_the_code_of_one_command()
+    public void ZkCli_exits_with_the_result_of_a_single_command()
     {
         var p = "/zkcli-one-" + Interlocked.Increment(ref _n);
         int Code(params string[] command) =>
@@ -195,7 +195,7 @@ public sealed class ClientsTests(ThreeMembers three)
         foreach (var f in fragments)
         {
             var next = text.IndexOf(f, at, StringComparison.Ordinal);
-            Assert.True(next >= 0, "not found, or not in its place: " + f + "\n--- what was said\n" + text);
+            Assert.True(next >= 0, "Missing or out of order: " + f + "\n--- output\n" + text);
             at = next + f.Length;
         }
     }

@@ -1,6 +1,8 @@
 namespace Quorate.Interop.Tests.Conformance;
 
-/// <summary>The one table of differences between ZooKeeper 3.8.0 and us, who answer as 3.9.5. Any other difference fails its row.</summary>
+/// <summary>
+/// Lists the differences between ZooKeeper 3.8.0 and Quorate, which behaves like 3.9.5. Any other difference fails its row.
+/// </summary>
 internal static class ExpectedDifferences
 {
     public static readonly ExpectedDifference[] All =
@@ -11,7 +13,7 @@ internal static class ExpectedDifferences
             "closed",
             "answered",
             "zookeeper.md §1.2",
-            "3.8.0 throws the rightful connection off before it looks at the password; we look first"
+            "3.8.0 closes the session's connection before it checks the password; Quorate checks first"
         ),
         new(
             "22",
@@ -19,7 +21,7 @@ internal static class ExpectedDifferences
             "silent",
             "-6",
             "ZOOKEEPER-2623",
-            "check outside a multi: 3.8.0 applies it and forgets to answer; unimplemented since 3.9.3"
+            "check outside a multi: 3.8.0 applies it and sends no reply; unimplemented since 3.9.3"
         ),
         new("22", "a.end#1.*", "open", "closed", "ZOOKEEPER-2623", "as every unknown opcode"),
         new(
@@ -28,12 +30,19 @@ internal static class ExpectedDifferences
             "not sent",
             "-8",
             "zookeeper.md §1.4",
-            "createTTL with flags 0 and ttl -1 passes 3.8.0's check, is logged, and kills it at every start"
+            "createTTL with flags 0 and ttl -1 passes 3.8.0's check, is logged, and crashes it at every start"
         ),
         new("69", "a.multi#1.3.type", "1", "15", "ZOOKEEPER-4026", "create2 in a multi answers with its Stat since 3.9.0 (3.8.2)"),
-        new("69", "a.multi#1.3.stat.*", "absent", "told", "ZOOKEEPER-4026", "create2 in a multi answers with its Stat since 3.9.0 (3.8.2)"),
+        new(
+            "69",
+            "a.multi#1.3.stat.*",
+            "absent",
+            "present",
+            "ZOOKEEPER-4026",
+            "create2 in a multi answers with its Stat since 3.9.0 (3.8.2)"
+        ),
         new("76", "a.multi#1.0.type", "1", "15", "ZOOKEEPER-4026", "as in row 69"),
-        new("76", "a.multi#1.0.stat.*", "absent", "told", "ZOOKEEPER-4026", "as in row 69"),
+        new("76", "a.multi#1.0.stat.*", "absent", "present", "ZOOKEEPER-4026", "as in row 69"),
         new(
             "75c",
             "a.multi#2.*",
@@ -50,7 +59,7 @@ internal static class ExpectedDifferences
             "'count=1,bytes=0'",
             "'count=2,bytes=0'",
             "zookeeper.md §2.4",
-            "usage follows from the tree: it is true whether there are limits or not"
+            "usage is derived from the tree, so it is correct even without limits"
         ),
         new(
             "135b",
@@ -58,16 +67,9 @@ internal static class ExpectedDifferences
             "0",
             "3",
             "ZOOKEEPER-3101",
-            "ZooKeeper leaves out what stands in zoo.cfg alone, and its clients learn nothing"
+            "ZooKeeper omits client addresses that are configured only in zoo.cfg"
         ),
-        new(
-            "75",
-            "a.multi#1.*",
-            "0",
-            "-5",
-            "zookeeper.md §1.5",
-            "create flags that are none inside a multi: 3.9 refuses to decode the request"
-        ),
+        new("75", "a.multi#1.*", "0", "-5", "zookeeper.md §1.5", "invalid create flags inside a multi: 3.9 refuses to decode the request"),
         new("82", "zxid#1.value", "-1", "the change's", "ZOOKEEPER-4655", "an event carries the zxid of its change since 3.9.0"),
         new(
             "93",
@@ -79,12 +81,19 @@ internal static class ExpectedDifferences
         ),
         new("101", "a.removeWatches#1.err", "-5", "0", "ZOOKEEPER-4472", "types 4 and 5 are known since 3.9.0"),
         new("101", "a.removeWatches#2.err", "-5", "0", "ZOOKEEPER-4472", "types 4 and 5 are known since 3.9.0"),
-        new("101", "a.setData#1.events", "3 /r101/n", "", "ZOOKEEPER-4472", "so that the watch is still there"),
-        new("101", "a.setData#2.events", "3 /r101/r", "", "ZOOKEEPER-4472", "so that the watch is still there"),
+        new("101", "a.setData#1.events", "3 /r101/n", "", "ZOOKEEPER-4472", "3.8.0 has not removed the watch"),
+        new("101", "a.setData#2.events", "3 /r101/r", "", "ZOOKEEPER-4472", "3.8.0 has not removed the watch"),
         new("106", "a.exists#1.err", "0", "-102", "ZOOKEEPER-2590", "exists needs READ since 3.9.2"),
-        new("106", "a.exists#1.stat.*", "told", "not told", "ZOOKEEPER-2590", "exists needs READ since 3.9.2"),
+        new("106", "a.exists#1.stat.*", "present", "absent", "ZOOKEEPER-2590", "exists needs READ since 3.9.2"),
         new("106", "a.exists#1.rest", "absent", "", "ZOOKEEPER-2590", "exists needs READ since 3.9.2"),
-        new("48", "a.ping#1.zxid", "z+1", "z+2", "zookeeper.md §1.4", "our refusal took a zxid, there nothing was sent"),
+        new(
+            "48",
+            "a.ping#1.zxid",
+            "z+1",
+            "z+2",
+            "zookeeper.md §1.4",
+            "Quorate's refusal takes a zxid, and the request is not sent to ZooKeeper"
+        ),
         .. Unnumbered("16", "z+3", "z+2", "a.create#2", "a.exists#2"),
         .. Unnumbered("23", "z+2", "z+1", "a.create#1", "a.getData#1", "a.exists#1", "a.ping#1"),
         .. Unnumbered("55", "z+4", "z+3", "a.deleteContainer#1"),
@@ -101,7 +110,7 @@ internal static class ExpectedDifferences
             "z+4",
             "z+3",
             "sessions.md §5.2",
-            "the write on the old connection takes a zxid there; here the connection is closed already"
+            "the write on the old connection takes a zxid in ZooKeeper; Quorate has already closed that connection"
         ),
         new("129", "b.setData#1.stat.mzxid", "z+4", "z+3", "sessions.md §5.2", "as the zxid"),
         new("129", "b.closeSession#1.zxid", "z+5", "z+4", "sessions.md §5.2", "as the zxid"),
@@ -111,7 +120,7 @@ internal static class ExpectedDifferences
             "the last write's",
             "of the new epoch",
             "sessions.md §3.3",
-            "our epoch begins with its record, theirs with its first write"
+            "Quorate's epoch begins with a record of its own, and ZooKeeper's with the first write"
         ),
         new(
             "129",
@@ -119,11 +128,14 @@ internal static class ExpectedDifferences
             "answered",
             "closed",
             "sessions.md §5.2",
-            "the apply of our Attach closes every older connection of the session: nobody reads the past on it"
+            "applying Attach closes every older connection of the session, so that it cannot return stale data"
         ),
     ];
 
-    /// <summary>A write that cannot be decoded, or that no client may ask for, never enters our log (the face answers it): it takes no zxid, there it does.</summary>
+    /// <summary>
+    /// Describes a write that is malformed or not allowed for clients. Quorate's frontend rejects it without a zxid, while ZooKeeper logs
+    /// it.
+    /// </summary>
     private static IEnumerable<ExpectedDifference> Unnumbered(string row, string zookeeper, string quorate, params string[] steps) =>
         steps.Select(step => new ExpectedDifference(
             row,
@@ -131,7 +143,7 @@ internal static class ExpectedDifferences
             zookeeper,
             quorate,
             "sessions.md §4.1",
-            "what cannot be decoded gets no number and so no zxid"
+            "a request that cannot be decoded is not logged, so it gets no zxid"
         ));
 
     private static readonly ILookup<string, ExpectedDifference> ByRow = All.ToLookup(d => d.Row);

@@ -1,28 +1,28 @@
 namespace Quorate.Interop.Tests.Conformance;
 
-/// <summary>On which server a row runs: fresh ones cost seconds, so rows share what they can.</summary>
-internal enum Venue
+/// <summary>Selects the server on which a row runs. Starting one takes seconds, so rows share servers where they can.</summary>
+internal enum ServerKind
 {
-    /// <summary>Standalone, tick 2000; rows run one after the other, so that each step of the zxid counts.</summary>
+    /// <summary>A single server with a tick of 2000 ms. Rows run one at a time, so that their zxids can be compared.</summary>
     Shared,
 
-    /// <summary>As Shared, but before any other row has touched the tree.</summary>
+    /// <summary>The server of <see cref="Shared"/>, before any other row has changed the tree.</summary>
     Fresh,
 
-    /// <summary>Standalone, tick 1000, sweep 1000 ms; all rows at once in the background, because they wait.</summary>
+    /// <summary>A single server with a tick and a sweep interval of 1000 ms. Its rows mostly wait, so they run concurrently.</summary>
     Slow,
 
     /// <summary>Three servers.</summary>
     Quorum,
 
-    /// <summary>A server of its own, which the row may stop.</summary>
+    /// <summary>A dedicated server, which the row may stop.</summary>
     Own,
 }
 
-/// <summary>One row of zookeeper.md §7: what is sent, and what must come back.</summary>
-internal sealed record Row(string Id, string What, Venue Venue, Action<Stage> Script)
+/// <summary>One row of zookeeper.md §7: a script of requests and expected responses.</summary>
+internal sealed record Row(string Id, string What, ServerKind ServerKind, Action<RowContext> Script)
 {
-    /// <summary>For rows with a server of their own.</summary>
+    /// <summary>Gets the options of the row's dedicated server.</summary>
     public ClusterOptions? Options { get; init; }
 
     public override string ToString() => Id + " " + What;

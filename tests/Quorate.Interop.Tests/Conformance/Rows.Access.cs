@@ -2,7 +2,7 @@ using Quorate.TestKit.Jute;
 
 namespace Quorate.Interop.Tests.Conformance;
 
-/// <summary>Rows 102 to 110: ACLs and who one is.</summary>
+/// <summary>Rows 102 to 110: ACLs and authentication.</summary>
 internal static partial class Rows
 {
     private static readonly Acl[]?[] WrongAcls =
@@ -24,7 +24,7 @@ internal static partial class Rows
 
     private static readonly string[] WrongSchemes = ["nosuch", "world", "sasl", "x509"];
 
-    private static Row[] AccessLists => [Shared("102", "lists that are no ACL", s =>
+    private static Row[] AccessLists => [Shared("102", "invalid ACLs", s =>
             {
                 var a = s.Session();
                 foreach (var acls in WrongAcls)
@@ -45,7 +45,7 @@ internal static partial class Rows
                 b.GetData(s.P("n")).Err(-102);
                 b.Auth("digest", "u:p").Err(0);
                 b.GetData(s.P("n")).Err(0);
-            }), Shared("104", "getACL hides hashes from those without ADMIN", s =>
+            }), Shared("104", "getACL hides hashes from clients without ADMIN", s =>
             {
                 var a = s.Session();
                 a.Create(s.P("n"), 0, "", [new Acl(31, "digest", Digest("u", "p")), new Acl(1, "world", "anyone")]).Err(0);
@@ -55,7 +55,7 @@ internal static partial class Rows
                 b.GetAcl(s.P("n")).Err(0).Has("acl", "digest:" + Digest("u", "p") + ":31 world:anyone:1");
                 a.Create(s.P("m"), 0, "", [new Acl(14, "world", "anyone")]).Err(0);
                 a.GetAcl(s.P("m")).Err(-102);
-            }), Shared("105", "entries twice in a list", s =>
+            }), Shared("105", "duplicate entries in an ACL", s =>
             {
                 var a = s.Session();
                 a.Create(
@@ -71,7 +71,7 @@ internal static partial class Rows
                     )
                     .Err(0);
                 a.GetAcl(s.P("n")).Err(0).Has("acl", "world:anyone:31 ip:127.0.0.1:1");
-            }), Shared("106", "a node that nobody may read", s =>
+            }), Shared("106", "a node without READ", s =>
             {
                 var a = s.Session();
                 a.Create(s.P("n"), 0, "", [new Acl(0, "world", "anyone")]).Err(0);
@@ -112,13 +112,13 @@ internal static partial class Rows
                 a.Auth("ip", "1.2.3.4").Err(0);
                 a.WhoAmI().Err(0);
                 a.Call(Op.Auth, Op.AuthBody("digest", "v:w"), 41).Has("xid", 41).Err(0);
-            }), Shared("109", "schemes that nobody knows", s =>
+            }), Shared("109", "unknown schemes", s =>
             {
                 foreach (var scheme in WrongSchemes)
                 {
                     var a = s.Session();
                     a.Auth(scheme, "x").Err(-115).Has("xid", -4).Has("zxid", 0);
-                    a.Hangup().Closed().Has("bytes", "");
+                    a.ReadUntilClosed().Closed().Has("bytes", "");
                 }
             }), Shared("110", "super", s =>
             {

@@ -2,7 +2,7 @@ using Quorate.TestKit.Jute;
 
 namespace Quorate.Interop.Tests.Conformance;
 
-/// <summary>Rows 47 to 55: nodes that go by themselves.</summary>
+/// <summary>Rows 47 to 55: containers and TTL nodes.</summary>
 internal static partial class Rows
 {
     private static Row[] Containers => [Shared("47", "limits of a TTL", s =>
@@ -16,7 +16,7 @@ internal static partial class Rows
             }), Shared("48", "createTTL with flags 0 and ttl -1, which kills 3.8.0", s =>
             {
                 var a = s.Session();
-                // ZooKeeper logs the transaction and dies of it at every start: never sent there.
+                // This is never sent to ZooKeeper, which would log the transaction and crash at every start.
                 if (s.Target is ZooKeeperServer)
                     s.Step("a.createTTL").Add("outcome", "not sent");
                 else
@@ -35,10 +35,10 @@ internal static partial class Rows
                 a.Create(s.P("t/c")).Err(0);
                 a.CreateContainer(s.P("k")).Err(0);
                 a.Create(s.P("k/e"), 1).Err(0);
-                // An emptied container would go in the middle of a later row.
+                // An empty container would be deleted during a later row.
                 a.Delete(s.P("k/e")).Err(0);
                 a.Delete(s.P("k")).Err(0);
-            }), Slow("52", "a childless TTL node goes", s =>
+            }), Slow("52", "a TTL node without children expires", s =>
             {
                 var a = s.Session();
                 a.CreateTtl(s.P("t"), 5, 500).Err(0);
@@ -54,7 +54,7 @@ internal static partial class Rows
                 Thread.Sleep(3500);
                 a.Exists(s.P("t")).Err(0);
                 a.Exists(s.P("k")).Err(0);
-            }), Slow("54", "a container whose last child went goes; a node made with flags 4 by op 1 does not", s =>
+            }), Slow("54", "an emptied container is deleted, but not a node created by op 1 with flags 4", s =>
             {
                 var a = s.Session();
                 a.CreateContainer(s.P("k")).Err(0);
@@ -67,7 +67,7 @@ internal static partial class Rows
                 a.Await(5).Events("2 " + s.P("k"));
                 Thread.Sleep(1200);
                 a.Exists(s.P("n")).Err(0);
-            }), Slow("54b", "setData gives a TTL node new time", s =>
+            }), Slow("54b", "setData renews a TTL", s =>
             {
                 var a = s.Session();
                 a.CreateTtl(s.P("t"), 5, 2500).Err(0);

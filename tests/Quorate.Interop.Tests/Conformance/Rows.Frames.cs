@@ -3,13 +3,13 @@ using Quorate.TestKit.Jute;
 
 namespace Quorate.Interop.Tests.Conformance;
 
-/// <summary>Rows 14 to 24: lengths, headers, xids, opcodes that nobody knows; and §1.8's first two promises.</summary>
+/// <summary>Rows 14 to 24: lengths, headers, xids and unknown opcodes, and the first two guarantees of zookeeper.md §1.8.</summary>
 internal static partial class Rows
 {
     private static readonly int[] BadLengths = [0, 4, -5, int.MinValue, int.MaxValue, 1048576];
     private static readonly int[] UnknownOps = [0, 10, 23, 99, 108, 1000, -1];
 
-    private static Row[] Frames => [Shared("14", "frame lengths that close", s =>
+    private static Row[] Frames => [Shared("14", "invalid frame lengths", s =>
             {
                 foreach (var n in BadLengths)
                 {
@@ -17,7 +17,7 @@ internal static partial class Rows
                     var bytes = new byte[n == 4 ? 8 : 4];
                     BinaryPrimitives.WriteInt32BigEndian(bytes, n);
                     a.Send(bytes);
-                    a.Hangup().Closed().Has("bytes", "");
+                    a.ReadUntilClosed().Closed().Has("bytes", "");
                 }
             }), Shared("15", "a frame of exactly 1048575 bytes", s =>
             {
@@ -26,7 +26,7 @@ internal static partial class Rows
                 var data = new byte[1048575 - 8 - body.Length];
                 a.Call(Op.Create, Op.CreateBody(s.P("big"), data, Acl.Open, 0)).Err(0);
                 a.GetData(s.P("big")).Err(0).Has("stat.dataLength", data.Length);
-            }), Shared("16", "junk behind a body; a body cut short", s =>
+            }), Shared("16", "extra bytes after a body; a truncated body", s =>
             {
                 var a = s.Session();
                 a.Call(Op.Create, Joined(Op.CreateBody(s.P("n"), [], Acl.Open, 0), [1, 2, 3, 4])).Err(0).Path(s.P("n"));
@@ -68,7 +68,7 @@ internal static partial class Rows
                 for (var xid = 1; xid <= 7; xid++)
                     a.Next().Has("xid", xid).Err(0);
                 a.Next().Has("xid", -2).Err(0);
-            }), Shared("20b", "set, get, set, get: each read sees the write before it, and not the one behind it (§1.8)", s =>
+            }), Shared("20b", "set, get, set, get: each read sees the write before it, and not the one after it (§1.8)", s =>
             {
                 var a = s.Session();
                 var p = s.P("n");
@@ -85,20 +85,20 @@ internal static partial class Rows
                     a.Next().Err(0).Version(i + 1);
                     a.Next().Err(0).Version(i + 1).Has("data", "'v" + i + "'");
                 }
-            }), Shared("21", "opcodes that nobody knows", s =>
+            }), Shared("21", "unknown opcodes", s =>
             {
                 foreach (var op in UnknownOps)
                 {
                     var a = s.Session();
                     a.Call(op, [], 9).Has("xid", 9).Has("zxid", -1).Err(-6);
-                    a.Hangup().Closed().Has("bytes", "");
+                    a.ReadUntilClosed().Closed().Has("bytes", "");
                 }
             }), Shared("22", "check outside a multi", s =>
             {
                 var a = s.Session();
                 a.Create(s.P("n")).Err(0);
                 a.Call(Op.Check, Op.PathVersion(s.P("n"), 0), null, 0.7).Err(-6).Has("zxid", -1);
-                a.Hangup(1).Closed();
+                a.ReadUntilClosed(1).Closed();
             }), Shared("23", "null paths", s =>
             {
                 var a = s.Session();

@@ -3,7 +3,7 @@ using Quorate.TestKit.Jute;
 
 namespace Quorate.Interop.Tests.Conformance;
 
-/// <summary>Rows 1 to 13: ConnectRequest and what may be wrong with it.</summary>
+/// <summary>Rows 1 to 13: valid and invalid ConnectRequests.</summary>
 internal static partial class Rows
 {
     private static readonly string[] Asked = ["1", "-5", "100000"];
@@ -21,7 +21,7 @@ internal static partial class Rows
             Shared("2", "connect without the readOnly byte", s =>
                 s.Connect(new Hello { ReadOnly = null }).Connected!.Has("length", 36).Has("readOnly", -1).Has("password", "16 bytes")
             ),
-            Shared("3", "time-outs are clamped", s =>
+            Shared("3", "timeouts are clamped", s =>
             {
                 foreach (var (asked, given) in Asked.Zip([4000, 4000, 40000]))
                     s.Connect(new Hello { TimeOut = int.Parse(asked) }).Connected!.Has("timeOut", given);
@@ -46,36 +46,36 @@ internal static partial class Rows
             {
                 var unknown = s.Connect(new Hello { SessionId = 0x0123456789abcdef, Password = [.. Enumerable.Repeat((byte)7, 16)] });
                 unknown.Connected!.Has("timeOut", 0).Has("session", "0").Has("password", "16 zeros").Has("length", 37).Has("version", 0);
-                unknown.Hangup().Closed().Has("bytes", "");
+                unknown.ReadUntilClosed().Closed().Has("bytes", "");
                 var old = s.Connect(new Hello { SessionId = 0x0123456789abcdef, ReadOnly = null });
                 old.Connected!.Has("timeOut", 0).Has("length", 36);
-                old.Hangup().Closed();
+                old.ReadUntilClosed().Closed();
                 var live = s.Session();
-                var thief = live.Again(password: [.. Enumerable.Repeat((byte)7, 16)]);
+                var thief = live.Reconnect(password: [.. Enumerable.Repeat((byte)7, 16)]);
                 thief.Connected!.Has("timeOut", 0).Has("session", "0").Has("password", "16 zeros").Has("length", 37);
-                thief.Hangup().Closed();
+                thief.ReadUntilClosed().Closed();
                 live.Ping().Err(0);
             }),
             Shared("8", "the session on a second socket", s =>
             {
                 var a = s.Session(30000);
-                var b = a.Again(timeOut: 12000);
+                var b = a.Reconnect(timeOut: 12000);
                 b.Connected!.Has("timeOut", 12000).Has("length", 37);
                 s.Is("same id", b.SessionId == a.SessionId, true);
                 s.Is("same password", b.Password.SequenceEqual(a.Password), true);
-                a.Hangup().Closed().Has("bytes", "");
+                a.ReadUntilClosed().Closed().Has("bytes", "");
                 b.Exists(s.Root).Err(0);
             }),
             Shared("9", "reconnect after closeSession", s =>
             {
                 var a = s.Session();
                 a.Close().Err(0);
-                a.Hangup().Closed();
-                var b = a.Again();
+                a.ReadUntilClosed().Closed();
+                var b = a.Reconnect();
                 b.Connected!.Has("timeOut", 0).Has("session", "0").Has("password", "16 zeros");
-                b.Hangup().Closed();
+                b.ReadUntilClosed().Closed();
             }),
-            Shared("10", "first frames that are no ConnectRequest", s =>
+            Shared("10", "first frames other than a ConnectRequest", s =>
             {
                 foreach (
                     var bytes in new[]
@@ -86,26 +86,26 @@ internal static partial class Rows
                     }
                 )
                 {
-                    var a = s.Bare();
+                    var a = s.ConnectWithoutHandshake();
                     a.Send(bytes);
-                    a.Hangup().Closed().Has("bytes", "");
+                    a.ReadUntilClosed().Closed().Has("bytes", "");
                 }
             }),
             Slow("11", "nothing, two bytes, half a frame", s =>
             {
                 var watch = Stopwatch.StartNew();
-                var silent = s.Bare();
-                var two = s.Bare();
+                var silent = s.ConnectWithoutHandshake();
+                var two = s.ConnectWithoutHandshake();
                 two.Send([0, 0]);
-                var half = s.Bare();
+                var half = s.ConnectWithoutHandshake();
                 half.Send(new Hello().ToFrame().AsSpan(0, 20));
                 foreach (var a in new[] { silent, two, half })
-                    a.Hangup(25).Closed().Has("bytes", "");
+                    a.ReadUntilClosed(25).Closed().Has("bytes", "");
                 s.Is("after 10 to 20 s", watch.Elapsed.TotalSeconds is > 9.5 and < 21, true);
             }),
-            Shared("12", "requests behind the ConnectRequest in one packet", s =>
+            Shared("12", "requests after the ConnectRequest in one packet", s =>
             {
-                var a = s.Bare();
+                var a = s.ConnectWithoutHandshake();
                 a.Send(Joined(new Hello().ToFrame(), a.Queued(Op.Exists, Op.PathWatch(s.Root, false)), a.Queued(Op.Ping, None)));
                 a.ReadWelcome().Has("length", 37);
                 a.Next().Has("xid", 1).Err(0);
@@ -116,8 +116,8 @@ internal static partial class Rows
                 var a = s.Session(40000);
                 a.Create(s.P("e"), 1).Err(0);
                 s.Restart();
-                a.Hangup().Closed();
-                var b = a.Again();
+                a.ReadUntilClosed().Closed();
+                var b = a.Reconnect();
                 s.Is("same session", b.SessionId == a.SessionId, true);
                 b.GetData(s.P("e")).Err(0).Has("stat.ephemeralOwner", "session a");
                 b.Close().Err(0);

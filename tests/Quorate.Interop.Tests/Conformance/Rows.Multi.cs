@@ -83,7 +83,7 @@ internal static partial class Rows
                 a.Multi().Err(0).Has("count", 0);
                 s.Is("bytes", Convert.ToHexStringLower(a.Body), Terminator);
                 s.Is("zxids taken", a.Seen - before, 1);
-            }), Shared("74", "what may not stand in a multi", s =>
+            }), Shared("74", "operations that a multi does not allow", s =>
             {
                 var a = s.Session();
                 a.Multi(C(s.P("n")), (Op.SetAcl, Op.SetAclBody(s.P("n"), Acl.Open, -1))).Err(-5);
@@ -96,7 +96,7 @@ internal static partial class Rows
                 var a = s.Session();
                 a.Multi(C(s.P("n")), C(s.P("m"), 99)).Err(-5);
                 a.Exists(s.P("n")).Err(-101);
-            }), Shared("75b", "inside, the flags decide what a create makes", s =>
+            }), Shared("75b", "in a multi, the flags decide the kind of node", s =>
             {
                 var a = s.Session();
                 a.Multi(C(s.P("k"), 4), Ttl(s.P("n"), 0, -1), Ttl(s.P("l"), 4, -1))
@@ -141,7 +141,7 @@ internal static partial class Rows
 
     private static (int, byte[]) List(string path, bool watch = false) => (Op.GetChildren, Op.PathWatch(path, watch));
 
-    private static Row[] MultiReads => [Shared("77", "two that are there and one that is not", s =>
+    private static Row[] MultiReads => [Shared("77", "two existing nodes and a missing one", s =>
             {
                 var a = s.Session();
                 a.Create(s.P("n"), 0, "x").Err(0);
@@ -165,7 +165,7 @@ internal static partial class Rows
                 var a = s.Session();
                 a.MultiRead().Err(0).Has("count", 0);
                 s.Is("bytes", Convert.ToHexStringLower(a.Body), Terminator);
-            }), Shared("80", "what may not stand in a multiRead; a node without READ", s =>
+            }), Shared("80", "operations that a multiRead does not allow; a node without READ", s =>
             {
                 var a = s.Session();
                 a.MultiRead(Get(s.Root), (Op.Exists, Op.PathWatch(s.Root, false))).Err(-5);

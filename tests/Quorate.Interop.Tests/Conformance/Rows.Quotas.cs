@@ -2,11 +2,11 @@ using Quorate.TestKit.Jute;
 
 namespace Quorate.Interop.Tests.Conformance;
 
-/// <summary>Rows 122 to 124: quotas, on servers that hold them; and /zookeeper/config of three.</summary>
+/// <summary>Rows 122 to 124: quotas on servers that enforce them. Row 135b: /zookeeper/config of three servers.</summary>
 internal static partial class Rows
 {
-    /// <summary>What zkCli's setquota creates, in its order.</summary>
-    private static void SetQuota(Actor a, string path, string limits)
+    /// <summary>Creates the same nodes as zkCli's setquota, in the same order.</summary>
+    private static void SetQuota(RowClient a, string path, string limits)
     {
         var home = "/zookeeper/quota" + path;
         a.Create(home).Err(0);
@@ -14,7 +14,7 @@ internal static partial class Rows
         a.Create(home + "/zookeeper_stats", 0, "count=0,bytes=0").Err(0);
     }
 
-    private static void DropQuota(Actor a, string path)
+    private static void DropQuota(RowClient a, string path)
     {
         foreach (var node in new[] { "/zookeeper_limits", "/zookeeper_stats", "" })
             a.Delete("/zookeeper/quota" + path + node);
@@ -34,7 +34,7 @@ internal static partial class Rows
                 a.SetData("/zookeeper/quota" + s.Root + "/zookeeper_limits", "count=1,bytes=1").Err(0);
                 a.Create(s.P("m"), 0, "123456").Err(0);
                 DropQuota(a, s.Root);
-            }), Shared("123", "zookeeper_stats is true and changes without a word", s =>
+            }), Shared("123", "zookeeper_stats is correct and changes without an event", s =>
             {
                 var a = s.Session();
                 var stats = "/zookeeper/quota" + s.Root + "/zookeeper_stats";

@@ -14,21 +14,21 @@ internal static partial class Rows
                 b.Exists(s.P("p/e"), true).Err(0);
                 b.GetChildren(s.P("p"), true).Err(0);
                 a.Close().Err(0);
-                a.Hangup().Closed().Has("bytes", "");
+                a.ReadUntilClosed().Closed().Has("bytes", "");
                 b.Exists(s.P("p/e")).Err(-101).Events("2 " + s.P("p/e"), "4 " + s.P("p"));
-            }), Slow("126", "a session that says nothing", s =>
+            }), Slow("126", "a silent session expires", s =>
             {
                 var a = s.Session(2000);
                 var b = s.Session();
                 a.Create(s.P("e"), 1).Err(0);
                 b.Exists(s.P("e"), true).Err(0);
                 var since = Stopwatch.StartNew();
-                a.Hangup(10).Closed().Has("bytes", "");
-                // §7 says timeout to timeout + tick, 2 to 3 s; ours adds 2 x ServeWithoutLeader (sessions.md §6.1), and the machine is shared.
-                s.Is("in its time", since.Elapsed.TotalSeconds is > 1.9 and < 5, true);
+                a.ReadUntilClosed(10).Closed().Has("bytes", "");
+                // zookeeper.md §7 expects 2 to 3 s. Quorate adds twice ServeWithoutLeader (sessions.md §6.1).
+                s.Is("expired in time", since.Elapsed.TotalSeconds is > 1.9 and < 5, true);
                 b.Await().Events("2 " + s.P("e"));
-                a.Again().Connected!.Has("timeOut", 0).Has("session", "0");
-            }), Shared("127", "getEphemerals goes by the string", s =>
+                a.Reconnect().Connected!.Has("timeOut", 0).Has("session", "0");
+            }), Shared("127", "getEphemerals matches a string prefix", s =>
             {
                 var a = s.Session();
                 var b = s.Session();
@@ -55,11 +55,11 @@ internal static partial class Rows
             {
                 var a = s.Session(20000, s.Ensemble[0]);
                 a.Create(s.P("e"), 1).Err(0);
-                var b = a.Again(s.Ensemble[1]);
+                var b = a.Reconnect(s.Ensemble[1]);
                 s.Is("same session", a.SessionId == b.SessionId, true);
                 b.Sync("/").Err(0);
                 b.Exists(s.P("e")).Err(0).Has("stat.ephemeralOwner", "session a");
-                s.AwaitReplication(); // applying our Attach closes the older connection
+                s.AwaitReplication(); // applying Attach closes the older connection
                 a.Exists(s.P("e")).Closed();
                 a.SetData(s.P("e")).Closed();
                 s.AwaitReplication(); // ZooKeeper logs the refused write, and would take it for the answer to b's next one
@@ -71,7 +71,7 @@ internal static partial class Rows
                 a.Create(s.P("e"), 1, "x").Err(0);
                 foreach (var i in new[] { 1, 2, 0 })
                 {
-                    var b = a.Again(s.Ensemble[i], lastZxid: a.Seen);
+                    var b = a.Reconnect(s.Ensemble[i], lastZxid: a.Seen);
                     b.Connected!.Has("timeOut", 20000);
                     b.GetData(s.P("e")).Err(0).Has("data", "'x'").Has("stat.ephemeralOwner", "session a");
                     b.SetWatches(a.Seen, [s.P("e")], [], []).Err(0).Events();

@@ -50,13 +50,13 @@ internal static partial class Rows
                     a.Exists(s.P(n)).Err(0);
                 }
             }),
-            Shared("29", "bytes that are no UTF-8", s =>
+            Shared("29", "bytes that are not UTF-8", s =>
             {
                 var a = s.Session();
                 var path = Joined(Bytes(s.P("x")), [0xff, 0xfe]);
                 a.Call(Op.Create, new JuteWriter().Buffer(path).Buffer([]).Acls(Acl.Open).Int(0).ToArray()).Err(-8);
             }),
-            // The root's Stat counts every row's namespace: only a new tree has the same at both.
+            // The root's Stat counts the subtrees of all rows, so it is equal on both servers only in a new tree.
             Fresh("30", "the empty string is the root", s =>
             {
                 var a = s.Session();
@@ -66,7 +66,7 @@ internal static partial class Rows
                 s.Is("same bytes", empty.SequenceEqual(a.Body), true);
             }),
             Shared("31", "exists with NUL", s => s.Session().Exists(s.P("a\0b")).Err(-8)),
-            Shared("32", "reads of what is not there", s =>
+            Shared("32", "reads of missing nodes", s =>
             {
                 var a = s.Session();
                 foreach (var p in new[] { s.P("missing"), "odd", s.Root + "/", s.P("a//b") })
@@ -79,13 +79,13 @@ internal static partial class Rows
                     a.AllChildren(p).Err(-101);
                 }
             }),
-            Shared("33", "delete of what may not go", s =>
+            Shared("33", "delete of reserved nodes", s =>
             {
                 var a = s.Session();
                 foreach (var p in SpecialPaths)
                     a.Delete(p).Err(-8);
             }),
-            Shared("34", "delete with a slash behind", s =>
+            Shared("34", "delete with a trailing slash", s =>
             {
                 var a = s.Session();
                 a.Create(s.P("c1")).Err(0);

@@ -22,7 +22,7 @@ internal static partial class Rows
                 a.SetData(s.P("n"), "x", -2).Err(-103);
                 a.SetData(s.P("n"), "x", 7).Err(-103);
                 a.Delete(s.P("n"), 7).Err(-103);
-            }), Shared("58", "writes to what is not there", s =>
+            }), Shared("58", "writes to missing nodes", s =>
             {
                 var a = s.Session();
                 a.SetData(s.P("n")).Err(-101);
@@ -44,7 +44,7 @@ internal static partial class Rows
                 a.SetAcl(s.P("n"), Acl.Open, 0).Err(-103);
                 var stat = a.Exists(s.P("n"));
                 stat.Has("stat.mzxid", stat["stat.czxid"]);
-            }), Shared("61", "what a child's coming and going does to the parent", s =>
+            }), Shared("61", "creating and deleting a child changes the parent", s =>
             {
                 var a = s.Session();
                 a.Create(s.P("p")).Err(0);
@@ -64,7 +64,7 @@ internal static partial class Rows
                 a.Exists("/zookeeper/quota").Err(0);
                 a.GetAcl("/").Err(0).Has("acl", "world:anyone:31");
                 a.GetAcl("/zookeeper/config").Err(0).Has("acl", "world:anyone:1");
-            }), Fresh("63", "/zookeeper/config of a server alone", s => s.Session().GetData("/zookeeper/config").Err(0).Has("stat.dataLength", 0).Has("stat.aversion", -1).Version(0)), Shared("64", "wrong version and no permission", s =>
+            }), Fresh("63", "/zookeeper/config of a standalone server", s => s.Session().GetData("/zookeeper/config").Err(0).Has("stat.dataLength", 0).Has("stat.aversion", -1).Version(0)), Shared("64", "wrong version and no permission", s =>
             {
                 var a = s.Session();
                 a.Create(s.P("n"), 0, "", ReadOnlyAcl).Err(0);

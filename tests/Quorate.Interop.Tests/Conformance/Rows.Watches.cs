@@ -27,15 +27,15 @@ internal static partial class Rows
                     "00000003" + "00000003" + Convert.ToHexStringLower(new JuteWriter().String(s.P("v")).ToArray())
                 );
                 s.Is("zxid", e.Zxid == r.Zxid ? "the change's" : e.Zxid.ToString(), "the change's");
-                s.Is("reply behind it", r.Xid, 77);
-            }), Shared("83", "a create wakes exists on the node and getChildren on the parent", s =>
+                s.Is("reply after it", r.Xid, 77);
+            }), Shared("83", "a create triggers exists on the node and getChildren on the parent", s =>
             {
                 var a = s.Session();
                 a.Create(s.P("p")).Err(0);
                 a.Exists(s.P("p/n"), true).Err(-101);
                 a.GetChildren(s.P("p"), true).Err(0);
                 a.Create(s.P("p/n")).Err(0).Events("1 " + s.P("p/n"), "4 " + s.P("p"));
-            }), Shared("84", "a delete wakes each watcher once", s =>
+            }), Shared("84", "a delete notifies each watcher once", s =>
             {
                 var a = s.Session();
                 a.Create(s.P("p")).Err(0);
@@ -50,8 +50,8 @@ internal static partial class Rows
                 a.GetData(s.P("n"), true).Err(-101);
                 a.GetChildren(s.P("n"), true).Err(-101);
                 a.Create(s.P("n")).Err(0).Events();
-                a.Quiet();
-            }), Shared("86", "setACL wakes nobody", s =>
+                a.ExpectNoEvents();
+            }), Shared("86", "setACL triggers no watch", s =>
             {
                 var a = s.Session();
                 a.Create(s.P("n")).Err(0);
@@ -60,7 +60,7 @@ internal static partial class Rows
                 a.GetChildren(s.P("n"), true).Err(0);
                 a.AddWatch(s.P("n"), 0).Err(0);
                 a.SetAcl(s.P("n"), Acl.Open).Err(0).Events();
-                a.Quiet();
+                a.ExpectNoEvents();
             }), Shared("87", "exists and getData on one node: one event", s =>
             {
                 var a = s.Session();
@@ -75,7 +75,7 @@ internal static partial class Rows
                 a.GetData(s.P("n"), true).Err(0);
                 a.SetData(s.P("n")).Err(0).Events("3 " + s.P("n"));
                 a.SetData(s.P("n")).Err(0).Events();
-            }), Shared("89", "a child's data is nothing to the parent's child watch", s =>
+            }), Shared("89", "a change of a child's data does not trigger the parent's child watch", s =>
             {
                 var a = s.Session();
                 a.Create(s.P("p")).Err(0);
@@ -83,7 +83,7 @@ internal static partial class Rows
                 a.GetChildren(s.P("p"), true).Err(0);
                 a.SetData(s.P("p/c")).Err(0).Events();
                 a.SetData(s.P("p")).Err(0).Events();
-            }), Shared("90", "an event that its watcher may not read is not told, and the watch is used up", s =>
+            }), Shared("90", "an event that its watcher may not read is not sent, and the watch is used up", s =>
             {
                 var a = s.Session();
                 var b = s.Session();
@@ -92,10 +92,10 @@ internal static partial class Rows
                 b.GetData(s.P("n"), true).Err(0);
                 a.SetAcl(s.P("n"), [new Acl(31, "digest", Digest("u", "p"))]).Err(0);
                 a.SetData(s.P("n")).Err(0);
-                b.Quiet();
+                b.ExpectNoEvents();
                 a.SetAcl(s.P("n"), Acl.Open).Err(0);
                 a.SetData(s.P("n")).Err(0);
-                b.Quiet();
+                b.ExpectNoEvents();
             }), Shared("90b", "watches of another session, in the order of the changes, before a read that shows them", s =>
             {
                 var a = s.Session();
@@ -107,7 +107,7 @@ internal static partial class Rows
                 b.GetChildren(s.Root, true).Err(0);
                 a.Multi(W(s.P("y"), "1"), C(s.P("z")), W(s.P("x"), "1"), W(s.P("y"), "2")).Err(0);
                 b.GetData(s.P("x")).Err(0).Has("data", "'1'").Events("3 " + s.P("y"), "4 " + s.Root, "3 " + s.P("x"));
-                a.Quiet();
+                a.ExpectNoEvents();
             })];
 
     private static Row[] Persistent => [Shared("91", "persistent, from before the node to after it", s =>
@@ -143,7 +143,7 @@ internal static partial class Rows
                 a.GetData(s.P("n"), true).Err(0);
                 a.SetData(s.P("n")).Err(0).Events("3 " + s.P("n"));
                 a.SetData(s.P("n")).Err(0).Events("3 " + s.P("n"));
-            }), Shared("94", "addWatch with a mode that is none; with paths that are none", s =>
+            }), Shared("94", "addWatch with an invalid mode or path", s =>
             {
                 var a = s.Session();
                 a.AddWatch(s.Root, 9).Err(-5);
@@ -151,7 +151,7 @@ internal static partial class Rows
                 a.AddWatch("", 0).Err(0).Has("number", 0);
             })];
 
-    private static Row[] SetWatchesRows => [Shared("95", "setWatches tells what was missed, in its order, and arms the rest", s =>
+    private static Row[] SetWatchesRows => [Shared("95", "setWatches reports missed events in order, and arms the rest", s =>
             {
                 var a = s.Session();
                 foreach (var n in new[] { "d1", "d2", "d3", "c1", "c2", "c3" })
@@ -171,7 +171,7 @@ internal static partial class Rows
                 b.Create(s.P("e2")).Err(0).Events("1 " + s.P("e2"));
                 b.Create(s.P("c3/x")).Err(0).Events("4 " + s.P("c3"));
                 b.SetData(s.P("d1")).Err(0).Events();
-            }), Shared("96", "setWatches of nothing", s =>
+            }), Shared("96", "an empty setWatches", s =>
             {
                 var a = s.Session();
                 a.SetWatches(0, [], [], []).Err(0).Has("xid", -8);
@@ -183,7 +183,7 @@ internal static partial class Rows
                 var a = s.Session();
                 a.SetWatches(0, null, [], []).Err(-5);
                 a.Ping().Err(0);
-            }), Shared("98", "setWatches2: persistent ones are armed without telling what was missed", s =>
+            }), Shared("98", "setWatches2: persistent ones are armed without reporting missed events", s =>
             {
                 var a = s.Session();
                 a.Create(s.P("n")).Err(0);

@@ -3,7 +3,9 @@ using System.Text;
 
 namespace Quorate.Interop.Tests.Conformance;
 
-/// <summary>All rows, in the order of zookeeper.md §7. What is left out, and why, stands in the README of this folder.</summary>
+/// <summary>
+/// Defines all rows in the order of zookeeper.md §7. The README of this project lists the rows that are tested elsewhere.
+/// </summary>
 internal static partial class Rows
 {
     public static readonly Row[] All =
@@ -24,7 +26,7 @@ internal static partial class Rows
         .. Auths,
         .. Quotas,
         .. Sessions,
-        .. Words,
+        .. FourLetterWords,
     ];
 
     public static Row Of(string id) => All.Single(r => r.Id == id);
@@ -33,7 +35,7 @@ internal static partial class Rows
 
     private static byte[] Bytes(string s) => Encoding.UTF8.GetBytes(s);
 
-    // SHA1 is what the digest scheme is made of (zookeeper.md §2.5); there is no choice.
+    // The digest scheme is defined with SHA-1 (zookeeper.md §2.5).
 #pragma warning disable CA5350
     private static string Digest(string user, string password) =>
         user + ":" + Convert.ToBase64String(SHA1.HashData(Bytes(user + ":" + password)));
@@ -41,13 +43,13 @@ internal static partial class Rows
 
     private static byte[] Joined(params byte[][] parts) => [.. parts.SelectMany(p => p)];
 
-    private static Row Shared(string id, string what, Action<Stage> script) => new(id, what, Venue.Shared, script);
+    private static Row Shared(string id, string what, Action<RowContext> script) => new(id, what, ServerKind.Shared, script);
 
-    private static Row Slow(string id, string what, Action<Stage> script) => new(id, what, Venue.Slow, script);
+    private static Row Slow(string id, string what, Action<RowContext> script) => new(id, what, ServerKind.Slow, script);
 
-    private static Row Fresh(string id, string what, Action<Stage> script) => new(id, what, Venue.Fresh, script);
+    private static Row Fresh(string id, string what, Action<RowContext> script) => new(id, what, ServerKind.Fresh, script);
 
-    private static Row Quorum(string id, string what, Action<Stage> script) => new(id, what, Venue.Quorum, script);
+    private static Row Quorum(string id, string what, Action<RowContext> script) => new(id, what, ServerKind.Quorum, script);
 
-    private static Row Own(string id, string what, Action<Stage> script) => new(id, what, Venue.Own, script);
+    private static Row Own(string id, string what, Action<RowContext> script) => new(id, what, ServerKind.Own, script);
 }

@@ -1,17 +1,17 @@
 namespace Quorate.Interop.Tests.Conformance;
 
-/// <summary>What one server answered in one row: steps in order, each a list of masked fields.</summary>
+/// <summary>The responses of one server in one row: a sequence of steps, each with a list of masked fields.</summary>
 internal sealed class Transcript
 {
     public List<Step> Steps { get; } = [];
 
-    /// <summary>Expectations of §7 that did not hold.</summary>
-    public List<string> Broken { get; } = [];
+    /// <summary>Gets the expectations of zookeeper.md §7 that did not hold.</summary>
+    public List<string> Failures { get; } = [];
 
     public override string ToString() =>
         string.Join('\n', Steps.Select(s => s.Label + ": " + string.Join(' ', s.Fields.Select(f => f.Key + "=" + f.Value))));
 
-    /// <summary>Every field in which two servers differ and that the table does not explain, and every entry of the table that is not seen.</summary>
+    /// <summary>Describes each unexpected difference between the servers, and each expected difference that does not occur.</summary>
     public static List<string> Compare(string row, Transcript zookeeper, Transcript quorate)
     {
         var wrong = new List<string>();
@@ -27,14 +27,14 @@ internal sealed class Transcript
             if (d is { IsWide: true })
                 seen.Add(d);
             else if (d is null)
-                wrong.Add($"{key}: ZooKeeper 3.8.0 says {a}, Quorate says {b}");
+                wrong.Add($"{key}: ZooKeeper 3.8.0 returns {a}, Quorate returns {b}");
             else if (d.ZooKeeper != a || d.Quorate != b)
-                wrong.Add($"{key}: the table expects {d.ZooKeeper} and {d.Quorate}; ZooKeeper says {a}, Quorate says {b}");
+                wrong.Add($"{key}: the table expects {d.ZooKeeper} and {d.Quorate}; ZooKeeper returns {a}, Quorate returns {b}");
             else
                 seen.Add(d);
         }
         foreach (var d in table.Where(d => !seen.Contains(d)))
-            wrong.Add($"{d.Field}: the table's difference ({d.Issue}) is not there any more");
+            wrong.Add($"{d.Field}: the table's difference ({d.Issue}) does not occur");
         var (zs, qs) = (string.Join(' ', zookeeper.Steps.Select(s => s.Label)), string.Join(' ', quorate.Steps.Select(s => s.Label)));
         if (zs != qs)
             wrong.Add("steps: ZooKeeper [" + zs + "], Quorate [" + qs + "]");
@@ -51,8 +51,8 @@ internal sealed class Transcript
     }
 }
 
-/// <summary>One answer, with its expectations written behind it in the row.</summary>
-internal sealed class Step(Stage stage, string label)
+/// <summary>One response. A row chains its expectations to it.</summary>
+internal sealed class Step(RowContext context, string label)
 {
     public string Label { get; } = label;
     public List<KeyValuePair<string, string>> Fields { get; } = [];
@@ -65,21 +65,21 @@ internal sealed class Step(Stage stage, string label)
         return this;
     }
 
-    /// <summary>§7's expectation; on ZooKeeper 3.8.0 the table of differences may say otherwise.</summary>
+    /// <summary>Expects the value from zookeeper.md §7. On ZooKeeper 3.8.0, an expected difference replaces that value.</summary>
     public Step Has(string field, object expected)
     {
         var want = Convert.ToString(expected, System.Globalization.CultureInfo.InvariantCulture)!;
         var key = Label + "." + field;
-        if (stage.Target is ZooKeeperServer && ExpectedDifferences.Of(stage.Row.Id).FirstOrDefault(d => d.Covers(key)) is { } d)
+        if (context.Target is ZooKeeperServer && ExpectedDifferences.Of(context.Row.Id).FirstOrDefault(d => d.Covers(key)) is { } d)
         {
             if (d.IsWide)
                 return this;
             if (d.Quorate != want)
-                stage.Transcript.Broken.Add($"{key}: the row expects {want} of us, the table says {d.Quorate}");
+                context.Transcript.Failures.Add($"{key}: the row expects {want} from Quorate, the table has {d.Quorate}");
             want = d.ZooKeeper;
         }
         if (this[field] != want)
-            stage.Transcript.Broken.Add($"{key}: expected {want}, got {this[field]}");
+            context.Transcript.Failures.Add($"{key}: expected {want}, got {this[field]}");
         return this;
     }
 
@@ -91,6 +91,6 @@ internal sealed class Step(Stage stage, string label)
 
     public Step Version(int v) => Has("stat.version", v);
 
-    /// <summary>Exactly these events came before this reply, in this order, each as `type path`.</summary>
+    /// <summary>Expects exactly these events before the reply, in this order. Each has the form "TYPE PATH".</summary>
     public Step Events(params string[] events) => Has("events", string.Join("; ", events));
 }

@@ -3,6 +3,7 @@ namespace Quorate.Interop.Tests.Deploy;
 /// <summary>Checks the Helm chart with Helm, and starts real members with the commands, environments and mounts that it renders.</summary>
 public sealed class ChartTests
 {
+    private const string StableLeader = "settings.electionTimeoutMs=500,settings.minSessionTimeout=4s";
     private const string Secure = "tls.secretName=certificates,users.secretName=accounts";
     private static readonly string[] s_probes = ["startupProbe", "livenessProbe", "readinessProbe"];
 
@@ -37,9 +38,9 @@ public sealed class ChartTests
     [NeedsFact(Needs.Helm | Needs.Namespaces)]
     public void The_default_chart_serves_and_grows_by_a_member()
     {
-        var chart = new Chart();
+        var chart = new Chart("--set", StableLeader);
         Container[] pods = chart.Pods,
-            grown = new Chart("--set", "replicas=4", "--set-json", "settings.memoryBudget=400000000").Pods;
+            grown = new Chart("--set", "replicas=4," + StableLeader, "--set-json", "settings.memoryBudget=400000000").Pods;
         using var containers = new Containers(grown);
         containers.Start(pods);
         containers.Exec(Containers.Outsider, "quorate", "map", "put", "colors", "sky", "blue", "--servers", pods[0].Host);
@@ -57,7 +58,7 @@ public sealed class ChartTests
     [NeedsFact(Needs.Helm | Needs.Namespaces)]
     public void Certificates_and_users_come_from_secrets()
     {
-        var chart = new Chart("--set", Secure);
+        var chart = new Chart("--set", $"{Secure},{StableLeader}");
         var pods = chart.Pods;
         using var containers = new Containers(pods);
         using var authority = new Authority();
@@ -81,7 +82,7 @@ public sealed class ChartTests
     [NeedsFact(Needs.Helm | Needs.Namespaces)]
     public void A_backup_is_restored_in_maintenance_mode()
     {
-        var pods = new Chart("--set", "settings.tickTime=200,settings.minSessionTimeout=2s").Pods;
+        var pods = new Chart("--set", "settings.tickTime=200," + StableLeader).Pods;
         var idle = new Chart("--set", "maintenance=true").Pods;
         using var containers = new Containers(pods);
         containers.Start(pods);

@@ -99,11 +99,7 @@ internal sealed class Containers : IDisposable
 
     private static string[] Words(string instruction) => JsonSerializer.Deserialize<string[]>(Instructions(instruction).Single())!;
 
-    private static void WaitUntilReady(ChildProcess child)
-    {
-        for (int i = 0; !child.Output.Contains("ready", StringComparison.Ordinal); i++)
-            Assert.True(!child.WaitForExit(0.1) && i < 900, "not ready: " + child.Output + child.Error);
-    }
+    private static void WaitUntilReady(ChildProcess child) => child.WaitUntil(() => child.Output.Contains("ready"));
 
     private string[] Inside(Container container, string[] command)
     {

@@ -29,7 +29,7 @@ public sealed class MonitoredCluster : IDisposable
         return output;
     }
 
-    internal string HttpOf(int index) => string.Create(CultureInfo.InvariantCulture, $"127.0.0.1:{Members[index].HttpPort}");
+    internal string HttpOf(int index) => Members[index].HttpAddress;
 
     /// <summary>Sends a GET request, or a PUT request if there is a body.</summary>
     internal string Send(int index, string path, string? body = null)

@@ -2,17 +2,16 @@ using System.Text.RegularExpressions;
 
 namespace Quorate.Interop.Tests.Kazoo;
 
-/// <summary>
-/// Reads the members' four-letter words as two monitors do, Telegraf's ZooKeeper input and Solr's page of its ZooKeeper: line by line,
-/// and then the members together.
-/// </summary>
+/// <summary>Parses the four-letter words as Telegraf's ZooKeeper input and Solr's ZooKeeper status page do.</summary>
 internal static partial class Monitor
 {
     [GeneratedRegex(@"^zk_(\w[\w.\-]*)\s+([\w.\-]+)")]
     private static partial Regex TelegrafsLine();
 
-    /// <summary>One leader, who reports as many followers as there are, and whatever a value's type was it stays.</summary>
-    public static void SeesAHealthyEnsemble(Ensemble ensemble, int voters)
+    /// <summary>
+    /// Asserts that there is one leader, that it reports all followers, and that the values have the types that monitors expect.
+    /// </summary>
+    public static void AssertHealthy(Ensemble ensemble, int voters)
     {
         var members = ensemble.Members.Where(m => m.IsRunning).Select(Read).ToList();
         var leader = Assert.Single(members, m => m["zk_server_state"] == "leader");
@@ -21,7 +20,7 @@ internal static partial class Monitor
         Assert.Equal((followers, followers), (int.Parse(leader["zk_synced_followers"]), int.Parse(leader["zk_learners"])));
         Assert.All(members, m => Assert.Equal(voters, int.Parse(m["zk_quorum_size"])));
         Assert.All(members, m => Assert.Contains('.', m["zk_avg_latency"]));
-        // What du would say, and not what the tree holds.
+        // This is the size on disk, not the size of the tree.
         Assert.All(members, m => Assert.True(long.Parse(m["dataLogSize"]) >= 64 << 20, m["dataLogSize"]));
     }
 

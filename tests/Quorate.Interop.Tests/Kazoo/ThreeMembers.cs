@@ -1,11 +1,9 @@
 namespace Quorate.Interop.Tests.Kazoo;
 
-/// <summary>Three members for the foreign clients: started when the first test asks, ended by process id with the last.</summary>
+/// <summary>Three members that the tests of third-party clients share. They start when a test first needs them.</summary>
 public sealed class ThreeMembers : IDisposable
 {
-    private readonly Lazy<Ensemble> _ensemble = new(() =>
-        ServerUnderTest.Start(3, new ClusterOptions { ElectionTimeoutMs = 500, SuperUser = true })
-    );
+    private readonly Lazy<Ensemble> _ensemble = new(() => ServerUnderTest.Start(3, new ClusterOptions { ElectionTimeoutMs = 500 }));
 
     internal Ensemble Ensemble => _ensemble.Value;
 
@@ -19,5 +17,5 @@ public sealed class ThreeMembers : IDisposable
 [CollectionDefinition(Name)]
 public sealed class ForeignClients : ICollectionFixture<ThreeMembers>
 {
-    public const string Name = "foreign clients at three members";
+    public const string Name = "third-party clients";
 }

@@ -5,7 +5,7 @@ namespace Quorate.Interop.Tests.Kills;
 /// <summary>Follows the Backup section of docs/operations.md on real processes. Tokens must never go backwards.</summary>
 public sealed class BackupTests
 {
-    // The longest session time-out is 20 ticks, so a recovered cluster admits clients soon.
+    // The longest session timeout is 20 ticks, so a recovered cluster admits clients soon.
     private static readonly ClusterOptions s_setting = new()
     {
         TickTime = 100,
@@ -22,15 +22,15 @@ public sealed class BackupTests
         using var all = ProcessCluster.Start(1, s_setting with { Settings = [.. s_setting.Settings, Groups] });
         var member = all[0];
         _ = Tokens(all); // waits until the groups serve
-        Ask(all, "groups", "create", "presence", "--protocol", "gossip");
-        Ask(all, "map", "put", "stock", "bolts", "17", "--group", "raft");
+        RunCommand(all, "groups", "create", "presence", "--protocol", "gossip");
+        RunCommand(all, "map", "put", "stock", "bolts", "17", "--group", "raft");
         string backup = BackUp(member);
         long[] original = Tokens(all);
 
-        string said = Restore(member, backup);
-        Assert.Contains("presence: gossip group", said, StringComparison.Ordinal);
-        Assert.Contains("cache: stored in memory", said, StringComparison.Ordinal);
-        Assert.Matches(@"data +[1-5] znodes, \d+ other rows", said);
+        string printed = Restore(member, backup);
+        Assert.Contains("presence: gossip group", printed, StringComparison.Ordinal);
+        Assert.Contains("cache: stored in memory", printed, StringComparison.Ordinal);
+        Assert.Matches(@"data +[1-5] znodes, \d+ other rows", printed);
         long[] recovered = Tokens(all);
         Assert.All(recovered, token => Assert.True(token > original.Max(), $"{token} after {original.Max()}"));
         // Every group jumps from the highest epoch of all groups, and far enough for the documented number of partition recoveries.
@@ -39,9 +39,9 @@ public sealed class BackupTests
         // Further than a recovery jumps by itself, so that the random part of the jump cannot make this test pass.
         long highest = recovered.Max() + (1_000_000L << 32);
         Restore(member, backup, "--above", highest.ToString(CultureInfo.InvariantCulture));
-        Ask(all, "groups", "create", "later", "--partitions", "1");
+        RunCommand(all, "groups", "create", "later", "--partitions", "1");
         Assert.All([.. Tokens(all), Token(all, "later", "night")], token => Assert.True(token > highest, $"{token} after {highest}"));
-        Assert.Equal("17", Ask(all, "map", "get", "stock", "bolts", "--group", "raft"));
+        Assert.Equal("17", RunCommand(all, "map", "get", "stock", "bolts", "--group", "raft"));
     }
 
     [Fact]
@@ -50,14 +50,14 @@ public sealed class BackupTests
         using var all = ProcessCluster.Start(1, s_setting);
         var member = all[0];
         string[] keys = ["a", "b", "c", "d", "e", "f"];
-        Ask(all, "groups", "create", "carts", "--partitions", "3", "--partition-by", "key");
+        RunCommand(all, "groups", "create", "carts", "--partitions", "3", "--partition-by", "key");
         foreach (string key in keys[..3])
-            Ask(all, "map", "put", "stock", key, "1", "--group", "carts");
+            RunCommand(all, "map", "put", "stock", key, "1", "--group", "carts");
         Restore(member, BackUp(member));
         _ = Token(all, "carts", "night"); // waits until the group serves
         foreach (string key in keys[3..])
-            Ask(all, "map", "put", "stock", key, "1", "--group", "carts");
-        Assert.Equal(keys, Ask(all, "map", "list", "stock", "--group", "carts").Split('\n').Select(line => line[..1]));
+            RunCommand(all, "map", "put", "stock", key, "1", "--group", "carts");
+        Assert.Equal(keys, RunCommand(all, "map", "list", "stock", "--group", "carts").Split('\n').Select(line => line[..1]));
     }
 
     [Fact]
@@ -66,10 +66,10 @@ public sealed class BackupTests
         using var all = ProcessCluster.Start(1, s_setting);
         var member = all[0];
         string backup = BackUp(member);
-        Ask(all, "groups", "create", "later", "--partitions", "1");
+        RunCommand(all, "groups", "create", "later", "--partitions", "1");
         long before = Token(all, "later", "night");
         Restore(member, backup);
-        Ask(all, "groups", "create", "later", "--partitions", "1");
+        RunCommand(all, "groups", "create", "later", "--partitions", "1");
         long after = Token(all, "later", "night");
         Assert.True(after > before, $"{after} after {before}");
     }
@@ -108,16 +108,18 @@ public sealed class BackupTests
     {
         var member = all[0];
         using var http = new HttpClient(new SocketsHttpHandler { UseProxy = false });
-        string url = $"http://127.0.0.1:{member.HttpPort}/api/locks/{name}?group={group}";
-        for (var end = DateTime.UtcNow.AddSeconds(60); ; Thread.Sleep(50))
+        string url = $"http://{member.HttpAddress}/api/locks/{name}?group={group}";
+        string body = "";
+        Wait.Until(TryLock, url, details: () => $"{body}\n{member.Output()}");
+        return long.Parse(body.Split('"')[3], CultureInfo.InvariantCulture);
+
+        bool TryLock()
         {
-            using var take = new HttpRequestMessage(HttpMethod.Post, url + "&lease=10ms&wait=10s");
-            using var answer = http.Send(take);
-            using var reader = new StreamReader(answer.Content.ReadAsStream());
-            string body = reader.ReadToEnd();
-            if (answer.IsSuccessStatusCode)
-                return long.Parse(body.Split('"')[3], CultureInfo.InvariantCulture);
-            Assert.True(DateTime.UtcNow < end, $"{url}: {body}\n{member.Output()}");
+            using var request = new HttpRequestMessage(HttpMethod.Post, url + "&lease=10ms&wait=10s");
+            using var response = http.Send(request);
+            using var reader = new StreamReader(response.Content.ReadAsStream());
+            body = reader.ReadToEnd();
+            return response.IsSuccessStatusCode;
         }
     }
 
@@ -127,7 +129,7 @@ public sealed class BackupTests
         string backup = member.Data + ".backup";
         Run("/bin/cp", "-a", member.Data, backup);
         member.Start();
-        member.WaitUntilServing(60);
+        member.WaitUntilServing();
         return backup;
     }
 
@@ -136,18 +138,19 @@ public sealed class BackupTests
         Assert.Equal(0, member.Stop());
         Directory.Delete(member.Data, recursive: true);
         Run("/bin/cp", "-a", backup, member.Data);
-        string said = Run([TestedCommand.Path, "recover", "--data", member.Data, "--yes", .. options]);
+        string printed = Run([TestedCommand.Path, "recover", "--data", member.Data, "--yes", .. options]);
         member.Start();
-        member.WaitUntilServing(60);
-        return said;
+        member.WaitUntilServing();
+        return printed;
     }
 
-    private static string Ask(ProcessCluster all, params string[] words) => Run([TestedCommand.Path, .. words, "--servers", all.Servers]);
+    private static string RunCommand(ProcessCluster all, params string[] words) =>
+        Run([TestedCommand.Path, .. words, "--servers", all.Servers]);
 
     private static string Run(params string[] command)
     {
-        var (code, said, error) = ChildProcess.Run(command);
-        Assert.True(code == 0, $"{string.Join(' ', command)}: exit code {code}, {said}{error}");
-        return said.Trim();
+        var (code, printed, error) = ChildProcess.Run(command);
+        Assert.True(code == 0, $"{string.Join(' ', command)}: exit code {code}, {printed}{error}");
+        return printed.Trim();
     }
 }

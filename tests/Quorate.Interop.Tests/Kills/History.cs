@@ -3,16 +3,18 @@ using System.Diagnostics;
 
 namespace Quorate.Interop.Tests.Kills;
 
-/// <summary>What clients were told during the storm; times are one machine's monotone clock.</summary>
+/// <summary>The results that clients have received while faults were injected. Times are seconds of a monotonic clock.</summary>
 internal sealed class History
 {
-    /// <summary>An acknowledged conditional write: the value that it put there, its version, its zxid.</summary>
+    /// <summary>An acknowledged conditional write, with its version, zxid and value.</summary>
     public sealed record Written(string Path, int Version, long Zxid, string Value, double At);
 
-    /// <summary>A holder's own belief, from the acknowledgement of its lock node until it let go or had reason to doubt.</summary>
+    /// <summary>
+    /// The interval from the acknowledgement of a lock node until its release, or until the last confirmation that it existed.
+    /// </summary>
     public sealed record Held(int Client, long Czxid, double From, double To);
 
-    public sealed record Fault(string What, double At, double BackAfter);
+    public sealed record Fault(string What, double At, double RecoverySeconds);
 
     private readonly Stopwatch _clock = Stopwatch.StartNew();
 
@@ -22,8 +24,10 @@ internal sealed class History
     public ConcurrentQueue<Held> Lock { get; } = new();
     public ConcurrentQueue<Fault> Faults { get; } = new();
 
-    /// <summary>What a client saw that no server may show: wrong order of zxids, a resumed session without its ephemeral, a value that goes back.</summary>
-    public ConcurrentQueue<string> Breaches { get; } = new();
+    /// <summary>
+    /// Gets the violations that clients have observed, such as a decreasing version or a resumed session without its ephemeral node.
+    /// </summary>
+    public ConcurrentQueue<string> Violations { get; } = new();
     private readonly Lock _marked = new();
     private double _mark = double.PositiveInfinity,
         _first = double.PositiveInfinity;
@@ -36,11 +40,16 @@ internal sealed class History
     public int Resumed => _resumed;
     public int Lost => _lost;
 
-    /// <summary>From now on the first acknowledgement is waited for.</summary>
-    public void Mark(double at)
+    /// <summary>Waits up to 30 s for the next acknowledgement, and returns the seconds until it arrived.</summary>
+    public double WaitForAcknowledgement(Ensemble ensemble)
     {
+        double start = Now;
+
+        // Replies that were already in flight arrive within 5 ms, and do not count.
         lock (_marked)
-            (_mark, _first) = (at, double.PositiveInfinity);
+            (_mark, _first) = (start + 0.005, double.PositiveInfinity);
+        ensemble.WaitUntil(() => double.IsFinite(First), "a write is acknowledged", seconds: 30);
+        return First - start;
     }
 
     public void Acknowledge()
@@ -51,8 +60,8 @@ internal sealed class History
                 _first = now;
     }
 
-    /// <summary>When the first acknowledgement behind the mark came; infinite while none has.</summary>
-    public double First
+    /// <summary>Gets the time of the first acknowledgement after the mark, or infinity if there has been none.</summary>
+    private double First
     {
         get
         {
@@ -61,24 +70,24 @@ internal sealed class History
         }
     }
 
-    /// <summary>What was acknowledged and is not shown.</summary>
-    public IEnumerable<string> LostIn(Shown shown)
+    /// <summary>Lists the acknowledged writes that the tree does not contain.</summary>
+    public IEnumerable<string> LostIn(TreeSnapshot tree)
     {
         foreach (var register in Registers.GroupBy(w => w.Path))
         {
             var last = register.MaxBy(w => w.Version)!;
-            var (version, data) = shown.Nodes[register.Key];
+            var (version, data) = tree.Nodes[register.Key];
             if (version < last.Version || (version == last.Version && data != last.Value))
                 yield return $"{register.Key}: acknowledged up to {last.Version} ({last.Value}), found {version} ({data})";
         }
         foreach (var name in Log)
-            if (!shown.Log.Contains(name))
+            if (!tree.Log.Contains(name))
                 yield return name;
     }
 
-    public void Doubt() => Interlocked.Increment(ref _unknown);
+    public void CountUnknown() => Interlocked.Increment(ref _unknown);
 
-    public void Resume() => Interlocked.Increment(ref _resumed);
+    public void CountResumed() => Interlocked.Increment(ref _resumed);
 
-    public void Lose() => Interlocked.Increment(ref _lost);
+    public void CountLost() => Interlocked.Increment(ref _lost);
 }

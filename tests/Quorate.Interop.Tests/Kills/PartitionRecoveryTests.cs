@@ -6,19 +6,14 @@ namespace Quorate.Interop.Tests.Kills;
 /// <summary>Recovers one partition from its last copy while the rest of the cluster keeps running.</summary>
 public sealed class PartitionRecoveryTests
 {
-    private static readonly ClusterOptions s_setting = new()
-    {
-        TickTime = 100,
-        ElectionTimeoutMs = null,
-        Settings = ["segmentBytes=41943040"],
-    };
+    private static readonly ClusterOptions s_setting = ShortSessions.Options with { Settings = ["segmentBytes=41943040"] };
 
     /// <summary>With five members, two of a partition's three disks can be lost at once while the root keeps its quorum.</summary>
     [Fact]
     public void The_last_copy_of_a_partition_is_recovered_and_copied_again()
     {
         using var all = ProcessCluster.Start(5, s_setting);
-        Ask(all, "groups", "create", "orders", "--partitions", "1");
+        RunCommand(all, "groups", "create", "orders", "--partitions", "1");
         var holders = HoldersOf(all);
         var last = holders[0];
 
@@ -26,10 +21,10 @@ public sealed class PartitionRecoveryTests
         Assert.Equal(0, holders[2].Stop());
         long before = Put(all, "bolts");
         Assert.Equal(0, last.Stop());
-        var (code, said) = Recover(last);
-        Assert.True(code == 2 && said.Contains("a quorum of the partition's voters still has data", StringComparison.Ordinal), said);
+        var (code, printed) = Recover(last);
+        Assert.True(code == 2 && printed.Contains("a quorum of the partition's voters still has data", StringComparison.Ordinal), printed);
         last.Start();
-        last.WaitUntilServing(60);
+        last.WaitUntilServing();
 
         holders[1].Kill();
         foreach (var lost in holders[1..])
@@ -38,21 +33,21 @@ public sealed class PartitionRecoveryTests
             lost.Start();
         all.WaitUntilAllServe(60);
         // After this write the last holder knows the new directories, which are its evidence of the loss.
-        last.WaitUntilApplied(long.Parse(Ask(all, "map", "put", "root", "k", "0"), CultureInfo.InvariantCulture));
+        last.WaitUntilApplied(long.Parse(RunCommand(all, "map", "put", "root", "k", "0"), CultureInfo.InvariantCulture));
         Assert.Equal(0, last.Stop());
-        (code, said) = Recover(last);
-        Assert.True(code == 0, said);
-        Ask(all, "map", "put", "root", "k", "1"); // the cluster serves meanwhile
+        (code, printed) = Recover(last);
+        Assert.True(code == 0, printed);
+        RunCommand(all, "map", "put", "root", "k", "1"); // the cluster serves meanwhile
         last.Start();
         long after = Put(all, "nuts");
         Assert.True(after > before, $"version {after} after {before}");
         Assert.InRange((after >> 32) - (before >> 32), 4_096, 9_000); // 50 such jumps must fit into that of a restore
 
         // Both replaced members get their votes back, so the partition no longer depends on the recovered one.
-        WaitFor(all, () => holders[1..].All(static m => m.Process.Output.Split('\n').Any(HasThreeVotersAfterRecovery)));
+        all.WaitUntil(() => holders[1..].All(static m => m.Process.Output.Split('\n').Any(HasThreeVotersAfterRecovery)));
         last.Kill();
         Assert.True(Put(all, "screws") > after);
-        Assert.Equal("17", Ask(all, "map", "get", "stock", "bolts", "--group", "orders"));
+        Assert.Equal("17", RunCommand(all, "map", "get", "stock", "bolts", "--group", "orders"));
     }
 
     /// <summary>Two of four replicas are no quorum, so two copies are left, and both members are stopped when the operator tries.</summary>
@@ -60,7 +55,7 @@ public sealed class PartitionRecoveryTests
     public void A_partition_with_two_copies_left_is_recovered_at_only_one_of_them()
     {
         using var all = ProcessCluster.Start(5, s_setting);
-        Ask(all, "groups", "create", "orders", "--partitions", "1", "--replicas", "4");
+        RunCommand(all, "groups", "create", "orders", "--partitions", "1", "--replicas", "4");
         var holders = HoldersOf(all);
         long before = Put(all, "bolts");
         foreach (var lost in holders[2..])
@@ -70,16 +65,16 @@ public sealed class PartitionRecoveryTests
         foreach (var lost in holders[2..])
             lost.Start();
         all.WaitUntilAllServe(60);
-        long known = long.Parse(Ask(all, "map", "put", "root", "k", "0"), CultureInfo.InvariantCulture);
+        long known = long.Parse(RunCommand(all, "map", "put", "root", "k", "0"), CultureInfo.InvariantCulture);
         foreach (var left in holders[..2])
             left.WaitUntilApplied(known);
         foreach (var left in holders[..2])
             Assert.Equal(0, left.Stop());
 
-        var (code, said) = Recover(holders[0], "--partition", "1");
-        Assert.True(code == 0, said);
-        (code, said) = Recover(holders[1], "--partition", "1");
-        Assert.True(code == 2 && said.Contains("only that member may recover the partition", StringComparison.Ordinal), said);
+        var (code, printed) = Recover(holders[0], "--partition", "1");
+        Assert.True(code == 0, printed);
+        (code, printed) = Recover(holders[1], "--partition", "1");
+        Assert.True(code == 2 && printed.Contains("only that member may recover the partition", StringComparison.Ordinal), printed);
         foreach (var left in holders[..2])
             left.Start();
         Assert.True(Put(all, "nuts") > before);
@@ -106,36 +101,29 @@ public sealed class PartitionRecoveryTests
         && line.Contains("configuration at index 10737", StringComparison.Ordinal)
         && !line.Contains("learner", StringComparison.Ordinal);
 
-    private static (int Code, string Said) Recover(ClusterMember member, params string[] more)
+    private static (int Code, string Printed) Recover(ClusterMember member, params string[] more)
     {
-        var (code, said, error) = TestedCommand.Run(["recover", "--data", member.Data, "--group", "orders", "--yes", .. more]);
-        return (code, said + error);
+        var (code, printed, error) = TestedCommand.Run(["recover", "--data", member.Data, "--group", "orders", "--yes", .. more]);
+        return (code, printed + error);
     }
 
     private static long Put(ProcessCluster all, string key) =>
-        long.Parse(Ask(all, "map", "put", "stock", key, "17", "--group", "orders"), CultureInfo.InvariantCulture);
+        long.Parse(RunCommand(all, "map", "put", "stock", key, "17", "--group", "orders"), CultureInfo.InvariantCulture);
 
-    /// <summary>Repeats the command while no client is let in yet.</summary>
-    private static string Ask(ProcessCluster all, params string[] words)
+    /// <summary>Repeats the command until the cluster admits clients.</summary>
+    private static string RunCommand(ProcessCluster all, params string[] words)
     {
         ProcessResult result = default;
-        WaitFor(all, () => (result = TestedCommand.Run([.. words, "--servers", all.Servers])).Code == 0);
+        all.WaitUntil(() => (result = all.Run(words)).Code == 0);
         return result.Output.Trim();
     }
 
     private static string Get(ClusterMember member, string path)
     {
         using var http = new HttpClient(new SocketsHttpHandler { UseProxy = false });
-        using var request = new HttpRequestMessage(HttpMethod.Get, $"http://127.0.0.1:{member.HttpPort}{path}");
+        using var request = new HttpRequestMessage(HttpMethod.Get, $"http://{member.HttpAddress}{path}");
         using var answer = http.Send(request);
         using var reader = new StreamReader(answer.Content.ReadAsStream());
         return reader.ReadToEnd();
-    }
-
-    private static void WaitFor(ProcessCluster all, Func<bool> condition)
-    {
-        for (var end = DateTime.UtcNow.AddSeconds(60); !condition(); Thread.Sleep(50))
-            if (DateTime.UtcNow > end)
-                Assert.Fail(all.Output());
     }
 }

@@ -4,29 +4,29 @@ using static Quorate.Interop.Tests.Typed.Workers;
 namespace Quorate.Interop.Tests.Kills;
 
 /// <summary>
-/// Transactions over four partitions whose clients are killed, ten at a time and each at another step. All of a payment happened or
-/// nothing, and nothing that was acknowledged is lost.
+/// Kills ten clients at a time, each at a different step of a transaction over four partitions. Every payment must be atomic, and no
+/// acknowledged payment may be lost.
 /// </summary>
 public sealed class PaymentsTests
 {
     private static readonly int s_kills = Amounts.Full ? 100 : 5;
 
     [Fact]
-    public void Payments_whose_clients_are_killed_happen_whole_or_not_at_all()
+    public void Payments_are_atomic_when_their_clients_are_killed()
     {
-        using var members = ProcessCluster.Start(3, new ClusterOptions { TickTime = 1000, ElectionTimeoutMs = null });
-        string connection = members.Servers + ";sessionTimeout=00:00:03";
+        using var members = ProcessCluster.Start(3, ShortSessions.Options);
+        string connection = members.Servers + ";sessionTimeout=4s";
         var made = TestedCommand.Run("groups", "create", "pay", "--partitions", "4", "--servers", members.Servers);
         Assert.True(made.Code == 0, made.Error);
-        var chance = new Random(1);
+        var random = new Random(1);
         var paid = new SortedDictionary<string, int>(StringComparer.Ordinal);
         for (int kill = 0; kill < s_kills; kill++)
         {
             using var payers = Start(connection, "pay", kill * 10);
-            Wait.Until(() => Lines(payers, "paid").Any(), "somebody pays:\n" + payers.Error);
+            Wait.Until(() => Lines(payers, "paid").Any(), "a payment is acknowledged", details: payers.Tail);
             if (kill == s_kills / 2)
                 members[0].Kill();
-            Thread.Sleep(chance.Next(200));
+            Thread.Sleep(random.Next(200));
             payers.Kill();
             if (kill == s_kills / 2)
                 members[0].Start();
@@ -38,8 +38,9 @@ public sealed class PaymentsTests
         Assert.Equal("0", Lines(sum, "sum").Single()[1]);
         var receipts = Lines(sum, "receipt").ToDictionary(static line => line[1], static line => Number(line[2]));
         Assert.NotEmpty(paid);
+        // The next payment may have committed without an acknowledgement.
         foreach (var (payer, last) in paid)
-            Assert.InRange(receipts.GetValueOrDefault(payer), last, last + 1); // the next one may have happened unheard
+            Assert.InRange(receipts.GetValueOrDefault(payer), last, last + 1);
     }
 
     private static int Number(string text) => int.Parse(text, CultureInfo.InvariantCulture);

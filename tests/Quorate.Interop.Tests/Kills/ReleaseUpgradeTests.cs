@@ -66,7 +66,7 @@ public sealed partial class ReleaseUpgradeTests
             member.Start();
         }
         foreach (var member in members.Members)
-            member.WaitUntilServing(60);
+            member.WaitUntilServing();
         return members;
     }
 

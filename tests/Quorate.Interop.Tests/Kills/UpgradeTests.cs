@@ -43,7 +43,7 @@ public sealed class UpgradeTests(ITestOutputHelper output)
                 _ = s.Must(Op.Create, Op.CreateBody(path, [], Acl.Open, 0));
             s.Close();
         }
-        Worker[] workers = [new Registrar(0, all, _history), new Logger(1, all, _history), new Locker(2, all, _history)];
+        LoadClient[] workers = [new RegisterWriter(0, all, _history), new LogAppender(1, all, _history), new Locker(2, all, _history)];
         foreach (var w in workers)
             w.Start();
         using var holder = Workers.Start(all.Servers + ";sessionTimeout=00:00:04", $"kept*{Locks}", 0);
@@ -70,10 +70,10 @@ public sealed class UpgradeTests(ITestOutputHelper output)
         }
         Assert.Empty(Workers.Lines(holder, "lost"));
         all.WaitUntilAllServe();
-        var shown = all.Members.Select(Shown.By).ToList();
-        Assert.All(shown, s => Assert.Equal(shown[0].Text, s.Text));
-        Assert.Empty(_history.LostIn(shown[0]).Take(10));
-        Assert.Empty(_history.Breaches.Take(10));
+        var tree = all.Members.Select(TreeSnapshot.Read).ToList();
+        Assert.All(tree, s => Assert.Equal(tree[0].Text, s.Text));
+        Assert.Empty(_history.LostIn(tree[0]).Take(10));
+        Assert.Empty(_history.Violations.Take(10));
         Assert.Equal(0, _history.Lost);
         NoWayBack(all);
     }
@@ -81,9 +81,9 @@ public sealed class UpgradeTests(ITestOutputHelper output)
     /// <summary>Who holds nothing of the group is bound by it, too: it may have to lead the root, where all groups are made.</summary>
     private static void NoWayBack(ProcessCluster all)
     {
-        var (code, said, error) = Groups(all[0], "create", "orders", "--partitions", "1", "--replicas", "1", "--json");
+        var (code, printed, error) = Groups(all[0], "create", "orders", "--partitions", "1", "--replicas", "1", "--json");
         Assert.True(code == 0, error);
-        using var group = JsonDocument.Parse(said);
+        using var group = JsonDocument.Parse(printed);
         var holders = group.RootElement.GetProperty("members").EnumerateArray().Select(m => m.GetInt32()).ToList();
         var member = all.Members.First(m => !holders.Contains(m.Id));
         Assert.Equal(0, member.Stop());
@@ -93,7 +93,7 @@ public sealed class UpgradeTests(ITestOutputHelper output)
         Assert.Equal(2, member.Process.ExitCode);
         Assert.Contains("written by a newer version", Assert.Single(member.Process.Error.TrimEnd().Split('\n')), StringComparison.Ordinal);
         Begin(member, TestedCommand.Path);
-        member.WaitUntilServing(60);
+        member.WaitUntilServing();
     }
 
     private static void Begin(ClusterMember member, string program)
@@ -107,7 +107,7 @@ public sealed class UpgradeTests(ITestOutputHelper output)
         var (began, written) = (_history.Now, _history.Registers.Count);
         Assert.Equal(0, member.Stop());
         Begin(member, program);
-        member.WaitUntilServing(60);
+        member.WaitUntilServing();
         for (double end = _history.Now + 30; _history.Registers.Count < written + 50; Thread.Sleep(10))
             Assert.True(_history.Now < end, "clients do not write any more");
         string release = program == OldReleases.Before ? "the older" : "this";

@@ -3,13 +3,14 @@ using Quorate.TestKit.Jute;
 namespace Quorate.Interop.Tests.Kills;
 
 /// <summary>Starts a real ZooKeeper from the directories of killed members.</summary>
-[Trait("Tier", "Slow")]
 public sealed class ZooKeeperExportTests
 {
     private const int Ephemeral = 1,
         Sequential = 2,
         Container = 4,
         WithTtl = 5;
+
+    public static TheoryData<string> Protocols => Amounts.Full ? ["raft", "zab"] : ["raft"];
 
     [NeedsFact(Needs.ZooKeeper)]
     public void A_standalone_server_shows_every_field_and_continues_the_counters()
@@ -40,12 +41,11 @@ public sealed class ZooKeeperExportTests
         Assert.Equal("/app/n0000000003", Create(after, "/app/n", Sequential));
         Assert.Contains("zk_digest_mismatches_count\t0", theirs[0].FourLetterWord("mntr"));
         after.Must(Op.Delete, Op.PathVersion("/app/box/lock", -1));
-        Assert.True(SpinWait.SpinUntil(() => after.Call(Op.Exists, Op.PathWatch("/app/box", false)).Err != 0, 30_000));
+        Wait.Until(() => after.Call(Op.Exists, Op.PathWatch("/app/box", false)).Err != 0, "the empty container is deleted");
     }
 
     [NeedsTheory(Needs.ZooKeeper)]
-    [InlineData("raft")]
-    [InlineData("zab")]
+    [MemberData(nameof(Protocols))]
     public void An_ensemble_keeps_all_acknowledged_writes_if_the_most_advanced_server_starts_last(string protocol)
     {
         using var ours = ProcessCluster.Start(3, new ClusterOptions { Protocol = protocol });
@@ -87,7 +87,7 @@ public sealed class ZooKeeperExportTests
         foreach (var server in servers)
             server.Start();
         foreach (var server in servers)
-            server.WaitUntilServing(60);
+            server.WaitUntilServing();
     }
 
     private static string Export(ClusterMember from, ServerProcess to)

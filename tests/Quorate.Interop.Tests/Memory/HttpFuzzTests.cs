@@ -88,18 +88,18 @@ public sealed class HttpFuzzTests
     public void Every_request_gets_a_deliberate_answer_and_the_member_stays_healthy()
     {
         using var member = new LimitedMember(192);
-        var (chance, codes, wrong) = (new Random(23), new HashSet<int>(), new List<string>());
-        string Pick(string[] choices) => choices[chance.Next(choices.Length)];
-        string Several(Func<string> one) => string.Concat(Enumerable.Range(0, chance.Next(3)).Select(_ => one()));
+        var (random, codes, wrong) = (new Random(23), new HashSet<int>(), new List<string>());
+        string Pick(string[] choices) => choices[random.Next(choices.Length)];
+        string Several(Func<string> one) => string.Concat(Enumerable.Range(0, random.Next(3)).Select(_ => one()));
         for (int i = 0; i < 2_000; i++)
         {
             string method = Pick(s_methods),
-                body = method is "PUT" or "POST" && chance.Next(3) == 0 ? Pick(s_bodies) : "1";
+                body = method is "PUT" or "POST" && random.Next(3) == 0 ? Pick(s_bodies) : "1";
             string path = string.Concat(
                 Pick(s_routes)
                     .Select(c =>
                         c == '*'
-                            ? chance.Next(2) == 0
+                            ? random.Next(2) == 0
                                 ? "a"
                                 : Pick(s_words)
                             : c.ToString()

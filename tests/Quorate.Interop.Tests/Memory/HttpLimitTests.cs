@@ -3,7 +3,7 @@ using System.Net.Sockets;
 
 namespace Quorate.Interop.Tests.Memory;
 
-/// <summary>Whatever other clients do with the HTTP port, probes and metrics are answered (docs/http.md, Limits).</summary>
+/// <summary>Checks that probes and metrics are answered while other clients exhaust the HTTP port (docs/http.md, Limits).</summary>
 public sealed class HttpLimitTests
 {
     private const string Warning = "the HTTP port has reached its limit";
@@ -15,7 +15,7 @@ public sealed class HttpLimitTests
     }
 
     [Fact]
-    public void At_the_limit_the_longest_idle_connection_makes_way()
+    public void At_the_limit_the_longest_idle_connection_is_closed()
     {
         using var member = new LimitedMember(256);
         var idle = new List<Socket>();
@@ -26,7 +26,7 @@ public sealed class HttpLimitTests
         }
         Assert.DoesNotContain(Warning, member.Log, StringComparison.Ordinal);
         AssertProbesAnswer(member);
-        Wait.Until(() => member.Log.Contains(Warning, StringComparison.Ordinal), "the log says so");
+        Wait.Until(() => member.Log.Contains(Warning, StringComparison.Ordinal), "the limit is logged");
         Assert.Throws<IOException>(() => ReadMuch(idle[0]));
         idle[^1].Send("GET /health HTTP/1.1\r\nHost: 127.0.0.1\r\nConnection: close\r\n\r\n"u8);
         Assert.Throws<EndOfStreamException>(() => ReadMuch(idle[^1])); // answered, and closed in order
@@ -39,7 +39,7 @@ public sealed class HttpLimitTests
     }
 
     [Fact]
-    public void Probes_and_reads_are_answered_while_watches_lock_waits_and_stalled_uploads_take_all_their_places()
+    public void Probes_and_reads_are_answered_while_watches_lock_waits_and_stalled_uploads_are_at_their_limits()
     {
         using var member = new LimitedMember(256, "clientMemoryBudget=1073741824");
         Assert.Equal(HttpStatusCode.OK, member.Ask(HttpMethod.Post, "/api/locks/night?lease=300s").Code);
@@ -62,7 +62,7 @@ public sealed class HttpLimitTests
             Assert.Equal(200, LimitedMember.StatusOf(member.Send("GET /health")));
         AssertProbesAnswer(member);
         Assert.Equal((HttpStatusCode.OK, "1"), member.Ask(HttpMethod.Get, "/api/maps/m/k"));
-        Wait.Until(() => member.Log.Contains(Warning, StringComparison.Ordinal), "the log says so");
+        Wait.Until(() => member.Log.Contains(Warning, StringComparison.Ordinal), "the limit is logged");
         Assert.Equal(408, LimitedMember.StatusOf(stalled));
     }
 }

@@ -15,7 +15,7 @@ internal sealed class LimitedMember : IDisposable
     {
         _ensemble = ProcessCluster.Start(1, new ClusterOptions { HeapLimit = heapMebibytes << 20, Settings = settings });
         Process = _ensemble[0];
-        Http = new HttpClient { BaseAddress = new Uri($"http://127.0.0.1:{Process.HttpPort}"), Timeout = TimeSpan.FromSeconds(60) };
+        Http = new HttpClient { BaseAddress = new Uri($"http://{Process.HttpAddress}"), Timeout = TimeSpan.FromSeconds(60) };
         Wait.Until(() => Process.ReadyLine is not null, "the member is ready");
     }
 

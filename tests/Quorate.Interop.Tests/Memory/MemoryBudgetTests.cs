@@ -96,7 +96,7 @@ public sealed class MemoryBudgetTests
         Assert.Equal(0, member.Run("gossip", "remove", "rooms", "a", "--group", "presence").Code);
         Assert.Equal(HttpStatusCode.OK, member.Ask(HttpMethod.Post, "/api/locks/night").Code);
         Assert.Equal(value, member.Ask(HttpMethod.Get, "/api/maps/m/0").Text);
-        Wait.Until(() => member.Metric("quorate_writes_refused") == 1, "the metric says so");
+        Wait.Until(() => member.Metric("quorate_writes_refused") == 1, "the metric reports refused writes");
         while (count > 0)
             Assert.Equal(HttpStatusCode.NoContent, member.Ask(HttpMethod.Delete, $"/api/maps/m/{--count}").Code);
         Wait.Until(() => member.Ask(HttpMethod.Put, "/api/maps/m/more", "1").Code == HttpStatusCode.OK, "writes work again");
@@ -121,7 +121,7 @@ public sealed class MemoryBudgetTests
     }
 
     [Fact]
-    public void Event_streams_that_nobody_reads_are_limited()
+    public void Event_streams_that_are_not_read_are_limited()
     {
         using var member = new LimitedMember(Heap);
         Assert.Equal(6, Enumerable.Range(0, 128).Count(_ => member.TryWatch("m")));

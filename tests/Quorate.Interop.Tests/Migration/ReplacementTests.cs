@@ -11,16 +11,21 @@ public sealed class ReplacementTests : IDisposable
     /// <summary>Gets the options of the clients, which wait for files in their working directory.</summary>
     private ChildOptions InRoot => new() { WorkingDirectory = _root };
 
-    [NeedsTheory(Needs.ZooKeeper | Needs.Kazoo)]
-    [InlineData(ChildProcess.SigKill)]
-    [InlineData(ChildProcess.SigTerm)]
-    public void ZooKeeper_3_8_is_replaced_and_returns(int signal) => Replace(Java.ZooKeeper38, signal);
+    /// <summary>Gets the signals that stop ZooKeeper and Quorate. ZooKeeperExportTests exports from killed members in every run.</summary>
+    public static TheoryData<int, int> Signals =>
+        Amounts.Full
+            ? new() { { ChildProcess.SigKill, ChildProcess.SigKill }, { ChildProcess.SigTerm, ChildProcess.SigTerm } }
+            : new() { { ChildProcess.SigKill, ChildProcess.SigTerm } };
+
+    [NeedsTheory(Needs.ZooKeeper | Needs.Kazoo), MemberData(nameof(Signals))]
+    public void ZooKeeper_3_8_is_replaced_and_returns(int zooKeeperSignal, int quorateSignal) =>
+        Replace(Java.ZooKeeper38, zooKeeperSignal, quorateSignal);
 
     [NeedsTheory(Needs.ZooKeeper | Needs.Kazoo | Needs.SparkAndFlink)]
     [Trait("Tier", "Full")]
     [InlineData(ChildProcess.SigKill)]
     [InlineData(ChildProcess.SigTerm)]
-    public void ZooKeeper_3_9_is_replaced_and_returns(int signal) => Replace(Java.ZooKeeper39, signal);
+    public void ZooKeeper_3_9_is_replaced_and_returns(int signal) => Replace(Java.ZooKeeper39, signal, signal);
 
     public void Dispose()
     {
@@ -29,7 +34,7 @@ public sealed class ReplacementTests : IDisposable
             server.Dispose();
     }
 
-    private void Replace(string classPath, int signal)
+    private void Replace(string classPath, int zooKeeperSignal, int quorateSignal)
     {
         _servers = ReplacedServer.Create(_root, classPath, 0, 1, 200); // sessions of server 200 have negative ids
         var load = new WriteLoad(_servers);
@@ -39,14 +44,14 @@ public sealed class ReplacementTests : IDisposable
         _ = _servers[0].Run(0, "settings");
         _ = _servers[0].Run(0, "import", "--dry-run");
 
-        load.RunAndStopServers(signal);
+        load.RunAndStopServers(zooKeeperSignal);
         var files = _servers.Select(CopyFiles).ToArray();
         Assert.Contains("--import", _servers[0].Run(2, "serve"), StringComparison.Ordinal);
         StartServers(quorate: true);
         Step("forward");
         load.AssertNothingIsLost();
 
-        load.RunAndStopServers(signal);
+        load.RunAndStopServers(quorateSignal);
         Assert.Equal(files, _servers.Select(static server => server.ReadFiles()));
         foreach (var server in _servers)
         {
@@ -67,12 +72,12 @@ public sealed class ReplacementTests : IDisposable
         {
             // ZooKeeper exits if it has extra writes and connects during the first leader's synchronization (docs/export.md).
             if (!quorate && server == _servers[2])
-                Array.ForEach(_servers[..2], static first => first.WaitUntilServing(60));
+                Array.ForEach(_servers[..2], static first => first.WaitUntilServing());
             server.RunsQuorate = quorate;
             server.Start();
         }
         foreach (var server in _servers)
-            server.WaitUntilServing(60);
+            server.WaitUntilServing();
     }
 
     private void StartClients(string classPath)

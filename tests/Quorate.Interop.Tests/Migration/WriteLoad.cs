@@ -21,7 +21,7 @@ internal sealed class WriteLoad(IReadOnlyList<ServerProcess> servers)
                 Task.Factory.StartNew(() => Write(server), CancellationToken.None, TaskCreationOptions.LongRunning, TaskScheduler.Default)
             ),
         ];
-        Assert.True(SpinWait.SpinUntil(() => _acknowledged.Count >= goal, 60_000), servers[0].Output());
+        Wait.Until(() => _acknowledged.Count >= goal, details: servers[0].Output);
         foreach (var server in servers)
             server.Process.Signal(signal);
         Assert.All(servers, static server => Assert.True(server.Process.WaitForExit(30)));

@@ -1,21 +1,8 @@
 namespace Quorate.Interop.Tests.Recorder;
 
-/// <summary>Three real members with their flight recorders on, foreign clients at them, one killed in the middle: each record runs again and is clean (docs/decisions/0011).</summary>
-public class RecorderTests
+/// <summary>Records three members under kazoo load, kills one of them, and replays each recording (docs/decisions/0011).</summary>
+public sealed class RecorderTests
 {
-    private static void Script(ProcessCluster e, string name) => Script(e.Servers, name);
-
-    private static void Script(string servers, string name)
-    {
-        Prerequisites.Require(Needs.Kazoo);
-        string script = Path.Combine(AppContext.BaseDirectory, "Kazoo", "scripts", name + ".py");
-        var (code, output, error) = ChildProcess.Run([Prerequisites.Python, "-B", script, servers], 90);
-        Assert.True(
-            code == 0 && output.TrimEnd().EndsWith("OK", StringComparison.Ordinal),
-            "exit code " + code + "\n" + output + "\n" + error
-        );
-    }
-
     private static string Replay(string record, string key, string name, int expected)
     {
         var (code, output, error) = TestedCommand.Run("replay", record, "--key", key);
@@ -26,20 +13,22 @@ public class RecorderTests
     private static string Newest(string record) => Directory.GetFiles(record, "*.record").Order(StringComparer.Ordinal).Last();
 
     [NeedsFact(Needs.Kazoo)]
-    public void Each_of_three_members_runs_again_as_it_ran()
+    public void The_recording_of_each_member_replays_cleanly()
     {
         using var e = ProcessCluster.Start(3, new ClusterOptions { Record = true });
-        Thread.Sleep(500);
-        Script(e, "basics");
-        Script(e, "acl");
-        var killed = e.Leader();
-        string others = string.Join(',', e.Servers.Split(',').Where((_, i) => e[i] != killed)); // a client that knows the killed one alone would wait for ever
-        var storm = Task.Run(() => Script(others, "locks"));
-        Thread.Sleep(700);
-        killed.Kill();
-        storm.Wait();
 
-        // As the kill left it; and with its tail torn, as a machine that went down would have.
+        KazooScript.Run("basics", e);
+        KazooScript.Run("acl", e);
+        var killed = e.Leader();
+        // A client that uses only the killed member would wait forever.
+        string others = string.Join(',', e.Servers.Split(',').Where((_, i) => e[i] != killed));
+        long before = killed.AppliedZxid();
+        var load = Task.Run(() => KazooScript.Run("locks", e, others));
+        e.WaitUntil(() => load.IsCompleted || killed.AppliedZxid() > before + 20, "the script writes");
+        killed.Kill();
+        load.Wait();
+
+        // Replay the recording as the kill left it, and then with a torn tail, as after a power failure.
         string key = Path.Combine(killed.Data, "record.key"),
             torn = Path.Combine(killed.Directory, "torn");
         Assert.Contains(
@@ -51,7 +40,7 @@ public class RecorderTests
         foreach (string file in Directory.GetFiles(killed.RecordDirectory))
             File.Copy(file, Path.Combine(torn, Path.GetFileName(file)));
         byte[] newest = File.ReadAllBytes(Newest(torn));
-        int end = Array.FindLastIndex(newest, b => b != 0) + 1; // a killed member's file is filled up with zeros
+        int end = Array.FindLastIndex(newest, b => b != 0) + 1; // a killed member's file is padded with zeros
         File.WriteAllBytes(Newest(torn), newest[..(end - 11)]);
         Assert.Contains(" bytes are an incomplete write", Replay(torn, key, "torn", 0), StringComparison.Ordinal);
         newest[end - 11] ^= 0x20;
@@ -60,7 +49,7 @@ public class RecorderTests
 
         killed.Start();
         e.WaitUntilAllServe();
-        Script(e, "watchers");
+        KazooScript.Run("watchers", e);
         foreach (var member in e.Members)
             Assert.Equal(0, member.Stop());
         foreach (var member in e.Members)

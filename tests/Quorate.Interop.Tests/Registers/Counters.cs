@@ -3,12 +3,15 @@ using System.Globalization;
 
 namespace Quorate.Interop.Tests.Registers;
 
-/// <summary>Four counters, incremented by compare-and-set at any member while a test does its worst: an acknowledged increment is never lost and none counts twice.</summary>
+/// <summary>
+/// Increments four counters by compare-and-set at random members while a test injects faults. No acknowledged increment may be lost or
+/// counted twice.
+/// </summary>
 internal sealed class Counters
 {
     private readonly RegisterGroup _group;
     private readonly CancellationTokenSource _stop = new();
-    private readonly ConcurrentBag<(int Key, long Version, long Value)> _told = [];
+    private readonly ConcurrentBag<(int Key, long Version, long Value)> _acknowledged = [];
     private readonly Task[] _workers;
     private readonly SemaphoreSlim _more = new(0);
     private int _unknown;
@@ -19,7 +22,7 @@ internal sealed class Counters
         _workers = [.. Enumerable.Range(0, 4).Select(w => Task.Run(() => CountAsync(new Random(w))))];
     }
 
-    /// <summary>So many increments are acknowledged from now on: far more than may be under way.</summary>
+    /// <summary>Waits for further acknowledged increments. The count should far exceed the number in flight.</summary>
     public async Task WaitForMoreAsync(int count)
     {
         while (_more.Wait(0)) { }
@@ -27,13 +30,13 @@ internal sealed class Counters
             Assert.True(await _more.WaitAsync(TimeSpan.FromSeconds(30)), $"{i} of {count} increments are acknowledged, and no more come");
     }
 
-    /// <summary>Ends the counting and looks at every one of these members.</summary>
+    /// <summary>Stops incrementing, and checks the counters at each of the members.</summary>
     public async Task<string> JudgeAsync(params int[] members)
     {
         await _stop.CancelAsync();
         await Task.WhenAll(_workers);
-        Assert.True(_told.Count > 100, $"too few to say anything: {_told.Count}\n{_group.Words(members[0])}");
-        foreach (var key in _told.GroupBy(t => t.Key))
+        Assert.True(_acknowledged.Count > 100, $"Too few increments were acknowledged: {_acknowledged.Count}\n{_group.LogOf(members[0])}");
+        foreach (var key in _acknowledged.GroupBy(t => t.Key))
         {
             Assert.Equal(key.Count(), key.Select(t => t.Version).Distinct().Count());
             Assert.Equal(key.Count(), key.Select(t => t.Value).Distinct().Count()); // two acknowledged increments never read the same value
@@ -47,7 +50,7 @@ internal sealed class Counters
                 );
             }
         }
-        return $"{_told.Count} increments acknowledged, {_unknown} unknown";
+        return $"{_acknowledged.Count} increments acknowledged, {_unknown} unknown";
     }
 
     private async Task CountAsync(Random random)
@@ -69,7 +72,7 @@ internal sealed class Counters
             );
             if (written.Code == 200)
             {
-                _told.Add((key, written.Version, next));
+                _acknowledged.Add((key, written.Version, next));
                 _more.Release();
             }
             else if (written.Code is 0 or 504)

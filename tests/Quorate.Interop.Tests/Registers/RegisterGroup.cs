@@ -6,17 +6,17 @@ using System.Text.Json;
 
 namespace Quorate.Interop.Tests.Registers;
 
-/// <summary>Real processes of `serve --protocol caspaxos`, asked over HTTP.</summary>
+/// <summary>Runs processes of <c>serve --protocol caspaxos</c>, and sends them HTTP requests.</summary>
 internal sealed class RegisterGroup : IDisposable
 {
-    private readonly string _directory = Path.Combine(Path.GetTempPath(), "quorate-registers-" + Guid.NewGuid().ToString("n"));
+    private readonly string _directory = Scratch.NewDirectory("registers");
     private readonly (int Peer, int Http)[] _ports;
     private readonly ChildProcess?[] _children;
 
     private readonly int _formed;
 
-    /// <param name="formed">Members that are started with a list of themselves.</param>
-    /// <param name="standBy">Members that are started later, with a list of all up to them.</param>
+    /// <param name="formed">The number of initial members.</param>
+    /// <param name="standBy">The number of members that join later. Each lists itself and the members before it.</param>
     public RegisterGroup(int formed, int standBy = 0)
     {
         _formed = formed;
@@ -60,27 +60,22 @@ internal sealed class RegisterGroup : IDisposable
 
     public string HttpAddress(int member) => string.Create(CultureInfo.InvariantCulture, $"127.0.0.1:{_ports[member - 1].Http}");
 
-    /// <summary>What a command of the command line says.</summary>
+    /// <summary>Runs the command, and returns its output.</summary>
     public string Ask(params string[] words)
     {
-        using var child = ChildProcess.Start([TestedCommand.Path, .. words]);
-        Assert.True(child.WaitForExit(60), string.Join(' ', words));
-        return (child.Output + child.Error).Trim();
+        var (_, output, error) = TestedCommand.Run(words);
+        return (output + error).Trim();
     }
 
-    /// <summary>Everybody of these says that these vote, and nobody else.</summary>
+    /// <summary>Waits until each of these members reports exactly these members as voters.</summary>
     public async Task WaitForVotesAsync(params int[] members)
     {
-        var end = DateTime.UtcNow.AddSeconds(30);
-        while (true)
-        {
-            var seen = await Task.WhenAll(members.Select(VotersAtAsync));
-            if (seen.All(s => s == string.Join(' ', members)))
-                return;
-            if (DateTime.UtcNow > end)
-                Assert.Fail($"not everybody votes: {string.Join(" | ", seen)}\n{string.Join('\n', members.Select(Words))}");
-            await Task.Delay(50);
-        }
+        string[] seen = [];
+        await Wait.UntilAsync(
+            async () => (seen = await Task.WhenAll(members.Select(VotersAtAsync))).All(voters => voters == string.Join(' ', members)),
+            "all members vote",
+            details: () => $"{string.Join(" | ", seen)}\n{string.Join('\n', members.Select(LogOf))}"
+        );
     }
 
     private async Task<string> VotersAtAsync(int member)
@@ -114,40 +109,24 @@ internal sealed class RegisterGroup : IDisposable
         Assert.Fail($"no record of member {member} holds '{text}'");
     }
 
-    public ChildProcess Start(int member, string protocol = "caspaxos")
-    {
-        Directory.CreateDirectory(_directory);
-        return _children[member - 1] = ChildProcess.Start([.. Command(member, protocol)]);
-    }
+    public ChildProcess Start(int member, string protocol = "caspaxos") =>
+        _children[member - 1] = ChildProcess.Start(Command(member, protocol));
 
     public void Kill(int member) => _children[member - 1]!.Kill();
 
-    public string Words(int member) => _children[member - 1] is { } c ? c.Output + c.Error : "";
+    public string LogOf(int member) => _children[member - 1] is { } c ? c.Output + c.Error : "";
 
-    public void WaitUntilServing(int member)
-    {
-        var end = DateTime.UtcNow.AddSeconds(60);
-        while (true)
-        {
-            try
-            {
-                using var answer = Http.GetAsync(Uri(member, "/health")).GetAwaiter().GetResult();
-                if (answer.IsSuccessStatusCode)
-                    return;
-            }
-            catch (Exception e) when (e is HttpRequestException or SocketException)
-            {
-                // It does not listen yet.
-            }
-            if (_children[member - 1]!.HasExited || DateTime.UtcNow > end)
-                throw new InvalidOperationException($"member {member} does not serve\n{Words(member)}");
-            Thread.Sleep(50);
-        }
-    }
+    public void WaitUntilServing(int member) =>
+        _children[member - 1]!.WaitUntil(
+            () => Deploy.AdminServerTests.Get(HttpAddress(member) + "/health").Status == 200,
+            $"member {member} serves"
+        );
 
     public Uri Uri(int member, string path) => new($"http://127.0.0.1:{_ports[member - 1].Http}{path}");
 
-    /// <summary>The answer's code, version (0: none) and text; 0 when none came.</summary>
+    /// <summary>
+    /// Returns the status code, the version and the body. The code is 0 without a response, and the version is 0 if there is none.
+    /// </summary>
     public async Task<(int Code, long Version, string Text)> SendAsync(
         HttpMethod method,
         int member,
@@ -190,7 +169,6 @@ internal sealed class RegisterGroup : IDisposable
         foreach (var child in _children)
             child?.Dispose();
         Http.Dispose();
-        if (Directory.Exists(_directory))
-            Directory.Delete(_directory, true);
+        Scratch.Remove(_directory);
     }
 }

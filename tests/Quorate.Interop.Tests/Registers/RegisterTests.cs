@@ -2,7 +2,7 @@ using Xunit.Abstractions;
 
 namespace Quorate.Interop.Tests.Registers;
 
-/// <summary>`serve --protocol caspaxos`: registers over HTTP, without a leader, at any member, through kill -9.</summary>
+/// <summary>Checks the leaderless registers of <c>serve --protocol caspaxos</c> over HTTP, also while members are killed.</summary>
 public sealed class RegisterTests(ITestOutputHelper output)
 {
     [Fact]
@@ -25,11 +25,11 @@ public sealed class RegisterTests(ITestOutputHelper output)
         Assert.Equal(200, (await group.SendAsync(HttpMethod.Delete, 1, "a", version: forced.Version)).Code);
         Assert.Equal(404, (await group.SendAsync(HttpMethod.Get, 3, "a")).Code);
         var again = await group.SendAsync(HttpMethod.Put, 2, "a", "four", version: 0);
-        Assert.True(again.Code == 200 && again.Version > forced.Version, "a version is never used again, after a deletion neither");
+        Assert.True(again.Code == 200 && again.Version > forced.Version, "A version must not be reused, even after a deletion.");
     }
 
     [Fact]
-    public async Task A_number_takes_effect_once()
+    public async Task A_request_with_a_sequence_number_takes_effect_once()
     {
         using var group = Started(1);
         var first = await group.SendAsync(HttpMethod.Put, 1, "a", "x", number: (7, 1));
@@ -39,7 +39,7 @@ public sealed class RegisterTests(ITestOutputHelper output)
     }
 
     [Fact]
-    public async Task Bad_requests_are_said_to_be_bad()
+    public async Task Invalid_requests_are_refused()
     {
         using var group = Started(1);
         Assert.Equal(400, (await group.SendAsync(HttpMethod.Get, 1, "")).Code);
@@ -58,9 +58,9 @@ public sealed class RegisterTests(ITestOutputHelper output)
         using var group = Started(1);
         group.Kill(1);
         var raft = group.Start(1, "raft");
-        Assert.True(raft.WaitForExit(60), group.Words(1));
+        Assert.True(raft.WaitForExit(60), group.LogOf(1));
         Assert.Equal(2, raft.ExitCode);
-        Assert.Contains("formed with the protocol caspaxos", group.Words(1), StringComparison.Ordinal);
+        Assert.Contains("formed with the protocol caspaxos", group.LogOf(1), StringComparison.Ordinal);
     }
 
     [Fact]
@@ -68,21 +68,22 @@ public sealed class RegisterTests(ITestOutputHelper output)
     {
         using var group = Started(3);
         var counters = new Counters(group);
-        for (int i = 0; i < 12; i++)
+        int kills = (int)Amounts.Of(3, 12);
+        for (int i = 0; i < kills; i++)
         {
-            await Task.Delay(600);
+            await counters.WaitForMoreAsync(40);
             int victim = (i % 3) + 1;
             group.Kill(victim);
-            await Task.Delay(300);
+            await counters.WaitForMoreAsync(20);
             group.Start(victim);
             group.WaitUntilServing(victim);
         }
-        output.WriteLine(await counters.JudgeAsync(1, 2, 3) + ", 12 kills");
+        output.WriteLine(await counters.JudgeAsync(1, 2, 3) + $", {kills} kills");
     }
 
-    /// <summary>The group changes under writes: a fourth member comes, one loses its disk, one has damage in its records, one goes.</summary>
+    /// <summary>Under writes, a fourth member joins, one loses its disk, one has a damaged record, and one is removed.</summary>
     [Fact]
-    public async Task Members_come_and_go_and_lose_their_disks_under_writes()
+    public async Task Members_join_leave_and_lose_their_disks_under_writes()
     {
         using var group = Started(3, standBy: 1);
         var counters = new Counters(group);
@@ -106,7 +107,7 @@ public sealed class RegisterTests(ITestOutputHelper output)
         group.DamageRecord(3, "counter");
         group.Start(3);
         group.WaitUntilServing(3);
-        Assert.Contains("generates a new directory id", group.Words(3), StringComparison.Ordinal);
+        Assert.Contains("generates a new directory id", group.LogOf(3), StringComparison.Ordinal);
         await group.WaitForVotesAsync(1, 2, 3, 4);
 
         Assert.Equal("done", group.Ask("members", "remove", "1", "--http", group.HttpAddress(1)));
@@ -114,7 +115,7 @@ public sealed class RegisterTests(ITestOutputHelper output)
         Assert.Contains("not participating", group.Ask("status", "--http", group.HttpAddress(1)), StringComparison.Ordinal);
         Assert.Contains("ask another member", (await group.SendAsync(HttpMethod.Get, 1, "counter0")).Text, StringComparison.Ordinal);
         group.Kill(4);
-        await counters.WaitForMoreAsync(50); // two of three go on
+        await counters.WaitForMoreAsync(50); // two of three members are a quorum
         output.WriteLine(await counters.JudgeAsync(2, 3));
     }
 

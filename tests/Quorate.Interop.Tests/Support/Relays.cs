@@ -4,20 +4,20 @@ using System.Net.Sockets;
 namespace Quorate.Interop.Tests.Support;
 
 /// <summary>
-/// The links between our members: each dials the others here. What one sends another waits while that direction is cut, as the network's
-/// own repetition would have it, and the end of a connection does, too.
+/// Relays the connections between members, so that a test can cut them. While a direction is cut, its data and the end of its connections
+/// are delayed, as TCP retransmission would delay them.
 /// </summary>
 internal sealed class Relays : IDisposable
 {
-    /// <summary>In a member's first frame, behind length, checksum, kind, the word QRM1, the format and the cluster.</summary>
+    /// <summary>The offset of the sender's ID in its first frame, after the length, checksum, kind, QRM1, format and cluster ID.</summary>
     private const int IdAt = 8 + 1 + 4 + 2 + 8;
 
     private readonly ClusterMember[] _members;
     private readonly TcpListener[] _listeners;
     private readonly TaskCompletionSource?[,] _cuts;
-    private readonly CancellationTokenSource _over = new();
+    private readonly CancellationTokenSource _disposed = new();
 
-    /// <param name="ensemble">Of ours, not started yet.</param>
+    /// <param name="ensemble">A cluster that has not been started.</param>
     public Relays(ProcessCluster ensemble)
     {
         _members = [.. ensemble.Members];
@@ -31,7 +31,7 @@ internal sealed class Relays : IDisposable
         }
     }
 
-    /// <summary>Nothing that one sends comes to the other until <see cref="Heal"/>.</summary>
+    /// <summary>Blocks all data from one member to another until <see cref="Heal"/> is called.</summary>
     public void Cut(int from, int to)
     {
         lock (_cuts)
@@ -50,20 +50,20 @@ internal sealed class Relays : IDisposable
 
     public void Dispose()
     {
-        _over.Cancel();
+        _disposed.Cancel();
         foreach (var listener in _listeners)
             listener.Dispose();
         Heal();
-        _over.Dispose();
+        _disposed.Dispose();
     }
 
     private async Task AcceptAsync(TcpListener listener, ClusterMember to)
     {
-        while (!_over.IsCancellationRequested)
+        while (!_disposed.IsCancellationRequested)
         {
             try
             {
-                _ = RelayAsync(await listener.AcceptSocketAsync(_over.Token), to);
+                _ = RelayAsync(await listener.AcceptSocketAsync(_disposed.Token), to);
             }
             catch (Exception ended) when (ended is OperationCanceledException or ObjectDisposedException or SocketException)
             {
@@ -72,32 +72,32 @@ internal sealed class Relays : IDisposable
         }
     }
 
-    private async Task RelayAsync(Socket dialler, ClusterMember to)
+    private async Task RelayAsync(Socket source, ClusterMember to)
     {
         using var target = new Socket(AddressFamily.InterNetwork, SocketType.Stream, ProtocolType.Tcp) { NoDelay = true };
-        using var _ = dialler;
-        dialler.NoDelay = true;
+        using var _ = source;
+        source.NoDelay = true;
         try
         {
             byte[] greeting = new byte[IdAt + 1];
             for (int n = 0; n < greeting.Length; )
             {
-                int read = await dialler.ReceiveAsync(greeting.AsMemory(n), _over.Token);
+                int read = await source.ReceiveAsync(greeting.AsMemory(n), _disposed.Token);
                 if (read == 0)
                     return;
                 n += read;
             }
             int from = greeting[IdAt];
             if (!greeting.AsSpan(9, 4).SequenceEqual("QRM1"u8) || from > _members.Length)
-                return; // nobody's
+                return; // not a member of this cluster
             await PassAsync(from, to.Id);
-            await target.ConnectAsync(IPAddress.Loopback, to.PeerPort, _over.Token);
-            await target.SendAsync(greeting, _over.Token);
-            await Task.WhenAny(CopyAsync(dialler, target, from, to.Id), CopyAsync(target, dialler, to.Id, from));
+            await target.ConnectAsync(IPAddress.Loopback, to.PeerPort, _disposed.Token);
+            await target.SendAsync(greeting, _disposed.Token);
+            await Task.WhenAny(CopyAsync(source, target, from, to.Id), CopyAsync(target, source, to.Id, from));
         }
         catch (Exception ended) when (ended is OperationCanceledException or SocketException)
         {
-            // Both ends hear of it by the end of their connections.
+            // Both members notice the failure, because their connections close.
         }
     }
 
@@ -107,10 +107,10 @@ internal sealed class Relays : IDisposable
         int n;
         do
         {
-            n = await source.ReceiveAsync(buffer, _over.Token);
+            n = await source.ReceiveAsync(buffer, _disposed.Token);
             await PassAsync(from, to);
             for (int sent = 0; sent < n; )
-                sent += await target.SendAsync(buffer.AsMemory(sent, n - sent), _over.Token);
+                sent += await target.SendAsync(buffer.AsMemory(sent, n - sent), _disposed.Token);
         } while (n > 0);
     }
 

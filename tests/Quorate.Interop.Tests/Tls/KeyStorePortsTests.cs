@@ -62,7 +62,7 @@ public sealed class KeyStorePortsTests
         ]);
         Wait.Until(() => child.Output.Contains("ready: id=1 zookeeper=none "), "the member is ready");
         Run(member, TestedCommand.Path, "map", "put", "m", "k", "42", "--servers", WithTls(member.Address));
-        Assert.Equal(200, Deploy.AdminServerTests.Get($"127.0.0.1:{member.HttpPort}/api/maps/m/k").Status);
+        Assert.Equal(200, Deploy.AdminServerTests.Get($"{member.HttpAddress}/api/maps/m/k").Status);
         Wait.Until(() => Directory.GetFiles(backups, "*.qbak").Length > 0, "a backup is written");
     }
 

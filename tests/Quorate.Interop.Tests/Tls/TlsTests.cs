@@ -1,8 +1,9 @@
-using System.Globalization;
-
 namespace Quorate.Interop.Tests.Tls;
 
-/// <summary>ZooKeeper's own Java client over TLS, with certificates that `openssl` made; and others that are refused by name.</summary>
+/// <summary>
+/// Connects ZooKeeper's Java client and kazoo over TLS with certificates from <c>openssl</c>, and checks that invalid certificates are
+/// refused with a reason.
+/// </summary>
 public sealed class TlsTests : IDisposable
 {
     private const string Make = """
@@ -24,7 +25,7 @@ public sealed class TlsTests : IDisposable
     public void Dispose() => Directory.Delete(_directory, true);
 
     [NeedsFact(Needs.CommandLineJava | Needs.Kazoo)]
-    public void Java_and_kazoo_are_served_over_TLS_and_wrong_certificates_are_refused_by_name()
+    public void Java_and_kazoo_are_served_over_TLS_and_wrong_certificates_are_refused_with_a_reason()
     {
         var (made, _, why) = ChildProcess.Run(["/bin/bash", "-c", $"cd {_directory}\n{Make}"]);
         Assert.True(made == 0, why);
@@ -49,7 +50,7 @@ public sealed class TlsTests : IDisposable
         using var cluster = ProcessCluster.Start(1, setting);
         var member = cluster[0];
 
-        var (_, said, more) = ChildProcess.Run([
+        var (_, printed, more) = ChildProcess.Run([
             .. Java.Command(Java.ZooKeeper38),
             "-Dzookeeper.clientCnxnSocket=org.apache.zookeeper.ClientCnxnSocketNetty",
             "-Dzookeeper.client.secure=true",
@@ -64,7 +65,7 @@ public sealed class TlsTests : IDisposable
             "/over-tls",
             "x",
         ]);
-        Assert.Contains("Created /over-tls", said + more, StringComparison.Ordinal);
+        Assert.Contains("Created /over-tls", printed + more, StringComparison.Ordinal);
 
         string script = Path.Combine(AppContext.BaseDirectory, "Kazoo", "scripts", "pipelined_tls.py");
         var kazoo = ChildProcess.Run([Prerequisites.Python, "-B", script, secure, In("ours.pem"), In("client.pem"), In("client.key")]);
@@ -78,12 +79,7 @@ public sealed class TlsTests : IDisposable
             string own = $"-cert {In(who)}.pem -key {In(who)}.key -CAfile {In("ours.pem")}";
             string ask = $"echo ruok | timeout 5 openssl s_client -connect {secure} {own} -quiet";
             ChildProcess.Run(["/bin/bash", "-c", ask]);
-            var end = DateTime.UtcNow.AddSeconds(10);
-            while (!member.Process.Output.Contains("was refused: " + reason, StringComparison.Ordinal))
-            {
-                Assert.True(DateTime.UtcNow < end, reason + "\n" + member.Output());
-                Thread.Sleep(10);
-            }
+            member.Process.WaitForOutput("was refused: " + reason);
         }
     }
 

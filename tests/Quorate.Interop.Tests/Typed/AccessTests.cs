@@ -8,8 +8,7 @@ public sealed class AccessTests
     [Fact]
     public async Task With_users_every_member_serves_every_group_over_http()
     {
-        string scratch = Scratch.NewDirectory();
-        string users = Path.Combine(scratch, "users");
+        string users = Path.Combine(Scratch.NewDirectory(), "users");
         await File.WriteAllTextAsync(users, "anyone - write=*\n");
         using var members = ProcessCluster.Start(3, new ClusterOptions { Arguments = ["--users", users, "--set", "httpChanges=anyone"] });
         Run(members, "groups", "create", "single", "--replicas", "1", "--partitions", "1");
@@ -18,7 +17,7 @@ public sealed class AccessTests
         foreach (var member in members.Members) // two of them must use the member that holds the group
         {
             using var value = new StringContent("1");
-            using var put = await http.PutAsync(new Uri($"http://127.0.0.1:{member.HttpPort}/api/maps/stock/bolts?group=single"), value);
+            using var put = await http.PutAsync(new Uri($"http://{member.HttpAddress}/api/maps/stock/bolts?group=single"), value);
             Assert.True(put.StatusCode == HttpStatusCode.OK, await put.Content.ReadAsStringAsync() + members.Output());
         }
         Assert.DoesNotContain("password is wrong", members.Output(), StringComparison.Ordinal);
@@ -27,14 +26,12 @@ public sealed class AccessTests
     [Fact]
     public async Task The_audit_log_has_gossip_writes_and_the_sender_of_a_change_of_the_members()
     {
-        string scratch = Scratch.NewDirectory(),
-            audit = Path.Combine(scratch, "audit");
-        File.Delete(audit);
+        string audit = Path.Combine(Scratch.NewDirectory(), "audit");
         using var members = ProcessCluster.Start(1, new ClusterOptions { Arguments = ["--audit-log", audit] });
         Run(members, "groups", "create", "loose", "--protocol", "gossip");
         Run(members, "gossip", "put", "rooms", "kitchen", "Ada", "--group", "loose");
         using var http = new HttpClient { Timeout = TimeSpan.FromSeconds(60) };
-        string remove = $"http://127.0.0.1:{members[0].HttpPort}/api/members/remove?id=7";
+        string remove = $"http://{members[0].HttpAddress}/api/members/remove?id=7";
         (await http.PostAsync(new Uri(remove), null)).Dispose();
         members[0].Stop(60);
 
@@ -43,10 +40,5 @@ public sealed class AccessTests
             Assert.Matches($"\"from\":\"127.0.0.1:[0-9]+\",\"what\":\"{what}\"", lines);
     }
 
-    private static void Run(ProcessCluster members, params string[] words)
-    {
-        string scratch = Scratch.NewDirectory();
-        var (code, output, error) = TestedCommand.Run([.. words, "--servers", members.Servers]);
-        Assert.True(code == 0, output + error + members.Output());
-    }
+    private static void Run(ProcessCluster members, params string[] arguments) => members.Run(arguments).AssertSuccess();
 }

@@ -5,8 +5,6 @@ namespace Quorate.Interop.Tests.Typed;
 /// <summary>Fences across partitions and groups on real processes (docs/client.md). The program is Worker/FenceChecks.cs.</summary>
 public sealed class FenceTests
 {
-    private static readonly string s_worker = Path.Combine(AppContext.BaseDirectory, "worker", "Quorate.Worker.dll");
-
     [Fact]
     public async Task A_lock_fences_data_in_every_partition_also_when_a_member_is_killed()
     {
@@ -25,8 +23,8 @@ public sealed class FenceTests
     /// <summary>The token of "quorate lock" fences data, until a holder with a lease over HTTP has used its own.</summary>
     private static async Task CheckTokensOfOtherInterfacesAsync(ProcessCluster members)
     {
-        string[] write = ["dotnet", s_worker, members.Servers, "fence-by-name", "0"];
-        string[] said = Run([
+        string[] write = ["dotnet", Workers.Program, members.Servers, "fence-by-name", "0"];
+        string[] printed = Run([
                 TestedCommand.Path,
                 "lock",
                 "leased",
@@ -42,14 +40,14 @@ public sealed class FenceTests
                 .. write,
             ])
             .Split('\n');
-        Assert.Equal("written", said[1]);
+        Assert.Equal("written", printed[1]);
 
         using var http = new HttpClient();
-        var address = new Uri($"http://127.0.0.1:{members[0].HttpPort}/api/locks/leased?group=Orders&lease=10m&wait=30s");
+        var address = new Uri($"http://{members[0].HttpAddress}/api/locks/leased?group=Orders&lease=10m&wait=30s");
         using var response = await http.PostAsync(address, null);
         using var lease = JsonDocument.Parse(await response.EnsureSuccessStatusCode().Content.ReadAsStringAsync());
         Assert.Equal("written", Run(write, ("QUORATE_FENCE", lease.RootElement.GetProperty("fence").GetString()!)));
-        Assert.Equal("refused", Run(write, ("QUORATE_FENCE", said[0])));
+        Assert.Equal("refused", Run(write, ("QUORATE_FENCE", printed[0])));
     }
 
     private static void WaitForLines(ChildProcess worker, string word, int count, ProcessCluster members)

@@ -48,7 +48,7 @@ public sealed class GossipRestartTests
         Assert.Equal((GossipWire.Done, GossipWire.Invalid), (alone.Put(new string('k', 4_093), 1), alone.Put(new string('k', 4_094), 1)));
 
         members[1].Start();
-        members[0].WaitUntilServing(60);
+        members[0].WaitUntilServing();
         Wait.Until(() => Count(members[1]) == 2, "what was written without a quorum reaches the next member");
         Assert.Equal(2, alone.Count());
     }

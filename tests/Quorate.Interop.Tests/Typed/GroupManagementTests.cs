@@ -1,40 +1,36 @@
+using Xunit.Abstractions;
+
 namespace Quorate.Interop.Tests.Typed;
 
 /// <summary>The commands that manage groups, on three real members (docs/groups.md).</summary>
-public sealed class GroupManagementTests
+public sealed class GroupManagementTests(ITestOutputHelper log)
 {
     [Fact]
-    public void Refusals_change_nothing_and_replicas_go_and_come_back()
+    public void Refusals_change_nothing_and_replicas_are_removed_and_added()
     {
-        using var all = ProcessCluster.Start(3);
+        using var all = ProcessCluster.Start(3, new ClusterOptions { Log = log.WriteLine });
         string[] servers = ["--servers", all.Servers],
-            http = ["--http", $"127.0.0.1:{all[0].HttpPort}"];
-        try
-        {
-            Run(0, "created group", ["groups", "create", "orders", "--partitions", "1", .. servers]);
-            Run(0, "", ["map", "put", "stock", "bolts", "17", "--group", "orders", .. servers]);
-            Run(1, "nothing was changed", ["members", "remove", "3", .. http]);
-            Run(1, "do not fit", ["groups", "create", "large", "--partitions", "256", .. servers]);
-            Run(1, "there is no other member", ["groups", "set", "orders", "--replicas", "4", .. servers]);
-            Run(0, "done", ["members", "keep", "3", .. http]);
-            Run(1, "not in the configuration", ["members", "keep", "9", .. http]);
+            http = ["--http", all[0].HttpAddress];
 
-            Run(0, "has 1 replica", ["groups", "set", "orders", "--replicas", "1", .. servers]);
-            Run(0, "has 3 replicas", ["groups", "set", "orders", "--replicas", "3", .. servers]);
-            Run(0, "one per member", ["groups", "set", "orders", "--replicas", "default", .. servers]);
+        Run(0, "created group", ["groups", "create", "orders", "--partitions", "1", .. servers]);
+        Run(0, "", ["map", "put", "stock", "bolts", "17", "--group", "orders", .. servers]);
+        Run(1, "nothing was changed", ["members", "remove", "3", .. http]);
+        Run(1, "do not fit", ["groups", "create", "large", "--partitions", "256", .. servers]);
+        Run(1, "there is no other member", ["groups", "set", "orders", "--replicas", "4", .. servers]);
+        Run(0, "done", ["members", "keep", "3", .. http]);
+        Run(1, "not in the configuration", ["members", "keep", "9", .. http]);
 
-            all[2].Kill();
-            Run(0, "created group", ["groups", "create", "next", "--partitions", "1", "--timeout", "50", .. servers]);
-            Run(0, "done", ["members", "remove", "3", "--timeout", "50", .. http]);
-            Run(0, "17", ["map", "get", "stock", "bolts", "--group", "orders", .. servers]);
+        Run(0, "has 1 replica", ["groups", "set", "orders", "--replicas", "1", .. servers]);
+        Run(0, "has 3 replicas", ["groups", "set", "orders", "--replicas", "3", .. servers]);
+        Run(0, "one per member", ["groups", "set", "orders", "--replicas", "default", .. servers]);
 
-            Run(0, "deleted group", ["groups", "delete", "next", "--yes", .. servers]); // its name stays taken for 40 s
-            Run(1, "timed out after 0.5 s", ["groups", "create", "next", "--timeout", "0.5", .. servers]);
-        }
-        catch (Exception e)
-        {
-            throw new InvalidOperationException($"{e.Message}\n{all.Output()}", e);
-        }
+        all[2].Kill();
+        Run(0, "created group", ["groups", "create", "next", "--partitions", "1", "--timeout", "50", .. servers]);
+        Run(0, "done", ["members", "remove", "3", "--timeout", "50", .. http]);
+        Run(0, "17", ["map", "get", "stock", "bolts", "--group", "orders", .. servers]);
+
+        Run(0, "deleted group", ["groups", "delete", "next", "--yes", .. servers]); // its name stays taken for 40 s
+        Run(1, "timed out after 0.5 s", ["groups", "create", "next", "--timeout", "0.5", .. servers]);
     }
 
     private static void Run(int expectedCode, string expectedText, string[] words)

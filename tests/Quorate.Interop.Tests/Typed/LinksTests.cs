@@ -4,18 +4,18 @@ using static Quorate.Interop.Tests.Typed.Workers;
 namespace Quorate.Interop.Tests.Typed;
 
 /// <summary>
-/// Links between real members are cut while processes hold locks, write under their fences, set entries of a map and add to a counter:
-/// first the leader hears nobody and is heard by nobody, then the next one hears and is not heard. What the processes were told is compared
-/// here, outside of the members.
+/// Cuts links between members while processes hold locks, write under their fences, set map entries and increment a counter. First the
+/// leader is isolated in both directions, and then the next leader can receive but not send. The test compares the results that the
+/// processes print.
 /// </summary>
 public sealed class LinksTests
 {
     private static readonly string[] s_kinds = ["held", "wrote", "set", "count"];
 
     [Fact]
-    public void Nobody_is_wronged_while_members_do_not_hear_each_other()
+    public void Locks_fences_and_writes_stay_correct_while_links_between_members_are_cut()
     {
-        using var members = ProcessCluster.Create(3, new ClusterOptions { TickTime = 1000, ElectionTimeoutMs = null });
+        using var members = ProcessCluster.Create(3, ShortSessions.Options);
         using var relays = new Relays(members);
         var workers = new List<ChildProcess>();
         try
@@ -29,28 +29,28 @@ public sealed class LinksTests
             var sleeper = Start(workers, "sleeper", OnlyOf(leader), "slept", "3600000");
             Wait.Until(() => Grants(sleeper).Count == 1, "the sleeper gets its lock");
             var next = Start(workers, "next", members.Servers, "slept", "3600000");
-            AllGoOn(racers, "begins");
+            WaitForProgress(racers, "makes progress");
 
             CutOff(relays, members, leader, bothWays: true);
             Wait.Until(() => Grants(next).Count == 1, "the next one gets the lock of the client that reaches the old leader only");
             Wait.Until(() => Ends(sleeper).Count == 1, "that client learns of its loss");
             Assert.True(Ends(sleeper)[0].WasLost);
-            AllGoOn(racers, "goes on without the old leader");
+            WaitForProgress(racers, "continues without the old leader");
             relays.Heal();
             next.Signal(ChildProcess.SigTerm);
             Wait.Until(() => Grants(sleeper).Count == 2, "the client of the old leader gets its lock again");
 
             CutOff(relays, members, members.Leader(), bothWays: false);
-            AllGoOn(racers, "goes on though the leader is not heard", atLeast: 1);
+            WaitForProgress(racers, "continues while the leader cannot send", atLeast: 1);
             relays.Heal();
-            AllGoOn(racers, "goes on after healing");
+            WaitForProgress(racers, "continues after healing");
 
             foreach (var worker in workers)
                 worker.Signal(ChildProcess.SigTerm);
             foreach (var worker in workers)
-                Assert.True(worker.WaitForExit(30), "a worker does not end");
+                Assert.True(worker.WaitForExit(30), "A worker did not exit.");
             var sum = Start(workers, "sum", members.Servers, "sum");
-            Assert.True(sum.WaitForExit(30), "the sum does not end");
+            Assert.True(sum.WaitForExit(30), "The worker that prints the totals did not exit.");
             OneAtATime([.. Ends(sleeper), .. Ends(next)], atLeast: 3);
             OneAtATime([.. racers.SelectMany(Ends)], atLeast: 30);
             NoStaleWrites(racers);
@@ -58,8 +58,8 @@ public sealed class LinksTests
         }
         catch (Exception failed)
         {
-            string said = string.Join('\n', workers.Select(w => w.Output[^Math.Min(w.Output.Length, 500)..] + w.Error));
-            throw new InvalidOperationException($"{failed.Message}\n{said}\n{members.Output()}", failed);
+            string printed = string.Join('\n', workers.Select(w => w.Output[^Math.Min(w.Output.Length, 500)..] + w.Error));
+            throw new InvalidOperationException($"{failed.Message}\n{printed}\n{members.Output()}", failed);
         }
         finally
         {
@@ -69,15 +69,14 @@ public sealed class LinksTests
     }
 
     /// <summary>
-    /// A client that stays on the cut off member's side. Members tell clients where the others are, but a loopback address counts for those
-    /// only that came by one: 127.0.0.1 in this spelling is an address like any other.
+    /// Returns an address that keeps a client at one member. A client adopts the loopback addresses of other members only if it connected
+    /// through a loopback address, and it does not recognize this spelling as one.
     /// </summary>
     private static string OnlyOf(ClusterMember member) => "0x7f.0.0.1:" + member.Port.ToString(CultureInfo.InvariantCulture);
 
     private static ChildProcess Start(List<ChildProcess> workers, string name, string servers, string what, string? argument = null)
     {
-        string program = Path.Combine(AppContext.BaseDirectory, "worker", "Quorate.Worker.dll");
-        var worker = ChildProcess.Start(["dotnet", program, servers + ";sessionTimeout=00:00:02", what, argument ?? name]);
+        var worker = Workers.Start(servers + ";sessionTimeout=4s", what, argument ?? name);
         workers.Add(worker);
         return worker;
     }
@@ -92,19 +91,19 @@ public sealed class LinksTests
         }
     }
 
-    /// <summary>Each of them is told something new of each kind.</summary>
-    private static void AllGoOn(ChildProcess[] racers, string what, int atLeast = 3)
+    /// <summary>Waits until each process has completed further operations of each kind.</summary>
+    private static void WaitForProgress(ChildProcess[] racers, string what, int atLeast = 3)
     {
         int[][] before = [.. racers.Select(Counts)];
         Wait.Until(
             () => racers.Zip(before).All(r => Counts(r.First).Zip(r.Second).All(c => c.First >= c.Second + atLeast)),
-            "each " + what
+            "each worker " + what
         );
 
         static int[] Counts(ChildProcess racer) => [.. s_kinds.Select(kind => Lines(racer, kind).Count())];
     }
 
-    /// <summary>A write under a fence that begins after a write under a later one was answered is refused.</summary>
+    /// <summary>Asserts that no write succeeded after a write with a higher token had been acknowledged.</summary>
     private static void NoStaleWrites(ChildProcess[] racers)
     {
         var writes = racers.SelectMany(r => Lines(r, "wrote")).Select(line => Numbers(line[1..])).OrderBy(w => w[1]).ToList();
@@ -114,10 +113,10 @@ public sealed class LinksTests
         {
             while (answered.Peek()[2] < write[1])
                 highest = Math.Max(highest, answered.Dequeue()[0]);
-            Assert.True(write[0] >= highest, $"a write under token {write[0]} was taken after one under {highest}");
+            Assert.True(write[0] >= highest, $"a write under token {write[0]} was accepted after one under {highest}");
         }
         int refused = racers.Sum(r => Lines(r, "refused").Count());
-        Assert.True(refused > 10, $"only {refused} writes came too late");
+        Assert.True(refused > 10, $"only {refused} writes were refused as stale");
     }
 
     private static void NothingLost(ChildProcess[] racers, ChildProcess sum)

@@ -9,9 +9,10 @@ public sealed class MaintenanceTests : IDisposable
 {
     private readonly HttpClient _http = new(new SocketsHttpHandler { UseProxy = false });
 
+    /// <summary>Gets the groups. GossipRestartTests restarts the members of a gossip group of this size in every run.</summary>
     public static TheoryData<string> Groups =>
         !Amounts.Full
-            ? ["cache=4:storage=memory", "gossip"]
+            ? ["cache=4:storage=memory"]
             :
             [
                 "cache=4:storage=memory",
@@ -118,9 +119,8 @@ public sealed class MaintenanceTests : IDisposable
 
     private string Bulk(ProcessCluster members, string verb, string group, int megabytes)
     {
-        string worker = Path.Combine(AppContext.BaseDirectory, "worker", "Quorate.Worker.dll");
         var (code, output, error) = ChildProcess.Run(
-            ["dotnet", worker, members.Servers, verb, group, megabytes.ToString(CultureInfo.InvariantCulture)],
+            ["dotnet", Workers.Program, members.Servers, verb, group, megabytes.ToString(CultureInfo.InvariantCulture)],
             120
         );
         Assert.True(code == 0, output + error + members.Output());
@@ -129,7 +129,7 @@ public sealed class MaintenanceTests : IDisposable
 
     private (int Code, string Output) SafeToStop(ClusterMember member)
     {
-        var (code, output, _) = TestedCommand.Run("status", "--safe-to-stop", "--http", HttpOf(member));
+        var (code, output, _) = TestedCommand.Run("status", "--safe-to-stop", "--http", member.HttpAddress);
         return (code, output);
     }
 
@@ -146,11 +146,9 @@ public sealed class MaintenanceTests : IDisposable
 
     private (HttpStatusCode Code, string Body) Ask(ClusterMember member, string path)
     {
-        using var request = new HttpRequestMessage(HttpMethod.Get, $"http://{HttpOf(member)}{path}");
+        using var request = new HttpRequestMessage(HttpMethod.Get, $"http://{member.HttpAddress}{path}");
         using var response = _http.Send(request);
         using var reader = new StreamReader(response.Content.ReadAsStream());
         return (response.StatusCode, reader.ReadToEnd());
     }
-
-    private static string HttpOf(ClusterMember member) => string.Create(CultureInfo.InvariantCulture, $"127.0.0.1:{member.HttpPort}");
 }

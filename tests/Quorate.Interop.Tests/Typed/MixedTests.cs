@@ -3,50 +3,50 @@ using System.Globalization;
 namespace Quorate.Interop.Tests.Typed;
 
 /// <summary>
-/// Many processes use all primitives at once, while members and processes are killed, stopped and started again. Then what they were told
-/// is compared: nobody outside knows the state, so what counts is what was acknowledged.
+/// Runs processes that use all primitives while members and processes are killed, paused and restarted. The test then checks that the
+/// acknowledged results are consistent.
 /// </summary>
 public sealed class MixedTests
 {
     private const int Seed = 1;
+    private static readonly string[] s_kinds = ["guarded", "count", "done", "led", "entered", "read", "appended", "id"];
 
     private static readonly int s_workers = Amounts.Full ? 20 : 4,
-        s_seconds = Amounts.Full ? 600 : 8;
+        s_faults = Amounts.Full ? 280 : 4;
 
     [Fact]
-    public void What_many_processes_were_told_fits_together()
+    public void The_results_of_many_processes_are_consistent_under_faults()
     {
-        using var members = ProcessCluster.Start(3, new ClusterOptions { TickTime = 1000, ElectionTimeoutMs = null });
-        string connection = members.Servers + ";sessionTimeout=00:00:03";
+        using var members = ProcessCluster.Start(3, ShortSessions.Options);
+        string connection = members.Servers + ";sessionTimeout=4s";
         int started = 0;
-        ChildProcess Start(string what)
-        {
-            string name = $"{what}{started++}",
-                program = Path.Combine(AppContext.BaseDirectory, "worker", "Quorate.Worker.dll");
-            return ChildProcess.Start(["dotnet", program, connection, what, name]);
-        }
+        ChildProcess Start(string task) => Workers.Start(connection, task, $"{task}{started++}");
         var running = Enumerable.Range(0, s_workers).Select(_ => Start("mixed")).ToList();
         var all = new List<ChildProcess>(running);
         try
         {
-            AllGoOn(running, "begins");
-            Disturb(members, running, () =>
+            WaitForProgress(running, "makes progress");
+            InjectFaults(members, running, () =>
             {
                 var next = Start("mixed");
                 all.Add(next);
                 return next;
             });
-            AllGoOn(running, "goes on after the last disturbance");
+            WaitForProgress(running, "continues after the last fault");
+            Wait.Until(
+                () => all.Select(Counts).Aggregate((a, b) => [.. a.Zip(b, static (x, y) => x + y)]).Min() > 25,
+                "each kind of operation has enough results"
+            );
             foreach (var worker in running)
                 worker.Signal(ChildProcess.SigTerm);
             foreach (var worker in running)
-                Assert.True(worker.WaitForExit(60), "a worker does not end:\n" + Tail(worker));
+                Assert.True(worker.WaitForExit(60), "A worker did not exit:\n" + worker.Tail());
             var sum = Start("sum");
             all.Add(sum);
-            Assert.True(sum.WaitForExit(120), "the sum does not end:\n" + Tail(sum));
+            Assert.True(sum.WaitForExit(120), "The worker that prints the totals did not exit:\n" + sum.Tail());
             Assert.EndsWith("ended\n", sum.Output, StringComparison.Ordinal);
-            var told = new Told(all.Select(worker => worker.Output));
-            told.Check();
+            var results = new MixedResults(all.Select(worker => worker.Output));
+            results.Check();
         }
         catch (Exception failed)
         {
@@ -60,12 +60,11 @@ public sealed class MixedTests
         }
     }
 
-    /// <summary>One at a time, so that a majority of the members always runs.</summary>
-    private static void Disturb(ProcessCluster members, List<ChildProcess> running, Func<ChildProcess> another)
+    /// <summary>Injects one fault at a time, so that a majority of the members is always running.</summary>
+    private static void InjectFaults(ProcessCluster members, List<ChildProcess> running, Func<ChildProcess> another)
     {
         var random = new Random(Seed);
-        var end = DateTime.UtcNow.AddSeconds(s_seconds);
-        for (int i = random.Next(4); DateTime.UtcNow < end; i++)
+        for (int i = 0; i < s_faults; i++)
         {
             int place = random.Next(running.Count);
             var member = random.Next(2) == 0 ? members.Leader() : members[random.Next(3)];
@@ -75,7 +74,7 @@ public sealed class MixedTests
                     member.Kill();
                     Thread.Sleep(random.Next(2_000));
                     member.Start();
-                    member.WaitUntilServing(60);
+                    member.WaitUntilServing();
                     break;
                 case 1:
                     member.Pause();
@@ -88,42 +87,30 @@ public sealed class MixedTests
                     break;
                 default:
                     running[place].Signal(ChildProcess.SigStop);
-                    Thread.Sleep(random.Next(5_000)); // longer than its session lives, now and then
+                    Thread.Sleep(random.Next(7_000)); // sometimes longer than the session timeout
                     running[place].Signal(ChildProcess.SigCont);
                     break;
             }
         }
     }
 
-    /// <summary>Nobody is stuck: each worker is told something new of each kind.</summary>
-    private static void AllGoOn(List<ChildProcess> running, string what)
+    /// <summary>Waits until each worker has completed a further operation of each kind.</summary>
+    private static void WaitForProgress(List<ChildProcess> running, string what)
     {
-        string[] kinds = ["guarded", "count", "done", "led", "entered", "read", "appended", "id"];
-        int[][] before = [.. running.Select(Counts)];
-        var end = DateTime.UtcNow.AddSeconds(90);
-        for (int i = 0; i < running.Count; i++)
-            while (Counts(running[i]).Zip(before[i]).Any(both => both.First <= both.Second))
-            {
-                if (DateTime.UtcNow > end)
-                {
-                    string counts = string.Join(' ', Counts(running[i]));
-                    throw new TimeoutException($"waited in vain until worker {i} {what}: {counts}\n{Tail(running[i])}");
-                }
-                Thread.Sleep(50);
-            }
-
-        int[] Counts(ChildProcess worker)
-        {
-            string text = "\n" + worker.Output;
-            return [.. kinds.Select(kind => text.Split($"\n{kind}").Length - 1)];
-        }
+        foreach (var (worker, before) in running.Select(worker => (worker, Counts(worker))).ToList())
+            worker.WaitUntil(() => Counts(worker).Zip(before).All(count => count.First > count.Second), $"the worker {what}");
     }
 
-    private static string Tail(ChildProcess worker) => worker.Output[^Math.Min(worker.Output.Length, 1000)..];
+    /// <summary>Counts the completed operations of each kind.</summary>
+    private static int[] Counts(ChildProcess worker)
+    {
+        string text = "\n" + worker.Output;
+        return [.. s_kinds.Select(kind => text.AsSpan().Count($"\n{kind}"))];
+    }
 }
 
-/// <summary>The lines of all workers (tests/Quorate.Interop.Tests/Typed/Worker/Mixed.cs).</summary>
-internal sealed class Told(IEnumerable<string> texts)
+/// <summary>Checks the lines that the workers have printed (Worker/Mixed.cs).</summary>
+internal sealed class MixedResults(IEnumerable<string> texts)
 {
     private const int Permits = 2;
 
@@ -135,20 +122,20 @@ internal sealed class Told(IEnumerable<string> texts)
     public void Check()
     {
         Once("guarded", 1, "a number was written twice under the lock");
-        Once("id", 1, "an id came twice");
+        Once("id", 1, "an id was issued twice");
         Once("done", 1, "an item was completed twice");
-        AtMost(1, [.. Intervals("led", 1)], "two led at a time");
-        AtMost(Permits, [.. Intervals("entered", 1)], "more were let in than there are permits");
-        AtMost(100, [.. Intervals("read", 1), .. Intervals("wrote", 100)], "somebody wrote while others read");
+        AtMost(1, [.. Intervals("led", 1)], "there were two leaders at once");
+        AtMost(Permits, [.. Intervals("entered", 1)], "there were more holders than permits");
+        AtMost(100, [.. Intervals("read", 1), .. Intervals("wrote", 100)], "a writer overlapped with another holder");
 
         long sum = Numbers("sum", 1).Single();
         Assert.InRange(sum, _lines["count"].Count(), _lines["try-count"].Count());
 
         var done = Words("try-do", 1);
-        Assert.All(Words("added", 1), item => Assert.True(done.Contains(item), $"item {item} was added, and nobody got it"));
+        Assert.All(Words("added", 1), item => Assert.True(done.Contains(item), $"item {item} was added, but never delivered"));
         Assert.Subset(Words("try-add", 1), Words("done", 1));
 
-        Once("record", 1, "a position of the log came twice");
+        Once("record", 1, "a position of the log was used twice");
         var records = _lines["record"].ToDictionary(line => line[1], line => line[2]);
         Assert.Equal(records.Count, records.Keys.Max(long.Parse));
         Assert.All(_lines["appended"], line => Assert.Equal(line[2], records[line[1]]));
@@ -157,7 +144,7 @@ internal sealed class Told(IEnumerable<string> texts)
 
     private void Once(string kind, int place, string what)
     {
-        Assert.True(_lines[kind].Count() > 20, $"only {_lines[kind].Count()} lines say {kind}");
+        Assert.True(_lines[kind].Count() > 20, $"only {_lines[kind].Count()} lines start with {kind}");
         var twice = _lines[kind].GroupBy(line => line[place]).FirstOrDefault(same => same.Count() > 1);
         Assert.True(twice is null, $"{what}: {twice?.Key}");
     }

@@ -3,11 +3,12 @@ using System.Text.RegularExpressions;
 
 namespace Quorate.Interop.Tests.Typed;
 
-/// <summary>Members that are processes, and a network that is cut between them (CAP).</summary>
+/// <summary>Checks which operations stay available when a member is cut off from the others.</summary>
+[Collection(Exclusive.Name), Trait("Category", "Exclusive")]
 public sealed partial class PartitionTests
 {
     [Fact]
-    public void Of_a_member_that_is_cut_off_only_gossip_answers_and_keeps_what_both_sides_wrote()
+    public void An_isolated_member_answers_only_gossip_and_the_writes_of_both_sides_are_kept()
     {
         var (code, output, error) = TestedCommand.Run("bench", "partition", "--seconds", "4");
         Assert.True(code == 0, output + error);
@@ -19,7 +20,7 @@ public sealed partial class PartitionTests
         Assert.Matches("^  gossip map  (member [12]'s client and )+member 3's client$", output.TrimEnd().Split('\n')[^1]);
     }
 
-    /// <summary>Whether each member answered anything.</summary>
+    /// <summary>Returns for each member whether it answered any request.</summary>
     private static bool[] Answered(string output, string row)
     {
         string line = output.Split('\n').Single(l => l.Contains(row, StringComparison.Ordinal));

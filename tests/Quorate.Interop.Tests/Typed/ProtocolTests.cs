@@ -2,7 +2,7 @@ using Quorate.Interop.Tests.Kazoo;
 
 namespace Quorate.Interop.Tests.Typed;
 
-/// <summary>The client that docs/protocol.md prints, run as printed; only the member's port differs.</summary>
+/// <summary>Runs the client that is printed in docs/protocol.md. Only the member's port is changed.</summary>
 [Collection(ForeignClients.Name)]
 public sealed class ProtocolTests(ThreeMembers three)
 {

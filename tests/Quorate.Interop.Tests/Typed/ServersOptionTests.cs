@@ -15,7 +15,7 @@ public sealed class ServersOptionTests
         Expect(0, "member 3", $" {nowhere}, {cluster.Servers};sessionTimeout=5s", "members");
         Expect(0, "done", cluster.Follower().Address, "transfer-leadership");
         cluster.WaitUntilAllServe();
-        Expect(0, "", nowhere, "status", "--http", $"127.0.0.1:{cluster[0].HttpPort}");
+        Expect(0, "", nowhere, "status", "--http", cluster[0].HttpAddress);
         Expect(2, "one member at a time", $"{nowhere},{cluster[0].Address}", "status", "--safe-to-stop");
 
         cluster[0].Kill();

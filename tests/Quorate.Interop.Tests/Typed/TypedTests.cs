@@ -4,16 +4,16 @@ using static Quorate.Interop.Tests.Typed.Workers;
 namespace Quorate.Interop.Tests.Typed;
 
 /// <summary>
-/// Locks of Quorate.Client, held by real processes at three members: the leader is killed, and a holder is stopped in its tracks. Whatever
-/// happens, no two were sure to hold one lock at a time, and tokens only grow.
+/// Checks locks that real processes hold while the leader is killed and a holder is paused. No two processes may consider themselves
+/// holders at the same time, and tokens must increase.
 /// </summary>
 public sealed class TypedTests
 {
     [Fact]
-    public void One_holder_at_a_time_whoever_is_killed_or_stopped()
+    public void A_lock_has_one_holder_at_a_time_when_the_leader_is_killed_or_the_holder_is_paused()
     {
-        using var members = ProcessCluster.Start(3, new ClusterOptions { TickTime = 1000, ElectionTimeoutMs = null });
-        string connection = members.Servers + ";sessionTimeout=00:00:03";
+        using var members = ProcessCluster.Start(3, ShortSessions.Options);
+        string connection = members.Servers + ";sessionTimeout=4s";
         var racers = Enumerable.Range(0, 4).Select(i => Start(connection, "handed", 20)).ToArray();
         using var sleeper = Start(connection, "slept", 3_600_000);
         Wait.Until(() => Grants(sleeper).Count == 1, "the sleeper gets its lock");
@@ -21,7 +21,7 @@ public sealed class TypedTests
         ChildProcess[] all = [.. racers, sleeper, next];
         try
         {
-            Wait.Until(() => racers.All(r => Grants(r).Count >= 3), "the lock goes round");
+            Wait.Until(() => racers.All(r => Grants(r).Count >= 3), "each process gets the lock");
 
             // The leader is killed while locks are held and handed over.
             var leader = members.Leader();
@@ -29,27 +29,27 @@ public sealed class TypedTests
             int[] before = [.. racers.Select(r => Grants(r).Count)];
             Wait.Until(
                 () => racers.Zip(before).All(r => Grants(r.First).Count >= r.Second + 3),
-                "the lock goes round without the old leader"
+                "each process gets the lock without the old leader"
             );
-            Assert.Empty(Ends(sleeper)); // it lives on over the loss of any member
+            Assert.Empty(Ends(sleeper)); // a lock survives the loss of any member
             Assert.Empty(Grants(next));
             leader.Start();
 
-            // A holder is stopped: the next one gets the lock, and the stopped one knows when it wakes.
+            // While a holder is paused, the next process gets the lock. The holder learns of its loss when it resumes.
             sleeper.Signal(ChildProcess.SigStop);
-            Wait.Until(() => Grants(next).Count == 1, "the next one gets the lock of the stopped one");
+            Wait.Until(() => Grants(next).Count == 1, "the next one gets the lock of the paused holder");
             sleeper.Signal(ChildProcess.SigCont);
-            Wait.Until(() => Ends(sleeper).Count == 1, "the stopped one learns of its loss");
+            Wait.Until(() => Ends(sleeper).Count == 1, "the paused holder learns of its loss");
             Assert.True(Ends(sleeper)[0].WasLost);
             foreach (var worker in all)
                 worker.Signal(ChildProcess.SigTerm);
             foreach (var worker in all)
-                Assert.True(worker.WaitForExit(20), "a worker does not end");
+                Assert.True(worker.WaitForExit(20), "A worker did not exit.");
         }
         catch (Exception failed)
         {
-            string said = string.Join('\n', all.Select(w => w.Output[^Math.Min(w.Output.Length, 500)..] + w.Error));
-            throw new InvalidOperationException($"{failed.Message}\n{said}\n{members.Output()}", failed);
+            string printed = string.Join('\n', all.Select(w => w.Output[^Math.Min(w.Output.Length, 500)..] + w.Error));
+            throw new InvalidOperationException($"{failed.Message}\n{printed}\n{members.Output()}", failed);
         }
         finally
         {
@@ -61,23 +61,15 @@ public sealed class TypedTests
     }
 
     /// <summary>
-    /// 1 One process holds a thousand locks, and another one waits for each of them. 2 Members' wall clocks step by minutes and hours, the
-    /// leader's too: no lock ends early. 3 The holder is killed while the clocks are wrong: no lock lives on.
+    /// One process holds a thousand locks, and another waits for each. The wall clocks of a follower and of the leader jump by minutes and
+    /// hours, and no lock ends early. When the holder is killed while the clocks are wrong, all locks are released.
     /// </summary>
     [NeedsFact(Needs.FakeTime)]
-    public void A_thousand_locks_do_not_mind_wall_clocks_that_step()
+    public void Jumps_of_wall_clocks_neither_end_nor_extend_a_thousand_locks()
     {
         const int Locks = 1000;
-        using var members = ProcessCluster.Start(
-            3,
-            new ClusterOptions
-            {
-                TickTime = 1000,
-                ElectionTimeoutMs = null,
-                OwnClocks = true,
-            }
-        );
-        string connection = members.Servers + ";sessionTimeout=00:00:03";
+        using var members = ProcessCluster.Start(3, ShortSessions.Options with { OwnClocks = true });
+        string connection = members.Servers + ";sessionTimeout=4s";
         using var holder = Start(connection, $"clock*{Locks}", 0);
         Wait.Until(() => Grants(holder).Count == Locks, "one process has all locks");
         using var next = Start(connection, $"clock*{Locks}", 0);
@@ -86,7 +78,7 @@ public sealed class TypedTests
         foreach (var (member, seconds) in new[] { (leader, 120), (follower, 3600), (leader, -3600) })
         {
             member.SetClock(seconds);
-            Thread.Sleep(4_000); // longer than a session lives without its client
+            Thread.Sleep(5_000); // longer than the session timeout
             Assert.Equal((0, 0), (Lines(holder, "lost").Count(), Grants(next).Count));
         }
         holder.Kill();

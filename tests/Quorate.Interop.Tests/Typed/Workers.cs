@@ -2,10 +2,10 @@ using System.Globalization;
 
 namespace Quorate.Interop.Tests.Typed;
 
-/// <summary>Between these moments a process was sure to hold a lock, by the machine's monotone clock.</summary>
+/// <summary>An interval of the machine's monotonic clock in which a process certainly held a lock.</summary>
 internal sealed record Held(long Token, long From, long Until, bool WasLost);
 
-/// <summary>Processes that hold locks (Worker/Program.cs), and what they say.</summary>
+/// <summary>Starts client processes (Worker/Program.cs), and parses their output.</summary>
 internal static class Workers
 {
     public static void OneAtATime(List<Held> grants, int atLeast)
@@ -14,8 +14,8 @@ internal static class Workers
         var inOrder = grants.OrderBy(g => g.Token).ToList();
         for (int i = 1; i < inOrder.Count; i++)
         {
-            Assert.True(inOrder[i - 1].Token < inOrder[i].Token, "a token came twice");
-            Assert.True(inOrder[i - 1].Until < inOrder[i].From, $"{inOrder[i - 1]} was sure of the lock when {inOrder[i]} got it");
+            Assert.True(inOrder[i - 1].Token < inOrder[i].Token, "A token was issued twice.");
+            Assert.True(inOrder[i - 1].Until < inOrder[i].From, $"{inOrder[i - 1]} still held the lock when {inOrder[i]} got it");
         }
     }
 
@@ -40,7 +40,7 @@ internal static class Workers
                 )),
         ];
 
-    /// <summary>Whole lines that begin with this word.</summary>
+    /// <summary>Returns the words of each complete line that starts with the specified word.</summary>
     public static IEnumerable<string[]> Lines(ChildProcess worker, string word)
     {
         string text = worker.Output;

@@ -1,4 +1,4 @@
-"""Digest, super-less ACLs: who may, who may not, auth again after a reconnect."""
+"""Digest ACLs without a superuser: granted and denied access, and authentication after a reconnect."""
 from kazoo.exceptions import AuthFailedError, InvalidACLError, NoAuthError
 from kazoo.protocol.connection import _CONNECTION_DROP
 from kazoo.security import ACL, Id, make_acl, make_digest_acl, CREATOR_ALL_ACL, OPEN_ACL_UNSAFE, READ_ACL_UNSAFE
@@ -34,7 +34,7 @@ def main():
     raises(NoAuthError, other.set, '/ip', b'z')
     owner.create('/open', acl=OPEN_ACL_UNSAFE)
     other.set('/open', b'z')
-    # auth is the connection's: the client sends it again
+    # Authentication belongs to the connection, so the client sends it again.
     owner._call(_CONNECTION_DROP, None)
     until('the owner is back', lambda: owner.connected and owner.retry(owner.get, '/secret')[0] == b'x')
     same(owner.retry(owner.set, '/secret', b'again').version, 1)

@@ -1,4 +1,4 @@
-"""What the kazoo scripts share: a client in a namespace of its own, and a wait that ends."""
+"""Helpers for the kazoo scripts: clients in a private namespace, and a wait with a timeout."""
 import os
 import sys
 import threading
@@ -14,7 +14,7 @@ _open = []
 
 
 def client(servers=None, timeout=10, chroot=True, **more):
-    """A started client; `servers` may be one address, so that a script knows where it is connected."""
+    """Returns a started client. `servers` may be one address, so that the script knows where it is connected."""
     hosts = ','.join(servers or SERVERS)
     c = KazooClient(hosts=hosts + (ROOT if chroot else ''), timeout=timeout, randomize_hosts=False, **more)
     c.start(timeout=20)
@@ -23,7 +23,7 @@ def client(servers=None, timeout=10, chroot=True, **more):
 
 
 def root():
-    """Makes the namespace."""
+    """Creates the namespace."""
     c = KazooClient(hosts=','.join(SERVERS), timeout=10)
     c.start(timeout=20)
     c.ensure_path(ROOT)
@@ -32,13 +32,13 @@ def root():
 
 
 def until(what, condition, seconds=15, sleep=time.sleep):
-    """Waits for a condition; an assertion names what never came."""
+    """Waits for a condition, and fails with its description after the timeout."""
     end = time.time() + seconds
     while True:
         value = condition()
         if value:
             return value
-        assert time.time() < end, 'never came: ' + what
+        assert time.time() < end, 'timed out waiting for: ' + what
         sleep(0.02)
 
 
@@ -51,7 +51,7 @@ def raises(kind, call, *args, **named):
         value = call(*args, **named)
     except kind as e:
         return e
-    raise AssertionError('%s was due, got %r' % (kind.__name__, value))
+    raise AssertionError('%s was expected, got %r' % (kind.__name__, value))
 
 
 def thread(target, *args):

@@ -1,4 +1,4 @@
-"""Election: one leader at a time, the next one when it goes, cancellation."""
+"""Election: one leader at a time, succession, cancellation."""
 import threading
 
 from common import client, run, same, thread, until, SERVERS

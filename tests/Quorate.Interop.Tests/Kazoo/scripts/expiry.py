@@ -1,4 +1,4 @@
-"""Session expiry: by silence, and by somebody else who ends the session."""
+"""Session expiry: after silence, and when another client closes the session."""
 import os
 import signal
 import subprocess
@@ -41,7 +41,7 @@ def main():
         child.kill()
         child.wait()
 
-    # One server and a second between attempts: a client that comes back at once would take its session back from the thief.
+    # One server and a second between attempts: an immediate reconnect would take the session back.
     victim = client(servers=SERVERS[:1], timeout=6, connection_retry=KazooRetry(max_tries=-1, delay=1, max_jitter=0))
     states, events = [], []
     victim.create('/owned', ephemeral=True)

@@ -1,4 +1,4 @@
-"""SetPartitioner and lease: members of a party share a set, without overlap, also when one goes."""
+"""SetPartitioner and lease: members of a party share a set, without overlap, also when one leaves."""
 import datetime
 import threading
 

@@ -1,4 +1,4 @@
-"""A client loses its member and goes on at another one: same session, ephemerals there, watches back, nothing lost."""
+"""A client loses its member and continues at another one with its session, ephemeral nodes and watches."""
 from kazoo.protocol.connection import _CONNECTION_DROP
 
 from common import client, run, same, until, KazooState, ROOT, SERVERS
@@ -59,7 +59,7 @@ def main():
         try:
             done.append(f.get(15))
         except ConnectionLoss:
-            pass  # in flight when the connection went: may have happened or not
+            pass  # in flight when the connection was lost, so its outcome is unknown
     same(done, sorted(done), 'in order')
     names = set(c.retry(c.get_children, '/'))
     same([p for p in done if p[1:] not in names], [], 'acknowledged and lost')

@@ -2,6 +2,6 @@ using System.Diagnostics;
 
 internal static class Clock
 {
-    /// <summary>The machine's monotone clock: times of several processes can be compared.</summary>
+    /// <summary>Reads the machine's monotonic clock, which is comparable between processes.</summary>
     public static long Micros() => (long)((Int128)Stopwatch.GetTimestamp() * 1_000_000 / Stopwatch.Frequency);
 }

@@ -1,31 +1,31 @@
 using Quorate;
 
 /// <summary>
-/// One lock, what is written under its fence, and what is written beside it. A fence is used once more when its lock was given back: by
-/// then somebody else may hold it.
+/// Takes a lock, writes under its fence, and also writes without it. Each fence is used once more after its release, when another process
+/// may hold the lock.
 /// </summary>
 internal sealed partial class Mixed
 {
-    public Task RunFencedAsync() => Task.WhenAll(Again(FenceAsync), Again(SetAsync), Again(AddToCountAsync));
+    public Task RunFencedAsync() => Task.WhenAll(RepeatAsync(FenceAsync), RepeatAsync(SetAsync), RepeatAsync(AddToCountAsync));
 
     private async Task FenceAsync(int i)
     {
         Fence fence;
         await using (var grant = await quorate.GetLock("fence").AcquireAsync(stop))
         {
-            fence = new Fence(grant.Fence.Name, grant.Fence.Token); // as another process would be sent it
+            fence = new Fence(grant.Fence.Name, grant.Fence.Token); // as another process would receive it
             var writing = WriteAsync(fence);
             long from = Clock.Micros(),
                 last = from;
             while ((last - from < 10_000 || !writing.IsCompleted) && !stop.IsCancellationRequested)
             {
-                long asked = Clock.Micros();
+                long checkedAt = Clock.Micros();
                 if (!grant.IsHeld)
                     break;
-                last = asked;
+                last = checkedAt;
                 await Task.Delay(1, CancellationToken.None);
             }
-            Say($"held {fence.Token} {from} {last} {(grant.IsHeld ? "given" : "lost")}");
+            Print($"held {fence.Token} {from} {last} {(grant.IsHeld ? "given" : "lost")}");
             await writing;
         }
         await Task.Delay(15, CancellationToken.None);
@@ -34,15 +34,15 @@ internal sealed partial class Mixed
 
     private async Task WriteAsync(Fence fence)
     {
-        long asked = Clock.Micros();
+        long checkedAt = Clock.Micros();
         try
         {
             await quorate.GetMap<string, long>("fenced").FencedBy(fence).SetAsync("last", fence.Token, CancellationToken.None);
-            Say($"wrote {fence.Token} {asked} {Clock.Micros()}");
+            Print($"wrote {fence.Token} {checkedAt} {Clock.Micros()}");
         }
         catch (QuorateLostException)
         {
-            Say($"refused {fence.Token}");
+            Print($"refused {fence.Token}");
         }
     }
 
@@ -54,9 +54,9 @@ internal sealed partial class Mixed
 
     private async Task SetAsync(int i)
     {
-        Say($"try-set {name} {i}");
+        Print($"try-set {name} {i}");
         await quorate.GetMap<string, long>("own").SetAsync(name, i, CancellationToken.None);
-        Say($"set {name} {i}");
+        Print($"set {name} {i}");
         await Task.Delay(5, CancellationToken.None);
     }
 }

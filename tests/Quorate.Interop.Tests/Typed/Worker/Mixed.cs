@@ -1,8 +1,8 @@
 using Quorate;
 
 /// <summary>
-/// Uses everything at once until it is told to stop. Before each step that counts it says what it tries, and afterwards what it was told:
-/// so whoever reads it knows which outcomes are unknown.
+/// Uses all primitives concurrently until it is stopped. It prints a line before and after each relevant operation, so that the test knows
+/// which outcomes are unknown.
 /// </summary>
 internal sealed partial class Mixed(QuorateClient quorate, string name, CancellationToken stop)
 {
@@ -11,36 +11,36 @@ internal sealed partial class Mixed(QuorateClient quorate, string name, Cancella
 
     public Task RunAsync() =>
         Task.WhenAll(
-            Again(GuardAsync),
-            Again(CountAsync),
-            Again(AddAsync),
-            Again(WorkAsync),
-            Again(LeadAsync),
-            Again(AppendAsync),
-            Again(NumberAsync),
-            Again(EnterAsync),
-            Again(ReadOrWriteAsync)
+            RepeatAsync(GuardAsync),
+            RepeatAsync(CountAsync),
+            RepeatAsync(AddAsync),
+            RepeatAsync(WorkAsync),
+            RepeatAsync(LeadAsync),
+            RepeatAsync(AppendAsync),
+            RepeatAsync(NumberAsync),
+            RepeatAsync(EnterAsync),
+            RepeatAsync(ReadOrWriteAsync)
         );
 
-    /// <summary>What there is at the end.</summary>
+    /// <summary>Drains the queue, and prints the final state.</summary>
     public async Task SumAsync()
     {
         var work = quorate.GetWorkQueue<string>("work");
         while (await work.CountAsync(stop) > 0)
             await WorkAsync(0);
-        Say($"sum {await quorate.GetCounter("count").GetAsync(stop)}");
+        Print($"sum {await quorate.GetCounter("count").GetAsync(stop)}");
         await foreach (var entry in quorate.GetMap<string, long>("own").ReadAllAsync(stop))
-            Say($"value {entry.Key} {entry.Value}");
+            Print($"value {entry.Key} {entry.Value}");
         long last = await quorate.GetLog<string>("log").AppendAsync("end", stop);
         await foreach (var record in quorate.GetLog<string>("log").ReadAsync(1, stop))
         {
-            Say($"record {record.Position} {record.Value}");
+            Print($"record {record.Position} {record.Value}");
             if (record.Position == last)
                 return;
         }
     }
 
-    private async Task Again(Func<int, Task> step)
+    private async Task RepeatAsync(Func<int, Task> step)
     {
         for (int i = 0; !stop.IsCancellationRequested; i++)
         {
@@ -54,27 +54,27 @@ internal sealed partial class Mixed(QuorateClient quorate, string name, Cancella
             }
             catch (QuorateException trouble)
             {
-                Say($"trouble {step.Method.Name} {trouble.GetType().Name}");
+                Print($"trouble {step.Method.Name} {trouble.GetType().Name}");
                 await Task.Delay(20, CancellationToken.None);
             }
         }
     }
 
-    /// <summary>Reads and writes under a lock: a number that comes twice is a lost write, or two holders.</summary>
+    /// <summary>Increments a number under a lock. A repeated number indicates a lost write or two holders.</summary>
     private async Task GuardAsync(int i)
     {
         await using var grant = await quorate.GetLock("guard").AcquireAsync(stop);
         var map = quorate.GetMap<string, long>("guarded").FencedBy(grant.Fence);
         long next = await map.GetValueOrDefaultAsync("n", stop) + 1;
         await map.SetAsync("n", next, stop);
-        Say($"guarded {next}");
+        Print($"guarded {next}");
     }
 
     private async Task CountAsync(int i)
     {
-        Say("try-count");
+        Print("try-count");
         await quorate.GetCounter("count").IncrementAsync(CancellationToken.None);
-        Say("count");
+        Print("count");
     }
 
     private async Task AddAsync(int i)
@@ -85,17 +85,17 @@ internal sealed partial class Mixed(QuorateClient quorate, string name, Cancella
             await Task.Delay(20, stop);
             return;
         }
-        Say($"try-add {name}-{i}");
+        Print($"try-add {name}-{i}");
         await work.AddAsync($"{name}-{i}", CancellationToken.None);
-        Say($"added {name}-{i}");
+        Print($"added {name}-{i}");
     }
 
     private async Task WorkAsync(int i)
     {
         await using var item = await quorate.GetWorkQueue<string>("work").TakeAsync(stop);
-        Say($"try-do {item.Value}");
+        Print($"try-do {item.Value}");
         await item.CompleteAsync(CancellationToken.None);
-        Say($"done {item.Value}");
+        Print($"done {item.Value}");
     }
 
     private async Task LeadAsync(int i)
@@ -106,7 +106,7 @@ internal sealed partial class Mixed(QuorateClient quorate, string name, Cancella
 
     private async Task EnterAsync(int i)
     {
-        await using var grant = await quorate.GetSemaphore("room", Permits).AcquireAsync(stop);
+        await using var grant = await quorate.GetSemaphore("permits", Permits).AcquireAsync(stop);
         await HoldAsync("entered", grant);
     }
 
@@ -119,33 +119,33 @@ internal sealed partial class Mixed(QuorateClient quorate, string name, Cancella
 
     private async Task AppendAsync(int i)
     {
-        Say($"try-append {name}-{i}");
+        Print($"try-append {name}-{i}");
         long position = await quorate.GetLog<string>("log").AppendAsync($"{name}-{i}", CancellationToken.None);
-        Say($"appended {position} {name}-{i}");
+        Print($"appended {position} {name}-{i}");
         await Task.Delay(5, CancellationToken.None);
     }
 
     private async Task NumberAsync(int i)
     {
-        Say($"id {await quorate.GetIdGenerator("id").NextAsync(stop)}");
+        Print($"id {await quorate.GetIdGenerator("id").NextAsync(stop)}");
         await Task.Delay(5, CancellationToken.None);
     }
 
-    /// <summary>Says from when until when it was sure to hold it.</summary>
+    /// <summary>Holds a grant briefly, and prints the interval in which it was certainly held.</summary>
     private async Task HoldAsync(string what, Grant grant)
     {
         long from = Clock.Micros(),
             last = from;
         while (last - from < 10_000 && !stop.IsCancellationRequested)
         {
-            long asked = Clock.Micros();
+            long checkedAt = Clock.Micros();
             if (!grant.IsHeld)
                 break;
-            last = asked;
+            last = checkedAt;
             await Task.Delay(1, CancellationToken.None);
         }
-        Say($"{what} {from} {last}");
+        Print($"{what} {from} {last}");
     }
 
-    private static void Say(string line) => Console.WriteLine(line);
+    private static void Print(string line) => Console.WriteLine(line);
 }

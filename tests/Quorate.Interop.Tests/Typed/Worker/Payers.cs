@@ -1,8 +1,8 @@
 using Quorate;
 
 /// <summary>
-/// Many clients in one process, each of which moves money between accounts in several partitions, one payment after the other. Each leaves
-/// a receipt within its transaction. Whoever kills this process kills all of these transactions, each at another step.
+/// Runs clients that move money between accounts in several partitions. Each transaction also writes a receipt. Killing the process
+/// interrupts each transaction at a different step.
 /// </summary>
 internal sealed class Payers(string connection, int first, CancellationToken stop)
 {
@@ -11,7 +11,7 @@ internal sealed class Payers(string connection, int first, CancellationToken sto
 
     public Task RunAsync() => Task.WhenAll(Enumerable.Range(first, Clients).Select(PayAsync));
 
-    /// <summary>What all accounts hold together, and the receipts.</summary>
+    /// <summary>Prints the receipts and the sum of all accounts.</summary>
     public async Task SumAsync()
     {
         await using var client = QuorateClient.Create(connection);
@@ -29,11 +29,11 @@ internal sealed class Payers(string connection, int first, CancellationToken sto
         await using var client = QuorateClient.Create(connection);
         var group = client.GetGroup("pay");
         var receipts = group.GetMap<int, int>("receipts");
-        var chance = new Random(payer);
+        var random = new Random(payer);
         for (int number = 1; ; number++)
         {
-            int from = chance.Next(Accounts),
-                to = (from + 1 + chance.Next(Accounts - 1)) % Accounts;
+            int from = random.Next(Accounts),
+                to = (from + 1 + random.Next(Accounts - 1)) % Accounts;
             await client.TransactAsync(
                 (payment, _) =>
                 {

@@ -1,14 +1,19 @@
-// CONNECTION mixed NAME: uses all primitives at once; CONNECTION fenced NAME: a lock, and data under its fence; CONNECTION sum NAME: says
-// what came of it.
-// CONNECTION pay FIRST: moves money, as payers of these numbers; CONNECTION paid 0: says what came of it.
-// CONNECTION fences 0: uses fences across partitions; CONNECTION fence-by-name 0: writes under the token in QUORATE_FENCE.
-// CONNECTION fill GROUP MEGABYTES: writes that much; CONNECTION count GROUP MEGABYTES: says how many of those entries are missing.
-// CONNECTION transactions:SCENARIO COUNT: runs a scenario of Transactions.cs.
-// CONNECTION peers NAME: watches who is there, and says each change.
-// CONNECTION messages NUMBER: says its number and what it counts to everybody, again and again, and prints what it hears.
-// CONNECTION LOCK*COUNT 0: takes so many locks, says so, keeps them, and says which of them it loses.
-// CONNECTION LOCK MILLISECONDS: takes the lock again and again, holds it so long each time, and says from when until when it was sure to
-// hold it. Times are the machine's monotone clock in microseconds, so those of several processes can be compared.
+// The arguments are a connection string, followed by one of these tasks:
+//   mixed NAME                   uses all primitives concurrently
+//   fenced NAME                  takes a lock, and writes under its fence
+//   sum NAME                     prints the final state after "mixed" or "fenced"
+//   pay FIRST                    moves money, with payers numbered from FIRST
+//   paid 0                       prints the final state after "pay"
+//   fences 0                     uses fences across partitions
+//   fence-by-name 0              writes under the token in QUORATE_FENCE
+//   fill GROUP MEGABYTES         writes that much data
+//   count GROUP MEGABYTES        prints how many of those entries are missing
+//   transactions:SCENARIO COUNT  runs a scenario of Transactions.cs
+//   peers NAME                   prints each change in the list of peers
+//   messages NUMBER              publishes numbered messages, and prints those that it receives
+//   LOCK*COUNT 0                 takes COUNT locks and keeps them, and prints each grant and each loss
+//   LOCK MILLISECONDS            takes the lock repeatedly for that long, and prints the interval in which it was certainly held
+// Times are microseconds of the machine's monotonic clock, so they are comparable between processes.
 using System.Runtime.InteropServices;
 using Quorate;
 
@@ -28,10 +33,10 @@ try
     }
     if (args[1] == "messages")
     {
-        var heard = await quorate.Messages.SubscribeAsync<string>("news", stop.Token);
-        _ = Task.Run(() => SpeakAsync(args[2]));
-        await foreach (var message in heard)
-            Console.WriteLine($"heard {message.Value}");
+        var messages = await quorate.Messages.SubscribeAsync<string>("news", stop.Token);
+        _ = Task.Run(() => PublishAsync(args[2]));
+        await foreach (var message in messages)
+            Console.WriteLine($"received {message.Value}");
     }
     if (args[1] is "fences" or "fence-by-name")
     {
@@ -95,7 +100,7 @@ try
             until = Clock.Micros();
             if (!grant.IsHeld)
                 break;
-            last = until; // asked before the answer: it was held then
+            last = until; // read before IsHeld, so the lock was held at that time
             await Task.Delay(1);
         }
         Console.WriteLine($"held {grant.Fence.Token} {from} {last} {(grant.IsHeld ? "given" : "lost")}");
@@ -106,7 +111,7 @@ catch (OperationCanceledException)
     Console.WriteLine("ended");
 }
 
-async Task SpeakAsync(string number)
+async Task PublishAsync(string number)
 {
     for (int i = 0; ; i++)
     {
@@ -116,7 +121,7 @@ async Task SpeakAsync(string number)
         }
         catch (QuorateOutcomeUnknownException unknown)
         {
-            Console.WriteLine($"unknown {i}: {unknown.Message}"); // nobody may say it twice
+            Console.WriteLine($"unknown {i}: {unknown.Message}"); // a retry could publish the message twice
         }
         await Task.Delay(20, stop.Token);
     }

@@ -18,7 +18,7 @@ internal sealed class Transactions(string connection, CancellationToken stop)
             _ => throw new ArgumentException($"there is no scenario \"{scenario}\"", nameof(scenario)),
         };
 
-    /// <summary>Sixteen clients move money and one sums it up. None stops until each has committed so often.</summary>
+    /// <summary>Sixteen clients move money and one sums it up. None stops until each has the specified number of commits.</summary>
     private async Task ContendAsync(int commits)
     {
         int unfinished = Movers + 1;
@@ -29,15 +29,15 @@ internal sealed class Transactions(string connection, CancellationToken stop)
                 {
                     await using var client = QuorateClient.Create(connection);
                     var accounts = s_accounts.Select(client.GetGroup("bank").GetCounter).ToArray();
-                    var chance = new Random(number);
+                    var random = new Random(number);
                     int done = 0,
                         mostRuns = 0;
                     long longest = 0;
                     while (Volatile.Read(ref unfinished) > 0)
                     {
                         int runs = 0,
-                            from = chance.Next(accounts.Length),
-                            to = (from + chance.Next(1, accounts.Length)) % accounts.Length;
+                            from = random.Next(accounts.Length),
+                            to = (from + random.Next(1, accounts.Length)) % accounts.Length;
                         var watch = Stopwatch.StartNew();
                         long sum = await client.TransactAsync(
                             (transaction, _) =>

@@ -5,24 +5,45 @@ using Quorate.TestKit.Jute;
 
 namespace Quorate.Interop.Tests.Kills;
 
-/// <summary>One client under the storm: a session that moves from member to member, a thread, and one kind of work.</summary>
-internal abstract class Worker(int number, Ensemble ensemble, History history)
+/// <summary>
+/// A client that repeats one kind of work on its own thread, and moves its session to another member when the connection fails.
+/// </summary>
+internal abstract class LoadClient(int number, Ensemble ensemble, History history)
 {
     protected const int TimeOut = 4000;
 
-    /// <summary>Between two rounds of writing: members that start again under the load have a processor to do it on.</summary>
-    protected const int PauseMillis = 3;
+    /// <summary>The pause between rounds, which leaves processor time for members that restart.</summary>
+    protected static readonly int PauseMillis = Amounts.Full ? 3 : 10;
     private RawSession? _session;
     private long _sessionId;
     private byte[] _password = new byte[16];
     private long _seen;
     private int _moves;
+    private bool _ownsEphemeral;
     private volatile bool _stop;
     private Thread? _thread;
 
     protected int Number => number;
     protected History History => history;
-    protected string Me => "/alive-" + number.ToString(CultureInfo.InvariantCulture);
+    protected string EphemeralPath => "/alive-" + number.ToString(CultureInfo.InvariantCulture);
+
+    /// <summary>Runs the clients for the duration of an action.</summary>
+    public static void RunDuring(LoadClient[] clients, Action action)
+    {
+        foreach (var client in clients)
+            client.Start();
+        try
+        {
+            action();
+        }
+        finally
+        {
+            foreach (var client in clients)
+                client.Stop();
+            foreach (var client in clients)
+                client.Join();
+        }
+    }
 
     public void Start()
     {
@@ -35,19 +56,19 @@ internal abstract class Worker(int number, Ensemble ensemble, History history)
     public void Join()
     {
         if (_thread?.Join(30000) == false)
-            history.Breaches.Enqueue("worker " + number + " did not end");
+            history.Violations.Enqueue("worker " + number + " did not end");
         _session?.Dispose();
     }
 
-    /// <summary>One round of work; every loss is an exception that <see cref="Loop"/> turns into a new connection.</summary>
+    /// <summary>Performs one round of work. A lost connection throws, and <see cref="Loop"/> then reconnects.</summary>
     protected abstract void Round(RawSession s);
 
-    /// <summary>The connection went: what was under way has an unknown outcome.</summary>
-    protected virtual void Lost() { }
+    /// <summary>Handles a lost connection, after which the outcome of the pending request is unknown.</summary>
+    protected virtual void OnConnectionLost() { }
 
     protected static byte[] Bytes(string s) => Encoding.UTF8.GetBytes(s);
 
-    /// <summary>A client gives its server up after two thirds of its time-out without a byte, as ZooKeeper's own clients do.</summary>
+    /// <summary>Sends a request. Like ZooKeeper's own clients, it gives up after two thirds of the session timeout.</summary>
     protected Reply Call(RawSession s, int op, byte[] body)
     {
         var r = s.Call(op, body, TimeOut * 2 / 3 / 1000.0);
@@ -81,12 +102,12 @@ internal abstract class Worker(int number, Ensemble ensemble, History history)
             catch (SessionGoneException)
             {
                 _sessionId = 0;
-                history.Lose();
+                history.CountLost();
                 Drop();
             }
             catch (Exception e)
             {
-                history.Breaches.Enqueue("worker " + number + ": " + e.Message);
+                history.Violations.Enqueue("worker " + number + ": " + e.Message);
                 Drop();
             }
         }
@@ -96,7 +117,7 @@ internal abstract class Worker(int number, Ensemble ensemble, History history)
     {
         _session?.Dispose();
         if (_session is not null)
-            Lost();
+            OnConnectionLost();
         _session = null;
         _moves++;
         Thread.Sleep(20);
@@ -110,23 +131,23 @@ internal abstract class Worker(int number, Ensemble ensemble, History history)
         (_sessionId, _password) = (s.Welcome.SessionId, s.Welcome.Password);
         try
         {
-            // A session that goes on has kept what is its own; a new one says that it is there.
-            var r = Call(s, Op.Exists, Op.PathWatch(Me, false));
+            // A resumed session must still own its ephemeral node. A new session creates the node.
+            var r = Call(s, Op.Exists, Op.PathWatch(EphemeralPath, false));
             if (resumed)
             {
-                history.Resume();
-                if (_made && (r.Err != 0 || new JuteReader(r.Body).Stat().EphemeralOwner != _sessionId))
-                    history.Breaches.Enqueue($"session {_sessionId:x} was resumed without its ephemeral {Me} (err {r.Err})");
+                history.CountResumed();
+                if (_ownsEphemeral && (r.Err != 0 || new JuteReader(r.Body).Stat().EphemeralOwner != _sessionId))
+                    history.Violations.Enqueue($"session {_sessionId:x} was resumed without its ephemeral {EphemeralPath} (err {r.Err})");
             }
             else
             {
-                _made = false;
+                _ownsEphemeral = false;
             }
-            if (!_made)
+            if (!_ownsEphemeral)
             {
-                var c = Call(s, Op.Create, Op.CreateBody(Me, [], Acl.Open, 1));
-                // -110: an older session of ours still owns the name, until it expires; or this is our own, of unknown outcome.
-                _made = c.Err == 0;
+                var c = Call(s, Op.Create, Op.CreateBody(EphemeralPath, [], Acl.Open, 1));
+                // Error -110 means that an earlier session still owns the node, or that a create with an unknown outcome succeeded.
+                _ownsEphemeral = c.Err == 0;
             }
             return s;
         }
@@ -136,74 +157,72 @@ internal abstract class Worker(int number, Ensemble ensemble, History history)
             throw;
         }
     }
-
-    private bool _made;
 }
 
-/// <summary>A register of its own: conditional writes, each version acknowledged once, nothing acknowledged lost.</summary>
-internal sealed class Registrar(int number, Ensemble ensemble, History history) : Worker(number, ensemble, history)
+/// <summary>Writes its own register conditionally, and checks that each version is acknowledged once and never lost.</summary>
+internal sealed class RegisterWriter(int number, Ensemble ensemble, History history) : LoadClient(number, ensemble, history)
 {
     private string Path => "/register-" + Number.ToString(CultureInfo.InvariantCulture);
     private int _version = -1;
     private int _sequence;
-    private bool _doubt;
+    private bool _isOutcomeUnknown;
 
     protected override void Round(RawSession s)
     {
-        if (_version < 0 || _doubt)
+        if (_version < 0 || _isOutcomeUnknown)
         {
             _ = Call(s, Op.Sync, Op.JustPath("/"));
             var (data, version) = Get(s, Path);
-            // One write was under way: it happened or it did not; anything else is a lost or an invented write.
+            // The pending write was either applied or not. Any other version indicates a lost or an invented write.
             if (_version >= 0 && version != _version && version != _version + 1)
-                History.Breaches.Enqueue($"{Path} was at {_version}, one write in doubt, and is at {version} ({data})");
-            (_version, _doubt) = (version, false);
+                History.Violations.Enqueue($"{Path} was at {_version}, one write had an unknown outcome, and is at {version} ({data})");
+            (_version, _isOutcomeUnknown) = (version, false);
         }
         var value = "v" + (++_sequence).ToString(CultureInfo.InvariantCulture);
-        _doubt = true;
+        _isOutcomeUnknown = true;
         var r = Call(s, Op.SetData, Op.SetDataBody(Path, Bytes(value), _version));
-        _doubt = false;
+        _isOutcomeUnknown = false;
         if (r.Err != 0)
         {
-            History.Breaches.Enqueue($"{Path} at {_version}: the only writer was answered {r.Err}");
+            History.Violations.Enqueue($"{Path} at {_version}: the only writer was answered {r.Err}");
             _version = -1;
             return;
         }
         var stat = new JuteReader(r.Body).Stat();
         if (stat.Version != _version + 1)
-            History.Breaches.Enqueue($"{Path}: version {stat.Version} after {_version}");
+            History.Violations.Enqueue($"{Path}: version {stat.Version} after {_version}");
         _version = stat.Version;
         History.Registers.Enqueue(new(Path, stat.Version, stat.Mzxid, value, History.Now));
         History.Acknowledge();
         if (Get(s, Path) is var (data2, version2) && (data2 != value || version2 != _version))
-            History.Breaches.Enqueue($"{Path}: read {data2} at {version2} after its own write of {value} at {_version}");
+            History.Violations.Enqueue($"{Path}: read {data2} at {version2} after its own write of {value} at {_version}");
         Thread.Sleep(PauseMillis);
     }
 
-    protected override void Lost()
+    protected override void OnConnectionLost()
     {
-        if (_doubt)
-            History.Doubt();
+        if (_isOutcomeUnknown)
+            History.CountUnknown();
     }
 }
 
-/// <summary>A counter that all share: read, then set on that version.</summary>
-internal sealed class Incrementer(int number, Ensemble ensemble, History history) : Worker(number, ensemble, history)
+/// <summary>Increments a shared counter by reading it and writing it conditionally.</summary>
+internal sealed class Incrementer(int number, Ensemble ensemble, History history) : LoadClient(number, ensemble, history)
 {
-    private bool _underWay;
+    private bool _isPending;
     private int _last = -1;
 
     protected override void Round(RawSession s)
     {
         var (data, version) = Get(s, "/counter");
         if (version < _last)
-            History.Breaches.Enqueue($"/counter went back from {_last} to {version} in one session's eyes");
+            History.Violations.Enqueue($"/counter went back from {_last} to {version} within one session");
         _last = version;
         if (data != version.ToString(CultureInfo.InvariantCulture))
-            History.Breaches.Enqueue($"/counter says {data} at version {version}");
-        _underWay = true;
+            History.Violations.Enqueue($"/counter has {data} at version {version}");
+        _isPending = true;
         var r = Call(s, Op.SetData, Op.SetDataBody("/counter", Bytes((version + 1).ToString(CultureInfo.InvariantCulture)), version));
-        _underWay = false;
+        _isPending = false;
         if (r.Err == 0)
         {
             var stat = new JuteReader(r.Body).Stat();
@@ -211,20 +230,20 @@ internal sealed class Incrementer(int number, Ensemble ensemble, History history
             History.Counter.Enqueue(new("/counter", stat.Version, stat.Mzxid, "", History.Now));
         }
         else if (r.Err != -103)
-            History.Breaches.Enqueue("/counter was answered " + r.Err);
+            History.Violations.Enqueue("/counter was answered " + r.Err);
         Thread.Sleep(PauseMillis);
     }
 
-    protected override void Lost()
+    protected override void OnConnectionLost()
     {
-        if (_underWay)
-            History.Doubt();
-        _underWay = false;
+        if (_isPending)
+            History.CountUnknown();
+        _isPending = false;
     }
 }
 
-/// <summary>Sequential nodes: each acknowledged name is there at the end, and was given once.</summary>
-internal sealed class Logger(int number, Ensemble ensemble, History history) : Worker(number, ensemble, history)
+/// <summary>Creates sequential nodes. Each acknowledged name must be unique, and must exist at the end.</summary>
+internal sealed class LogAppender(int number, Ensemble ensemble, History history) : LoadClient(number, ensemble, history)
 {
     protected override void Round(RawSession s)
     {
@@ -232,15 +251,15 @@ internal sealed class Logger(int number, Ensemble ensemble, History history) : W
         if (r.Err != 0)
             throw new InvalidDataException("create in /log answered " + r.Err);
         History.Log.Enqueue(new JuteReader(r.Body).String()!);
-        Thread.Sleep(1);
+        Thread.Sleep(PauseMillis);
     }
 }
 
-/// <summary>One lock node, made and deleted by whoever gets it: never two holders who may both believe.</summary>
-internal sealed class Locker(int number, Ensemble ensemble, History history) : Worker(number, ensemble, history)
+/// <summary>Competes for a lock by creating and deleting one ephemeral node, and records when it held the lock.</summary>
+internal sealed class Locker(int number, Ensemble ensemble, History history) : LoadClient(number, ensemble, history)
 {
     private double _from = -1;
-    private double _sure;
+    private double _confirmedAt;
     private long _czxid;
 
     protected override void Round(RawSession s)
@@ -250,10 +269,10 @@ internal sealed class Locker(int number, Ensemble ensemble, History history) : W
             var r = Call(s, Op.Create2, Op.CreateBody("/lock", Bytes(Number.ToString(CultureInfo.InvariantCulture)), Acl.Open, 1));
             if (r.Err == -110)
             {
-                // Perhaps it is ours, from a create whose answer was lost: the owner's field tells.
+                // An earlier create of this session may have succeeded without a reply, which the node's owner shows.
                 var e = Call(s, Op.Exists, Op.PathWatch("/lock", false));
                 if (e.Err == 0 && new JuteReader(e.Body).Stat() is var mine && mine.EphemeralOwner == s.Welcome.SessionId)
-                    (_from, _czxid, _sure) = (History.Now, mine.Czxid, History.Now);
+                    (_from, _czxid, _confirmedAt) = (History.Now, mine.Czxid, History.Now);
                 else
                     Thread.Sleep(5);
                 return;
@@ -262,20 +281,18 @@ internal sealed class Locker(int number, Ensemble ensemble, History history) : W
                 throw new InvalidDataException("/lock was answered " + r.Err);
             var j = new JuteReader(r.Body);
             _ = j.String();
-            (_from, _czxid, _sure) = (History.Now, j.Stat().Czxid, History.Now);
+            (_from, _czxid, _confirmedAt) = (History.Now, j.Stat().Czxid, History.Now);
             return;
         }
         for (var i = 0; i < 5; i++)
         {
             Thread.Sleep(4);
-            var asked = History.Now;
+            var sentAt = History.Now;
             var e = Call(s, Op.Exists, Op.PathWatch("/lock", false));
             if (e.Err != 0 || new JuteReader(e.Body).Stat().Czxid != _czxid)
-                History.Breaches.Enqueue(
-                    $"the lock of client {Number} (czxid {_czxid:x}) was not its own any more while its session lived"
-                );
-            // The answer shows that it held when the question was asked, and everything answered later is later still.
-            _sure = asked;
+                History.Violations.Enqueue($"the lock of client {Number} (czxid {_czxid:x}) was lost while its session was alive");
+            // The reply proves only that the lock was held when the request was sent.
+            _confirmedAt = sentAt;
         }
         var to = History.Now;
         var (from, czxid) = (_from, _czxid);
@@ -284,11 +301,11 @@ internal sealed class Locker(int number, Ensemble ensemble, History history) : W
         _ = Call(s, Op.Delete, Op.PathVersion("/lock", -1));
     }
 
-    protected override void Lost()
+    protected override void OnConnectionLost()
     {
-        // A client whose connection went no longer believes; what it was told last is what counts.
+        // After a lost connection, the lock counts as held only until the last confirmation.
         if (_from >= 0)
-            History.Lock.Enqueue(new(Number, _czxid, _from, _sure));
+            History.Lock.Enqueue(new(Number, _czxid, _from, _confirmedAt));
         _from = -1;
     }
 }

@@ -3,8 +3,8 @@ using Quorate.TestKit.Jute;
 
 namespace Quorate.Interop.Tests.Conformance;
 
-/// <summary>The requests by name, so that rows read as sentences.</summary>
-internal sealed partial class Actor
+/// <summary>Provides a method for each request.</summary>
+internal sealed partial class RowClient
 {
     private static byte[] Bytes(string s) => Encoding.UTF8.GetBytes(s);
 

@@ -3,10 +3,10 @@ using Quorate.TestKit.Jute;
 
 namespace Quorate.Interop.Tests.Conformance;
 
-/// <summary>Rows 137, 138, 140 and the texts of §3.4 for the words that this issue names.</summary>
+/// <summary>Rows 137, 138 and 140, and the output of the four-letter words (zookeeper.md §3.4).</summary>
 internal static partial class Rows
 {
-    // What monitors rely on (§3.4) and what is there in both versions on a server alone.
+    // The keys that monitors use (zookeeper.md §3.4), and that both servers report in standalone mode.
     private static readonly string[] MonitorKeys =
     [
         "zk_version",
@@ -35,7 +35,7 @@ internal static partial class Rows
     [GeneratedRegex(@"0x[0-9a-f]+|-?\d+(\.\d+)?")]
     private static partial Regex Number();
 
-    /// <summary>Numbers are masked, the words and the shape stay.</summary>
+    /// <summary>Masks the numbers in a text, and keeps the rest.</summary>
     private static string Shape(string text)
     {
         var lines = text.Split('\n')
@@ -47,31 +47,31 @@ internal static partial class Rows
         return string.Join('|', lines);
     }
 
-    private static Row[] Words => [Shared("137", "ruok in all its spellings", s =>
+    private static Row[] FourLetterWords => [Shared("137", "ruok in all its spellings", s =>
             {
                 foreach (var parts in new string[][] { ["ruok"], ["ru", "ok"], ["ruok\n"], ["ruok\r\n"] })
                 {
-                    var a = s.Bare();
+                    var a = s.ConnectWithoutHandshake();
                     foreach (var p in parts)
                     {
                         a.Send(Bytes(p));
                         if (parts.Length > 1)
                             Thread.Sleep(60);
                     }
-                    a.Hangup().Closed().Has("bytes", Convert.ToHexStringLower(Bytes("imok")));
+                    a.ReadUntilClosed().Closed().Has("bytes", Convert.ToHexStringLower(Bytes("imok")));
                 }
-            }), Shared("138", "ruok inside a session; RUOK; a word that is none", s =>
+            }), Shared("138", "ruok inside a session; RUOK; an unknown word", s =>
             {
                 var a = s.Session();
                 a.Send(Bytes("ruok"));
-                a.Hangup().Closed().Has("bytes", "");
+                a.ReadUntilClosed().Closed().Has("bytes", "");
                 foreach (var w in new[] { "RUOK", "lsnp", "icfg" })
                 {
-                    var b = s.Bare();
+                    var b = s.ConnectWithoutHandshake();
                     b.Send(Bytes(w));
-                    b.Hangup().Closed().Has("bytes", "");
+                    b.ReadUntilClosed().Closed().Has("bytes", "");
                 }
-            }), Shared("srvr", "the text of srvr", s => s.Is("text", Shape(s.Target.FourLetterWord("srvr")), "Zookeeper version: V|Latency min/avg/max: N/N/N|Received: N|Sent: N|Connections: N|Outstanding: N|Zxid: 0xN|Mode: standalone|Node count: N|")), Shared("srvr2", "figures of srvr that are no statistics", s =>
+            }), Shared("srvr", "the text of srvr", s => s.Is("text", Shape(s.Target.FourLetterWord("srvr")), "Zookeeper version: V|Latency min/avg/max: N/N/N|Received: N|Sent: N|Connections: N|Outstanding: N|Zxid: 0xN|Mode: standalone|Node count: N|")), Shared("srvr2", "the zxid and the version in srvr", s =>
             {
                 var a = s.Session();
                 a.Create(s.P("n")).Err(0);
@@ -104,7 +104,7 @@ internal static partial class Rows
                     Shape(line),
                     " /N.N:N[N](queued=N,recved=N,sent=N,sid=0xN,lop=EXIS,est=N,to=N,lcxid=0xN,lzxid=0xN,lresp=N,llat=N,minlat=N,avglat=N,maxlat=N)"
                 );
-                s.Is("time-out", line.Contains("to=30000,lcxid=0x1,", StringComparison.Ordinal), true);
+                s.Is("timeout", line.Contains("to=30000,lcxid=0x1,", StringComparison.Ordinal), true);
                 s.Is("ends with a blank line", text.EndsWith("\n\n", StringComparison.Ordinal), true);
             }), Shared("conf", "the text of conf", s =>
             {
@@ -126,7 +126,7 @@ internal static partial class Rows
                     }
                 )
                     s.Is(k, text.Contains(k + "=" + v + "\n", StringComparison.Ordinal), true);
-            }), Shared("dump", "who has which ephemeral node", s =>
+            }), Shared("dump", "the ephemeral nodes of each session", s =>
             {
                 var a = s.Session();
                 a.Create(s.P("e"), 1).Err(0);
@@ -171,7 +171,7 @@ internal static partial class Rows
                 s.Is("zk_ephemerals_count", d["zk_ephemerals_count"].FirstOrDefault(""), "1");
                 s.Is("zk_watch_count", d["zk_watch_count"].FirstOrDefault(""), "1");
                 s.Is("zk_global_sessions", d["zk_global_sessions"].FirstOrDefault(""), "2");
-                // ZooKeeper counts the root twice ("" and "/"); then /zookeeper with its two, the row's own node, and the one created here.
+                // ZooKeeper counts the root twice ("" and "/"), /zookeeper and its two children, the row's root, and the new node.
                 s.Is("zk_znode_count", d["zk_znode_count"].FirstOrDefault(""), "7");
             }), Quorum("mntr-q", "modes and keys of three members", s =>
             {
@@ -211,14 +211,9 @@ internal static partial class Rows
                 a.Create(s.P("e"), 1).Err(0);
                 s.Ensemble[1].Kill();
                 s.Ensemble[2].Kill();
-                a.Hangup(30).Closed();
-                // Between losing its peers and saying so a server has a moment.
-                for (
-                    var end = DateTime.UtcNow.AddSeconds(20);
-                    DateTime.UtcNow < end && s.Ensemble[0].FourLetterWord("srvr").Contains("Mode:", StringComparison.Ordinal);
-
-                )
-                    Thread.Sleep(100);
+                a.ReadUntilClosed(30).Closed();
+                // A server needs a moment to notice that it has lost its peers.
+                Wait.Until(() => s.Ensemble[0].Role().Length == 0, "the server has stopped serving", seconds: 20);
                 foreach (var w in NotServing)
                     s.Is(w, s.Ensemble[0].FourLetterWord(w), "This ZooKeeper instance is not currently serving requests\n");
                 s.Is("ruok", s.Ensemble[0].FourLetterWord("ruok"), "imok");
@@ -226,6 +221,6 @@ internal static partial class Rows
                 s.Ensemble[1].Start();
                 s.Ensemble[2].Start();
                 s.Ensemble.WaitUntilAllServe(60);
-                a.Again().GetData(s.P("e")).Err(0).Has("stat.ephemeralOwner", "session a");
+                a.Reconnect().GetData(s.P("e")).Err(0).Has("stat.ephemeralOwner", "session a");
             })];
 }

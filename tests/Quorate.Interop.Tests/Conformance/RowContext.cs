@@ -3,24 +3,28 @@ using Quorate.TestKit.Jute;
 
 namespace Quorate.Interop.Tests.Conformance;
 
-/// <summary>One run of one row against one server: a namespace of its own, masked answers, and sessions that are closed at the end whatever happened.</summary>
-internal sealed class Stage : IDisposable
+/// <summary>
+/// One run of a row against one server. It gives the row its own subtree, masks variable values, and closes all sessions at the end.
+/// </summary>
+internal sealed class RowContext : IDisposable
 {
     private readonly RawSession _admin;
-    private readonly List<Actor> _actors = [];
+    private readonly List<RowClient> _clients = [];
     private readonly Dictionary<long, string> _sessions = [];
     private readonly Dictionary<string, int> _labels = [];
     private readonly long _base;
 
-    public Stage(Row row, Ensemble ensemble)
+    public RowContext(Row row, Ensemble ensemble)
     {
         Row = row;
         Ensemble = ensemble;
         Root = "/r" + row.Id.Replace(' ', '-');
         _admin = new RawSession(Target.Port, 30000);
-        // Row 65 wants a tree in which nobody has been.
+        // Rows such as 65 need an unchanged tree.
         _base =
-            row.Venue == Venue.Fresh ? _admin.Must(Op.Ping, []).Zxid : _admin.Must(Op.Create, Op.CreateBody(Root, [], Acl.Open, 0)).Zxid;
+            row.ServerKind == ServerKind.Fresh
+                ? _admin.Must(Op.Ping, []).Zxid
+                : _admin.Must(Op.Create, Op.CreateBody(Root, [], Acl.Open, 0)).Zxid;
     }
 
     public Row Row { get; }
@@ -32,7 +36,7 @@ internal sealed class Stage : IDisposable
 
     public string P(string name) => Root + "/" + name;
 
-    /// <summary>A step of its own making, for what is no reply.</summary>
+    /// <summary>Adds a step to the transcript.</summary>
     public Step Step(string label)
     {
         var n = _labels[label] = _labels.GetValueOrDefault(label) + 1;
@@ -41,19 +45,19 @@ internal sealed class Stage : IDisposable
         return s;
     }
 
-    /// <summary>A fact of the row's own, told and expected at once.</summary>
+    /// <summary>Records a value that the row has computed, and checks it.</summary>
     public void Is(string label, object actual, object expected) => Step(label).Add("value", actual).Has("value", expected);
 
-    /// <summary>SIGTERM, and a new start on the same data.</summary>
+    /// <summary>Stops the server with SIGTERM, and starts it with the same data.</summary>
     public void Restart()
     {
         Target.Stop();
         Target.Start();
-        Target.WaitUntilServing(60);
+        Target.WaitUntilServing();
     }
 
-    /// <summary>A new session, named a, b, c in order.</summary>
-    public Actor Session(int timeOut = 30000, ServerProcess? at = null)
+    /// <summary>Opens a session. The clients of a row are named a, b, c and so on.</summary>
+    public RowClient Session(int timeOut = 30000, ServerProcess? at = null)
     {
         var a = Connect(new Hello { TimeOut = timeOut }, at);
         if (a.Welcome is null)
@@ -61,14 +65,14 @@ internal sealed class Stage : IDisposable
         return a;
     }
 
-    /// <summary>A connection with the given first frame; its answer is a step.</summary>
-    public Actor Connect(Hello hello, ServerProcess? at = null)
+    /// <summary>Connects with the specified first frame, and records the response as a step.</summary>
+    public RowClient Connect(Hello hello, ServerProcess? at = null)
     {
         if (at is not null)
             AwaitReplication();
-        var a = new Actor(this, ((char)('a' + _actors.Count)).ToString(), at ?? Target);
-        _actors.Add(a);
-        a.Shake(hello);
+        var a = new RowClient(this, ((char)('a' + _clients.Count)).ToString(), at ?? Target);
+        _clients.Add(a);
+        a.SendHandshake(hello);
         return a;
     }
 
@@ -84,20 +88,22 @@ internal sealed class Stage : IDisposable
             member.WaitUntilApplied(newest);
     }
 
-    /// <summary>A connection on which nothing was said.</summary>
-    public Actor Bare()
+    /// <summary>Connects without sending anything.</summary>
+    public RowClient ConnectWithoutHandshake()
     {
-        var a = new Actor(this, ((char)('a' + _actors.Count)).ToString(), Target);
-        _actors.Add(a);
+        var a = new RowClient(this, ((char)('a' + _clients.Count)).ToString(), Target);
+        _clients.Add(a);
         return a;
     }
 
-    public void Know(long sessionId, string name) => _sessions.TryAdd(sessionId, name);
+    public void NameSession(long sessionId, string name) => _sessions.TryAdd(sessionId, name);
 
-    /// <summary>Zxids are told as steps since the row began; on a server that others use at the same time only as real or not.</summary>
+    /// <summary>
+    /// Formats a zxid as an offset from the start of the row. Where rows run concurrently, it only shows that there is a zxid.
+    /// </summary>
     public string Zxid(long z) =>
         z <= 0 ? z.ToString(CultureInfo.InvariantCulture)
-        : Row.Venue is Venue.Slow ? "z"
+        : Row.ServerKind is ServerKind.Slow ? "z"
         : z < _base ? "earlier"
         : "z+" + (z - _base).ToString(CultureInfo.InvariantCulture);
 
@@ -110,19 +116,19 @@ internal sealed class Stage : IDisposable
 
     public void Dispose()
     {
-        foreach (var a in _actors)
+        foreach (var a in _clients)
             a.End();
         if (!Target.IsRunning)
             return;
         try
         {
-            if (Row.Venue != Venue.Fresh)
+            if (Row.ServerKind != ServerKind.Fresh)
                 Remove(Root);
             _admin.Close();
         }
         catch (Exception e) when (e is IOException or TimeoutException or System.Net.Sockets.SocketException or InvalidDataException)
         {
-            // The row stopped or broke its server: its own expectations say so.
+            // The row has stopped or crashed its server, which its own expectations report.
         }
         _admin.Dispose();
     }

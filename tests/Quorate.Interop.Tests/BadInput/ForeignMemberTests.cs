@@ -1,12 +1,13 @@
 using System.Globalization;
+using System.Net.Sockets;
 using Quorate.TestKit.Jute;
 
 namespace Quorate.Interop.Tests.BadInput;
 
-/// <summary>Members that do not belong: of another cluster, with an id that is taken, and strangers on the peers' port.</summary>
-public sealed class StrangersTests
+/// <summary>Checks that a cluster rejects a member of another cluster, a duplicate member ID, and invalid input on the peer port.</summary>
+public sealed class ForeignMemberTests
 {
-    private static void Serves(ClusterMember m)
+    private static void AssertServes(ClusterMember m)
     {
         using var s = new RawSession(m.Port);
         var r = s.Must(Op.Create, Op.CreateBody("/ok-", [], Acl.Open, 2));
@@ -14,10 +15,10 @@ public sealed class StrangersTests
         s.Close();
     }
 
-    private static string Words(ClusterMember m) => m.Process.Output + m.Process.Error;
+    private static string LogOf(ClusterMember m) => m.Process.Output + m.Process.Error;
 
-    /// <summary>It has ended with exit code 2, or it runs and serves nobody.</summary>
-    private static void NeverServes(ChildProcess c, int port, double seconds)
+    /// <summary>Asserts that the process exits with code 2, or serves no client for the specified time.</summary>
+    private static void AssertNeverServes(ChildProcess c, int port, double seconds)
     {
         for (var end = DateTime.UtcNow.AddSeconds(seconds); DateTime.UtcNow < end; Thread.Sleep(100))
         {
@@ -26,16 +27,12 @@ public sealed class StrangersTests
                 Assert.Equal(2, c.ExitCode);
                 return;
             }
-            using var s = new System.Net.Sockets.Socket(
-                System.Net.Sockets.AddressFamily.InterNetwork,
-                System.Net.Sockets.SocketType.Stream,
-                System.Net.Sockets.ProtocolType.Tcp
-            );
+            using var s = new Socket(AddressFamily.InterNetwork, SocketType.Stream, ProtocolType.Tcp);
             try
             {
                 s.Connect("127.0.0.1", port);
             }
-            catch (System.Net.Sockets.SocketException)
+            catch (SocketException)
             {
                 continue;
             }
@@ -48,26 +45,26 @@ public sealed class StrangersTests
             }
             catch (TimeoutException)
             {
-                // Not answered is not served.
+                // A server that does not respond does not serve.
             }
             Assert.Null(answer);
         }
     }
 
     [Fact]
-    public void A_member_of_another_cluster()
+    public void A_member_of_another_cluster_never_serves()
     {
         using var ours = ProcessCluster.Start(3);
         using var theirs = ProcessCluster.Start(3);
-        Serves(ours[0]);
-        Serves(theirs[0]);
+        AssertServes(ours[0]);
+        AssertServes(theirs[0]);
         var (mine, other) = (ours[2], theirs[2]);
         mine.Kill();
         foreach (var m in theirs.Members)
-            m.Kill(); // else it would find them, and serve with them
-        // Their third member, with their data, is told to join our two.
+            m.Kill(); // otherwise their third member would rejoin them
+        // Start the third member of the other cluster, with its data, as a member of the first cluster.
         var port = Ports.Free();
-        using var stranger = ChildProcess.Start([
+        using var foreign = ChildProcess.Start([
             TestedCommand.Path,
             "serve",
             "--id",
@@ -81,24 +78,26 @@ public sealed class StrangersTests
             "--members",
             string.Join(',', ours.Members.Select(m => $"{m.Id}=127.0.0.1:{m.PeerPort}")),
         ]);
-        NeverServes(stranger, port, 6);
-        Assert.Contains("cluster", stranger.Output + stranger.Error + Words(ours[0]) + Words(ours[1]), StringComparison.OrdinalIgnoreCase);
-        Serves(ours[0]);
-        Serves(ours[1]);
-        stranger.Dispose();
+        AssertNeverServes(foreign, port, 6);
+        ours.WaitUntil(() =>
+            (foreign.Output + foreign.Error + LogOf(ours[0]) + LogOf(ours[1])).Contains("cluster", StringComparison.OrdinalIgnoreCase)
+        );
+        AssertServes(ours[0]);
+        AssertServes(ours[1]);
+        foreign.Dispose();
         mine.Start();
         ours.WaitUntilAllServe();
-        Serves(mine);
+        AssertServes(mine);
     }
 
     [Fact]
-    public void An_id_that_is_taken()
+    public void A_second_member_with_the_same_id_never_serves()
     {
         using var e = ProcessCluster.Start(3);
         var twin = e[1];
         var port = Ports.Free();
         var peer = Ports.Free();
-        // Same id, empty directory, beside the living member.
+        // Start a second member 2 with an empty directory while the first one is running.
         using var child = ChildProcess.Start([
             TestedCommand.Path,
             "serve",
@@ -115,20 +114,22 @@ public sealed class StrangersTests
             "--members",
             string.Join(',', e.Members.Select(m => $"{m.Id}=127.0.0.1:{(m == twin ? peer : m.PeerPort)}")),
         ]);
-        NeverServes(child, port, 6);
+        AssertNeverServes(child, port, 6);
         foreach (var m in e.Members)
         {
             Assert.True(m.IsRunning, "member " + m.Id + " ended\n" + m.Output());
-            Serves(m);
+            AssertServes(m);
         }
-        Assert.Matches(
-            "a second member 2, with a different data directory",
-            child.Output + child.Error + string.Join('\n', e.Members.Select(Words))
+        e.WaitUntil(() =>
+            e
+                .Members.Select(LogOf)
+                .Append(child.Output + child.Error)
+                .Any(log => log.Contains("a second member 2, with a different data directory"))
         );
     }
 
     [Fact]
-    public void Garbage_on_the_peers_port()
+    public void Random_bytes_on_the_peer_port_do_not_disturb_the_cluster()
     {
         using var e = ProcessCluster.Start(3);
         var random = new Random(9);
@@ -144,13 +145,13 @@ public sealed class StrangersTests
                 if (i % 10 == 0)
                     _ = c.ReadToEnd(0.05);
             }
-            catch (Exception x) when (x is System.Net.Sockets.SocketException or TimeoutException)
+            catch (Exception x) when (x is SocketException or TimeoutException)
             {
-                // Hung up on, as it should be.
+                // The member has disconnected, or is waiting for more input.
             }
         }
         Assert.Equal(leader, e.Leader());
         foreach (var m in e.Members)
-            Serves(m);
+            AssertServes(m);
     }
 }

@@ -4,15 +4,15 @@ using Quorate.TestKit.Jute;
 
 namespace Quorate.Interop.Tests.Conformance;
 
-/// <summary>Tells the body of a reply field by field, masked as the end of zookeeper.md §7 says.</summary>
-internal static class Answer
+/// <summary>Records the body of a reply field by field, masked as the end of zookeeper.md §7 describes.</summary>
+internal static class ReplyRecorder
 {
-    public static void Tell(Stage stage, Step s, int op, byte[] body)
+    public static void Record(RowContext context, Step s, int op, byte[] body)
     {
         var r = new JuteReader(body);
         try
         {
-            Fields(stage, s, op, r);
+            Fields(context, s, op, r);
             if (r.Left > 0)
                 s.Add("rest", Convert.ToHexStringLower(r.Rest()));
         }
@@ -27,27 +27,27 @@ internal static class Answer
         : data.Length > 64 ? data.Length + " bytes"
         : "'" + Encoding.UTF8.GetString(data) + "'";
 
-    public static void Stat(Stage stage, Step s, string prefix, Stat v)
+    public static void Stat(RowContext context, Step s, string prefix, Stat v)
     {
-        s.Add(prefix + "czxid", stage.Zxid(v.Czxid))
-            .Add(prefix + "mzxid", stage.Zxid(v.Mzxid))
-            .Add(prefix + "ctime", Stage.Time(v.Ctime))
-            .Add(prefix + "mtime", Stage.Time(v.Mtime));
+        s.Add(prefix + "czxid", context.Zxid(v.Czxid))
+            .Add(prefix + "mzxid", context.Zxid(v.Mzxid))
+            .Add(prefix + "ctime", RowContext.Time(v.Ctime))
+            .Add(prefix + "mtime", RowContext.Time(v.Mtime));
         s.Add(prefix + "version", v.Version)
             .Add(prefix + "cversion", v.Cversion)
             .Add(prefix + "aversion", v.Aversion)
-            .Add(prefix + "ephemeralOwner", stage.Owner(v.EphemeralOwner));
-        s.Add(prefix + "dataLength", v.DataLength).Add(prefix + "numChildren", v.NumChildren).Add(prefix + "pzxid", stage.Zxid(v.Pzxid));
+            .Add(prefix + "ephemeralOwner", context.Owner(v.EphemeralOwner));
+        s.Add(prefix + "dataLength", v.DataLength).Add(prefix + "numChildren", v.NumChildren).Add(prefix + "pzxid", context.Zxid(v.Pzxid));
     }
 
     public static string Acls(Acl[] acls) =>
         string.Join(' ', acls.Select(a => a.Scheme + ":" + a.Id + ":" + a.Perms.ToString(CultureInfo.InvariantCulture)));
 
-    // Names come in the order of a hash table there and sorted here: order is masked.
+    // ZooKeeper returns names in the order of a hash table and Quorate sorts them, so the order is masked.
     private static string Names(string?[] names) =>
         names.Length > 40 ? names.Length + " names" : string.Join(' ', names.Order(StringComparer.Ordinal));
 
-    private static void Fields(Stage stage, Step s, int op, JuteReader r)
+    private static void Fields(RowContext context, Step s, int op, JuteReader r)
     {
         switch (op)
         {
@@ -56,25 +56,25 @@ internal static class Answer
                 break;
             case Op.Create2 or Op.CreateContainer or Op.CreateTtl:
                 s.Add("path", r.String());
-                Stat(stage, s, "stat.", r.Stat());
+                Stat(context, s, "stat.", r.Stat());
                 break;
             case Op.Exists or Op.SetData or Op.SetAcl:
-                Stat(stage, s, "stat.", r.Stat());
+                Stat(context, s, "stat.", r.Stat());
                 break;
             case Op.GetData:
                 s.Add("data", Text(r.Buffer()));
-                Stat(stage, s, "stat.", r.Stat());
+                Stat(context, s, "stat.", r.Stat());
                 break;
             case Op.GetAcl:
                 s.Add("acl", Acls(r.Acls()));
-                Stat(stage, s, "stat.", r.Stat());
+                Stat(context, s, "stat.", r.Stat());
                 break;
             case Op.GetChildren or Op.GetEphemerals:
                 s.Add("names", Names(r.Strings()));
                 break;
             case Op.GetChildren2:
                 s.Add("names", Names(r.Strings()));
-                Stat(stage, s, "stat.", r.Stat());
+                Stat(context, s, "stat.", r.Stat());
                 break;
             case Op.AllChildren or Op.AddWatch:
                 s.Add("number", r.Int());
@@ -87,12 +87,12 @@ internal static class Answer
                 );
                 break;
             case Op.Multi or Op.MultiRead:
-                Multi(stage, s, r, op == Op.MultiRead);
+                Multi(context, s, r, op == Op.MultiRead);
                 break;
         }
     }
 
-    private static void Multi(Stage stage, Step s, JuteReader r, bool reads)
+    private static void Multi(RowContext context, Step s, JuteReader r, bool reads)
     {
         for (var i = 0; ; i++)
         {
@@ -114,14 +114,14 @@ internal static class Answer
                     break;
                 case Op.Create2:
                     s.Add(p + "path", r.String());
-                    Stat(stage, s, p + "stat.", r.Stat());
+                    Stat(context, s, p + "stat.", r.Stat());
                     break;
                 case Op.SetData:
-                    Stat(stage, s, p + "stat.", r.Stat());
+                    Stat(context, s, p + "stat.", r.Stat());
                     break;
                 case Op.GetData when reads:
                     s.Add(p + "data", Text(r.Buffer()));
-                    Stat(stage, s, p + "stat.", r.Stat());
+                    Stat(context, s, p + "stat.", r.Stat());
                     break;
                 case Op.GetChildren when reads:
                     s.Add(p + "names", Names(r.Strings()));

@@ -2,9 +2,9 @@ using System.Collections.Concurrent;
 
 namespace Quorate.Interop.Tests.Conformance;
 
-/// <summary>The servers of one kind and what each row gave on them; made when the first row asks.</summary>
-/// <remarks>Rows that wait run in the background from the first moment, all at once, on a server of their own.</remarks>
-internal sealed class House : IDisposable
+/// <summary>Runs the rows on Quorate or on ZooKeeper, and caches their transcripts. Servers start when a row first needs them.</summary>
+/// <remarks>Rows that wait start immediately and run concurrently in the background.</remarks>
+internal sealed class RowRunner : IDisposable
 {
     private readonly ConcurrentDictionary<string, Task<Transcript>> _done = new();
     private readonly Lazy<Ensemble> _shared,
@@ -13,16 +13,16 @@ internal sealed class House : IDisposable
     private readonly bool _zookeeper;
     private readonly Lock _one = new();
 
-    public House(bool zookeeper)
+    public RowRunner(bool zookeeper)
     {
         _zookeeper = zookeeper;
         _shared = new(() => Start(1, new ClusterOptions { Settings = ["enforceQuota=true"] }));
         _slow = new(() => Start(1, new ClusterOptions { TickTime = 1000, Settings = ["znode.container.checkIntervalMs=1000"] }));
         _quorum = new(() => Start(3));
-        foreach (var row in Rows.All.Where(r => r.Venue == Venue.Slow))
+        foreach (var row in Rows.All.Where(r => r.ServerKind == ServerKind.Slow))
             _done[row.Id] = Background(() => Run(row, _slow.Value));
         var alone = Rows
-            .All.Where(r => r.Venue == Venue.Own)
+            .All.Where(r => r.ServerKind == ServerKind.Own)
             .ToDictionary(r => r.Id, r => new TaskCompletionSource<Transcript>(TaskCreationOptions.RunContinuationsAsynchronously));
         foreach (var (id, t) in alone)
             _done[id] = t.Task;
@@ -36,14 +36,16 @@ internal sealed class House : IDisposable
 
     public Transcript Of(Row row)
     {
-        if (row.Venue is Venue.Slow or Venue.Own)
+        if (row.ServerKind is ServerKind.Slow or ServerKind.Own)
             return _done[row.Id].GetAwaiter().GetResult();
         lock (_one)
         {
-            if (row.Venue is Venue.Shared or Venue.Fresh && !_shared.IsValueCreated)
-                foreach (var fresh in Rows.All.Where(r => r.Venue == Venue.Fresh))
+            if (row.ServerKind is ServerKind.Shared or ServerKind.Fresh && !_shared.IsValueCreated)
+                foreach (var fresh in Rows.All.Where(r => r.ServerKind == ServerKind.Fresh))
                     _done[fresh.Id] = Task.FromResult(Run(fresh, _shared.Value));
-            return _done.GetOrAdd(row.Id, _ => Task.FromResult(Run(row, row.Venue == Venue.Quorum ? _quorum.Value : _shared.Value))).Result;
+            return _done
+                .GetOrAdd(row.Id, _ => Task.FromResult(Run(row, row.ServerKind == ServerKind.Quorum ? _quorum.Value : _shared.Value)))
+                .Result;
         }
     }
 
@@ -55,13 +57,13 @@ internal sealed class House : IDisposable
     }
 
     /// <summary>Starts servers with ZooKeeper's range of session timeouts, which the rows observe.</summary>
-private Ensemble Start(int count, ClusterOptions? options = null)
-{
-options = (options ?? new ClusterOptions()) with { SuperUser = true, ElectionTimeoutMs = count > 1 ? 500 : null };
-return _zookeeper ? ZooKeeperEnsemble.Start(count, options) : ProcessCluster.Start(count, options);
-}
+    private Ensemble Start(int count, ClusterOptions? options = null)
+    {
+        options = (options ?? new ClusterOptions()) with { SuperUser = true, ElectionTimeoutMs = count > 1 ? 500 : null };
+        return _zookeeper ? ZooKeeperEnsemble.Start(count, options) : ProcessCluster.Start(count, options);
+    }
 
-private static Task<T> Background<T>(Func<T> work) =>
+    private static Task<T> Background<T>(Func<T> work) =>
         Task.Factory.StartNew(work, CancellationToken.None, TaskCreationOptions.LongRunning, TaskScheduler.Default);
 
     private Transcript RunAlone(Row row)
@@ -73,9 +75,9 @@ private static Task<T> Background<T>(Func<T> work) =>
         }
         catch (InvalidOperationException x)
         {
-            // Somebody waits for this answer: a server that does not start breaks the row, and not the run.
+            // A test waits for this transcript, so a server that does not start must fail the row.
             var t = new Transcript();
-            t.Broken.Add("no server for this row: " + x.Message);
+            t.Failures.Add("no server for this row: " + x.Message);
             return t;
         }
     }
@@ -85,15 +87,15 @@ private static Task<T> Background<T>(Func<T> work) =>
         Transcript? t = null;
         try
         {
-            using var stage = new Stage(row, e);
-            t = stage.Transcript;
-            row.Script(stage);
+            using var context = new RowContext(row, e);
+            t = context.Transcript;
+            row.Script(context);
         }
         catch (Exception x)
         {
-            // A row that could not be played to its end is broken, with the reason; the next row still runs.
+            // Record the failure for this row's test, so that the other rows still run.
             t ??= new Transcript();
-            t.Broken.Add(
+            t.Failures.Add(
                 "the row ended early: " + x.GetType().Name + ": " + x.Message + (e.Members.All(m => m.IsRunning) ? "" : "\n" + e.Output())
             );
         }
@@ -101,21 +103,21 @@ private static Task<T> Background<T>(Func<T> work) =>
     }
 }
 
-public sealed class Theatre : IDisposable
+public sealed class RowRunners : IDisposable
 {
-    private readonly Lazy<House> _zookeeper = new(() => new House(true));
-    private readonly Lazy<House> _quorate = new(() => new House(false));
+    private readonly Lazy<RowRunner> _zookeeper = new(() => new RowRunner(true));
+    private readonly Lazy<RowRunner> _quorate = new(() => new RowRunner(false));
 
-    public Theatre()
+    public RowRunners()
     {
-        // Both at once, so that the rows that wait wait together.
+        // Start both immediately, so that their slow rows overlap.
         _ = _quorate.Value;
-        if ( Prerequisites.FindMissing(Needs.ZooKeeper) is null)
+        if (Prerequisites.FindMissing(Needs.ZooKeeper) is null)
             _ = _zookeeper.Value;
     }
 
-    internal House ZooKeeper => _zookeeper.Value;
-    internal House Quorate => _quorate.Value;
+    internal RowRunner ZooKeeper => _zookeeper.Value;
+    internal RowRunner Quorate => _quorate.Value;
 
     public void Dispose()
     {

@@ -3,33 +3,33 @@ using Quorate.TestKit.Jute;
 
 namespace Quorate.Interop.Tests.Conformance;
 
-/// <summary>One client of a row: sends bytes, and tells every answer as a step of the transcript.</summary>
-internal sealed partial class Actor(Stage stage, string name, ServerProcess at)
+/// <summary>A client of a row. It sends raw requests, and records each response as a step of the transcript.</summary>
+internal sealed partial class RowClient(RowContext context, string name, ServerProcess at)
 {
     private RawConnection _connection = new(at.Port);
-    private readonly Queue<(string Name, int Op)> _due = new();
+    private readonly Queue<(string Name, int Op)> _pending = new();
     private readonly List<string> _events = [];
     private int _xid;
     private bool _ended;
 
     public string Name { get; } = name;
 
-    /// <summary>The answer to the last ConnectRequest.</summary>
+    /// <summary>Gets the response to the last ConnectRequest.</summary>
     public Step? Connected { get; private set; }
 
-    /// <summary>The body of the last reply.</summary>
+    /// <summary>Gets the body of the last reply.</summary>
     public byte[] Body { get; private set; } = [];
     public Welcome? Welcome { get; private set; }
     public long SessionId { get; private set; }
     public byte[] Password { get; private set; } = new byte[16];
     public int TimeOut { get; private set; }
 
-    /// <summary>The highest zxid that this connection was told.</summary>
+    /// <summary>Gets the highest zxid that this connection has received.</summary>
     public long Seen { get; private set; }
     public RawConnection Connection => _connection;
 
-    /// <summary>Sends a ConnectRequest on the connection as it is, and reads the answer.</summary>
-    public Step Shake(Hello hello)
+    /// <summary>Sends a ConnectRequest on the current connection, and reads the response.</summary>
+    public Step SendHandshake(Hello hello)
     {
         Send(hello.ToFrame());
         return ReadWelcome();
@@ -37,7 +37,7 @@ internal sealed partial class Actor(Stage stage, string name, ServerProcess at)
 
     public Step ReadWelcome(double seconds = 10)
     {
-        var s = Connected = stage.Step(Name + ".connect");
+        var s = Connected = context.Step(Name + ".connect");
         byte[]? frame;
         try
         {
@@ -53,7 +53,7 @@ internal sealed partial class Actor(Stage stage, string name, ServerProcess at)
         if (w.TimeOut > 0)
         {
             if (SessionId == 0)
-                stage.Know(w.SessionId, Name);
+                context.NameSession(w.SessionId, Name);
             (Welcome, SessionId, Password, TimeOut) = (w, w.SessionId, w.Password, w.TimeOut);
         }
         return s.Add("outcome", "reply")
@@ -70,9 +70,9 @@ internal sealed partial class Actor(Stage stage, string name, ServerProcess at)
             .Add("readOnly", w.ReadOnly);
     }
 
-    /// <summary>The same session on a new connection, at another member if given; the old one is left open.</summary>
-    public Actor Again(ServerProcess? where = null, byte[]? password = null, long? lastZxid = null, int? timeOut = null) =>
-        stage.Connect(
+    /// <summary>Resumes the session on a new connection, optionally at another member. The old connection stays open.</summary>
+    public RowClient Reconnect(ServerProcess? where = null, byte[]? password = null, long? lastZxid = null, int? timeOut = null) =>
+        context.Connect(
             new Hello
             {
                 SessionId = SessionId,
@@ -91,17 +91,17 @@ internal sealed partial class Actor(Stage stage, string name, ServerProcess at)
         }
         catch (SocketException)
         {
-            // The peer hung up while we wrote: the next read says so, as a step.
+            // The server disconnected during the write. The next read records this as a step.
         }
     }
 
-    /// <summary>A request whose answer is read later, by <see cref="Next"/>.</summary>
+    /// <summary>Sends a request whose reply <see cref="Next"/> reads later.</summary>
     public void Pipeline(int op, byte[] body, int? xid = null) => Send(Queued(op, body, xid));
 
-    /// <summary>The bytes of a request whose answer will be read by <see cref="Next"/>.</summary>
+    /// <summary>Encodes a request whose reply <see cref="Next"/> reads later.</summary>
     public byte[] Queued(int op, byte[] body, int? xid = null)
     {
-        _due.Enqueue((Op.Name(op), op));
+        _pending.Enqueue((Op.Name(op), op));
         return RawConnection.Request(xid ?? (op == Op.Ping ? -2 : ++_xid), op, body);
     }
 
@@ -111,11 +111,11 @@ internal sealed partial class Actor(Stage stage, string name, ServerProcess at)
         return Next(seconds);
     }
 
-    /// <summary>The next reply, with the events that came before it.</summary>
+    /// <summary>Reads the next reply, and the events that precede it.</summary>
     public Step Next(double seconds = 10)
     {
-        var (label, op) = _due.Dequeue();
-        var s = stage.Step(Name + "." + label);
+        var (label, op) = _pending.Dequeue();
+        var s = context.Step(Name + "." + label);
         try
         {
             while (true)
@@ -126,16 +126,16 @@ internal sealed partial class Actor(Stage stage, string name, ServerProcess at)
                 var reply = Reply.Parse(frame);
                 if (reply.Xid == -1 && reply.Body.Length >= 12)
                 {
-                    Hear(reply);
+                    RecordEvent(reply);
                     continue;
                 }
                 Body = reply.Body;
                 if (reply.Zxid > 0)
                     Seen = Math.Max(Seen, reply.Zxid);
-                s.Add("outcome", "reply").Add("xid", reply.Xid).Add("zxid", stage.Zxid(reply.Zxid)).Add("err", reply.Err);
+                s.Add("outcome", "reply").Add("xid", reply.Xid).Add("zxid", context.Zxid(reply.Zxid)).Add("err", reply.Err);
                 if (reply.Err == 0)
-                    Answer.Tell(stage, s, op, reply.Body);
-                // After an error ZooKeeper may leave the tail of a body behind; §7 masks it for -5.
+                    ReplyRecorder.Record(context, s, op, reply.Body);
+                // After an error, ZooKeeper may send the remainder of a body. zookeeper.md §7 ignores it for error -5.
                 else if (reply.Err != -5)
                     s.Add("rest", Convert.ToHexStringLower(reply.Body));
                 if (op == Op.CloseSession)
@@ -149,10 +149,10 @@ internal sealed partial class Actor(Stage stage, string name, ServerProcess at)
         }
     }
 
-    /// <summary>Waits for one event without asking for anything.</summary>
+    /// <summary>Waits for one event without sending a request.</summary>
     public Step Await(double seconds = 5)
     {
-        var s = stage.Step(Name + ".event");
+        var s = context.Step(Name + ".event");
         try
         {
             var frame = _connection.ReadFrame(seconds);
@@ -160,7 +160,7 @@ internal sealed partial class Actor(Stage stage, string name, ServerProcess at)
                 return Finish(s.Add("outcome", "closed"));
             var reply = Reply.Parse(frame);
             if (reply.Xid == -1)
-                Hear(reply);
+                RecordEvent(reply);
             return Finish(s.Add("outcome", reply.Xid == -1 ? "event" : "reply"));
         }
         catch (TimeoutException)
@@ -169,13 +169,13 @@ internal sealed partial class Actor(Stage stage, string name, ServerProcess at)
         }
     }
 
-    /// <summary>The frame as it stands, for rows about bytes.</summary>
+    /// <summary>Reads a frame without decoding it, for rows that compare bytes.</summary>
     public byte[]? Frame(double seconds = 10) => _connection.ReadFrame(seconds);
 
-    /// <summary>Reads until the connection ends and tells what came; the kernel's reset counts as an end (§7, last list).</summary>
-    public Step Hangup(double seconds = 5)
+    /// <summary>Reads until the connection is closed or reset, and records the bytes received (zookeeper.md §7, last list).</summary>
+    public Step ReadUntilClosed(double seconds = 5)
     {
-        var s = stage.Step(Name + ".end");
+        var s = context.Step(Name + ".end");
         try
         {
             var bytes = _connection.ReadToEnd(seconds);
@@ -187,10 +187,10 @@ internal sealed partial class Actor(Stage stage, string name, ServerProcess at)
         }
     }
 
-    /// <summary>Nothing may come on this connection before the answer to a ping.</summary>
-    public Step Quiet() => Ping().Events();
+    /// <summary>Expects no event before the reply to a ping.</summary>
+    public Step ExpectNoEvents() => Ping().Events();
 
-    /// <summary>Called at the end of the row: the session must not expire in the middle of another row.</summary>
+    /// <summary>Closes the session at the end of the row, so that it does not expire during another row.</summary>
     public void End()
     {
         _connection.Dispose();
@@ -203,16 +203,16 @@ internal sealed partial class Actor(Stage stage, string name, ServerProcess at)
         }
         catch (Exception e) when (e is SessionGoneException or IOException or TimeoutException or SocketException or InvalidDataException)
         {
-            // It is gone already, which is what was wanted.
+            // The session has already ended.
         }
     }
 
-    /// <summary>Cuts the TCP connection without a word.</summary>
-    public void Cut() => _connection.Dispose();
+    /// <summary>Closes the TCP connection without closing the session.</summary>
+    public void Disconnect() => _connection.Dispose();
 
     public void Reopen() => _connection = new RawConnection(at.Port);
 
-    private void Hear(Reply reply)
+    private void RecordEvent(Reply reply)
     {
         var r = new JuteReader(reply.Body);
         var (type, state, path) = (r.Int(), r.Int(), r.String());

@@ -1,33 +1,33 @@
 namespace Quorate.Contract.Tests.Client;
 
 /// <summary>
-/// Runs all scenes of <see cref="OutageTests"/> during one outage, because an outage lasts several session timeouts. The only member is
-/// paused when every scene has called <see cref="OutageScene.BeginAsync"/>, and continues when every scene has called
-/// <see cref="OutageScene.EndAsync"/>. A scene that has ended or failed counts as having called both.
+/// Runs all scenarios of <see cref="OutageTests"/> during one outage, because an outage lasts several session timeouts. The only member is
+/// paused when every scenario has called <see cref="OutageScenario.BeginAsync"/>, and continues when every scenario has called
+/// <see cref="OutageScenario.EndAsync"/>. A scenario that has ended or failed counts as having called both.
 /// </summary>
-public sealed class Outage : IAsyncLifetime
+public sealed class OutageFixture : IAsyncLifetime
 {
     private readonly SingleMember _member = new();
-    private readonly Dictionary<(string Scene, string Group), Task> _results = [];
+    private readonly Dictionary<(string Scenario, string Group), Task> _results = [];
 
-    internal Task ResultOf(string scene, string group) => _results[(scene, group)];
+    internal Task ResultOf(string scenario, string group) => _results[(scenario, group)];
 
     public async Task InitializeAsync()
     {
         await _member.InitializeAsync();
-        var (paused, continued) = (OutageScene.NewSignal(), OutageScene.NewSignal());
-        var scenes = new List<OutageScene>();
+        var (paused, continued) = (OutageScenario.NewSignal(), OutageScenario.NewSignal());
+        var scenarios = new List<OutageScenario>();
         foreach (var script in OutageTests.Scripts)
         foreach (string group in new[] { "default", SharedCluster.Group })
         {
-            scenes.Add(new OutageScene(_member.Cluster, group, paused.Task, continued.Task));
-            _results[(script.Method.Name, group)] = scenes[^1].RunAsync(script);
+            scenarios.Add(new OutageScenario(_member.Cluster, group, paused.Task, continued.Task));
+            _results[(script.Method.Name, group)] = scenarios[^1].RunAsync(script);
         }
-        await Task.WhenAll(scenes.Select(scene => scene.IsPrepared));
+        await Task.WhenAll(scenarios.Select(scenario => scenario.IsPrepared));
         _member.Cluster[0].Pause();
         await Wait.UntilAsync(() => IsStopped(_member.Cluster[0].Process.Pid));
         paused.SetResult();
-        await Task.WhenAll(scenes.Select(scene => scene.HasSeenOutage));
+        await Task.WhenAll(scenarios.Select(scenario => scenario.HasSeenOutage));
         _member.Cluster[0].Resume();
         continued.SetResult();
     }
@@ -38,8 +38,8 @@ public sealed class Outage : IAsyncLifetime
     private static bool IsStopped(int pid) => File.ReadAllText($"/proc/{pid}/stat").Contains(") T ");
 }
 
-/// <summary>One scene's clients, and its view of the <see cref="Outage"/>.</summary>
-internal sealed class OutageScene(ProcessCluster cluster, string group, Task paused, Task continued)
+/// <summary>One scenario's clients, and its view of the <see cref="OutageFixture"/>.</summary>
+internal sealed class OutageScenario(ProcessCluster cluster, string group, Task paused, Task continued)
 {
     private readonly TaskCompletionSource _prepared = NewSignal(),
         _seen = NewSignal();
@@ -50,10 +50,10 @@ internal sealed class OutageScene(ProcessCluster cluster, string group, Task pau
     /// <summary>Gets the client whose session does not survive the outage.</summary>
     public QuorateClient Root { get; private set; } = null!;
 
-    /// <summary>Gets the scene's group of <see cref="Root"/>.</summary>
+    /// <summary>Gets the scenario's group of <see cref="Root"/>.</summary>
     public QuorateGroup Client => Root.GetGroup(group);
 
-    /// <summary>Gets the scene's group of a client whose session survives the outage.</summary>
+    /// <summary>Gets the scenario's group of a client whose session survives the outage.</summary>
     public QuorateGroup Survivor { get; private set; } = null!;
 
     public CancellationToken Stop { get; private set; }
@@ -83,7 +83,7 @@ internal sealed class OutageScene(ProcessCluster cluster, string group, Task pau
     /// <summary>Returns when the members have applied the commands that <see cref="Client"/> has begun.</summary>
     public Task FlushAsync() => Client.GetVariable<int>($"{Name}:flush").SetAsync(0, Stop);
 
-    public async Task RunAsync(Func<OutageScene, Task> script)
+    public async Task RunAsync(Func<OutageScenario, Task> script)
     {
         using var timeout = new CancellationTokenSource(3 * Wait.Timeout);
         await using var root = cluster.Connect(options => (options.SessionTimeout, options.LoggerFactory) = (TimeSpan.FromSeconds(6), Log));

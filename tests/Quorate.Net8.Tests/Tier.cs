@@ -1,2 +1,0 @@
-// These tests start real processes, so only ./test --all runs them.
-[assembly: AssemblyTrait("Tier", "Slow")]
