@@ -10,7 +10,7 @@ public class AttendanceTests
     {
         var stage = new MemberStage(5);
         stage.StartAll(1, 2, 3, 4, 5);
-        stage.Street.Until(() => stage.HasLeader && stage.Residents.TrueForAll(r => r.Member.Sessions.Serving));
+        stage.Network.Until(() => stage.HasLeader && stage.Residents.TrueForAll(r => r.Member.Sessions.Serving));
         var first = stage.Residents[0].Member;
         string? Told() => first.DescribeQuorum(new ReplicaId(2));
         Assert.Equal("5 of 5 are reachable", Told());
@@ -23,8 +23,8 @@ public class AttendanceTests
         ];
         for (int i = 0; i < expected.Length; i++)
         {
-            stage.Residents[4 - i].Door.Die();
-            stage.Street.Until(() => Told() == expected[i]);
+            stage.Residents[4 - i].Endpoint.Kill();
+            stage.Network.Until(() => Told() == expected[i]);
         }
     }
 
@@ -34,7 +34,7 @@ public class AttendanceTests
         var stage = new MemberStage(2);
         var first = stage.Start(1);
         stage.Residents.Add(new Resident(stage, 2, [(1, "m1:1"), (2, "m2:1"), (3, "m3:1")]));
-        stage.Street.Run(500);
+        stage.Network.Run(500);
         const string there = "1=m1:1,2=m2:1,3=m3:1",
             here = "1=m1:1,2=m2:1";
         Assert.Single(

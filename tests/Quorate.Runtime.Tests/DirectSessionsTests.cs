@@ -18,7 +18,7 @@ public class DirectSessionsTests
     {
         _stage.Order();
         _node = _stage[1];
-        _stage.Street.Until(() => _node.Sessions.Serving && _node.Sessions.Table.Settings.Length > 0);
+        _stage.Network.Until(() => _node.Sessions.Serving && _node.Sessions.Table.Settings.Length > 0);
         _stage.AllApplied();
         _direct = new DirectSessions(_node.Sessions);
     }
@@ -92,7 +92,7 @@ public class DirectSessionsTests
         long session = _node.Sessions.Table.Sessions.Single(s => s.Id != other.Session).Id;
         var thief = new SessionClient(_node.Sessions);
         _node.Sessions.Attach(thief, session, new byte[16], Timeout);
-        _stage.Street.Until(() => thief.Verdict is not null || thief.HungUp is not null);
+        _stage.Network.Until(() => thief.Verdict is not null || thief.HungUp is not null);
         Assert.False(thief.Welcomed);
     }
 

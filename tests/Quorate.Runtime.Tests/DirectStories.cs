@@ -48,20 +48,20 @@ public class DirectStories
     {
         var stage = new KeyedStage();
         var client = stage.Welcome();
-        stage.Street.Open("thief", new Thief(stage, client));
-        long before = stage.Street.Micros;
+        stage.Network.Open("thief", new Thief(stage, client));
+        long before = stage.Network.Micros;
         for (int i = 0; i < 10; i++)
             client.Create("/mine" + i, []);
-        Assert.InRange(stage.Street.Micros - before, 1, 10 * Limits.PbftTimeoutMicros / 2);
+        Assert.InRange(stage.Network.Micros - before, 1, 10 * Limits.PbftTimeoutMicros / 2);
     }
 
-    private sealed class Thief(KeyedStage stage, DirectCaller victim) : IResident
+    private sealed class Thief(KeyedStage stage, DirectCaller victim) : ITurnHandler
     {
         private readonly Line[] _lines = [.. stage.Members.Select(m => new Line(m, stage.Mint.New()))];
 
         public void BeginTurn(Instant now) { }
 
-        public void Pump(Instant now)
+        public void Poll(Instant now)
         {
             foreach (var line in _lines)
             {
@@ -78,15 +78,15 @@ public class DirectStories
         var stage = new KeyedStage(new GroupRules { FastReads = true });
         stage.Welcome().Create("/large", new byte[100_000]);
         var line = new Line(stage[1], stage.Mint.New());
-        stage.Street.Run(5);
+        stage.Network.Run(5);
         line.Replies();
         for (int i = 1; i <= 100; i++)
             line.Say(new ClientRead(1, -i, DirectOperation.Of(DirectKind.Read, "/large"u8)), send: false);
         line.Send();
-        stage.Street.Run(1);
+        stage.Network.Run(1);
         int first = line.Replies().Count;
         Assert.InRange(first, 1, 10);
-        stage.Street.Run(50);
+        stage.Network.Run(50);
         Assert.Equal(100, first + line.Replies().Count);
     }
 }

@@ -15,14 +15,14 @@ public class HandshakeStories
         var first = stage.Welcome(stage[2]);
         stage[2].HeldAt = stage.Last; // it does not learn of the move yet
         var second = first.MoveTo(stage[3].Sessions);
-        stage.Street.Until(() => second.Welcomed);
+        stage.Network.Until(() => second.Welcomed);
         first.Write("too late");
-        stage.Street.Run(100);
+        stage.Network.Run(100);
         Assert.Equal(1, stage.Count(CommandKind.Stale));
         stage[2].HeldAt = long.MaxValue;
-        stage.Street.Until(() => first.HungUp is not null);
+        stage.Network.Until(() => first.HungUp is not null);
         second.Write("in time");
-        stage.Street.Until(() => stage[2].Machine.Written.Count == 1);
+        stage.Network.Until(() => stage[2].Machine.Written.Count == 1);
         Assert.Equal(["in time"], stage[1].Machine.Written);
         Assert.Equal(first.Session, second.Session);
     }
@@ -35,8 +35,8 @@ public class HandshakeStories
         stage.Lead(stage[1]);
         var first = stage.Welcome(stage[2]);
         var second = first.MoveTo(stage[3].Sessions);
-        stage.Street.Until(() => second.Welcomed);
-        stage.Street.Until(() => first.HungUp is not null);
+        stage.Network.Until(() => second.Welcomed);
+        stage.Network.Until(() => first.HungUp is not null);
         Assert.Null(second.HungUp);
     }
 
@@ -49,18 +49,18 @@ public class HandshakeStories
         stage[1].HeldAt = stage.Last;
         var client = stage.Welcome(stage[2]);
         client.Write("first");
-        stage.Street.Until(() => stage[2].Machine.Written.Count == 1);
+        stage.Network.Until(() => stage[2].Machine.Written.Count == 1);
         var moved = client.MoveTo(stage[3].Sessions);
-        stage.Street.Until(() => moved.Verdict is not null);
+        stage.Network.Until(() => moved.Verdict is not null);
         Assert.Equal(AttachStatus.Attached, moved.Verdict);
         var wrong = new SessionClient(stage[3].Sessions);
         stage[3].Sessions.Attach(wrong, client.Session, new byte[16], 4000);
-        stage.Street.Until(() => wrong.Verdict is not null);
+        stage.Network.Until(() => wrong.Verdict is not null);
         Assert.Equal(AttachStatus.WrongPassword, wrong.Verdict);
         moved.Write("second");
-        stage.Street.Until(() => stage[3].Machine.Written.Count == 2);
+        stage.Network.Until(() => stage[3].Machine.Written.Count == 2);
         moved.Close();
-        stage.Street.Until(() => stage[3].Machine.Ended.Count == 1);
+        stage.Network.Until(() => stage[3].Machine.Ended.Count == 1);
         stage[1].HeldAt = long.MaxValue;
         stage.AllApplied();
         Assert.Equal(stage[2].Sessions.Table.Digest, stage[1].Sessions.Table.Digest);
@@ -75,7 +75,7 @@ public class HandshakeStories
         var stranger = new SessionClient(stage[2].Sessions);
         stage[2].Sessions.Attach(stranger, 12345, new byte[16], 4000);
         Assert.Null(stranger.Verdict);
-        stage.Street.Until(() => stranger.Verdict == AttachStatus.UnknownSession);
+        stage.Network.Until(() => stranger.Verdict == AttachStatus.UnknownSession);
         Assert.Equal(0, stranger.Unapplied);
         Assert.False(stranger.Handshaking);
     }
@@ -88,7 +88,7 @@ public class HandshakeStories
         var client = stage.Welcome(stage[2]);
         client.Write("a");
         client.Write("b");
-        stage.Street.Until(() => client.Unapplied == 0);
+        stage.Network.Until(() => client.Unapplied == 0);
         Assert.Equal(["handshake Attached", "before", "applied a", "before", "applied b"], client.Heard);
     }
 
@@ -101,7 +101,7 @@ public class HandshakeStories
         {
             var client = stage.Welcome(stage[at]);
             stage[at].Sessions.Sync(client);
-            stage.Street.Until(() => client.Heard.Contains("synced"), 2_000);
+            stage.Network.Until(() => client.Heard.Contains("synced"), 2_000);
         }
     }
 
@@ -114,10 +114,10 @@ public class HandshakeStories
         stage[3].HeldAt = stage.Last;
         var client = stage.Welcome(stage[2]);
         var moved = client.MoveTo(stage[3].Sessions);
-        stage.Street.Run(100);
+        stage.Network.Run(100);
         Assert.Null(moved.Verdict);
         stage[3].HeldAt = long.MaxValue;
-        stage.Street.Until(() => moved.Verdict is not null);
+        stage.Network.Until(() => moved.Verdict is not null);
         Assert.Equal(AttachStatus.Attached, moved.Verdict);
     }
 
@@ -131,12 +131,12 @@ public class HandshakeStories
         stage.AllApplied();
         stage[3].HeldAt = stage.Last;
         client.Leave();
-        stage.Street.Until(() => stage.Count(CommandKind.Expire) == 1);
+        stage.Network.Until(() => stage.Count(CommandKind.Expire) == 1);
         var moved = client.MoveTo(stage[3].Sessions);
-        stage.Street.Run(200);
+        stage.Network.Run(200);
         Assert.Null(moved.Verdict);
         stage[3].HeldAt = long.MaxValue;
-        stage.Street.Until(() => moved.Verdict is not null);
+        stage.Network.Until(() => moved.Verdict is not null);
         Assert.Equal(AttachStatus.UnknownSession, moved.Verdict);
     }
 
@@ -151,10 +151,10 @@ public class HandshakeStories
         stage.MayPropose = 0;
         client.Leave();
         var moved = client.MoveTo(stage[3].Sessions, 1000);
-        stage.Street.Run(3000);
+        stage.Network.Run(3000);
         Assert.Null(moved.Verdict);
         stage.MayPropose = 64 * 1024 * 1024;
-        stage.Street.Until(() => moved.Verdict is not null);
+        stage.Network.Until(() => moved.Verdict is not null);
         Assert.Equal(AttachStatus.Attached, moved.Verdict);
         Assert.Equal(0, stage.Count(CommandKind.Expire));
     }
@@ -168,17 +168,17 @@ public class HandshakeStories
         var client = stage.Welcome(stage[2], 1000);
         var other = stage.Welcome(stage[3], 30_000);
         client.Leave();
-        stage.Street.Run(2000);
+        stage.Network.Run(2000);
         int streams = 0;
         stage[1].Loses = f => f == SessionFrame.Stream && ++streams != 2;
         other.Write("lost");
-        stage.Street.Run(2);
+        stage.Network.Run(2);
         Assert.Equal(1, streams);
         var moved = client.MoveTo(stage[3].Sessions, 1000);
-        stage.Street.Run(1000);
+        stage.Network.Run(1000);
         Assert.Equal(0, stage.Count(CommandKind.Expire));
         stage[1].Loses = null;
-        stage.Street.Until(() => moved.Verdict is not null);
+        stage.Network.Until(() => moved.Verdict is not null);
         Assert.Equal(AttachStatus.Attached, moved.Verdict);
     }
 
@@ -190,10 +190,10 @@ public class HandshakeStories
         stage.Lead(stage[1]);
         var client = stage.Welcome(stage[2]);
         stage[2].Sessions.Sync(client);
-        stage.Street.Run(20);
+        stage.Network.Run(20);
         stage[2].ForgetReads();
         stage.Lead(stage[3]);
-        stage.Street.Until(() => client.Heard.Contains("synced"), 1_000);
+        stage.Network.Until(() => client.Heard.Contains("synced"), 1_000);
     }
 
     /// <summary>A sync is behind what was committed when it was asked, applied here or not (sessions.md §7.3).</summary>
@@ -208,14 +208,14 @@ public class HandshakeStories
         stage[2].HeldAt = stage.Last;
         writer.Write("before");
         writer.Write("seen");
-        stage.Street.Until(() => writer.Unapplied == 0);
+        stage.Network.Until(() => writer.Unapplied == 0);
         stage[2].Sessions.Sync(client);
         stage[2].HeldAt++;
-        stage.Street.Run(200);
+        stage.Network.Run(200);
         Assert.Equal(["before"], stage[2].Machine.Written);
         Assert.DoesNotContain("synced", client.Heard);
         stage[2].HeldAt = long.MaxValue;
-        stage.Street.Until(() => client.Heard.Contains("synced"));
+        stage.Network.Until(() => client.Heard.Contains("synced"));
         Assert.Equal(["before", "seen"], stage[2].Machine.Written);
     }
 }

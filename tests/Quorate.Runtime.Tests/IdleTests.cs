@@ -16,7 +16,7 @@ public class IdleTests
         ulong term = leader.Member.Status.Term;
         long before = follower.Member.Mesh.FramesReceived;
 
-        stage.Street.Run(3000);
+        stage.Network.Run(3000);
 
         Assert.InRange(follower.Member.Mesh.FramesReceived - before, 3 * 2 * 18, 3 * 2 * 26); // the core's beats, the sessions', and pings
         Assert.Equal(term, leader.Member.Status.Term);
@@ -33,7 +33,7 @@ public class IdleTests
 
         for (int i = 0; i < 1000; i++)
         {
-            stage.Street.Run(1);
+            stage.Network.Run(1);
             Assert.All(stage.Residents, r => Assert.True(r.Member.Sessions.Serving));
         }
     }
@@ -46,8 +46,8 @@ public class IdleTests
 
         for (int i = 0; i < 200; i++)
         {
-            stage.Street.Run(1);
-            long left = follower.Member.Status.MayServeUntilMicros - stage.Street.Micros;
+            stage.Network.Run(1);
+            long left = follower.Member.Status.MayServeUntilMicros - stage.Network.Micros;
             Assert.InRange(left, Limits.ServeWithoutLeaderMicros - 160_000, Limits.ServeWithoutLeaderMicros - 100_000);
         }
     }
@@ -60,10 +60,10 @@ public class IdleTests
 
         for (int i = 0; i < 60; i++) // at each point between two heartbeats
         {
-            stage.Street.Run(50 + 1);
+            stage.Network.Run(50 + 1);
             int heard = client.Heard.Count;
             client.Write("w" + i);
-            stage.Street.Run(6); // there, to the others, back, and to the first one: each takes a step
+            stage.Network.Run(6); // there, to the others, back, and to the first one: each takes a step
             Assert.Equal("applied w" + i, client.Heard[^1]);
             Assert.Equal(heard + 2, client.Heard.Count);
         }
@@ -79,7 +79,7 @@ public class IdleTests
             HeartbeatFrames = 2 * 4 * ((Turns * MillisPerTurn / 25) + 2);
         var stage = Idle("raft", Limits.ServeWithoutLeaderMicros);
         var client = stage.Welcome(stage.Leader);
-        stage.Street.Run(500);
+        stage.Network.Run(500);
         long Frames() => stage.Residents.Sum(r => r.Member.Mesh.FramesReceived);
         long Syncs() => stage.Residents.Sum(r => r.Member.Store.Journal.BatchesWritten);
         var (frames, syncs) = (Frames(), Syncs());
@@ -88,7 +88,7 @@ public class IdleTests
         {
             for (int i = 0; i < writes; i++)
                 client.Write("w" + turn);
-            stage.Street.Run(MillisPerTurn);
+            stage.Network.Run(MillisPerTurn);
             Assert.Equal("applied w" + turn, client.Heard[^1]);
         }
 
@@ -102,12 +102,12 @@ public class IdleTests
         var stage = Idle("raft", Limits.ServeWithoutLeaderMicros);
         var leader = stage.Leader;
         var client = stage.Welcome(leader);
-        stage.Street.Until(() => leader.Wake > stage.Street.Micros + 10_000);
+        stage.Network.Until(() => leader.Wake > stage.Network.Micros + 10_000);
 
         leader.Asks = () => client.Write("late");
-        stage.Street.Run(1);
+        stage.Network.Run(1);
 
-        Assert.InRange(leader.Wake, 0, stage.Street.Micros);
+        Assert.InRange(leader.Wake, 0, stage.Network.Micros);
     }
 
     /// <summary>Everybody serves, and nothing has happened for a while.</summary>
@@ -116,8 +116,8 @@ public class IdleTests
         var options = new AgreementOptions { MaxEntryBytes = Resident.EntryBytes, ServeWithoutLeaderMicros = serveMicros };
         var stage = new MemberStage(3) { Protocol = GroupProtocol.Find(protocol, options)!, ServeMicros = serveMicros };
         stage.StartAll(1, 2, 3);
-        stage.Street.Until(() => stage.HasLeader && stage.Residents.TrueForAll(r => r.Member.Sessions.Serving));
-        stage.Street.Run(500);
+        stage.Network.Until(() => stage.HasLeader && stage.Residents.TrueForAll(r => r.Member.Sessions.Serving));
+        stage.Network.Run(500);
         return stage;
     }
 }

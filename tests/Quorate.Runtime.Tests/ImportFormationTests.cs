@@ -22,8 +22,8 @@ public class ImportFormationTests
     {
         var stage = new ImportStage(s_empty, s_uncommitted, s_newest) { Protocol = protocol };
         foreach (int id in order[..2])
-            stage.Start(id).Street.Run(500);
-        stage.Start(order[2]).Street.Until(() => stage[1].Member.Store.Identity.Formed);
+            stage.Start(id).Network.Run(500);
+        stage.Start(order[2]).Network.Until(() => stage[1].Member.Store.Identity.Formed);
         stage[3].Kill();
         stage.AssertServes("newest");
         Assert.True(stage[1].Member.Sessions.Table.Epoch > s_uncommitted.AcceptedEpoch);
@@ -49,7 +49,7 @@ public class ImportFormationTests
             stage[victim].Disk.CrashAfter(operations);
             try
             {
-                stage.Start(victim).Street.Until(() => stage[victim].Member.Serving);
+                stage.Start(victim).Network.Until(() => stage[victim].Member.Serving);
                 Assert.True(operations > 50, $"only {operations} operations");
                 return;
             }
@@ -68,7 +68,7 @@ public class ImportFormationTests
     {
         var large = s_newest with { Text = new string('a', 3 * SeedTransfer.ChunkBytes) };
         var stage = new ImportStage(s_behind, s_empty, large).Start(1, 2, 3);
-        stage.Street.Until(() => stage[2].Disk.HasFolder(".seed.part"));
+        stage.Network.Until(() => stage[2].Disk.HasFolder(".seed.part"));
         stage[3].Kill();
         stage[3].Files = large = new ServerFiles(large.Text + "b", 6, 0x6_0000_0001);
         stage.Start(3).AssertServes(large.Text);
@@ -86,12 +86,12 @@ public class ImportFormationTests
     public void An_abandoned_session_has_a_full_timeout_after_the_cluster_serves()
     {
         var stage = new ImportStage(s_newest, s_newest, s_newest).Start(1, 2);
-        stage.Street.Run(3 * ImportStage.TimeoutMillis);
+        stage.Network.Run(3 * ImportStage.TimeoutMillis);
         stage.Start(3).AssertServes("newest");
         Assert.DoesNotContain(stage[2].Notes, static line => line.StartsWith("fetching", StringComparison.Ordinal));
-        stage.Street.Run(ImportStage.TimeoutMillis);
+        stage.Network.Run(ImportStage.TimeoutMillis);
         Assert.Empty(stage[1].Machine.Ended);
-        stage.Street.Until(() => stage[1].Machine.Ended.Contains(ImportStage.Session));
+        stage.Network.Until(() => stage[1].Machine.Ended.Contains(ImportStage.Session));
     }
 
     [Theory]
@@ -141,7 +141,7 @@ public class ImportFormationTests
         stage[3].Files = new("tail", 5, 0x5_0000_0001, AcceptedEpoch: 6);
         stage.Start(3).AssertServes("newest");
         ulong directory = stage[3].Member.Store.Identity.Directory;
-        stage.Street.Until(() => stage[1].Member.Sessions.Configuration.IsVoter(new ReplicaId(3), directory));
+        stage.Network.Until(() => stage[1].Member.Sessions.Configuration.IsVoter(new ReplicaId(3), directory));
     }
 
     [Fact]
@@ -154,7 +154,7 @@ public class ImportFormationTests
 
     private static void AssertStops(ImportStage stage, int id, string reason)
     {
-        stage.Street.Until(() => stage[id].Member.Failed is not null);
+        stage.Network.Until(() => stage[id].Member.Failed is not null);
         Assert.Contains(reason, stage[id].Member.Failed!.Message, StringComparison.Ordinal);
         Assert.False(stage[id].Member.Store.Identity.Formed);
         stage[id].Kill();

@@ -16,26 +16,26 @@ public class LagStories
     {
         var stage = new KeyedStage();
         var (client, late) = (stage.Welcome(), stage[4]);
-        late.Door.Stopped = true;
-        stage.Street.Run(11_000); // the others give its links up, so nothing waits in them
+        late.Endpoint.Stopped = true;
+        stage.Network.Run(11_000); // the others give its links up, so nothing waits in them
         for (int i = 0; i < 12 * Window; i++)
             client.Create($"/before-{i}", []);
-        late.Door.Stopped = false;
+        late.Endpoint.Stopped = false;
         long applied = late.Member.Sessions.AppliedIndex;
-        stage.Street.Until(() => late.Member.Sessions.AppliedIndex > applied);
+        stage.Network.Until(() => late.Member.Sessions.AppliedIndex > applied);
         late.SignaturesWait = true;
-        stage.Street.Run(3_000);
+        stage.Network.Run(3_000);
         Assert.InRange(late.Unverified.OfType<Decisions>().Sum(static m => m.Entries.Length), 1, Others * Window);
 
         late.SignaturesWait = false;
-        stage.Street.Until(() => late.Member.Sessions.AppliedIndex == stage[1].Member.Sessions.AppliedIndex);
+        stage.Network.Until(() => late.Member.Sessions.AppliedIndex == stage[1].Member.Sessions.AppliedIndex);
         late.SignaturesWait = true;
         for (int i = 0; i < 12 * Window; i++)
             client.Create($"/meanwhile-{i}", []);
         Assert.InRange(late.Unverified.Count(static m => m is Signed<Commit>), 1, Others * 2 * Window);
 
         late.SignaturesWait = false;
-        stage.Street.Until(() => late.Member.Sessions.AppliedIndex == stage[1].Member.Sessions.AppliedIndex);
+        stage.Network.Until(() => late.Member.Sessions.AppliedIndex == stage[1].Member.Sessions.AppliedIndex);
     }
 
     /// <summary>1 A member is replaced for the third time. 2 There is no snapshot yet. 3 It needs the voters of the first slot.</summary>
@@ -43,14 +43,14 @@ public class LagStories
     public void Who_joins_is_told_of_every_electorate()
     {
         var stage = new KeyedStage();
-        stage[4].Door.Stopped = true;
+        stage[4].Endpoint.Stopped = true;
         var hosts = stage.Members.Take(3).Select(static m => (CertifiedHost)m.Member.Host!).ToList();
         for (uint change = 1; change <= 4; change++)
         {
             var next = new ConfiguredMember(new ReplicaId(4), 1000 + change, true, "m4:1", Key: stage.Mint.New());
             foreach (var host in hosts.Take(2))
                 host.Approve(next, default, static (isTaken, why) => Assert.True(isTaken, why));
-            stage.Street.Until(() => hosts.TrueForAll(h => ((PbftCore)h.Core).State.Electorate.Number == change));
+            stage.Network.Until(() => hosts.TrueForAll(h => ((PbftCore)h.Core).State.Electorate.Number == change));
         }
         Assert.All(hosts, static host => Assert.Equal([0U, 1, 2, 3, 4], host.Describe().Later.Select(static e => e.Number)));
     }

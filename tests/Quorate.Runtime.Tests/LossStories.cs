@@ -17,11 +17,11 @@ public class LossStories
         _stage.Lead(_stage[1]);
         _client = _stage.Welcome(_stage[2]);
         _client.Write("kept");
-        _stage.Street.Until(() => _stage.Nodes.TrueForAll(n => n.Machine.Written.Count == 1));
+        _stage.Network.Until(() => _stage.Nodes.TrueForAll(n => n.Machine.Written.Count == 1));
         _stage[3].HeldAt = _stage.Last;
         _client.Write("lost");
         _client.Write("lost, too");
-        _stage.Street.Until(() => _client.Heard.Count(h => h.StartsWith("applied", StringComparison.Ordinal)) == 3);
+        _stage.Network.Until(() => _client.Heard.Count(h => h.StartsWith("applied", StringComparison.Ordinal)) == 3);
         _stage.CutTo(_stage[3].HeldAt);
         _stage[3].HeldAt = long.MaxValue;
         _stage[1].InstallFrom(_stage[3]);
@@ -33,7 +33,7 @@ public class LossStories
     {
         _stage.Lead(_stage[3], HistoryLoss.Possible);
         var back = _client.MoveTo(_stage[1].Sessions);
-        _stage.Street.Until(() => back.Verdict is not null);
+        _stage.Network.Until(() => back.Verdict is not null);
         Assert.Equal(AttachStatus.UnknownSession, back.Verdict);
     }
 
@@ -44,7 +44,7 @@ public class LossStories
         var next = _stage.Welcome(_stage[2]);
         Assert.NotEqual(_client.Session, next.Session);
         next.Write("new");
-        _stage.Street.Until(() => _stage[2].Machine.Written.Count == 2);
+        _stage.Network.Until(() => _stage[2].Machine.Written.Count == 2);
         Assert.Equal(["kept", "new"], _stage[3].Machine.Written);
         Assert.Equal(0, _stage[2].Sessions.WindowBytes);
     }
@@ -53,9 +53,9 @@ public class LossStories
     [Fact]
     public void After_an_operators_word_nobody_is_let_in_before_all_that_was_held_has_timed_out()
     {
-        long began = _stage.Street.Micros;
+        long began = _stage.Network.Micros;
         _stage.Lead(_stage[3], HistoryLoss.Accepted); // until all serve
-        Assert.InRange(_stage.Street.Micros - began, 5_000_000, 20_000_000);
+        Assert.InRange(_stage.Network.Micros - began, 5_000_000, 20_000_000);
         Assert.Equal(0, _stage[3].Sessions.SessionCount);
     }
 }

@@ -15,7 +15,7 @@ public class MemberStories
     {
         var stage = Listed(ids.Length);
         stage.StartAll(ids);
-        stage.Street.Until(() => stage.HasLeader && stage.Residents.TrueForAll(r => r.Member.Sessions.Serving));
+        stage.Network.Until(() => stage.HasLeader && stage.Residents.TrueForAll(r => r.Member.Sessions.Serving));
         return stage;
     }
 
@@ -24,11 +24,11 @@ public class MemberStories
     {
         var stage = Listed(3);
         stage.StartAll(1, 2);
-        stage.Street.Run(3000);
+        stage.Network.Run(3000);
         Assert.All(stage.Residents, r => Assert.False(r.Member.Formed));
         Assert.All(stage.Residents, r => Assert.Single(r.Notes, n => n.StartsWith("waiting for member 3 (")));
         stage.Start(3);
-        stage.Street.Until(() => stage.Residents.TrueForAll(r => r.Member.Formed && r.Member.Sessions.Serving));
+        stage.Network.Until(() => stage.Residents.TrueForAll(r => r.Member.Formed && r.Member.Sessions.Serving));
         Assert.Single(stage.Residents.Select(r => r.Member.Store.Identity.ClusterId).Distinct());
     }
 
@@ -37,10 +37,10 @@ public class MemberStories
     {
         var stage = Listed(3, withQuorum: true);
         stage.StartAll(1, 2);
-        stage.Street.Until(() => stage.HasLeader);
+        stage.Network.Until(() => stage.HasLeader);
         stage.Start(3);
-        stage.Street.Until(() => stage.Residents.TrueForAll(r => r.Member.Formed && r.Member.Sessions.Serving));
-        stage.Street.Until(() => stage.Leader.Member.Sessions.Configuration.VoterCount == 3);
+        stage.Network.Until(() => stage.Residents.TrueForAll(r => r.Member.Formed && r.Member.Sessions.Serving));
+        stage.Network.Until(() => stage.Leader.Member.Sessions.Configuration.VoterCount == 3);
         Assert.Single(stage.Residents.Select(r => r.Member.Store.Identity.ClusterId).Distinct());
     }
 
@@ -50,13 +50,13 @@ public class MemberStories
     {
         var stage = Listed(3);
         stage.StartAll(1, 2, 3);
-        stage.Street.Until(() => stage.Residents[0].Member.Store.Identity.BootstrapState.Length > 0);
+        stage.Network.Until(() => stage.Residents[0].Member.Store.Identity.BootstrapState.Length > 0);
         Assert.False(stage.Residents[0].Member.Formed);
-        stage.Residents[2].Door.Die();
-        stage.Street.Run(500);
+        stage.Residents[2].Endpoint.Kill();
+        stage.Network.Run(500);
         Assert.False(stage.Residents[0].Member.Formed);
         var third = stage.Start(3);
-        stage.Street.Until(() => stage.Residents.TrueForAll(r => r.Member.Formed && r.Member.Sessions.Serving));
+        stage.Network.Until(() => stage.Residents.TrueForAll(r => r.Member.Formed && r.Member.Sessions.Serving));
         Assert.Single(stage.Residents.Select(r => r.Member.Store.Identity.ClusterId).Distinct());
         Assert.True(stage.Leader.Member.Sessions.Configuration.IsVoter(new ReplicaId(3), third.Member.Store.Identity.Directory));
     }
@@ -67,14 +67,14 @@ public class MemberStories
         var stage = Formed(1, 2, 3);
         var client = stage.Welcome(stage.Leader);
         client.Write("before");
-        stage.Street.Until(() => client.Unapplied == 0);
+        stage.Network.Until(() => client.Unapplied == 0);
         byte id = stage.Residents.First(r => !r.Member.Sessions.Leading).Id;
-        stage.Residents.First(r => r.Id == id).Door.Die();
-        stage.Street.Run(200);
+        stage.Residents.First(r => r.Id == id).Endpoint.Kill();
+        stage.Network.Run(200);
         var again = stage.Start(id);
         ulong directory = again.Member.Store.Identity.Directory;
         bool learned = false;
-        stage.Street.Until(() =>
+        stage.Network.Until(() =>
         {
             if (!stage.HasLeader)
                 return false; // between two configurations
@@ -83,9 +83,9 @@ public class MemberStories
             return c.IsVoter(new ReplicaId(id), directory);
         });
         Assert.True(learned, "its old directory lost its vote in a change of its own");
-        stage.Street.Until(() => again.Member.Sessions.Serving && again.Machine.Written.Contains("before"));
+        stage.Network.Until(() => again.Member.Sessions.Serving && again.Machine.Written.Contains("before"));
         stage.Welcome(again).Write("after");
-        stage.Street.Until(() => stage.Residents.TrueForAll(r => r.Machine.Written.Contains("after")));
+        stage.Network.Until(() => stage.Residents.TrueForAll(r => r.Machine.Written.Contains("after")));
     }
 
     [Fact]
@@ -95,25 +95,25 @@ public class MemberStories
         var client = stage.Welcome(stage.Leader);
         client.Write("before");
         var joiner = stage.Start(4, joins: true);
-        stage.Street.Run(1000);
+        stage.Network.Run(1000);
         Assert.False(joiner.Member.Formed);
         Assert.Null(stage.Change(MembershipChange.Add, 4));
-        stage.Street.Until(() => joiner.Member.Formed && joiner.Member.Sessions.Serving);
+        stage.Network.Until(() => joiner.Member.Formed && joiner.Member.Sessions.Serving);
         Assert.Equal(stage.Residents[0].Member.Store.Identity.ClusterId, joiner.Member.Store.Identity.ClusterId);
         Assert.Null(stage.Change(MembershipChange.Promote, 4));
-        stage.Street.Until(() => joiner.Member.Sessions.Configuration.VoterCount == 4);
+        stage.Network.Until(() => joiner.Member.Sessions.Configuration.VoterCount == 4);
         var there = stage.Welcome(joiner);
         there.Write("there");
-        stage.Street.Until(() => there.Unapplied == 0);
+        stage.Network.Until(() => there.Unapplied == 0);
         if (stage.Leader == joiner)
             return;
         Assert.Null(stage.Change(MembershipChange.Remove, 4));
-        stage.Street.Until(() => there.HungUp is not null);
+        stage.Network.Until(() => there.HungUp is not null);
         Assert.False(joiner.Member.Sessions.Serving);
         Assert.Null(stage.Change(MembershipChange.Add, 4));
-        stage.Street.Until(() => joiner.Member.Sessions.Serving, 30_000);
+        stage.Network.Until(() => joiner.Member.Sessions.Serving, 30_000);
         stage.Welcome(joiner).Write("again");
-        stage.Street.Until(() => stage.Residents.TrueForAll(r => r.Machine.Written.SequenceEqual(["before", "there", "again"])));
+        stage.Network.Until(() => stage.Residents.TrueForAll(r => r.Machine.Written.SequenceEqual(["before", "there", "again"])));
     }
 
     /// <summary>
@@ -127,14 +127,14 @@ public class MemberStories
         var leader = stage.Leader;
         var client = stage.Welcome(leader);
         var target = stage.Residents.First(r => r != leader);
-        target.Door.Stopped = true;
+        target.Endpoint.Stopped = true;
         client.Write("one");
         leader.Member.Host!.Ask(ProposalKind.Transfer, null, new ReplicaId(target.Id), (_, _) => { });
-        stage.Street.Run(400);
+        stage.Network.Run(400);
         client.Write("two");
-        stage.Street.Until(() => leader.Machine.Written.SequenceEqual(["one", "two"]), 3000);
-        target.Door.Stopped = false;
-        stage.Street.Until(() => stage.Residents.TrueForAll(r => r.Machine.Written.SequenceEqual(["one", "two"])));
+        stage.Network.Until(() => leader.Machine.Written.SequenceEqual(["one", "two"]), 3000);
+        target.Endpoint.Stopped = false;
+        stage.Network.Until(() => stage.Residents.TrueForAll(r => r.Machine.Written.SequenceEqual(["one", "two"])));
     }
 
     [Fact]
@@ -145,9 +145,9 @@ public class MemberStories
         var survivor = stage.Residents.First(r => r != leader);
         var client = stage.Welcome(survivor);
         client.Write("one");
-        leader.Door.Die();
+        leader.Endpoint.Kill();
         client.Write("two");
-        stage.Street.Until(() => client.Unapplied == 0, 2000);
+        stage.Network.Until(() => client.Unapplied == 0, 2000);
         Assert.Null(client.HungUp);
         Assert.Equal(["one", "two"], survivor.Machine.Written);
     }
@@ -160,13 +160,13 @@ public class MemberStories
         var client = stage.Welcome(cut);
         foreach (var other in stage.Residents)
             if (other != cut)
-                stage.Street.Hold(cut.Door, other.Door);
-        stage.Street.Run(1850);
+                stage.Network.Hold(cut.Endpoint, other.Endpoint);
+        stage.Network.Run(1850);
         Assert.NotNull(client.HungUp);
         foreach (var other in stage.Residents)
             if (other != cut)
-                stage.Street.Mend(cut.Door, other.Door);
-        stage.Street.Until(() => cut.Member.Sessions.Serving);
+                stage.Network.Release(cut.Endpoint, other.Endpoint);
+        stage.Network.Until(() => cut.Member.Sessions.Serving);
     }
 
     /// <summary>Members that wait for a processor hear each other late, and no client is to pay for that.</summary>
@@ -178,16 +178,16 @@ public class MemberStories
         var client = stage.Welcome(cut);
         foreach (var other in stage.Residents)
             if (other != cut)
-                stage.Street.Hold(cut.Door, other.Door);
-        stage.Street.Run(1000);
+                stage.Network.Hold(cut.Endpoint, other.Endpoint);
+        stage.Network.Run(1000);
         Assert.True(cut.Member.Sessions.IsSilent);
         foreach (var other in stage.Residents)
             if (other != cut)
-                stage.Street.Mend(cut.Door, other.Door);
-        stage.Street.Until(() => !cut.Member.Sessions.IsSilent);
+                stage.Network.Release(cut.Endpoint, other.Endpoint);
+        stage.Network.Until(() => !cut.Member.Sessions.IsSilent);
         Assert.Null(client.HungUp);
         client.Write("afterwards");
-        stage.Street.Until(() => client.Unapplied == 0, 2000);
+        stage.Network.Until(() => client.Unapplied == 0, 2000);
     }
 }
 
@@ -218,15 +218,15 @@ public class ZabMemberStories : MemberStories
         string? wrong = "";
         for (int tries = 0; tries < 100 && wrong is not null; tries++)
         {
-            stage.Street.Run(50); // until both have caught up
+            stage.Network.Run(50); // until both have caught up
             wrong = stage.SetVoters(3, 4, 5);
         }
         Assert.Null(wrong);
         foreach (var left in stage.Residents.Where(r => r.Id < 3))
-            left.Door.Die();
-        stage.Street.Until(() => stage.HasLeader);
+            left.Endpoint.Kill();
+        stage.Network.Until(() => stage.HasLeader);
         Assert.Equal([3, 4, 5], stage.Leader.Member.Sessions.Configuration.Members.Where(m => m.Voter).Select(m => (int)m.Id.Value));
         stage.Welcome(stage.Residents.First(r => r.Id == 5)).Write("after");
-        stage.Street.Until(() => stage.Residents.Where(r => r.Id >= 3).All(r => r.Machine.Written.SequenceEqual(["before", "after"])));
+        stage.Network.Until(() => stage.Residents.Where(r => r.Id >= 3).All(r => r.Machine.Written.SequenceEqual(["before", "after"])));
     }
 }

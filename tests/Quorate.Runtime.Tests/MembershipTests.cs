@@ -50,28 +50,28 @@ public class MembershipTests
     {
         var stage = new MemberStage(3);
         stage.StartAll(1, 2, 3);
-        stage.Street.Until(() => stage.HasLeader && stage.Residents.TrueForAll(r => r.Member.Sessions.Serving));
+        stage.Network.Until(() => stage.HasLeader && stage.Residents.TrueForAll(r => r.Member.Sessions.Serving));
         var fourth = stage.Start(4, joins: true);
-        stage.Street.Run(500);
+        stage.Network.Run(500);
         Assert.Null(stage.Change(MembershipChange.Add, 4));
-        stage.Street.Until(() => fourth.Member.Formed && fourth.Member.Sessions.Serving);
+        stage.Network.Until(() => fourth.Member.Formed && fourth.Member.Sessions.Serving);
         var others = stage.Residents.Where(r => r != fourth).ToList();
         foreach (var other in others)
-            stage.Street.Hold(fourth.Door, other.Door);
+            stage.Network.Hold(fourth.Endpoint, other.Endpoint);
         Assert.Null(stage.Change(MembershipChange.Remove, 4));
-        stage.Street.Run(1000);
+        stage.Network.Run(1000);
         foreach (var other in others)
         {
-            stage.Street.Cut(fourth.Door, other.Door);
-            stage.Street.Mend(fourth.Door, other.Door);
+            stage.Network.Cut(fourth.Endpoint, other.Endpoint);
+            stage.Network.Release(fourth.Endpoint, other.Endpoint);
         }
-        stage.Street.Until(() => fourth.Notes.Exists(IsFarewell), 5_000);
+        stage.Network.Until(() => fourth.Notes.Exists(IsFarewell), 5_000);
         Assert.NotNull(fourth.Member.Sessions.Configuration.Find(new ReplicaId(4))); // the log did not tell it
         Assert.False(fourth.Member.Sessions.Serving);
-        stage.Street.Run(5_000);
+        stage.Network.Run(5_000);
         Assert.Single(fourth.Notes, n => IsFarewell(n));
         Assert.Null(stage.Change(MembershipChange.Add, 4));
-        stage.Street.Until(() => fourth.Member.Sessions.Serving, 30_000);
+        stage.Network.Until(() => fourth.Member.Sessions.Serving, 30_000);
     }
 
     private static bool IsFarewell(string note) => note.StartsWith("this member was removed from the cluster", StringComparison.Ordinal);
@@ -81,17 +81,17 @@ public class MembershipTests
     {
         var stage = new MemberStage(3);
         stage.StartAll(1, 2, 3);
-        stage.Street.Until(() => stage.HasLeader && stage.Residents.TrueForAll(r => r.Member.Sessions.Serving));
-        stage.Street.Run(1000);
+        stage.Network.Until(() => stage.HasLeader && stage.Residents.TrueForAll(r => r.Member.Sessions.Serving));
+        stage.Network.Run(1000);
         Assert.All(stage.Residents, r => Assert.DoesNotContain(r.Notes, n => n.StartsWith("members:", StringComparison.Ordinal)));
         stage.Start(4, joins: true);
-        stage.Street.Run(500);
+        stage.Network.Run(500);
         Assert.Null(stage.Change(MembershipChange.Add, 4));
-        stage.Residents.First(r => r.Id == 3).Door.Die();
-        stage.Street.Run(200);
+        stage.Residents.First(r => r.Id == 3).Endpoint.Kill();
+        stage.Network.Run(200);
         var again = stage.Start(3); // with the list of three
-        stage.Street.Until(() => again.Member.Formed && again.Member.Sessions.Serving);
-        stage.Street.Run(2000);
+        stage.Network.Until(() => again.Member.Formed && again.Member.Sessions.Serving);
+        stage.Network.Run(2000);
         string line = Assert.Single(again.Notes, n => n.StartsWith("members:", StringComparison.Ordinal));
         Assert.Contains("1=m1:1,2=m2:1,3=m3:1", line, StringComparison.Ordinal);
         Assert.Contains("4(learner)=m4:1", line, StringComparison.Ordinal);
@@ -125,11 +125,11 @@ public class MembershipTests
     {
         var stage = new MemberStage(3) { SegmentBytes = 6 * Resident.EntryBytes };
         stage.StartAll(1, 2, 3);
-        stage.Street.Until(() => stage.HasLeader);
+        stage.Network.Until(() => stage.HasLeader);
         Assert.Contains("older release", stage.Change(MembershipChange.Add, 4), StringComparison.Ordinal);
         foreach (var resident in stage.Residents)
             resident.Member.Facts.Announce(MemberFeatures.AllRules);
-        stage.Street.Run(50);
+        stage.Network.Run(50);
         for (byte id = 4; id <= Limits.MaxMembers; id++)
             Assert.Null(stage.Change(MembershipChange.Add, id));
         Assert.Contains("at most 64 members", stage.Change(MembershipChange.Add, 65), StringComparison.Ordinal);
@@ -140,7 +140,7 @@ public class MembershipTests
     {
         var stage = new MemberStage(10);
         stage.StartAll(1, 2, 3, 4, 5, 6, 7, 8, 9, 10);
-        stage.Street.Until(() => stage.Residents[0].Notes.Exists(static n => n.Contains("at most 9 may vote", StringComparison.Ordinal)));
+        stage.Network.Until(() => stage.Residents[0].Notes.Exists(static n => n.Contains("at most 9 may vote", StringComparison.Ordinal)));
         Assert.DoesNotContain(stage.Residents, static r => r.Member.Formed);
     }
 

@@ -10,7 +10,7 @@ public class OrderedStories
     {
         var stage = new SessionStage(members, options);
         stage.Order();
-        stage.Street.Until(() => stage.Nodes.TrueForAll(n => n.Sessions.Serving));
+        stage.Network.Until(() => stage.Nodes.TrueForAll(n => n.Sessions.Serving));
         return stage;
     }
 
@@ -24,9 +24,9 @@ public class OrderedStories
             foreach (var client in clients)
                 client.Write($"{client.Session >> 56}:{i} ");
             if (i % 3 == 0)
-                stage.Street.Run(2);
+                stage.Network.Run(2);
         }
-        stage.Street.Until(() => clients.TrueForAll(c => c.Heard.Count(h => h.StartsWith("applied", StringComparison.Ordinal)) == 20));
+        stage.Network.Until(() => clients.TrueForAll(c => c.Heard.Count(h => h.StartsWith("applied", StringComparison.Ordinal)) == 20));
         stage.AllApplied();
         foreach (var node in stage.Nodes)
         {
@@ -53,9 +53,9 @@ public class OrderedStories
             {
                 foreach (var client in clients)
                     client.Write($"{client.Session >> 56}:{i} ");
-                stage.Street.Run(chance.Below(4));
+                stage.Network.Run(chance.Below(4));
             }
-            stage.Street.Until(() => clients.TrueForAll(c => c.Heard.Count(h => h.StartsWith("applied", StringComparison.Ordinal)) == 40));
+            stage.Network.Until(() => clients.TrueForAll(c => c.Heard.Count(h => h.StartsWith("applied", StringComparison.Ordinal)) == 40));
             stage.AllApplied();
             for (int m = 1; m <= 3; m++)
                 Assert.Equal(Enumerable.Range(0, 40).Select(i => $"{m}:{i} "), stage[1].Machine.Written.Where(w => w[0] == '0' + m));
@@ -68,9 +68,9 @@ public class OrderedStories
         var stage = Begin();
         var old = stage.Welcome(stage[1]);
         var moved = old.MoveTo(stage[2].Sessions);
-        stage.Street.Until(() => moved.Welcomed && old.HungUp is not null);
+        stage.Network.Until(() => moved.Welcomed && old.HungUp is not null);
         moved.Write("there");
-        stage.Street.Until(() => moved.Heard.Contains("applied there"));
+        stage.Network.Until(() => moved.Heard.Contains("applied there"));
         Assert.Equal(old.Session, moved.Session);
     }
 
@@ -82,10 +82,10 @@ public class OrderedStories
         for (int i = 0; i < 30; i++)
         {
             client.Touch();
-            stage.Street.Run(100);
+            stage.Network.Run(100);
         }
         Assert.Null(client.HungUp);
-        stage.Street.Until(() => client.HungUp is not null, 3_000);
+        stage.Network.Until(() => client.HungUp is not null, 3_000);
         stage.AllApplied();
         Assert.Equal(0, stage[1].Sessions.SessionCount);
     }
@@ -95,13 +95,13 @@ public class OrderedStories
     {
         var stage = Begin(5);
         var client = stage.Welcome(stage[5], 1000);
-        stage[5].Door.Die();
+        stage[5].Endpoint.Kill();
         stage[3].Follows = stage[4].Follows = false; // two that cannot propose
-        stage.Street.Run(4_000);
+        stage.Network.Run(4_000);
         Assert.Equal(1, stage[1].Sessions.SessionCount);
         Assert.Equal(2, stage[1].Sessions.Table.VotesOn(client.Session).Count);
         stage[3].Follows = true;
-        stage.Street.Until(() => stage[1].Sessions.SessionCount == 0, 3_000);
+        stage.Network.Until(() => stage[1].Sessions.SessionCount == 0, 3_000);
     }
 
     /// <summary>pbft.md §17 H3: (1) A calls a session silent, hears it again and takes that back; (2) the primary keeps that back and orders the rest; (3) B, which hears nothing by then, calls it silent, too.</summary>
@@ -111,11 +111,11 @@ public class OrderedStories
         var stage = Begin();
         stage.MayBeHeldBack = 5_000_000;
         var client = stage.Welcome(stage[3], 1000);
-        stage[3].Door.Die();
-        stage.Street.Run(5_000);
+        stage[3].Endpoint.Kill();
+        stage.Network.Run(5_000);
         Assert.Empty(stage[1].Sessions.Table.VotesOn(client.Session));
         Assert.Equal(1, stage[1].Sessions.SessionCount);
-        stage.Street.Until(() => stage[1].Sessions.SessionCount == 0, 5_000);
+        stage.Network.Until(() => stage[1].Sessions.SessionCount == 0, 5_000);
     }
 
     [Fact]
@@ -123,18 +123,18 @@ public class OrderedStories
     {
         var stage = Begin();
         var client = stage.Welcome(stage[3], 2000);
-        stage.Street.Hold(stage[1].Door, stage[3].Door); // only member 1 does not hear it
+        stage.Network.Hold(stage[1].Endpoint, stage[3].Endpoint); // only member 1 does not hear it
         for (int i = 0; i < 40 && stage[2].Sessions.Table.VotesOn(client.Session).Count == 0; i++)
         {
             client.Touch();
-            stage.Street.Run(200);
+            stage.Network.Run(200);
         }
         Assert.Equal(1, Assert.Single(stage[2].Sessions.Table.VotesOn(client.Session)).Member);
-        stage.Street.Mend(stage[1].Door, stage[3].Door);
+        stage.Network.Release(stage[1].Endpoint, stage[3].Endpoint);
         for (int i = 0; i < 30; i++)
         {
             client.Touch();
-            stage.Street.Run(100);
+            stage.Network.Run(100);
         }
         Assert.Empty(stage[2].Sessions.Table.VotesOn(client.Session));
         Assert.Null(client.HungUp);
@@ -145,13 +145,13 @@ public class OrderedStories
     public void Nobody_was_silent_for_a_member_that_has_just_installed_a_snapshot()
     {
         var stage = Begin();
-        stage.Street.Run(10_000);
+        stage.Network.Run(10_000);
         var client = stage.Welcome(stage[3], 2000);
         stage.AllApplied();
         stage[3].InstallFrom(stage[1]);
-        stage.Street.Run(500);
+        stage.Network.Run(500);
         var back = client.MoveTo(stage[3].Sessions, 2000);
-        stage.Street.Until(() => back.Verdict is not null);
+        stage.Network.Until(() => back.Verdict is not null);
         Assert.True(back.Welcomed);
     }
 
@@ -178,7 +178,7 @@ public class OrderedStories
         stage.Append(EntryKind.Command, vote.Written.ToArray());
         stage.AllApplied();
         Assert.Single(stage[2].Sessions.Table.VotesOn(client.Session));
-        stage.Street.Run(500);
+        stage.Network.Run(500);
         Assert.Empty(stage[2].Sessions.Table.VotesOn(client.Session));
     }
 
@@ -188,11 +188,11 @@ public class OrderedStories
         var stage = Begin();
         var client = stage.Welcome(stage[3], 1000);
         stage.AllApplied();
-        stage.Street.Hold(stage[1].Door, stage[3].Door);
-        stage.Street.Hold(stage[2].Door, stage[3].Door);
+        stage.Network.Hold(stage[1].Endpoint, stage[3].Endpoint);
+        stage.Network.Hold(stage[2].Endpoint, stage[3].Endpoint);
         stage[3].HeldAt = stage.Last;
         stage[3].Follows = false;
-        stage.Street.Until(
+        stage.Network.Until(
             () =>
             {
                 client.Touch();
@@ -201,7 +201,7 @@ public class OrderedStories
             },
             2_000
         );
-        stage.Street.Until(() => stage[1].Sessions.SessionCount == 0, 3_000);
+        stage.Network.Until(() => stage[1].Sessions.SessionCount == 0, 3_000);
     }
 
     [Fact]
@@ -211,17 +211,17 @@ public class OrderedStories
         var client = stage.Welcome(stage[2], 30_000);
         stage.Arrives = () => 0;
         client.Write("lost at first");
-        stage.Street.Run(20);
+        stage.Network.Run(20);
         stage.Arrives = null;
         stage.Order();
-        stage.Street.Until(() => client.Heard.Contains("applied lost at first"), 100);
+        stage.Network.Until(() => client.Heard.Contains("applied lost at first"), 100);
     }
 
     [Fact]
     public void The_group_judges_by_one_set_of_settings_until_everybody_was_started_with_another()
     {
         var stage = Begin(3, id => new SessionOptions { MaxEntryBytes = id == 2 ? 1024 * 1024 : 2 * 1024 * 1024 });
-        stage.Street.Run(1_000);
+        stage.Network.Run(1_000);
         Assert.Equal(stage[1].Sessions.Table.Settings, stage[2].Sessions.Table.Settings);
         // one member's, or the two others'
         Assert.Equal(1, stage.Nodes.Sum(n => n.Notes.Count(t => t.Contains("ZooKeeper tree differ", StringComparison.Ordinal))) % 2);
@@ -236,11 +236,11 @@ public class OrderedStories
         stage[3].HeldAt = stage.Last;
         for (int i = 0; i < 5; i++)
             client.Write($"w{i}");
-        stage.Street.Until(() => stage[1].Machine.Written.Count == 5);
+        stage.Network.Until(() => stage[1].Machine.Written.Count == 5);
         stage[3].InstallFrom(stage[1]);
         stage[3].HeldAt = long.MaxValue;
         client.Write("behind it");
-        stage.Street.Until(() => client.Heard.Contains("applied behind it"));
+        stage.Network.Until(() => client.Heard.Contains("applied behind it"));
         stage.AllApplied();
         Assert.Equal("behind it", stage[3].Machine.Written[^1]);
         Assert.Equal(stage[1].Sessions.Table.Digest, stage[3].Sessions.Table.Digest);
@@ -253,9 +253,9 @@ public class OrderedStories
         var writer = stage.Welcome(stage[1]);
         var reader = stage.Welcome(stage[2]);
         writer.Write("x");
-        stage.Street.Until(() => writer.Heard.Contains("applied x"));
+        stage.Network.Until(() => writer.Heard.Contains("applied x"));
         stage[2].Sessions.Sync(reader);
-        stage.Street.Until(() => reader.Heard.Contains("synced"));
+        stage.Network.Until(() => reader.Heard.Contains("synced"));
         Assert.Contains("x", stage[2].Machine.Written);
     }
 

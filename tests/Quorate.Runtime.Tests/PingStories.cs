@@ -21,14 +21,14 @@ public class PingStories
         var stage = new SessionStage();
         stage.Lead(stage[1]);
         var client = stage.Welcome(stage[2]);
-        stage.Street.Run(100);
+        stage.Network.Run(100);
         stage[1].Loses = f => f == SessionFrame.Report;
         long first = client.Ping();
-        stage.Street.Run(300);
+        stage.Network.Run(300);
         Assert.False(IsKept(client, first));
         Assert.Null(client.HungUp);
         stage[1].Loses = null;
-        stage.Street.Until(() => IsKept(client, first), 100);
+        stage.Network.Until(() => IsKept(client, first), 100);
     }
 
     /// <summary>Requests that come all the time move the report that carries the newest keep-alive on and on.</summary>
@@ -42,12 +42,12 @@ public class PingStories
         for (int i = 0; i < 100 && !IsKept(client, ping); i++)
         {
             client.Touch();
-            stage.Street.Run(1);
+            stage.Network.Run(1);
         }
         Assert.True(IsKept(client, ping));
         long second = client.Ping(),
             third = client.Ping();
-        stage.Street.Until(() => IsKept(client, third), 100);
+        stage.Network.Until(() => IsKept(client, third), 100);
         Assert.Equal(["kept " + second, "kept " + third], client.Heard.Where(h => h.StartsWith("kept", StringComparison.Ordinal)).Skip(1));
     }
 
@@ -57,14 +57,14 @@ public class PingStories
         var stage = new SessionStage();
         stage.Lead(stage[1]);
         var client = stage.Welcome(stage[1]);
-        stage[1].MayServeUntil = stage.Street.Micros + 600_000; // from now on nobody confirms it
-        stage.Street.Run(10);
+        stage[1].MayServeUntil = stage.Network.Micros + 600_000; // from now on nobody confirms it
+        stage.Network.Run(10);
         long ping = client.Ping();
-        stage.Street.Run(500);
+        stage.Network.Run(500);
         Assert.False(IsKept(client, ping));
         Assert.Null(client.HungUp);
         stage[1].MayServeUntil = null;
-        stage.Street.Until(() => IsKept(client, ping), 10);
+        stage.Network.Until(() => IsKept(client, ping), 10);
     }
 
     /// <summary>
@@ -77,17 +77,17 @@ public class PingStories
         var stage = new SessionStage();
         stage.Lead(stage[1]);
         var client = stage.Welcome(stage[1]);
-        stage[1].MayServeUntil = stage.Street.Micros + 600_000;
+        stage[1].MayServeUntil = stage.Network.Micros + 600_000;
         long ping = client.Ping();
-        stage.Street.Run(50);
+        stage.Network.Run(50);
         stage[1].MayServeUntil = null;
         stage[3].Loses = f => f == SessionFrame.Report;
         stage.Lead(stage[3]);
-        stage.Street.Run(100);
+        stage.Network.Run(100);
         Assert.False(IsKept(client, ping));
         long heard = stage[3].Sessions.Table.Find(client.Session)!.TouchedAt;
         stage[3].Loses = null;
-        stage.Street.Until(() => IsKept(client, ping), 200);
+        stage.Network.Until(() => IsKept(client, ping), 200);
         Assert.True(stage[3].Sessions.Table.Find(client.Session)!.TouchedAt > heard);
     }
 
@@ -96,15 +96,15 @@ public class PingStories
     {
         var stage = new SessionStage();
         stage.Order();
-        stage.Street.Until(() => stage.Nodes.TrueForAll(n => n.Sessions.Serving));
+        stage.Network.Until(() => stage.Nodes.TrueForAll(n => n.Sessions.Serving));
         var client = stage.Welcome(stage[2]);
         stage[1].Loses = stage[3].Loses = f => f == SessionFrame.Pulse;
-        stage.Street.Run(100);
+        stage.Network.Run(100);
         long ping = client.Ping();
-        stage.Street.Run(150);
+        stage.Network.Run(150);
         Assert.False(IsKept(client, ping));
         stage[3].Loses = null;
-        stage.Street.Until(() => IsKept(client, ping), 400);
+        stage.Network.Until(() => IsKept(client, ping), 400);
     }
 
     /// <summary>
@@ -118,10 +118,10 @@ public class PingStories
         stage.Lead(stage[1]);
         var client = stage.Welcome(stage[2], 30_000);
         var moved = client.MoveTo(stage[3].Sessions, 0);
-        stage.Street.Until(() => moved.Welcomed);
+        stage.Network.Until(() => moved.Welcomed);
         Assert.Equal(30_000, moved.TimeoutMillis);
         var again = moved.MoveTo(stage[1].Sessions, 5_000);
-        stage.Street.Until(() => again.Welcomed);
+        stage.Network.Until(() => again.Welcomed);
         Assert.Equal(5_000, again.TimeoutMillis);
     }
 }

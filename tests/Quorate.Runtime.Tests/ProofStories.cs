@@ -15,7 +15,7 @@ public sealed class ProofStories
     {
         for (; millis > 0; millis--)
         {
-            _stage.Street.Run(1);
+            _stage.Network.Run(1);
             Assert.True(member.Member.Sessions.Serving, $"it stopped serving {millis} ms before the end");
         }
     }
@@ -36,10 +36,10 @@ public sealed class ProofStories
     {
         for (int phase = 0; phase < 12; phase++)
         {
-            _stage.Street.Run(300 + 9 * phase);
-            _stage[2].Door.Stopped = true;
-            _stage.Street.Run(480);
-            _stage[2].Door.Stopped = false;
+            _stage.Network.Run(300 + 9 * phase);
+            _stage[2].Endpoint.Stopped = true;
+            _stage.Network.Run(480);
+            _stage[2].Endpoint.Stopped = false;
             RunServed(_stage[2], 1);
         }
     }
@@ -53,16 +53,16 @@ public sealed class ProofStories
         long SentAtABeginning()
         {
             long round = core.State.Round;
-            member.BeginTurn(_stage.Street.Now);
+            member.BeginTurn(_stage.Network.Now);
             long sent = core.State.Round - round;
-            member.Pump(_stage.Street.Now);
+            member.Poll(_stage.Network.Now);
             return sent;
         }
 
-        _stage.Street.Run(200);
+        _stage.Network.Run(200);
         Assert.Equal(0, SentAtABeginning());
-        member.Door.Stopped = true;
-        _stage.Street.Run(150);
+        member.Endpoint.Stopped = true;
+        _stage.Network.Run(150);
         Assert.Equal(1, SentAtABeginning());
         Assert.Equal(0, SentAtABeginning());
     }
@@ -72,13 +72,13 @@ public sealed class ProofStories
     {
         var stage = new SessionStage();
         stage.Order();
-        stage.Street.Until(() => stage.Nodes.TrueForAll(n => n.Sessions.Serving));
+        stage.Network.Until(() => stage.Nodes.TrueForAll(n => n.Sessions.Serving));
         var client = stage.Welcome(stage[2]);
-        stage.Street.Sleep(10_000);
-        stage[2].BeginTurn(stage.Street.Now);
+        stage.Network.Sleep(10_000);
+        stage[2].BeginTurn(stage.Network.Now);
         Assert.True(stage[2].Sessions.IsSilent);
         Assert.Null(client.HungUp);
-        stage[2].Pump(stage.Street.Now);
+        stage[2].Poll(stage.Network.Now);
         Assert.NotNull(client.HungUp);
         Assert.False(stage[2].Sessions.Serving);
         Assert.False(stage[2].Sessions.IsSilent);
@@ -97,15 +97,15 @@ public sealed class ProofStories
         var lively = stage.Welcome(stage[2]);
         for (int i = 0; i < 36; i++)
         {
-            stage.Street.Run(100);
+            stage.Network.Run(100);
             lively.Touch();
         }
         Assert.Null(quiet.HungUp);
-        stage[2].MayServeUntil = stage.Street.Micros;
-        stage.Street.Run(1100);
+        stage[2].MayServeUntil = stage.Network.Micros;
+        stage.Network.Run(1100);
         Assert.NotNull(quiet.HungUp);
         Assert.Null(lively.HungUp);
-        stage.Street.Run(200);
+        stage.Network.Run(200);
         Assert.NotNull(lively.HungUp);
     }
 }

@@ -7,25 +7,25 @@ using Quorate.Runtime.Tests.Harness;
 namespace Quorate.Runtime.Tests;
 
 /// <summary>
-/// Whole members of a register group over the street (docs/protocols/caspaxos.md). The promises themselves are judged in seeded worlds:
+/// Whole members of a register group on the in-memory network (docs/protocols/caspaxos.md). The promises themselves are judged in seeded worlds:
 /// Quorate.Simulation/Cas.
 /// </summary>
 public class RegisterStories
 {
-    private readonly Street _street = new();
+    private readonly InMemoryNetwork _network = new();
     private readonly List<(PlainResident Resident, RegisterMember Kind)> _all = [];
 
     private void Start(byte id, params byte[] listed)
     {
         var kind = new RegisterMember();
-        _all.Add((new PlainResident(_street, id, listed, GroupProtocol.CasPaxos(new CasPaxosOptions()), kind), kind));
+        _all.Add((new PlainResident(_network, id, listed, GroupProtocol.CasPaxos(new CasPaxosOptions()), kind), kind));
     }
 
     private void StartThree()
     {
         for (byte id = 1; id <= 3; id++)
             Start(id, 1, 2, 3);
-        _street.Until(() => _all.TrueForAll(static m => m.Resident.Member.Serving));
+        _network.Until(() => _all.TrueForAll(static m => m.Resident.Member.Serving));
     }
 
     /// <summary>What the member at that place in the list answers; null when there is no such register.</summary>
@@ -37,7 +37,7 @@ public class RegisterStories
                 new RegisterChange(kind, "key", Payload.Of(Encoding.UTF8.GetBytes(value))).Encode(),
                 (answered, result) => answer = (answered, answered == AnswerKind.Value ? RegisterResult.Decode(result.Span) : null)
             );
-        _street.Until(() => answer is not null);
+        _network.Until(() => answer is not null);
         Assert.Equal(AnswerKind.Value, answer!.Value.Kind);
         return answer.Value.Result is { Outcome: RegisterOutcome.Done } done ? Encoding.UTF8.GetString(done.Value.Span) : null;
     }
@@ -46,7 +46,7 @@ public class RegisterStories
     {
         string? answer = "none";
         _all[at].Kind.Change(change, new ReplicaId(id), $"m{id}:1", a => answer = a);
-        _street.Until(() => answer != "none");
+        _network.Until(() => answer != "none");
         return answer;
     }
 
@@ -67,11 +67,11 @@ public class RegisterStories
     public void A_majority_serves_and_less_does_not()
     {
         StartThree();
-        _all[0].Resident.Door.Die();
+        _all[0].Resident.Endpoint.Kill();
         Ask(1, ChangeKind.Write, "two are enough");
         Assert.True(_all[2].Resident.Member.Serving);
-        _all[1].Resident.Door.Die();
-        _street.Until(() => !_all[2].Resident.Member.Serving);
+        _all[1].Resident.Endpoint.Kill();
+        _network.Until(() => !_all[2].Resident.Member.Serving);
     }
 
     /// <summary>1 A fourth member is added, and votes by itself once it has caught up. 2 The first one is removed, and stands aside.</summary>
@@ -82,10 +82,10 @@ public class RegisterStories
         Ask(0, ChangeKind.Write, "kept");
         Assert.Null(Change(0, MembershipChange.Add, 4));
         Start(4, 1, 2, 3, 4);
-        _street.Until(() => _all[3].Kind.Group is { Votes: true } && _all[3].Resident.Member.Serving);
+        _network.Until(() => _all[3].Kind.Group is { Votes: true } && _all[3].Resident.Member.Serving);
         Assert.Equal("kept", Ask(3, ChangeKind.Read));
         Assert.Null(Change(1, MembershipChange.Remove, 1));
-        _street.Until(() => _all[0].Kind.Group is { InactiveReason: not null } && !_all[0].Resident.Member.Serving);
+        _network.Until(() => _all[0].Kind.Group is { InactiveReason: not null } && !_all[0].Resident.Member.Serving);
         Assert.Equal("kept", Ask(3, ChangeKind.Read));
         Assert.Contains("is in the group already", Change(1, MembershipChange.Add, 4), StringComparison.Ordinal);
     }
@@ -101,6 +101,6 @@ public class RegisterStories
         Assert.True(_all[0].Resident.Member.Retired);
         _all[0].Resident.Member.BeginClose();
         Assert.Equal(AnswerKind.Unknown, answer);
-        _street.Until(() => _all[0].Resident.Member.Closed);
+        _network.Until(() => _all[0].Resident.Member.Closed);
     }
 }

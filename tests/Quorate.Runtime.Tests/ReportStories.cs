@@ -36,7 +36,7 @@ public class ReportStories
         var client = stage.Welcome(stage[2]);
         TouchOften(stage[2], client, 600_000);
         int before = stage[1].Received.GetValueOrDefault(SessionFrame.Report);
-        stage.Street.Until(() => stage[2].Sessions.PendingKeepAlives == 0, 500);
+        stage.Network.Until(() => stage[2].Sessions.PendingKeepAlives == 0, 500);
         Assert.True(stage[1].Received[SessionFrame.Report] - before >= 10);
         Assert.Null(client.HungUp);
     }
@@ -49,20 +49,20 @@ public class ReportStories
         stage.Lead(stage[1]);
         var crowd = stage.Welcome(stage[2], 10_000);
         var client = stage.Welcome(stage[2], 1000);
-        stage.Street.Run(1900);
+        stage.Network.Run(1900);
         int before = stage[1].Received[SessionFrame.Report];
-        stage.Street.Until(() => stage[1].Received[SessionFrame.Report] > before); // the next one is a beat away
+        stage.Network.Until(() => stage[1].Received[SessionFrame.Report] > before); // the next one is a beat away
         int reports = 0;
         stage[1].Loses = f => f == SessionFrame.Report && ++reports == 2;
         TouchOften(stage[2], crowd, 65_536);
         client.Touch();
         TouchOften(stage[2], crowd, 65_536);
-        stage.Street.Until(() => reports >= 2);
-        stage.Street.Run(2000);
+        stage.Network.Until(() => reports >= 2);
+        stage.Network.Run(2000);
         Assert.Null(client.HungUp);
         Assert.Equal(0, stage.Count(CommandKind.Expire));
         Assert.Equal(0, stage[2].Sessions.PendingKeepAlives);
-        stage.Street.Until(() => client.HungUp is not null, 500);
+        stage.Network.Until(() => client.HungUp is not null, 500);
     }
 
     /// <summary>A report of which one part found no room claims nothing and is not echoed; the next one carries all of it.</summary>
@@ -75,10 +75,10 @@ public class ReportStories
         TouchOften(stage[2], client, 150_000);
         int parts = 0;
         stage[1].Loses = f => f == SessionFrame.Report && ++parts % 2 == 0; // some parts of each report
-        stage.Street.Run(200);
+        stage.Network.Run(200);
         Assert.Equal(150_000, stage[2].Sessions.PendingKeepAlives);
         stage[1].Loses = null;
-        stage.Street.Until(() => stage[2].Sessions.PendingKeepAlives == 0, 200);
+        stage.Network.Until(() => stage[2].Sessions.PendingKeepAlives == 0, 200);
     }
 
     /// <summary>1 25,000 clients moved from B to C, and B does not learn of it. 2 All touch at B: one beat names 10,000 of them. 3 All are closed, the last as well as the first.</summary>
@@ -90,9 +90,9 @@ public class ReportStories
         var (stayed, _) = Moved(stage, 25_000);
         foreach (var client in stayed)
             client.Touch();
-        stage.Street.Until(() => stayed.TrueForAll(c => c.HungUp is not null), 1000);
+        stage.Network.Until(() => stayed.TrueForAll(c => c.HungUp is not null), 1000);
         Assert.True(stage[2].Sessions.Serving);
-        stage.Street.Until(() => stage[2].Sessions.PendingKeepAlives == 0, 1000);
+        stage.Network.Until(() => stage[2].Sessions.PendingKeepAlives == 0, 1000);
     }
 
     /// <summary>1 25,000 clients touch at B and leave it for C. 2 Nobody is left at B to be closed: a verdict for each of them, again and again, would fill every beat and hold back the echo of all touches.</summary>
@@ -107,7 +107,7 @@ public class ReportStories
             client.Touch();
             client.Leave();
         }
-        stage.Street.Until(() => stage[2].Sessions.PendingKeepAlives == 0, 1000);
+        stage.Network.Until(() => stage[2].Sessions.PendingKeepAlives == 0, 1000);
         Assert.All(moved, c => Assert.Null(c.HungUp));
     }
 
@@ -118,12 +118,12 @@ public class ReportStories
         var stage = new SessionStage();
         stage.Lead(stage[1]);
         var client = stage.Welcome(stage[2], 1000);
-        stage.Street.Run(1900);
+        stage.Network.Run(1900);
         client.Touch();
         client.Leave();
-        stage.Street.Run(2000);
+        stage.Network.Run(2000);
         Assert.Equal(0, stage.Count(CommandKind.Expire));
-        stage.Street.Until(() => stage.Count(CommandKind.Expire) == 1, 500);
+        stage.Network.Until(() => stage.Count(CommandKind.Expire) == 1, 500);
     }
 
     /// <summary>What arrives behind a gap counts as a touch, but is not echoed: its sending may lie long ago, and what the echo permits counts from then.</summary>
@@ -137,10 +137,10 @@ public class ReportStories
         for (int i = 0; i < 200; i++)
         {
             stage[1].Mesh.AfterGap();
-            stage.Street.Run(1);
+            stage.Network.Run(1);
             Assert.Equal(1, stage[2].Sessions.PendingKeepAlives);
         }
-        stage.Street.Until(() => stage[2].Sessions.PendingKeepAlives == 0, 200);
+        stage.Network.Until(() => stage[2].Sessions.PendingKeepAlives == 0, 200);
     }
 
     /// <summary>1 A member has applied the open of a session, the leader has not. 2 It reports a touch. 3 A leader that lags must not say "close it": it knows less than the reporter (sessions.md §6.2).</summary>
@@ -152,21 +152,21 @@ public class ReportStories
         stage[1].HeldAt = stage.Last;
         var client = stage.Welcome(stage[2]);
         client.Touch();
-        stage.Street.Run(300);
+        stage.Network.Run(300);
         Assert.Null(client.HungUp);
         Assert.Equal(1, stage[2].Sessions.PendingKeepAlives);
         stage[1].HeldAt = long.MaxValue;
-        stage.Street.Until(() => stage[2].Sessions.PendingKeepAlives == 0);
+        stage.Network.Until(() => stage[2].Sessions.PendingKeepAlives == 0);
         Assert.Null(client.HungUp);
     }
 
     private static (List<SessionClient> Stayed, List<SessionClient> Moved) Moved(SessionStage stage, int count)
     {
         var stayed = Enumerable.Range(0, count).Select(_ => SessionClient.Open(stage[2].Sessions, 30_000)).ToList();
-        stage.Street.Until(() => stayed.TrueForAll(c => c.Welcomed));
+        stage.Network.Until(() => stayed.TrueForAll(c => c.Welcomed));
         stage[2].HeldAt = stage.Last;
         var moved = stayed.ConvertAll(c => c.MoveTo(stage[3].Sessions, 30_000));
-        stage.Street.Until(() => moved.TrueForAll(c => c.Welcomed));
+        stage.Network.Until(() => moved.TrueForAll(c => c.Welcomed));
         Assert.All(stayed, c => Assert.Null(c.HungUp));
         return (stayed, moved);
     }

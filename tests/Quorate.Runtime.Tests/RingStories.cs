@@ -5,22 +5,22 @@ using Quorate.Runtime.Tests.Harness;
 
 namespace Quorate.Runtime.Tests;
 
-/// <summary>Rings alone, whole members over the street (totem.md §17 H8): what is heard in every component of a partition. The promises themselves are judged in seeded worlds: Quorate.Protocols.Tests/Totem/RingWorld.cs.</summary>
+/// <summary>Rings alone, whole members on the in-memory network (totem.md §17 H8): what is heard in every component of a partition. The promises themselves are judged in seeded worlds: Quorate.Protocols.Tests/Totem/RingWorld.cs.</summary>
 public class RingStories
 {
     private sealed class Listener
     {
         private readonly RingMember _ring = new();
 
-        public Listener(Street street, byte id, int members, bool safe)
+        public Listener(InMemoryNetwork network, byte id, int members, bool safe)
         {
             var listed = Enumerable.Range(1, members).Select(static i => (byte)i);
-            Resident = new PlainResident(street, id, listed, GroupProtocol.Ring(new TotemOptions { Safe = safe }), _ring);
+            Resident = new PlainResident(network, id, listed, GroupProtocol.Ring(new TotemOptions { Safe = safe }), _ring);
             Deliveries.Listen(d => Heard.Add(Told(d)));
         }
 
         public PlainResident Resident { get; }
-        public Door Door => Resident.Door;
+        public NetworkEndpoint Endpoint => Resident.Endpoint;
         public RingDeliveries Deliveries => _ring.Deliveries;
         public List<string> Heard { get; } = [];
         public string Ring => string.Join(' ', Deliveries.Ring?.Members ?? []);
@@ -34,11 +34,11 @@ public class RingStories
             };
     }
 
-    private readonly Street _street = new();
+    private readonly InMemoryNetwork _network = new();
 
     private Listener[] RingOf(int members, bool safe = false)
     {
-        Listener[] all = [.. Enumerable.Range(1, members).Select(i => new Listener(_street, (byte)i, members, safe))];
+        Listener[] all = [.. Enumerable.Range(1, members).Select(i => new Listener(_network, (byte)i, members, safe))];
         UntilRing(all);
         foreach (var one in all)
             one.Heard.Clear();
@@ -48,14 +48,14 @@ public class RingStories
     private void UntilRing(params Listener[] members)
     {
         string wanted = string.Join(' ', members.Select(m => m.Resident.Id));
-        _street.Until(() => members.All(m => m.Resident.Member.Serving && m.Ring == wanted));
+        _network.Until(() => members.All(m => m.Resident.Member.Serving && m.Ring == wanted));
     }
 
     private void Send(Listener from, string message)
     {
         bool? delivered = null;
         from.Deliveries.Send(Encoding.UTF8.GetBytes(message), d => delivered = d);
-        _street.Until(() => delivered is not null);
+        _network.Until(() => delivered is not null);
         Assert.True(delivered);
         Assert.Contains($"{from.Resident.Id.Value}: {message}", from.Heard);
     }
@@ -70,7 +70,7 @@ public class RingStories
         for (int i = 0; i < 50; i++)
             foreach (var one in all)
                 one.Deliveries.Send(Encoding.UTF8.GetBytes($"{i}"), d => answers += d ? 1 : 0);
-        _street.Until(() => answers == 150 && all.All(o => o.Heard.Count == 150));
+        _network.Until(() => answers == 150 && all.All(o => o.Heard.Count == 150));
         Assert.Equal(all[0].Heard, all[1].Heard);
         Assert.Equal(all[0].Heard, all[2].Heard);
     }
@@ -83,20 +83,20 @@ public class RingStories
         Listener[] few = all[..2],
             many = all[2..];
         foreach (var (a, b) in few.SelectMany(a => many.Select(b => (a, b))))
-            _street.Hold(a.Door, b.Door);
+            _network.Hold(a.Endpoint, b.Endpoint);
         UntilRing(few);
         UntilRing(many);
         Send(few[1], "few");
         Send(many[0], "many");
-        _street.Until(() => few[0].Heard.Contains("2: few") && many[2].Heard.Contains("3: many"));
+        _network.Until(() => few[0].Heard.Contains("2: few") && many[2].Heard.Contains("3: many"));
         Assert.Equal(["together 1 2", "ring 1 2", "2: few"], few[0].Heard.TakeLast(3));
         Assert.Equal(["together 3 4 5", "ring 3 4 5", "3: many"], many[2].Heard.TakeLast(3));
 
         foreach (var (a, b) in few.SelectMany(a => many.Select(b => (a, b))))
-            _street.Mend(a.Door, b.Door);
+            _network.Release(a.Endpoint, b.Endpoint);
         UntilRing(all);
         Send(all[4], "all");
-        _street.Until(() => all.All(o => o.Heard.Contains("5: all")));
+        _network.Until(() => all.All(o => o.Heard.Contains("5: all")));
         Assert.All(few, o => Assert.DoesNotContain("3: many", o.Heard));
         Assert.All(many, o => Assert.DoesNotContain("2: few", o.Heard));
         Assert.Equal(few[0].Heard, few[1].Heard);
@@ -108,7 +108,7 @@ public class RingStories
     {
         var all = RingOf(2);
         Send(all[0], "early");
-        _street.Until(() => all[1].Heard.Count == 1);
+        _network.Until(() => all[1].Heard.Count == 1);
         var heard = new List<string>();
         void Hear(RingDelivery d) => heard.Add(Listener.Told(d));
         all[1].Deliveries.Listen(Hear);
@@ -128,9 +128,9 @@ public class RingStories
             refused = 0;
         for (int i = 0; i < 200; i++)
             all[0].Deliveries.Send(new byte[1_000_000], d => _ = d ? delivered++ : refused++);
-        _street.Until(() => delivered + refused == 200);
+        _network.Until(() => delivered + refused == 200);
         Assert.True(delivered > 0 && refused > 0, $"{delivered} delivered, {refused} refused");
-        _street.Until(() => all[1].Heard.Count == delivered);
+        _network.Until(() => all[1].Heard.Count == delivered);
         Send(all[0], "after");
     }
 
@@ -139,8 +139,8 @@ public class RingStories
     public void A_member_with_a_log_is_named()
     {
         var stage = new MemberStage(2);
-        var alone = new Listener(stage.Street, 1, 2, false);
+        var alone = new Listener(stage.Network, 1, 2, false);
         stage.Start(2);
-        stage.Street.Until(() => alone.Resident.Notes.Exists(n => n.Contains("started without --totem", StringComparison.Ordinal)));
+        stage.Network.Until(() => alone.Resident.Notes.Exists(n => n.Contains("started without --totem", StringComparison.Ordinal)));
     }
 }

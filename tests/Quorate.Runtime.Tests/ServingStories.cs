@@ -12,9 +12,9 @@ public class ServingStories
         var stage = new SessionStage();
         stage.Lead(stage[1]);
         var client = stage.Welcome(stage[2]);
-        stage[2].MayServeUntil = stage.Street.Micros + 600_000;
-        stage.Street.Sleep(10_000);
-        stage[2].BeginTurn(stage.Street.Now);
+        stage[2].MayServeUntil = stage.Network.Micros + 600_000;
+        stage.Network.Sleep(10_000);
+        stage[2].BeginTurn(stage.Network.Now);
         Assert.NotNull(client.HungUp);
         Assert.False(stage[2].Sessions.Serving);
     }
@@ -32,13 +32,13 @@ public class ServingStories
             busy.Touch();
             client.Touch();
             busy.Write($"w{i}");
-            stage.Street.Run(100);
+            stage.Network.Run(100);
         }
         Assert.NotNull(client.HungUp);
         Assert.False(stage[2].Sessions.Serving);
         Assert.Null(busy.HungUp);
         stage[2].HeldAt = long.MaxValue;
-        stage.Street.Until(() => stage[2].Sessions.Serving);
+        stage.Network.Until(() => stage[2].Sessions.Serving);
     }
 
     [Fact]
@@ -47,15 +47,15 @@ public class ServingStories
         var stage = new SessionStage();
         stage.Lead(stage[1]);
         var client = stage.Welcome(stage[2], 1000);
-        stage.Street.Run(1900);
+        stage.Network.Run(1900);
         stage[1].Loses = f => f == SessionFrame.Report;
         client.Touch();
-        stage.Street.Run(100);
+        stage.Network.Run(100);
         stage[1].Loses = null;
-        stage.Street.Run(2000);
+        stage.Network.Run(2000);
         Assert.Null(client.HungUp);
         Assert.Equal(0, stage.Count(CommandKind.Expire));
-        stage.Street.Until(() => client.HungUp is not null, 500);
+        stage.Network.Until(() => client.HungUp is not null, 500);
         Assert.Equal(1, stage.Count(CommandKind.Expire));
     }
 
@@ -65,11 +65,11 @@ public class ServingStories
         var stage = new SessionStage();
         stage.Lead(stage[1]);
         var client = stage.Welcome(stage[2], 1000);
-        stage.Street.Run(2000);
+        stage.Network.Run(2000);
         stage.Lead(stage[3]);
-        stage.Street.Run(2100);
+        stage.Network.Run(2100);
         Assert.Null(client.HungUp);
-        stage.Street.Until(() => client.HungUp is not null, 500);
+        stage.Network.Until(() => client.HungUp is not null, 500);
     }
 
     [Fact]
@@ -78,9 +78,9 @@ public class ServingStories
         var stage = new SessionStage(3, id => new SessionOptions { ServeWithoutLeaderMicros = id == 2 ? 600_000 : 100_000 });
         stage.Lead(stage[1]);
         var client = stage.Welcome(stage[2], 1300);
-        stage.Street.Run(2400);
+        stage.Network.Run(2400);
         Assert.Null(client.HungUp);
-        stage.Street.Until(() => client.HungUp is not null, 400);
+        stage.Network.Until(() => client.HungUp is not null, 400);
     }
 
     /// <summary>
@@ -93,11 +93,11 @@ public class ServingStories
         var stage = new SessionStage(2, _ => new SessionOptions { ServeWithoutLeaderMicros = 600_000 });
         stage.Lead(stage[1]);
         stage.Welcome(stage[2], 1300);
-        stage.Street.Cut(stage[1].Door, stage[2].Door);
+        stage.Network.Cut(stage[1].Endpoint, stage[2].Endpoint);
         stage.Change(stage.Configuration.Without(stage[2].Id));
-        stage.Street.Run(2300);
+        stage.Network.Run(2300);
         Assert.Equal(0, stage.Count(CommandKind.Expire));
-        stage.Street.Until(() => stage.Count(CommandKind.Expire) == 1, 500);
+        stage.Network.Until(() => stage.Count(CommandKind.Expire) == 1, 500);
     }
 
     /// <summary>
@@ -110,18 +110,18 @@ public class ServingStories
         stage.Lead(stage[1]);
         var client = stage.Welcome(stage[2], 1000);
         stage[2].HeldAt = stage.Last;
-        stage.Street.Until(() => stage.Count(CommandKind.Expire) == 1);
+        stage.Network.Until(() => stage.Count(CommandKind.Expire) == 1);
         Assert.Null(client.HungUp);
         client.Touch();
         int beats = 0;
         stage[2].Loses = f => f == SessionFrame.Beat && ++beats > 1; // the first brings the report about
-        stage.Street.Run(110);
+        stage.Network.Run(110);
         Assert.True(beats > 2);
         Assert.Null(client.HungUp);
-        stage.Street.Cut(stage[1].Door, stage[2].Door);
-        stage.Street.Run(3);
+        stage.Network.Cut(stage[1].Endpoint, stage[2].Endpoint);
+        stage.Network.Run(3);
         stage[2].Loses = null;
-        stage.Street.Until(() => client.HungUp is not null, 1000);
+        stage.Network.Until(() => client.HungUp is not null, 1000);
         Assert.True(stage[2].Sessions.Serving);
     }
 
@@ -132,10 +132,10 @@ public class ServingStories
         stage.Lead(stage[1]);
         var client = stage.Welcome(stage[3]);
         stage.Change(stage.Configuration.Without(stage[3].Id));
-        stage.Street.Until(() => client.HungUp is not null);
+        stage.Network.Until(() => client.HungUp is not null);
         Assert.False(stage[3].Sessions.Serving);
         var moved = client.MoveTo(stage[2].Sessions);
-        stage.Street.Until(() => moved.Welcomed);
+        stage.Network.Until(() => moved.Welcomed);
     }
 
     [Fact]
@@ -147,8 +147,8 @@ public class ServingStories
         stage[2].InstallFrom(stage[1]);
         Assert.NotNull(client.HungUp);
         Assert.Equal(0, stage[2].Sessions.ConnectionCount);
-        stage.Street.Until(() => stage[2].Sessions.Serving);
+        stage.Network.Until(() => stage[2].Sessions.Serving);
         var moved = client.MoveTo(stage[2].Sessions);
-        stage.Street.Until(() => moved.Welcomed);
+        stage.Network.Until(() => moved.Welcomed);
     }
 }

@@ -9,7 +9,7 @@ public class SliceStories
     {
         var stage = new MemberStage(3);
         stage.StartAll(1, 2, 3);
-        stage.Street.Until(() => stage.HasLeader && stage.Residents.TrueForAll(r => r.Member.Sessions.Serving));
+        stage.Network.Until(() => stage.HasLeader && stage.Residents.TrueForAll(r => r.Member.Sessions.Serving));
         return stage;
     }
 
@@ -27,7 +27,7 @@ public class SliceStories
         leaving.Close();
         staying.Write("after");
         bool applying = false;
-        stage.Street.Until(() =>
+        stage.Network.Until(() =>
         {
             foreach (var r in stage.Residents)
             {
@@ -52,10 +52,10 @@ public class SliceStories
         long session = client.Session;
         leader.Machine.EndTurns = int.MaxValue;
         client.Close();
-        stage.Street.Until(() => leader.Member.Sessions.IsBusy);
+        stage.Network.Until(() => leader.Member.Sessions.IsBusy);
         Assert.Empty(leader.Machine.Ended);
-        leader.Door.Die();
-        stage.Street.Until(() => stage.Residents.Where(r => r != leader).All(r => r.Machine.Ended.Count > 0), 30_000);
+        leader.Endpoint.Kill();
+        stage.Network.Until(() => stage.Residents.Where(r => r != leader).All(r => r.Machine.Ended.Count > 0), 30_000);
         Assert.All(stage.Residents.Where(r => r != leader), r => Assert.Equal([session], r.Machine.Ended));
     }
 }

@@ -15,12 +15,12 @@ public class StreamStories
         for (int i = 0; i < 50; i++)
         {
             client.Write($"w{i}");
-            stage.Street.Run(i % 3);
+            stage.Network.Run(i % 3);
             if (i is 10 or 25 or 40)
                 stage.Lead(stage[i % 2 + 1]);
         }
-        stage.Street.Until(() => stage[3].Machine.Written.Count >= 50);
-        stage.Street.Run(200);
+        stage.Network.Until(() => stage[3].Machine.Written.Count >= 50);
+        stage.Network.Run(200);
         Assert.Equal(Enumerable.Range(0, 50).Select(i => $"w{i}"), stage[1].Machine.Written);
         Assert.Null(client.HungUp);
         Assert.Equal(0, client.Unapplied);
@@ -37,12 +37,12 @@ public class StreamStories
         for (int i = 0; i < 20; i++)
         {
             client.Write($"w{i}");
-            stage.Street.Run(1);
+            stage.Network.Run(1);
         }
-        stage.Street.Run(300);
+        stage.Network.Run(300);
         Assert.True(lost < 20 + 15, $"{lost} frames: more than one resend an echo");
         stage[1].Loses = null;
-        stage.Street.Until(() => stage[1].Machine.Written.Count == 20);
+        stage.Network.Until(() => stage[1].Machine.Written.Count == 20);
         stage.AllApplied();
         Assert.Equal(stage[1].Machine.Digest, stage[2].Machine.Digest);
     }
@@ -57,7 +57,7 @@ public class StreamStories
         share.Used += Limits.StreamWindowBytes;
         Assert.False(stage[2].Sessions.WindowOpen);
         Assert.Equal(0, stage[2].Sessions.ServesUntil); // until the frontend is notified
-        stage.Street.Until(() => stage[2].Sessions.ServesUntil > 0);
+        stage.Network.Until(() => stage[2].Sessions.ServesUntil > 0);
     }
 
     [Fact]
@@ -69,10 +69,10 @@ public class StreamStories
         stage.MayPropose = 0;
         for (int i = 0; i < 200; i++)
             client.Write($"w{i}");
-        stage.Street.Run(300);
+        stage.Network.Run(300);
         Assert.Empty(stage[1].Machine.Written);
         stage.MayPropose = 64 * 1024 * 1024;
-        stage.Street.Until(() => stage[2].Machine.Written.Count >= 200);
+        stage.Network.Until(() => stage[2].Machine.Written.Count >= 200);
         Assert.Equal(Enumerable.Range(0, 200).Select(i => $"w{i}"), stage[2].Machine.Written);
         Assert.Equal(0, stage[2].Sessions.WindowBytes);
     }
@@ -86,12 +86,12 @@ public class StreamStories
         for (int i = 0; i < 100; i++)
         {
             client.Write($"w{i}");
-            stage.Street.Run(2);
+            stage.Network.Run(2);
             if (i % 9 == 0)
-                stage.Street.Cut(stage[1].Door, stage[2].Door);
+                stage.Network.Cut(stage[1].Endpoint, stage[2].Endpoint);
         }
-        stage.Street.Until(() => stage[2].Machine.Written.Count >= 100);
-        stage.Street.Run(200);
+        stage.Network.Until(() => stage[2].Machine.Written.Count >= 100);
+        stage.Network.Run(200);
         Assert.Equal(Enumerable.Range(0, 100).Select(i => $"w{i}"), stage[2].Machine.Written);
         Assert.Null(client.HungUp);
     }
@@ -103,19 +103,19 @@ public class StreamStories
         var stage = new SessionStage();
         stage.Lead(stage[1]);
         var first = stage.Welcome(stage[2]);
-        stage.Street.Hold(stage[1].Door, stage[2].Door);
+        stage.Network.Hold(stage[1].Endpoint, stage[2].Endpoint);
         var lost = first.MoveTo(stage[2].Sessions);
         stage[2].MayServeUntil = -10_000_000;
-        stage.Street.Run(50);
+        stage.Network.Run(50);
         Assert.NotNull(first.HungUp);
         Assert.NotNull(lost.HungUp);
         var moved = first.MoveTo(stage[3].Sessions);
-        stage.Street.Until(() => moved.Welcomed);
+        stage.Network.Until(() => moved.Welcomed);
         stage[2].MayServeUntil = null;
-        stage.Street.Mend(stage[1].Door, stage[2].Door);
-        stage.Street.Cut(stage[1].Door, stage[2].Door);
-        stage.Street.Until(() => stage[2].Sessions.WindowBytes == 0);
-        stage.Street.Run(100);
+        stage.Network.Release(stage[1].Endpoint, stage[2].Endpoint);
+        stage.Network.Cut(stage[1].Endpoint, stage[2].Endpoint);
+        stage.Network.Until(() => stage[2].Sessions.WindowBytes == 0);
+        stage.Network.Run(100);
         Assert.Null(moved.HungUp);
         Assert.Equal(1, stage.Count(CommandKind.Empty));
         Assert.Equal(1, stage.Count(CommandKind.Attach));
@@ -132,22 +132,22 @@ public class StreamStories
         stage[2].Sessions.Share = new WindowShare();
         stage.Lead(stage[1]);
         var client = stage.Welcome(stage[2]);
-        stage.Street.Hold(stage[1].Door, stage[2].Door);
+        stage.Network.Hold(stage[1].Endpoint, stage[2].Endpoint);
         for (int i = 0; i < 20; i++)
             client.Write(new string('x', 1_000));
         Assert.InRange(stage[2].Sessions.WindowBytes, 20_000, 21_000);
         stage[2].MayServeUntil = -10_000_000;
-        stage.Street.Run(50);
+        stage.Network.Run(50);
         Assert.NotNull(client.HungUp);
         Assert.Equal(20 * StreamRequest.HeaderBytes, stage[2].Sessions.WindowBytes);
         stage[2].MayServeUntil = null;
-        stage.Street.Mend(stage[1].Door, stage[2].Door);
-        stage.Street.Cut(stage[1].Door, stage[2].Door);
-        stage.Street.Until(() => stage[2].Sessions.WindowBytes == 0);
+        stage.Network.Release(stage[1].Endpoint, stage[2].Endpoint);
+        stage.Network.Cut(stage[1].Endpoint, stage[2].Endpoint);
+        stage.Network.Until(() => stage[2].Sessions.WindowBytes == 0);
         var next = client.MoveTo(stage[2].Sessions);
-        stage.Street.Until(() => next.Welcomed);
+        stage.Network.Until(() => next.Welcomed);
         next.Write("next");
-        stage.Street.Until(() => stage[2].Machine.Written.Count > 0);
+        stage.Network.Until(() => stage[2].Machine.Written.Count > 0);
         Assert.Equal(["next"], stage[2].Machine.Written);
     }
 
@@ -163,19 +163,19 @@ public class StreamStories
         var all = stage.Configuration;
         stage.MayPropose = 0;
         client.Write("late");
-        stage.Street.Run(100);
+        stage.Network.Run(100);
         stage.Change(all.Without(stage[2].Id));
-        stage.Street.Run(50);
+        stage.Network.Run(50);
         Assert.NotNull(client.HungUp);
         Assert.False(stage[2].Sessions.Serving);
         stage.MayPropose = 64 * 1024 * 1024;
-        stage.Street.Run(50);
+        stage.Network.Run(50);
         Assert.Empty(stage[1].Machine.Written);
         stage.Change(all);
-        stage.Street.Until(() => stage[1].Machine.Written.Count == 1);
+        stage.Network.Until(() => stage[1].Machine.Written.Count == 1);
         Assert.Equal(0, stage[2].Sessions.WindowBytes);
         stage.Welcome(stage[2]).Write("next");
-        stage.Street.Until(() => stage[2].Machine.Written.SequenceEqual(["late", "next"]));
+        stage.Network.Until(() => stage[2].Machine.Written.SequenceEqual(["late", "next"]));
     }
 
     [Fact]
@@ -187,16 +187,16 @@ public class StreamStories
         stage[2].HeldAt = stage.Last;
         client.Write("a");
         client.Write("b");
-        stage.Street.Until(() => stage[1].Machine.Written.Count == 2);
+        stage.Network.Until(() => stage[1].Machine.Written.Count == 2);
         client.Write("c");
         stage[2].InstallFrom(stage[1]);
         Assert.NotNull(client.HungUp);
         stage[2].HeldAt = long.MaxValue;
-        stage.Street.Until(() => stage[2].Machine.Written.Count == 3);
+        stage.Network.Until(() => stage[2].Machine.Written.Count == 3);
         Assert.Equal(["a", "b", "c"], stage[2].Machine.Written);
         Assert.Equal(0, stage[2].Sessions.WindowBytes);
         stage.Welcome(stage[2]).Write("d");
-        stage.Street.Until(() => stage[2].Machine.Written.Count == 4);
+        stage.Network.Until(() => stage[2].Machine.Written.Count == 4);
     }
 
     [Fact]
@@ -207,12 +207,12 @@ public class StreamStories
         var client = stage.Welcome(stage[2]);
         Assert.True(stage[2].Sessions.HasDiskSpace);
         stage[1].Sessions.LowSpace = true;
-        stage.Street.Until(() => !stage[2].Sessions.HasDiskSpace);
+        stage.Network.Until(() => !stage[2].Sessions.HasDiskSpace);
         client.Write("numbered before it knew");
         var moved = client.MoveTo(stage[3].Sessions);
-        stage.Street.Until(() => moved.Welcomed && stage[1].Machine.Written.Count == 1);
+        stage.Network.Until(() => moved.Welcomed && stage[1].Machine.Written.Count == 1);
         stage[1].Sessions.LowSpace = false;
-        stage.Street.Until(() => stage[2].Sessions.HasDiskSpace);
+        stage.Network.Until(() => stage[2].Sessions.HasDiskSpace);
     }
 
     /// <summary>
@@ -227,17 +227,17 @@ public class StreamStories
         var first = stage.Welcome(stage[2]);
         stage.MayPropose = 0;
         var left = first.MoveTo(stage[2].Sessions);
-        stage.Street.Run(50);
+        stage.Network.Run(50);
         left.Leave();
         first.Leave();
-        stage.Street.Hold(stage[2].Door, stage[3].Door);
+        stage.Network.Hold(stage[2].Endpoint, stage[3].Endpoint);
         stage.MayPropose = 64 * 1024 * 1024;
         stage.Lead(stage[3]);
         var moved = first.MoveTo(stage[3].Sessions);
-        stage.Street.Until(() => moved.Welcomed);
+        stage.Network.Until(() => moved.Welcomed);
         stage.Lead(stage[1]);
-        stage.Street.Until(() => stage[2].Sessions.WindowBytes == 0);
-        stage.Street.Run(100);
+        stage.Network.Until(() => stage[2].Sessions.WindowBytes == 0);
+        stage.Network.Run(100);
         Assert.Null(moved.HungUp);
         Assert.Equal(1, stage.Count(CommandKind.Empty));
     }
@@ -250,12 +250,12 @@ public class StreamStories
         stage.Lead(stage[1]);
         var client = stage.Welcome(stage[2]);
         client.Write("once");
-        stage.Street.Until(() => client.Unapplied == 0);
+        stage.Network.Until(() => client.Unapplied == 0);
         byte[] late = stage.Entry(stage.Last).Payload.ToArray();
         stage.Lead(stage[3]);
         stage.Append(EntryKind.Command, late);
         client.Write("next");
-        stage.Street.Until(() => client.Unapplied == 0);
+        stage.Network.Until(() => client.Unapplied == 0);
         stage.AllApplied();
         Assert.All(stage.Nodes, n => Assert.Equal(["once", "next"], n.Machine.Written));
         Assert.All(stage.Nodes, n => Assert.Equal(1u, n.Sessions.Table.Counter)); // epoch 2 has one transaction
@@ -272,11 +272,11 @@ public class StreamStories
         stage.Change(stage.Configuration.Without(stage[2].Id));
         stage[2].HeldAt = stage.Last - 1;
         client.Write("of a member that goes");
-        stage.Street.Run(100);
+        stage.Network.Run(100);
         Assert.Equal(0, stage.Count(CommandKind.Write));
         stage[1].HeldAt = stage[2].HeldAt = long.MaxValue;
-        stage.Street.Until(() => client.HungUp is not null);
-        stage.Street.Run(100);
+        stage.Network.Until(() => client.HungUp is not null);
+        stage.Network.Run(100);
         Assert.Equal(0, stage.Count(CommandKind.Write));
     }
 
@@ -289,15 +289,15 @@ public class StreamStories
         var client = stage.Welcome(stage[2]);
         for (int i = 0; i < 9; i++)
             client.Write($"w{i}");
-        stage.Street.Until(() => client.Unapplied == 0);
+        stage.Network.Until(() => client.Unapplied == 0);
         var all = stage.Configuration;
         stage.Change(all.Without(stage[2].Id));
         stage.AllApplied();
         Assert.Equal(10, stage[1].Sessions.Table.PositionOf(2).Number);
         stage.Change(all);
-        stage.Street.Until(() => stage[2].Sessions.Serving);
+        stage.Network.Until(() => stage[2].Sessions.Serving);
         stage.Welcome(stage[2]).Write("eleven and twelve");
-        stage.Street.Until(() => stage[2].Machine.Written.Count == 10);
+        stage.Network.Until(() => stage[2].Machine.Written.Count == 10);
         Assert.Equal(12, stage[3].Sessions.Table.PositionOf(2).Number);
     }
 
@@ -325,7 +325,7 @@ public class StreamStories
         for (int i = 0; i < 60; i++)
         {
             client.Write($"w{i}");
-            stage.Street.Until(() => client.Unapplied == 0);
+            stage.Network.Until(() => client.Unapplied == 0);
             Assert.True(stage[2].Sessions.Table.Zxid > last);
             last = stage[2].Sessions.Table.Zxid;
         }
@@ -343,7 +343,7 @@ public class StreamStories
         stage.Lead(stage[1]);
         var client = stage.Welcome(stage[2]);
         client.Write("once");
-        stage.Street.Until(() => client.Unapplied == 0);
+        stage.Network.Until(() => client.Unapplied == 0);
         var request = new byte[StreamRequest.HeaderBytes];
         StreamRequest.WriteHeader(request, CommandKind.Write, client.Session, client.Number);
         var w = stage[2].Mesh.Begin(stage[1].Id, Transport.FrameKind.Session)!;
@@ -355,10 +355,10 @@ public class StreamStories
         w.Int32(1);
         w.Sized([.. request, .. "once"u8]);
         stage[2].Mesh.End(stage[1].Id);
-        stage.Street.Run(100);
+        stage.Network.Run(100);
         Assert.Equal(1, stage.Count(CommandKind.Write));
         client.Write("next");
-        stage.Street.Until(() => client.Unapplied == 0);
+        stage.Network.Until(() => client.Unapplied == 0);
         stage.AllApplied();
         Assert.Equal(["once", "next"], stage[3].Machine.Written);
     }

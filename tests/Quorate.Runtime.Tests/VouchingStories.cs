@@ -13,7 +13,7 @@ public class VouchingStories
     {
         var stage = new SessionStage(4, quorums: QuorumKind.Byzantine);
         stage.Order();
-        stage.Street.Until(() => stage.Nodes.TrueForAll(n => n.Sessions.Serving));
+        stage.Network.Until(() => stage.Nodes.TrueForAll(n => n.Sessions.Serving));
         return stage;
     }
 
@@ -28,9 +28,9 @@ public class VouchingStories
     {
         var stage = Begin();
         var client = stage.Welcome(stage[1]).MoveTo(stage[2].Sessions);
-        stage.Street.Until(() => client.Welcomed);
+        stage.Network.Until(() => client.Welcomed);
         stage.AllApplied();
-        stage[Liar].Door.Die(); // the test speaks in its place
+        stage[Liar].Endpoint.Kill(); // the test speaks in its place
         ulong directory = stage[Liar].Directory;
         var attach = new ByteWriter();
         new Command
@@ -57,11 +57,11 @@ public class VouchingStories
             vouch.Byte(Liar);
             stage.Append(EntryKind.Command, vouch.Written.ToArray());
         }
-        stage.Street.Run(500);
+        stage.Network.Run(500);
         Assert.Equal(2, stage[1].Sessions.Table.Find(client.Session)!.Attached.Member);
         Assert.Equal(new Attachment(Liar, 1, 9), stage[1].Sessions.Table.ClaimOn(client.Session)!.For); // its key was good
         client.Write("still mine");
-        stage.Street.Until(() => client.Heard.Contains("applied still mine"));
+        stage.Network.Until(() => client.Heard.Contains("applied still mine"));
     }
 
     /// <summary>1 A client's member is gone. 2 Two of the others call the client silent: one of them may lie, and the other be cut off with the client's new member. 3 Only a quorum of three ends the session.</summary>
@@ -70,13 +70,13 @@ public class VouchingStories
     {
         var stage = Begin();
         var client = stage.Welcome(stage[Liar], 1000);
-        stage[Liar].Door.Die();
+        stage[Liar].Endpoint.Kill();
         stage[3].Follows = false;
-        stage.Street.Run(4_000);
+        stage.Network.Run(4_000);
         Assert.Equal(2, stage[1].Sessions.Table.VotesOn(client.Session).Count);
         Assert.Equal(1, stage[1].Sessions.SessionCount);
         stage[3].Follows = true;
-        stage.Street.Until(() => stage[1].Sessions.SessionCount == 0, 3_000);
+        stage.Network.Until(() => stage[1].Sessions.SessionCount == 0, 3_000);
     }
 
     /// <summary>
@@ -91,8 +91,8 @@ public class VouchingStories
         var client = stage.Welcome(stage[1], 1000);
         var second = client.MoveTo(stage[2].Sessions, 1000);
         var third = client.MoveTo(stage[3].Sessions, 1000);
-        stage.Street.Until(() => second.Welcomed || third.Welcomed);
-        stage.Street.Until(() => stage[1].Sessions.SessionCount == 0, 8_000);
+        stage.Network.Until(() => second.Welcomed || third.Welcomed);
+        stage.Network.Until(() => stage[1].Sessions.SessionCount == 0, 8_000);
         Assert.NotNull(second.HungUp);
         Assert.NotNull(third.HungUp);
     }

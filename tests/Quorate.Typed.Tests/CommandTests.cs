@@ -51,9 +51,9 @@ public class CommandTests
             var client = stage.Connect(first);
             for (int n = 1; n <= 3; n++)
                 client.Join(n, "L" + n);
-            stage.Street.Run(turns);
-            first.Die();
-            stage.Street.Until(() => client.Ended is not null);
+            stage.Network.Run(turns);
+            first.Kill();
+            stage.Network.Until(() => client.Ended is not null);
             var again = stage.Dial(stage.Leader);
             again.Hello(client);
             Assert.Equal(HandshakeResult.Welcome, again.AwaitWelcome());
@@ -88,7 +88,7 @@ public class CommandTests
             var client = stage.Connect(stage.Follower);
             for (int n = 1; n <= 3; n++)
                 client.Join(n, "L" + n);
-            stage.Street.Run(turns);
+            stage.Network.Run(turns);
             client.Break();
             var again = stage.Dial(stage.Follower);
             again.Hello(client);
@@ -161,7 +161,7 @@ public class CommandTests
         client.Await(MemberFrame.Pong, 1);
         other.Join(1);
         Assert.True(other.AwaitJoined(1).Token > 0);
-        stage.Street.Until(() => client.Heard.Count == 6);
+        stage.Network.Until(() => client.Heard.Count == 6);
         Assert.Contains(client.Heard, f => f.Kind == MemberFrame.Refused);
         Assert.Contains(client.Heard, f => f.Kind == MemberFrame.Answer);
     }

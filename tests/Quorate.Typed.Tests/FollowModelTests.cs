@@ -59,12 +59,12 @@ public class FollowModelTests
                 client.Core.Follows.Resume(other);
             if (chance.Chance(0.1))
                 Lag(stage, ref chance);
-            stage.Street.Run(chance.Below(12));
+            stage.Network.Run(chance.Below(12));
         }
         client.Cuts = 0;
         foreach (var follow in follows)
             client.Core.Follows.Resume(follow);
-        stage.Street.Run(2_000);
+        stage.Network.Run(2_000);
         foreach (var follow in follows)
             Judge(seed, follow, truth);
         return (client.CutCount, follows.Sum(f => f.ListNumber));
@@ -76,9 +76,9 @@ public class FollowModelTests
         var follower = stage.Members[(int)chance.Below(stage.Members.Count)];
         if (follower == stage.Leader)
             return;
-        stage.Street.Hold(stage.Leader.Peers, follower.Peers);
-        stage.Street.Run(chance.Below(60));
-        stage.Street.Mend(stage.Leader.Peers, follower.Peers);
+        stage.Network.Hold(stage.Leader.Peers, follower.Peers);
+        stage.Network.Run(chance.Below(60));
+        stage.Network.Release(stage.Leader.Peers, follower.Peers);
     }
 
     private static void Judge(ulong seed, HeardFollow follow, Truth truth)

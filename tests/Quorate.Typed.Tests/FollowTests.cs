@@ -26,10 +26,10 @@ public class FollowTests
         follower.Send(ClientFrame.Unwatch, w => w.Int64(1));
         writer.Changed(4, "M", ("b", "6"), ("c", "7"));
         follower.AwaitEvent(2);
-        stage.Street.Run(20);
+        stage.Network.Run(20);
         Assert.Empty(follower.Heard);
         follower.Break();
-        stage.Street.Until(() => stage[1].Face.WatchCount == 0);
+        stage.Network.Until(() => stage[1].Face.WatchCount == 0);
     }
 
     [Fact]
@@ -53,7 +53,7 @@ public class FollowTests
         Assert.Equal((first, true), again.AwaitFollowing(2));
         again.Follow(3, "b", "b\0", first);
         Assert.Equal($"{second} b.", again.AwaitEvent(3));
-        stage.Street.Run(20);
+        stage.Network.Run(20);
         Assert.Single(again.Heard); // Following of 3
     }
 
@@ -104,8 +104,8 @@ public class FollowTests
         {
             client.Follow(1);
             client.AwaitFollowing(1);
-            stage.Street.Run(5);
-            stage.Street.Hold(client.Door, stage[1].Clients);
+            stage.Network.Run(5);
+            stage.Network.Hold(client.Endpoint, stage[1].Clients);
         }
         var versions = new List<string>();
         int number = 0;
@@ -115,17 +115,17 @@ public class FollowTests
                 versions.Add($"{writer.Changed(++number, "M", ($"k{number % 7}", $"{number}"))} k{number % 7}={number}.");
         }
         Write(300);
-        stage.Street.Mend(slow.Door, stage[1].Clients);
+        stage.Network.Release(slow.Endpoint, stage[1].Clients);
         Assert.Equal(versions, versions.Select(_ => slow.AwaitEvent(1)));
         Write(2_000);
         Assert.Equal(versions[300..], versions[300..].Select(_ => slow.AwaitEvent(1)));
         Assert.DoesNotContain(slow.Heard, h => h.Kind == MemberFrame.Following);
 
-        stage.Street.Mend(slower.Door, stage[1].Clients);
+        stage.Network.Release(slower.Endpoint, stage[1].Clients);
         var (version, goesOn) = slower.AwaitFollowing(1);
         Assert.False(goesOn);
         Assert.StartsWith($"{version} ", versions[^1], StringComparison.Ordinal);
-        stage.Street.Run(50);
+        stage.Network.Run(50);
         Assert.InRange(slower.Heard.Count, 1, 100); // what was on its way when it stopped reading
         slower.Heard.Clear();
         Write(1);
@@ -148,12 +148,12 @@ public class FollowTests
             {
                 writer.Change(n, name, ("a", new string('x', n % 50)));
                 reader.Ask(n);
-                stage.Street.Run(n % 3);
-                stage.Street.Hold(stage.Leader.Peers, member.Peers); // then much comes to it in one turn
-                stage.Street.Run(n % 7);
-                stage.Street.Mend(stage.Leader.Peers, member.Peers);
+                stage.Network.Run(n % 3);
+                stage.Network.Hold(stage.Leader.Peers, member.Peers); // then much comes to it in one turn
+                stage.Network.Run(n % 7);
+                stage.Network.Release(stage.Leader.Peers, member.Peers);
             }
-            stage.Street.Until(() => reader.Heard.Count == 2 * Writes);
+            stage.Network.Until(() => reader.Heard.Count == 2 * Writes);
             long shown = 0;
             foreach (var came in reader.Heard)
             {
@@ -188,15 +188,15 @@ public class FollowTests
             {
                 if (other == away)
                     continue;
-                stage.Street.Hold(away.Peers, other.Peers);
-                stage.Street.Cut(away.Peers, other.Peers);
+                stage.Network.Hold(away.Peers, other.Peers);
+                stage.Network.Cut(away.Peers, other.Peers);
             }
-            stage.Street.Until(() => !away.Member.Sessions.Serving);
+            stage.Network.Until(() => !away.Member.Sessions.Serving);
             for (; writes > 0; writes--)
                 writer.Changed(++number, "M", ("b", new string('x', 200_000)));
             foreach (var other in stage.Members)
-                stage.Street.Mend(away.Peers, other.Peers);
-            stage.Street.Until(() => away.Member.Sessions.Serving);
+                stage.Network.Release(away.Peers, other.Peers);
+            stage.Network.Until(() => away.Member.Sessions.Serving);
             var client = stage.Connect(away);
             client.Follow(1, "a", "a\0", version: seen);
             bool goesOn = client.AwaitFollowing(1).GoesOn;
@@ -220,11 +220,11 @@ public class FollowTests
         foreach (var follower in followers)
             for (int id = 0; id < 10; id++)
                 follower.Follow(id, "a", "a\0");
-        stage.Street.Until(() => followers.All(f => f.Heard.Count == 10));
+        stage.Network.Until(() => followers.All(f => f.Heard.Count == 10));
         foreach (var follower in followers)
             follower.Heard.Clear();
         long version = writer.Changed(1, "M", ("a", "1"), ("b", "2"));
-        stage.Street.Run(5);
+        stage.Network.Run(5);
         Assert.All(followers, f => Assert.Equal(10, f.Heard.Count));
         Assert.Equal($"{version} a=1.", followers[^1].AwaitEvent(9));
     }
@@ -241,7 +241,7 @@ public class FollowTests
             default(FenceMark).Write(w);
             w.Text("news");
         });
-        stage.Street.Run(20);
+        stage.Network.Run(20);
 
         var subscriber = stage.Connect(stage.Follower);
         foreach (long version in new[] { subscribed, before })

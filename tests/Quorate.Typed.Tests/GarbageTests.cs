@@ -17,8 +17,8 @@ public class GarbageTests
         var client = stage.Dial(stage[1]);
         client.Send(TypedFrames.Magic);
         client.Send(System.Text.Encoding.ASCII.GetBytes(sent));
-        stage.Street.Until(() => client.Ended is not null);
-        stage.Street.Until(() => stage[1].Closings.Any());
+        stage.Network.Until(() => client.Ended is not null);
+        stage.Network.Until(() => stage[1].Closings.Any());
         Assert.Contains(line, Assert.Single(stage[1].Closings), StringComparison.Ordinal);
     }
 
@@ -44,7 +44,7 @@ public class GarbageTests
                     for (int b = 0; b < length; b++)
                         w.Byte((byte)(chance.Below(3) == 0 ? chance.Below(256) : chance.Below(4)));
                 });
-                stage.Street.Run(3);
+                stage.Network.Run(3);
             }
             if (client.Ended is not null)
                 ended++;

@@ -33,15 +33,15 @@ public class LifeTests
         Set(client, 1, 1, 3_000);
         Set(client, 2, 2, 20_000);
         Set(client, 3, 3, 0);
-        stage.Street.Run(2_900);
+        stage.Network.Run(2_900);
         Assert.True(Has(at, 1));
-        stage.Street.Run(500);
+        stage.Network.Run(500);
         Assert.False(Has(at, 1));
-        stage.Leader.Die();
-        stage.Street.Until(() => stage.Leader is not null);
-        stage.Street.Run(10_000);
+        stage.Leader.Kill();
+        stage.Network.Until(() => stage.Leader is not null);
+        stage.Network.Run(10_000);
         Assert.True(Has(at, 2));
-        stage.Street.Run(15_000);
+        stage.Network.Run(15_000);
         Assert.False(Has(at, 2));
         Assert.True(Has(at, 3));
     }

@@ -82,7 +82,7 @@ public class ManyFollowsTests
             for (int id = 1; id <= Follows; id++)
                 Assert.Equal($"{version} a={value}.", follower.AwaitEvent(id));
         }
-        stage.Street.Run(20);
+        stage.Network.Run(20);
         Assert.Empty(follower.Heard);
     }
 

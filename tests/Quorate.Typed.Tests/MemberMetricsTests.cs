@@ -16,7 +16,7 @@ public class MemberMetricsTests
         try
         {
             stage.ConnectTyped();
-            stage.Street.Until(() => watch.Commits > 0);
+            stage.Network.Until(() => watch.Commits > 0);
         }
         finally
         {
@@ -33,7 +33,7 @@ public class MemberMetricsTests
         peer.Measured(s_load);
         long reported = peer.Sessions.AppliedIndex;
         stage.ConnectTyped();
-        stage.Street.Run(100);
+        stage.Network.Run(100);
         member.Measured(s_load);
         member.Measured(s_load);
         Assert.Equal(0, member.Loads.LagOf(peer.Options.Self, 0));
@@ -41,7 +41,7 @@ public class MemberMetricsTests
         Assert.True(member.Sessions.AppliedIndex > reported);
         Assert.Equal(member.Sessions.AppliedIndex - reported, member.Loads.LagOf(peer.Options.Self, 0));
         peer.Measured(s_load);
-        stage.Street.Until(() => member.Loads.LagOf(peer.Options.Self, 0) == 0);
+        stage.Network.Until(() => member.Loads.LagOf(peer.Options.Self, 0) == 0);
     }
 
     [Fact]

@@ -17,7 +17,7 @@ public class MemoryTests
     /// <summary>Waits for the answer to the last command. Returns the reason if it was refused for lack of room.</summary>
     private string? Outcome(TypedStage stage, RawClient client)
     {
-        stage.Street.Until(() => client.Heard.Exists(static came => came.Kind is MemberFrame.Answer or MemberFrame.Refused));
+        stage.Network.Until(() => client.Heard.Exists(static came => came.Kind is MemberFrame.Answer or MemberFrame.Refused));
         if (client.Heard.Exists(static came => came.Kind == MemberFrame.Answer))
         {
             Assert.Equal(AnswerCode.Done, client.AwaitAnswer(_number));
@@ -116,21 +116,21 @@ public class MemoryTests
         for (byte id = 1; id <= 3; id++)
         {
             var limits = id == 3 ? Budget(4 * Mebibyte) : Budget();
-            stage.Members.Add(new TypedMember(stage.Street, id, 3, limits, true, 64 * 1024, null));
+            stage.Members.Add(new TypedMember(stage.Network, id, 3, limits, true, 64 * 1024, null));
         }
-        stage.Street.Until(() => stage.Members.TrueForAll(static m => m.Member.Serving));
+        stage.Network.Until(() => stage.Members.TrueForAll(static m => m.Member.Serving));
         var client = stage.Connect();
         int count = Fill(stage, client);
         Assert.StartsWith("the memory budget of member 3", Change(stage, client, 0, "x"), StringComparison.Ordinal);
-        stage.Street.Until(() => stage[3].Machine.Digest == stage[1].Machine.Digest);
+        stage.Network.Until(() => stage[3].Machine.Digest == stage[1].Machine.Digest);
 
         for (int key = 0; key < 10; key++)
             Assert.Null(Change(stage, client, key, null));
-        stage.Street.Until(() => stage[1].Member.Memory.LevelOf(new ReplicaId(3)) < MemoryLevel.Full);
+        stage.Network.Until(() => stage[1].Member.Memory.LevelOf(new ReplicaId(3)) < MemoryLevel.Full);
         Assert.InRange(Fill(stage, client), 1, count + 1);
 
-        stage[3].Die();
-        stage.Street.Run(2_000);
+        stage[3].Kill();
+        stage.Network.Run(2_000);
         Assert.Null(Change(stage, stage.Connect(), count + 5, "x"));
     }
 
@@ -148,7 +148,7 @@ public class MemoryTests
         var other = stage.Connect();
         Assert.Contains("and its reserve are used up", Join(stage, other, "L"), StringComparison.Ordinal);
         client.Bye();
-        stage.Street.Until(() => stage[1].Member.Memory.Level == MemoryLevel.Full);
+        stage.Network.Until(() => stage[1].Member.Memory.Level == MemoryLevel.Full);
         Assert.Null(Join(stage, other, "L"));
     }
 
@@ -227,7 +227,7 @@ public class MemoryTests
         Fill(stage, client);
         for (int batch = 0; batch < Batches; batch++)
             Assert.Null(Batch(batch, null));
-        stage.Street.Run(1_000);
+        stage.Network.Run(1_000);
         var use = stage[1].Machine.Memory;
         Assert.InRange(use.Held - use.Live, 0, Mebibyte);
 
@@ -250,7 +250,7 @@ public class MemoryTests
             Assert.True(count * (long)size > 3 * Mebibyte, $"only {count} values of {size} bytes fit");
             for (int key = 0; key < count; key++)
                 Assert.Null(Change(stage, client, key, null));
-            stage.Street.Run(100);
+            stage.Network.Run(100);
         }
     }
 
@@ -278,7 +278,7 @@ public class MemoryTests
         greedy.AwaitFollowing(2_000);
         greedy.Break();
         modest.Break();
-        stage.Street.Until(() => memory.Watches == 0);
+        stage.Network.Until(() => memory.Watches == 0);
     }
 
     [Fact]
@@ -291,13 +291,13 @@ public class MemoryTests
         foreach (var client in clients)
         {
             client.Send(part);
-            stage.Street.Run(5);
+            stage.Network.Run(5);
         }
         Assert.Same(clients[^1], Assert.Single(clients, static c => c.Ended is not null));
         Assert.Contains(stage[1].Closings, static line => line.Contains(ClientMemory.InputFull, StringComparison.Ordinal));
         foreach (var client in clients)
             client.Break();
-        stage.Street.Until(() => stage[1].ZooKeeper.Shares.Memory.Input == 0);
+        stage.Network.Until(() => stage[1].ZooKeeper.Shares.Memory.Input == 0);
     }
 
     [Fact]

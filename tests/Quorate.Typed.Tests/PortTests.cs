@@ -14,10 +14,10 @@ public class PortTests
         var typed = stage.Connect();
         var word = stage.Dial(stage[1]);
         word.Send("ruok"u8);
-        stage.Street.Until(() => word.Text == "imok");
+        stage.Network.Until(() => word.Text == "imok");
         var client = stage.Dial(stage[1]);
         client.Send(ConnectFrame());
-        stage.Street.Until(() => client.Text.Length > 0);
+        stage.Network.Until(() => client.Text.Length > 0);
         Assert.Equal(1, stage[1].ZooKeeper.ConnectionCount);
         Assert.Equal(1, stage[1].Face.ConnectionCount);
         typed.Ping(1);
@@ -32,17 +32,17 @@ public class PortTests
         foreach (byte b in TypedFrames.Magic[..3])
         {
             typed.Send([b]);
-            stage.Street.Run(5);
+            stage.Network.Run(5);
             Assert.Equal(0, stage[1].Face.ConnectionCount);
         }
         typed.Send(TypedFrames.Magic[3..]);
-        stage.Street.Until(() => stage[1].Face.ConnectionCount == 1);
+        stage.Network.Until(() => stage[1].Face.ConnectionCount == 1);
 
         var other = stage.Dial(stage[1]);
         other.Send("qu"u8);
-        stage.Street.Run(5);
+        stage.Network.Run(5);
         other.Send("it"u8); // no word of anybody's, and for ZooKeeper a length that no request has
-        stage.Street.Until(() => other.Ended is not null);
+        stage.Network.Until(() => other.Ended is not null);
         string closing = Assert.Single(stage[1].Closings);
         Assert.Contains("it does not speak ZooKeeper's protocol: it sent 'quit'", closing, StringComparison.Ordinal);
     }
@@ -58,9 +58,9 @@ public class PortTests
         nameless.Send(TypedFrames.Magic);
         var nowhere = stage.Dial(stage[1]);
         nowhere.Send([.. TypedFrames.PartitionMagic, 7, 0, 0]); // a part of the partition's number
-        stage.Street.Run(11_000);
+        stage.Network.Run(11_000);
         Assert.Null(silent.Ended);
-        stage.Street.Run(1_500);
+        stage.Network.Run(1_500);
         Assert.NotNull(silent.Ended);
         Assert.NotNull(half.Ended);
         Assert.NotNull(nameless.Ended);
@@ -72,17 +72,17 @@ public class PortTests
     public void An_address_has_as_many_connections_as_it_may_whoever_they_are_for()
     {
         var stage = new TypedStage(limits: new ServingLimits { MaxClientCnxns = 2 });
-        // Every door of this street is an address of its own, so one door dials three times.
+        // Every endpoint of this network is an address of its own, so one endpoint dials three times.
         var first = stage.Connect();
-        var second = new RawClient(stage.Street, first.Door, stage[1]);
+        var second = new RawClient(stage.Network, first.Endpoint, stage[1]);
         second.Send(ConnectFrame());
-        stage.Street.Until(() => second.Text.Length > 0);
-        var third = new RawClient(stage.Street, first.Door, stage[1]);
-        stage.Street.Until(() => third.Ended is not null);
+        stage.Network.Until(() => second.Text.Length > 0);
+        var third = new RawClient(stage.Network, first.Endpoint, stage[1]);
+        stage.Network.Until(() => third.Ended is not null);
         Assert.Contains(stage[1].Lines, l => l.Contains("the limit is 2 (maxClientCnxns)", StringComparison.Ordinal));
         second.Break();
-        stage.Street.Run(5);
-        var fourth = new RawClient(stage.Street, first.Door, stage[1]);
+        stage.Network.Run(5);
+        var fourth = new RawClient(stage.Network, first.Endpoint, stage[1]);
         fourth.Hello();
         Assert.Equal(HandshakeResult.Welcome, fourth.AwaitWelcome());
     }

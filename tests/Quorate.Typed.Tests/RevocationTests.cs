@@ -24,7 +24,7 @@ public class RevocationTests
         client.Join(2);
         client.Bye();
         Assert.Equal(AnswerCode.Done, client.AwaitAnswer(1));
-        stage.Street.Run(500);
+        stage.Network.Run(500);
         Assert.NotNull(client.Ended);
         Assert.All(stage.Members, m => Assert.True(m.Member.Sessions.Table.IsRevoked(client.Session)));
         Assert.Equal(1, stage.Leader.Machine.Store.LastNumberOf(client.Session));
@@ -42,8 +42,8 @@ public class RevocationTests
     public void A_member_that_may_run_an_older_release_prevents_a_revocation()
     {
         var stage = new TypedStage(3);
-        stage.Follower.Die();
-        stage.Street.Run(1_000);
+        stage.Follower.Kill();
+        stage.Network.Run(1_000);
         var client = stage.Connect(stage.Leader);
         End(client, 1, client.Session);
         Assert.Contains("may run an older release", client.AwaitRefused().Reason, StringComparison.Ordinal);

@@ -25,7 +25,7 @@ public class RulesLevelTests
         Assert.Contains("member 2 runs an older release", stage[1].Member.Rules.Validate(RulesLevel.V1), StringComparison.Ordinal);
 
         stage[2].Member.Facts.Announce(MemberFeatures.Of(RulesLevel.V1));
-        stage.Street.Run(1_000);
+        stage.Network.Run(1_000);
         AssertLevel(stage, RulesLevel.Initial); // until it is used, the older release can be installed again
         Assert.Null(stage[1].Member.Rules.Validate(RulesLevel.V1));
 
@@ -33,7 +33,7 @@ public class RulesLevelTests
         AssertLevel(stage, RulesLevel.V1); // no higher than member 2 has announced
 
         stage[2].Member.Facts.Announce(MemberFeatures.Of(RulesLevel.V2));
-        stage.Street.Run(1_000);
+        stage.Network.Run(1_000);
         AssertLevel(stage, RulesLevel.V1);
         Write(stage, client, 3);
         AssertLevel(stage, RulesLevel.V2);
@@ -44,8 +44,8 @@ public class RulesLevelTests
     {
         var stage = new TypedStage(3);
         var (leader, gone) = (stage.Leader, stage.Follower);
-        gone.Die();
-        stage.Street.Run(1_000);
+        gone.Kill();
+        stage.Network.Run(1_000);
         Write(stage, stage.Connect(leader), 1);
         AssertLevel(stage, RulesLevel.Initial);
         Assert.Contains($"member {gone.Id} is unreachable", leader.Member.Rules.Validate(RulesLevel.V1), StringComparison.Ordinal);
@@ -57,8 +57,8 @@ public class RulesLevelTests
         var stage = new TypedStage(3);
         var leader = stage.Leader;
         Write(stage, stage.Connect(leader), 1);
-        stage.Follower.Die();
-        stage.Street.Run(1_000);
+        stage.Follower.Kill();
+        stage.Network.Run(1_000);
         Assert.Equal(RulesLevel.Latest, leader.Member.Rules.Level);
     }
 
@@ -66,7 +66,7 @@ public class RulesLevelTests
     {
         var stage = new TypedStage(3, old: 2);
         stage[2].Member.Facts.Announce(MemberFeatures.Typed);
-        stage.Street.Run(100);
+        stage.Network.Run(100);
         return stage;
     }
 
@@ -74,7 +74,7 @@ public class RulesLevelTests
     {
         client.Join(number, name: $"lock{number}");
         client.AwaitJoined(number);
-        stage.Street.Run(1_000);
+        stage.Network.Run(1_000);
     }
 
     private static void AssertLevel(TypedStage stage, RulesLevel level) => Assert.All(stage.Members.Where(m => m.Alive), m =>

@@ -29,7 +29,7 @@ public class SessionTests
         Assert.Equal(6_000, moved.TimeoutMillis);
         Assert.Equal("m1:2181,m2:2181,m3:2181", moved.Addresses);
         Assert.Equal("its session moved to another connection", client.Await(MemberFrame.Closing).Read().Text());
-        stage.Street.Until(() => client.Ended is not null);
+        stage.Network.Until(() => client.Ended is not null);
     }
 
     [Fact]
@@ -51,7 +51,7 @@ public class SessionTests
             hello(other);
             var verdict = other.AwaitWelcome();
             Assert.NotEqual("", other.Reason);
-            stage.Street.Until(() => other.Ended is not null);
+            stage.Network.Until(() => other.Ended is not null);
             return verdict;
         }
     }
@@ -63,7 +63,7 @@ public class SessionTests
         var left = stage.Follower;
         var client = stage.Connect(left);
         foreach (var other in stage.Members.Where(m => m != left))
-            other.Die();
+            other.Kill();
         Assert.Equal("this member is not serving", client.Await(MemberFrame.Closing).Read().Text());
         var again = stage.Dial(left);
         again.Hello(client);
@@ -79,9 +79,9 @@ public class SessionTests
         client.Ping(1);
         client.Await(MemberFrame.Pong, 1);
         foreach (var other in stage.Members.Where(m => m != stage.Follower).ToArray())
-            other.Die();
+            other.Kill();
         client.Ping(2);
-        stage.Street.Until(() => client.Ended is not null);
+        stage.Network.Until(() => client.Ended is not null);
         Assert.DoesNotContain(client.Heard, f => f.Kind == MemberFrame.Pong);
     }
 
@@ -98,7 +98,7 @@ public class SessionTests
         next.Watch(5, key);
         Assert.Equal(0, next.AwaitToken(5));
         holder.Bye();
-        stage.Street.Until(() => holder.Ended is not null);
+        stage.Network.Until(() => holder.Ended is not null);
         Assert.True(next.AwaitToken(5) > 0);
     }
 }

@@ -14,7 +14,7 @@ public class UpgradeTests
         client.Hello();
         Assert.Equal(HandshakeResult.NotYet, client.AwaitWelcome());
         Assert.Contains("member 2 runs a release without typed primitives: upgrade it", client.Reason, StringComparison.Ordinal);
-        stage.Street.Until(() => stage[1].Closings.Any());
+        stage.Network.Until(() => stage[1].Closings.Any());
         Assert.Contains(client.Reason, Assert.Single(stage[1].Closings), StringComparison.Ordinal);
     }
 
@@ -29,10 +29,10 @@ public class UpgradeTests
         client.Leave(2, 1, confirmed: 1);
         client.AwaitAnswer(2);
         client.Bye();
-        stage.Street.Run(5_000);
+        stage.Network.Run(5_000);
         Assert.DoesNotContain(stage[1].Lines, l => l.Contains("older release", StringComparison.Ordinal));
         stage[1].Member.Facts.OnLinkUp(new ReplicaId(2), 0, 0);
-        stage.Street.Run(5_000);
+        stage.Network.Run(5_000);
         string line = Assert.Single(stage[1].Lines, l => l.Contains("older release", StringComparison.Ordinal));
         Assert.Contains("Upgrade member 2", line, StringComparison.Ordinal);
         stage.Connect(); // and everybody else goes on

@@ -21,11 +21,11 @@ public class WatchTests
         next.Send(ClientFrame.Unwatch, w => w.Int64(3));
         holder.Leave(2, 1);
         Assert.Equal(-1, next.AwaitToken(4));
-        stage.Street.Run(20);
+        stage.Network.Run(20);
         Assert.Empty(next.Heard);
         Assert.Equal(1, stage[1].Face.WatchCount);
         next.Break();
-        stage.Street.Until(() => stage[1].Face.WatchCount == 0);
+        stage.Network.Until(() => stage[1].Face.WatchCount == 0);
     }
 
     [Fact]
@@ -35,12 +35,12 @@ public class WatchTests
         var (writer, reader) = (stage.Connect(stage.Leader), stage.Connect(stage.Follower));
         for (int n = 1; n <= 20; n++)
         {
-            stage.Street.Hold(stage.Leader.Peers, stage.Follower.Peers);
+            stage.Network.Hold(stage.Leader.Peers, stage.Follower.Peers);
             writer.Join(n, "L" + n);
             var (token, key) = writer.AwaitJoined(n);
             reader.Watch(n, key, "L" + n, zxid: writer.Zxid);
-            stage.Street.Run(5);
-            stage.Street.Mend(stage.Leader.Peers, stage.Follower.Peers);
+            stage.Network.Run(5);
+            stage.Network.Release(stage.Leader.Peers, stage.Follower.Peers);
             Assert.Equal(token, reader.AwaitToken(n));
         }
     }
@@ -53,7 +53,7 @@ public class WatchTests
         client.Ask(1, zxid: long.MaxValue / 2);
         string reason = client.Await(MemberFrame.Closing).Read().Text();
         Assert.Contains("it has seen changes that this cluster does not have", reason, StringComparison.Ordinal);
-        stage.Street.Until(() => client.Ended is not null);
+        stage.Network.Until(() => client.Ended is not null);
     }
 
     /// <summary>
@@ -67,7 +67,7 @@ public class WatchTests
         var (slow, busy) = (stage.Connect(timeoutMillis: 40_000), stage.Connect());
         slow.Watch(1, default); // the line's own row: how many hold it, and wait
         Assert.Equal(-1, slow.AwaitToken(1));
-        stage.Street.Hold(slow.Door, stage[1].Clients);
+        stage.Network.Hold(slow.Endpoint, stage[1].Clients);
         for (int n = 1; n < 400; n += 2)
         {
             busy.Join(n, confirmed: n - 1);
@@ -78,9 +78,9 @@ public class WatchTests
         busy.Join(401, confirmed: 400);
         busy.AwaitJoined(401);
         Assert.Empty(slow.Heard);
-        stage.Street.Mend(slow.Door, stage[1].Clients);
-        stage.Street.Until(() => slow.Heard.Count > 0);
-        stage.Street.Run(50);
+        stage.Network.Release(slow.Endpoint, stage[1].Clients);
+        stage.Network.Until(() => slow.Heard.Count > 0);
+        stage.Network.Run(50);
         Assert.InRange(slow.Heard.Count, 2, 60);
         var last = slow.Heard[^1].Read();
         last.Int64();
@@ -95,10 +95,10 @@ public class WatchTests
     {
         var stage = new TypedStage(limits: new ServingLimits { MaxAheadBytes = 2_000 });
         var (slow, other) = (stage.Connect(timeoutMillis: 4_000), stage.Connect());
-        stage.Street.Run(10);
-        stage.Street.Hold(stage[1].Clients, slow.Door);
+        stage.Network.Run(10);
+        stage.Network.Hold(stage[1].Clients, slow.Endpoint);
         // What it asks still arrives, as from a client that writes and does not read.
-        var wire = stage[1].Clients.Wires.Find(w => w.Other!.Door == slow.Door)!;
+        var wire = stage[1].Clients.Connections.Find(w => w.Other!.Endpoint == slow.Endpoint)!;
         var ask = new ByteWriter();
         for (int id = 1; id <= 2_000; id++)
         {
@@ -111,10 +111,10 @@ public class WatchTests
             ask.Byte((byte)WaitQueueOperation.Holders);
             TypedFrames.End(ask, start);
         }
-        stage[1].Clients.Arrive(() => wire.Take(ask.Written.ToArray()));
+        stage[1].Clients.Arrive(() => wire.Receive(ask.Written.ToArray()));
         for (int i = 0; i < 300 && !stage[1].Closings.Any(); i++)
         {
-            stage.Street.Run(20);
+            stage.Network.Run(20);
             Assert.InRange(wire.Unsent, 0, 4_000);
         }
         string line = Assert.Single(stage[1].Closings);

@@ -19,7 +19,7 @@ internal sealed class ImportStage
     public ImportStage(params ServerFiles?[] files) =>
         Members = [.. files.Select((own, index) => new ImportingMember(this, (byte)(index + 1)) { Files = own })];
 
-    public Street Street { get; } = new();
+    public InMemoryNetwork Network { get; } = new();
     public ImportingMember[] Members { get; }
     public string Protocol { get; init; } = "raft";
     public string Quorums { get; init; } = "majority";
@@ -38,14 +38,14 @@ internal sealed class ImportStage
     public void AssertServes(params string[] written)
     {
         var started = Members.Where(static m => m.IsStarted).ToArray();
-        Street.Until(() => started.All(m => m.Member.Serving && m.Machine.Written.Count >= written.Length));
+        Network.Until(() => started.All(m => m.Member.Serving && m.Machine.Written.Count >= written.Length));
         Assert.All(started, m => Assert.Equal(written, m.Machine.Written));
         Assert.All(started, static m => Assert.Empty(m.Disk.List("/data/import")));
     }
 
     public void AssertWaits(string reason)
     {
-        Street.Run(2000);
+        Network.Run(2000);
         Assert.DoesNotContain(Members, static m => m.IsStarted && m.Member.Store.Identity.Formed);
         Assert.Contains(this[1].Notes, line => line.Contains(reason, StringComparison.Ordinal));
     }
@@ -54,30 +54,30 @@ internal sealed class ImportStage
     {
         var client = new SessionClient(this[id].Member.Sessions);
         this[id].Member.Sessions.Attach(client, Session, [7, .. new byte[15]], TimeoutMillis);
-        Street.Until(() => client.Verdict is not null);
+        Network.Until(() => client.Verdict is not null);
         return client;
     }
 }
 
 /// <summary>A member that converts its files at every start before formation.</summary>
-internal sealed class ImportingMember(ImportStage stage, byte id) : IResident, IEventLog, IRandomSource, IFrontendFactory
+internal sealed class ImportingMember(ImportStage stage, byte id) : ITurnHandler, IEventLog, IRandomSource, IFrontendFactory
 {
     private const int EntryBytes = 8 * 1024;
     private Prng _chance = new(id);
-    private Door? _door;
+    private NetworkEndpoint? _endpoint;
 
     public SimDisk Disk { get; set; } = new(id);
     public ServerFiles? Files { get; set; }
     public Member Member { get; private set; } = null!;
     public ListMachine Machine { get; private set; } = new();
     public List<string> Notes { get; } = [];
-    public bool IsStarted => _door is { Alive: true };
+    public bool IsStarted => _endpoint is { Alive: true };
     public bool LosesPower { get; set; }
 
     public void Start()
     {
         var (self, agreement) = (new ReplicaId(id), new AgreementOptions { MaxEntryBytes = EntryBytes });
-        (_door, Machine) = (stage.Street.Open($"m{id}:1", this), new());
+        (_endpoint, Machine) = (stage.Network.Open($"m{id}:1", this), new());
         Member = new Member(
             new MemberOptions
             {
@@ -99,17 +99,17 @@ internal sealed class ImportingMember(ImportStage stage, byte id) : IResident, I
                 Sessions = new SessionOptions { MaxEntryBytes = EntryBytes, StreamWindowBytes = EntryBytes },
             },
             Disk,
-            _door,
+            _endpoint,
             this,
             this,
             this
         );
-        Member.Start(stage.Street.Now);
+        Member.Start(stage.Network.Now);
     }
 
     public void Kill()
     {
-        _door!.Die();
+        _endpoint!.Kill();
         if (LosesPower)
             Disk.Crash();
         else
@@ -122,7 +122,7 @@ internal sealed class ImportingMember(ImportStage stage, byte id) : IResident, I
         Member.BeginTurn(now);
     }
 
-    public void Pump(Instant now) => Member.Poll(now);
+    public void Poll(Instant now) => Member.Poll(now);
 
     public void Log(LogEvent kind, int level, string text) => Notes.Add(text);
 

@@ -11,7 +11,7 @@ using Quorate.Transport;
 
 namespace Quorate.Runtime.Tests.Harness;
 
-/// <summary>Whole members of a group with keys, over the street, for direct clients (pbft.md §7). Signatures are the world's, and take no time.</summary>
+/// <summary>Whole members of a group with keys, on the in-memory network, for direct clients (pbft.md §7). Signatures are the world's, and take no time.</summary>
 internal sealed class KeyedStage
 {
     private readonly SimKeyIssuer _mint = new(1);
@@ -36,10 +36,10 @@ internal sealed class KeyedStage
         Group = new KeyedGroup("pbft", named, rules: rules);
         for (byte id = 1; id <= members; id++)
             Members.Add(new KeyedMember(this, named[id - 1], disks[id - 1]));
-        Street.Until(() => Members.TrueForAll(m => m.Member.Sessions.Serving));
+        Network.Until(() => Members.TrueForAll(m => m.Member.Sessions.Serving));
     }
 
-    public Street Street { get; } = new();
+    public InMemoryNetwork Network { get; } = new();
     public KeyedGroup Group { get; }
     public List<KeyedMember> Members { get; } = [];
     public KeyedMember this[int id] => Members[id - 1];
@@ -49,7 +49,7 @@ internal sealed class KeyedStage
     public DirectCaller Connect()
     {
         var caller = new DirectCaller(this);
-        Street.Open($"client {caller.Key.Number}", caller);
+        Network.Open($"client {caller.Key.Number}", caller);
         return caller;
     }
 
@@ -64,7 +64,7 @@ internal sealed class KeyedStage
     }
 }
 
-internal sealed class KeyedMember : IResident, IEventLog, IFrontendFactory, ISignatures, IKeys, ILinkKeys
+internal sealed class KeyedMember : ITurnHandler, IEventLog, IFrontendFactory, ISignatures, IKeys, ILinkKeys
 {
     private readonly KeyedStage _stage;
     private readonly ConfiguredMember _named;
@@ -77,7 +77,7 @@ internal sealed class KeyedMember : IResident, IEventLog, IFrontendFactory, ISig
     internal KeyedMember(KeyedStage stage, ConfiguredMember named, SimDisk disk)
     {
         (_stage, _named, _disk) = (stage, named, disk);
-        Door = stage.Street.Open(named.Address, this);
+        Endpoint = stage.Network.Open(named.Address, this);
         Member = new Member(
             new MemberOptions
             {
@@ -101,15 +101,15 @@ internal sealed class KeyedMember : IResident, IEventLog, IFrontendFactory, ISig
                 Sessions = new Sessions.SessionOptions { MaxEntryBytes = Resident.EntryBytes, StreamWindowBytes = Resident.EntryBytes },
             },
             disk,
-            Door,
+            Endpoint,
             new SimSeed(named.Id.Value),
             this,
             this
         );
-        Member.Start(stage.Street.Now);
+        Member.Start(stage.Network.Now);
     }
 
-    public Door Door { get; }
+    public NetworkEndpoint Endpoint { get; }
     public Member Member { get; }
 
     internal static StorageOptions Options(byte id) =>
@@ -133,7 +133,7 @@ internal sealed class KeyedMember : IResident, IEventLog, IFrontendFactory, ISig
             _came.Dequeue()();
     }
 
-    public void Pump(Instant now) => Member.Poll(now);
+    public void Poll(Instant now) => Member.Poll(now);
 
     public void Log(LogEvent kind, int level, string text) { }
 
@@ -185,7 +185,7 @@ internal sealed class KeyedMember : IResident, IEventLog, IFrontendFactory, ISig
 }
 
 /// <summary>A direct client with a connection to each member.</summary>
-internal sealed class DirectCaller : IResident
+internal sealed class DirectCaller : ITurnHandler
 {
     private readonly KeyedStage _stage;
     private readonly Line[] _lines;
@@ -221,8 +221,8 @@ internal sealed class DirectCaller : IResident
     public DirectAnswer Do(byte[] operation, bool reads = false, long millis = 20_000)
     {
         _answer = null;
-        _client.Submit(_stage.Street.Now, 1, operation, _outbox, reads);
-        _stage.Street.Until(() => _answer is not null, millis);
+        _client.Submit(_stage.Network.Now, 1, operation, _outbox, reads);
+        _stage.Network.Until(() => _answer is not null, millis);
         return _answer!.Value;
     }
 
@@ -241,7 +241,7 @@ internal sealed class DirectCaller : IResident
 
     public void BeginTurn(Instant now) { }
 
-    public void Pump(Instant now)
+    public void Poll(Instant now)
     {
         foreach (var line in _lines)
         foreach (var reply in line.Replies())

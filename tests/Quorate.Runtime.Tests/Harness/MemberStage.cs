@@ -4,7 +4,7 @@ using Quorate.Storage;
 
 namespace Quorate.Runtime.Tests.Harness;
 
-/// <summary>Whole members over the street, at level memory: a member that starts again has lost its directory, which is what the stories of storage.md §6 are about.</summary>
+/// <summary>Whole members on the in-memory network, at level memory: a member that starts again has lost its directory, which is what the stories of storage.md §6 are about.</summary>
 internal sealed class MemberStage
 {
     private readonly List<(byte Id, string Address)> _listed;
@@ -15,7 +15,7 @@ internal sealed class MemberStage
         WithQuorum = withQuorum;
     }
 
-    public Street Street { get; } = new();
+    public InMemoryNetwork Network { get; } = new();
     public List<Resident> Residents { get; } = [];
     public bool WithQuorum { get; }
     public int SegmentBytes { get; init; } = 8 * 1024 * 1024;
@@ -29,9 +29,9 @@ internal sealed class MemberStage
     public int Starts { get; set; } = 1;
 
     public Resident Leader =>
-        Residents.Find(r => r.Door.Alive && r.Member.Formed && r.Member.Sessions.Leading)
+        Residents.Find(r => r.Endpoint.Alive && r.Member.Formed && r.Member.Sessions.Leading)
         ?? throw new InvalidOperationException("nobody leads");
-    public bool HasLeader => Residents.Exists(r => r.Door.Alive && !r.Door.Stopped && r.Member.Formed && r.Member.Sessions.Leading);
+    public bool HasLeader => Residents.Exists(r => r.Endpoint.Alive && !r.Endpoint.Stopped && r.Member.Formed && r.Member.Sessions.Leading);
 
     /// <summary>Starts a member with an empty directory, whatever it was before.</summary>
     public Resident Start(byte id, bool joins = false)
@@ -50,9 +50,9 @@ internal sealed class MemberStage
 
     public SessionClient Welcome(Resident at)
     {
-        Street.Until(() => at.Member.Sessions.Serving);
+        Network.Until(() => at.Member.Sessions.Serving);
         var client = SessionClient.Open(at.Member.Sessions);
-        Street.Until(() => client.Welcomed);
+        Network.Until(() => client.Welcomed);
         return client;
     }
 
@@ -65,14 +65,14 @@ internal sealed class MemberStage
     private string? Ask(Action<Membership.Membership, Action<string?>> question)
     {
         string? answer = "none";
-        Street.Until(() => HasLeader); // a change may end a leadership
+        Network.Until(() => HasLeader); // a change may end a leadership
         question(Leader.Member.Membership, a => answer = a);
-        Street.Until(() => answer != "none");
+        Network.Until(() => answer != "none");
         return answer;
     }
 }
 
-internal sealed class Resident : IResident, IEventLog, IRandomSource, IFrontendFactory
+internal sealed class Resident : ITurnHandler, IEventLog, IRandomSource, IFrontendFactory
 {
     public const int EntryBytes = 256 * 1024;
     private Prng _chance;
@@ -81,7 +81,7 @@ internal sealed class Resident : IResident, IEventLog, IRandomSource, IFrontendF
     {
         Id = id;
         _chance = new Prng((ulong)(stage.Starts++ * 7919 + id));
-        Door = stage.Street.Open($"m{id}:1", this);
+        Endpoint = stage.Network.Open($"m{id}:1", this);
         Member = new Member(
             new MemberOptions
             {
@@ -108,16 +108,16 @@ internal sealed class Resident : IResident, IEventLog, IRandomSource, IFrontendF
                 },
             },
             new Simulation.SimDisk((ulong)stage.Starts),
-            Door,
+            Endpoint,
             this,
             this,
             this
         );
-        Member.Start(stage.Street.Now);
+        Member.Start(stage.Network.Now);
     }
 
     public byte Id { get; }
-    public Door Door { get; }
+    public NetworkEndpoint Endpoint { get; }
     public Member Member { get; }
     public ListMachine Machine { get; } = new();
     public List<string> Notes { get; } = [];
@@ -130,7 +130,7 @@ internal sealed class Resident : IResident, IEventLog, IRandomSource, IFrontendF
 
     public void BeginTurn(Instant now) => Member.BeginTurn(now);
 
-    public void Pump(Instant now) => Wake = Member.Poll(now);
+    public void Poll(Instant now) => Wake = Member.Poll(now);
 
     public void Log(LogEvent kind, int level, string text) => Notes.Add(text);
 

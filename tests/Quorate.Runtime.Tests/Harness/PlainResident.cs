@@ -2,16 +2,16 @@ using Quorate.Storage;
 
 namespace Quorate.Runtime.Tests.Harness;
 
-/// <summary>A whole member without clients of its own over the street, at level memory: of a register group, or of a ring alone.</summary>
-internal sealed class PlainResident : IResident, IEventLog, IRandomSource
+/// <summary>A whole member without clients of its own on the in-memory network, at level memory: of a register group, or of a ring alone.</summary>
+internal sealed class PlainResident : ITurnHandler, IEventLog, IRandomSource
 {
     private Prng _chance;
 
-    public PlainResident(Street street, byte id, IEnumerable<byte> listed, GroupProtocol protocol, IMemberKind kind)
+    public PlainResident(InMemoryNetwork network, byte id, IEnumerable<byte> listed, GroupProtocol protocol, IMemberKind kind)
     {
         _chance = new Prng(id);
         Id = new ReplicaId(id);
-        Door = street.Open($"m{id}:1", this);
+        Endpoint = network.Open($"m{id}:1", this);
         Member = new Member(
             new MemberOptions
             {
@@ -29,22 +29,22 @@ internal sealed class PlainResident : IResident, IEventLog, IRandomSource
                 },
             },
             new Simulation.SimDisk(id),
-            Door,
+            Endpoint,
             this,
             this,
             kind
         );
-        Member.Start(street.Now);
+        Member.Start(network.Now);
     }
 
     public ReplicaId Id { get; }
-    public Door Door { get; }
+    public NetworkEndpoint Endpoint { get; }
     public Member Member { get; }
     public List<string> Notes { get; } = [];
 
     public void BeginTurn(Instant now) => Member.BeginTurn(now);
 
-    public void Pump(Instant now) => Member.Poll(now);
+    public void Poll(Instant now) => Member.Poll(now);
 
     public void Log(LogEvent kind, int level, string text) => Notes.Add(text);
 

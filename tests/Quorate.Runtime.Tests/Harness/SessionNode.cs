@@ -5,7 +5,7 @@ using Quorate.Transport;
 namespace Quorate.Runtime.Tests.Harness;
 
 /// <summary>One member of a <see cref="SessionStage"/>.</summary>
-internal sealed class SessionNode : IResident, IMeshHandler, IEventLog, IRandomSource
+internal sealed class SessionNode : ITurnHandler, IMeshHandler, IEventLog, IRandomSource
 {
     private readonly SessionStage _stage;
     private readonly List<(long Proposal, long At)> _reads = [];
@@ -17,8 +17,8 @@ internal sealed class SessionNode : IResident, IMeshHandler, IEventLog, IRandomS
         Id = new ReplicaId(id);
         Directory = 100 + (ulong)id;
         Run = run;
-        Door = stage.Street.Open($"m{id}:1", this);
-        Mesh = new Mesh(Door, this, new MeshIdentity(Id, Directory, run, 7, 1, $"m{id}:1"), this);
+        Endpoint = stage.Network.Open($"m{id}:1", this);
+        Mesh = new Mesh(Endpoint, this, new MeshIdentity(Id, Directory, run, 7, 1, $"m{id}:1"), this);
         Mesh.Listen($"m{id}:1");
         Sessions = new SessionHost(Id, Directory, run, options, Machine, new PeerFrames(Mesh), this, this);
         Sessions.Begin(stage.Configuration);
@@ -27,7 +27,7 @@ internal sealed class SessionNode : IResident, IMeshHandler, IEventLog, IRandomS
     public ReplicaId Id { get; }
     public ulong Directory { get; }
     public ulong Run { get; }
-    public Door Door { get; }
+    public NetworkEndpoint Endpoint { get; }
     public Mesh Mesh { get; }
     public ListMachine Machine { get; } = new();
     public SessionHost Sessions { get; }
@@ -72,7 +72,7 @@ internal sealed class SessionNode : IResident, IMeshHandler, IEventLog, IRandomS
                     OrdersRequests: true,
                     MayBeHeldBack: _stage.MayBeHeldBack
                 );
-            long serve = MayServeUntil ?? (Follows && _stage.Leader is not null ? _stage.Street.Micros + 600_000 : 0);
+            long serve = MayServeUntil ?? (Follows && _stage.Leader is not null ? _stage.Network.Micros + 600_000 : 0);
             return new ReplicaStatus(
                 leads ? Role.Leader : Role.Follower,
                 _term,
@@ -89,11 +89,11 @@ internal sealed class SessionNode : IResident, IMeshHandler, IEventLog, IRandomS
     /// <summary>Whoever was asked for a read index took the questions along.</summary>
     public void ForgetReads() => _reads.Clear();
 
-    public void DialAll() => Mesh.SetPeers([.. _stage.Nodes.Where(n => n != this).Select(n => (n.Id, n.Door.Address))]);
+    public void DialAll() => Mesh.SetPeers([.. _stage.Nodes.Where(n => n != this).Select(n => (n.Id, n.Endpoint.Address))]);
 
     public void BeginTurn(Instant now) => Sessions.BeginReading(now, Standing);
 
-    public void Pump(Instant now)
+    public void Poll(Instant now)
     {
         Sessions.BeginTurn(now, Standing);
         Act();
@@ -152,7 +152,7 @@ internal sealed class SessionNode : IResident, IMeshHandler, IEventLog, IRandomS
         foreach (var p in Sessions.Proposals)
         {
             if (p.Kind == ProposalKind.Read)
-                _reads.Add((p.Id, _stage.Street.Micros + _stage.RoundMicros));
+                _reads.Add((p.Id, _stage.Network.Micros + _stage.RoundMicros));
             else
                 for (int times = _stage.Arrives?.Invoke() ?? 1; times > 0; times--)
                     _stage.Append(EntryKind.Command, p.Payload.Span.ToArray());
@@ -161,7 +161,7 @@ internal sealed class SessionNode : IResident, IMeshHandler, IEventLog, IRandomS
         Apply();
         foreach (var read in _reads.ToArray())
         {
-            if (read.At > _stage.Street.Micros || !Follows)
+            if (read.At > _stage.Network.Micros || !Follows)
                 continue;
             _reads.Remove(read);
             Sessions.OnReadAnswer(read.Proposal, AnswerKind.ReadAt, _stage.Last);

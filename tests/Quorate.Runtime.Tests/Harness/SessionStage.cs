@@ -20,10 +20,10 @@ internal sealed class SessionStage
             Nodes.Add(new SessionNode(this, i, 1, (options?.Invoke(i) ?? new SessionOptions()) with { CheckInvariants = true }));
         foreach (var node in Nodes)
             node.DialAll();
-        Street.Until(() => Nodes.TrueForAll(n => Nodes.TrueForAll(o => o == n || n.Mesh.IsUp(o.Id))));
+        Network.Until(() => Nodes.TrueForAll(n => Nodes.TrueForAll(o => o == n || n.Mesh.IsUp(o.Id))));
     }
 
-    public Street Street { get; } = new();
+    public InMemoryNetwork Network { get; } = new();
     public List<SessionNode> Nodes { get; } = [];
     public ClusterConfiguration Configuration { get; private set; }
     public SessionNode? Leader { get; private set; }
@@ -65,8 +65,8 @@ internal sealed class SessionStage
         Term++;
         Leader = leader;
         Append(EntryKind.TermOpened, loss == HistoryLoss.None ? [1] : [1, .. BitConverter.GetBytes(Term), (byte)loss]);
-        Street.Until(() => leader.Sessions.Leading);
-        Street.Until(() =>
+        Network.Until(() => leader.Sessions.Leading);
+        Network.Until(() =>
             Nodes.TrueForAll(n => n.HeldAt < long.MaxValue || !n.Follows || n.Sessions.Serving || !Configuration.Names(n.Id, n.Directory))
         );
     }
@@ -104,9 +104,9 @@ internal sealed class SessionStage
     public SessionClient Welcome(SessionNode at, int timeoutMillis = 4000)
     {
         var client = SessionClient.Open(at.Sessions, timeoutMillis);
-        Street.Until(() => client.Welcomed);
+        Network.Until(() => client.Welcomed);
         return client;
     }
 
-    public void AllApplied() => Street.Until(() => Nodes.TrueForAll(n => n.Sessions.AppliedIndex == Last));
+    public void AllApplied() => Network.Until(() => Nodes.TrueForAll(n => n.Sessions.AppliedIndex == Last));
 }

@@ -9,10 +9,10 @@ namespace Quorate.Runtime.Tests.Signatures;
 /// <summary>A group that a keys file describes is formed by that alone (pbft.md §17 H6).</summary>
 public class KeyedFormationTests
 {
-    private readonly Street _street = new();
+    private readonly InMemoryNetwork _network = new();
     private readonly SimKeyIssuer _mint = new(1);
     private readonly List<SimDisk> _disks = [];
-    private int _doors;
+    private int _endpoints;
 
     private static StorageOptions Options(byte id) =>
         new()
@@ -58,20 +58,20 @@ public class KeyedFormationTests
                 Sessions = new Sessions.SessionOptions { MaxEntryBytes = Resident.EntryBytes, StreamWindowBytes = Resident.EntryBytes },
             },
             disk,
-            _street.Open($"door{_doors++}:1", resident),
+            _network.Open($"door{_endpoints++}:1", resident),
             new SimSeed(id),
             resident,
             resident
         );
-        member.Start(_street.Now);
+        member.Start(_network.Now);
         return member;
     }
 
-    private sealed class Nobody : IResident, IEventLog, IFrontendFactory
+    private sealed class Nobody : ITurnHandler, IEventLog, IFrontendFactory
     {
         public void BeginTurn(Instant now) { }
 
-        public void Pump(Instant now) { }
+        public void Poll(Instant now) { }
 
         public void Log(LogEvent kind, int level, string text) { }
 

@@ -10,7 +10,7 @@ public sealed class LinkThreadTests : IDisposable
 {
     private readonly string _directory = Path.Join(Path.GetTempPath(), "quorate-links-" + Path.GetRandomFileName());
     private readonly SemaphoreSlim _rung = new(0);
-    private readonly List<IDisposable> _doors = [];
+    private readonly List<IDisposable> _endpoints = [];
     private readonly MemberKey[] _keys;
     private readonly KeyedGroup _group;
 
@@ -22,8 +22,8 @@ public sealed class LinkThreadTests : IDisposable
 
     public void Dispose()
     {
-        foreach (var door in _doors)
-            door.Dispose();
+        foreach (var endpoint in _endpoints)
+            endpoint.Dispose();
         _rung.Dispose();
         Directory.Delete(_directory, recursive: true);
     }
@@ -41,16 +41,16 @@ public sealed class LinkThreadTests : IDisposable
         foreach (var m in group.Formed.Members)
             signatures.AddKey(new Signer(m.Id, m.Directory), m.Key);
         var links = new LinkThread(signatures, _keys[place], self, group, () => _rung.Release());
-        _doors.AddRange([links, signatures]);
+        _endpoints.AddRange([links, signatures]);
         Assert.InRange(links.Card.Length, 1, LinkLimits.MaxCardBytes);
         return links;
     }
 
-    private byte[]? Ask(LinkThread door, byte id, ulong directory, byte[] card)
+    private byte[]? Ask(LinkThread endpoint, byte id, ulong directory, byte[] card)
     {
-        door.BeginVerify(new CardQuery(new ReplicaId(id), directory, card));
+        endpoint.BeginVerify(new CardQuery(new ReplicaId(id), directory, card));
         CardQuery answered;
-        while (!door.TryComplete(out answered))
+        while (!endpoint.TryComplete(out answered))
             Assert.True(_rung.Wait(TimeSpan.FromSeconds(30)), "no bell");
         return answered.Secret;
     }

@@ -14,18 +14,18 @@ public sealed class SignatureThreadsTests : IDisposable
     private readonly SemaphoreSlim _rung = new(0);
     private readonly MemberKey _key,
         _other;
-    private readonly SignatureThreads _door;
+    private readonly SignatureThreads _endpoint;
 
     public SignatureThreadsTests()
     {
         _key = MemberKey.Create(Path.Join(_directory, "1"));
         _other = MemberKey.Create(Path.Join(_directory, "2"));
-        _door = new SignatureThreads(_key, s_one, () => _rung.Release(), threads: 3);
+        _endpoint = new SignatureThreads(_key, s_one, () => _rung.Release(), threads: 3);
     }
 
     public void Dispose()
     {
-        _door.Dispose();
+        _endpoint.Dispose();
         _rung.Dispose();
         Directory.Delete(_directory, recursive: true);
     }
@@ -36,18 +36,18 @@ public sealed class SignatureThreadsTests : IDisposable
     }
 
     /// <summary>Asks, and takes the answer when the bell has rung for it.</summary>
-    private T Ask<T>(Func<IKeys, T> question, SignatureThreads? door = null)
+    private T Ask<T>(Func<IKeys, T> question, SignatureThreads? endpoint = null)
     {
         T answer = default!;
-        (door ?? _door).Submit(new Work(keys => answer = question(keys)));
-        Take(door);
+        (endpoint ?? _endpoint).Submit(new Work(keys => answer = question(keys)));
+        Take(endpoint);
         return answer;
     }
 
-    private SignatureWork Take(SignatureThreads? door = null)
+    private SignatureWork Take(SignatureThreads? endpoint = null)
     {
         SignatureWork work;
-        while (!(door ?? _door).TryComplete(out work))
+        while (!(endpoint ?? _endpoint).TryComplete(out work))
             Assert.True(_rung.Wait(TimeSpan.FromSeconds(30)), "no bell");
         return work;
     }
@@ -79,11 +79,11 @@ public sealed class SignatureThreadsTests : IDisposable
         var claim = new SignatureClaim(s_two, Said("a"), Ask(keys => keys.Sign(Said("a")), second));
         Assert.False(Ask(keys => keys.Verify(claim)));
         Assert.True(Ask(keys => keys.Verify(claim, _other.Public))); // a client that brings its key
-        _door.AddKey(s_two, _other.Public);
+        _endpoint.AddKey(s_two, _other.Public);
         Assert.True(Ask(keys => keys.Verify(claim)));
 
         // Somebody claims a member's number as the number of its own key.
-        _door.AddKey(new Signer(default, s_two.Directory), _key.Public);
+        _endpoint.AddKey(new Signer(default, s_two.Directory), _key.Public);
         Assert.False(Ask(keys => keys.Verify(new SignatureClaim(new Signer(default, s_two.Directory), Said("b"), keys.Sign(Said("b"))))));
         Assert.True(Ask(keys => keys.Verify(claim)));
     }
@@ -97,16 +97,16 @@ public sealed class SignatureThreadsTests : IDisposable
             works.Add(new Work(keys => keys.Sign(Said("x"))));
         works.Add(new Work(_ => first.Set())); // by another thread, while the first one still waits
         foreach (var w in works)
-            _door.Submit(w);
+            _endpoint.Submit(w);
         foreach (var w in works)
             Assert.Same(w, Take());
-        Assert.False(_door.TryComplete(out _));
+        Assert.False(_endpoint.TryComplete(out _));
     }
 
     [Fact]
     public void Work_that_throws_is_thrown_again_where_it_is_taken()
     {
-        _door.Submit(new Work(_ => throw new InvariantException("Broken", "as planned")));
+        _endpoint.Submit(new Work(_ => throw new InvariantException("Broken", "as planned")));
         Assert.Throws<InvariantException>(() => Take());
         Assert.Equal(s_one, Ask(keys => keys.Own));
     }

@@ -30,7 +30,7 @@ internal sealed class GateStage
                 })
                 .Code
         );
-        Stage.Street.Run(1_000);
+        Stage.Network.Run(1_000);
         Audit.Lines.Clear();
     }
 
@@ -40,9 +40,9 @@ internal sealed class GateStage
 
     public GateClient Dial(string certificate = "", string host = "client")
     {
-        var door = Stage.Street.Open($"{host}:{++_port}");
-        door.Certificate = certificate;
-        return new GateClient(this, door);
+        var endpoint = Stage.Network.Open($"{host}:{++_port}");
+        endpoint.Certificate = certificate;
+        return new GateClient(this, endpoint);
     }
 
     public GateClient Typed(string user = "", string password = TestUsers.Password, string certificate = "", string host = "client") =>
@@ -53,7 +53,7 @@ internal sealed class GateStage
 
     /// <summary>Runs the member, and verifies passwords, until the condition holds.</summary>
     public void Until(Func<bool> holds) =>
-        Stage.Street.Until(
+        Stage.Network.Until(
             () =>
             {
                 Users.CompleteChecks();
@@ -79,10 +79,10 @@ internal sealed class GateClient : IConnectionOwner
     private bool _isConnected;
     private long _number;
 
-    public GateClient(GateStage stage, Runtime.Tests.Harness.Door door)
+    public GateClient(GateStage stage, NetworkEndpoint endpoint)
     {
         _stage = stage;
-        _connection = door.Connect(stage.Stage[1].Address, this);
+        _connection = endpoint.Connect(stage.Stage[1].Address, this);
         stage.Until(() => _isConnected || IsClosed);
     }
 

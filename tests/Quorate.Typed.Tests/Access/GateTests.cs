@@ -110,7 +110,7 @@ public class GateTests
         var stage = new GateStage();
         stage.Users.With("ann", Proof.Password, ("job", Right.Hold));
         var ann = stage.Typed("ann");
-        long lastContact = stage.Stage.Street.Micros;
+        long lastContact = stage.Stage.Network.Micros;
         Assert.Equal(AnswerCode.Done, TryLock(ann).Code);
         stage.Users.Remove("ann");
         var admin = stage.Typed(GateStage.Admin);
@@ -118,9 +118,9 @@ public class GateTests
         {
             Assert.True(attempt < 30, "the lock never passed on");
             Assert.False(stage.Dial().Hello("ann", resumed: ann).IsWelcome); // and that does not keep the session alive
-            stage.Stage.Street.Run(1_000);
+            stage.Stage.Network.Run(1_000);
         }
-        Assert.True(stage.Stage.Street.Micros - lastContact >= 10_000_000);
+        Assert.True(stage.Stage.Network.Micros - lastContact >= 10_000_000);
     }
 
     [Fact]
@@ -143,7 +143,7 @@ public class GateTests
         var stage = new GateStage();
         var client = stage.Dial();
         client.SendLogin(GateStage.Admin, TestUsers.Password);
-        stage.Stage.Street.Until(() => stage.Users.Checks.Count == 1);
+        stage.Stage.Network.Until(() => stage.Users.Checks.Count == 1);
         stage.Users.With(stage.Users.Find(GateStage.Admin)! with { Secret = "new" });
         stage.Until(() => client.IsClosed);
         Assert.Equal((byte)HandshakeResult.NotServing, Assert.Single(client.Frames)[1]);
@@ -155,9 +155,9 @@ public class GateTests
         var stage = new GateStage();
         var client = stage.Dial();
         client.SendLogin(GateStage.Admin, "old");
-        stage.Stage.Street.Until(() => stage.Users.Checks.Count == 1);
+        stage.Stage.Network.Until(() => stage.Users.Checks.Count == 1);
         client.Close();
-        stage.Stage.Street.Until(() => stage.Users.Checks.Count == 0, 10);
+        stage.Stage.Network.Until(() => stage.Users.Checks.Count == 0, 10);
     }
 
     [Fact]
@@ -211,9 +211,9 @@ public class GateTests
         var first = stage.Gossip(GateStage.Admin);
         Assert.True(first.IsWelcome && stage.Gossip(GateStage.Admin).IsWelcome);
         var third = stage.Dial();
-        stage.Stage.Street.Until(() => third.IsClosed, 10);
+        stage.Stage.Network.Until(() => third.IsClosed, 10);
         first.Close();
-        stage.Stage.Street.Run(10);
+        stage.Stage.Network.Run(10);
         Assert.True(stage.Gossip(GateStage.Admin).IsWelcome);
     }
 
@@ -224,9 +224,9 @@ public class GateTests
         var (silent, large, greeted) = (stage.Dial(), stage.Dial(), stage.Gossip(GateStage.Admin));
         silent.Send(GossipWire.Magic);
         large.Send([.. GossipWire.Magic, .. BitConverter.GetBytes(ClientAccess.MaxLoginBytes + 1)]);
-        stage.Stage.Street.Run(10);
+        stage.Stage.Network.Run(10);
         Assert.Equal((false, true), (silent.IsClosed, large.IsClosed));
-        stage.Stage.Street.Run(stage.Stage[1].Limits.HandshakeMillis);
+        stage.Stage.Network.Run(stage.Stage[1].Limits.HandshakeMillis);
         Assert.Equal((true, false), (silent.IsClosed, greeted.IsClosed));
     }
 }

@@ -130,7 +130,7 @@ public class PermissionMatrixTests
     {
         var stage = new GateStage();
         stage.Users.With("ann", Proof.Password, ("", Right.Read), (writes ?? "", writes is null ? Right.Hold : Right.Write));
-        stage.Stage.Street.Run(5_000);
+        stage.Stage.Network.Run(5_000);
         var ann = stage.Typed("ann");
         Outcome Reserve(byte flags) => ann.Command(PrimitiveKind.Transaction, Name, (byte)((byte)TransactionOperation.Reserve | flags), w =>
             {

@@ -22,7 +22,7 @@ public class BackupAccessTests
         var line = Assert.Single(stage.Audit.Lines);
         Assert.Equal(("ops", "backup", isAllowed), (line.Who, line.What, line.Outcome == IAudit.Done));
         stage.Users.Remove("ops");
-        stage.Stage.Street.Until(() => backup.IsClosed, 100);
+        stage.Stage.Network.Until(() => backup.IsClosed, 100);
     }
 
     [Theory]
@@ -40,10 +40,10 @@ public class BackupAccessTests
         var stage = new TypedStage();
         if (hasAcl)
             ProtectRoot(stage[1]);
-        var backup = new BackupClient(stage.Street.Open(host + ":1").Connect, stage[1].Address);
-        stage.Street.Until(() => !backup.IsWaiting);
+        var backup = new BackupClient(stage.Network.Open(host + ":1").Connect, stage[1].Address);
+        stage.Network.Until(() => !backup.IsWaiting);
         backup.Send(BackupFrame.Complete, 0, 0);
-        stage.Street.Until(() => !backup.IsWaiting);
+        stage.Network.Until(() => !backup.IsWaiting);
         Assert.Equal(isAllowed ? AnswerCode.Done : AnswerCode.NotAllowed, backup.Code);
         Assert.Equal(isAllowed ? AnswerCode.Done : AnswerCode.NotAllowed, FreezeRoot(stage, backup));
     }
@@ -62,13 +62,13 @@ public class BackupAccessTests
     private static AnswerCode? FreezeRoot(TypedStage stage, BackupClient backup)
     {
         backup.Send(BackupFrame.FreezeRoot, 1);
-        stage.Street.Until(() => !backup.IsWaiting);
+        stage.Network.Until(() => !backup.IsWaiting);
         return backup.Code;
     }
 
     private static BackupClient Open(GateStage stage, string user)
     {
-        var client = new BackupClient(stage.Stage.Street.Open("backup:1").Connect, stage.Stage[1].Address) { User = user };
+        var client = new BackupClient(stage.Stage.Network.Open("backup:1").Connect, stage.Stage[1].Address) { User = user };
         stage.Until(() => !client.IsWaiting);
         return client;
     }

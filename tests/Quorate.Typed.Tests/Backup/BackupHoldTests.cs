@@ -1,5 +1,4 @@
 using Quorate.Primitives;
-using Quorate.Runtime.Tests.Harness;
 using Quorate.Simulation.Typed.Queues;
 using Quorate.Typed.Tests.Channels;
 using Quorate.Typed.Tests.Fuzz;
@@ -14,20 +13,20 @@ public class BackupHoldTests
 
     private readonly FuzzStage _stage = SharingClient.Start(3, new FuzzSettings());
     private readonly SharingClient _user;
-    private readonly Door _door;
+    private readonly NetworkEndpoint _endpoint;
     private long _decider,
         _sent,
         _decided;
 
     public BackupHoldTests()
     {
-        (_user, _door) = (new SharingClient(_stage, 1, "m2:2181"), Street.Open("backup:1"));
+        (_user, _endpoint) = (new SharingClient(_stage, 1, "m2:2181"), Network.Open("backup:1"));
         _user.UseAll();
         Submit(TransactionOperation.Begin, static _ => { }, (_, _, ref rest) => _decider = rest.Int64());
-        Street.Until(() => _decider != 0);
+        Network.Until(() => _decider != 0);
     }
 
-    private Street Street => _stage.Street;
+    private InMemoryNetwork Network => _stage.Network;
     private int Partition => _user.Cores.Keys[1];
 
     [Fact]
@@ -36,10 +35,10 @@ public class BackupHoldTests
         var backup = Call(Open(1), BackupFrame.FreezeRoot, HoldMillis);
         Decide();
         Increment[] writes = [_user.Increment(0), _user.Increment(Partition)];
-        Street.Run(HoldMillis / 4);
+        Network.Run(HoldMillis / 4);
         Assert.Equal((0L, 1L, 1L), (_decided, writes[0].Value, writes[1].Value));
         Assert.True(Confirm(backup));
-        Street.Until(() => _decided == 1, HoldMillis / 4);
+        Network.Until(() => _decided == 1, HoldMillis / 4);
     }
 
     [Theory]
@@ -49,9 +48,9 @@ public class BackupHoldTests
     {
         var backup = Call(Open(1), BackupFrame.FreezeRoot, millis);
         Decide();
-        Street.Run(Math.Min(millis, BackupWire.MaxHoldMillis) - 50);
+        Network.Run(Math.Min(millis, BackupWire.MaxHoldMillis) - 50);
         Assert.Equal(0, _decided);
-        Street.Until(() => _decided == 1, 100);
+        Network.Until(() => _decided == 1, 100);
         Assert.False(Confirm(backup));
     }
 
@@ -62,11 +61,11 @@ public class BackupHoldTests
         for (int round = 0; round < 5; round++)
         {
             backup.Send(BackupFrame.FreezeRoot, HoldMillis);
-            for (; backup.IsWaiting; Street.Run(1))
+            for (; backup.IsWaiting; Network.Run(1))
                 Decide();
-            Street.Run(20);
+            Network.Run(20);
             Assert.True(Confirm(backup));
-            Street.Until(() => _decided == _sent);
+            Network.Until(() => _decided == _sent);
         }
     }
 
@@ -78,10 +77,10 @@ public class BackupHoldTests
         Call(second, BackupFrame.FreezeRoot, BackupWire.MaxHoldMillis);
         Decide();
         Assert.True(Confirm(first));
-        Street.Run(100);
+        Network.Run(100);
         Assert.Equal(0, _decided);
         second.Connection.Close();
-        Street.Until(() => _decided == 1, 100);
+        Network.Until(() => _decided == 1, 100);
     }
 
     [Fact]
@@ -89,13 +88,13 @@ public class BackupHoldTests
     {
         var lagging = _stage.Members.First(static m => m.Member.Options.Self.Value != 2 && !m.Member.Groups!.All[0].Sessions.Leading);
         var backup = Open(lagging.Member.Options.Self.Value);
-        _stage.Members.ForEach(other => Street.Hold(lagging.Peers, other.Peers));
+        _stage.Members.ForEach(other => Network.Hold(lagging.Peers, other.Peers));
         Write(Partition);
         ulong digest = _stage.Members[1].Member.Groups!.All[0].Sessions.Machine.Digest;
         backup.Send(BackupFrame.Freeze, 1, Partition);
-        Street.Run(10);
-        _stage.Members.ForEach(other => Street.Mend(lagging.Peers, other.Peers));
-        Street.Until(() => !backup.IsWaiting);
+        Network.Run(10);
+        _stage.Members.ForEach(other => Network.Release(lagging.Peers, other.Peers));
+        Network.Until(() => !backup.IsWaiting);
         Assert.Equal(digest, Read(backup, Partition).Digest);
     }
 
@@ -111,7 +110,7 @@ public class BackupHoldTests
         }
         string answer = "";
         member.Host!.AskSnapshot(text => answer = text);
-        Street.Until(() => answer.EndsWith("stored", StringComparison.Ordinal));
+        Network.Until(() => answer.EndsWith("stored", StringComparison.Ordinal));
         Assert.All(frozen, copy => Assert.Equal(copy.Digest, Read(copy.Backup, 0).Digest));
     }
 
@@ -132,9 +131,9 @@ public class BackupHoldTests
     public void A_silent_client_is_disconnected_and_its_state_is_released()
     {
         var backup = Call(Open(1), BackupFrame.FreezeRoot, HoldMillis);
-        Street.Run(BackupWire.IdleMillis - 100);
+        Network.Run(BackupWire.IdleMillis - 100);
         Assert.False(backup.IsClosed);
-        Street.Until(() => backup.IsClosed, 200);
+        Network.Until(() => backup.IsClosed, 200);
         Assert.Equal(0, _stage.Members[0].Backups.Bytes);
     }
 
@@ -155,13 +154,13 @@ public class BackupHoldTests
         Assert.Equal(AnswerCode.Busy, Open(3).Code);
     }
 
-    private BackupClient Open(int member) => Await(new BackupClient(_door.Connect, $"m{member}:2181"));
+    private BackupClient Open(int member) => Await(new BackupClient(_endpoint.Connect, $"m{member}:2181"));
 
     private BackupClient Call(BackupClient client, BackupFrame kind, params int[] fields) => Await(client.Send(kind, fields));
 
     private BackupClient Await(BackupClient client)
     {
-        Street.Until(() => !client.IsWaiting);
+        Network.Until(() => !client.IsWaiting);
         return client;
     }
 
@@ -182,7 +181,7 @@ public class BackupHoldTests
     private void Write(int partition)
     {
         var write = _user.Increment(partition);
-        Street.Until(() => write.Value > 0);
+        Network.Until(() => write.Value > 0);
     }
 
     private void Decide()

@@ -19,7 +19,7 @@ internal sealed class BudgetStage(long data = MemoryLimits.Max, long clients = M
 
     public RawClient Connect() => Stage.Connect(timeoutMillis: 40_000);
 
-    public RawClient Dial(string host) => new(Stage.Street, Stage.Street.Open($"{host}:{++_port}"), Stage[1]);
+    public RawClient Dial(string host) => new(Stage.Network, Stage.Network.Open($"{host}:{++_port}"), Stage[1]);
 
     public RawClient Resume(RawClient was)
     {
@@ -74,7 +74,7 @@ internal sealed class BudgetStage(long data = MemoryLimits.Max, long clients = M
     /// <summary>Waits for the answer to the last command, or its refusal.</summary>
     public (AnswerCode Code, string Reason) Outcome(RawClient client)
     {
-        Stage.Street.Until(() => client.Heard.Exists(static came => came.Kind is MemberFrame.Answer or MemberFrame.Refused));
+        Stage.Network.Until(() => client.Heard.Exists(static came => came.Kind is MemberFrame.Answer or MemberFrame.Refused));
         if (client.Heard.Exists(static came => came.Kind == MemberFrame.Answer))
             return (client.AwaitAnswer(Number), "");
         var refused = client.AwaitRefused();

@@ -19,7 +19,7 @@ public sealed class ConnectionBudgetTests
         byte[] part = new byte[bytes];
         BitConverter.TryWriteBytes(part, 4 * Mebibyte);
         client.Send(part);
-        stage.Stage.Street.Run(3);
+        stage.Stage.Network.Run(3);
         return client;
     }
 
@@ -93,7 +93,7 @@ public sealed class ConnectionBudgetTests
         Assert.True(reader.AwaitRefused() is (ClientFrame.Ask, _, AnswerCode.Busy, ClientMemory.InputFull));
         foreach (var client in clients)
             client.Break();
-        stage.Stage.Street.Until(() => stage.Clients.Input == 0);
+        stage.Stage.Network.Until(() => stage.Clients.Input == 0);
     }
 
     [Fact]
@@ -106,7 +106,7 @@ public sealed class ConnectionBudgetTests
         for (int id = 1; id <= 400; id++)
             Get(reader, id);
         long first = reader.AwaitRefused().Id;
-        stage.Stage.Street.Run(20);
+        stage.Stage.Network.Run(20);
         Assert.InRange(stage.Clients.Input - Share, ClientMemory.ModestBytes - 256, ClientMemory.ModestBytes);
         abort();
         for (int id = 1; id < first; id++)
@@ -123,9 +123,9 @@ public sealed class ConnectionBudgetTests
         var abort = Lock(stage);
         for (int id = 1; id <= 100; id++)
             Get(reader, id);
-        stage.Stage.Street.Run(10);
+        stage.Stage.Network.Run(10);
         abort();
-        stage.Stage.Street.Until(() => reader.Heard.Count == 100);
+        stage.Stage.Network.Until(() => reader.Heard.Count == 100);
         Assert.Equal(Limits.MaxAheadBytes / 100_000 + 1, reader.Heard.Count(static came => came.Kind == MemberFrame.Reply));
         Assert.Equal(AnswerCode.Busy, reader.AwaitRefused().Code);
     }
@@ -151,9 +151,9 @@ public sealed class ConnectionBudgetTests
         }
         stage.Send(stage.Connect(), Change(DataAction.Set, ValueBytes));
         int Told() => watchers.Count(static watcher => watcher.Heard.Count > 0);
-        stage.Stage.Street.Until(() => Told() > 0);
+        stage.Stage.Network.Until(() => Told() > 0);
         Assert.InRange(Told(), 1, 2 * Limits.TurnBytes / ValueBytes + 1);
-        stage.Stage.Street.Until(() => Told() == Watchers);
+        stage.Stage.Network.Until(() => Told() == Watchers);
     }
 
     [Fact]
@@ -173,7 +173,7 @@ public sealed class ConnectionBudgetTests
         bool IsAccepted(string host)
         {
             var client = stage.Dial(host);
-            stage.Stage.Street.Run(3);
+            stage.Stage.Network.Run(3);
             return client.Ended is null;
         }
     }
@@ -247,7 +247,7 @@ public sealed class ConnectionBudgetTests
         stage.Until(() => memory.Watches > 0);
         client.Close();
         stage.Until(() => memory.Watches == 0);
-        var late = stage.Stage.Street.Now with { Micros = stage.Stage.Street.Now.Micros + 600_000 };
+        var late = stage.Stage.Network.Now with { Micros = stage.Stage.Network.Now.Micros + 600_000 };
         long[] wakes = [.. Enumerable.Range(0, 10).Select(_ => stage.Stage[1].Member.Poll(late))];
         Assert.True(wakes[^1] > late.Micros, "the member keeps asking for a turn");
     }

@@ -29,14 +29,14 @@ public sealed class ResponseBudgetTests
         var stage = new BudgetStage();
         var client = stage.Connect();
         stage.Do(client, Change(DataAction.Set, 100_000));
-        var street = stage.Stage.Street;
+        var network = stage.Stage.Network;
         for (int i = 0; i < 60; i++)
             stage.Send(client, s_failing);
-        street.Run(1);
-        street.Hold(client.Door, stage.Stage[1].Clients);
-        street.Run(1_000);
-        street.Mend(client.Door, stage.Stage[1].Clients);
-        street.Until(() => client.Heard.Count == 60);
+        network.Run(1);
+        network.Hold(client.Endpoint, stage.Stage[1].Clients);
+        network.Run(1_000);
+        network.Release(client.Endpoint, stage.Stage[1].Clients);
+        network.Until(() => client.Heard.Count == 60);
         int answered = client.Heard.Count(static came => came.Kind == MemberFrame.Answer);
         Assert.Equal(Limits.MaxAheadBytes / 100_000 + 1, answered);
         for (int i = answered; i < 60; i++)

@@ -28,7 +28,7 @@ public sealed class SessionBudgetTests
         Assert.DoesNotContain(null, spare);
         Assert.Null(TryOpen(stage, "app"));
         spare[0]!.Bye();
-        stage.Stage.Street.Until(() => spare[0]!.Ended is not null);
+        stage.Stage.Network.Until(() => spare[0]!.Ended is not null);
         Assert.NotNull(TryOpen(stage, "app"));
 
         for (int i = SpareSessions.ForAnyClient; i < SpareSessions.ForOperators; i++)
@@ -36,7 +36,7 @@ public sealed class SessionBudgetTests
         Assert.Null(TryOpen(stage, "127.0.0.1"));
 
         stage.Resume(holder).Bye();
-        stage.Stage.Street.Until(() => stage.Stage[1].Member.Memory.Level < MemoryLevel.Full);
+        stage.Stage.Network.Until(() => stage.Stage[1].Member.Memory.Level < MemoryLevel.Full);
         Assert.NotNull(TryOpen(stage, "app"));
     }
 
@@ -49,13 +49,13 @@ public sealed class SessionBudgetTests
         {
             var client = stage.Dial("app");
             client.Hello(timeoutMillis: 4_000);
-            stage.Stage.Street.Run(1);
+            stage.Stage.Network.Run(1);
             client.Break();
         }
-        stage.Stage.Street.Run(100);
+        stage.Stage.Network.Run(100);
         Assert.Null(TryOpen(stage, "app"));
         holder.Ping(1);
-        stage.Stage.Street.Run(8_000);
+        stage.Stage.Network.Run(8_000);
         Assert.NotNull(TryOpen(stage, "app"));
     }
 

@@ -17,15 +17,15 @@ public sealed class ManySessionsTests
         var stage = SharingClient.Start(3, new());
         for (int i = 0; i < others; i++)
             _ = new SharingClient(stage, (ulong)i + 2);
-        stage.Street.Run(startMillis);
+        stage.Network.Run(startMillis);
         var client = new SharingClient(stage);
         foreach (var member in stage.Members)
-            stage.Street.Hold(client.Door, member.Clients);
+            stage.Network.Hold(client.Endpoint, member.Clients);
         var sessions = stage.Members[0].Member.Sessions;
         long session = client.Cores[0].SessionId;
         int millis = 0;
         for (; millis == 0 || (sessions.Knows(session) && millis < 20_000); millis += 50)
-            stage.Street.Run(50);
+            stage.Network.Run(50);
         Assert.Equal(others, sessions.SessionCount);
         return millis;
     }

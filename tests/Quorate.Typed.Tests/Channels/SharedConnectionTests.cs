@@ -16,17 +16,17 @@ public sealed class SharedConnectionTests
         var before = client.Increment(0);
         client.UseAll();
         Assert.Equal((1, 2, 0), (before.Value, client.Dials, client.Disconnects));
-        Assert.Single(client.Door.Wires);
+        Assert.Single(client.Endpoint.Connections);
         Assert.Equal(10 * ClientMemory.ConnectionBytes, stage.Members[0].ClientMemory.Connections);
 
-        stage.Street.Run(2_500);
+        stage.Network.Run(2_500);
         int packets = client.Packets;
-        stage.Street.Run(14_000); // beyond the handshake deadline
+        stage.Network.Run(14_000); // beyond the handshake deadline
         Assert.Equal((7, 0, 0), (client.Packets - packets, client.Disconnects, client.Losses));
 
         foreach (var core in client.Cores.Values)
             core.Close();
-        stage.Street.Until(() => client.Door.Wires.Count == 0 && stage.Members[0].ClientMemory.Connections == 0);
+        stage.Network.Until(() => client.Endpoint.Connections.Count == 0 && stage.Members[0].ClientMemory.Connections == 0);
         Assert.Equal(0, stage.Members[0].Member.Sessions.ConnectionCount);
     }
 
@@ -39,7 +39,7 @@ public sealed class SharedConnectionTests
         var client = new SharingClient(stage);
         string member = client.Cores[0].Server;
         client.UseAll();
-        Assert.Equal((connections, member), (client.Door.Wires.Count, client.Cores[0].Server));
+        Assert.Equal((connections, member), (client.Endpoint.Connections.Count, client.Cores[0].Server));
     }
 
     [Fact]
@@ -47,7 +47,7 @@ public sealed class SharedConnectionTests
     {
         var stage = SharingClient.Start(1, s_eight);
         var client = new SharingClient(stage);
-        client.Door.Wires[0].Other!.Owner = new Discarding();
+        client.Endpoint.Connections[0].Other!.Owner = new Discarding();
         client.UseAll();
         Assert.Equal(0, client.Disconnects);
     }
@@ -65,7 +65,7 @@ public sealed class SharedConnectionTests
         );
         var client = new SharingClient(stage);
         client.UseAll();
-        Assert.Equal((1, 0), (client.Door.Wires.Count, client.Disconnects));
+        Assert.Equal((1, 0), (client.Endpoint.Connections.Count, client.Disconnects));
     }
 
     [Fact]
@@ -76,15 +76,15 @@ public sealed class SharedConnectionTests
         var (first, second, third) = (stage.Members[0].Peers, stage.Members[1].Peers, stage.Members[2].Peers);
         var links = new[] { (first, second), (first, third), (second, third) };
         foreach (var (one, other) in links)
-            stage.Street.Hold(one, other); // no session can be opened
+            stage.Network.Hold(one, other); // no session can be opened
         client.BeginAll();
-        stage.Street.Run(50);
-        Assert.Equal((true, 2), (client.Cores[0].IsServed, client.Door.Wires.Count));
+        stage.Network.Run(50);
+        Assert.Equal((true, 2), (client.Cores[0].IsServed, client.Endpoint.Connections.Count));
 
         foreach (var (one, other) in links)
-            stage.Street.Mend(one, other);
-        stage.Street.Until(() => client.IsServed && client.Door.Wires.Count == 1);
-        Assert.DoesNotContain(client.Door.Wires, static wire => wire.Owner is Client.Core.ClientCore);
+            stage.Network.Release(one, other);
+        stage.Network.Until(() => client.IsServed && client.Endpoint.Connections.Count == 1);
+        Assert.DoesNotContain(client.Endpoint.Connections, static wire => wire.Owner is Client.Core.ClientCore);
     }
 
     [Fact]
@@ -95,7 +95,7 @@ public sealed class SharedConnectionTests
         client.UseAll();
         client.Increment(client.Cores.Keys[1]).Throws = true;
         var other = client.Increment(client.Cores.Keys[2]);
-        stage.Street.Until(() => other.Value == 1 && client.Failures.Count == 1);
+        stage.Network.Until(() => other.Value == 1 && client.Failures.Count == 1);
     }
 
     [Fact]
@@ -113,7 +113,7 @@ public sealed class SharedConnectionTests
         };
         client.UseAll();
         Assert.True(dials > 3, "no second address of a member was dialed");
-        Assert.Equal((3, 0), (client.Door.Wires.Count, client.Disconnects));
+        Assert.Equal((3, 0), (client.Endpoint.Connections.Count, client.Disconnects));
     }
 
     [Fact]
@@ -124,7 +124,7 @@ public sealed class SharedConnectionTests
         int next = 0;
         client.Resolve = address => address == "alias1:2181" ? $"m{1 + next++ % 3}:2181" : null;
         client.UseAll();
-        Assert.Equal(3, client.Door.Wires.Count);
+        Assert.Equal(3, client.Endpoint.Connections.Count);
     }
 
     [Theory, InlineData(new byte[] { 1, 2, 3 }), InlineData(new byte[] { 1 }), InlineData(new byte[] { 2, 3 })]
@@ -134,9 +134,9 @@ public sealed class SharedConnectionTests
         var client = new SharingClient(stage);
         client.UseAll();
         var byMember = client.Cores.Values.CountBy(static core => (byte)(core.Server[1] - '0'));
-        Assert.Equal(byMember.Sum(one => old.Contains(one.Key) ? one.Value : 1), client.Door.Wires.Count);
+        Assert.Equal(byMember.Sum(one => old.Contains(one.Key) ? one.Value : 1), client.Endpoint.Connections.Count);
         Increment[] all = [.. client.Cores.Keys.Select(partition => client.Increment(partition))];
-        stage.Street.Until(() => Array.TrueForAll(all, static one => one.Value == 1));
+        stage.Network.Until(() => Array.TrueForAll(all, static one => one.Value == 1));
     }
 
     [Fact]
@@ -145,15 +145,15 @@ public sealed class SharedConnectionTests
         var stage = SharingClient.Start(1, s_eight);
         var client = new SharingClient(stage);
         client.UseAll();
-        stage.Street.Cut(client.Door, stage.Members[0].Clients);
-        stage.Street.Until(() => client.Dials == 3);
+        stage.Network.Cut(client.Endpoint, stage.Members[0].Clients);
+        stage.Network.Until(() => client.Dials == 3);
         stage.Members[0].Clients.Stopped = true;
-        stage.Street.Run(2);
-        stage.Street.Cut(client.Door, stage.Members[0].Clients); // closed after the prefix, as by an earlier release
-        stage.Street.Until(() => client.Door.Wires.Count == 9);
+        stage.Network.Run(2);
+        stage.Network.Cut(client.Endpoint, stage.Members[0].Clients); // closed after the prefix, as by an earlier release
+        stage.Network.Until(() => client.Endpoint.Connections.Count == 9);
 
         stage.Members[0].Clients.Stopped = false;
-        stage.Street.Until(() => client.IsServed && client.Door.Wires.Count == 1);
+        stage.Network.Until(() => client.IsServed && client.Endpoint.Connections.Count == 1);
         Assert.Equal(0, client.Losses);
     }
 
@@ -163,10 +163,10 @@ public sealed class SharedConnectionTests
         var stage = SharingClient.Start(3, s_eight);
         var client = new SharingClient(stage);
         client.UseAll();
-        stage.Street.Hold(client.Door, stage.Members[client.Cores[0].Server[1] - '1'].Clients);
-        stage.Street.Run(7_000);
+        stage.Network.Hold(client.Endpoint, stage.Members[client.Cores[0].Server[1] - '1'].Clients);
+        stage.Network.Run(7_000);
         Assert.True(client.IsServed && client.Disconnects > 0);
-        Assert.Equal((1, 0), (client.Door.Wires.Count(static wire => wire.Owner is not null), client.Losses));
+        Assert.Equal((1, 0), (client.Endpoint.Connections.Count(static wire => wire.Owner is not null), client.Losses));
     }
 
     [Fact]
@@ -175,13 +175,13 @@ public sealed class SharedConnectionTests
         var stage = SharingClient.Start(1, s_eight);
         var client = new SharingClient(stage);
         client.UseAll();
-        client.Door.Wires[0].Other!.Owner = new Discarding(); // as if a firewall had forgotten the connection
+        client.Endpoint.Connections[0].Other!.Owner = new Discarding(); // as if a firewall had forgotten the connection
         foreach (var core in client.Cores.Values) // so that the attempts overlap, and the connection always has a channel
         {
             core.CheckConnection();
-            stage.Street.Run(100);
+            stage.Network.Run(100);
         }
-        stage.Street.Until(() => client.Dials == 3 && client.IsServed);
+        stage.Network.Until(() => client.Dials == 3 && client.IsServed);
         Assert.Equal(0, client.Losses);
     }
 
@@ -203,7 +203,7 @@ public sealed class SharedConnectionTests
         for (int round = 1; round <= 70; round++)
         {
             Increment[] writes = [.. healthy.Select(partition => client.Increment(partition))];
-            stage.Street.Run(100);
+            stage.Network.Run(100);
             Assert.All(writes, write => Assert.Equal(round, write.Value));
         }
         Assert.Equal(failing.Length, client.Losses);
@@ -217,22 +217,22 @@ public sealed class SharedConnectionTests
         client.Resolve = static address => address == "m2:2181" ? null : address;
         client.UseAll();
         client.Resolve = static address => address == "m1:2181" ? address : null;
-        stage.Street.Cut(client.Door, stage.Members[2].Clients);
+        stage.Network.Cut(client.Endpoint, stage.Members[2].Clients);
         var first = stage.Members[0];
         int SharedWith(int member) =>
             stage.Members[member].Member.Groups!.All.First(p => first.Member.Groups!.Find(p.Number) is not null).Number;
         var (recovering, silent) = (SharedWith(1), SharedWith(2));
-        stage.Street.Until(() => client.Cores[silent] is { IsServed: true, Server: "m1:2181" });
+        stage.Network.Until(() => client.Cores[silent] is { IsServed: true, Server: "m1:2181" });
         foreach (var other in stage.Members[1..])
-            stage.Street.Hold(first.Peers, other.Peers);
-        stage.Street.Run(650);
+            stage.Network.Hold(first.Peers, other.Peers);
+        stage.Network.Run(650);
         client.Increment(silent);
-        stage.Street.Run(5);
+        stage.Network.Run(5);
         var write = client.Increment(recovering);
-        stage.Street.Run(5);
+        stage.Network.Run(5);
 
-        stage.Street.Mend(first.Peers, stage.Members[1].Peers);
-        stage.Street.Until(() => write.Value == 1);
+        stage.Network.Release(first.Peers, stage.Members[1].Peers);
+        stage.Network.Until(() => write.Value == 1);
         Assert.True(first.Member.Groups!.Find(silent)!.Sessions.IsSilent);
     }
 
@@ -257,24 +257,24 @@ public sealed class SharedConnectionTests
             writes[partition].Add(client.Increment(partition, (int)chance.Below(4)));
             var member = stage.Members[(int)chance.Below(3)].Clients;
             if (chance.Chance(0.05))
-                stage.Street.Cut(client.Door, member);
+                stage.Network.Cut(client.Endpoint, member);
             if (chance.Chance(0.01))
-                stage.Street.Hold(client.Door, member);
+                stage.Network.Hold(client.Endpoint, member);
             else if (chance.Chance(0.05))
-                stage.Street.Mend(client.Door, member);
-            stage.Street.Run(chance.Below(15));
+                stage.Network.Release(client.Endpoint, member);
+            stage.Network.Run(chance.Below(15));
         }
         foreach (var member in stage.Members)
-            stage.Street.Mend(client.Door, member.Clients);
-        stage.Street.Until(() => writes.Values.All(static list => list.TrueForAll(static write => write.Value > 0)));
+            stage.Network.Release(client.Endpoint, member.Clients);
+        stage.Network.Until(() => writes.Values.All(static list => list.TrueForAll(static write => write.Value > 0)));
         foreach (var list in writes.Values)
             Assert.Equal(Enumerable.Range(1, list.Count), list.Select(static w => (int)w.Value).Order());
         Assert.True(client.Disconnects > 10 && client.Losses == 0, $"{client.Disconnects} disconnects, {client.Losses} losses");
 
         var sessions = client.Cores.ToDictionary(static core => core.Key, static core => core.Value.SessionId);
         foreach (var member in stage.Members)
-            stage.Street.Hold(client.Door, member.Clients);
-        stage.Street.Until(() => sessions.Any(one => stage.Members.Exists(m => !SessionsOf(m, one.Key).Knows(one.Value))));
+            stage.Network.Hold(client.Endpoint, member.Clients);
+        stage.Network.Until(() => sessions.Any(one => stage.Members.Exists(m => !SessionsOf(m, one.Key).Knows(one.Value))));
         Assert.Equal(sessions.Count, client.Losses);
     }
 

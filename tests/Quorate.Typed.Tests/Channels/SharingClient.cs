@@ -1,12 +1,11 @@
 using Quorate.Client.Core;
-using Quorate.Runtime.Tests.Harness;
 using Quorate.Typed.Tests.Fuzz;
 using Quorate.Wire;
 
 namespace Quorate.Typed.Tests.Channels;
 
 /// <summary>The real cores of one client over shared connections. Like the .NET client, it connects to the root first.</summary>
-internal sealed class SharingClient : IResident, INetwork, IEventLog
+internal sealed class SharingClient : ITurnHandler, INetwork, IEventLog
 {
     private readonly FuzzStage _stage;
     private readonly SharedConnections _shared;
@@ -18,12 +17,12 @@ internal sealed class SharingClient : IResident, INetwork, IEventLog
     {
         (_stage, _seeds, _shared) = (stage, new Prng(seed), new SharedConnections(this, (int)(seed % SharedConnections.PingSlots)));
         _servers = servers.Length > 0 ? servers : [.. stage.Members.Select(static member => member.Clients.Address)];
-        Door = stage.Street.Open($"client{seed}:1", this);
+        Endpoint = stage.Network.Open($"client{seed}:1", this);
         Add(0);
-        stage.Street.Until(() => Cores[0].IsServed);
+        stage.Network.Until(() => Cores[0].IsServed);
     }
 
-    public Door Door { get; }
+    public NetworkEndpoint Endpoint { get; }
     public SortedList<int, ClientCore> Cores { get; } = [];
 
     /// <summary>Gets or sets the translation of dialed addresses into those of members. Null refuses the connection.</summary>
@@ -46,7 +45,7 @@ internal sealed class SharingClient : IResident, INetwork, IEventLog
     {
         var stage = new FuzzStage(members, settings: settings);
         int replicas = settings.Partitions * (settings.Replicas ?? members);
-        stage.Street.Until(() => stage.Members.Sum(static m => m.Member.Groups!.All.Count(static p => p.Sessions.Serving)) == replicas);
+        stage.Network.Until(() => stage.Members.Sum(static m => m.Member.Groups!.All.Count(static p => p.Sessions.Serving)) == replicas);
         return stage;
     }
 
@@ -54,8 +53,8 @@ internal sealed class SharingClient : IResident, INetwork, IEventLog
     public void UseAll()
     {
         BeginAll();
-        _stage.Street.Until(() => IsServed);
-        _stage.Street.Run(5);
+        _stage.Network.Until(() => IsServed);
+        _stage.Network.Run(5);
     }
 
     /// <summary>Begins to open a session in every partition.</summary>
@@ -80,18 +79,18 @@ internal sealed class SharingClient : IResident, INetwork, IEventLog
             core.BeginTurn(now);
     }
 
-    public void Pump(Instant now)
+    public void Poll(Instant now)
     {
         foreach (var core in Cores.Values)
             core.Poll(now);
         _shared.Poll();
-        Packets += Door.Wires.Count(static wire => wire.Unsent > 0);
+        Packets += Endpoint.Connections.Count(static wire => wire.Unsent > 0);
     }
 
     public Connection Connect(string address, IConnectionOwner owner)
     {
         Dials++;
-        return Door.Connect(Resolve(address) ?? "nowhere:1", owner);
+        return Endpoint.Connect(Resolve(address) ?? "nowhere:1", owner);
     }
 
     public string Listen(string address, Func<Connection, IConnectionOwner?> accept) => throw new NotSupportedException();

@@ -61,7 +61,7 @@ public class ClientFuzzTests
             var row = rows[fields.Below(rows.Length)];
             int before = client.Frames;
             SendTyped(client, fields, row, number);
-            FuzzStage.Bounded($"seed {seed}, frame {number} ({row.Name})", () => stage.Street.Run(4));
+            FuzzStage.Bounded($"seed {seed}, frame {number} ({row.Name})", () => stage.Network.Run(4));
             if (!client.IsClosed)
                 answered += Math.Min(1, client.Frames - before);
             else
@@ -69,7 +69,7 @@ public class ClientFuzzTests
         }
         Assert.True(closed > 100 && answered > 6_000, $"{closed} closed, {answered} answered");
         client.Connection.Abort();
-        stage.Street.Run(6_000); // the sessions end, with all that they own
+        stage.Network.Run(6_000); // the sessions end, with all that they own
         Assert.Equal(0, stage.Members[0].ClientMemory.Watches);
         Assert.False(stage.ConnectTyped().IsClosed);
     }
@@ -143,7 +143,7 @@ public class ClientFuzzTests
                 fields.Text(w, isPlain: true);
                 fields.Write(w, "t" + (fields.OneIn(10) ? fields.AnyLayout() : layouts[kind]));
             });
-            FuzzStage.Bounded($"seed {seed}, frame {number} of kind {kind}", () => stage.Street.Run(3));
+            FuzzStage.Bounded($"seed {seed}, frame {number} of kind {kind}", () => stage.Network.Run(3));
             if (!client.IsClosed)
                 answered += Math.Min(1, client.Frames - before);
             else
@@ -151,7 +151,7 @@ public class ClientFuzzTests
         }
         Assert.True(closed > 50 && answered > 2_500, $"{closed} closed, {answered} answered");
         client.Connection.Abort();
-        stage.Street.Run(10);
+        stage.Network.Run(10);
         Assert.Equal(0, stage.Members[0].ClientMemory.Watches);
     }
 
@@ -172,7 +172,7 @@ public class ClientFuzzTests
             if (number % 3 == 2)
                 fields.Write(client.Connection.Output, "i");
             client.Send((byte)fields.Below(12), w => fields.Write(w, fields.OneIn(2) ? "10lllilt" : "l" + fields.AnyLayout()));
-            FuzzStage.Bounded($"connection {number}", () => stage.Street.Run(4));
+            FuzzStage.Bounded($"connection {number}", () => stage.Network.Run(4));
             client.Connection.Abort();
         }
         Assert.False(stage.ConnectTyped().IsClosed);
@@ -206,13 +206,13 @@ public class ClientFuzzTests
             w.Int32(fields.OneIn(60) ? (int)fields.Number() : body.Length);
             w.Bytes(body.Written);
             client.Connection.Flush();
-            FuzzStage.Bounded($"frame {number} of kind {kind}", () => stage.Street.Run(3));
+            FuzzStage.Bounded($"frame {number} of kind {kind}", () => stage.Network.Run(3));
             if (client.IsClosed)
                 (client, closed, opened) = (stage.Dial(1, TypedFrames.MultiplexMagic), closed + 1, 0);
         }
         Assert.InRange(closed, 30, 1_000);
         client.Connection.Abort();
-        stage.Street.Run(3);
+        stage.Network.Run(3);
         Assert.Equal((0, 0), (stage.Members[0].ClientMemory.Connections, stage.Members[0].ClientMemory.Input));
         Assert.False(stage.ConnectTyped().IsClosed);
     }
@@ -234,7 +234,7 @@ public class ClientFuzzTests
                 w.Text(new string('é', 200_000));
             w.Byte(0);
         });
-        FuzzStage.Bounded("long labels", () => stage.Street.Until(() => client.Frames == 2));
+        FuzzStage.Bounded("long labels", () => stage.Network.Until(() => client.Frames == 2));
         Assert.False(client.IsClosed);
     }
 }

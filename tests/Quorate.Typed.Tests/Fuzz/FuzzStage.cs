@@ -5,7 +5,6 @@ using Quorate.Runtime.Groups;
 using Quorate.Runtime.Membership;
 using Quorate.Runtime.Memory;
 using Quorate.Runtime.Sessions;
-using Quorate.Runtime.Tests.Harness;
 using Quorate.Simulation;
 using Quorate.Storage;
 using Quorate.Transport;
@@ -26,20 +25,20 @@ internal sealed class FuzzStage
     private const long MostAllocatedBytes = 32 * MemoryLimits.Mebibyte,
         MostProcessorMicros = 2_000_000;
 
-    private readonly Door _clients;
+    private readonly NetworkEndpoint _clients;
 
     public FuzzStage(int members, string protocol = "raft", FuzzSettings? settings = null)
     {
-        Members = [.. Enumerable.Range(1, members).Select(id => new FuzzedMember(Street, (byte)id, members, protocol, settings))];
-        _clients = Street.Open("clients:1");
-        Street.Until(() => Members.TrueForAll(static m => m.Member.Serving));
+        Members = [.. Enumerable.Range(1, members).Select(id => new FuzzedMember(Network, (byte)id, members, protocol, settings))];
+        _clients = Network.Open("clients:1");
+        Network.Until(() => Members.TrueForAll(static m => m.Member.Serving));
     }
 
-    public Street Street { get; } = new();
+    public InMemoryNetwork Network { get; } = new();
     public List<FuzzedMember> Members { get; }
 
     public void AwaitGroups() =>
-        Street.Until(
+        Network.Until(
             () =>
                 Members.TrueForAll(static m =>
                     m.Member.Groups is { All: [{ Sessions.Serving: true }] }
@@ -79,7 +78,7 @@ internal sealed class FuzzStage
     {
         var client = new FuzzClient();
         client.Connection = _clients.Connect($"m{member}:2181", client);
-        Street.Run(2);
+        Network.Run(2);
         client.Connection.Output.Bytes(word);
         return client;
     }
@@ -88,7 +87,7 @@ internal sealed class FuzzStage
     {
         var client = Dial(member, word);
         client.Send(hello, fields);
-        Street.Until(() => client.Frames > 0);
+        Network.Until(() => client.Frames > 0);
         return client;
     }
 }
@@ -140,17 +139,17 @@ internal sealed class FuzzClient : IConnectionOwner
 internal sealed class FuzzedMember : INetwork, IEventLog, IRandomSource, IFrontendFactory
 {
     private const int EntryBytes = 256 * 1024;
-    private readonly Door _peers,
+    private readonly NetworkEndpoint _peers,
         _clients;
     private readonly FuzzSettings _settings;
     private ClientResources? _shares;
     private Prng _chance;
 
-    public FuzzedMember(Street street, byte id, int members, string protocol, FuzzSettings? settings = null)
+    public FuzzedMember(InMemoryNetwork network, byte id, int members, string protocol, FuzzSettings? settings = null)
     {
         _settings = settings ?? new();
         _chance = new Prng(id);
-        (_peers, _clients) = (street.Open($"m{id}:1", new Beginning(this)), street.Open($"m{id}:2181", new Ending(this)));
+        (_peers, _clients) = (network.Open($"m{id}:1", new Beginning(this)), network.Open($"m{id}:2181", new Ending(this)));
         var agreement = new AgreementOptions { MaxEntryBytes = EntryBytes };
         Member = new Member(
             new MemberOptions
@@ -185,15 +184,15 @@ internal sealed class FuzzedMember : INetwork, IEventLog, IRandomSource, IFronte
             this,
             this
         );
-        Member.Start(street.Now);
+        Member.Start(network.Now);
     }
 
     public Member Member { get; }
     public List<(FrameKind Kind, byte[] Body)> Received { get; } = [];
     public ClientMemory ClientMemory => _shares!.Memory;
     public BackupFrontend Backups { get; private set; } = null!;
-    public Door Peers => _peers;
-    public Door Clients => _clients;
+    public NetworkEndpoint Peers => _peers;
+    public NetworkEndpoint Clients => _clients;
 
     public ulong Features =>
         MemberFeatures.Typed | MemberFeatures.Groups | MemberFeatures.Labels | MemberFeatures.Messages | MemberFeatures.AllRules;
@@ -254,24 +253,24 @@ internal sealed class FuzzedMember : INetwork, IEventLog, IRandomSource, IFronte
         return new ClientPort(face, sessions, [.. others]);
     }
 
-    private sealed class Beginning(FuzzedMember member) : IResident
+    private sealed class Beginning(FuzzedMember member) : ITurnHandler
     {
         public void BeginTurn(Instant now) => member.Member.BeginTurn(now);
 
-        public void Pump(Instant now)
+        public void Poll(Instant now)
         {
-            // The door of the clients ends the turn.
+            // The endpoint of the clients ends the turn.
         }
     }
 
-    private sealed class Ending(FuzzedMember member) : IResident
+    private sealed class Ending(FuzzedMember member) : ITurnHandler
     {
         public void BeginTurn(Instant now)
         {
-            // The door of the peers begins the turn.
+            // The endpoint of the peers begins the turn.
         }
 
-        public void Pump(Instant now) => member.Member.Poll(now);
+        public void Poll(Instant now) => member.Member.Poll(now);
     }
 
     private sealed class Tap(IConnectionOwner mesh, List<(FrameKind, byte[])> received) : IConnectionOwner

@@ -56,7 +56,7 @@ public class PeerFuzzTests
             {
                 if (!target.OnFrame(from, kind, damaged))
                     refused++;
-                stage.Street.Run(1);
+                stage.Network.Run(1);
             });
         }
         Assert.InRange(refused, 500, 9_500);
@@ -93,7 +93,7 @@ public class PeerFuzzTests
         Message(1, MessageOperation.Take, [1, 0, 0, 0, 0, 0, 0, 0, (byte)TopicRole.Subscriber, 1, 1, 0, 0, 0]);
         Message(2, MessageOperation.Publish, [1, 2, 3]);
         Message(2, MessageOperation.Send, new byte[12]);
-        stage.Street.Run(3_000);
+        stage.Network.Run(3_000);
 
         void Message(int member, MessageOperation operation, byte[] rest)
         {
@@ -108,7 +108,7 @@ public class PeerFuzzTests
                     w.Byte((byte)operation);
                     w.Bytes(rest);
                 });
-            stage.Street.Run(50);
+            stage.Network.Run(50);
         }
     }
 

@@ -1,19 +1,18 @@
 using Quorate.Client.Core;
-using Quorate.Runtime.Tests.Harness;
 using Quorate.Wire;
 
 namespace Quorate.Typed.Tests.Ground;
 
-/// <summary>The very core of the client on the street, and a network that cuts its connections between any two frames.</summary>
-internal sealed class CutClient : IResident, INetwork, IEventLog
+/// <summary>The very core of the client on the in-memory network, and a network that cuts its connections between any two frames.</summary>
+internal sealed class CutClient : ITurnHandler, INetwork, IEventLog
 {
-    private readonly Door _door;
+    private readonly NetworkEndpoint _endpoint;
     private Prng _chance;
 
     public CutClient(TypedStage stage, ulong seed)
     {
         _chance = new Prng(seed);
-        _door = stage.Street.Open("core:1", this);
+        _endpoint = stage.Network.Open("core:1", this);
         Core = new ClientCore(this, new ClientSettings { Servers = [.. stage.Members.Select(m => m.Address)], Seed = seed }, this);
     }
 
@@ -25,9 +24,9 @@ internal sealed class CutClient : IResident, INetwork, IEventLog
 
     public void BeginTurn(Instant now) => Core.BeginTurn(now);
 
-    public void Pump(Instant now) => Core.Poll(now);
+    public void Poll(Instant now) => Core.Poll(now);
 
-    public Connection Connect(string address, IConnectionOwner owner) => _door.Connect(address, new Cutter(this, owner));
+    public Connection Connect(string address, IConnectionOwner owner) => _endpoint.Connect(address, new Cutter(this, owner));
 
     public string Listen(string address, Func<Connection, IConnectionOwner?> accept) =>
         throw new NotSupportedException("a client does not listen");

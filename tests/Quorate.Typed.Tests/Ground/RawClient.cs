@@ -1,5 +1,4 @@
 using System.Text;
-using Quorate.Runtime.Tests.Harness;
 using Quorate.Wire;
 
 namespace Quorate.Typed.Tests.Ground;
@@ -16,19 +15,19 @@ internal sealed record Came(MemberFrame Kind, byte[] Fields)
 /// <summary>A client that writes its frames by hand, as somebody does who has only read the description of the protocol.</summary>
 internal sealed class RawClient : IConnectionOwner
 {
-    private readonly Street _street;
+    private readonly InMemoryNetwork _network;
     private readonly Connection _connection;
     private readonly ByteWriter _unread = new();
 
-    internal RawClient(Street street, Door door, TypedMember at)
+    internal RawClient(InMemoryNetwork network, NetworkEndpoint endpoint, TypedMember at)
     {
-        _street = street;
-        Door = door;
-        _connection = door.Connect(at.Address, this);
-        street.Until(() => IsConnected || Ended is not null);
+        _network = network;
+        Endpoint = endpoint;
+        _connection = endpoint.Connect(at.Address, this);
+        network.Until(() => IsConnected || Ended is not null);
     }
 
-    internal Door Door { get; }
+    internal NetworkEndpoint Endpoint { get; }
     public bool IsConnected { get; private set; }
 
     /// <summary>How the connection ended; null while it lives.</summary>
@@ -246,7 +245,7 @@ internal sealed class RawClient : IConnectionOwner
     public Came Await(MemberFrame kind, long id = -1)
     {
         bool Fits(Came came) => came.Kind == kind && (id < 0 || came.Id == id);
-        _street.Until(() => Heard.Exists(Fits));
+        _network.Until(() => Heard.Exists(Fits));
         var found = Heard.Find(Fits)!;
         Heard.Remove(found);
         return found;
@@ -290,5 +289,5 @@ internal sealed class RawClient : IConnectionOwner
     }
 
     /// <summary>The network breaks it, and the member is told.</summary>
-    public void Break() => ((Runtime.Tests.Harness.Wire)_connection).Break();
+    public void Break() => ((InMemoryConnection)_connection).Break();
 }

@@ -6,7 +6,6 @@ using Quorate.Runtime.Frontends;
 using Quorate.Runtime.Groups;
 using Quorate.Runtime.Membership;
 using Quorate.Runtime.Sessions;
-using Quorate.Runtime.Tests.Harness;
 using Quorate.Simulation;
 using Quorate.Storage;
 using Quorate.Typed.Backup;
@@ -17,10 +16,10 @@ using Quorate.ZooKeeper;
 namespace Quorate.Typed.Tests.Ground;
 
 /// <summary>A whole member with its client port, turned by hand: what came from peers and clients is told, then it is pumped.</summary>
-internal sealed class TypedMember : IResident, INetwork, IEventLog, IRandomSource, IFrontendFactory
+internal sealed class TypedMember : ITurnHandler, INetwork, IEventLog, IRandomSource, IFrontendFactory
 {
     private const int EntryBytes = 256 * 1024;
-    private readonly Door _peers,
+    private readonly NetworkEndpoint _peers,
         _clients;
     private readonly bool _knowsTyped;
     private readonly AccessGate _gate;
@@ -31,7 +30,7 @@ internal sealed class TypedMember : IResident, INetwork, IEventLog, IRandomSourc
 
     // Only a member that names its release passes messages on.
     public TypedMember(
-        Street street,
+        InMemoryNetwork network,
         byte id,
         int members,
         ServingLimits limits,
@@ -49,8 +48,8 @@ internal sealed class TypedMember : IResident, INetwork, IEventLog, IRandomSourc
         _knowsTyped = knowsTyped;
         Recent = new RecentChanges(recentBytes, recentBytes / 16);
         _chance = new Prng(id);
-        _peers = street.Open($"m{id}:1", new Beginning(this));
-        _clients = street.Open($"m{id}:2181", this);
+        _peers = network.Open($"m{id}:1", new Beginning(this));
+        _clients = network.Open($"m{id}:2181", this);
         Member = new Member(
             new MemberOptions
             {
@@ -80,7 +79,7 @@ internal sealed class TypedMember : IResident, INetwork, IEventLog, IRandomSourc
             this,
             this
         );
-        Member.Start(street.Now);
+        Member.Start(network.Now);
     }
 
     public byte Id { get; }
@@ -100,22 +99,22 @@ internal sealed class TypedMember : IResident, INetwork, IEventLog, IRandomSourc
 
     public IEnumerable<string> Closings => Lines.Where(l => l.Contains("disconnected", StringComparison.Ordinal));
 
-    internal Door Peers => _peers;
-    internal Door Clients => _clients;
+    internal NetworkEndpoint Peers => _peers;
+    internal NetworkEndpoint Clients => _clients;
 
     /// <summary>SIGKILL.</summary>
-    public void Die()
+    public void Kill()
     {
-        _peers.Die();
-        _clients.Die();
+        _peers.Kill();
+        _clients.Kill();
     }
 
     public void BeginTurn(Instant now)
     {
-        // Its peers' door begins the turn, and this one ends it.
+        // Its peers' endpoint begins the turn, and this one ends it.
     }
 
-    public void Pump(Instant now) => Member.Poll(now);
+    public void Poll(Instant now) => Member.Poll(now);
 
     public Connection Connect(string address, IConnectionOwner owner) => _peers.Connect(address, owner);
 
@@ -174,18 +173,18 @@ internal sealed class TypedMember : IResident, INetwork, IEventLog, IRandomSourc
         );
     }
 
-    private sealed class Beginning(TypedMember member) : IResident
+    private sealed class Beginning(TypedMember member) : ITurnHandler
     {
         public void BeginTurn(Instant now) => member.Member.BeginTurn(now);
 
-        public void Pump(Instant now)
+        public void Poll(Instant now)
         {
             // What came from clients is told first.
         }
     }
 }
 
-/// <summary>A cluster on one street.</summary>
+/// <summary>A cluster on one in-memory network.</summary>
 internal sealed class TypedStage
 {
     public TypedStage(
@@ -198,11 +197,11 @@ internal sealed class TypedStage
     )
     {
         for (byte id = 1; id <= members; id++)
-            Members.Add(new TypedMember(Street, id, members, limits ?? new ServingLimits(), id != old, recentBytes, gate, release));
-        Street.Until(() => Members.TrueForAll(m => m.Member.Formed && m.Member.Sessions.Serving));
+            Members.Add(new TypedMember(Network, id, members, limits ?? new ServingLimits(), id != old, recentBytes, gate, release));
+        Network.Until(() => Members.TrueForAll(m => m.Member.Formed && m.Member.Sessions.Serving));
     }
 
-    public Street Street { get; } = new();
+    public InMemoryNetwork Network { get; } = new();
     public List<TypedMember> Members { get; } = [];
     public TypedMember this[int id] => Members[id - 1];
 
@@ -210,9 +209,9 @@ internal sealed class TypedStage
 
     public TypedMember Follower => Members.Find(m => m.Alive && !m.Member.Sessions.Leading)!;
 
-    private int _doors;
+    private int _endpoints;
 
-    public RawClient Dial(TypedMember at) => new(Street, Street.Open($"c{++_doors}:1"), at);
+    public RawClient Dial(TypedMember at) => new(Network, Network.Open($"c{++_endpoints}:1"), at);
 
     /// <summary>A client with a new session.</summary>
     public RawClient Connect(TypedMember? at = null, int timeoutMillis = 10_000)
