@@ -1,4 +1,5 @@
 using Quorate.Protocols.Pbft;
+using Quorate.Runtime.Replica;
 using Quorate.Storage;
 using Quorate.Transport;
 
@@ -55,7 +56,7 @@ internal sealed partial class CertifiedHost
     {
         if (_writer is null || _finished)
             return;
-        for (int bytes = 0; bytes < SliceBytes && SnapshotWantsTurn; )
+        for (int bytes = 0; bytes < LogCompactor.SliceBytes && SnapshotWantsTurn; )
         {
             var part = _state.NextPart();
             Append(_writer, part, _writing.Extents);

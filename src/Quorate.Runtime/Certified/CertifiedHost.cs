@@ -13,7 +13,7 @@ namespace Quorate.Runtime.Certified;
 /// verifies those of peers outside the event loop, packs the commands of a turn into one signed envelope, and applies decided batches,
 /// whose state is certified at checkpoints.
 /// </summary>
-internal sealed partial class CertifiedHost : ReplicaHost
+internal sealed partial class CertifiedHost : ReplicaHost, IEntryTarget
 {
     private readonly PbftCore _core;
     private readonly CertifiedState _state;
@@ -65,6 +65,7 @@ internal sealed partial class CertifiedHost : ReplicaHost
             Ordered = OnOrdered,
             Answered = Answer,
         };
+        ApplyTo(this);
     }
 
     public override long NextWake =>
@@ -179,8 +180,8 @@ internal sealed partial class CertifiedHost : ReplicaHost
         if (bytes == 0)
             return true;
         ref var brought = ref _forwarded[from.Id.Value];
-        if (_now.Micros - brought.Since > _core.Options.TimeoutMicros / 4)
-            brought = (_now.Micros, 0);
+        if (Now.Micros - brought.Since > _core.Options.TimeoutMicros / 4)
+            brought = (Now.Micros, 0);
         brought.Bytes += bytes;
         return brought.Bytes <= Math.Max(bytes, 4L * _core.Options.MaxBatchBytes);
     }
@@ -287,7 +288,7 @@ internal sealed partial class CertifiedHost : ReplicaHost
     /// </summary>
     private void SealWhenDue()
     {
-        while (_sealed.TryPeek(out long since) && _now.Micros - since >= LostMicros)
+        while (_sealed.TryPeek(out long since) && Now.Micros - since >= LostMicros)
             _sealed.Dequeue();
         if (_commands.Length > 0 && _sealed.Count < MaxSealed)
             SealCommands();
@@ -297,7 +298,7 @@ internal sealed partial class CertifiedHost : ReplicaHost
     {
         _signatures.Submit(new EnvelopeWork(_commands.Written.ToArray(), _domain));
         _commands.Clear();
-        _sealed.Enqueue(_now.Micros);
+        _sealed.Enqueue(Now.Micros);
     }
 
     private void OnOrdered(ulong origin)
@@ -309,7 +310,7 @@ internal sealed partial class CertifiedHost : ReplicaHost
     /// <summary>Processes completed signature work and pending local messages. Returns false if there were none.</summary>
     private bool TakeFinished(Instant now)
     {
-        _now = now;
+        Now = now;
         bool sent = SendLarge();
         bool any = _notifications.Count + _messagesToSelf.Count > 0;
         while (_notifications.TryDequeue(out var news))
@@ -361,7 +362,7 @@ internal sealed partial class CertifiedHost : ReplicaHost
 
     // ---- Apply
 
-    private protected override void Apply(in EntryView entry)
+    void IEntryTarget.Apply(in EntryView entry)
     {
         var before = _state.Membership;
         _state.Apply(entry);

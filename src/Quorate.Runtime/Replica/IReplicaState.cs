@@ -1,10 +1,17 @@
 namespace Quorate.Runtime.Replica;
 
+/// <summary>Receives the decided entries of a replica.</summary>
+internal interface IEntryTarget
+{
+    /// <summary>Applies one entry. The host guarantees order and no gap.</summary>
+    void Apply(in EntryView entry);
+}
+
 /// <summary>
 /// The state that a core replicates: sessions with a state machine, or a table of registers. It supplies proposals, applies decided
 /// entries, and writes and restores snapshots. Only the replica host calls it, on the event loop.
 /// </summary>
-internal interface IReplicaState
+internal interface IReplicaState : IEntryTarget
 {
     long AppliedIndex { get; }
     ulong AppliedTerm { get; }
@@ -40,9 +47,6 @@ internal interface IReplicaState
 
     /// <summary>Moves what may be proposed now into <see cref="Proposals"/>.</summary>
     void TakeProposals() { }
-
-    /// <summary>Applies one entry. The host guarantees order and no gap.</summary>
-    void Apply(in EntryView entry);
 
     /// <summary>
     /// Gets a value indicating whether an operation spans several turns. Until it completes, nothing is applied, proposed or frozen for a

@@ -1,54 +1,39 @@
+using System.Runtime.InteropServices;
 using Quorate.Storage;
 
 namespace Quorate.Runtime.Replica;
 
-/// <summary>Observes the entries that a replica applies, in order. It must not change anything.</summary>
-internal interface IApplyObserver
-{
-    /// <summary>Called after an entry was applied. Its position and checksum are valid, but its payload may be gone.</summary>
-    void OnApplied(in EntryView entry);
-
-    void OnInstalled(in SnapshotIdentity snapshot);
-}
-
 /// <summary>
-/// Runs one replica, and is the only code that calls its core (DESIGN §1). In each turn it feeds the core many inputs and then acts once:
-/// it gathers the writes, sends messages before its own disk write, submits the batch to the journal, and applies decided entries. It runs
-/// only on the event loop. The virtual members are those that Byzantine groups override (Certified/).
+/// Runs one replica on the event loop (DESIGN §1). In each turn it feeds the core many inputs and then acts once: it gathers the writes,
+/// sends messages before its own disk write, submits the batch to the journal, and applies decided entries. This class decides the order
+/// of those steps, and its parts perform them. The virtual members are those that Byzantine groups override (Certified/).
 /// </summary>
-internal partial class ReplicaHost
+internal class ReplicaHost
 {
-    private readonly IProtocolCore _core;
+    /// <summary>The maximum number of times that <see cref="Act"/> repeats its steps.</summary>
+    private const int MaxRounds = 16;
+
     private protected readonly IProtocolCodec _codec;
-    private readonly INetwork _network;
     private protected readonly PeerFrames _mesh;
     private protected readonly MemberStore _store;
+    private protected readonly IEventLog _eventLog;
+    private protected readonly PayloadChunks _chunks = new();
+    private readonly INetwork _network;
     private readonly PartitionLog _log;
     private readonly IReplicaState _state;
-    private protected readonly IEventLog _eventLog;
-    private readonly Outbox _outbox = new();
-    private protected readonly PayloadChunks _chunks = new();
+
+    private readonly CoreDriver _driver;
+    private readonly PeerSender _sender;
+    private readonly EntryApplier _applier;
+    private readonly LogCompactor _compactor;
+    private readonly OutgoingSnapshots _outgoing;
+    private readonly IncomingSnapshots _incoming;
+    private readonly OperatorRequests _operators = new();
+    private SnapshotRestore? _installing;
+
     private readonly List<HeldSend> _held = [];
-    private readonly List<ReplicaId> _undelivered = [];
-    private readonly Dictionary<long, Action<AnswerKind, string?>> _asked = [];
-    private readonly List<Proposal> _control = [];
-    private IApplyObserver? _observer;
-    private protected Instant _now;
-    private long _deliverTo,
-        _lastProposal,
-        _answeredUpTo,
-        _applyUpTo,
-        _turnAt = -1;
-    private Ticket _durable;
-    private bool _needsPoll;
-    private bool _lowSpace,
-        _lowSent;
-    private Recovered? _recovered;
 
-    /// <summary>Entries and payload bytes that one turn applies at most, so that a long catch-up does not hold up heartbeats.</summary>
-    private const int TurnEntries = 5_000,
-        TurnBytes = 512 * 1024;
-
+    /// <summary>A message that may be sent only after a write is durable.</summary>
     private readonly record struct HeldSend(ReplicaId To, ProtocolMessage Message, Ticket After);
 
     public ReplicaHost(
@@ -61,34 +46,51 @@ internal partial class ReplicaHost
         IEventLog eventLog
     )
     {
-        _core = core;
         _codec = codec;
         _network = network;
         _mesh = mesh;
         _store = store;
         _log = store.Journal.Partition(mesh.Partition);
-        _delayed = new DelayedSends(_log) { IsBusy = mesh.IsBusy };
-        _applying = new EntryFetch(_log);
         _state = state;
         _eventLog = eventLog;
+        _driver = new CoreDriver(core, _log, eventLog);
+        _sender = new PeerSender(_driver, codec, mesh, _log);
+        _applier = new EntryApplier(_driver, _log, state);
+        _compactor = new LogCompactor(_driver, store, _log, mesh.Partition, state, eventLog);
+        _outgoing = new OutgoingSnapshots(_driver, _sender, codec, mesh, store, _log, state, eventLog);
+        _incoming = new IncomingSnapshots(_driver, codec, _chunks, store, mesh.Partition, state);
     }
 
-    public IProtocolCore Core => _core;
+    public IProtocolCore Core => _driver.Core;
     public MemberStore Store => _store;
+    public ReplicaStatus Status => _driver.Status;
+    public long AppliedBytes => _applier.AppliedBytes;
+    public long Unapplied => _applier.Unapplied;
+    public ReplayPeak Peak => _compactor.Peak;
+    public bool IsPressing => _outgoing.IsPressing;
+    public bool HasDelayed => _sender.Delayed.Any;
 
-    /// <summary>Gets the partition number; 0 for the root.</summary>
-    private protected int Partition => _mesh.Partition;
+    /// <summary>Gets the messages that wait. The partitions of a member share the memory for their entries.</summary>
+    public DelayedSends Sends => _sender.Delayed;
 
     /// <summary>Gets the handler for the core's requests to the catalog. The answer arrives as a <see cref="Told"/>.</summary>
     public Action<Payload>? Asks { get; init; }
 
-    /// <summary>Gets whether invariants are checked after every step, as in simulation and debug builds.</summary>
-    public bool CheckInvariants { get; init; }
+    /// <summary>Gets or sets whether invariants are checked after every step, as in simulation and debug builds.</summary>
+    public bool CheckInvariants
+    {
+        get => _driver.CheckInvariants;
+        set => _driver.CheckInvariants = value;
+    }
 
-    public ReplicaStatus Status { get; private set; }
+    /// <summary>
+    /// Gets a value indicating whether the caller flushes the links and writes the journal once for several hosts. Otherwise the first
+    /// host's entries would be synced alone while the others wait (partitions.md §2).
+    /// </summary>
+    public bool SharesTurn { get; init; }
 
-    /// <summary>Gets the payload bytes that were applied since the start.</summary>
-    public long AppliedBytes { get; private set; }
+    /// <summary>Gets or sets the size up to which this partition keeps a scratch buffer from one turn to the next.</summary>
+    public int BufferBytes { get; set; } = int.MaxValue;
 
     /// <summary>
     /// Gets the newest configuration in the log at startup. It is applied later, but its members must be dialed immediately (storage.md
@@ -96,13 +98,85 @@ internal partial class ReplicaHost
     /// </summary>
     public ConfigurationAt? Recorded { get; private set; }
 
-    /// <summary>Gets the number of entries that are decided but not applied yet.</summary>
-    public long Unapplied => Math.Max(0, _deliverTo - _state.AppliedIndex);
+    /// <summary>
+    /// Gets or sets a value indicating whether the core's start is delayed because the directory may be stale
+    /// (<see cref="Membership.StaleDirectoryDetector"/>).
+    /// </summary>
+    public bool Held { get; set; }
+
+    /// <summary>Gets a value indicating whether the core has started. Until then, frames are ignored.</summary>
+    public bool Begun => _driver.Begun;
+
+    /// <summary>Gets or sets whether the replica needs a turn now, because it had input or a write became durable.</summary>
+    public bool NeedsPoll
+    {
+        get => _driver.NeedsPoll || _log.Durable > Durable || _log.WantedFirst != 0;
+        set => _driver.NeedsPoll = value;
+    }
+
+    /// <summary>Gets a value indicating whether a write is not durable yet.</summary>
+    public bool IsWriting => LastTicket > Durable;
+
+    /// <summary>Gets a value indicating whether the state's memory use can change although no entry is applied.</summary>
+    public bool IsReshaping => IsBusy || SnapshotUnderWay;
+
+    /// <summary>Gets whether a snapshot is being written or received.</summary>
+    public virtual bool SnapshotUnderWay => _compactor.IsWriting || _incoming.IsActive;
+
+    /// <summary>Gets a value indicating whether work is in progress that may advance in any turn without requesting one.</summary>
+    public virtual bool HasPendingWork =>
+        !Begun
+        || _applier.WaitsForDisk
+        || HasDelayed
+        || IsBusy
+        || SnapshotUnderWay
+        || _compactor.AwaitsWriter
+        || Unapplied > 0
+        || !_driver.Outbox.IsEmpty
+        || _sender.HasUndelivered;
+
+    /// <summary>Gets the next deadline in monotonic microseconds. It is in the past if work is pending.</summary>
+    public virtual long NextWake
+    {
+        get
+        {
+            if (IsBusy)
+                return Now.Micros;
+            if (!Begun)
+                return _applier.WaitsForDisk || Unapplied == 0 ? _store.NextWake : Now.Micros;
+            if ((Unapplied > 0 && !_applier.WaitsForDisk) || SnapshotWantsTurn || !_driver.Outbox.IsEmpty || _sender.HasUndelivered)
+                return Now.Micros;
+            return Math.Min(Math.Min(Core.NextWake, _state.NextWake), _store.NextWake);
+        }
+    }
+
+    /// <summary>Gets the partition number; 0 for the root.</summary>
+    private protected int Partition => _mesh.Partition;
+
+    private protected Instant Now
+    {
+        get => _driver.Now;
+        set => _driver.Now = value;
+    }
+
+    /// <summary>Gets the ticket of the newest write that the core asked for.</summary>
+    private protected Ticket LastTicket => _driver.Outbox.LastTicket;
+
+    /// <summary>Gets the ticket of the newest write that the core knows to be durable.</summary>
+    private protected Ticket Durable { get; private set; }
+
+    private protected virtual bool SnapshotWantsTurn => _compactor.WantsTurn;
+
+    /// <summary>Gets whether an install is spread over several turns.</summary>
+    private protected virtual bool InstallsInSlices => true;
+
+    /// <summary>Gets a value indicating whether an install, or an operation of the state, is spanning several turns.</summary>
+    private bool IsBusy => _installing is not null || _state.IsBusy;
 
     /// <summary>Restores the newest snapshot, and starts the core from the recovered log and the initial configuration.</summary>
     public virtual void Start(Instant now, ReplicaId self, ulong seed, ClusterConfiguration formed)
     {
-        _now = now;
+        Now = now;
         var recovered = _log.Recover(self, seed);
         var configurations = new List<ConfigurationAt> { new(0, formed) };
         _state.Begin(formed);
@@ -112,82 +186,44 @@ internal partial class ReplicaHost
             if (c.Index > configurations[^1].Index)
                 configurations.Add(c);
         // A lone voter has the only copy of damaged entries, so it stops before anything is delivered (storage.md §2.4).
-        if (
-            configurations[^1].Configuration is { VoterCount: 1 } last
-            && last.Find(self) is { Voter: true }
-            && _store.SoleVoterRefusal(Partition) is { } refusal
-        )
+        bool isSoleVoter = configurations[^1].Configuration is { VoterCount: 1 } last && last.Find(self) is { Voter: true };
+        if (isSoleVoter && _store.SoleVoterRefusal(Partition) is { } refusal)
             throw refusal;
         Recorded = configurations[^1];
-        _recovered = recovered with { Configurations = configurations };
+        _driver.DeferStart(recovered with { Configurations = configurations });
         // A core that keeps values gets them from the state after the whole log is applied. Reading it from disk takes several turns.
-        _deliverTo = _state.Records is null ? _state.AppliedIndex : Math.Max(_state.AppliedIndex, _log.Map.Last);
+        _applier.Reset(_state.Records is null ? _state.AppliedIndex : Math.Max(_state.AppliedIndex, _log.Map.Last));
         StartCoreWhenReady(now);
-    }
-
-    /// <summary>
-    /// Gets or sets a value indicating whether the core's start is delayed because the directory may be stale
-    /// (<see cref="Membership.StaleDirectoryDetector"/>).
-    /// </summary>
-    public bool Held { get; set; }
-
-    /// <summary>Gets a value indicating whether the core has started. Until then, frames are ignored.</summary>
-    public bool Begun => _recovered is null;
-
-    private void StartCoreWhenReady(Instant now)
-    {
-        if (_recovered is not { } recovered || Unapplied > 0 || Held)
-            return;
-        _recovered = null;
-        _core.Start(now, FilterRecovered(_state.Records is { } records ? recovered with { Records = records } : recovered), _outbox);
-        Notify(now, new Answered(0)); // no keep-alive has been reported yet
     }
 
     /// <summary>Clears <see cref="Held"/>, and starts the core if it is ready.</summary>
     public void Release(Instant now)
     {
-        (Held, _now) = (false, now);
+        Held = false;
+        Now = now;
         StartCoreWhenReady(now);
+    }
+
+    private void StartCoreWhenReady(Instant now)
+    {
+        if (_driver.PendingStart is { } recovered && Unapplied == 0 && !Held)
+            _driver.Start(now, FilterRecovered(_state.Records is { } records ? recovered with { Records = records } : recovered));
     }
 
     private protected virtual Recovered FilterRecovered(Recovered recovered) => recovered;
 
-    /// <summary>Gets or sets whether the replica needs a turn now, because it had input or a write became durable.</summary>
-    public bool NeedsPoll
-    {
-        get => _needsPoll || _log.Durable > _durable || _log.WantedFirst != 0;
-        set
-        {
-            _needsPoll = value;
-            _log.Signal.Raise();
-        }
-    }
-
-    /// <summary>Gets a value indicating whether a write is not durable yet.</summary>
-    public bool IsWriting => _outbox.LastTicket > _durable;
-
-    /// <summary>Gets a value indicating whether work is in progress that may advance in any turn without requesting one.</summary>
-    public virtual bool HasPendingWork =>
-        !Begun
-        || ApplyWaits
-        || _delayed.Any
-        || IsBusy
-        || SnapshotUnderWay
-        || _awaitsWriter
-        || Unapplied > 0
-        || !_outbox.IsEmpty
-        || _undelivered.Count > 0;
-
-    /// <summary>Gets a value indicating whether the state's memory use can change although no entry is applied.</summary>
-    public bool IsReshaping => IsBusy || SnapshotUnderWay;
+    /// <summary>Passes decided entries to another receiver than the state.</summary>
+    private protected void ApplyTo(IEntryTarget target) => _applier.Target = target;
 
     /// <summary>Sets the observer of applied entries, for the simulator.</summary>
-    public void Observe(IApplyObserver observer) => _observer = observer;
+    public void Observe(IApplyObserver observer) => _applier.Observer = observer;
+
+    // ---- Input
 
     /// <summary>Handles a peer's protocol frame. Returns false if it is malformed.</summary>
     public bool OnFrame(Instant now, in Sender from, ReadOnlySpan<byte> body)
     {
-        _now = now;
+        Now = now;
         if (!Begun)
             return true;
         if (_codec.Decode(body, _chunks, default) is not { } message)
@@ -198,66 +234,57 @@ internal partial class ReplicaHost
 
     private protected virtual void OnPeerMessage(in Sender from, ProtocolMessage message) => Receive(from, message);
 
-    /// <summary>The ticket of the newest write that the core asked for, and the newest that is durable.</summary>
-    private protected Ticket LastTicket => _outbox.LastTicket;
-    private protected Ticket Durable => _durable;
-
-    /// <summary>
-    /// Gets a value indicating whether the caller flushes the links and writes the journal once for several hosts. Otherwise the first
-    /// host's entries would be synced alone while the others wait (partitions.md §2).
-    /// </summary>
-    public bool SharesTurn { get; init; }
-
-    private void PollStore()
-    {
-        if (!SharesTurn)
-            _store.Poll(_now);
-    }
-
-    private protected void FlushPeers()
-    {
-        if (SharesTurn)
-            return;
-        var before = TurnParts.Enter(TurnPart.Sending);
-        _network.FlushPeers();
-        TurnParts.Enter(before);
-    }
-
-    private protected void Receive(in Sender from, ProtocolMessage message)
-    {
-        _core.Receive(_now, from, message, _outbox);
-        Stepped();
-    }
+    private protected void Receive(in Sender from, ProtocolMessage message) => _driver.Receive(from, message);
 
     public void Notify(Instant now, HostMessage message)
     {
-        _now = now;
-        NeedsPoll = true;
-        if (Begun)
-            Receive(Sender.Host, message);
+        Now = now;
+        _driver.Notify(message);
+    }
+
+    /// <summary>
+    /// Tells the core that a report was sent to the leader, before it acknowledges the next frame with an older claim (decision 0005).
+    /// </summary>
+    public void NotifyAnswered(Instant now)
+    {
+        Now = now;
+        _driver.NotifyAnswered(_state.AnsweredUpTo);
+    }
+
+    public void OnLinkUp(Instant now, ReplicaId peer, ulong directory, ulong run)
+    {
+        DropHeld(peer);
+        Notify(now, new LinkUp(peer, directory, run));
+    }
+
+    public void OnLinkDown(Instant now, ReplicaId peer)
+    {
+        DropHeld(peer);
+        Notify(now, new LinkDown(peer));
+    }
+
+    /// <summary>Drops the messages held for a peer's old link, because they may claim reports that only that link carried.</summary>
+    public virtual void DropHeld(ReplicaId peer)
+    {
+        _held.RemoveAll(held => held.To == peer);
+        _sender.Delayed.Drop(peer);
     }
 
     /// <summary>Proposes a configuration change or a leadership transfer. The answer is called once.</summary>
     public void Ask(ProposalKind kind, ClusterConfiguration? configuration, ReplicaId target, Action<AnswerKind, string?> answer)
     {
-        long id = ++_lastProposal;
-        _asked.Add(id, answer);
-        _control.Add(new Proposal(id, kind, default, configuration, target));
+        _operators.Propose(kind, configuration, target, answer);
         NeedsPoll = true;
     }
 
-    /// <summary>
-    /// Accepts the loss of damaged entries (storage.md §2.4). The answer is called once, when that is durable or refused.
-    /// </summary>
-    public void AcceptLoss(Instant now, long[] indexes, Action<AnswerKind, string?> answer)
-    {
-        long id = ++_lastProposal;
-        _asked.Add(id, answer);
-        Notify(now, new AcceptLoss(id, indexes));
-    }
+    /// <summary>Accepts the loss of damaged entries (storage.md §2.4). The answer is called once that is durable or refused.</summary>
+    public void AcceptLoss(Instant now, long[] indexes, Action<AnswerKind, string?> answer) =>
+        Notify(now, new AcceptLoss(_operators.Register(answer), indexes));
 
     /// <summary>Collects the protocol's own status details for operators.</summary>
-    public virtual void Notify(CoreMetrics metrics) => (_core as ICoreMetricsSource)?.CollectMetrics(metrics);
+    public virtual void Notify(CoreMetrics metrics) => (Core as ICoreMetricsSource)?.CollectMetrics(metrics);
+
+    // ---- The turn
 
     /// <summary>Runs before any input is read. Returns true if output must be sent immediately.</summary>
     public virtual bool BeginTurn(Instant now) => false;
@@ -265,34 +292,28 @@ internal partial class ReplicaHost
     /// <summary>Runs one turn: disk completions, timers, proposals, the outbox, apply and snapshots.</summary>
     public virtual void Poll(Instant now)
     {
-        _now = now;
-        // A host may be polled several times in a turn.
-        if (now.Micros != _turnAt)
-            (_turnAt, _applyUpTo) = (now.Micros, AppliedBytes + TurnBytes);
+        Now = now;
+        _applier.BeginTurn(now);
         TurnParts.Enter(TurnPart.Journal);
         PollStore();
         TurnParts.Enter(TurnPart.Applying);
-        ContinueApplying();
+        _applier.Continue();
         ContinueInstalling();
-        TakeWantedFirst();
+        _compactor.TakeWantedFirst();
         TurnParts.Enter(TurnPart.Protocol);
         if (!Begun)
         {
             TurnParts.Enter(TurnPart.Applying);
-            ApplyDelivered(TurnEntries);
+            ApplyDelivered(EntryApplier.TurnEntries);
             StartCoreWhenReady(now);
             if (!Begun)
                 return;
         }
         TakeDurable();
         TakeSnapshotEvents();
-        CheckDiskSpace();
-        if (_core.NextWake <= now.Micros)
-        {
-            _core.Wake(now, _outbox);
-            Stepped();
+        _compactor.CheckDiskSpace();
+        if (_driver.WakeIfDue(now))
             _state.OnCoreWoke(); // before what the core sends
-        }
         Act();
         TurnParts.Enter(TurnPart.Snapshot);
         PollSnapshot();
@@ -304,46 +325,14 @@ internal partial class ReplicaHost
             TrimBuffers(BufferBytes);
     }
 
-    /// <summary>Gets or sets the size up to which this partition keeps a scratch buffer from one turn to the next.</summary>
-    public int BufferBytes { get; set; } = int.MaxValue;
-
-    private void TrimBuffers(int max)
-    {
-        if (!_applying.Covers(_state.AppliedIndex + 1))
-            _applying.Trim(max);
-        _delayed.TrimBuffers(max);
-        if (_writer is null)
-        {
-            _slice.Trim(max);
-            _machineSlice.Trim(max);
-        }
-        if (!IsBusy)
-            _state.TrimBuffers(max);
-    }
-
-    /// <summary>Gets the next deadline in monotonic microseconds. It is in the past if work is pending.</summary>
-    public virtual long NextWake
-    {
-        get
-        {
-            if (IsBusy)
-                return _now.Micros;
-            if (!Begun)
-                return ApplyWaits || Unapplied == 0 ? _store.NextWake : _now.Micros;
-            if ((Unapplied > 0 && !ApplyWaits) || SnapshotWantsTurn || !_outbox.IsEmpty || _undelivered.Count > 0)
-                return _now.Micros;
-            return Math.Min(Math.Min(_core.NextWake, _state.NextWake), _store.NextWake);
-        }
-    }
-
     /// <summary>Proposes, processes the outbox, submits the batch and applies, until nothing changes.</summary>
     private void Act()
     {
         int applied = 0;
-        for (int round = 0; round < 16; round++)
+        for (int round = 0; round < MaxRounds; round++)
         {
             TurnParts.Enter(TurnPart.Protocol);
-            NotifyAnswered();
+            _driver.NotifyAnswered(_state.AnsweredUpTo);
             ProposeAll();
             if (ProcessOutbox())
                 FlushPeers();
@@ -353,13 +342,13 @@ internal partial class ReplicaHost
                 FlushPeers();
             TurnParts.Enter(TurnPart.Applying);
             int before = applied;
-            if (applied < TurnEntries)
-                applied += ApplyDelivered(TurnEntries - applied);
+            if (applied < EntryApplier.TurnEntries)
+                applied += ApplyDelivered(EntryApplier.TurnEntries - applied);
             TurnParts.Enter(TurnPart.Protocol);
             bool durable = TakeDurable();
-            NotifyUndelivered();
-            NotifyDelayed();
-            if (applied == before && !durable && _outbox.IsEmpty && _state.Proposals.Count == 0)
+            _sender.NotifyUndelivered();
+            _sender.NotifyDelayed();
+            if (applied == before && !durable && _driver.Outbox.IsEmpty && _state.Proposals.Count == 0)
                 return;
         }
     }
@@ -372,32 +361,17 @@ internal partial class ReplicaHost
         // Prepared commands go first. After a transfer or configuration change they would be refused (sessions.md §2.4).
         if (_state.Proposals.Count > 0)
             ProposeThese(_state.Proposals);
-        if (_control.Count > 0)
-            ProposeThese(_control);
+        if (_operators.Proposals.Count > 0)
+            ProposeThese(_operators.Proposals);
     }
 
     private protected virtual void ProposeThese(List<Proposal> proposals)
     {
-        Propose(System.Runtime.InteropServices.CollectionsMarshal.AsSpan(proposals));
+        Propose(CollectionsMarshal.AsSpan(proposals));
         proposals.Clear();
     }
 
-    private protected void Propose(ReadOnlySpan<Proposal> proposals)
-    {
-        _core.Propose(_now, proposals, _outbox);
-        Stepped();
-    }
-
-    /// <summary>Refreshes the status after a step of the core, and checks its invariants if that is enabled.</summary>
-    private void Stepped()
-    {
-        int marked = Status.Marked;
-        Status = _core.StatusAt(_now);
-        if (Status.Marked != marked)
-            CoreLogMessages.LogDamageChange(_eventLog, marked, Status);
-        if (CheckInvariants)
-            _core.CheckInvariants();
-    }
+    private protected void Propose(ReadOnlySpan<Proposal> proposals) => _driver.Propose(proposals);
 
     /// <summary>
     /// Performs the actions that the core has requested. Writes are gathered first, because messages copy their entries from them. Returns
@@ -405,47 +379,58 @@ internal partial class ReplicaHost
     /// </summary>
     private protected bool ProcessOutbox()
     {
-        if (_outbox.IsEmpty)
+        var outbox = _driver.Outbox;
+        if (outbox.IsEmpty)
             return false;
-        bool sent = false,
-            hurries = false;
-        foreach (ref readonly var v in _outbox.Actions)
+        bool sent = false;
+        bool hasMoreWork = false;
+        foreach (ref readonly var action in outbox.Actions)
         {
-            hurries |= v.Kind is OutboxActionKind.Persist or OutboxActionKind.Deliver;
-            if (v.Kind == OutboxActionKind.Persist)
-                _log.Gather(v, _outbox.EntriesOf(v));
+            hasMoreWork |= action.Kind is OutboxActionKind.Persist or OutboxActionKind.Deliver;
+            if (action.Kind == OutboxActionKind.Persist)
+                _log.Gather(action, outbox.EntriesOf(action));
         }
-        foreach (ref readonly var v in _outbox.Actions)
+        foreach (ref readonly var action in outbox.Actions)
         {
-            switch (v.Kind)
+            switch (action.Kind)
             {
-                case OutboxActionKind.Send when v.Ticket <= _durable:
-                    sent |= Send(v.To, v.Message!);
+                case OutboxActionKind.Send when action.Ticket <= Durable:
+                    sent |= Send(action.To, action.Message!);
                     break;
                 case OutboxActionKind.Send:
-                    _held.Add(new HeldSend(v.To, v.Message!, v.Ticket));
-                    MakeReady(v.Message!);
+                    _held.Add(new HeldSend(action.To, action.Message!, action.Ticket));
+                    MakeReady(action.Message!);
                     break;
                 case OutboxActionKind.Deliver:
-                    _deliverTo = Math.Max(_deliverTo, v.Last);
+                    _applier.Deliver(action.Last);
                     break;
                 case OutboxActionKind.Install:
-                    Install(v.Body);
+                    Install(action.Body);
                     break;
                 case OutboxActionKind.Answer:
-                    TakeAnswer(v);
+                    TakeAnswer(action);
                     break;
                 case OutboxActionKind.Ask:
-                    Asks?.Invoke(v.Result);
+                    Asks?.Invoke(action.Result);
                     break;
                 case OutboxActionKind.Note:
-                    var (kind, line) = CoreLogMessages.Of(v.Level, v.Text!, v.A, v.B, v.C);
-                    _eventLog.Log(kind, v.Level, line);
+                    var (kind, line) = CoreLogMessages.Of(action.Level, action.Text!, action.A, action.B, action.C);
+                    _eventLog.Log(kind, action.Level, line);
                     break;
             }
         }
-        _outbox.Clear();
-        return sent && hurries;
+        outbox.Clear();
+        return sent && hasMoreWork;
+    }
+
+    private void TakeAnswer(in OutboxAction v)
+    {
+        // A refusal would leave the pending changes of a transaction that is in no log.
+        Invariant.That(v.Proposal != ProposalIds.Command, "PreparedNeverRefused", $"a prepared command was answered {v.Answer}: {v.Text}");
+        if (ProposalIds.IsOfState(v.Proposal))
+            _state.OnAnswer(v.Proposal, v.Answer, v.A, v.Result);
+        else if (ProposalIds.IsOfOperator(v.Proposal))
+            _operators.Answer(v.Proposal, v.Answer, v.Text);
     }
 
     /// <summary>
@@ -455,125 +440,155 @@ internal partial class ReplicaHost
     private bool TakeDurable()
     {
         var durable = _log.Durable;
-        if (durable <= _durable)
+        if (durable <= Durable)
             return false;
-        _durable = durable;
+        Durable = durable;
         int kept = 0;
         bool sent = false;
         for (int i = 0; i < _held.Count; i++)
         {
-            var h = _held[i];
-            if (h.After <= durable)
-                sent |= Send(h.To, h.Message);
+            var held = _held[i];
+            if (held.After <= durable)
+                sent |= Send(held.To, held.Message);
             else
-                _held[kept++] = h;
+                _held[kept++] = held;
         }
         _held.RemoveRange(kept, _held.Count - kept);
         if (sent)
             FlushPeers();
-        _core.Durable(_now, durable, _outbox);
-        Stepped();
+        _driver.ReportDurable(durable);
         return true;
     }
 
-    /// <summary>An entry whose applying takes several turns.</summary>
-    private (long Index, ulong Term, EntryKind Kind, uint Checksum) _unfinished;
+    private int ApplyDelivered(int max) => IsBusy ? 0 : _applier.ApplyDelivered(max);
 
-    /// <summary>Continues an entry that takes several turns. It counts as applied after its last slice.</summary>
-    private void ContinueApplying()
+    private void PollStore()
     {
-        if (!_state.IsBusy || !_state.Continue() || _unfinished.Index == 0)
+        if (!SharesTurn)
+            _store.Poll(Now);
+    }
+
+    private void TrimBuffers(int max)
+    {
+        _applier.TrimBuffers(max);
+        _sender.Delayed.TrimBuffers(max);
+        _compactor.TrimBuffers(max);
+        if (!IsBusy)
+            _state.TrimBuffers(max);
+    }
+
+    // ---- Sending
+
+    /// <summary>Prepares a message while it waits for its ticket to become durable.</summary>
+    private protected virtual void MakeReady(ProtocolMessage message) { }
+
+    /// <summary>Sends or queues a message. Returns true if the link must be flushed.</summary>
+    private protected virtual bool Send(ReplicaId to, ProtocolMessage message) =>
+        message is BodyMessage body ? SendBody(to, body) : _sender.Send(to, message);
+
+    private protected virtual bool SendBody(ReplicaId to, BodyMessage message) => _outgoing.Send(to, message);
+
+    public bool SendDelayed() => _sender.SendDelayed();
+
+    private protected void FlushPeers()
+    {
+        if (SharesTurn)
             return;
-        var (index, term, kind, checksum) = _unfinished;
-        _unfinished = default;
-        _observer?.OnApplied(
-            new EntryView
-            {
-                Index = index,
-                Term = term,
-                Kind = kind,
-                Checksum = checksum,
-            }
-        );
-        EndApply();
+        var before = TurnParts.Enter(TurnPart.Sending);
+        _network.FlushPeers();
+        TurnParts.Enter(before);
     }
 
-    private void EndApply()
+    // ---- Snapshots
+
+    public virtual void AskSnapshot(Action<string> answer) => _compactor.Request(answer);
+
+    /// <summary>Takes a snapshot of the present state and shortens the log, so that no replay passes through the earlier states.</summary>
+    public void CompactLog(long trailingBytes)
     {
-        _state.EndApply();
-        Notify(_now, new Applied(_state.AppliedIndex));
+        if (!IsBusy)
+            _compactor.Compact(trailingBytes);
     }
 
-    private int ApplyDelivered(int max)
+    public virtual void OnBulkBegin(Instant now, in Sender from, ReadOnlySpan<byte> header, long length) =>
+        _incoming.Begin(now, from, header, length);
+
+    public virtual void OnBulkBytes(in Sender from, ReadOnlySpan<byte> bytes) => _incoming.Append(from.Id, bytes);
+
+    public virtual void OnBulkEnd(in Sender from, bool whole) => _incoming.End(from.Id, whole);
+
+    public virtual long BulkBacklog(ReplicaId from) => _incoming.BacklogOf(from);
+
+    private protected long KeepFrom(in SnapshotIdentity snapshot) => _compactor.KeepFrom(snapshot);
+
+    private protected virtual void PollSnapshot()
     {
-        if (IsBusy)
-            return 0;
-        int count = 0;
-        while (count < max && AppliedBytes < _applyUpTo && _state.AppliedIndex < _deliverTo)
+        _outgoing.CheckDelivered();
+        _incoming.NotifyFailures();
+        _compactor.Poll(IsBusy, _applier.DeliveredIndex);
+    }
+
+    private protected virtual void TakeSnapshotEvents()
+    {
+        while (_store.Snapshots.TryTakeEvent(Partition, out var e))
         {
-            if (!TryNext(out var entry))
-                break;
-            Apply(entry);
-            AppliedBytes += entry.Payload.Length;
-            if (_state.IsBusy)
+            switch (e.Kind)
             {
-                _unfinished = (entry.Index, entry.Term, entry.Kind, entry.Checksum);
-                return count + 1; // ContinueApplying ends the batch
+                case SnapshotEventKind.Stored:
+                    _compactor.OnStored(e.Identity);
+                    _outgoing.WithdrawWaiting();
+                    _driver.Notify(new SnapshotStored(e.Identity, KeepFrom(e.Identity)));
+                    break;
+                case SnapshotEventKind.Failed:
+                    _compactor.OnFailed(e.Reason);
+                    _driver.Notify(new SnapshotFailed());
+                    break;
+                case SnapshotEventKind.Received:
+                    _incoming.OnStored(e.Body);
+                    break;
+                case SnapshotEventKind.ReceiveFailed:
+                    _incoming.OnFailed(e.Identity);
+                    _eventLog.Log(LogEvent.SnapshotFailed, 2, $"a received snapshot was not usable: {e.Reason}");
+                    break;
             }
-            _observer?.OnApplied(entry);
-            count++;
         }
-        if (count > 0)
-            EndApply();
-        return count;
     }
 
-    private protected virtual void Apply(in EntryView entry) => _state.Apply(entry);
-
-    private void TakeAnswer(in OutboxAction v)
+    /// <summary>Starts to install a snapshot. Clients are disconnected first, and later entries follow it (sessions.md §6.3).</summary>
+    private void Install(in BodyHandle body)
     {
-        // A refusal would leave the pending changes of a transaction that is in no log.
-        Invariant.That(v.Proposal != ProposalIds.Command, "PreparedNeverRefused", $"a prepared command was answered {v.Answer}: {v.Text}");
-        if (ProposalIds.IsOfState(v.Proposal))
-            _state.OnAnswer(v.Proposal, v.Answer, v.A, v.Result);
-        else if (ProposalIds.IsOfOperator(v.Proposal) && _asked.Remove(v.Proposal, out var answer))
-            answer(v.Answer, v.Text);
+        _eventLog.Log(LogEvent.Snapshot, 1, $"installing a snapshot at index {body.Snapshot.Index}");
+        _compactor.OnInstalling();
+        _state.BeginInstall();
+        _applier.Reset(body.Snapshot.Index);
+        if (InstallsInSlices)
+            _installing = new SnapshotRestore(_state, _store, body);
+        else
+            EndInstall(body.Snapshot, Restore(body));
     }
 
-    /// <summary>
-    /// Tells the core that a report was sent to the leader, before it acknowledges the next frame with an older claim (decision 0005).
-    /// </summary>
-    public void NotifyAnswered(Instant now)
+    private void ContinueInstalling()
     {
-        _now = now;
-        NotifyAnswered();
-    }
-
-    private void NotifyAnswered()
-    {
-        if (_state.AnsweredUpTo == _answeredUpTo)
+        if (_installing is not { } installing || installing.Continue(SnapshotRestore.TurnBytes) is not { } configuration)
             return;
-        _answeredUpTo = _state.AnsweredUpTo;
-        Notify(_now, new Answered(_answeredUpTo));
+        _installing = null;
+        EndInstall(installing.Snapshot, configuration);
     }
 
-    private void CheckDiskSpace()
+    private void EndInstall(in SnapshotIdentity snapshot, ConfigurationAt configuration)
     {
-        _state.LowSpace = _lowSpace = _log.LowSpace;
-        _state.MayPrepare = !_log.FirstSpareUsedUp;
-        if (_lowSpace == _lowSent)
-            return;
-        _retrySnapshotAt = 0;
-        if (Partition == 0)
-            _eventLog.Log(
-                _lowSpace ? LogEvent.NoRoom : LogEvent.RoomAgain,
-                _lowSpace ? 2 : 1,
-                _lowSpace
-                    ? $"the disk of this member is full: free up space in {_store.DataDirectory}. The member then resumes automatically"
-                    : "the disk of this member has free space again"
-            );
-        _lowSent = _lowSpace;
-        _log.ShouldDropTrailing |= _lowSpace;
-        Notify(_now, new LogSpace(_lowSpace));
+        _state.EndInstall(snapshot, configuration);
+        _compactor.OnInstalled();
+        _applier.Observer?.OnInstalled(snapshot);
     }
+
+    private ConfigurationAt RestoreAtStart(in SnapshotIdentity snapshot)
+    {
+        var configuration = Restore(_store.Snapshots.Newest(Partition));
+        _state.EndInstall(snapshot, configuration);
+        return configuration;
+    }
+
+    private protected virtual ConfigurationAt Restore(in BodyHandle body) =>
+        new SnapshotRestore(_state, _store, body).Continue(long.MaxValue)!;
 }

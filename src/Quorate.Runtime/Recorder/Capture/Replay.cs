@@ -184,7 +184,7 @@ internal sealed class Replay
     {
         Set(_member.Options, nameof(MemberOptions.CheckInvariants));
         if (_member.Host is { } host)
-            Set(host, nameof(Runtime.Replica.ReplicaHost.CheckInvariants));
+            host.CheckInvariants = true;
     }
 
     private static void Set(object o, string property) =>

@@ -1,0 +1,142 @@
+using Quorate.Storage;
+
+namespace Quorate.Runtime.Replica;
+
+/// <summary>Observes the entries that a replica applies, in order. It must not change anything.</summary>
+internal interface IApplyObserver
+{
+    /// <summary>Called after an entry was applied. Its position and checksum are valid, but its payload may be gone.</summary>
+    void OnApplied(in EntryView entry);
+
+    void OnInstalled(in SnapshotIdentity snapshot);
+}
+
+/// <summary>
+/// Applies decided entries to the state, in order and within a budget per turn. Entries that are no longer in memory are read in the
+/// background, so that a turn never waits for the disk (DESIGN §4).
+/// </summary>
+internal sealed class EntryApplier(CoreDriver driver, PartitionLog log, IReplicaState state)
+{
+    /// <summary>The entries that one turn applies at most, so that a long catch-up does not hold up heartbeats.</summary>
+    public const int TurnEntries = 5_000;
+
+    /// <summary>The payload bytes that one turn applies at most.</summary>
+    private const int TurnBytes = 512 * 1024;
+
+    /// <summary>The payload bytes and entries that are fetched from the disk at once.</summary>
+    private const int FetchBytes = 256 * 1024,
+        FetchEntries = 4096;
+
+    private readonly IReplicaState _state = state;
+    private readonly EntryFetch _fetch = new(log);
+    private long _turnAt = -1;
+    private long _applyUpTo;
+
+    /// <summary>The entry that is being applied over several turns.</summary>
+    private (long Index, ulong Term, EntryKind Kind, uint Checksum) _unfinished;
+
+    /// <summary>Gets or sets the receiver of the entries. In a Byzantine group, it is not the state itself.</summary>
+    public IEntryTarget Target { get; set; } = state;
+
+    public IApplyObserver? Observer { get; set; }
+
+    /// <summary>Gets the index up to which entries are decided.</summary>
+    public long DeliveredIndex { get; private set; }
+
+    /// <summary>Gets the payload bytes that were applied since the start.</summary>
+    public long AppliedBytes { get; private set; }
+
+    /// <summary>Gets the number of entries that are decided but not applied yet.</summary>
+    public long Unapplied => Math.Max(0, DeliveredIndex - _state.AppliedIndex);
+
+    /// <summary>Gets a value indicating whether the next entry is being read. The completion wakes the event loop.</summary>
+    public bool WaitsForDisk => _fetch.IsReading && _fetch.Covers(_state.AppliedIndex + 1);
+
+    public void Deliver(long last) => DeliveredIndex = Math.Max(DeliveredIndex, last);
+
+    /// <summary>Forgets the decided entries and a partly applied one, because the state is replaced.</summary>
+    public void Reset(long deliveredIndex)
+    {
+        _unfinished = default;
+        DeliveredIndex = deliveredIndex;
+    }
+
+    /// <summary>Renews the budget of bytes, unless the replica was already polled in this turn.</summary>
+    public void BeginTurn(Instant now)
+    {
+        if (now.Micros == _turnAt)
+            return;
+        _turnAt = now.Micros;
+        _applyUpTo = AppliedBytes + TurnBytes;
+    }
+
+    /// <summary>Applies up to the specified number of entries, and returns how many it applied. The state must not be busy.</summary>
+    public int ApplyDelivered(int max)
+    {
+        int count = 0;
+        while (count < max && AppliedBytes < _applyUpTo && _state.AppliedIndex < DeliveredIndex)
+        {
+            if (!TryNext(out var entry))
+                break;
+            Target.Apply(entry);
+            AppliedBytes += entry.Payload.Length;
+            if (_state.IsBusy)
+            {
+                _unfinished = (entry.Index, entry.Term, entry.Kind, entry.Checksum);
+                return count + 1; // Continue ends the batch
+            }
+            Observer?.OnApplied(entry);
+            count++;
+        }
+        if (count > 0)
+            EndBatch();
+        return count;
+    }
+
+    /// <summary>Continues an entry that takes several turns. It counts as applied after its last slice.</summary>
+    public void Continue()
+    {
+        if (!_state.IsBusy || !_state.Continue() || _unfinished.Index == 0)
+            return;
+        var (index, term, kind, checksum) = _unfinished;
+        _unfinished = default;
+        Observer?.OnApplied(
+            new EntryView
+            {
+                Index = index,
+                Term = term,
+                Kind = kind,
+                Checksum = checksum,
+            }
+        );
+        EndBatch();
+    }
+
+    public void TrimBuffers(int max)
+    {
+        if (!_fetch.Covers(_state.AppliedIndex + 1))
+            _fetch.Trim(max);
+    }
+
+    private void EndBatch()
+    {
+        _state.EndApply();
+        driver.Notify(new Applied(_state.AppliedIndex));
+    }
+
+    /// <summary>Gets the next entry to apply. Returns false while it is being read from the disk.</summary>
+    private bool TryNext(out EntryView entry)
+    {
+        long index = _state.AppliedIndex + 1;
+        var read = _fetch.Read(index, out entry);
+        if (read == EntryRead.Later && !_fetch.IsReading && log.MayRead)
+        {
+            long max = Math.Min(DeliveredIndex, index + FetchEntries - 1);
+            _fetch.Begin(index, Math.Min(max, log.Map.LastWithin(index, Math.Min(FetchBytes, log.ReadAheadBytes))));
+            read = _fetch.Read(index, out entry);
+        }
+        if (read == EntryRead.Gone)
+            throw new InvariantException("DeliveredReadable", $"entry {index} was delivered and cannot be read from the journal");
+        return read == EntryRead.Here;
+    }
+}
