@@ -128,7 +128,7 @@ internal sealed class FourLetterWords(ZooKeeperFrontend frontend, ISessions sess
                 return frontend.Digests.Text(sessions.LastZxid);
             case "crst":
                 foreach (var client in frontend.Slots)
-                    client?.ResetMetrics();
+                    client?.Metrics.Reset();
                 return "Connection stats reset.\n";
             case "srst":
                 frontend.ResetMetrics();

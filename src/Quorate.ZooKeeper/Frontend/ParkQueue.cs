@@ -89,6 +89,19 @@ internal sealed class ParkQueue
             _begin = _end = 0;
     }
 
+    /// <summary>Marks the sync with this token as ready to be answered.</summary>
+    public void MarkSynced(long token)
+    {
+        for (int i = 0; i < Count; i++)
+        {
+            ref var parked = ref this[i];
+            if (parked.Kind != ParkedKind.Sync || parked.Token != token)
+                continue;
+            parked.Kind = ParkedKind.Synced;
+            return;
+        }
+    }
+
     /// <summary>Clears the queue for reuse, and releases large buffers.</summary>
     public void Reset()
     {

@@ -33,7 +33,7 @@ internal sealed class ReconfigCalls(Member member, DataTree tree, EnsembleView v
     public long NextWake { get; private set; } = Instant.Never;
 
     /// <summary>Starts the client's request unless it is running, and returns whether <see cref="WriteAnswer"/> can answer it.</summary>
-    public bool HasEnded(ZooKeeperConnection client, Connection connection, byte[] identities, int xid, JuteReader body)
+    public bool HasEnded(ReplyingConnection client, Connection connection, byte[] identities, int xid, JuteReader body)
     {
         if (_calls.Find(c => c.Client == client) is { } running)
             return running.Step == Step.Ended;
@@ -52,7 +52,7 @@ internal sealed class ReconfigCalls(Member member, DataTree tree, EnsembleView v
         return call.Step == Step.Ended;
     }
 
-    public void WriteAnswer(ZooKeeperConnection client, ByteWriter w)
+    public void WriteAnswer(ReplyingConnection client, ByteWriter w)
     {
         var call = _calls.Find(c => c.Client == client)!;
         _calls.Remove(call);
@@ -63,7 +63,7 @@ internal sealed class ReconfigCalls(Member member, DataTree tree, EnsembleView v
     }
 
     /// <summary>Drops the request of a client that has disconnected.</summary>
-    public void Forget(ZooKeeperConnection client)
+    public void Forget(ReplyingConnection client)
     {
         if (_calls.Find(c => c.Client == client) is not { } call)
             return;
@@ -204,10 +204,10 @@ internal sealed class ReconfigCalls(Member member, DataTree tree, EnsembleView v
     }
 
     /// <summary>One request. To the session layer, it is a connection without a session that waits for a sync.</summary>
-    private sealed class Call(ZooKeeperConnection client, Connection connection, byte[] identities, int xid, long deadline)
+    private sealed class Call(ReplyingConnection client, Connection connection, byte[] identities, int xid, long deadline)
         : SessionConnection
     {
-        public ZooKeeperConnection Client => client;
+        public ReplyingConnection Client => client;
         public Connection Connection => connection;
         public byte[] Identities => identities;
         public int Xid => xid;

@@ -1,35 +1,66 @@
 using System.Buffers.Binary;
+using System.Globalization;
+using System.Security.Cryptography;
+using System.Text;
+using Quorate.Primitives.Tree;
 using Quorate.Runtime.Frontends;
+using Quorate.Runtime.Memory;
 
 namespace Quorate.ZooKeeper;
 
 /// <summary>
-/// One ZooKeeper client connection, modeled as a single queue (sessions.md §7). Writes are forwarded in the turn that reads them. Other
-/// requests are answered immediately unless an earlier request is unanswered. This file has the lifecycle and framing.
+/// One ZooKeeper client connection, modeled as a single queue (sessions.md §7). It splits the input into requests and keeps their replies
+/// in order. Writes are forwarded in the turn that reads them. Other requests are passed to their handlers immediately, unless an earlier
+/// request is unanswered.
 /// </summary>
-internal sealed partial class ZooKeeperConnection : PacedConnection
+internal sealed class ZooKeeperConnection : ReplyingConnection
 {
     /// <summary>The longest frame that is reported as too large. A greater length indicates another protocol.</summary>
     private const int MaxFrameBytes = 128 * 1024 * 1024;
 
-    private readonly ZooKeeperFrontend _frontend;
+    private readonly ConnectionIdentities _identities;
+    private readonly ConnectionAudit? _audit;
     private bool _inputEnded; // nothing is read after a close or an unknown operation
 
+    // An idle connection needs none of these, so each is created on first use.
+    private ConnectionHandshake? _handshake;
+    private ConnectionReads? _reads;
+    private ParkQueue? _queue;
+#if MUTANTS
+    private readonly ByteWriter _lateEvents = new();
+#endif
+
     internal ZooKeeperConnection(ZooKeeperFrontend frontend, Connection connection, ISessions sessions, int slot, long now)
-        : base(frontend.Shares, connection, sessions)
+        : base(frontend, connection, sessions, now)
     {
-        _frontend = frontend;
         Slot = slot;
-        (Address, _identities) = frontend.IdentityOf(ClientAddress.HostOf(connection.RemoteAddress));
-        SetIdentities(Authentication.WithCertificate(_identities, connection));
-        _established = now;
-        _audited = frontend.Audit is null ? null : new AuditedClient(frontend.Audit, connection);
+        (Address, byte[] identities) = frontend.IdentityOf(ClientAddress.HostOf(connection.RemoteAddress));
+        _audit = frontend.Audit is null ? null : new ConnectionAudit(frontend.Audit, connection);
+        _identities = new ConnectionIdentities(this, _audit, frontend.Options.Authentication.WithCertificate(identities, connection));
     }
+
+    public override Quorate.Wire.ClientDescription Description => new("zookeeper", "", _identities.User, Remote);
 
     /// <summary>Gets the number that identifies this connection in the watch table.</summary>
     internal int Slot { get; }
 
-    private protected override int ParkedBytes => (_queue?.WaitingBytes ?? 0) + _identities.Length;
+    internal ConnectionSummary Summary => new(Remote, IsSecure, _connection.Reading, _queue?.Count ?? 0, Metrics.Received, Metrics.Sent);
+
+    private protected override int ParkedBytes => (_queue?.WaitingBytes ?? 0) + _identities.Encoded.Length;
+
+    private bool HasQueued => _queue is { Count: > 0 };
+
+    /// <summary>Returns the digest identity of user:password with the default algorithm.</summary>
+    public static string DigestOf(string userAndPassword) => PasswordDigest.Of(userAndPassword, HashAlgorithmName.SHA1);
+
+    /// <summary>Appends the connection's line in <c>stat</c> or, if <paramref name="whole"/> is set, in <c>cons</c>.</summary>
+    internal void Describe(StringBuilder text, bool whole)
+    {
+        text.Append(CultureInfo.InvariantCulture, $" /{Remote}[{(IsFresh ? 0 : 1)}](queued={_queue?.Count ?? 0}");
+        text.Append(CultureInfo.InvariantCulture, $",recved={Metrics.Received},sent={Metrics.Sent}");
+        if (whole && _sessionId != 0)
+            Metrics.AppendSession(text, _sessionId, _timeout, _sessions.Now);
+    }
 
     public override void OnClosed(Connection connection, string reason)
     {
@@ -71,19 +102,110 @@ internal sealed partial class ZooKeeperConnection : PacedConnection
         return _stage >= Stage.Ending || _inputEnded ? bytes.Length : used;
     }
 
+    private protected override void OnLeft()
+    {
+        _audit?.Leave();
+        ReturnQueue();
+        DropLongResponses();
+        Frontend.Forget(this);
+    }
+
+    private int TakeFirst(ReadOnlySpan<byte> bytes)
+    {
+        if (bytes.Length < 4)
+            return 0;
+        int length = BinaryPrimitives.ReadInt32BigEndian(bytes);
+        if (FourLetterWords.IsWord(length))
+        {
+            if (bytes.Length >= FourLetterWords.LengthOf(length))
+                AnswerWord(length);
+            return 0;
+        }
+        if (length < ConnectRequest.MinBytes || length > Frontend.Options.MaxRequestBytes)
+        {
+            RefuseFrame(length, bytes);
+            return 0;
+        }
+        if (bytes.Length - 4 < length)
+            return 0;
+        if (!_sessions.Serving)
+        {
+            // Check this before the window, which never opens without a leader (sessions.md §6.2).
+            Refuse(1, ClosingReasons.NotServing);
+            return 0;
+        }
+        if (!_sessions.WindowOpen)
+        {
+            WaitForWindow();
+            return 0;
+        }
+        // kazoo waits on the socket between replies, so it would miss a second reply in a TLS record that it has already decrypted.
+        _connection.SeparatesMessages = true;
+        Connect(new ConnectRequest(bytes.Slice(4, length)));
+        return 4 + length;
+    }
+
+    /// <summary>Answers a four-letter word, and closes the connection when the response is complete.</summary>
+    private void AnswerWord(int word)
+    {
+        if (Frontend.FourLetters.Answer(word, _connection.IsSecure, _connection.Output) is not { } text)
+        {
+            End();
+            return;
+        }
+        _stage = Stage.Ending;
+        AddLongResponse(text);
+        if (StartLongResponse(_sessions.Now.Micros))
+            End();
+    }
+
+    /// <summary>Begins the handshake. Pipelined requests wait until it is complete.</summary>
+    private void Connect(in ConnectRequest request)
+    {
+        _timeout = Frontend.Options.Negotiate(request.TimeoutMillis);
+        if (request.IsMalformed)
+            Reject(ClosingReasons.Undecodable);
+        else if (!_sessions.Serving)
+            Refuse(1, ClosingReasons.NotServing);
+        else if (request.Session == 0 && !_sessions.AcceptsSessions)
+            Reject(ClosingReasons.DiskFull);
+        if (_stage == Stage.Gone)
+            return;
+        _stage = Stage.Handshaking;
+        CountRequest(OpCode.Notification, 0);
+        _handshake = new ConnectionHandshake(this, _sessions, _timeout);
+        _handshake.Begin(request);
+    }
+
+    public override void OnHandshake(in AttachResult result)
+    {
+        if (_stage != Stage.Handshaking)
+            return;
+        BeginTurn();
+        if (!_handshake!.Answer(result))
+            return;
+        _handshake = null;
+        _stage = Stage.Open;
+        _sessionId = result.Session;
+        _timeout = result.TimeoutMillis;
+        CountAnswer(Metrics.Established, 0);
+        Flush();
+        Release(Hold.Handshake);
+    }
+
     private int TakeRequest(ReadOnlySpan<byte> bytes)
     {
         if (_inputEnded)
             return bytes.Length;
         if (bytes.Length < 4)
             return 0;
-        if (_long is not null)
+        if (IsBehind)
         {
             Pause(Hold.Answer);
             return 0;
         }
         int length = BinaryPrimitives.ReadInt32BigEndian(bytes);
-        if (length < 8 || length > _frontend.Options.MaxRequestBytes)
+        if (length < 8 || length > Frontend.Options.MaxRequestBytes)
         {
             RefuseFrame(length, bytes);
             return 0;
@@ -99,21 +221,326 @@ internal sealed partial class ZooKeeperConnection : PacedConnection
     /// <summary>Rejects an invalid frame length, which means either an oversized request or another protocol.</summary>
     private void RefuseFrame(int length, ReadOnlySpan<byte> bytes)
     {
-        int max = _frontend.Options.MaxRequestBytes;
+        int max = Frontend.Options.MaxRequestBytes;
         if (length <= max || length > MaxFrameBytes)
         {
-            Refuse(2, ClosingReasons.NotZooKeeper, ": it sent " + ClientAddress.DescribeBytes(bytes));
+            Reject(ClosingReasons.NotZooKeeper, ": it sent " + ClientAddress.DescribeBytes(bytes));
             return;
         }
-        string detail = string.Create(s_invariant, $": {length:N0} bytes; the limit is {max:N0}");
-        Refuse(2, ClosingReasons.RequestTooLarge, detail + ". Raise jute.maxbuffer at every member and at the client");
+        string detail = string.Create(CultureInfo.InvariantCulture, $": {length:N0} bytes; the limit is {max:N0}");
+        Reject(ClosingReasons.RequestTooLarge, detail + ". Raise jute.maxbuffer at every member and at the client");
     }
 
-    private protected override void OnLeft()
+    /// <summary>Handles one request. Returns false if it must stay unread for now.</summary>
+    private bool Dispatch(ReadOnlySpan<byte> frame)
     {
-        _audited?.Leave();
-        ReturnQueue();
-        DropLong();
-        _frontend.Forget(this);
+        var r = new JuteReader(frame);
+        int xid = r.Int();
+        int op = r.Int();
+        if (op is OpCode.Auth or OpCode.Sasl)
+        {
+            CountRequest(op, xid);
+            if (op == OpCode.Auth)
+                _identities.Authenticate(xid, ref r);
+            else
+                _identities.Sasl(xid, ref r);
+            return true;
+        }
+        if (!_identities.IsAdmitted)
+        {
+            _identities.RefuseAnonymous(xid);
+            return true;
+        }
+        if (op == OpCode.Reconfig && MustWaitForReconfig(xid, r))
+            return DeferRequest();
+        if (WriteTranslation.IsWrite(op) || op == OpCode.CloseSession)
+            return DispatchWrite(xid, op, ref r);
+        if ((HasQueued || op == OpCode.Sync) && PauseIfFull(r.Remaining))
+            return false;
+        CountRequest(op, xid);
+        _inputEnded = !OpCode.IsAnsweredLocally(op);
+        if (op == OpCode.Sync)
+            RequestSync(xid, r.Rest);
+        else
+            AnswerOrPark(ParkedKind.Read, xid, op, ErrorCode.Ok, r.Rest);
+        return true;
+    }
+
+    /// <summary>Starts a reconfig once all earlier requests are answered. Returns true until its outcome is known.</summary>
+    private bool MustWaitForReconfig(int xid, JuteReader body) =>
+        Frontend.Reconfig is { } calls && (HasQueued || !calls.HasEnded(this, _connection, _identities.Encoded, xid, body));
+
+    private bool DispatchWrite(int xid, int op, ref JuteReader r)
+    {
+        if (_sessions.WindowOpen)
+            return op == OpCode.CloseSession ? QueueClose(xid) : Forward(xid, op, ref r);
+        WaitForWindow();
+        return false;
+    }
+
+    private bool Forward(int xid, int op, ref JuteReader r)
+    {
+        int error = ErrorCode.SystemError;
+        var request = Frontend.Request;
+        var body = r;
+        if (WriteAdmission.Fits(op, r, _sessions))
+        {
+            request.Clear();
+            Frontend.Scratch.Clear();
+            error = WriteTranslation.Translate(op, ref r, _identities.Encoded, request, Frontend.Scratch);
+            if (error == ErrorCode.Ok && request.Length > _sessions.MaxRequestBytes)
+                error = ErrorCode.MarshallingError;
+        }
+        if (error != ErrorCode.Ok)
+            return RefuseWrite(xid, op, body, error);
+        CountRequest(op, xid);
+        Spend(request.Length);
+        Park(ParkedKind.Write, xid, op, 0, default);
+        _audit?.BeginWrite(_identities.User, request.Written);
+        _sessions.Write(this, request.Written);
+        return true;
+    }
+
+    private bool RefuseWrite(int xid, int op, JuteReader body, int error)
+    {
+        if (HasQueued && PauseIfFull(0))
+            return false;
+        CountRequest(op, xid);
+        _audit?.RefuseWrite(_identities.User, op, body, error, Frontend.Scratch);
+        AnswerOrPark(ParkedKind.Refused, xid, op, error, default);
+        return true;
+    }
+
+    private bool QueueClose(int xid)
+    {
+        CountRequest(OpCode.CloseSession, xid);
+        _inputEnded = true;
+        Park(ParkedKind.Write, xid, OpCode.CloseSession, 0, default);
+        _sessions.CloseSession(this);
+        return true;
+    }
+
+    private void RequestSync(int xid, ReadOnlySpan<byte> body)
+    {
+        Park(ParkedKind.Sync, xid, OpCode.Sync, 0, body);
+        int place = _queue!.Count - 1;
+        long token = _sessions.Sync(this);
+        if (_stage == Stage.Open && _queue is { } queue && place < queue.Count)
+            queue[place].Token = token;
+    }
+
+    private void AnswerOrPark(ParkedKind kind, int xid, int op, int error, ReadOnlySpan<byte> body)
+    {
+        if (HasQueued)
+            Park(kind, xid, op, error, body);
+        else
+            Answer(xid, op, error, body, _sessions.Now.Micros, _identities.Count);
+    }
+
+    private void Park(ParkedKind kind, int xid, int op, int error, ReadOnlySpan<byte> body)
+    {
+        _queue ??= Frontend.RentQueue();
+        _queue.Add(
+            new Parked
+            {
+                Kind = kind,
+                Identities = _identities.Count,
+                Xid = xid,
+                Op = op,
+                Error = error,
+                Since = _sessions.Now.Micros,
+            },
+            body
+        );
+    }
+
+    /// <summary>Returns whether the queue is full, and if so pauses reading until a request is answered.</summary>
+    private bool PauseIfFull(int bytes)
+    {
+        if (_queue is not { } queue)
+            return false;
+        var options = Frontend.Options;
+        if (queue.Waiting < options.MaxParkedRequests && (queue.Waiting == 0 || queue.WaitingBytes + bytes <= options.MaxParkedBytes))
+            return false;
+        Pause(Hold.Parked);
+        return true;
+    }
+
+    private protected override void Drain()
+    {
+        while (_stage == Stage.Open && _queue is { Count: > 0 } queue && queue.Head.Kind is not (ParkedKind.Write or ParkedKind.Sync))
+        {
+            if (!MayContinue())
+                return;
+            _turnRequests++;
+            AnswerHead(queue);
+        }
+        if (_stage != Stage.Open)
+            return;
+        if (_queue is { Count: 0 })
+        {
+            ReturnQueue();
+            RetryRequest(); // a reconfig waits for the requests before it
+        }
+        if ((_hold & Hold.Parked) != 0 && (_queue is null || _queue.Waiting < Frontend.Options.MaxParkedRequests))
+            Release(Hold.Parked);
+    }
+
+    private void AnswerHead(ParkQueue queue)
+    {
+        var head = queue.Head;
+        Answer(head.Xid, head.Op, head.Error, queue.BodyOf(in head), head.Since, head.Identities);
+        if (_stage == Stage.Open)
+            queue.RemoveHead();
+    }
+
+    /// <summary>Writes one answer, or the first slice of one that is long.</summary>
+    private void Answer(int xid, int op, int error, ReadOnlySpan<byte> body, long since, ushort identityCount)
+    {
+        var output = Out;
+        var lastLong = LastLongResponse;
+        int before = output.Length;
+        if (error != ErrorCode.Ok)
+            Reply(xid, error);
+        else
+            Execute(xid, op, new JuteReader(body), identityCount);
+        if (_stage == Stage.Gone)
+            return;
+        Spend(output.Length - before);
+        if (LastLongResponse != lastLong)
+            StartLongResponse(since);
+        else
+            CountAnswer(since, LastZxid, error == ErrorCode.Ok && op != OpCode.Ping ? TimedOperation.ZooKeeperRead : null);
+    }
+
+    private void Execute(int xid, int op, JuteReader r, ushort identityCount)
+    {
+#if MUTANTS
+        _reads?.RegisterLateWatches();
+#endif
+        switch (op)
+        {
+            case OpCode.Ping:
+                Reply(ReservedXid.Ping, ErrorCode.Ok);
+                return;
+            case OpCode.WhoAmI:
+                _identities.WhoAmI(xid, identityCount);
+                return;
+            case OpCode.Reconfig when Frontend.Reconfig is { } calls:
+                calls.WriteAnswer(this, Out);
+                return;
+            case OpCode.Reconfig:
+                Reply(xid, ErrorCode.ReconfigDisabled);
+                return;
+            case OpCode.DeleteContainer:
+                Reply(xid, ErrorCode.BadArguments);
+                return;
+        }
+        _reads ??= new ConnectionReads(this, _identities, new ConnectionWatches(this, Slot));
+        if (_reads.TryAnswer(xid, op, ref r, identityCount))
+            return;
+        Out.HeaderFrame(xid, -1, ErrorCode.Unimplemented);
+        Reject(ClosingReasons.UnknownOperation, string.Create(CultureInfo.InvariantCulture, $": {op}"));
+    }
+
+    /// <summary>
+    /// Answers all requests ahead of the write that is about to be applied, from the state before it and without a budget (sessions.md
+    /// §7.2). Long responses start now and retain that state. A sync is answered too, because the write follows everything that was
+    /// committed when the sync was sent.
+    /// </summary>
+    public override void BeforeApply()
+    {
+        bool mustAnswer = _stage == Stage.Open;
+        Mutants.Swap(Mutant.ParkedReadsAfterApply, ref mustAnswer, false);
+        if (!mustAnswer)
+            return;
+        Rules.Reached(Rule.ParkedAnsweredBeforeAWrite, _queue is { Count: > 0 } parked && parked.Head.Kind != ParkedKind.Write);
+        BeginTurn();
+        while (_queue is { Count: > 0 } queue && queue.Head.Kind != ParkedKind.Write && _stage == Stage.Open)
+        {
+            if (_shares.Backlog.IsOverrun)
+                Disconnect(2, ClientMemory.OutputFull);
+            else
+                AnswerHead(queue);
+        }
+        Flush();
+    }
+
+    public override void OnApplied(long zxid, ReadOnlySpan<byte> result)
+    {
+        if (_stage != Stage.Open)
+            return;
+        BeginTurn();
+#if MUTANTS
+        while (Mutants.On(Mutant.ParkedReadsAfterApply) && _queue is { Count: > 0 } parked && parked.Head.Kind != ParkedKind.Write)
+            AnswerHead(parked);
+#endif
+        bool isHead = HasQueued && _queue!.Head.Kind == ParkedKind.Write;
+        Invariant.That(isHead, "FaceQueueOrder", "a write was applied that is not the queue's head");
+        var write = _queue!.Head;
+        _queue.RemoveHead();
+        if (write.Op == OpCode.CloseSession)
+        {
+            Out.HeaderFrame(write.Xid, zxid, ErrorCode.Ok);
+            CountAnswer(write.Since, zxid);
+            _stage = Stage.Ending;
+            if (IsBehind)
+                _sessions.Gone(this); // earlier long responses are still sent
+            else
+                End();
+            return;
+        }
+        _audit?.EndWrite(result, zxid);
+        WriteAnswer.Write(Out, write.Xid, zxid, result);
+        CountAnswer(write.Since, zxid, TimedOperation.ZooKeeperWrite);
+#if MUTANTS
+        Out.Bytes(_lateEvents.Written);
+        _lateEvents.Clear();
+#endif
+        Drain();
+        Flush();
+    }
+
+    public override void OnSynced(long token)
+    {
+        if (_stage == Stage.Handshaking)
+            _handshake!.OnSynced();
+        if (_stage != Stage.Open || _queue is not { } queue)
+            return;
+        queue.MarkSynced(token);
+        BeginTurn();
+        Drain();
+        Flush();
+    }
+
+    /// <summary>Checks whether the connection's current identities may receive an event.</summary>
+    internal bool MayReceiveEvent(int access)
+    {
+        if (_stage != Stage.Open)
+            return false;
+        bool isAllowed = Frontend.Tree.Allows(access, TreePerms.Read, _identities.Encoded);
+        Mutants.Swap(Mutant.EventUnfiltered, ref isAllowed, true);
+        return isAllowed;
+    }
+
+    internal void SendEvent(ReadOnlySpan<byte> frame)
+    {
+        BeginTurn();
+        var into = Out;
+        Mutants.Swap(Mutant.EventInsideList, ref into, _connection.Output);
+#if MUTANTS
+        Mutants.Swap(Mutant.EventAfterReply, ref into, _lateEvents, when: HasQueued);
+#endif
+        into.Bytes(frame);
+        Metrics.CountFrame();
+        Flush();
+    }
+
+    private void ReturnQueue()
+    {
+        if (_queue is null)
+            return;
+        Frontend.Return(_queue);
+        _queue = null;
     }
 }

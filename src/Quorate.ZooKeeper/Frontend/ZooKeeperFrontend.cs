@@ -196,7 +196,7 @@ internal sealed class ZooKeeperFrontend : IFrontend
     internal static void WriteEvent(ByteWriter w, int type, ReadOnlySpan<byte> path, long zxid)
     {
         int frame = w.BeginFrame();
-        w.ReplyHeader(-1, zxid, 0);
+        w.ReplyHeader(ReservedXid.Event, zxid, ErrorCode.Ok);
         w.JuteInt(type);
         w.JuteInt(WatchEvent.SyncConnected);
         w.JuteBuffer(path);

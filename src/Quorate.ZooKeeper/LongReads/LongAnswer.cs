@@ -9,6 +9,9 @@ namespace Quorate.ZooKeeper;
 /// </summary>
 internal abstract class LongAnswer
 {
+    /// <summary>The number of nodes or watches from which a response is written in slices. Shorter responses fit into one turn.</summary>
+    public const int ManyRows = 1024;
+
     /// <summary>
     /// Gets the zxid of the reply and of the state that it shows. Later changes are newer than what the client has seen, so none is missed
     /// after a reconnect.

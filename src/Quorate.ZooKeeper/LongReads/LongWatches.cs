@@ -7,7 +7,7 @@ namespace Quorate.ZooKeeper;
 /// reported as missed, and a later one fires the watch. Events follow the reply, which carries the zxid at which it began, so another
 /// reconnect loses no change.
 /// </summary>
-internal sealed class LongWatches(ZooKeeperConnection client, int lists, ReadOnlySpan<byte> body) : LongAnswer
+internal sealed class LongWatches(ConnectionWatches watches, int lists, ReadOnlySpan<byte> body) : LongAnswer
 {
     /// <summary>The budget that restoring a watch consumes, in reply bytes.</summary>
     private const int PathBytes = 256;
@@ -42,7 +42,7 @@ internal sealed class LongWatches(ZooKeeperConnection client, int lists, ReadOnl
             _left--;
             left -= PathBytes;
             _scratch.Clear();
-            client.RestoreWatch(output, _list, r.String(_scratch, out _), seen);
+            watches.Restore(output, _list, r.String(_scratch, out _), seen);
         }
         output.HeaderFrame(Xid, Zxid, ErrorCode.Ok);
         return true;

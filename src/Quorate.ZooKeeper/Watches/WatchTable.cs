@@ -242,15 +242,10 @@ internal sealed class WatchTable(ClientMemory? memory = null)
                     Array.Resize(ref _hit, _hits * 2);
                 _hit[_hits++] = owner;
             }
-#if MUTANTS
-            if (Mutants.On(Mutant.PersistentTakenWithOneShot) && (_rows[r].Modes & used) != 0)
-            {
-                Take(r, WatchModes.Any);
-                continue;
-            }
-#endif
+            var taken = used;
+            Mutants.Swap(Mutant.PersistentTakenWithOneShot, ref taken, WatchModes.Any);
             if ((_rows[r].Modes & used) != 0)
-                Take(r, used);
+                Take(r, taken);
         }
     }
 

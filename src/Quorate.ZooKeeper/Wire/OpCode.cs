@@ -39,6 +39,21 @@ internal static class OpCode
     /// <summary>Gets the bytes after a getACL request that append the node's owner to the reply (docs/divergences.md).</summary>
     public static ReadOnlySpan<byte> OwnerRequest => "quorate:owner"u8;
 
+    /// <summary>Determines whether an operation is one that the member answers itself, unlike a write or an unknown operation.</summary>
+    public static bool IsAnsweredLocally(int op) =>
+        op
+            is (>= Exists and <= GetData)
+                or GetAcl
+                or GetChildren
+                or Sync
+                or Ping
+                or GetChildren2
+                or (>= Reconfig and <= RemoveWatches)
+                or DeleteContainer
+                or MultiRead
+                or SetWatches
+                or (>= GetEphemerals and <= WhoAmI);
+
     /// <summary>The four letters that `cons` shows as a connection's last operation.</summary>
     public static string ShortName(int op) =>
         op switch
@@ -68,6 +83,15 @@ internal static class OpCode
             0 => "SESS",
             _ => "NA",
         };
+}
+
+/// <summary>The xids that identify a kind of frame instead of a request (zookeeper.md §1.3).</summary>
+internal static class ReservedXid
+{
+    public const int Event = -1;
+    public const int Ping = -2;
+    public const int Auth = -4;
+    public const int SetWatches = -8;
 }
 
 /// <summary>The error codes of the ZooKeeper protocol (zookeeper.md §1.6).</summary>

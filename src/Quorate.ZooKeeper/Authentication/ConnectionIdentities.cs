@@ -1,0 +1,129 @@
+using System.Buffers.Binary;
+using System.Text;
+using Quorate.Primitives.Tree;
+using Quorate.Runtime.Frontends;
+
+namespace Quorate.ZooKeeper;
+
+/// <summary>
+/// Authenticates one client, and holds its identities: its address, its certificate and its logins (zookeeper.md §2.5). An auth or SASL
+/// request bypasses the queue and applies only to requests that are read after it.
+/// </summary>
+internal sealed class ConnectionIdentities
+{
+    private readonly ReplyingConnection _client;
+    private readonly ConnectionAudit? _audit;
+    private SaslExchange? _sasl;
+
+    public ConnectionIdentities(ReplyingConnection client, ConnectionAudit? audit, byte[] initial)
+    {
+        _client = client;
+        _audit = audit;
+        Set(initial);
+    }
+
+    /// <summary>Gets the identities in the format of <see cref="Identities"/>, in the order of their arrival.</summary>
+    public byte[] Encoded { get; private set; } = [];
+
+    /// <summary>Gets the number of identities. A queued request keeps this number, so that later identities do not apply to it.</summary>
+    public ushort Count { get; private set; }
+
+    /// <summary>Gets a value indicating whether the client has logged in, or does not need to.</summary>
+    public bool IsAdmitted { get; private set; }
+
+    /// <summary>Gets the name of the client in the audit log.</summary>
+    public string User => AuditNames.UserOf(Encoded, _client.Certificate);
+
+    private AuthenticationRules Rules => _client.Frontend.Options.Authentication;
+
+    /// <summary>Checks access with the first <paramref name="count"/> identities, which are the same bytes with a smaller count.</summary>
+    public bool Allows(int access, int perms, ushort count)
+    {
+        var tree = _client.Frontend.Tree;
+        if (count == Count)
+            return tree.Allows(access, perms, Encoded);
+        BinaryPrimitives.WriteUInt16LittleEndian(Encoded, count);
+        bool allowed = tree.Allows(access, perms, Encoded);
+        BinaryPrimitives.WriteUInt16LittleEndian(Encoded, Count);
+        return allowed;
+    }
+
+    /// <summary>Answers an auth request.</summary>
+    public void Authenticate(int xid, ref JuteReader r)
+    {
+        var scratch = _client.Frontend.Scratch;
+        scratch.Clear();
+        r.Int();
+        var scheme = r.String(scratch, out _);
+        var proof = r.Buffer(out _);
+        if (r.Failed)
+        {
+            _client.Reject(ClosingReasons.Undecodable);
+            return;
+        }
+        byte[]? identities = AuthenticationRules.WithProof(Encoded, scheme, proof, _client.Frontend.Options);
+        _client.Out.HeaderFrame(xid, 0, identities is null ? ErrorCode.AuthFailed : ErrorCode.Ok);
+        _client.Metrics.CountFrame();
+        if (identities is not null)
+            Set(identities);
+        else
+            RefuseLogin(ClosingReasons.AuthFailed, ": there is no scheme " + AuditNames.Printable(Encoding.UTF8.GetString(scheme), 32));
+    }
+
+    /// <summary>Answers a SASL token (zookeeper.md, rows 113 to 119). A null token closes the connection.</summary>
+    public void Sasl(int xid, ref JuteReader r)
+    {
+        var token = r.Buffer(out bool isNull);
+        if (isNull || r.Failed)
+        {
+            _client.Reject(ClosingReasons.Undecodable);
+            return;
+        }
+        _sasl ??= new SaslExchange(Rules);
+        int error = _sasl.Answer(xid, token, _client.Out, out var login);
+        _client.Metrics.CountFrame();
+        _client.CountBytes(token.Length);
+        if (login is { IsAccepted: true, User: var user })
+            Set(Rules.WithSaslUser(Encoded, user));
+        else if (error != ErrorCode.Ok)
+            RefuseLogin(ClosingReasons.SaslFailed, AuditNames.FailureOf(login));
+        else if (login is not null)
+            _audit?.RefuseLogin(User, ClosingReasons.SaslFailed + AuditNames.FailureOf(login));
+    }
+
+    /// <summary>Answers a request that arrives before a required login. The request does not renew the session.</summary>
+    public void RefuseAnonymous(int xid)
+    {
+        _client.Out.HeaderFrame(xid, 0, ErrorCode.AuthRequired);
+        RefuseLogin(ClosingReasons.AuthRequired, "");
+    }
+
+    /// <summary>Answers whoAmI with the first <paramref name="count"/> identities.</summary>
+    public void WhoAmI(int xid, ushort count)
+    {
+        var w = _client.Out;
+        int frame = _client.BeginReply(xid);
+        w.JuteInt(count);
+        var reader = Identities.Read(Encoded);
+        for (int i = 0; i < count && reader.Next(); i++)
+        {
+            w.JuteBuffer(reader.Scheme);
+            int colon = reader.Scheme.SequenceEqual("digest"u8) ? reader.Id.IndexOf((byte)':') : -1;
+            w.JuteBuffer(colon < 0 ? reader.Id : reader.Id[..colon]);
+        }
+        _client.EndReply(frame);
+    }
+
+    private void RefuseLogin(string reason, string detail)
+    {
+        _audit?.RefuseLogin(User, reason + detail);
+        _client.Reject(reason, detail);
+    }
+
+    private void Set(byte[] identities)
+    {
+        Encoded = identities;
+        Count = Identities.CountOf(identities);
+        IsAdmitted = Rules.Admits(identities);
+    }
+}
