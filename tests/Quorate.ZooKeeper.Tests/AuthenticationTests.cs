@@ -156,7 +156,7 @@ public sealed class AuthenticationTests : ICredentials, IAudit
         var takeover = client.Ask(OpCode.SetAcl, static w =>
         {
             w.JuteString("/a");
-            WireRequests.Acls(w, [new(31, "world", "anyone")]);
+            RequestWriter.Acl(w, [new(31, "world", "anyone")]);
             w.JuteInt(-1);
         });
         Assert.Equal(ErrorCode.NoAuth, takeover.Error);

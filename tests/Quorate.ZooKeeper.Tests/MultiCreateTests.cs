@@ -22,7 +22,7 @@ public sealed class MultiCreateTests
                 if (list == NoList)
                     w.JuteNull();
                 else
-                    WireRequests.Acls(w, ZooKeeperClient.OpenAcl);
+                    RequestWriter.Acl(w, WireAcl.Open);
                 w.JuteInt(flags);
                 if (op == OpCode.CreateTtl)
                     w.JuteLong(ttl);

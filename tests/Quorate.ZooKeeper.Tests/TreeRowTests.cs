@@ -145,7 +145,7 @@ public sealed class TreeRowTests
         w =>
         {
             w.JuteString(path);
-            WireRequests.Acls(w, acls);
+            RequestWriter.Acl(w, acls);
             w.JuteInt(version);
         };
 
@@ -429,7 +429,7 @@ public sealed class TreeRowTests
         );
     }
 
-    private static string Acls(params WireAcl[] acls) => Hex(RawClient.Body(w => WireRequests.Acls(w, acls)));
+    private static string Acls(params WireAcl[] acls) => Hex(RawClient.Body(w => RequestWriter.Acl(w, acls)));
 
     internal static Frame Authenticate(RawClient client, string scheme, string proof)
     {

@@ -23,9 +23,6 @@ internal sealed partial class ZooKeeperClient
     private readonly List<(string Scheme, byte[] Proof)> _auths = [];
     private int _xid;
 
-    /// <summary>The default ACL of a create, which grants all permissions to world:anyone.</summary>
-    public static IReadOnlyList<WireAcl> OpenAcl { get; } = [new(31, "world", "anyone")];
-
     public int Create(
         ReadOnlySpan<byte> path,
         ReadOnlySpan<byte> data,
@@ -36,7 +33,7 @@ internal sealed partial class ZooKeeperClient
         long ttl = -1
     )
     {
-        WireRequests.Create(Body(), path, data, acls ?? OpenAcl, flags, op == OpCode.CreateTtl ? ttl : null);
+        RequestWriter.Create(Body(), path, data, acls ?? WireAcl.Open, flags, op == OpCode.CreateTtl ? ttl : null);
         return Send(op, tag, _body.Written);
     }
 
@@ -45,16 +42,13 @@ internal sealed partial class ZooKeeperClient
 
     public int Delete(ReadOnlySpan<byte> path, int version = -1, long tag = 0)
     {
-        Body().JuteBuffer(path);
-        _body.JuteInt(version);
+        RequestWriter.Delete(Body(), path, version);
         return Send(OpCode.Delete, tag, _body.Written);
     }
 
     public int SetData(ReadOnlySpan<byte> path, ReadOnlySpan<byte> data, int version = -1, long tag = 0)
     {
-        Body().JuteBuffer(path);
-        _body.JuteBuffer(data);
-        _body.JuteInt(version);
+        RequestWriter.SetData(Body(), path, data, version);
         return Send(OpCode.SetData, tag, _body.Written);
     }
 
@@ -70,15 +64,14 @@ internal sealed partial class ZooKeeperClient
 
     public int Sync(ReadOnlySpan<byte> path, long tag = 0)
     {
-        Body().JuteBuffer(path);
+        RequestWriter.Sync(Body(), path);
         return Send(OpCode.Sync, tag, _body.Written);
     }
 
     /// <summary>Adds a persistent watch. Mode 1 makes it recursive; mode 0 does not.</summary>
     public int AddWatch(ReadOnlySpan<byte> path, int mode, long tag = 0)
     {
-        Body().JuteBuffer(path);
-        _body.JuteInt(mode);
+        RequestWriter.AddWatch(Body(), path, mode);
         return Send(OpCode.AddWatch, tag, _body.Written, mode == 0 ? Watched.Persistent : Watched.Recursive, Encoding.UTF8.GetString(path));
     }
 
@@ -92,8 +85,7 @@ internal sealed partial class ZooKeeperClient
 
     private int Read(int op, ReadOnlySpan<byte> path, bool watch, Watched kind, long tag)
     {
-        Body().JuteBuffer(path);
-        _body.JuteBool(watch);
+        RequestWriter.Read(Body(), path, watch);
         return Send(op, tag, _body.Written, watch ? kind : Watched.None, watch ? Encoding.UTF8.GetString(path) : null);
     }
 
@@ -132,20 +124,12 @@ internal sealed partial class ZooKeeperClient
             }
         );
         var w = sent ? _connection!.Output : _held;
-        Frame(w, _xid, op, body);
+        RequestWriter.Frame(w, _xid, op, body);
         if (!sent)
             return _xid;
         _lastSent = _now.Micros;
         _connection!.Flush();
         return _xid;
-    }
-
-    private static void Frame(ByteWriter w, int xid, int op, ReadOnlySpan<byte> body)
-    {
-        w.JuteInt(8 + body.Length);
-        w.JuteInt(xid);
-        w.JuteInt(op);
-        w.Bytes(body);
     }
 
     /// <summary>Sends the requests that were made while disconnected.</summary>
@@ -166,16 +150,14 @@ internal sealed partial class ZooKeeperClient
 
     private void SendAuth(string scheme, ReadOnlySpan<byte> proof)
     {
-        Body().JuteInt(0);
-        _body.JuteString(scheme);
-        _body.JuteBuffer(proof);
-        Frame(_connection!.Output, -4, OpCode.Auth, _body.Written);
+        RequestWriter.Auth(Body(), scheme, proof);
+        RequestWriter.Frame(_connection!.Output, ReservedXid.Auth, OpCode.Auth, _body.Written);
         _connection.Flush();
     }
 
     private void Ping()
     {
-        Frame(_connection!.Output, -2, OpCode.Ping, default);
+        RequestWriter.Frame(_connection!.Output, ReservedXid.Ping, OpCode.Ping, default);
         _lastSent = _now.Micros;
         _connection.Flush();
     }
@@ -191,7 +173,7 @@ internal sealed partial class ZooKeeperClient
             ProtocolError();
             return;
         }
-        if (xid == -1)
+        if (xid == ReservedXid.Event)
         {
             int type = r.Int();
             r.Int();
@@ -202,7 +184,7 @@ internal sealed partial class ZooKeeperClient
         }
         if (zxid > 0)
             LastZxid = Math.Max(LastZxid, zxid);
-        if (xid is -2 or -4 or -8)
+        if (xid is ReservedXid.Ping or ReservedXid.Auth or ReservedXid.SetWatches)
             return;
         if (_pending.Count == 0 || _pending.Peek().Xid != xid || !_pending.Peek().Sent)
         {

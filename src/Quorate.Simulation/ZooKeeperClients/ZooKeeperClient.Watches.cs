@@ -95,15 +95,11 @@ internal sealed partial class ZooKeeperClient
 
     private void SendWatches(List<string>[] piece)
     {
-        Body().JuteLong(LastZxid);
+        RequestWriter.SetWatches(Body(), LastZxid, piece);
         foreach (var list in piece)
-        {
-            _body.JuteInt(list.Count);
-            foreach (string path in list)
-                _body.JuteString(path);
             list.Clear();
-        }
-        Frame(_connection!.Output, -8, piece.Length == 5 ? OpCode.SetWatches2 : OpCode.SetWatches, _body.Written);
+        int op = piece.Length == 5 ? OpCode.SetWatches2 : OpCode.SetWatches;
+        RequestWriter.Frame(_connection!.Output, ReservedXid.SetWatches, op, _body.Written);
         _connection.Flush();
     }
 }

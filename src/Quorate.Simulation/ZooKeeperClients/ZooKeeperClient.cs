@@ -128,15 +128,7 @@ internal sealed partial class ZooKeeperClient : IConnectionOwner
         if (_connection is not null && !ReferenceEquals(connection, _connection))
             return;
         _connection = connection;
-        var w = connection.Output;
-        int frame = w.BeginFrame();
-        w.JuteInt(0);
-        w.JuteLong(LastZxid);
-        w.JuteInt(_options.SessionTimeoutMillis);
-        w.JuteLong(Session);
-        w.JuteBuffer(_password);
-        w.JuteBool(false);
-        w.EndFrame(frame);
+        RequestWriter.ConnectFrame(connection.Output, LastZxid, _options.SessionTimeoutMillis, Session, _password);
         connection.Flush();
     }
 

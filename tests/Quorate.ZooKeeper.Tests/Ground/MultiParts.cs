@@ -1,5 +1,3 @@
-using Quorate.Simulation.ZooKeeperClients;
-
 namespace Quorate.ZooKeeper.Tests.Ground;
 
 /// <summary>Encodes the operations of a multi request.</summary>
@@ -14,7 +12,7 @@ internal static class MultiParts
     )
     {
         w.MultiHeader(OpCode.Create, false, -1);
-        WireRequests.Create(w, path, data, acls ?? ZooKeeperClient.OpenAcl, flags);
+        RequestWriter.Create(w, path, data, acls ?? WireAcl.Open, flags);
     }
 
     public static void MultiDelete(ByteWriter w, ReadOnlySpan<byte> path, int version = -1)

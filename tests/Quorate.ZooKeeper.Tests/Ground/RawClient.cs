@@ -180,7 +180,7 @@ internal sealed class RawClient(FaceWorld world, FakeConnection connection)
         {
             w.JuteString(path);
             w.JuteString(data);
-            WireRequests.Acls(w, acls ?? ZooKeeperClient.OpenAcl);
+            RequestWriter.Acl(w, acls ?? WireAcl.Open);
             w.JuteInt(flags);
             if (ttl is { } t)
                 w.JuteLong(t);

@@ -61,17 +61,6 @@ internal sealed record Znode(string Path, byte[]? Data, IReadOnlyList<ZnodeAcl> 
         file.EndLine();
     }
 
-    public void WriteAcl(ByteWriter request)
-    {
-        request.JuteInt(Acl.Count);
-        foreach (var (permissions, scheme, id) in Acl)
-        {
-            request.JuteInt(permissions);
-            request.JuteString(scheme);
-            request.JuteString(id);
-        }
-    }
-
     private static ZnodeAcl[] ReadAcl(JsonElement list) =>
         list.ValueKind == JsonValueKind.Array && list.GetArrayLength() is > 0 and <= TreeRequests.MaxAclEntries
             ? [.. list.EnumerateArray().Select(static entry => ReadAclEntry(new JsonFields(entry)))]

@@ -13,14 +13,13 @@ internal sealed class ZnodeRequest
     private const int EphemeralFlag = 1,
         ContainerFlag = 4,
         TtlFlag = 5,
-        AnyVersion = -1,
         WrongVersion = -2;
 
-    private ZnodeRequest(int operation, string path)
+    /// <param name="writeBody">Encodes the body, given the path in UTF-8.</param>
+    private ZnodeRequest(int operation, string path, Action<ByteWriter, byte[]>? writeBody = null)
     {
         (Operation, Path) = (operation, path);
-        if (operation is not (OpCode.Multi or OpCode.Auth or OpCode.CloseSession))
-            Body.JuteString(path);
+        writeBody?.Invoke(Body, Encoding.UTF8.GetBytes(path));
     }
 
     public int Operation { get; }
@@ -39,77 +38,59 @@ internal sealed class ZnodeRequest
         Operation is OpCode.Create or OpCode.CreateContainer or OpCode.CreateTtl or OpCode.Delete ? Znode.ParentOf(Path) : Path;
 
     // A probe tests a permission on a node. It changes nothing, because it fails after the server has checked the ACL.
-    public static ZnodeRequest ProbeWrite(string path) => WithWrongVersion(SetData(new(path, null, [])));
+    public static ZnodeRequest ProbeWrite(string path) =>
+        new(OpCode.SetData, path, static (w, p) => RequestWriter.SetData(w, p, default, WrongVersion, isDataNull: true));
 
-    public static ZnodeRequest ProbeAdmin(string path) => WithWrongVersion(SetAcl(new(path, null, [ZnodeAcl.Open])));
+    public static ZnodeRequest ProbeAdmin(string path) =>
+        new(OpCode.SetAcl, path, static (w, p) => RequestWriter.SetAcl(w, p, WireAcl.Open, WrongVersion));
 
-    public static ZnodeRequest ProbeDelete(string path) => WithWrongVersion(Delete(Znode.Combine(path, TemporaryChild)));
+    public static ZnodeRequest ProbeDelete(string path) =>
+        new(OpCode.Delete, Znode.Combine(path, TemporaryChild), static (w, p) => RequestWriter.Delete(w, p, WrongVersion));
 
     public static ZnodeRequest ProbeCreate(string path) =>
         Multi(path, Enumerable.Repeat(Create(new(Znode.Combine(path, TemporaryChild), null, [ZnodeAcl.Open])), 2));
 
     /// <summary>Creates an exists, getData or getChildren2 without a watch.</summary>
-    public static ZnodeRequest Read(int operation, string path) => Of(operation, path, static w => w.JuteBool(false));
+    public static ZnodeRequest Read(int operation, string path) => new(operation, path, static (w, p) => RequestWriter.Read(w, p));
 
-    public static ZnodeRequest GetAcl(string path) => Of(OpCode.GetAcl, path, static w => w.Bytes(OpCode.OwnerRequest));
+    public static ZnodeRequest GetAcl(string path) => new(OpCode.GetAcl, path, static (w, p) => RequestWriter.GetAclAndOwner(w, p));
 
-    public static ZnodeRequest Delete(string path) => Of(OpCode.Delete, path, static w => w.JuteInt(AnyVersion));
+    public static ZnodeRequest Delete(string path) => new(OpCode.Delete, path, static (w, p) => RequestWriter.Delete(w, p));
 
-    public static ZnodeRequest Sync() => new(OpCode.Sync, "/");
+    public static ZnodeRequest Sync() => new(OpCode.Sync, "/", static (w, p) => RequestWriter.Sync(w, p));
 
     public static ZnodeRequest Close() => new(OpCode.CloseSession, "/");
 
-    public static ZnodeRequest Authenticate(string credentials) => Of(OpCode.Auth, "/", w =>
-        {
-            w.JuteInt(0);
-            w.JuteString("digest");
-            w.JuteString(credentials);
-        });
+    public static ZnodeRequest Authenticate(string credentials) =>
+        new(OpCode.Auth, "/", (w, _) => RequestWriter.Auth(w, "digest", Encoding.UTF8.GetBytes(credentials)));
 
     public static ZnodeRequest Create(Znode node)
     {
-        var (operation, flags) =
-            node.Owner == NodeOwner.Container ? (OpCode.CreateContainer, ContainerFlag)
-            : NodeOwner.IsTtl(node.Owner) ? (OpCode.CreateTtl, TtlFlag)
-            : (OpCode.Create, 0);
-        return Of(operation, node.Path, w =>
-        {
-            w.JuteBuffer(node.Data, node.Data is null);
-            node.WriteAcl(w);
-            w.JuteInt(flags);
-            if (flags == TtlFlag)
-                w.JuteLong(NodeOwner.Ttl(node.Owner));
-        });
+        if (node.Owner == NodeOwner.Container)
+            return CreateWith(node, OpCode.CreateContainer, ContainerFlag);
+        if (NodeOwner.IsTtl(node.Owner))
+            return CreateWith(node, OpCode.CreateTtl, TtlFlag, NodeOwner.Ttl(node.Owner));
+        return CreateWith(node, OpCode.Create, flags: 0);
     }
 
-    public static ZnodeRequest CreateEphemeral(Znode node) => Of(OpCode.Create, node.Path, w =>
-        {
-            w.JuteBuffer(node.Data, node.Data is null);
-            node.WriteAcl(w);
-            w.JuteInt(EphemeralFlag);
-        });
+    public static ZnodeRequest CreateEphemeral(Znode node) => CreateWith(node, OpCode.Create, EphemeralFlag);
 
-    public static ZnodeRequest SetData(Znode node) => Of(OpCode.SetData, node.Path, w =>
-        {
-            w.JuteBuffer(node.Data, node.Data is null);
-            w.JuteInt(AnyVersion);
-        });
+    public static ZnodeRequest SetData(Znode node) =>
+        new(OpCode.SetData, node.Path, (w, p) => RequestWriter.SetData(w, p, node.Data, isDataNull: node.Data is null));
 
-    public static ZnodeRequest SetAcl(Znode node) => Of(OpCode.SetAcl, node.Path, w =>
-        {
-            node.WriteAcl(w);
-            w.JuteInt(AnyVersion);
-        });
+    public static ZnodeRequest SetAcl(Znode node) => new(OpCode.SetAcl, node.Path, (w, p) => RequestWriter.SetAcl(w, p, AclOf(node)));
 
-    public static ZnodeRequest Multi(string path, IEnumerable<ZnodeRequest> parts) => Of(OpCode.Multi, path, w =>
+    public static ZnodeRequest Multi(string path, IEnumerable<ZnodeRequest> parts)
+    {
+        var multi = new ZnodeRequest(OpCode.Multi, path);
+        foreach (var part in parts)
         {
-            foreach (var part in parts)
-            {
-                w.MultiHeader(part.Operation, false, -1);
-                w.Bytes(part.Body.Written);
-            }
-            w.MultiHeader(-1, true, -1);
-        });
+            RequestWriter.BeginMultiPart(multi.Body, part.Operation);
+            multi.Body.Bytes(part.Body.Written);
+        }
+        RequestWriter.EndMulti(multi.Body);
+        return multi;
+    }
 
     /// <summary>Reads the Stat with which the reply ends. The sequence is the stored cversion (zookeeper.md §2.2).</summary>
     public (int Sequence, long Owner, int DataLength, int Children) Stat()
@@ -156,18 +137,10 @@ internal sealed class ZnodeRequest
         return error;
     }
 
-    private static ZnodeRequest WithWrongVersion(ZnodeRequest request)
-    {
-        request.Body.PatchInt32Big(request.Body.Length - sizeof(int), WrongVersion);
-        return request;
-    }
+    private static ZnodeRequest CreateWith(Znode node, int operation, int flags, long? ttl = null) =>
+        new(operation, node.Path, (w, p) => RequestWriter.Create(w, p, node.Data, AclOf(node), flags, ttl, isDataNull: node.Data is null));
 
-    private static ZnodeRequest Of(int operation, string path, Action<ByteWriter> rest)
-    {
-        var request = new ZnodeRequest(operation, path);
-        rest(request.Body);
-        return request;
-    }
+    private static WireAcl[] AclOf(Znode node) => [.. node.Acl.Select(static e => new WireAcl(e.Permissions, e.Scheme, e.Id))];
 
     private string Describe(int error) =>
         error switch

@@ -17,7 +17,6 @@ internal sealed class ZnodeSession(QuorateClientOptions options, IEnumerable<str
 {
     private const int ReplyHeaderBytes = 16;
     private const int MaxHandshakeBytes = 1024;
-    private const int AuthXid = -4;
     private static readonly TimeSpan s_pause = TimeSpan.FromMilliseconds(200);
     private readonly IReadOnlyList<string> _servers = ConnectionString.Addresses(options.ConnectionString);
     private readonly List<string> _credentials = [.. credentials];
@@ -138,13 +137,7 @@ internal sealed class ZnodeSession(QuorateClientOptions options, IEnumerable<str
     private async Task ShakeHandsAsync(CancellationToken timeout)
     {
         var hello = new ByteWriter(64);
-        int frame = hello.BeginFrame();
-        hello.JuteInt(0);
-        hello.JuteLong(0);
-        hello.JuteInt((int)options.SessionTimeout.TotalMilliseconds);
-        hello.JuteLong(_session);
-        hello.JuteBuffer(_password);
-        hello.EndFrame(frame);
+        RequestWriter.ConnectFrame(hello, 0, (int)options.SessionTimeout.TotalMilliseconds, _session, _password, hasReadOnlyByte: false);
         await _output!.WriteAsync(hello.Array.AsMemory(0, hello.Length), timeout);
         var r = new JuteReader(await ReadFrameAsync(MaxHandshakeBytes, timeout));
         r.Int();
@@ -160,11 +153,8 @@ internal sealed class ZnodeSession(QuorateClientOptions options, IEnumerable<str
         int xid = 0;
         foreach (var request in open)
         {
-            int frame = frames.BeginFrame();
-            frames.JuteInt(request.Operation == OpCode.Auth ? AuthXid : ++xid);
-            frames.JuteInt(request.Operation);
-            frames.Bytes(request.Body.Written);
-            frames.EndFrame(frame);
+            int id = request.Operation == OpCode.Auth ? ReservedXid.Auth : ++xid;
+            RequestWriter.Frame(frames, id, request.Operation, request.Body.Written);
         }
         using var timeout = new CancellationTokenSource();
         var writing = _output!.WriteAsync(frames.Array.AsMemory(0, frames.Length), timeout.Token).AsTask();
