@@ -2,12 +2,16 @@ using Quorate.Protocols.Raft;
 
 namespace Quorate.Runtime.Tests;
 
-/// <summary>docs/decisions/0005: an acknowledgement claims the last report to this very leader, by this very link, and nothing of an earlier one.</summary>
+/// <summary>Tests that an acknowledgment claims only the last report to the same leader over the same link (docs/decisions/0005).</summary>
 public class ClaimTests
 {
-    /// <summary>1 B reported to A. 2 C leads the next term and B acknowledges its first Append: C holds no report of B's, and what C proves to B must not reach back to A's.</summary>
+    /// <summary>
+    /// 1. B reports to A.
+    /// 2. C leads the next term, and B acknowledges its first Append.
+    /// 3. C has no report from B, so its proof to B must not cover the report to A.
+    /// </summary>
     [Fact]
-    public void The_first_acknowledgement_to_a_new_leader_claims_nothing_of_the_report_to_the_old_one()
+    public void The_first_acknowledgment_to_a_new_leader_does_not_claim_the_report_to_the_old_one()
     {
         var core = new RaftCore(new RaftOptions());
         var outbox = new Outbox();

@@ -1,25 +1,27 @@
 using System.Text;
 using Quorate.Protocols.Pbft;
 using Quorate.Runtime.Certified;
-using Quorate.Runtime.Tests.Harness;
+using Quorate.Runtime.Tests.Support;
 
 namespace Quorate.Runtime.Tests;
 
-/// <summary>Direct clients at apply (pbft.md §5 N10, §17 H3 and H4): what counts of what they signed, whoever brings it and however often.</summary>
+/// <summary>
+/// Tests which signed operations of direct clients take effect, however often they are ordered (pbft.md §5 N10, §17 H3 and H4).
+/// </summary>
 public class DirectSessionsTests
 {
     private const int Timeout = 10_000;
     private static readonly PublicKey s_key = PublicKey.Of([.. Enumerable.Repeat((byte)7, PublicKey.Bytes)]);
-    private readonly SessionStage _stage = new(1);
+    private readonly SessionCluster _cluster = new(1);
     private readonly SessionNode _node;
     private readonly DirectSessions _direct;
 
     public DirectSessionsTests()
     {
-        _stage.Order();
-        _node = _stage[1];
-        _stage.Network.Until(() => _node.Sessions.Serving && _node.Sessions.Table.Settings.Length > 0);
-        _stage.AllApplied();
+        _cluster.BeginLeaderlessTerm();
+        _node = _cluster[1];
+        _cluster.Network.Until(() => _node.Sessions.Serving && _node.Sessions.Table.Settings.Length > 0);
+        _cluster.AllApplied();
         _direct = new DirectSessions(_node.Sessions);
     }
 
@@ -32,19 +34,19 @@ public class DirectSessionsTests
     private static Envelope Write(long sequence, string what) =>
         Sign(sequence, DirectOperation.Of(DirectKind.Write, Encoding.UTF8.GetBytes(what)));
 
-    private void Pass(int slots)
+    private void AddSlots(int slots)
     {
         for (; slots > 0; slots--)
-            _node.Sessions.BeginEntry(_stage.Append(EntryKind.Noop, []), 1);
+            _node.Sessions.BeginEntry(_cluster.Append(EntryKind.Noop, []), 1);
     }
 
     private DirectAnswer? Order(Envelope envelope)
     {
-        Pass(1);
+        AddSlots(1);
         return _direct.Apply(envelope, 1_000, out _) is { } result ? DirectAnswer.Read(result) : null;
     }
 
-    /// <summary>The client learns where the log stands, and opens. Returns both of its words, for whoever wants to say them again.</summary>
+    /// <summary>Learns the log's position and opens a session. Returns the signed requests, so that a test can replay them.</summary>
     private Envelope[] Open(long sequence)
     {
         var first = Sign(sequence, DirectOperation.Open(Timeout, 0));
@@ -56,7 +58,7 @@ public class DirectSessionsTests
     }
 
     [Fact]
-    public void What_is_asked_twice_is_done_once()
+    public void A_repeated_request_takes_effect_once()
     {
         Open(1);
         Assert.True(Order(Write(3, "a"))!.Value.HasSession);
@@ -64,19 +66,19 @@ public class DirectSessionsTests
         Assert.Equal(["a"], _node.Machine.Written);
     }
 
-    /// <summary>A liar, or whoever listened on the way, brings everything that a client ever signed once more when its session is over.</summary>
+    /// <summary>A Byzantine member or an eavesdropper replays everything that a client has signed, after its session has ended.</summary>
     [Fact]
-    public void Nobody_begins_a_session_again_with_its_clients_old_words()
+    public void Replayed_requests_do_not_reopen_a_closed_session()
     {
-        Pass(Limits.PbftOpenWithinSlots); // so that no slot is near 0
-        Envelope[] said = [.. Open(1), Write(3, "once"), Sign(4, DirectOperation.Of(DirectKind.Close))];
-        foreach (var word in said[2..])
-            Assert.NotNull(Order(word));
+        AddSlots(Limits.PbftOpenWithinSlots); // so that no slot is near 0
+        Envelope[] requests = [.. Open(1), Write(3, "once"), Sign(4, DirectOperation.Of(DirectKind.Close))];
+        foreach (var request in requests[2..])
+            Assert.NotNull(Order(request));
         for (int again = 0; again < 3; again++)
         {
-            foreach (var word in said)
-                Order(word);
-            Pass(Limits.PbftOpenWithinSlots / 2);
+            foreach (var request in requests)
+                Order(request);
+            AddSlots(Limits.PbftOpenWithinSlots / 2);
         }
         Assert.Equal(["once"], _node.Machine.Written);
         Open(5);
@@ -85,19 +87,19 @@ public class DirectSessionsTests
     }
 
     [Fact]
-    public void Its_session_is_bound_to_its_key_and_to_no_member()
+    public void A_direct_session_is_bound_to_its_key_and_cannot_be_attached_through_a_member()
     {
-        var other = _stage.Welcome(_node);
+        var other = _cluster.OpenSession(_node);
         Open(1);
         long session = _node.Sessions.Table.Sessions.Single(s => s.Id != other.Session).Id;
-        var thief = new SessionClient(_node.Sessions);
-        _node.Sessions.Attach(thief, session, new byte[16], Timeout);
-        _stage.Network.Until(() => thief.Verdict is not null || thief.HungUp is not null);
-        Assert.False(thief.Welcomed);
+        var attacker = new SessionClient(_node.Sessions);
+        _node.Sessions.Attach(attacker, session, new byte[16], Timeout);
+        _cluster.Network.Until(() => attacker.Verdict is not null || attacker.DisconnectReason is not null);
+        Assert.False(attacker.IsAttached);
     }
 
     [Fact]
-    public void It_comes_back_from_its_bytes()
+    public void Direct_sessions_survive_encoding()
     {
         Open(1);
         Order(Write(3, "a"));

@@ -1,5 +1,5 @@
 using Quorate.Runtime.Bootstrap;
-using Quorate.Runtime.Tests.Harness;
+using Quorate.Runtime.Tests.Support;
 using Quorate.Simulation;
 
 namespace Quorate.Runtime.Tests;
@@ -20,18 +20,18 @@ public class ImportFormationTests
     [InlineData("totem", 2, 1, 3)]
     public void The_highest_epoch_wins_and_no_member_is_indispensable(string protocol, params int[] order)
     {
-        var stage = new ImportStage(s_empty, s_uncommitted, s_newest) { Protocol = protocol };
+        var cluster = new ImportCluster(s_empty, s_uncommitted, s_newest) { Protocol = protocol };
         foreach (int id in order[..2])
-            stage.Start(id).Network.Run(500);
-        stage.Start(order[2]).Network.Until(() => stage[1].Member.Store.Identity.Formed);
-        stage[3].Kill();
-        stage.AssertServes("newest");
-        Assert.True(stage[1].Member.Sessions.Table.Epoch > s_uncommitted.AcceptedEpoch);
-        stage.Resume(2).Write("later");
-        stage.Start(3).AssertServes("newest", "later");
-        stage[2].Kill();
-        stage[2].Disk = new SimDisk(9);
-        stage.Start(2).AssertServes("newest", "later");
+            cluster.Start(id).Network.Run(500);
+        cluster.Start(order[2]).Network.Until(() => cluster[1].Member.Store.Identity.Formed);
+        cluster[3].Kill();
+        cluster.AssertServes("newest");
+        Assert.True(cluster[1].Member.Sessions.Table.Epoch > s_uncommitted.AcceptedEpoch);
+        cluster.Resume(2).Write("later");
+        cluster.Start(3).AssertServes("newest", "later");
+        cluster[2].Kill();
+        cluster[2].Disk = new SimDisk(9);
+        cluster.Start(2).AssertServes("newest", "later");
     }
 
     [Theory]
@@ -44,22 +44,22 @@ public class ImportFormationTests
     {
         for (int operations = 0; ; operations++)
         {
-            var stage = new ImportStage(s_behind, s_empty, s_newest).Start([.. Enumerable.Range(1, 3).Except([victim])]);
-            stage[victim].LosesPower = losesPower;
-            stage[victim].Disk.CrashAfter(operations);
+            var cluster = new ImportCluster(s_behind, s_empty, s_newest).Start([.. Enumerable.Range(1, 3).Except([victim])]);
+            cluster[victim].LosesPower = losesPower;
+            cluster[victim].Disk.CrashAfter(operations);
             try
             {
-                stage.Start(victim).Network.Until(() => stage[victim].Member.Serving);
+                cluster.Start(victim).Network.Until(() => cluster[victim].Member.Serving);
                 Assert.True(operations > 50, $"only {operations} operations");
                 return;
             }
             catch (SimCrash)
             {
-                stage[victim].Kill();
+                cluster[victim].Kill();
             }
-            stage.Start(victim).AssertServes("newest");
-            Assert.True(stage[victim].Member.Store.Journal.Partition(0).Promise.Term > s_newest.Epoch);
-            Assert.True(stage.Resume(victim).Welcomed);
+            cluster.Start(victim).AssertServes("newest");
+            Assert.True(cluster[victim].Member.Store.Journal.Partition(0).Promise.Term > s_newest.Epoch);
+            Assert.True(cluster.Resume(victim).IsAttached);
         }
     }
 
@@ -67,31 +67,31 @@ public class ImportFormationTests
     public void A_transfer_starts_again_when_the_source_restarts_with_newer_files()
     {
         var large = s_newest with { Text = new string('a', 3 * SeedTransfer.ChunkBytes) };
-        var stage = new ImportStage(s_behind, s_empty, large).Start(1, 2, 3);
-        stage.Network.Until(() => stage[2].Disk.HasFolder(".seed.part"));
-        stage[3].Kill();
-        stage[3].Files = large = new ServerFiles(large.Text + "b", 6, 0x6_0000_0001);
-        stage.Start(3).AssertServes(large.Text);
+        var cluster = new ImportCluster(s_behind, s_empty, large).Start(1, 2, 3);
+        cluster.Network.Until(() => cluster[2].Disk.HasFolder(".seed.part"));
+        cluster[3].Kill();
+        cluster[3].Files = large = new ServerFiles(large.Text + "b", 6, 0x6_0000_0001);
+        cluster.Start(3).AssertServes(large.Text);
     }
 
     [Fact]
     public void A_damaged_seed_stops_its_receiver_before_the_cluster_forms()
     {
-        var stage = new ImportStage(s_newest, s_empty, s_newest).Start(1, 2, 3);
-        stage[1].Disk.FlipBit(stage[1].Disk.Paths.Single(static path => path.EndsWith(".seed", StringComparison.Ordinal)), 20);
-        AssertStops(stage, 2, "damaged");
+        var cluster = new ImportCluster(s_newest, s_empty, s_newest).Start(1, 2, 3);
+        cluster[1].Disk.FlipBit(cluster[1].Disk.Paths.Single(static path => path.EndsWith(".seed", StringComparison.Ordinal)), 20);
+        AssertStops(cluster, 2, "damaged");
     }
 
     [Fact]
     public void An_abandoned_session_has_a_full_timeout_after_the_cluster_serves()
     {
-        var stage = new ImportStage(s_newest, s_newest, s_newest).Start(1, 2);
-        stage.Network.Run(3 * ImportStage.TimeoutMillis);
-        stage.Start(3).AssertServes("newest");
-        Assert.DoesNotContain(stage[2].Notes, static line => line.StartsWith("fetching", StringComparison.Ordinal));
-        stage.Network.Run(ImportStage.TimeoutMillis);
-        Assert.Empty(stage[1].Machine.Ended);
-        stage.Network.Until(() => stage[1].Machine.Ended.Contains(ImportStage.Session));
+        var cluster = new ImportCluster(s_newest, s_newest, s_newest).Start(1, 2);
+        cluster.Network.Run(3 * ImportCluster.TimeoutMillis);
+        cluster.Start(3).AssertServes("newest");
+        Assert.DoesNotContain(cluster[2].LogLines, static line => line.StartsWith("fetching", StringComparison.Ordinal));
+        cluster.Network.Run(ImportCluster.TimeoutMillis);
+        Assert.Empty(cluster[1].Machine.Ended);
+        cluster.Network.Until(() => cluster[1].Machine.Ended.Contains(ImportCluster.Session));
     }
 
     [Theory]
@@ -100,22 +100,22 @@ public class ImportFormationTests
     [InlineData(2, false)]
     public void A_member_that_does_not_import_delays_formation(int id, bool withQuorum)
     {
-        var stage = new ImportStage(s_newest, s_newest, s_newest) { WithQuorum = withQuorum };
-        stage[id].Files = null;
-        stage.Start(1, 2, 3).AssertWaits($"member {id} was started without --import");
-        stage[id].Kill();
-        stage[id].Files = s_empty;
-        stage.Start(id).AssertServes("newest");
+        var cluster = new ImportCluster(s_newest, s_newest, s_newest) { WithQuorum = withQuorum };
+        cluster[id].Files = null;
+        cluster.Start(1, 2, 3).AssertWaits($"member {id} was started without --import");
+        cluster[id].Kill();
+        cluster[id].Files = s_empty;
+        cluster.Start(id).AssertServes("newest");
     }
 
     [Fact]
     public void Members_without_data_form_no_cluster() =>
-        new ImportStage(s_empty, s_empty, s_empty).Start(1, 2, 3).AssertWaits("no voting member has found");
+        new ImportCluster(s_empty, s_empty, s_empty).Start(1, 2, 3).AssertWaits("no voting member has found");
 
     [Fact]
     public void A_majority_forms_only_if_those_with_data_are_a_quorum()
     {
-        ImportStage[] stages =
+        ImportCluster[] clusters =
         [
             new(s_behind, s_empty, s_newest) { WithQuorum = true },
             new(s_behind, s_behind, s_newest)
@@ -125,38 +125,38 @@ public class ImportFormationTests
                 Quorums = "weights:1=1,2=1,3=3",
             },
         ];
-        foreach (var stage in stages)
+        foreach (var cluster in clusters)
         {
-            stage.Start(1, 2).AssertWaits("not a quorum");
-            stage.Start(3).AssertServes("newest");
+            cluster.Start(1, 2).AssertWaits("not a quorum");
+            cluster.Start(3).AssertServes("newest");
         }
     }
 
     [Fact]
     public void A_late_member_discards_an_uncommitted_tail_but_not_a_later_epoch()
     {
-        var stage = new ImportStage(s_behind, s_newest, new("ran again", 6, 0x6_0000_0001)) { WithQuorum = true };
-        stage.Start(1, 2).AssertServes("newest");
-        AssertStops(stage.Start(3), 3, "moved past the import");
-        stage[3].Files = new("tail", 5, 0x5_0000_0001, AcceptedEpoch: 6);
-        stage.Start(3).AssertServes("newest");
-        ulong directory = stage[3].Member.Store.Identity.Directory;
-        stage.Network.Until(() => stage[1].Member.Sessions.Configuration.IsVoter(new ReplicaId(3), directory));
+        var cluster = new ImportCluster(s_behind, s_newest, new("ran again", 6, 0x6_0000_0001)) { WithQuorum = true };
+        cluster.Start(1, 2).AssertServes("newest");
+        AssertStops(cluster.Start(3), 3, "moved past the import");
+        cluster[3].Files = new("tail", 5, 0x5_0000_0001, AcceptedEpoch: 6);
+        cluster.Start(3).AssertServes("newest");
+        ulong directory = cluster[3].Member.Store.Identity.Directory;
+        cluster.Network.Until(() => cluster[1].Member.Sessions.Configuration.IsVoter(new ReplicaId(3), directory));
     }
 
     [Fact]
     public void A_member_with_data_does_not_join_a_cluster_that_formed_empty()
     {
-        var stage = new ImportStage(null, null, s_newest) { WithQuorum = true };
-        stage.Start(1, 2).AssertServes();
-        AssertStops(stage.Start(3), 3, "without ZooKeeper's data");
+        var cluster = new ImportCluster(null, null, s_newest) { WithQuorum = true };
+        cluster.Start(1, 2).AssertServes();
+        AssertStops(cluster.Start(3), 3, "without ZooKeeper's data");
     }
 
-    private static void AssertStops(ImportStage stage, int id, string reason)
+    private static void AssertStops(ImportCluster cluster, int id, string reason)
     {
-        stage.Network.Until(() => stage[id].Member.Failed is not null);
-        Assert.Contains(reason, stage[id].Member.Failed!.Message, StringComparison.Ordinal);
-        Assert.False(stage[id].Member.Store.Identity.Formed);
-        stage[id].Kill();
+        cluster.Network.Until(() => cluster[id].Member.Failed is not null);
+        Assert.Contains(reason, cluster[id].Member.Failed!.Message, StringComparison.Ordinal);
+        Assert.False(cluster[id].Member.Store.Identity.Formed);
+        cluster[id].Kill();
     }
 }

@@ -13,7 +13,7 @@ public class LostQuorumTests
     [InlineData(Second, Third, true)]
     [InlineData(Replaced, Third, true)]
     [InlineData(Replaced, 0UL, true)] // the root does not know the directory
-    [InlineData(Replaced, Third - 1, true)] // member 3 gave the partition up once, and took it back
+    [InlineData(Replaced, Third - 1, true)] // member 3 gave up the partition once, and got it back
     [InlineData(Replaced, Replaced + 1, false)]
     public void Only_replaced_directories_count_as_lost(ulong second, ulong third, bool hasQuorum) =>
         Assert.Equal(hasQuorum, LostQuorum.HasQuorum(Of(1, Second, Third), Of(1, second, third)));
@@ -35,7 +35,7 @@ public class LostQuorumTests
     }
 
     [Fact]
-    public void The_choice_passes_on_when_the_chosen_copy_is_lost()
+    public void The_choice_passes_to_the_next_member_when_the_chosen_copy_is_lost()
     {
         var listed = Of(1, Second, Third);
         Assert.Equal(new ReplicaId(3), LostQuorum.Recoverer(listed, listed, Of(Replaced, Replaced + 1, Third)));

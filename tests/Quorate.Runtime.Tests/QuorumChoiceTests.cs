@@ -20,7 +20,7 @@ public class QuorumChoiceTests
     [InlineData("flexible:3/3", 6, "might not intersect")]
     [InlineData("flexible:3", 6, "two numbers are needed")]
     [InlineData("grid", 3, "it must be 'majority'")]
-    public void A_choice_is_taken_or_refused_with_its_reason(string text, int members, string refused)
+    public void A_quorum_choice_is_accepted_or_refused_with_a_reason(string text, int members, string refused)
     {
         var choice = QuorumChoice.Parse(text, members == 3 ? s_three : s_six, out string reason);
         Assert.Equal(refused.Length == 0, choice is not null);
@@ -28,7 +28,7 @@ public class QuorumChoiceTests
     }
 
     [Fact]
-    public void It_becomes_part_of_the_list_that_is_formed()
+    public void The_quorum_choice_becomes_part_of_the_initial_configuration()
     {
         var choice = QuorumChoice.Parse("zones:1=a,2=a,3=b*2", s_three, out _)!;
         var list = new BootstrapRecord(

@@ -8,7 +8,7 @@ public class RequestRingTests
     [InlineData(1)]
     [InlineData(2)]
     [InlineData(3)]
-    public void Holds_what_a_queue_of_arrays_holds_whatever_the_order_of_adding_and_removing(int seed)
+    public void The_ring_behaves_like_a_queue_of_arrays_under_random_additions_and_removals(int seed)
     {
         var random = new Prng((ulong)seed);
         var ring = new RequestRing();

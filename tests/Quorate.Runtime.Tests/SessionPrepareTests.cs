@@ -3,7 +3,10 @@ using Quorate.Runtime.Sessions;
 
 namespace Quorate.Runtime.Tests;
 
-/// <summary>sessions.md §2 and §4.2: every number becomes exactly one entry that counts, judged over the applied table and what is pending.</summary>
+/// <summary>
+/// Tests that every request number becomes exactly one effective entry, validated against the applied table and the pending changes
+/// (sessions.md §2, §4.2).
+/// </summary>
 public class SessionPrepareTests
 {
     private const ulong Directory = 77,
@@ -21,7 +24,7 @@ public class SessionPrepareTests
     }
 
     [Fact]
-    public void A_number_counts_only_as_the_next_of_the_newest_run_of_the_named_directory()
+    public void A_number_is_accepted_only_as_the_next_of_the_newest_run_of_the_configured_directory()
     {
         Assert.True(_prepare.IsNextInStream(1, At(1), s_members));
         Assert.False(_prepare.IsNextInStream(1, At(2), s_members));
@@ -36,7 +39,7 @@ public class SessionPrepareTests
     }
 
     [Fact]
-    public void A_position_lives_on_in_the_table_and_is_where_the_next_leadership_begins()
+    public void The_next_leadership_continues_from_the_position_in_the_table()
     {
         _table.Advance(1, At(7));
         _prepare.Open(6);
@@ -45,7 +48,7 @@ public class SessionPrepareTests
     }
 
     [Fact]
-    public void A_write_of_an_attachment_that_a_pending_attach_replaced_says_close_this_connection()
+    public void A_write_of_a_connection_that_a_pending_attach_has_replaced_is_stale()
     {
         var session = _table.Add(1, 4000, 9, new Attachment(1, Run, 10));
         Assert.Equal(CommandKind.Write, Take(CommandKind.Write, 1, session.Id, 10));
@@ -66,7 +69,7 @@ public class SessionPrepareTests
     }
 
     [Fact]
-    public void An_expire_is_dropped_when_the_session_was_attached_again_pending_attachments_included()
+    public void An_expire_is_dropped_when_the_session_has_a_newer_attachment_even_a_pending_one()
     {
         var session = _table.Add(1, 4000, 9, new Attachment(1, Run, 10));
         Take(CommandKind.Attach, 1, session.Id, 11, Handshake(9));
@@ -77,7 +80,7 @@ public class SessionPrepareTests
     }
 
     [Fact]
-    public void A_handshake_with_a_wrong_password_or_of_nobody_is_a_verdict_in_the_log()
+    public void A_handshake_with_a_wrong_password_or_an_unknown_session_gets_its_verdict_in_the_log()
     {
         var session = _table.Add(1, 4000, 9, new Attachment(1, Run, 10));
         Assert.Equal(AttachStatus.WrongPassword, TakeAttach(1, session.Id, 8));
@@ -91,23 +94,23 @@ public class SessionPrepareTests
         var session = _table.Add(1, 4000, 9, new Attachment(1, Run, 10));
         Take(CommandKind.Attach, 1, session.Id, 11, Handshake(9));
         Take(CommandKind.Empty, 2, 0, 0);
-        _prepare.OnApplied(); // the attach is in the state now
+        _prepare.OnApplied(); // the attach is applied
         session.Attached = new Attachment(1, Run, 11);
         Assert.Equal(1, _machine.Released);
         Assert.Equal(CommandKind.Write, Take(CommandKind.Write, 3, session.Id, 11));
         Assert.Equal(2, _prepare.InFlight);
     }
 
-    /// <summary>primitives.md §2: a client names versions that this leader has not applied yet.</summary>
+    /// <summary>A client may name versions that this leader has not applied yet (primitives.md §2).</summary>
     [Fact]
     public void A_transaction_knows_the_zxid_that_apply_will_give_it()
     {
         var session = _table.Add(1, 4000, 9, new Attachment(1, Run, 10));
         _table.NextZxid();
         _prepare.Open(5);
-        Take(CommandKind.Attach, 1, session.Id, 11, Handshake(9)); // takes none
+        Take(CommandKind.Attach, 1, session.Id, 11, Handshake(9)); // takes no zxid
         Take(CommandKind.Write, 2, session.Id, 11);
-        Take(CommandKind.Write, 3, session.Id, 10); // stale: none
+        Take(CommandKind.Write, 3, session.Id, 10); // stale, so it takes no zxid
         Take(CommandKind.Open, 4, 0, 12, Handshake(9));
         _prepare.PrepareSweep([1], 0, new ByteWriter());
         _prepare.PrepareEpoch(0, new ByteWriter());
@@ -116,11 +119,11 @@ public class SessionPrepareTests
         _prepare.PrepareSweep([1], 0, new ByteWriter());
         const long epoch = 5L << 32,
             next = 6L << 32;
-        Assert.Equal([epoch + 2, epoch + 4, next + 1, next + 3], _machine.Foreseen);
+        Assert.Equal([epoch + 2, epoch + 4, next + 1, next + 3], _machine.PredictedZxids);
 
         for (int i = 0; i < 6; i++)
             _prepare.OnApplied();
-        Assert.Equal(next + 4, Sweep()); // what is prepared counts, not what is applied
+        Assert.Equal(next + 4, Sweep()); // prepared transactions count, not only applied ones
         _prepare.Open(6);
         _table.OpenTerm(9, true);
         Assert.Equal((9L << 32) + 1, Sweep());
@@ -128,12 +131,12 @@ public class SessionPrepareTests
         long Sweep()
         {
             _prepare.PrepareSweep([1], 0, new ByteWriter());
-            return _machine.Foreseen[^1];
+            return _machine.PredictedZxids[^1];
         }
     }
 
     [Fact]
-    public void The_table_survives_its_own_bytes()
+    public void The_table_survives_encoding()
     {
         for (int i = 0; i < 50; i++)
             _table.Add((byte)(1 + i % 3), 4000 + i, (UInt128)i << 70, new Attachment(1, Run, i));
@@ -152,7 +155,7 @@ public class SessionPrepareTests
         Assert.Equal(bytes.Written.ToArray(), again.Written.ToArray());
         Assert.False(new SessionTable().ReadFrom(bytes.Written[..^1]));
 
-        // In parts it comes to the same.
+        // Reading it in parts gives the same table.
         var parts = new SessionTable();
         int read = 0,
             steps = 0;
@@ -205,11 +208,11 @@ public class SessionPrepareTests
         public ulong Digest => 0;
         public long EncodedBytes => 0;
         public long RowCount => 0;
-        public List<long> Foreseen { get; } = [];
+        public List<long> PredictedZxids { get; } = [];
 
         public void Prepare(in PrepareContext context, ReadOnlySpan<byte> request, ByteWriter transaction)
         {
-            Foreseen.Add(context.Zxid);
+            PredictedZxids.Add(context.Zxid);
             transaction.Bytes(request);
         }
 

@@ -1,12 +1,12 @@
 using Quorate.Runtime.Bootstrap;
 using Quorate.Runtime.Sessions;
-using Quorate.Runtime.Tests.Harness;
+using Quorate.Runtime.Tests.Support;
 using Quorate.Simulation;
 using Quorate.Storage;
 
 namespace Quorate.Runtime.Tests;
 
-/// <summary>What of a survivor's log becomes a new cluster's state.</summary>
+/// <summary>Tests which part of a surviving member's log becomes the state of a new cluster.</summary>
 public class SurvivorTests : IEventLog
 {
     private static readonly StorageOptions s_options = new()
@@ -17,12 +17,13 @@ public class SurvivorTests : IEventLog
     };
 
     /// <summary>
-    /// Multi-Paxos. 1 The leader of ballot 2 writes "one" into slot 2, and "lost" and "rests on lost" into 3 and 4; this member votes for
-    /// all. 2 Another leader learns of an older vote for slot 3, and decides that; this member takes it over its own.
-    /// 3 Slot 4 still holds the vote that rests on what is gone.
+    /// 1. In Multi-Paxos, the leader of ballot 2 writes "one" into slot 2, and "lost" and "rests on lost" into slots 3 and 4. This member
+    ///    votes for all of them.
+    /// 2. Another leader finds an older vote for slot 3 and decides it. This member replaces its own vote.
+    /// 3. Slot 4 still holds the vote that depends on the replaced one.
     /// </summary>
     [Fact]
-    public void Votes_of_an_older_ballot_are_taken_as_far_as_they_rest_on_what_is_there()
+    public void Votes_of_an_older_ballot_are_kept_only_while_their_predecessors_are()
     {
         var disk = new SimDisk(1);
         Write(
@@ -40,7 +41,7 @@ public class SurvivorTests : IEventLog
     }
 
     [Fact]
-    public void The_directory_that_is_read_stays_as_it_was()
+    public void Reading_a_directory_does_not_change_it()
     {
         var disk = new SimDisk(1);
         Write(disk, new Entry(EntryKind.TermOpened, Payload.Of([1, 2, 0, 0, 0, 0, 0, 0, 0])), Of(2, "one"));
@@ -51,17 +52,19 @@ public class SurvivorTests : IEventLog
         Assert.All(disk.Paths, p => Assert.True(before[p].AsSpan().SequenceEqual(disk.Peek(p)), p));
     }
 
-    /// <summary>1 The data of a member are copied. 2 Each copy becomes a cluster. No token of one may count in the other.</summary>
+    /// <summary>
+    /// The data of one member is copied, and each copy becomes a cluster. No token of one cluster may be valid in the other.
+    /// </summary>
     [Fact]
-    public void Two_clusters_that_begin_with_one_state_count_differently()
+    public void Two_clusters_that_begin_with_the_same_state_issue_different_tokens()
     {
         var disk = new SimDisk(1);
         Write(disk, new Entry(EntryKind.TermOpened, Payload.Of([1, 2, 0, 0, 0, 0, 0, 0, 0])), Of(2, "one"));
-        var (first, second) = (BeginAnew(disk.Copy(2), seed: 2), BeginAnew(disk.Copy(3), seed: 3));
+        var (first, second) = (CreateCluster(disk.Copy(2), seed: 2), CreateCluster(disk.Copy(3), seed: 3));
         Assert.NotEqual(first.Epoch, second.Epoch);
         Assert.NotEqual(first.SessionCounter, second.SessionCounter);
         long afterEight = 8L * Math.Max(first.Epoch, second.Epoch) << 32;
-        Assert.True(afterEight < 1L << 53, "JSON's readers would lose digits of versions");
+        Assert.True(afterEight < 1L << 53, "JSON parsers would lose digits of versions");
     }
 
     [Theory]
@@ -72,12 +75,12 @@ public class SurvivorTests : IEventLog
     {
         var disk = new SimDisk(1);
         Write(disk, new Entry(EntryKind.TermOpened, Payload.Of([1, 2, 0, 0, 0, 0, 0, 0, 0])), Of(2, "one"));
-        var table = BeginAnew(disk, seed: 2, token);
+        var table = CreateCluster(disk, seed: 2, token);
         Assert.True(table.Epoch >= (token >> 32) + RecoveryEpochs.RootJump, $"epoch {table.Epoch}");
         Assert.Equal(2u, table.Epoch % 256);
     }
 
-    private SessionTable BeginAnew(SimDisk disk, ulong seed, long above = 0)
+    private SessionTable CreateCluster(SimDisk disk, ulong seed, long above = 0)
     {
         using var held = MemberStore.Hold(disk, s_options);
         using var survivor = Survivor.Read(disk, Survivor.Find(disk, "/data", null), new ListMachine(), this);
@@ -86,12 +89,12 @@ public class SurvivorTests : IEventLog
     }
 
     [Fact]
-    public void At_level_mapped_nothing_is_brought_back_when_the_machine_was_restarted()
+    public void At_level_mapped_nothing_is_recovered_after_the_machine_has_restarted()
     {
         var disk = new SimDisk(1);
         Write(disk, StorageLevel.Mapped, new Entry(EntryKind.TermOpened, Payload.Of([1, 2, 0, 0, 0, 0, 0, 0, 0])), Of(2, "one"));
         foreach (string path in disk.Paths.ToArray())
-            disk.Open(path, create: false).Sync(); // the system wrote it all by itself
+            disk.Open(path, create: false).Sync(); // the operating system has written everything back
         foreach (string directory in new[] { "/", "/data", "/data/mapped" })
             disk.SyncDirectory(directory);
         disk.Crash();

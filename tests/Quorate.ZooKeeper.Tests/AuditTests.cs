@@ -1,5 +1,5 @@
 using Quorate.Runtime.Frontends;
-using Quorate.ZooKeeper.Tests.Ground;
+using Quorate.ZooKeeper.Tests.Support;
 
 namespace Quorate.ZooKeeper.Tests;
 
@@ -13,16 +13,16 @@ public sealed class AuditTests : IAudit
     public void Writes_that_the_member_refuses_are_audited_like_those_that_the_tree_decides()
     {
         const string full = "refused: the disks or the memory are full";
-        var world = new FaceWorld(audit: this);
-        var client = world.Connect();
+        var server = new TestServer(audit: this);
+        var client = server.Connect();
         client.Create("/a");
-        world.Sessions.HasDiskSpace = false;
+        server.Sessions.HasDiskSpace = false;
         client.Post(OpCode.SetData, RawClient.Set("/a", "x"));
         client.Post(OpCode.Multi, w => w.MultiHeader(-1, true, -1));
         client.Post(OpCode.Delete, _ => { });
         client.Post(OpCode.Delete, RawClient.PathInt("/b", -1));
         client.Turn();
-        world.Sessions.ApplyAll();
+        server.Sessions.ApplyAll();
         Assert.Equal(("/a", "done"), (_lines[0].Name, _lines[0].Outcome));
         (string, string, string)[] expected =
         [

@@ -3,7 +3,7 @@ using System.Text;
 using Quorate.Primitives.Tree;
 using Quorate.Runtime.Frontends;
 using Quorate.Simulation.ZooKeeperClients;
-using Quorate.ZooKeeper.Tests.Ground;
+using Quorate.ZooKeeper.Tests.Support;
 
 namespace Quorate.ZooKeeper.Tests;
 
@@ -31,10 +31,10 @@ public sealed class AuthenticationTests : ICredentials, IAudit
     [Fact]
     public void A_login_gives_the_identity_of_the_user_and_never_the_authzid()
     {
-        var world = World(new() { SaslSuperUsers = ["root"] });
-        RawClient bob = world.Connect(),
-            super = world.Connect(),
-            root = world.Connect();
+        var server = CreateServer(new() { SaslSuperUsers = ["root"] });
+        RawClient bob = server.Connect(),
+            super = server.Connect(),
+            root = server.Connect();
         Assert.StartsWith("rspauth=", LogIn(bob, "bob").Text, StringComparison.Ordinal);
         bob.Create("/own", acls: [new(31, "auth", "")]);
         Assert.Equal("sasl:bob create done", Assert.Single(_audited));
@@ -42,11 +42,11 @@ public sealed class AuthenticationTests : ICredentials, IAudit
         bob.Create("/shut", acls: [new(0, "world", "anyone")]);
         LogIn(super, "super");
         LogIn(root, "root");
-        Assert.Equal((-102, -102, -102), Reads(world.Connect()));
+        Assert.Equal((-102, -102, -102), Reads(server.Connect()));
         Assert.Equal((0, -102, -102), Reads(bob));
         Assert.Equal((0, 0, -102), Reads(super));
         Assert.Equal((0, 0, 0), Reads(root));
-        Assert.Equal((-115, true), (Send(bob, "").Error, bob.Over));
+        Assert.Equal((-115, true), (Send(bob, "").Error, bob.IsClosed));
 
         static (int, int, int) Reads(RawClient c) => (c.GetData("/own").Error, c.GetData("/roots").Error, c.GetData("/shut").Error);
     }
@@ -58,11 +58,11 @@ public sealed class AuthenticationTests : ICredentials, IAudit
     [InlineData("bob", "wrong", true, "ip", 0)]
     public void A_failed_login_is_audited_and_cannot_be_repeated(string user, string password, bool allowFailed, string required, int error)
     {
-        var client = World(new() { AllowsFailedSasl = allowFailed, RequiredSchemes = [required] }).Connect();
+        var client = CreateServer(new() { AllowsFailedSasl = allowFailed, RequiredSchemes = [required] }).Connect();
         var reply = LogIn(client, user, password);
-        Assert.Equal((error, "FFFFFFFF", error != 0), (reply.Error, Convert.ToHexString(reply.Body), client.Over));
+        Assert.Equal((error, "FFFFFFFF", error != 0), (reply.Error, Convert.ToHexString(reply.Body), client.IsClosed));
         Assert.Matches("^[^\n]* login refused: its SASL login failed: the user [^\n]*$", Assert.Single(_audited));
-        if (client.Over)
+        if (client.IsClosed)
             return;
         Send(client, Response("bob"));
         Assert.Equal(ErrorCode.InvalidAcl, client.Create("/own", acls: [new(31, "auth", "")]).Error);
@@ -71,9 +71,9 @@ public sealed class AuthenticationTests : ICredentials, IAudit
     [Fact]
     public void A_response_is_valid_only_on_its_own_connection()
     {
-        var world = World(new());
-        RawClient first = world.Connect(),
-            second = world.Connect();
+        var server = CreateServer(new());
+        RawClient first = server.Connect(),
+            second = server.Connect();
         Assert.Equal(0, LogIn(first, "bob").Error);
         string captured = Response("bob");
         Assert.StartsWith("realm=", Send(second, captured).Text, StringComparison.Ordinal);
@@ -101,25 +101,25 @@ public sealed class AuthenticationTests : ICredentials, IAudit
     [Fact]
     public void Every_request_before_a_required_login_closes_the_connection()
     {
-        var world = World(new() { RequiredSchemes = ["sasl", "x509"] });
+        var server = CreateServer(new() { RequiredSchemes = ["sasl", "x509"] });
         foreach (int op in Enumerable.Range(-11, 130).Except([OpCode.Auth, OpCode.Sasl]))
         {
-            var client = world.Connect();
+            var client = server.Connect();
             TreeRowTests.Authenticate(client, "digest", "bob:secret");
             Send(client, "");
-            Assert.Equal((-124, true), (client.Ask(op, RawClient.CreateBody("/a")).Error, client.Over));
+            Assert.Equal((-124, true), (client.Ask(op, RawClient.CreateBody("/a")).Error, client.IsClosed));
         }
-        var bob = world.Connect();
+        var bob = server.Connect();
         LogIn(bob, "bob");
         Assert.Equal(0, bob.Create("/a").Error);
         _subject = "CN=a";
-        Assert.Equal(0, world.Connect().Exists("/a").Error);
+        Assert.Equal(0, server.Connect().Exists("/a").Error);
     }
 
     [Fact]
     public void A_certificate_is_an_identity_for_requests_and_watches()
     {
-        var world = World(new() { X509SuperUser = "CN=root" });
+        var server = CreateServer(new() { X509SuperUser = "CN=root" });
         RawClient owner = Connect("CN=a"),
             other = Connect("CN=b"),
             root = Connect("CN=root"),
@@ -134,7 +134,7 @@ public sealed class AuthenticationTests : ICredentials, IAudit
         RawClient Connect(string subject)
         {
             _subject = subject;
-            return world.Connect();
+            return server.Connect();
         }
     }
 
@@ -143,14 +143,14 @@ public sealed class AuthenticationTests : ICredentials, IAudit
     [InlineData("x509", "CN=a", "nonsense")]
     public void Replicated_settings_enable_a_scheme_and_a_parents_administrator_cannot_take_it_over(string scheme, string id, string bad)
     {
-        var world = new FaceWorld(tree: new TreeOptions { IsByzantine = true, Schemes = AclSchemes.All });
-        var client = world.Connect();
+        var server = new TestServer(tree: new TreeOptions { IsByzantine = true, Schemes = AclSchemes.All });
+        var client = server.Connect();
         byte[] released = Convert.FromHexString("020100000000000000000000");
         Assert.Equal(released, new TreeOptions().Encode());
-        Assert.False(world.Tree.ApplySettings([.. released, 4]));
-        Assert.True(world.Tree.ApplySettings(released));
+        Assert.False(server.Tree.ApplySettings([.. released, 4]));
+        Assert.True(server.Tree.ApplySettings(released));
         Assert.Equal(ErrorCode.InvalidAcl, client.Create("/a", acls: [new(31, scheme, id)]).Error);
-        Assert.True(world.Tree.ApplySettings(world.Tree.Settings));
+        Assert.True(server.Tree.ApplySettings(server.Tree.Settings));
         Assert.Equal(ErrorCode.InvalidAcl, client.Create("/a", acls: [new(31, scheme, bad)]).Error);
         Assert.Equal(0, client.Create("/a", acls: [new(31, scheme, id)]).Error);
         var takeover = client.Ask(OpCode.SetAcl, static w =>
@@ -162,7 +162,7 @@ public sealed class AuthenticationTests : ICredentials, IAudit
         Assert.Equal(ErrorCode.NoAuth, takeover.Error);
     }
 
-    private FaceWorld World(AuthenticationRules rules) =>
+    private TestServer CreateServer(AuthenticationRules rules) =>
         new(new() { Authentication = rules with { Sasl = this, X509 = this } }, new() { Schemes = AclSchemes.All }, audit: this);
 
     private static Frame Send(RawClient client, string token) => client.Ask(OpCode.Sasl, w => w.JuteString(token));

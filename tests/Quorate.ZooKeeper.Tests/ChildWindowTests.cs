@@ -1,17 +1,17 @@
 using System.Text;
-using Quorate.ZooKeeper.Tests.Ground;
+using Quorate.ZooKeeper.Tests.Support;
 
 namespace Quorate.ZooKeeper.Tests;
 
 public sealed class ChildWindowTests
 {
-    private readonly FaceWorld _world = new();
+    private readonly TestServer _server = new();
     private readonly SortedSet<string> _names = new(StringComparer.Ordinal);
     private readonly RawClient _client;
 
     public ChildWindowTests()
     {
-        _client = _world.Connect();
+        _client = _server.Connect();
         _client.Create("/p");
     }
 
@@ -31,8 +31,8 @@ public sealed class ChildWindowTests
         if (compacts)
             foreach (string name in created[..1_000])
                 Delete(name);
-        while (compacts && _world.Tree.Compact())
-            _world.Pass(1);
+        while (compacts && _server.Tree.Compact())
+            _server.Advance(1);
         Create("577-new");
         ChildWindow? window;
         while ((window = TryRead(from, contains)) is null)
@@ -73,19 +73,19 @@ public sealed class ChildWindowTests
         Assert.Equal(2, TryRead()!.Names.Count);
         for (int i = 0; i < ChildWindows.MaxWindows; i++)
             TryRead($"{i}");
-        Assert.Equal(ChildWindows.MaxWindows, _world.Face.Pages.Count);
-        _world.Pass((int)(ChildWindows.IdleMicros / 1000));
-        _world.Turn();
-        Assert.Equal(1, _world.Face.Pages.Count);
-        _world.Face.DisconnectAll("a snapshot is being installed");
-        Assert.Equal(0, _world.Face.Pages.Count);
+        Assert.Equal(ChildWindows.MaxWindows, _server.Frontend.Pages.Count);
+        _server.Advance((int)(ChildWindows.IdleMicros / 1000));
+        _server.Turn();
+        Assert.Equal(1, _server.Frontend.Pages.Count);
+        _server.Frontend.DisconnectAll("a snapshot is being installed");
+        Assert.Equal(0, _server.Frontend.Pages.Count);
     }
 
     private ChildWindow? TryRead(string from = "", string contains = "")
     {
-        _world.Pass(1);
+        _server.Advance(1);
         var query = new ChildQuery("/p"u8.ToArray(), Encoding.UTF8.GetBytes(from), Encoding.UTF8.GetBytes(contains));
-        return _world.Face.Pages.TryRead(query, 100, _world.Sessions.Now.Micros);
+        return _server.Frontend.Pages.TryRead(query, 100, _server.Sessions.Now.Micros);
     }
 
     private void Create(string name) => Assert.True(_client.Create("/p/" + name).Error == 0 && _names.Add(name));

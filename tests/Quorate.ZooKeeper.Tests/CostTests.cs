@@ -1,20 +1,23 @@
 using Quorate.Primitives.Tree;
 using Quorate.Runtime.Frontends;
-using Quorate.ZooKeeper.Tests.Ground;
+using Quorate.ZooKeeper.Tests.Support;
 
 namespace Quorate.ZooKeeper.Tests;
 
-/// <summary>What is held is counted for the whole process: nothing else may run beside it.</summary>
+/// <summary>Runs these tests alone, because retained memory is measured for the whole process.</summary>
 [CollectionDefinition("costs", DisableParallelization = true)]
 public sealed class CostsGroup;
 
-/// <summary>What a request costs: a warm read no byte, an idle connection little.</summary>
+/// <summary>Tests that requests allocate nothing in the steady state, and that an idle connection uses little memory.</summary>
 [Collection("costs")]
 public sealed class CostTests
 {
     private const int Many = 100_000;
 
-    /// <summary>The least of several tries: a collection that another test causes ends this thread's allocation buffer, and the counter takes the unused rest of it (up to 8 KiB) for allocated.</summary>
+    /// <summary>
+    /// Returns the lowest of several measurements. A garbage collection ends this thread's allocation buffer, and the counter then includes
+    /// its unused rest of up to 8 KiB.
+    /// </summary>
     private static long Least(Func<long> allocated)
     {
         long least = long.MaxValue;
@@ -23,8 +26,10 @@ public sealed class CostTests
         return least;
     }
 
-    /// <summary>Feeds the same bytes to a connection again and again, as a door does that reuses its buffers.</summary>
-    private static long AllocatedBy(FaceWorld world, RawClient client, byte[] bytes, int times, Action? between = null)
+    /// <summary>
+    /// Passes the same bytes to a connection repeatedly, as a transport that reuses its buffers does, and returns the allocated bytes.
+    /// </summary>
+    private static long AllocatedBy(TestServer server, RawClient client, byte[] bytes, int times, Action? between = null)
     {
         var connection = client.Connection;
         long before = 0;
@@ -35,7 +40,7 @@ public sealed class CostTests
             Assert.True(connection.Owner!.OnBytes(connection, bytes) == bytes.Length);
             between?.Invoke();
             connection.Output.Clear();
-            world.Face.Poll(world.Sessions.Now);
+            server.Frontend.Poll(server.Sessions.Now);
         }
         return GC.GetAllocatedBytesForCurrentThread() - before;
     }
@@ -45,11 +50,11 @@ public sealed class CostTests
     [Fact]
     public void A_warm_read_allocates_nothing()
     {
-        var world = new FaceWorld();
-        var client = world.Connect();
+        var server = new TestServer();
+        var client = server.Connect();
         client.Create("/k", new string('x', 100));
         client.Create("/k/child");
-        world.Sessions.Forgetful = true;
+        server.Sessions.IgnoresKeepAlives = true;
         foreach (
             byte[] request in new[]
             {
@@ -62,16 +67,16 @@ public sealed class CostTests
                 Request(OpCode.Ping, _ => { }),
             }
         )
-            Assert.Equal(0, Least(() => AllocatedBy(world, client, request, Many)));
+            Assert.Equal(0, Least(() => AllocatedBy(server, client, request, Many)));
     }
 
     [Fact]
-    public void Parked_reads_and_forwarded_writes_allocate_nothing_in_the_face()
+    public void Parked_reads_and_forwarded_writes_allocate_nothing_in_the_frontend()
     {
         var sessions = new SilentSessions();
-        var face = new ZooKeeperFrontend(new DataTree(new TreeOptions()), sessions, new FrontendOptions(), new FaceWorld());
+        var frontend = new ZooKeeperFrontend(new DataTree(new TreeOptions()), sessions, new FrontendOptions(), new TestServer());
         var connection = new FakeConnection(1, "127.0.0.1:1");
-        var owner = (ZooKeeperConnection)face.Accept(connection)!;
+        var owner = (ZooKeeperConnection)frontend.Accept(connection)!;
         owner.OnBytes(connection, RawClient.ConnectFrame());
         owner.OnHandshake(
             new AttachResult
@@ -109,7 +114,7 @@ public sealed class CostTests
                 owner.OnSynced(sessions.Tokens);
                 Assert.True(connection.Output.Length > 0);
                 connection.Output.Clear();
-                face.Poll(default);
+                frontend.Poll(default);
             }
             return GC.GetAllocatedBytesForCurrentThread() - before;
         }
@@ -129,18 +134,18 @@ public sealed class CostTests
     }
 
     [Fact]
-    public void An_idle_connection_holds_under_a_kibibyte_of_the_face()
+    public void An_idle_connection_uses_less_than_a_kibibyte_in_the_frontend()
     {
         var sessions = new SilentSessions();
-        var face = new ZooKeeperFrontend(new DataTree(new TreeOptions()), sessions, new FrontendOptions(), new FaceWorld());
-        var doors = Enumerable.Range(0, 10_000).Select(i => new FakeConnection(i, "127.0.0.1:" + i)).ToArray();
+        var frontend = new ZooKeeperFrontend(new DataTree(new TreeOptions()), sessions, new FrontendOptions(), new TestServer());
+        var connections = Enumerable.Range(0, 10_000).Select(i => new FakeConnection(i, "127.0.0.1:" + i)).ToArray();
         byte[] connect = RawClient.ConnectFrame();
         long before = GC.GetTotalMemory(true);
-        var owners = new ZooKeeperConnection[doors.Length];
-        for (int i = 0; i < doors.Length; i++)
+        var owners = new ZooKeeperConnection[connections.Length];
+        for (int i = 0; i < connections.Length; i++)
         {
-            owners[i] = (ZooKeeperConnection)face.Accept(doors[i])!;
-            owners[i].OnBytes(doors[i], connect);
+            owners[i] = (ZooKeeperConnection)frontend.Accept(connections[i])!;
+            owners[i].OnBytes(connections[i], connect);
             owners[i]
                 .OnHandshake(
                     new AttachResult
@@ -151,13 +156,13 @@ public sealed class CostTests
                         TimeoutMillis = 10_000,
                     }
                 );
-            doors[i].Output.Release();
+            connections[i].Output.Release();
         }
         sessions.NowIs = new Instant(60_000_000, 0);
-        face.Poll(sessions.Now);
-        long each = (GC.GetTotalMemory(true) - before) / doors.Length;
+        frontend.Poll(sessions.Now);
+        long each = (GC.GetTotalMemory(true) - before) / connections.Length;
         Assert.InRange(each, 1, 1024);
-        GC.KeepAlive(face);
+        GC.KeepAlive(frontend);
         GC.KeepAlive(owners);
     }
 
@@ -166,7 +171,7 @@ public sealed class CostTests
         public void Event(int type, ReadOnlySpan<byte> path, long zxid, int access) { }
     }
 
-    /// <summary>Takes everything and says nothing, without a byte of its own.</summary>
+    /// <summary>A session layer that accepts every call, never answers, and allocates nothing.</summary>
     private sealed class SilentSessions : ISessions
     {
         public long Tokens { get; private set; }

@@ -1,16 +1,16 @@
 using System.Text;
-using Quorate.ZooKeeper.Tests.Ground;
+using Quorate.ZooKeeper.Tests.Support;
 
 namespace Quorate.ZooKeeper.Tests;
 
-/// <summary>/zookeeper/config: its lines, and who hears when they change.</summary>
+/// <summary>Tests the content of /zookeeper/config, and the events when it changes.</summary>
 public sealed class EnsembleTests
 {
     private static string Line(string address, string client, bool isSelf = false) =>
         Encoding.UTF8.GetString(EnsembleConfigWriter.Text([new EnsembleMember(7, address, true, client, isSelf)], 0)).Split('\n')[0];
 
     [Fact]
-    public void Lines_are_ZooKeepers_with_the_address_for_clients()
+    public void Lines_have_the_format_of_ZooKeeper_and_include_the_client_address()
     {
         EnsembleMember[] members = [new(1, "a.example:7101", true, "10.0.0.1:2181", true), new(2, "b.example:7101", false, "", false)];
         Assert.Equal(
@@ -26,31 +26,31 @@ public sealed class EnsembleTests
     [InlineData("localhost:7101", "127.0.0.1:2181", "127.0.0.1:2181")]
     [InlineData("b.example:7101", "127.0.0.1:2181", null)]
     [InlineData("b.example:7101", "[::1]:2181", null)]
-    public void Clients_are_sent_only_where_they_find_somebody(string address, string client, string? shown) =>
+    public void A_client_address_is_shown_only_if_clients_can_reach_it(string address, string client, string? shown) =>
         Assert.Equal($"server.7={address}:0:participant" + (shown is null ? "" : ";" + shown), Line(address, client));
 
     [Fact]
-    public void A_members_own_clients_did_reach_its_loopback_address() =>
+    public void A_member_shows_its_loopback_address_to_its_own_clients() =>
         Assert.Equal("server.7=b.example:7101:0:participant;127.0.0.1:2181", Line("b.example:7101", "127.0.0.1:2181", isSelf: true));
 
     [Fact]
-    public void A_change_is_read_heard_and_not_missed_by_who_comes_back()
+    public void A_change_is_readable_fires_watches_and_is_not_missed_after_a_reconnect()
     {
         var ensemble = new Ensemble();
-        var world = new FaceWorld(ensemble: ensemble);
-        var client = world.Connect();
+        var server = new TestServer(ensemble: ensemble);
+        var client = server.Connect();
         client.Create("/n");
-        ulong digest = world.Tree.Digest;
+        ulong digest = server.Tree.Digest;
         Assert.Equal(0, client.GetData("/zookeeper/config", watch: true).Stat.DataLength);
         long seen = client.Exists("/n").Zxid;
         ensemble.Text = "server.1=x"u8.ToArray();
         client.Turn();
-        Assert.Equal("3(/zookeeper/config)", client.Heard());
+        Assert.Equal("3(/zookeeper/config)", client.TakeSummary());
         var read = client.GetData("/zookeeper/config");
         Assert.Equal(("server.1=x", -1, -1, 10), (read.Text, read.Stat.Version, read.Stat.Aversion, read.Stat.DataLength));
-        Assert.Equal(digest, world.Tree.Digest);
+        Assert.Equal(digest, server.Tree.Digest);
 
-        var back = world.Connect();
+        var back = server.Connect();
         back.Post(OpCode.SetWatches, w =>
         {
             w.JuteLong(seen);
@@ -60,7 +60,7 @@ public sealed class EnsembleTests
             w.JuteInt(0);
         });
         back.Turn();
-        Assert.StartsWith("3(/zookeeper/config)", back.Heard(), StringComparison.Ordinal);
+        Assert.StartsWith("3(/zookeeper/config)", back.TakeSummary(), StringComparison.Ordinal);
         ensemble.Text = null;
         client.Turn();
         Assert.Equal(0, client.GetData("/zookeeper/config").Stat.DataLength);

@@ -1,8 +1,8 @@
-using Quorate.ZooKeeper.Tests.Ground;
+using Quorate.ZooKeeper.Tests.Support;
 
 namespace Quorate.ZooKeeper.Tests;
 
-/// <summary>zookeeper.md §7, rows 14 to 35: frames, headers, paths.</summary>
+/// <summary>Tests frames, headers and paths (zookeeper.md §7, rows 14 to 35).</summary>
 public sealed class FrameTests
 {
     [Theory]
@@ -13,18 +13,18 @@ public sealed class FrameTests
     [InlineData("72756f6b")]
     public void Row14_and_138_a_bad_length_closes_without_a_byte(string hex)
     {
-        var world = new FaceWorld();
-        var client = world.Connect();
+        var server = new TestServer();
+        var client = server.Connect();
         client.Send(Convert.FromHexString(hex));
-        Assert.True(client.Over);
+        Assert.True(client.IsClosed);
         Assert.Empty(client.TakeBytes());
-        Assert.Single(world.Sessions.Left);
+        Assert.Single(server.Sessions.Departed);
     }
 
     [Fact]
-    public void Row15_the_largest_frame_is_taken()
+    public void Row15_the_largest_frame_is_accepted()
     {
-        var client = new FaceWorld().Connect();
+        var client = new TestServer().Connect();
         byte[] Frame(int bytes) =>
             RawClient.RequestFrame(1, OpCode.Create, RawClient.Body(RawClient.CreateBody("/big", new string('x', bytes))));
         byte[] frame = Frame(1048579 - Frame(0).Length);
@@ -32,13 +32,13 @@ public sealed class FrameTests
         client.Send(frame.AsSpan(0, 500_000));
         Assert.Empty(client.TakeBytes());
         client.Send(frame.AsSpan(500_000));
-        Assert.Equal("1:0", client.Heard());
+        Assert.Equal("1:0", client.TakeSummary());
     }
 
     [Fact]
-    public void Row16_junk_behind_is_ignored_and_a_cut_body_is_a_marshalling_error()
+    public void Row16_trailing_bytes_are_ignored_and_a_truncated_body_is_a_marshalling_error()
     {
-        var client = new FaceWorld().Connect();
+        var client = new TestServer().Connect();
         Assert.Equal(
             0,
             client
@@ -59,20 +59,20 @@ public sealed class FrameTests
     [Fact]
     public void Row17_and_18_a_ping_is_sixteen_bytes_with_xid_minus_two()
     {
-        var client = new FaceWorld().Connect();
+        var client = new TestServer().Connect();
         client.Send(RawClient.RequestFrame(-2, OpCode.Ping, []));
         Assert.Equal("00000010fffffffe000000000000000100000000", Convert.ToHexString(client.TakeBytes()).ToLowerInvariant());
         client.Send(RawClient.RequestFrame(5, OpCode.Ping, [1, 2, 3]));
-        Assert.Equal("-2:0", client.Heard());
+        Assert.Equal("-2:0", client.TakeSummary());
     }
 
     [Theory]
     [InlineData(0)]
     [InlineData(-1)]
     [InlineData(-9)]
-    public void Row19_any_xid_comes_back(int xid)
+    public void Row19_any_xid_is_echoed(int xid)
     {
-        var client = new FaceWorld().Connect();
+        var client = new TestServer().Connect();
         client.Send(RawClient.RequestFrame(xid, OpCode.Sync, RawClient.Body(RawClient.Path("nonsense"))));
         var reply = Assert.Single(client.TakeFrames());
         Assert.Equal((xid, "nonsense"), (reply.Xid, reply.Text));
@@ -81,14 +81,14 @@ public sealed class FrameTests
     [Fact]
     public void A_sync_echoes_even_a_null_path()
     {
-        var client = new FaceWorld().Connect();
+        var client = new TestServer().Connect();
         Assert.Equal("ffffffff", Convert.ToHexString(client.Ask(OpCode.Sync, RawClient.Path(null)).Body).ToLowerInvariant());
     }
 
     [Fact]
     public void Row20_pipelined_requests_are_answered_in_order()
     {
-        var client = new FaceWorld().Connect();
+        var client = new TestServer().Connect();
         client.PostCreate("/a");
         client.Post(OpCode.GetData, RawClient.PathFlag("/a"));
         client.Post(OpCode.SetData, RawClient.Set("/a", "1"));
@@ -98,7 +98,7 @@ public sealed class FrameTests
         client.Post(OpCode.Exists, RawClient.PathFlag("/a"));
         client.Connection.Arrive(RawClient.RequestFrame(-2, OpCode.Ping, []));
         client.Turn();
-        Assert.Equal("1:0 2:0 3:0 4:0 5:0 6:0 7:-101 -2:0", client.Heard());
+        Assert.Equal("1:0 2:0 3:0 4:0 5:0 6:0 7:-101 -2:0", client.TakeSummary());
     }
 
     [Theory]
@@ -113,7 +113,7 @@ public sealed class FrameTests
     [InlineData(-10)]
     public void Row21_and_22_an_unknown_operation_is_unimplemented_and_ends_the_connection(int op)
     {
-        var client = new FaceWorld().Connect();
+        var client = new TestServer().Connect();
         client.Send([.. RawClient.RequestFrame(7, op, [1, 2]), .. RawClient.RequestFrame(8, OpCode.Ping, [])]);
         var reply = Assert.Single(client.TakeFrames());
         Assert.Equal((7, -1L, ErrorCode.Unimplemented), (reply.Xid, reply.Zxid, reply.Error));
@@ -123,17 +123,17 @@ public sealed class FrameTests
     [Fact]
     public void Row23_a_null_path_is_a_marshalling_error()
     {
-        var client = new FaceWorld().Connect();
+        var client = new TestServer().Connect();
         Assert.Equal(ErrorCode.MarshallingError, client.GetData(null).Error);
         Assert.Equal(ErrorCode.MarshallingError, client.Exists(null).Error);
         Assert.Equal(ErrorCode.MarshallingError, client.Create(null!).Error);
-        Assert.False(client.Over);
+        Assert.False(client.IsClosed);
     }
 
     [Fact]
     public void Row24_a_failed_write_takes_a_zxid_and_a_read_does_not()
     {
-        var client = new FaceWorld().Connect();
+        var client = new TestServer().Connect();
         long first = client.Create("/a").Zxid;
         var second = client.Create("/a");
         Assert.Equal((first + 1, ErrorCode.NodeExists), (second.Zxid, second.Error));
@@ -142,9 +142,9 @@ public sealed class FrameTests
     }
 
     [Fact]
-    public void Rows25_to_28_paths_of_creates()
+    public void Rows25_to_28_creates_validate_their_paths()
     {
-        var client = new FaceWorld().Connect();
+        var client = new TestServer().Connect();
         client.Create("/c1");
         foreach (
             var (path, error) in new[]
@@ -175,7 +175,7 @@ public sealed class FrameTests
     [Fact]
     public void Row29_malformed_utf8_becomes_U_FFFD()
     {
-        var client = new FaceWorld().Connect();
+        var client = new TestServer().Connect();
         Assert.Equal(
             ErrorCode.BadArguments,
             client
@@ -209,9 +209,9 @@ public sealed class FrameTests
     }
 
     [Fact]
-    public void Rows30_to_32_reads_of_odd_strings()
+    public void Rows30_to_32_reads_do_not_validate_their_paths()
     {
-        var client = new FaceWorld().Connect();
+        var client = new TestServer().Connect();
         Assert.Equal(client.GetData("/").Body, client.GetData("").Body);
         Assert.Equal(ErrorCode.BadArguments, client.Exists("/a\0b").Error);
         foreach (string odd in new[] { "/none", "none", "//", "/a/", "/../x" })
@@ -223,9 +223,9 @@ public sealed class FrameTests
     }
 
     [Fact]
-    public void Rows33_to_35_what_may_not_be_deleted()
+    public void Rows33_to_35_system_nodes_cannot_be_deleted()
     {
-        var client = new FaceWorld().Connect();
+        var client = new TestServer().Connect();
         client.Create("/c1");
         foreach (string path in new[] { "/", "/zookeeper", "/zookeeper/quota", "/zookeeper/config" })
             Assert.Equal(ErrorCode.BadArguments, client.Delete(path).Error);
@@ -234,10 +234,10 @@ public sealed class FrameTests
     }
 
     [Fact]
-    public void Byte_by_byte_is_no_different()
+    public void Requests_may_arrive_byte_by_byte()
     {
-        var world = new FaceWorld();
-        var client = world.Accept();
+        var server = new TestServer();
+        var client = server.Accept();
         byte[] all =
         [
             .. RawClient.ConnectFrame(),

@@ -1,9 +1,9 @@
 using System.Text;
-using Quorate.ZooKeeper.Tests.Ground;
+using Quorate.ZooKeeper.Tests.Support;
 
 namespace Quorate.ZooKeeper.Tests;
 
-/// <summary>zookeeper.md §7, rows 1 to 12.</summary>
+/// <summary>Tests the handshake (zookeeper.md §7, rows 1 to 12).</summary>
 public sealed class HandshakeTests
 {
     private static string Hex(byte[] bytes) => Convert.ToHexString(bytes).ToLowerInvariant();
@@ -13,7 +13,7 @@ public sealed class HandshakeTests
     [InlineData(false, 36)]
     public void Row1And2_the_answer_has_the_read_only_byte_if_the_request_had_it(bool asked, int bytes)
     {
-        var client = new FaceWorld().Accept();
+        var client = new TestServer().Accept();
         client.Send(RawClient.ConnectFrame(readOnlyByte: asked));
         byte[] answer = client.TakeHandshake();
         Assert.Equal(bytes, answer.Length);
@@ -30,16 +30,16 @@ public sealed class HandshakeTests
     [InlineData(10_000, 10_000)]
     public void Row3_timeouts_are_negotiated(int asked, int given)
     {
-        var client = new FaceWorld().Accept();
+        var client = new TestServer().Accept();
         client.Send(RawClient.ConnectFrame(asked));
         client.TakeHandshake();
         Assert.Equal(given, client.Timeout);
     }
 
     [Fact]
-    public void Row4_the_version_is_not_looked_at()
+    public void Row4_the_protocol_version_is_ignored()
     {
-        var client = new FaceWorld().Accept();
+        var client = new TestServer().Accept();
         client.Send(RawClient.ConnectFrame(version: 99));
         Assert.Equal("00000000", Hex(client.TakeHandshake())[..8]);
     }
@@ -49,7 +49,7 @@ public sealed class HandshakeTests
     {
         foreach (byte[]? password in new[] { [], new byte[5], null })
         {
-            var client = new FaceWorld().Accept();
+            var client = new TestServer().Accept();
             client.Send(RawClient.ConnectFrame(password: password, nullPassword: password is null));
             client.TakeHandshake();
             Assert.NotEqual(0, client.Session);
@@ -58,49 +58,49 @@ public sealed class HandshakeTests
     }
 
     [Fact]
-    public void Row6_who_saw_more_than_we_have_is_closed_without_a_byte()
+    public void Row6_a_client_that_is_ahead_is_closed_without_a_byte()
     {
-        var world = new FaceWorld();
-        var client = world.Accept();
+        var server = new TestServer();
+        var client = server.Accept();
         client.Send(RawClient.ConnectFrame(seen: 100));
-        Assert.True(client.Over);
+        Assert.True(client.IsClosed);
         Assert.Empty(client.TakeBytes());
-        Assert.Equal(0, world.Face.ConnectionCount);
+        Assert.Equal(0, server.Frontend.ConnectionCount);
     }
 
     /// <summary>
-    /// A member that lags behind asks first what is decided; then whoever is still ahead knows another history, and the session never
-    /// hears of the attempt, so that its time-out ends it and frees its locks.
+    /// A member that lags behind a client syncs first. A client that is still ahead knows a different history. Its session is not renewed,
+    /// so that it expires and its locks are released.
     /// </summary>
     [Fact]
-    public void Row6_a_client_that_is_ahead_is_judged_when_all_is_applied_and_before_its_session_is_renewed()
+    public void Row6_a_client_that_is_ahead_is_checked_after_a_sync_and_before_its_session_is_renewed()
     {
-        var world = new FaceWorld();
-        var first = world.Connect();
-        world.Sessions.AtOnce = false;
-        var second = world.Accept();
+        var server = new TestServer();
+        var first = server.Connect();
+        server.Sessions.AppliesImmediately = false;
+        var second = server.Accept();
         second.Send(RawClient.ConnectFrame(session: first.Session, password: first.Password, seen: 5));
-        Assert.Equal((false, 0), (second.Over, world.Sessions.InLog));
-        world.Sessions.LastZxid = 5;
-        world.Sessions.AnswerSyncs();
-        Assert.Equal(1, world.Sessions.InLog);
-        world.Sessions.ApplyAll();
-        Assert.False(second.Over);
+        Assert.Equal((false, 0), (second.IsClosed, server.Sessions.InLog));
+        server.Sessions.LastZxid = 5;
+        server.Sessions.AnswerSyncs();
+        Assert.Equal(1, server.Sessions.InLog);
+        server.Sessions.ApplyAll();
+        Assert.False(second.IsClosed);
         Assert.Equal(41, second.TakeBytes().Length);
 
-        var third = world.Accept();
+        var third = server.Accept();
         third.Send(RawClient.ConnectFrame(session: first.Session, password: first.Password, seen: 6));
-        world.Sessions.AnswerSyncs();
-        Assert.Equal((true, 0), (third.Over, world.Sessions.InLog));
+        server.Sessions.AnswerSyncs();
+        Assert.Equal((true, 0), (third.IsClosed, server.Sessions.InLog));
         Assert.Empty(third.TakeBytes());
-        Assert.False(second.Over);
+        Assert.False(second.IsClosed);
 
-        // One whose session is gone as well is told so, or it would try for ever.
-        var fourth = world.Accept();
+        // If the session no longer exists, the client is told so, or it would retry forever.
+        var fourth = server.Accept();
         fourth.Send(RawClient.ConnectFrame(session: 77, seen: 6));
-        world.Sessions.AnswerSyncs();
+        server.Sessions.AnswerSyncs();
         fourth.TakeHandshake();
-        Assert.Equal((true, 0, 0L), (fourth.Over, fourth.Timeout, fourth.Session));
+        Assert.Equal((true, 0, 0L), (fourth.IsClosed, fourth.Timeout, fourth.Session));
     }
 
     [Theory]
@@ -108,11 +108,11 @@ public sealed class HandshakeTests
     [InlineData(false)]
     public void Row7_an_unknown_session_or_a_wrong_password_is_refused_with_zeros(bool readOnlyByte)
     {
-        var world = new FaceWorld();
-        var holder = world.Connect();
+        var server = new TestServer();
+        var holder = server.Connect();
         foreach (var (session, password) in new[] { (77L, holder.Password), (holder.Session, new byte[16]) })
         {
-            var client = world.Accept();
+            var client = server.Accept();
             client.Send(RawClient.ConnectFrame(session: session, password: password, readOnlyByte: readOnlyByte));
             Assert.Equal(
                 "00000000" + "00000000" + "0000000000000000" + "00000010" + new string('0', 32) + (readOnlyByte ? "00" : ""),
@@ -120,18 +120,18 @@ public sealed class HandshakeTests
             );
             Assert.True(client.Connection.Closed);
         }
-        Assert.False(holder.Over); // the password is judged before the kick
+        Assert.False(holder.IsClosed); // the password is checked before the older connection is closed
     }
 
     [Fact]
     public void Row8_a_session_moves_to_its_newest_connection()
     {
-        var world = new FaceWorld();
-        var first = world.Connect();
-        var second = world.Accept();
+        var server = new TestServer();
+        var first = server.Connect();
+        var second = server.Accept();
         second.Send(RawClient.ConnectFrame(20_000, first.Session, first.Password));
         second.TakeHandshake();
-        Assert.True(first.Over);
+        Assert.True(first.IsClosed);
         Assert.Equal(first.Session, second.Session);
         Assert.Equal(first.Password, second.Password);
         Assert.Equal(20_000, second.Timeout);
@@ -140,18 +140,18 @@ public sealed class HandshakeTests
     [Fact]
     public void Row9_a_closed_session_is_unknown()
     {
-        var world = new FaceWorld();
-        var client = world.Connect();
+        var server = new TestServer();
+        var client = server.Connect();
         client.Ask(OpCode.CloseSession, _ => { });
         Assert.True(client.Connection.Closed);
-        var again = world.Accept();
+        var again = server.Accept();
         again.Send(RawClient.ConnectFrame(session: client.Session, password: client.Password));
         again.TakeHandshake();
         Assert.Equal(0, again.Timeout);
     }
 
     [Fact]
-    public void Row10_what_is_no_handshake_closes_without_a_byte()
+    public void Row10_a_malformed_handshake_closes_without_a_byte()
     {
         byte[] whole = RawClient.ConnectFrame();
         byte[] noPassword = [0, 0, 0, 24, .. whole[4..28]];
@@ -169,9 +169,9 @@ public sealed class HandshakeTests
             }
         )
         {
-            var client = new FaceWorld().Accept();
+            var client = new TestServer().Accept();
             client.Send(bytes);
-            Assert.True(client.Over);
+            Assert.True(client.IsClosed);
             Assert.Empty(client.TakeBytes());
         }
     }
@@ -180,129 +180,132 @@ public sealed class HandshakeTests
     [InlineData(0)]
     [InlineData(2)]
     [InlineData(20)]
-    public void Row11_who_never_finishes_a_handshake_is_closed_after_ten_to_twenty_seconds(int bytes)
+    public void Row11_an_incomplete_handshake_is_closed_after_ten_to_twenty_seconds(int bytes)
     {
-        var world = new FaceWorld();
-        var client = world.Accept();
+        var server = new TestServer();
+        var client = server.Accept();
         client.Send(RawClient.ConnectFrame().AsSpan(0, bytes));
-        world.Pass(10_000);
-        world.Turn();
-        Assert.False(client.Over);
-        Assert.InRange(world.Face.NextWake, world.Sessions.Now.Micros, world.Sessions.Now.Micros + 10_000_000);
-        world.Pass(10_000);
-        world.Turn();
-        Assert.True(client.Over);
+        server.Advance(10_000);
+        server.Turn();
+        Assert.False(client.IsClosed);
+        Assert.InRange(server.Frontend.NextWake, server.Sessions.Now.Micros, server.Sessions.Now.Micros + 10_000_000);
+        server.Advance(10_000);
+        server.Turn();
+        Assert.True(client.IsClosed);
         Assert.Empty(client.TakeBytes());
-        Assert.Equal(Instant.Never, world.Face.NextWake);
+        Assert.Equal(Instant.Never, server.Frontend.NextWake);
     }
 
     [Fact]
-    public void Row12_what_is_pipelined_behind_the_handshake_waits_and_is_answered_in_order()
+    public void Row12_requests_pipelined_after_the_handshake_wait_and_are_answered_in_order()
     {
-        var world = new FaceWorld(atOnce: false);
-        var client = world.Accept();
+        var server = new TestServer(appliesImmediately: false);
+        var client = server.Accept();
         byte[] exists = RawClient.RequestFrame(1, OpCode.Exists, RawClient.Body(RawClient.PathFlag("/")));
         byte[] ping = RawClient.RequestFrame(-2, OpCode.Ping, []);
         client.Send([.. RawClient.ConnectFrame(), .. exists, .. ping]);
         client.Turn();
         Assert.Empty(client.TakeBytes());
-        Assert.Empty(world.Sessions.Touched); // behind an unanswered handshake nothing touches
-        world.Sessions.ApplyAll();
+        Assert.Empty(server.Sessions.Touched); // requests after an unanswered handshake are not keep-alives
+        server.Sessions.ApplyAll();
         client.Turn();
         byte[] bytes = client.TakeBytes();
         Assert.Equal(4 + 37 + 4 + 16 + 68 + 4 + 16, bytes.Length);
         Assert.Equal("0000001000000000fffffffe"[..8], Hex(bytes[^20..^16]));
-        Assert.Equal(2, world.Sessions.Touched.Count);
+        Assert.Equal(2, server.Sessions.Touched.Count);
         Assert.True(client.Connection.Reading);
     }
 
     [Fact]
-    public void A_member_that_does_not_serve_or_has_no_room_closes_the_handshake()
+    public void A_member_that_does_not_serve_or_has_a_full_disk_refuses_the_handshake()
     {
-        var world = new FaceWorld();
-        var holder = world.Connect();
-        world.Sessions.HasDiskSpace = false;
-        var opener = world.Accept();
+        var server = new TestServer();
+        var holder = server.Connect();
+        server.Sessions.HasDiskSpace = false;
+        var opener = server.Accept();
         opener.Send(RawClient.ConnectFrame());
-        Assert.True(opener.Over);
+        Assert.True(opener.IsClosed);
         Assert.Empty(opener.TakeBytes());
-        var attacher = world.Accept();
+        var attacher = server.Accept();
         attacher.Send(RawClient.ConnectFrame(session: holder.Session, password: holder.Password));
         Assert.Equal(37, attacher.TakeHandshake().Length);
-        world.Sessions.Serving = false;
-        var late = world.Accept();
+        server.Sessions.Serving = false;
+        var late = server.Accept();
         late.Send(RawClient.ConnectFrame());
-        Assert.True(late.Over);
+        Assert.True(late.IsClosed);
         Assert.Empty(late.TakeBytes());
     }
 
     [Fact]
-    public void A_client_that_leaves_while_its_handshake_is_in_the_log_is_told_to_the_sessions()
+    public void The_session_layer_learns_of_a_client_that_leaves_while_its_handshake_is_in_the_log()
     {
-        var world = new FaceWorld(atOnce: false);
-        var client = world.Accept();
+        var server = new TestServer(appliesImmediately: false);
+        var client = server.Accept();
         client.Send(RawClient.ConnectFrame());
         client.Connection.Owner!.OnClosed(client.Connection, "reset");
-        Assert.Single(world.Sessions.Left);
-        world.Sessions.ApplyAll();
+        Assert.Single(server.Sessions.Departed);
+        server.Sessions.ApplyAll();
         Assert.Empty(client.TakeBytes());
-        Assert.Equal(0, world.Face.ConnectionCount);
+        Assert.Equal(0, server.Frontend.ConnectionCount);
     }
 
     [Fact]
-    public void Row144_one_connection_too_many_of_an_address_is_closed_before_any_byte()
+    public void Row144_a_connection_beyond_the_limit_per_address_is_closed_before_any_byte()
     {
-        var world = new FaceWorld(new FrontendOptions { MaxClientCnxns = 2 });
-        var a = world.Accept("10.0.0.1:1");
-        world.Accept("10.0.0.1:2");
-        Assert.True(world.Accept("10.0.0.1:3").Over);
-        Assert.False(world.Accept("10.0.0.2:1").Over);
+        var server = new TestServer(new FrontendOptions { MaxClientCnxns = 2 });
+        var a = server.Accept("10.0.0.1:1");
+        server.Accept("10.0.0.1:2");
+        Assert.True(server.Accept("10.0.0.1:3").IsClosed);
+        Assert.False(server.Accept("10.0.0.2:1").IsClosed);
         a.Connection.Owner!.OnClosed(a.Connection, "gone");
-        Assert.False(world.Accept("10.0.0.1:4").Over);
+        Assert.False(server.Accept("10.0.0.1:4").IsClosed);
     }
 
     [Fact]
-    public void No_password_stands_in_any_note()
+    public void No_log_line_contains_a_password()
     {
-        var world = new FaceWorld(new FrontendOptions { MaxClientCnxns = 1 });
-        var client = world.Connect();
-        world.Accept();
-        Assert.DoesNotContain(world.Lines, l => l.Contains(Convert.ToHexString(client.Password), StringComparison.OrdinalIgnoreCase));
+        var server = new TestServer(new FrontendOptions { MaxClientCnxns = 1 });
+        var client = server.Connect();
+        server.Accept();
+        Assert.DoesNotContain(server.Lines, l => l.Contains(Convert.ToHexString(client.Password), StringComparison.OrdinalIgnoreCase));
     }
 
-    /// <summary>1 The window is full and there is no leader: the member does not serve. 2 Clients come and go: none of them may stay in the list of those who wait for the window.</summary>
+    /// <summary>
+    /// The window is full and there is no leader, so the member does not serve. Clients that connect meanwhile must not stay in the list of
+    /// those that wait for the window.
+    /// </summary>
     [Fact]
-    public void Who_comes_while_nobody_serves_is_closed_and_does_not_wait_for_the_window()
+    public void A_member_that_does_not_serve_closes_new_connections_without_waiting_for_the_window()
     {
-        var world = new FaceWorld(atOnce: false);
-        world.Sessions.WindowSize = 0;
-        world.Sessions.Serving = false;
+        var server = new TestServer(appliesImmediately: false);
+        server.Sessions.WindowSize = 0;
+        server.Sessions.Serving = false;
         for (int i = 0; i < 100; i++)
         {
-            var client = world.Accept();
+            var client = server.Accept();
             client.Send(RawClient.ConnectFrame());
             Assert.True(client.Connection.Closed);
         }
-        Assert.Equal(0, world.Face.Shares.AwaitingWindow);
+        Assert.Equal(0, server.Frontend.Shares.AwaitingWindow);
     }
 
     [Fact]
     public void A_connection_that_closes_while_it_waits_for_the_window_leaves_the_list()
     {
-        var world = new FaceWorld(atOnce: false);
-        world.Sessions.WindowSize = 0;
-        var clients = Enumerable.Range(0, 10).Select(_ => world.Accept()).ToList();
+        var server = new TestServer(appliesImmediately: false);
+        server.Sessions.WindowSize = 0;
+        var clients = Enumerable.Range(0, 10).Select(_ => server.Accept()).ToList();
         foreach (var client in clients)
             client.Send(RawClient.ConnectFrame());
-        Assert.Equal(10, world.Face.Shares.AwaitingWindow);
+        Assert.Equal(10, server.Frontend.Shares.AwaitingWindow);
         foreach (int i in new[] { 9, 0, 4 })
             ((IConnectionOwner)clients[i].Connection.Owner!).OnClosed(clients[i].Connection, "gone");
         clients[5].Connection.Owner!.OnClosed(clients[5].Connection, "gone");
-        Assert.Equal(6, world.Face.Shares.AwaitingWindow);
-        world.Sessions.WindowSize = 100;
-        world.Face.WindowOpened();
-        Assert.Equal(0, world.Face.Shares.AwaitingWindow);
-        world.Turn();
-        Assert.Equal(6, world.Sessions.InLog);
+        Assert.Equal(6, server.Frontend.Shares.AwaitingWindow);
+        server.Sessions.WindowSize = 100;
+        server.Frontend.WindowOpened();
+        Assert.Equal(0, server.Frontend.Shares.AwaitingWindow);
+        server.Turn();
+        Assert.Equal(6, server.Sessions.InLog);
     }
 }

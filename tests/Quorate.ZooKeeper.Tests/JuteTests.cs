@@ -1,9 +1,9 @@
 using System.Text;
-using Quorate.ZooKeeper.Tests.Ground;
+using Quorate.ZooKeeper.Tests.Support;
 
 namespace Quorate.ZooKeeper.Tests;
 
-/// <summary>zookeeper.md §1.1.</summary>
+/// <summary>Tests the Jute encoding (zookeeper.md §1.1).</summary>
 public sealed class JuteTests
 {
     [Fact]
@@ -81,12 +81,12 @@ public sealed class JuteTests
         var prng = new Prng(20261121);
         for (int round = 0; round < 3000; round++)
         {
-            var world = new FaceWorld(atOnce: prng.Chance(0.7));
-            var client = world.Connect();
+            var server = new TestServer(appliesImmediately: prng.Chance(0.7));
+            var client = server.Connect();
             var bytes = new ByteWriter();
             for (int requests = (int)prng.Between(1, 8); requests > 0; requests--)
-                Wild(ref prng, bytes);
-            // Cut into random packets.
+                WriteRandomRequest(ref prng, bytes);
+            // Split the bytes into random packets.
             var rest = bytes.Written.ToArray().AsSpan();
             while (!rest.IsEmpty)
             {
@@ -94,13 +94,13 @@ public sealed class JuteTests
                 client.Send(rest[..n]);
                 rest = rest[n..];
                 if (prng.Chance(0.3))
-                    world.Sessions.ApplyAll();
+                    server.Sessions.ApplyAll();
             }
-            world.Sessions.ApplyAll();
-            world.Sessions.AnswerSyncs();
+            server.Sessions.ApplyAll();
+            server.Sessions.AnswerSyncs();
             client.Turn();
-            if (!client.Over)
-                client.TakeFrames(); // whole frames only
+            if (!client.IsClosed)
+                client.TakeFrames(); // checks that all frames are complete
         }
     }
 
@@ -141,8 +141,8 @@ public sealed class JuteTests
         -10,
     ];
 
-    /// <summary>A request whose body is a valid one with pieces changed, or plain noise.</summary>
-    private static void Wild(ref Prng prng, ByteWriter into)
+    /// <summary>Writes a request whose body consists of random fields, some of them corrupted.</summary>
+    private static void WriteRandomRequest(ref Prng prng, ByteWriter into)
     {
         int op = s_ops[prng.Below(s_ops.Length)];
         var body = new ByteWriter();

@@ -1,72 +1,74 @@
 using System.Text;
 using Quorate.Simulation.ZooKeeperClients;
-using Quorate.ZooKeeper.Tests.Ground;
+using Quorate.ZooKeeper.Tests.Support;
 
 namespace Quorate.ZooKeeper.Tests;
 
-/// <summary>sessions.md §7.4: what is long goes out in slices over several turns, and shows the state of one zxid.</summary>
+/// <summary>
+/// Tests that long responses are written in slices over several turns, and show the state at one zxid (sessions.md §7.4).
+/// </summary>
 [Trait("Tier", "Slow")]
 public sealed class LongAnswerTests
 {
     private const int Many = 100_000;
 
     [Fact]
-    public void A_hundred_thousand_children_go_out_in_slices_and_others_are_answered_between_them()
+    public void A_hundred_thousand_children_are_sent_in_slices_and_other_clients_are_answered_between_them()
     {
-        var world = Slices.WorldWith(Many);
-        var client = world.Connect();
-        var other = world.Connect("127.0.0.1:40001");
-        long zxid = world.Sessions.LastZxid;
+        var server = Slices.ServerWith(Many);
+        var client = server.Connect();
+        var other = server.Connect("127.0.0.1:40001");
+        long zxid = server.Sessions.LastZxid;
         client.Post(OpCode.GetChildren2, RawClient.PathFlag("/p"));
         client.Turn();
         int answered = 0;
-        var (bytes, turns, largest) = world.Collect(client, () =>
+        var (bytes, turns, largest) = server.Collect(client, () =>
         {
             int xid = other.Post(OpCode.Exists, RawClient.PathFlag("/"));
             other.Turn();
-            Assert.Equal($"{xid}:0", other.Heard());
+            Assert.Equal($"{xid}:0", other.TakeSummary());
             answered++;
         });
-        var list = Assert.Single(Slices.Cut(bytes));
+        var list = Assert.Single(Slices.SplitFrames(bytes));
         Assert.Equal(zxid, list.Zxid);
         Assert.Equal(Slices.Names(0, Many), list.Names);
         Assert.Equal(Many, list.Stat.NumChildren);
         Assert.InRange(largest, 1, Limits.TurnReplyBytes + 256);
-        Assert.True(turns > 20 && answered == turns, $"{turns} turns, {answered} answers of the other");
+        Assert.True(turns > 20 && answered == turns, $"{turns} turns, {answered} answers for the other client");
     }
 
     [Fact]
-    public void Children_that_were_not_made_in_order_are_sorted_in_slices_too()
+    public void Children_that_were_created_out_of_order_are_sorted_in_slices_too()
     {
-        var world = Slices.WorldWith(20_000, backwards: true);
-        var client = world.Connect();
+        var server = Slices.ServerWith(20_000, backwards: true);
+        var client = server.Connect();
         client.Post(OpCode.GetChildren, RawClient.PathFlag("/p"));
         client.Turn();
-        var (bytes, turns, _) = world.Collect(client);
-        Assert.Equal(Slices.Names(0, 20_000), Assert.Single(Slices.Cut(bytes)).Names);
+        var (bytes, turns, _) = server.Collect(client);
+        Assert.Equal(Slices.Names(0, 20_000), Assert.Single(Slices.SplitFrames(bytes)).Names);
         Assert.True(turns > 5);
     }
 
     /// <summary>
-    /// Children come and go in every phase of the list: while it is gathered, sorted and written. It stays the list of the zxid that it
-    /// begins with, and no change makes a turn longer.
+    /// Children are created and deleted while the list is gathered, sorted and written. The list still shows the state at its first zxid,
+    /// and no change makes a turn longer.
     /// </summary>
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    public void Changes_to_the_parent_in_the_middle_are_not_seen_and_hasten_nothing(bool backwards)
+    public void Changes_to_the_parent_during_a_list_are_not_seen_and_do_not_lengthen_a_turn(bool backwards)
     {
         const int children = 20_000;
-        var world = Slices.WorldWith(children, backwards);
-        var client = world.Connect();
-        var other = world.Connect("127.0.0.1:40001");
-        long zxid = world.Sessions.LastZxid;
+        var server = Slices.ServerWith(children, backwards);
+        var client = server.Connect();
+        var other = server.Connect("127.0.0.1:40001");
+        long zxid = server.Sessions.LastZxid;
         client.Post(OpCode.GetChildren2, RawClient.PathFlag("/p"));
         client.Turn();
         int changed = 0;
-        var (bytes, _, largest) = world.Collect(client, () =>
+        var (bytes, _, largest) = server.Collect(client, () =>
         {
-            // Of both ends and of the middle; a new node takes the row of a deleted one.
+            // Delete from both ends and the middle. A new node reuses the row of a deleted one.
             foreach (int i in new[] { changed, children - 1 - changed, (children / 2) + changed })
                 other.Post(OpCode.Delete, RawClient.PathInt("/p/" + Slices.NameOf(i), -1));
             other.PostCreate("/p/a-new-one-" + changed);
@@ -76,7 +78,7 @@ public sealed class LongAnswerTests
             other.Turn();
             Assert.Equal(6, other.TakeFrames().Count(f => f.Error == 0));
         });
-        var list = Assert.Single(Slices.Cut(bytes));
+        var list = Assert.Single(Slices.SplitFrames(bytes));
         Assert.Equal(zxid, list.Zxid);
         Assert.Equal(Slices.Names(0, children), list.Names);
         Assert.Equal(children, list.Stat.NumChildren);
@@ -86,14 +88,14 @@ public sealed class LongAnswerTests
     }
 
     /// <summary>
-    /// The event of a watch that this very list set, too: a client that heard it before the reply would not know the watch.
+    /// This includes the event of the watch that the list itself sets. A client that received it before the reply would not know the watch.
     /// </summary>
     [Fact]
-    public void Events_of_the_same_connection_stay_behind_the_list()
+    public void Events_of_the_same_connection_follow_the_list()
     {
-        var world = Slices.WorldWith(60_000);
-        var client = world.Connect();
-        var other = world.Connect("127.0.0.1:40001");
+        var server = Slices.ServerWith(60_000);
+        var client = server.Connect();
+        var other = server.Connect("127.0.0.1:40001");
         client.Create("/v");
         client.GetData("/v", watch: true);
         int xid = client.Post(OpCode.GetChildren, RawClient.PathFlag("/p", watch: true));
@@ -101,21 +103,20 @@ public sealed class LongAnswerTests
         other.SetData("/v", "x");
         client.Turn();
         other.Create("/p/another");
-        Assert.Equal(1, world.Face.Long.Count);
-        var (bytes, _, _) = world.Collect(client);
-        Assert.Equal($"{xid}:0 3(/v) 4(/p)", string.Join(' ', Slices.Cut(bytes)));
+        Assert.Equal(1, server.Frontend.Long.Count);
+        var (bytes, _, _) = server.Collect(client);
+        Assert.Equal($"{xid}:0 3(/v) 4(/p)", string.Join(' ', Slices.SplitFrames(bytes)));
     }
 
     /// <summary>
-    /// A list behind a write that is applied late, with another write behind the list: it is of the state between the two (sessions.md
-    /// §7.2), though the second is applied long before the list is written.
+    /// The list shows the state between the two writes, although the second is applied long before the list is written (sessions.md §7.2).
     /// </summary>
     [Fact]
     public void A_list_between_two_writes_shows_the_state_between_them()
     {
-        var world = Slices.WorldWith(60_000);
-        var client = world.Connect();
-        world.Sessions.AtOnce = false;
+        var server = Slices.ServerWith(60_000);
+        var client = server.Connect();
+        server.Sessions.AppliesImmediately = false;
         client.PostCreate("/p/y-first");
         client.Post(OpCode.GetChildren, RawClient.PathFlag("/p"));
         client.PostCreate("/p/z-second");
@@ -123,11 +124,11 @@ public sealed class LongAnswerTests
         client.Post(OpCode.GetChildren, RawClient.PathFlag("/p"));
         client.Post(OpCode.CloseSession, _ => { });
         client.Turn();
-        world.Sessions.ApplyAll();
-        Assert.Equal(2, world.Face.Long.Count);
-        Assert.False(client.Over);
-        var (bytes, _, _) = world.Collect(client);
-        var frames = Slices.Cut(bytes);
+        server.Sessions.ApplyAll();
+        Assert.Equal(2, server.Frontend.Long.Count);
+        Assert.False(client.IsClosed);
+        var (bytes, _, _) = server.Collect(client);
+        var frames = Slices.SplitFrames(bytes);
         Assert.Equal("1:0 2:0 3:0 4:0 5:0 6:0", string.Join(' ', frames));
         Assert.Equal([.. Slices.Names(0, 60_000), "y-first"], frames[1].Names);
         Assert.Equal([.. Slices.Names(0, 5), .. Slices.Names(6, 59_994), "y-first", "z-second"], frames[4].Names);
@@ -135,11 +136,11 @@ public sealed class LongAnswerTests
     }
 
     [Fact]
-    public void A_connection_that_closes_in_the_middle_leaves_nothing_behind()
+    public void A_connection_that_closes_during_a_list_leaves_nothing_behind()
     {
-        var world = Slices.WorldWith(60_000);
-        var client = world.Connect();
-        var other = world.Connect("127.0.0.1:40001");
+        var server = Slices.ServerWith(60_000);
+        var client = server.Connect();
+        var other = server.Connect("127.0.0.1:40001");
         client.Post(OpCode.GetChildren, RawClient.PathFlag("/p"));
         client.Turn();
         client.Turn();
@@ -147,37 +148,37 @@ public sealed class LongAnswerTests
         int length = client.Connection.Output.Length;
         other.Create("/p/x");
         Assert.Equal(length, client.Connection.Output.Length);
-        Assert.Equal(0, world.Face.Long.Count);
+        Assert.Equal(0, server.Frontend.Long.Count);
         other.Post(OpCode.GetChildren, RawClient.PathFlag("/p"));
         other.Turn();
-        var (bytes, _, _) = world.Collect(other);
-        Assert.Equal(60_001, Assert.Single(Slices.Cut(bytes)).Names.Length);
+        var (bytes, _, _) = server.Collect(other);
+        Assert.Equal(60_001, Assert.Single(Slices.SplitFrames(bytes)).Names.Length);
     }
 
     [Fact]
-    public void Many_lists_at_once_come_out_whole_and_a_turn_does_no_more_than_its_share()
+    public void Many_concurrent_lists_are_complete_and_each_turn_stays_within_its_budget()
     {
-        var world = Slices.WorldWith(20_000);
-        var clients = Enumerable.Range(0, 40).Select(i => world.Connect($"127.0.0.1:{41_000 + i}")).ToList();
+        var server = Slices.ServerWith(20_000);
+        var clients = Enumerable.Range(0, 40).Select(i => server.Connect($"127.0.0.1:{41_000 + i}")).ToList();
         foreach (var c in clients)
             c.Post(OpCode.GetChildren, RawClient.PathFlag("/p"));
-        var heard = clients.ToDictionary(c => c, _ => new List<byte>());
-        for (int turn = 0; turn < 1000 && heard.Values.Any(b => b.Count < 360_000); turn++)
+        var received = clients.ToDictionary(c => c, _ => new List<byte>());
+        for (int turn = 0; turn < 1000 && received.Values.Any(b => b.Count < 360_000); turn++)
         {
-            world.Turn();
+            server.Turn();
             int all = 0;
             foreach (var c in clients)
             {
                 byte[] bytes = c.TakeBytes();
-                heard[c].AddRange(bytes);
+                received[c].AddRange(bytes);
                 all += bytes.Length;
             }
             Assert.InRange(all, 0, (Limits.TurnBytes * 3 / 2) + Limits.TurnReplyBytes);
-            world.Plant("/q" + turn);
+            server.AddNode("/q" + turn);
         }
         foreach (var c in clients)
-            Assert.Equal(Slices.Names(0, 20_000), Assert.Single(Slices.Cut([.. heard[c]])).Names);
-        Assert.Equal(0, world.Face.Long.Count);
+            Assert.Equal(Slices.Names(0, 20_000), Assert.Single(Slices.SplitFrames([.. received[c]])).Names);
+        Assert.Equal(0, server.Frontend.Long.Count);
     }
 
     private static Action<ByteWriter> Reads(params (int Op, string Path)[] parts) =>
@@ -192,7 +193,7 @@ public sealed class LongAnswerTests
             w.MultiHeader(-1, true, -1);
         };
 
-    /// <summary>The data, the children or the error of each part.</summary>
+    /// <summary>Describes the data, the children or the error of each part of a multiRead.</summary>
     private static List<string> Parts(Frame frame)
     {
         var parts = new List<string>();
@@ -228,28 +229,28 @@ public sealed class LongAnswerTests
     }
 
     /// <summary>
-    /// Sixty nodes of a megabyte are 60 MB in one answer. Meanwhile they are written, deleted and made anew, small ones too, and a list
-    /// in it changes: the answer is of the zxid at its beginning.
+    /// The answer has 60 MB. Meanwhile, its large and small nodes are written, deleted and created again, and a list in it changes. The
+    /// answer still shows the state at its first zxid.
     /// </summary>
     [Fact]
     public void A_multiRead_of_sixty_large_nodes_shows_one_state_and_takes_short_turns()
     {
-        var world = Slices.WorldWith(5_000);
+        var server = Slices.ServerWith(5_000);
         byte[] large = Encoding.UTF8.GetBytes(new string('a', 1_000_000)),
             small = Encoding.UTF8.GetBytes(new string('b', 10_000));
         for (int i = 0; i < 60; i++)
-            world.Plant("/large" + i, large);
+            server.AddNode("/large" + i, large);
         for (int i = 0; i < 60; i++)
-            world.Plant("/small" + i, small);
-        var client = world.Connect();
-        var other = world.Connect("127.0.0.1:40001");
-        long zxid = world.Sessions.LastZxid;
+            server.AddNode("/small" + i, small);
+        var client = server.Connect();
+        var other = server.Connect("127.0.0.1:40001");
+        long zxid = server.Sessions.LastZxid;
         var nodes = Enumerable.Range(0, 60).SelectMany(i => new[] { (OpCode.GetData, "/large" + i), (OpCode.GetData, "/small" + i) });
         (int, string)[] others = [(OpCode.GetChildren, "/p"), (OpCode.GetData, "/none"), (OpCode.GetData, "/small0")];
         client.Post(OpCode.MultiRead, Reads([.. nodes, .. others]));
         client.Turn();
         int changed = 0;
-        var (bytes, turns, largest) = world.Collect(client, () =>
+        var (bytes, turns, largest) = server.Collect(client, () =>
         {
             string large = "/large" + (59 - (changed % 60)),
                 small = "/small" + (59 - (changed % 60));
@@ -263,7 +264,7 @@ public sealed class LongAnswerTests
             other.Turn();
             Assert.Equal(6, other.TakeFrames().Count(f => f.Error == 0));
         });
-        var frame = Assert.Single(Slices.Cut(bytes));
+        var frame = Assert.Single(Slices.SplitFrames(bytes));
         Assert.Equal((zxid, 0), (frame.Zxid, frame.Error));
         var parts = Parts(frame);
         Assert.Equal(123, parts.Count);
@@ -275,50 +276,50 @@ public sealed class LongAnswerTests
     }
 
     [Fact]
-    public void Large_data_that_a_write_of_the_same_connection_follows_is_of_the_state_before_it()
+    public void Large_data_shows_the_state_before_a_later_write_of_the_same_connection()
     {
-        var world = new FaceWorld();
-        world.Plant("/big", Encoding.UTF8.GetBytes(new string('x', 900_000)));
-        var client = world.Connect();
-        world.Sessions.AtOnce = false;
+        var server = new TestServer();
+        server.AddNode("/big", Encoding.UTF8.GetBytes(new string('x', 900_000)));
+        var client = server.Connect();
+        server.Sessions.AppliesImmediately = false;
         client.PostCreate("/a");
         for (int i = 0; i < 20; i++)
             client.Post(OpCode.GetData, RawClient.PathFlag("/big"));
         client.Post(OpCode.SetData, RawClient.Set("/big", "new"));
         client.Post(OpCode.GetData, RawClient.PathFlag("/big"));
         client.Turn();
-        world.Sessions.ApplyAll();
-        Assert.InRange(client.Connection.Output.Length, 1, 2 * Limits.MaxAheadBytes); // not twenty of them
-        var (bytes, _, _) = world.Collect(client);
-        var frames = Slices.Cut(bytes);
+        server.Sessions.ApplyAll();
+        Assert.InRange(client.Connection.Output.Length, 1, 2 * Limits.MaxAheadBytes); // not all twenty replies
+        var (bytes, _, _) = server.Collect(client);
+        var frames = Slices.SplitFrames(bytes);
         Assert.Equal(Enumerable.Range(1, 23), frames.Select(f => f.Xid));
         Assert.All(frames[1..21], f => Assert.Equal((900_000, 0), (f.Stat.DataLength, f.Stat.Version)));
         Assert.Equal("new", frames[22].Text);
     }
 
     [Fact]
-    public void Ephemerals_of_one_session_come_in_slices_and_of_one_state()
+    public void Ephemerals_of_one_session_are_sent_in_slices_and_show_one_state()
     {
-        var world = new FaceWorld();
-        var client = world.Connect();
-        var other = world.Connect("127.0.0.1:40001");
-        world.Plant("/e");
+        var server = new TestServer();
+        var client = server.Connect();
+        var other = server.Connect("127.0.0.1:40001");
+        server.AddNode("/e");
         for (int i = 0; i < 20_000; i++)
-            world.Plant((i % 2 == 0 ? "/e/" : "/f-") + Slices.NameOf(i), session: client.Session);
-        long zxid = world.Sessions.LastZxid;
+            server.AddNode((i % 2 == 0 ? "/e/" : "/f-") + Slices.NameOf(i), session: client.Session);
+        long zxid = server.Sessions.LastZxid;
         client.Post(OpCode.GetEphemerals, RawClient.Path("/e"));
         client.Turn();
         int changed = 0;
-        var (bytes, turns, _) = world.Collect(client, () =>
+        var (bytes, turns, _) = server.Collect(client, () =>
         {
             foreach (int i in new[] { 2 * changed, 19_998 - (2 * changed), 10_000 + (2 * changed) })
                 other.Post(OpCode.Delete, RawClient.PathInt("/e/" + Slices.NameOf(i), -1));
             changed++;
             other.Turn();
             Assert.Equal(3, other.TakeFrames().Count(f => f.Error == 0));
-            world.Plant("/e/later-" + changed, session: client.Session);
+            server.AddNode("/e/later-" + changed, session: client.Session);
         });
-        var list = Assert.Single(Slices.Cut(bytes));
+        var list = Assert.Single(Slices.SplitFrames(bytes));
         Assert.Equal(zxid, list.Zxid);
         Assert.Equal([.. Enumerable.Range(0, 10_000).Select(i => "/e/" + Slices.NameOf(2 * i))], list.Names.Order(StringComparer.Ordinal));
         Assert.True(turns > 3);
@@ -327,22 +328,22 @@ public sealed class LongAnswerTests
             client.Post(OpCode.GetEphemerals, RawClient.Path(prefix));
             client.Turn();
             int expected = prefix == "/e/ " ? 0 : 20_000 - (2 * changed);
-            Assert.Equal(expected, Assert.Single(Slices.Cut(world.Collect(client).Bytes)).Names.Length);
+            Assert.Equal(expected, Assert.Single(Slices.SplitFrames(server.Collect(client).Bytes)).Names.Length);
         }
     }
 
     [Fact]
-    public void Nodes_below_one_are_counted_in_slices_and_of_one_state()
+    public void Descendants_are_counted_in_slices_and_in_one_state()
     {
-        var world = Slices.WorldWith(30_000);
+        var server = Slices.ServerWith(30_000);
         for (int i = 0; i < 3_000; i++)
-            world.Plant($"/p/{Slices.NameOf(i)}/x");
-        var client = world.Connect();
-        var other = world.Connect("127.0.0.1:40001");
+            server.AddNode($"/p/{Slices.NameOf(i)}/x");
+        var client = server.Connect();
+        var other = server.Connect("127.0.0.1:40001");
         client.Post(OpCode.GetAllChildrenNumber, RawClient.Path("/p"));
         client.Turn();
         int changed = 0;
-        var (bytes, turns, _) = world.Collect(client, () =>
+        var (bytes, turns, _) = server.Collect(client, () =>
         {
             other.Post(OpCode.Delete, RawClient.PathInt($"/p/{Slices.NameOf(changed)}/x", -1));
             other.Post(OpCode.Delete, RawClient.PathInt($"/p/{Slices.NameOf(2_999 - changed)}/x", -1));
@@ -354,28 +355,28 @@ public sealed class LongAnswerTests
             other.Turn();
             Assert.Equal(6, other.TakeFrames().Count(f => f.Error == 0));
         });
-        Assert.Equal(33_000, new JuteReader(Assert.Single(Slices.Cut(bytes)).Body).Int());
+        Assert.Equal(33_000, new JuteReader(Assert.Single(Slices.SplitFrames(bytes)).Body).Int());
         Assert.True(turns > 3);
-        int all = world.Tree.NodeCount - 1;
+        int all = server.Tree.NodeCount - 1;
         int Count(string path) => new JuteReader(client.Ask(OpCode.GetAllChildrenNumber, RawClient.Path(path)).Body).Int();
         Assert.Equal((all, all + 1, 1, 0), (Count("/"), Count(""), Count("/p/new0"), Count("/p/new0/below")));
     }
 
     /// <summary>
-    /// What a client that comes back had watched: more paths than fit into a turn. What changes meanwhile is heard behind the answer, and
-    /// the answer's zxid is that of its beginning, or another reconnect would lose it.
+    /// A reconnecting client restores more watches than fit into a turn. Events for changes in that time follow the reply. The reply
+    /// carries its first zxid, or another reconnect would lose those changes.
     /// </summary>
     [Fact]
-    public void Very_many_watches_are_set_again_in_slices()
+    public void Very_many_watches_are_restored_in_slices()
     {
         const int children = 10_000;
-        var world = Slices.WorldWith(children);
-        var client = world.Connect();
-        var other = world.Connect("127.0.0.1:40001");
-        long seen = world.Sessions.LastZxid;
+        var server = Slices.ServerWith(children);
+        var client = server.Connect();
+        var other = server.Connect("127.0.0.1:40001");
+        long seen = server.Sessions.LastZxid;
         other.SetData("/p/" + Slices.NameOf(3), "missed");
         other.SetData("/p/" + Slices.NameOf(children - 1), "missed");
-        long zxid = world.Sessions.LastZxid;
+        long zxid = server.Sessions.LastZxid;
         client.Connection.Arrive(
             RawClient.RequestFrame(
                 -8,
@@ -393,37 +394,37 @@ public sealed class LongAnswerTests
             )
         );
         client.Turn();
-        Assert.Equal(1, world.Face.Long.Count);
-        other.SetData("/p/" + Slices.NameOf(0), "now"); // its watch is set already
-        other.SetData("/p/" + Slices.NameOf(children - 2), "now"); // its turn is still to come
-        var (bytes, turns, _) = world.Collect(client);
-        var frames = Slices.Cut(bytes);
+        Assert.Equal(1, server.Frontend.Long.Count);
+        other.SetData("/p/" + Slices.NameOf(0), "now"); // its watch is already restored
+        other.SetData("/p/" + Slices.NameOf(children - 2), "now"); // its watch is not restored yet
+        var (bytes, turns, _) = server.Collect(client);
+        var frames = Slices.SplitFrames(bytes);
         static string Changed(int child) => $"3(/p/{Slices.NameOf(child)})";
         string expected = $"{Changed(3)} {Changed(children - 2)} {Changed(children - 1)} -8:0 {Changed(0)}";
         Assert.Equal(expected, string.Join(' ', frames));
         Assert.Equal((zxid, zxid + 1), (frames[3].Zxid, frames[4].Zxid));
-        Assert.Equal(children - 4 + 1, world.Face.WatchCount);
+        Assert.Equal(children - 4 + 1, server.Frontend.WatchCount);
         Assert.True(turns > 3);
     }
 
     [Fact]
-    public void Words_about_very_many_watches_come_in_slices()
+    public void Four_letter_words_list_very_many_watches_in_slices()
     {
         const int children = 50_000;
-        var world = Slices.WorldWith(0);
-        var client = world.Connect();
+        var server = Slices.ServerWith(0);
+        var client = server.Connect();
         int slot = ((ZooKeeperConnection)client.Connection.Owner!).Slot;
         for (int i = 0; i < children; i++)
-            world.Face.Watches.Add(slot, Encoding.UTF8.GetBytes("/p/" + Slices.NameOf(i)), WatchModes.Data);
+            server.Frontend.Watches.Add(slot, Encoding.UTF8.GetBytes("/p/" + Slices.NameOf(i)), WatchModes.Data);
         int fired = 0;
         foreach (string word in new[] { "wchc", "wchp" })
         {
-            var asker = world.Accept();
+            var asker = server.Accept();
             asker.Send(Encoding.ASCII.GetBytes(word));
-            var (bytes, turns, largest) = world.Collect(asker, () =>
+            var (bytes, turns, largest) = server.Collect(asker, () =>
             {
-                world.Plant("/p/" + Slices.NameOf(fired++)); // its watch goes while the text is made
-                world.Turn();
+                server.AddNode("/p/" + Slices.NameOf(fired++)); // its watch fires while the text is written
+                server.Turn();
             });
             string text = Encoding.UTF8.GetString(bytes);
             var paths = text.Split('\n').Select(l => l.Trim()).Where(l => l.StartsWith('/')).ToList();

@@ -1,9 +1,9 @@
 using Quorate.Runtime.Memory;
-using Quorate.ZooKeeper.Tests.Ground;
+using Quorate.ZooKeeper.Tests.Support;
 
 namespace Quorate.ZooKeeper.Tests;
 
-/// <summary>What ZooKeeper clients can make a member hold (sessions.md §4.6).</summary>
+/// <summary>Tests the limits on the memory that ZooKeeper clients can make a member hold (sessions.md §4.6).</summary>
 public sealed class MemoryTests
 {
     private const int Mebibyte = 1024 * 1024,
@@ -12,8 +12,8 @@ public sealed class MemoryTests
     /// <summary>A watch on a path of this length is charged 4 KiB.</summary>
     private const int PathBytes = 2_000;
 
-    private static FaceWorld World(bool atOnce = true) =>
-        new(new FrontendOptions { Memory = new MemoryLimits(MemoryLimits.Max, MemoryLimits.MinClients) }, atOnce: atOnce);
+    private static TestServer CreateServer(bool appliesImmediately = true) =>
+        new(new FrontendOptions { Memory = new MemoryLimits(MemoryLimits.Max, MemoryLimits.MinClients) }, appliesImmediately: appliesImmediately);
 
     private static string PathOf(int number) => $"/{number}".PadRight(PathBytes, 'p');
 
@@ -21,17 +21,17 @@ public sealed class MemoryTests
     public void Watches_stop_at_their_budget_also_when_a_client_sets_them_again_after_a_reconnect()
     {
         const int Fitting = 1536 / 4;
-        var world = World();
-        var greedy = world.Connect();
+        var server = CreateServer();
+        var greedy = server.Connect();
         for (int i = 0; i < Fitting; i++)
             Assert.Equal(ErrorCode.NoNode, greedy.Exists(PathOf(i), watch: true).Error);
         Assert.Equal(ErrorCode.SystemError, greedy.Exists(PathOf(Fitting), watch: true).Error);
         Assert.Equal(ErrorCode.NoNode, greedy.Exists(PathOf(Fitting)).Error);
         Assert.Equal(ErrorCode.NoNode, greedy.Exists(PathOf(0), watch: true).Error);
-        Assert.Equal(Fitting, world.Face.WatchCount);
+        Assert.Equal(Fitting, server.Frontend.WatchCount);
 
-        Assert.True(SetWatches(world.Connect(), 16).Over);
-        Assert.False(SetWatches(world.Connect(), 15).Over); // less than 64 KiB
+        Assert.True(SetWatches(server.Connect(), 16).IsClosed);
+        Assert.False(SetWatches(server.Connect(), 15).IsClosed); // less than 64 KiB
 
         static RawClient SetWatches(RawClient client, int count)
         {
@@ -52,17 +52,17 @@ public sealed class MemoryTests
     [Fact]
     public void Parked_requests_of_all_connections_share_one_limit()
     {
-        var world = World(atOnce: false);
-        var clients = Enumerable.Range(0, 33).Select(_ => world.Connect()).ToList();
+        var server = CreateServer(appliesImmediately: false);
+        var clients = Enumerable.Range(0, 33).Select(_ => server.Connect()).ToList();
         foreach (var client in clients)
         {
             client.PostCreate("/n");
             client.Post(OpCode.Exists, RawClient.PathFlag("/".PadRight(Share / 32 - 100, 'p')));
             client.Turn();
         }
-        Assert.Same(clients[^1], Assert.Single(clients, static client => client.Over));
-        world.Sessions.ApplyAll();
-        Assert.Equal(0, world.Face.Shares.Memory.Input);
+        Assert.Same(clients[^1], Assert.Single(clients, static client => client.IsClosed));
+        server.Sessions.ApplyAll();
+        Assert.Equal(0, server.Frontend.Shares.Memory.Input);
     }
 
     [Fact]
@@ -70,8 +70,8 @@ public sealed class MemoryTests
     {
         const int Reads = 60,
             DataBytes = 60_000;
-        var world = World(atOnce: false);
-        var clients = Enumerable.Range(0, 8).Select(_ => world.Connect()).ToList();
+        var server = CreateServer(appliesImmediately: false);
+        var clients = Enumerable.Range(0, 8).Select(_ => server.Connect()).ToList();
         foreach (var client in clients)
         {
             client.PostCreate("/n", new string('x', DataBytes));
@@ -80,20 +80,20 @@ public sealed class MemoryTests
             client.PostCreate("/other");
             client.Turn();
         }
-        world.Sessions.ApplyAll();
-        Assert.Equal(Share / (Reads * DataBytes), clients.Count(static client => !client.Over));
+        server.Sessions.ApplyAll();
+        Assert.Equal(Share / (Reads * DataBytes), clients.Count(static client => !client.IsClosed));
     }
 
     [Fact]
     public void Identities_are_charged_like_parked_requests()
     {
-        var world = World();
+        var server = CreateServer();
         int held = 0;
-        Assert.True(world.Face.Shares.Memory.HoldInput(ref held, Share - 100_000));
-        var client = world.Connect();
+        Assert.True(server.Frontend.Shares.Memory.HoldInput(ref held, Share - 100_000));
+        var client = server.Connect();
         foreach (char user in "ab")
         {
-            Assert.False(client.Over);
+            Assert.False(client.IsClosed);
             client.Post(OpCode.Auth, w =>
             {
                 w.JuteInt(0);
@@ -102,7 +102,7 @@ public sealed class MemoryTests
             });
             client.Turn();
         }
-        Assert.True(client.Over);
+        Assert.True(client.IsClosed);
     }
 
     [Fact]
@@ -110,13 +110,13 @@ public sealed class MemoryTests
     {
         const int Watchers = 40,
             NameBytes = 500_000;
-        var world = World();
-        var watchers = Enumerable.Range(0, Watchers).Select(_ => world.Connect()).ToList();
+        var server = CreateServer();
+        var watchers = Enumerable.Range(0, Watchers).Select(_ => server.Connect()).ToList();
         foreach (var watcher in watchers)
             Assert.Equal(ErrorCode.Ok, watcher.Ask(OpCode.AddWatch, RawClient.PathInt("/", 1)).Error);
-        world.Connect().PostCreate("/".PadRight(NameBytes, 'n'));
-        world.Turn();
-        Assert.InRange(watchers.Count(static watcher => !watcher.Over), 1, Share / NameBytes + 1);
-        Assert.All(watchers, static watcher => Assert.True(watcher.Over || watcher.Connection.Output.Length > NameBytes));
+        server.Connect().PostCreate("/".PadRight(NameBytes, 'n'));
+        server.Turn();
+        Assert.InRange(watchers.Count(static watcher => !watcher.IsClosed), 1, Share / NameBytes + 1);
+        Assert.All(watchers, static watcher => Assert.True(watcher.IsClosed || watcher.Connection.Output.Length > NameBytes));
     }
 }

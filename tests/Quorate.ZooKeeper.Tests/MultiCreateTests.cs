@@ -1,18 +1,20 @@
 using Quorate.Primitives.Tree;
 using Quorate.Simulation.ZooKeeperClients;
-using Quorate.ZooKeeper.Tests.Ground;
+using Quorate.ZooKeeper.Tests.Support;
 
 namespace Quorate.ZooKeeper.Tests;
 
-/// <summary>Creates inside a multi as ZooKeeper 3.9.5 decodes them (MultiOperationRecord, Op): the flags decide what is made.</summary>
+/// <summary>
+/// Tests that creates in a multi are decoded as in ZooKeeper 3.9.5 (MultiOperationRecord, Op), where the flags decide the kind of node.
+/// </summary>
 public sealed class MultiCreateTests
 {
     private const int NoList = -1;
 
-    /// <summary>One create with these fields in a multi of its own; then a node, to see that nothing else happened.</summary>
-    private static string Answer(FaceWorld world, int op, int flags, long ttl = -1, int list = 1)
+    /// <summary>Sends a multi with one create, and describes the reply.</summary>
+    private static string Answer(TestServer server, int op, int flags, long ttl = -1, int list = 1)
     {
-        var reply = world
+        var reply = server
             .Connect()
             .Ask(OpCode.Multi, w =>
             {
@@ -53,40 +55,40 @@ public sealed class MultiCreateTests
     [InlineData(OpCode.CreateTtl, 0, "1")]
     [InlineData(OpCode.CreateTtl, 2, "1")]
     [InlineData(OpCode.CreateTtl, 99, "entry -8")]
-    public void What_a_create_in_a_multi_is_answered(int op, int flags, string answer) =>
-        Assert.Equal(answer, Answer(new FaceWorld(), op, flags, ttl: flags is 5 or 6 ? 1000 : -1));
+    public void The_operation_and_the_flags_decide_the_reply_to_a_create_in_a_multi(int op, int flags, string answer) =>
+        Assert.Equal(answer, Answer(new TestServer(), op, flags, ttl: flags is 5 or 6 ? 1000 : -1));
 
     [Theory]
     [InlineData(OpCode.Create)]
     [InlineData(OpCode.Create2)]
     [InlineData(OpCode.CreateTtl)]
-    public void Flags_of_a_container_make_one_whatever_the_operation(int op)
+    public void The_container_flags_create_a_container_with_any_operation(int op)
     {
-        var world = new FaceWorld();
-        Assert.Equal("15 with Stat", Answer(world, op, 4));
-        var client = world.Connect();
+        var server = new TestServer();
+        Assert.Equal("15 with Stat", Answer(server, op, 4));
+        var client = server.Connect();
         client.Create("/n/child");
         client.Delete("/n/child");
         var due = new List<byte[]>();
-        world.Tree.CollectSweep(0, 10, due);
+        server.Tree.CollectSweep(0, 10, due);
         Assert.Single(due);
     }
 
     [Fact]
-    public void A_missing_access_list_makes_the_multi_undecodable_but_for_TTL_nodes()
+    public void A_missing_access_list_makes_the_multi_undecodable_except_for_TTL_nodes()
     {
-        Assert.Equal("header -5", Answer(new FaceWorld(), OpCode.Create, 0, list: NoList));
-        Assert.Equal("header -5", Answer(new FaceWorld(), OpCode.CreateContainer, 4, list: NoList));
-        Assert.Equal("entry -114", Answer(new FaceWorld(), OpCode.CreateTtl, 5, ttl: 1000, list: NoList));
+        Assert.Equal("header -5", Answer(new TestServer(), OpCode.Create, 0, list: NoList));
+        Assert.Equal("header -5", Answer(new TestServer(), OpCode.CreateContainer, 4, list: NoList));
+        Assert.Equal("entry -114", Answer(new TestServer(), OpCode.CreateTtl, 5, ttl: 1000, list: NoList));
     }
 
     [Fact]
-    public void Where_TTLs_are_off_only_their_own_flags_say_so()
+    public void Where_TTLs_are_disabled_only_the_TTL_flags_are_unimplemented()
     {
         var off = new TreeOptions { ExtendedTypes = false };
-        Assert.Equal("entry -6", Answer(new FaceWorld(tree: off), OpCode.CreateTtl, 5, ttl: 1000));
-        Assert.Equal("1", Answer(new FaceWorld(tree: off), OpCode.CreateTtl, 0));
-        Assert.Equal("entry -8", Answer(new FaceWorld(tree: off), OpCode.CreateTtl, 99));
-        Assert.Equal(ErrorCode.BadArguments, new FaceWorld(tree: off).Connect().Create("/t", flags: 0, op: OpCode.CreateTtl, ttl: 5).Error);
+        Assert.Equal("entry -6", Answer(new TestServer(tree: off), OpCode.CreateTtl, 5, ttl: 1000));
+        Assert.Equal("1", Answer(new TestServer(tree: off), OpCode.CreateTtl, 0));
+        Assert.Equal("entry -8", Answer(new TestServer(tree: off), OpCode.CreateTtl, 99));
+        Assert.Equal(ErrorCode.BadArguments, new TestServer(tree: off).Connect().Create("/t", flags: 0, op: OpCode.CreateTtl, ttl: 5).Error);
     }
 }

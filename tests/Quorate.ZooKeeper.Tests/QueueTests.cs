@@ -1,20 +1,20 @@
 using System.Text;
-using Quorate.ZooKeeper.Tests.Ground;
+using Quorate.ZooKeeper.Tests.Support;
 
 namespace Quorate.ZooKeeper.Tests;
 
-/// <summary>sessions.md §7, with applies that come when the test says so.</summary>
+/// <summary>Tests the request queue of a connection (sessions.md §7). The tests decide when writes are applied.</summary>
 public sealed class QueueTests
 {
     private static string DataOf(Frame frame) => frame.Text;
 
     [Fact]
-    public void Reads_behind_a_write_wait_for_it_and_see_it()
+    public void Reads_after_a_write_wait_for_it_and_see_it()
     {
-        var world = new FaceWorld();
-        var client = world.Connect();
+        var server = new TestServer();
+        var client = server.Connect();
         client.Create("/a", "0");
-        world.Sessions.AtOnce = false;
+        server.Sessions.AppliesImmediately = false;
         client.Post(OpCode.GetData, RawClient.PathFlag("/a"));
         client.Post(OpCode.SetData, RawClient.Set("/a", "1"));
         client.Post(OpCode.GetData, RawClient.PathFlag("/a"));
@@ -22,7 +22,7 @@ public sealed class QueueTests
         client.Turn();
         var first = Assert.Single(client.TakeFrames());
         Assert.Equal("0", DataOf(first));
-        world.Sessions.ApplyAll();
+        server.Sessions.ApplyAll();
         var rest = client.TakeFrames();
         Assert.Equal("3:0 4:0 -2:0", string.Join(' ', rest));
         Assert.Equal("1", DataOf(rest[1]));
@@ -30,12 +30,12 @@ public sealed class QueueTests
     }
 
     [Fact]
-    public void Set_and_get_sixty_times_over_returns_to_each_get_its_own_value()
+    public void Sixty_pipelined_sets_and_gets_return_to_each_get_its_own_value()
     {
-        var world = new FaceWorld();
-        var client = world.Connect();
+        var server = new TestServer();
+        var client = server.Connect();
         client.Create("/a", "start");
-        world.Sessions.AtOnce = false;
+        server.Sessions.AppliesImmediately = false;
         for (int i = 0; i < 60; i++)
         {
             client.Post(OpCode.SetData, RawClient.Set("/a", i.ToString()));
@@ -45,84 +45,84 @@ public sealed class QueueTests
         for (int turn = 0; turn < 10; turn++)
         {
             client.Turn();
-            world.Sessions.ApplyAll(); // many at once: each get before the next set is applied
+            server.Sessions.ApplyAll(); // applies many writes at once; each get must be answered before the next set
             gets.AddRange(client.TakeFrames().Where(f => f.Body.Length != 68).Select(DataOf));
         }
         Assert.Equal(Enumerable.Range(0, 60).Select(i => i.ToString()), gets);
     }
 
     [Fact]
-    public void Writes_are_forwarded_in_the_turn_that_reads_them_whatever_stands_before()
+    public void Writes_are_forwarded_in_the_turn_that_reads_them_whatever_precedes_them()
     {
-        var world = new FaceWorld();
-        var client = world.Connect();
+        var server = new TestServer();
+        var client = server.Connect();
         client.Create("/a", "0");
-        world.Sessions.AtOnce = false;
+        server.Sessions.AppliesImmediately = false;
         client.Post(OpCode.Sync, RawClient.Path("/"));
         client.Post(OpCode.GetData, RawClient.PathFlag("/a"));
         client.Post(OpCode.SetData, RawClient.Set("/a", "1"));
         client.Post(OpCode.GetData, RawClient.PathFlag("/a"));
         client.Post(OpCode.SetData, RawClient.Set("/a", "2"));
         client.Turn();
-        Assert.Equal(2, world.Sessions.InLog);
+        Assert.Equal(2, server.Sessions.InLog);
         Assert.Empty(client.TakeFrames());
-        // Applying the write answers the sync and the read in front of it, of the state before.
-        world.Sessions.ApplyOne();
+        // Applying the write first answers the sync and the read before it, from the earlier state.
+        server.Sessions.ApplyOne();
         var frames = client.TakeFrames();
         Assert.Equal("2:0 3:0 4:0 5:0", string.Join(' ', frames));
         Assert.Equal(("0", "1"), (DataOf(frames[1]), DataOf(frames[3])));
-        world.Sessions.AnswerSyncs(); // late: its request is answered long since
+        server.Sessions.AnswerSyncs(); // too late: the sync is already answered
         Assert.Empty(client.TakeFrames());
-        world.Sessions.ApplyOne();
-        Assert.Equal("6:0", client.Heard());
+        server.Sessions.ApplyOne();
+        Assert.Equal("6:0", client.TakeSummary());
     }
 
     [Fact]
     public void A_sync_holds_reads_back_until_its_position_is_applied()
     {
-        var world = new FaceWorld();
-        var client = world.Connect();
-        world.Sessions.AtOnce = false;
+        var server = new TestServer();
+        var client = server.Connect();
+        server.Sessions.AppliesImmediately = false;
         client.Post(OpCode.Exists, RawClient.PathFlag("/"));
         client.Post(OpCode.Sync, RawClient.Path("/x"));
         client.Post(OpCode.Exists, RawClient.PathFlag("/"));
         client.Post(OpCode.Sync, RawClient.Path("/y"));
         client.Turn();
-        Assert.Equal("1:0", client.Heard());
-        long[] tokens = [.. world.Sessions.Tokens];
+        Assert.Equal("1:0", client.TakeSummary());
+        long[] tokens = [.. server.Sessions.Tokens];
         Assert.Equal(2, tokens.Length);
-        ((ZooKeeperConnection)client.Connection.Owner!).OnSynced(tokens[1]); // out of order: keeps its place
+        ((ZooKeeperConnection)client.Connection.Owner!).OnSynced(tokens[1]); // out of order, so it keeps its place
         Assert.Empty(client.TakeFrames());
         ((ZooKeeperConnection)client.Connection.Owner!).OnSynced(tokens[0]);
-        Assert.Equal("2:0 3:0 4:0", client.Heard());
+        Assert.Equal("2:0 3:0 4:0", client.TakeSummary());
     }
 
     [Fact]
-    public void An_error_keeps_its_place_behind_a_write()
+    public void An_error_keeps_its_place_after_a_write()
     {
-        var world = new FaceWorld();
-        var client = world.Connect();
-        world.Sessions.AtOnce = false;
+        var server = new TestServer();
+        var client = server.Connect();
+        server.Sessions.AppliesImmediately = false;
         client.PostCreate("/a");
         client.Post(OpCode.Create, w => w.JuteString("/cut"));
         client.Post(OpCode.DeleteContainer, RawClient.Path("/a"));
         client.Post(OpCode.Reconfig, _ => { });
         client.Turn();
         Assert.Empty(client.TakeFrames());
-        Assert.Equal(1, world.Sessions.InLog);
-        world.Sessions.ApplyAll();
-        Assert.Equal("1:0 2:-5 3:-8 4:-123", client.Heard());
+        Assert.Equal(1, server.Sessions.InLog);
+        server.Sessions.ApplyAll();
+        Assert.Equal("1:0 2:-5 3:-8 4:-123", client.TakeSummary());
     }
 
     [Fact]
-    public void An_auth_jumps_ahead_and_counts_only_for_what_is_read_behind_it()
+    public void An_auth_overtakes_the_queue_and_applies_only_to_later_requests()
     {
-        var world = new FaceWorld();
-        var owner = world.Connect();
+        var server = new TestServer();
+        var owner = server.Connect();
         owner.Ask(OpCode.Auth, Auth("digest", "u:p"));
         owner.Create("/secret", "s", acls: [new(31, "auth", "")]);
-        var client = world.Connect();
-        world.Sessions.AtOnce = false;
+        var client = server.Connect();
+        server.Sessions.AppliesImmediately = false;
         client.PostCreate("/w");
         client.Post(OpCode.GetData, RawClient.PathFlag("/secret"));
         client.Connection.Arrive(RawClient.RequestFrame(-4, OpCode.Auth, RawClient.Body(Auth("digest", "u:p"))));
@@ -130,8 +130,8 @@ public sealed class QueueTests
         client.Turn();
         var auth = Assert.Single(client.TakeFrames());
         Assert.Equal((-4, 0L, 0), (auth.Xid, auth.Zxid, auth.Error));
-        world.Sessions.ApplyAll();
-        Assert.Equal("1:0 2:-102 3:0", client.Heard());
+        server.Sessions.ApplyAll();
+        Assert.Equal("1:0 2:-102 3:0", client.TakeSummary());
     }
 
     internal static Action<ByteWriter> Auth(string scheme, string proof) =>
@@ -145,9 +145,9 @@ public sealed class QueueTests
     [Fact]
     public void Sixty_four_requests_are_parked_and_then_the_socket_is_not_read()
     {
-        var world = new FaceWorld(new FrontendOptions { TurnRequests = 1000 });
-        var client = world.Connect();
-        world.Sessions.AtOnce = false;
+        var server = new TestServer(new FrontendOptions { TurnRequests = 1000 });
+        var client = server.Connect();
+        server.Sessions.AppliesImmediately = false;
         client.PostCreate("/a");
         for (int i = 0; i < 100; i++)
             client.Post(OpCode.Exists, RawClient.PathFlag("/a"));
@@ -159,7 +159,7 @@ public sealed class QueueTests
         client.Turn();
         Assert.Equal(left, client.Connection.Unconsumed); // and no turn is spent on it
         Assert.False(client.Connection.AskedAgain);
-        world.Sessions.ApplyAll();
+        server.Sessions.ApplyAll();
         for (int i = 0; i < 5; i++)
             client.Turn();
         Assert.Equal(Enumerable.Range(1, 101), client.TakeFrames().Select(f => f.Xid));
@@ -168,52 +168,52 @@ public sealed class QueueTests
     }
 
     [Fact]
-    public void One_mebibyte_or_one_request_is_parked()
+    public void At_most_one_mebibyte_or_one_request_is_parked()
     {
-        var world = new FaceWorld();
-        var client = world.Connect();
-        world.Sessions.AtOnce = false;
+        var server = new TestServer();
+        var client = server.Connect();
+        server.Sessions.AppliesImmediately = false;
         client.PostCreate("/a");
         string nonsense = new('n', 700_000);
         client.Post(OpCode.Exists, RawClient.PathFlag(nonsense));
         client.Post(OpCode.Exists, RawClient.PathFlag(nonsense));
         client.Turn();
         Assert.False(client.Connection.Reading);
-        world.Sessions.ApplyAll();
+        server.Sessions.ApplyAll();
         client.Turn();
-        Assert.Equal("1:0 2:-101 3:-101", client.Heard());
+        Assert.Equal("1:0 2:-101 3:-101", client.TakeSummary());
     }
 
     [Fact]
     public void While_the_window_is_full_a_write_stays_unread()
     {
-        var world = new FaceWorld();
-        var client = world.Connect();
-        var other = world.Connect();
-        world.Sessions.AtOnce = false;
-        world.Sessions.WindowSize = 2;
+        var server = new TestServer();
+        var client = server.Connect();
+        var other = server.Connect();
+        server.Sessions.AppliesImmediately = false;
+        server.Sessions.WindowSize = 2;
         client.PostCreate("/a");
         client.PostCreate("/b");
         client.PostCreate("/c");
         client.Post(OpCode.Exists, RawClient.PathFlag("/c"));
         client.Turn();
-        Assert.Equal(2, world.Sessions.InLog);
+        Assert.Equal(2, server.Sessions.InLog);
         Assert.False(client.Connection.Reading);
-        Assert.Equal(0, other.Exists("/").Error); // others read on
-        world.Sessions.ApplyOne();
+        Assert.Equal(0, other.Exists("/").Error); // other connections are still read
+        server.Sessions.ApplyOne();
         client.Turn();
-        Assert.Equal(2, world.Sessions.InLog);
-        world.Sessions.ApplyAll();
+        Assert.Equal(2, server.Sessions.InLog);
+        server.Sessions.ApplyAll();
         client.Turn();
-        Assert.Equal("1:0 2:0 3:0 4:0", client.Heard());
+        Assert.Equal("1:0 2:0 3:0 4:0", client.TakeSummary());
         Assert.True(client.Connection.Reading);
     }
 
     [Fact]
     public void A_turn_gives_one_connection_at_most_its_requests()
     {
-        var world = new FaceWorld();
-        var client = world.Connect();
+        var server = new TestServer();
+        var client = server.Connect();
         for (int i = 0; i < 200; i++)
             client.Post(OpCode.Exists, RawClient.PathFlag("/"));
         var counts = new List<int>();
@@ -229,8 +229,8 @@ public sealed class QueueTests
     [Fact]
     public void A_turn_gives_one_connection_at_most_its_reply_bytes()
     {
-        var world = new FaceWorld();
-        var client = world.Connect();
+        var server = new TestServer();
+        var client = server.Connect();
         client.Create("/big", new string('x', 200_000));
         for (int i = 0; i < 6; i++)
             client.Post(OpCode.GetData, RawClient.PathFlag("/big"));
@@ -244,138 +244,138 @@ public sealed class QueueTests
     }
 
     [Fact]
-    public void Parked_reads_behind_a_write_keep_to_the_budget_too_but_not_in_front_of_the_next_write()
+    public void Parked_reads_keep_to_the_budget_except_before_the_next_write()
     {
-        var world = new FaceWorld();
-        var client = world.Connect();
+        var server = new TestServer();
+        var client = server.Connect();
         client.Create("/big", new string('x', 200_000));
-        world.Sessions.AtOnce = false;
+        server.Sessions.AppliesImmediately = false;
         client.PostCreate("/a");
         for (int i = 0; i < 6; i++)
             client.Post(OpCode.GetData, RawClient.PathFlag("/big"));
         client.Turn();
-        world.Sessions.ApplyAll();
-        Assert.Equal("2:0 3:0 4:0", client.Heard());
+        server.Sessions.ApplyAll();
+        Assert.Equal("2:0 3:0 4:0", client.TakeSummary());
         client.Turn();
-        Assert.Equal("5:0 6:0", client.Heard());
+        Assert.Equal("5:0 6:0", client.TakeSummary());
         client.PostCreate("/b");
-        client.Turn(); // two more reads use the turn up: the write is still unread
-        Assert.Equal("7:0 8:0", client.Heard());
+        client.Turn(); // two more reads use up the turn, so the write is still unread
+        Assert.Equal("7:0 8:0", client.TakeSummary());
         for (int i = 0; i < 6; i++)
             client.Post(OpCode.GetData, RawClient.PathFlag("/big"));
         client.PostCreate("/c");
         client.Turn();
-        Assert.Equal(2, world.Sessions.InLog);
-        world.Sessions.ApplyOne();
-        world.Sessions.ApplyOne(); // /c: what stands in front of it is answered now, or at least begins now, whatever it costs
-        Assert.Equal("9:0 10:0 11:0 12:0 13:0 14:0 15:0 16:0", string.Join(' ', Slices.Cut(world.Collect(client).Bytes)));
+        Assert.Equal(2, server.Sessions.InLog);
+        server.Sessions.ApplyOne();
+        server.Sessions.ApplyOne(); // /c: the answers before it begin now, regardless of the budget
+        Assert.Equal("9:0 10:0 11:0 12:0 13:0 14:0 15:0 16:0", string.Join(' ', Slices.SplitFrames(server.Collect(client).Bytes)));
     }
 
     [Fact]
-    public void Without_room_writes_are_refused_in_their_place_and_get_no_number()
+    public void On_a_full_disk_writes_are_refused_in_order_and_get_no_number()
     {
-        var world = new FaceWorld();
-        var client = world.Connect();
+        var server = new TestServer();
+        var client = server.Connect();
         client.Create("/a");
-        world.Sessions.AtOnce = false;
+        server.Sessions.AppliesImmediately = false;
         client.Post(OpCode.Delete, RawClient.PathInt("/a", -1));
-        world.Sessions.HasDiskSpace = false;
+        server.Sessions.HasDiskSpace = false;
         client.PostCreate("/b");
         client.Post(OpCode.SetData, RawClient.Set("/a", "x"));
         client.Post(OpCode.Multi, w => w.MultiHeader(-1, true, -1));
         client.Post(OpCode.Delete, RawClient.PathInt("/a", -1));
         client.Turn();
-        Assert.Equal(2, world.Sessions.InLog);
-        world.Sessions.ApplyAll();
-        Assert.Equal("2:0 3:-1 4:-1 5:-1 6:-101", client.Heard());
+        Assert.Equal(2, server.Sessions.InLog);
+        server.Sessions.ApplyAll();
+        Assert.Equal("2:0 3:-1 4:-1 5:-1 6:-101", client.TakeSummary());
         client.Post(OpCode.CloseSession, _ => { });
         client.Turn();
-        world.Sessions.ApplyAll();
-        Assert.Equal("7:0", client.Heard());
+        server.Sessions.ApplyAll();
+        Assert.Equal("7:0", client.TakeSummary());
     }
 
     [Fact]
-    public void A_request_beyond_the_largest_number_is_refused()
+    public void A_write_beyond_the_size_limit_is_refused()
     {
-        var world = new FaceWorld();
-        var client = world.Connect();
-        world.Sessions.MaxRequestBytes = 1000;
+        var server = new TestServer();
+        var client = server.Connect();
+        server.Sessions.MaxRequestBytes = 1000;
         Assert.Equal(ErrorCode.MarshallingError, client.Create("/a", new string('x', 2000)).Error);
         Assert.Equal(0, client.Create("/a", new string('x', 500)).Error);
     }
 
     [Fact]
-    public void Behind_a_close_nothing_is_executed_and_everything_before_it_is_answered()
+    public void Nothing_after_a_close_is_executed_and_everything_before_it_is_answered()
     {
-        var world = new FaceWorld();
-        var client = world.Connect();
-        world.Sessions.AtOnce = false;
+        var server = new TestServer();
+        var client = server.Connect();
+        server.Sessions.AppliesImmediately = false;
         client.PostCreate("/e", flags: 1);
         client.Post(OpCode.GetData, RawClient.PathFlag("/e"));
         client.Post(OpCode.CloseSession, _ => { });
         client.PostCreate("/late");
         client.Post(OpCode.GetData, RawClient.PathFlag("/e"));
         client.Turn();
-        Assert.Equal(2, world.Sessions.InLog);
-        world.Sessions.ApplyAll();
-        Assert.Equal("1:0 2:0 3:0", client.Heard());
+        Assert.Equal(2, server.Sessions.InLog);
+        server.Sessions.ApplyAll();
+        Assert.Equal("1:0 2:0 3:0", client.TakeSummary());
         Assert.True(client.Connection.Closed);
         Assert.Equal(0, client.Connection.Unconsumed);
-        Assert.Equal(0, world.Tree.Find("/late"u8));
-        Assert.Equal(0, world.Tree.Find("/e"u8));
+        Assert.Equal(0, server.Tree.Find("/late"u8));
+        Assert.Equal(0, server.Tree.Find("/e"u8));
     }
 
     [Fact]
-    public void A_connection_that_is_gone_hears_no_answers()
+    public void A_closed_connection_receives_no_answers()
     {
-        var world = new FaceWorld();
-        var client = world.Connect();
-        world.Sessions.AtOnce = false;
+        var server = new TestServer();
+        var client = server.Connect();
+        server.Sessions.AppliesImmediately = false;
         client.PostCreate("/a");
         client.Post(OpCode.GetData, RawClient.PathFlag("/a"));
         client.Turn();
         client.Connection.Owner!.OnClosed(client.Connection, "reset");
-        world.Sessions.ApplyAll();
+        server.Sessions.ApplyAll();
         Assert.Empty(client.TakeBytes());
-        Assert.NotEqual(0, world.Tree.Find("/a"u8)); // the number counts all the same
-        Assert.Single(world.Sessions.Left);
+        Assert.NotEqual(0, server.Tree.Find("/a"u8)); // the write still takes effect
+        Assert.Single(server.Sessions.Departed);
     }
 
     [Fact]
-    public void A_hang_up_drops_everything_at_once()
+    public void Disconnecting_all_clients_drops_their_connections_and_watches_at_once()
     {
-        var world = new FaceWorld();
-        var client = world.Connect();
-        var fresh = world.Accept();
+        var server = new TestServer();
+        var client = server.Connect();
+        var fresh = server.Accept();
         client.GetData("/", watch: true);
-        world.Face.DisconnectAll("this member is not serving");
+        server.Frontend.DisconnectAll("this member is not serving");
         Assert.True(client.Connection.Aborted && fresh.Connection.Aborted);
-        Assert.Equal((0, 0), (world.Face.ConnectionCount, world.Face.WatchCount));
+        Assert.Equal((0, 0), (server.Frontend.ConnectionCount, server.Frontend.WatchCount));
     }
 
     [Fact]
-    public void Every_request_touches_the_session_when_it_is_read()
+    public void Every_request_is_a_keep_alive_when_it_is_read()
     {
-        var world = new FaceWorld();
-        var client = world.Connect();
-        world.Sessions.AtOnce = false;
-        world.Sessions.Touched.Clear();
+        var server = new TestServer();
+        var client = server.Connect();
+        server.Sessions.AppliesImmediately = false;
+        server.Sessions.Touched.Clear();
         client.PostCreate("/a");
         client.Post(OpCode.GetData, RawClient.PathFlag("/a")); // parked
         client.Connection.Arrive(RawClient.RequestFrame(-2, OpCode.Ping, []));
         client.Turn();
-        Assert.Equal(3, world.Sessions.Touched.Count);
+        Assert.Equal(3, server.Sessions.Touched.Count);
     }
 
     [Fact]
-    public void A_long_queue_that_never_empties_keeps_its_bytes_straight()
+    public void A_queue_that_never_empties_keeps_the_bodies_of_its_requests_intact()
     {
-        var world = new FaceWorld();
-        var client = world.Connect();
+        var server = new TestServer();
+        var client = server.Connect();
         client.Create("/n", "0");
-        world.Sessions.AtOnce = false;
+        server.Sessions.AppliesImmediately = false;
         var expected = new StringBuilder();
-        var heard = new StringBuilder();
+        var received = new StringBuilder();
         for (int i = 0; i < 2000; i++)
         {
             client.Post(OpCode.SetData, RawClient.Set("/n", i.ToString()));
@@ -383,13 +383,13 @@ public sealed class QueueTests
             expected.Append(i).Append(' ');
             client.Turn();
             if (i >= 5)
-                world.Sessions.ApplyOne();
+                server.Sessions.ApplyOne();
             foreach (var f in client.TakeFrames().Where(f => f.Body.Length != 68))
-                heard.Append(DataOf(f)).Append(' ');
+                received.Append(DataOf(f)).Append(' ');
         }
-        world.Sessions.ApplyAll();
+        server.Sessions.ApplyAll();
         foreach (var f in client.TakeFrames().Where(f => f.Body.Length != 68))
-            heard.Append(DataOf(f)).Append(' ');
-        Assert.Equal(expected.ToString(), heard.ToString());
+            received.Append(DataOf(f)).Append(' ');
+        Assert.Equal(expected.ToString(), received.ToString());
     }
 }

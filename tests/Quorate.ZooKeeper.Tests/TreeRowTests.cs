@@ -1,18 +1,20 @@
 using Quorate.Primitives.Tree;
 using Quorate.Simulation.ZooKeeperClients;
-using Quorate.ZooKeeper.Tests.Ground;
+using Quorate.ZooKeeper.Tests.Support;
 
 namespace Quorate.ZooKeeper.Tests;
 
-/// <summary>zookeeper.md §7, rows 36 to 80 and 102 to 110: kinds of node, Stat, children, multi, access, as far as the wire shows them.</summary>
+/// <summary>
+/// Tests kinds of node, Stat, children, multi and access control on the wire (zookeeper.md §7, rows 36 to 80 and 102 to 110).
+/// </summary>
 public sealed class TreeRowTests
 {
     private static string Hex(byte[] bytes) => Convert.ToHexString(bytes).ToLowerInvariant();
 
     [Fact]
-    public void Row36_create_twice()
+    public void Row36_a_second_create_fails()
     {
-        var client = new FaceWorld().Connect();
+        var client = new TestServer().Connect();
         Assert.Equal("000000032f6331", Hex(client.Create("/c1").Body));
         Assert.Equal(ErrorCode.NodeExists, client.Create("/c1").Error);
     }
@@ -20,7 +22,7 @@ public sealed class TreeRowTests
     [Fact]
     public void Row37_create2_of_an_ephemeral_shows_the_Stat_that_a_later_read_shows()
     {
-        var client = new FaceWorld().Connect();
+        var client = new TestServer().Connect();
         var created = client.Create("/e", "abc", 1, OpCode.Create2);
         var read = client.GetData("/e");
         Assert.Equal(created.Body[^68..], read.Body[^68..]);
@@ -32,7 +34,7 @@ public sealed class TreeRowTests
     [Fact]
     public void Row38_null_data_stays_null_and_empty_stays_empty()
     {
-        var client = new FaceWorld().Connect();
+        var client = new TestServer().Connect();
         client.Create("/null", null);
         client.Create("/empty", "");
         Assert.Equal("ffffffff", Hex(client.GetData("/null").Body[..4]));
@@ -45,7 +47,7 @@ public sealed class TreeRowTests
     [Fact]
     public void Rows39_to_41_sequence_numbers_count_every_creation()
     {
-        var client = new FaceWorld().Connect();
+        var client = new TestServer().Connect();
         client.Create("/p");
         for (int i = 0; i < 3; i++)
             Assert.Equal($"/p/s-000000000{i}", client.Create("/p/s-", flags: 2).Text);
@@ -64,13 +66,13 @@ public sealed class TreeRowTests
     [InlineData(7)]
     [InlineData(-1)]
     [InlineData(99)]
-    public void Row43_flags_that_a_create_has_not(int flags) =>
-        Assert.Equal(ErrorCode.BadArguments, new FaceWorld().Connect().Create("/x", flags: flags).Error);
+    public void Row43_invalid_create_flags_are_refused(int flags) =>
+        Assert.Equal(ErrorCode.BadArguments, new TestServer().Connect().Create("/x", flags: flags).Error);
 
     [Fact]
-    public void Rows44_and_45_children_of_ephemerals_and_containers()
+    public void Rows44_and_45_ephemerals_have_no_children_but_containers_do()
     {
-        var client = new FaceWorld().Connect();
+        var client = new TestServer().Connect();
         client.Create("/e", flags: 1);
         Assert.Equal(ErrorCode.NoChildrenForEphemerals, client.Create("/e/x").Error);
         foreach (int flags in new[] { 0, 1, 4 })
@@ -83,9 +85,9 @@ public sealed class TreeRowTests
     }
 
     [Fact]
-    public void Rows47_to_51_ttl_nodes()
+    public void Rows47_to_51_ttl_nodes_validate_their_flags_and_ttl()
     {
-        var client = new FaceWorld().Connect();
+        var client = new TestServer().Connect();
         foreach (
             var (flags, ttl, error) in new[]
             {
@@ -99,18 +101,18 @@ public sealed class TreeRowTests
         )
             Assert.Equal((flags, ttl, error), (flags, ttl, client.Create("/t", flags: flags, op: OpCode.CreateTtl, ttl: ttl).Error));
         var sequential = client.Create("/s", flags: 6, op: OpCode.CreateTtl, ttl: 1000);
-        Assert.Equal("/s0000000001", sequential.Text); // /t before it; /zookeeper was never created
+        Assert.Equal("/s0000000001", sequential.Text); // only /t counts, because /zookeeper was never created
         Assert.Equal(0, sequential.Stat.EphemeralOwner);
         Assert.Equal(0, client.Create("/t/child").Error);
-        var plain = new FaceWorld(tree: new TreeOptions { ExtendedTypes = false }).Connect();
+        var plain = new TestServer(tree: new TreeOptions { ExtendedTypes = false }).Connect();
         Assert.Equal(ErrorCode.Unimplemented, plain.Create("/t", flags: 5, op: OpCode.CreateTtl, ttl: 1000).Error);
-        Assert.False(plain.Over);
+        Assert.False(plain.IsClosed);
     }
 
     [Fact]
     public void Row55_a_client_may_not_send_deleteContainer()
     {
-        var client = new FaceWorld().Connect();
+        var client = new TestServer().Connect();
         client.Create("/a");
         foreach (string path in new[] { "/a", "/none" })
             Assert.Equal(ErrorCode.BadArguments, client.Ask(OpCode.DeleteContainer, RawClient.Path(path)).Error);
@@ -118,9 +120,9 @@ public sealed class TreeRowTests
     }
 
     [Fact]
-    public void Rows56_to_61_versions()
+    public void Rows56_to_61_writes_check_and_advance_versions()
     {
-        var client = new FaceWorld().Connect();
+        var client = new TestServer().Connect();
         client.Create("/v");
         Assert.Equal(ErrorCode.BadVersion, client.SetData("/v", "x", 7).Error);
         Assert.Equal(ErrorCode.BadVersion, client.SetData("/v", "x", -2).Error);
@@ -150,9 +152,9 @@ public sealed class TreeRowTests
         };
 
     [Fact]
-    public void Rows62_to_67_a_fresh_tree_and_children()
+    public void Rows62_to_67_a_fresh_tree_and_its_children_match_ZooKeeper()
     {
-        var client = new FaceWorld().Connect();
+        var client = new TestServer().Connect();
         var root = client.Exists("/").Stat;
         Assert.Equal((-1, 1), (root.Cversion, root.NumChildren));
         var zookeeper = client.Exists("/zookeeper").Stat;
@@ -172,8 +174,8 @@ public sealed class TreeRowTests
     [Fact]
     public void Row64_and_106_permission_comes_before_the_version()
     {
-        var world = new FaceWorld();
-        var client = world.Connect();
+        var server = new TestServer();
+        var client = server.Connect();
         client.Create("/shut", "x", acls: [new(0, "world", "anyone")]);
         Assert.Equal(ErrorCode.NoAuth, client.SetData("/shut", "y", 99).Error);
         Assert.Equal(ErrorCode.NoAuth, client.GetData("/shut").Error);
@@ -181,14 +183,14 @@ public sealed class TreeRowTests
         Assert.Equal(ErrorCode.NoAuth, client.GetChildren("/shut", watch: true).Error);
         Assert.Equal(ErrorCode.NoAuth, client.Ask(OpCode.GetAcl, RawClient.Path("/shut")).Error);
         Assert.Equal(ErrorCode.NoAuth, client.Create("/shut/x").Error);
-        Assert.Equal(0, world.Face.WatchCount);
+        Assert.Equal(0, server.Frontend.WatchCount);
         Assert.Equal(0, client.Delete("/shut").Error); // decided by the parent (row 107)
     }
 
     [Fact]
-    public void Row69_a_multi_of_every_kind()
+    public void Row69_a_multi_may_contain_every_kind_of_operation()
     {
-        var client = new FaceWorld().Connect();
+        var client = new TestServer().Connect();
         var reply = client.Ask(OpCode.Multi, w =>
         {
             MultiParts.MultiCreate(w, "/m"u8, "0"u8);
@@ -231,9 +233,9 @@ public sealed class TreeRowTests
     }
 
     [Fact]
-    public void Rows70_to_73_multis_that_fail_and_the_empty_one()
+    public void Rows70_to_73_failed_and_empty_multis_have_the_replies_of_ZooKeeper()
     {
-        var client = new FaceWorld().Connect();
+        var client = new TestServer().Connect();
         client.Create("/v");
         var failed = client.Ask(OpCode.Multi, w =>
         {
@@ -282,7 +284,7 @@ public sealed class TreeRowTests
     [Fact]
     public void Row72_two_sets_in_one_multi_show_two_versions()
     {
-        var client = new FaceWorld().Connect();
+        var client = new TestServer().Connect();
         client.Create("/v");
         var reply = client.Ask(OpCode.Multi, w =>
         {
@@ -298,9 +300,9 @@ public sealed class TreeRowTests
     }
 
     [Fact]
-    public void Rows74_and_75_multis_that_cannot_be_decoded()
+    public void Rows74_and_75_malformed_multis_are_marshalling_errors()
     {
-        var client = new FaceWorld().Connect();
+        var client = new TestServer().Connect();
         Assert.Equal(
             ErrorCode.MarshallingError,
             client
@@ -339,10 +341,10 @@ public sealed class TreeRowTests
     }
 
     [Fact]
-    public void Rows77_to_80_multiRead()
+    public void Rows77_to_80_the_parts_of_a_multiRead_succeed_or_fail_independently()
     {
-        var world = new FaceWorld();
-        var client = world.Connect();
+        var server = new TestServer();
+        var client = server.Connect();
         client.Create("/r", "data");
         client.Create("/r/child");
         client.Create("/shut", acls: [new(0, "world", "anyone")]);
@@ -365,7 +367,7 @@ public sealed class TreeRowTests
         Assert.Equal((-1, false, -101, -101), (r.Int(), r.Bool(), r.Int(), r.Int()));
         Assert.Equal((-1, false, -102, -102), (r.Int(), r.Bool(), r.Int(), r.Int()));
         Assert.Equal("ffffffff01ffffffff", Hex(r.Rest.ToArray()));
-        Assert.Equal(0, world.Face.WatchCount);
+        Assert.Equal(0, server.Frontend.WatchCount);
         Assert.Equal("ffffffff01ffffffff", Hex(client.Ask(OpCode.MultiRead, MultiParts.MultiEnd).Body));
         Assert.Equal(
             ErrorCode.MarshallingError,
@@ -388,9 +390,9 @@ public sealed class TreeRowTests
     }
 
     [Fact]
-    public void Row102_access_lists_that_are_none()
+    public void Row102_invalid_access_lists_are_refused()
     {
-        var client = new FaceWorld().Connect();
+        var client = new TestServer().Connect();
         Assert.Equal(ErrorCode.InvalidAcl, client.Create("/a", acls: []).Error);
         foreach (
             var (scheme, id) in new[] { ("auth", ""), ("foo", "x"), ("digest", "x"), ("ip", "1.2.3"), ("ip", "1.2.3.4/33"), ("world", "x") }
@@ -414,15 +416,15 @@ public sealed class TreeRowTests
     }
 
     [Fact]
-    public void Rows104_and_105_getACL_masks_and_collapses()
+    public void Rows104_and_105_getACL_masks_digests_and_omits_duplicates()
     {
-        var world = new FaceWorld();
-        var owner = world.Connect();
+        var server = new TestServer();
+        var owner = server.Connect();
         Assert.Equal(0, Authenticate(owner, "digest", "u:p").Error);
         var digest = new WireAcl(31, "digest", "u:Jq7wMyA/w2Vd5WIDAKdu4OIIFEQ=");
         owner.Create("/d", acls: [digest, digest, new(1, "world", "anyone")]);
         Assert.Equal(Acls(digest, new WireAcl(1, "world", "anyone")), Hex(owner.Ask(OpCode.GetAcl, RawClient.Path("/d")).Body[..^68]));
-        var other = world.Connect();
+        var other = server.Connect();
         Assert.Equal(
             Acls(new WireAcl(31, "digest", "u:x"), new WireAcl(1, "world", "anyone")),
             Hex(other.Ask(OpCode.GetAcl, RawClient.Path("/d")).Body[..^68])
@@ -443,18 +445,18 @@ public sealed class TreeRowTests
     [InlineData("sasl")]
     [InlineData("x509")]
     [InlineData("auth")]
-    public void Row109_schemes_that_nobody_can_show(string scheme)
+    public void Row109_an_auth_with_an_unsupported_scheme_closes_the_connection(string scheme)
     {
-        var client = new FaceWorld().Connect();
+        var client = new TestServer().Connect();
         Assert.Equal(ErrorCode.AuthFailed, Authenticate(client, scheme, "x").Error);
         Assert.True(client.Connection.Closed);
     }
 
     [Fact]
-    public void Row108_and_110_digest_and_super()
+    public void Row108_and_110_the_super_digest_passes_every_check()
     {
-        var world = new FaceWorld(new FrontendOptions { SuperDigest = "super:D/InIHSb7yEEbrWz8b9l71RjZJU=" });
-        var client = world.Connect("10.1.2.3:999");
+        var server = new TestServer(new FrontendOptions { SuperDigest = "super:D/InIHSb7yEEbrWz8b9l71RjZJU=" });
+        var client = server.Connect("10.1.2.3:999");
         client.Create("/shut", "x", acls: [new(0, "world", "anyone")]);
         client.Send(RawClient.RequestFrame(-4, OpCode.Auth, RawClient.Body(QueueTests.Auth("digest", "super:test"))));
         Assert.Equal("00000010fffffffc000000000000000000000000", Hex(client.TakeBytes()));
@@ -468,31 +470,31 @@ public sealed class TreeRowTests
         Assert.Equal(["digest:super", "ip:10.1.2.3", "super:"], ids);
         Assert.Equal(0, Authenticate(client, "ip", "whatever").Error);
         Assert.Equal(0, Authenticate(client, "digest", "nocolon").Error);
-        var wrong = world.Connect();
+        var wrong = server.Connect();
         Assert.Equal(0, Authenticate(wrong, "digest", "super:wrong").Error);
         Assert.Equal(ErrorCode.NoAuth, wrong.GetData("/shut").Error);
     }
 
     [Fact]
-    public void Row119_and_118_sasl_without_a_login_module()
+    public void Row119_and_118_sasl_without_a_login_module_answers_with_a_null_token()
     {
-        var client = new FaceWorld().Connect();
+        var client = new TestServer().Connect();
         client.Send(RawClient.RequestFrame(5, OpCode.Sasl, RawClient.Body(w => w.JuteString(""))));
         Assert.Equal("000000140000000500000000000000000000000" + "0ffffffff", Hex(client.TakeBytes()));
         client.Send(RawClient.RequestFrame(6, OpCode.Sasl, RawClient.Body(w => w.JuteNull())));
-        Assert.True(client.Over);
+        Assert.True(client.IsClosed);
     }
 
     [Fact]
-    public void Row127_own_ephemerals_by_the_beginning_of_their_path()
+    public void Row127_getEphemerals_filters_by_prefix()
     {
-        var world = new FaceWorld();
-        var client = world.Connect();
+        var server = new TestServer();
+        var client = server.Connect();
         client.Create("/a");
         client.Create("/a/e", flags: 1);
         client.Create("/a/e2", flags: 1);
         client.Create("/b", flags: 1);
-        world.Connect().Create("/other", flags: 1);
+        server.Connect().Create("/other", flags: 1);
         string[] Ask(string? prefix) => [.. client.Ask(OpCode.GetEphemerals, RawClient.Path(prefix)).Names.Order(StringComparer.Ordinal)];
         Assert.Equal(["/a/e", "/a/e2"], Ask("/a/e"));
         foreach (string? all in new[] { "/", "", null })
@@ -502,15 +504,15 @@ public sealed class TreeRowTests
 
     [Fact]
     public void Row133_reconfig_is_disabled() =>
-        Assert.Equal(ErrorCode.ReconfigDisabled, new FaceWorld().Connect().Ask(OpCode.Reconfig, _ => { }).Error);
+        Assert.Equal(ErrorCode.ReconfigDisabled, new TestServer().Connect().Ask(OpCode.Reconfig, _ => { }).Error);
 
     [Fact]
     public void Row107_ip_access_is_by_the_clients_address()
     {
-        var world = new FaceWorld();
-        world.Connect().Create("/ip", "x", acls: [new(31, "ip", "10.0.0.0/8")]);
-        Assert.Equal(ErrorCode.NoAuth, world.Connect("192.168.0.1:5").GetData("/ip").Error);
-        Assert.Equal(0, world.Connect("10.9.9.9:5").GetData("/ip").Error);
-        Assert.Equal(0, world.Connect("[::ffff:10.9.9.9]:5").GetData("/ip").Error);
+        var server = new TestServer();
+        server.Connect().Create("/ip", "x", acls: [new(31, "ip", "10.0.0.0/8")]);
+        Assert.Equal(ErrorCode.NoAuth, server.Connect("192.168.0.1:5").GetData("/ip").Error);
+        Assert.Equal(0, server.Connect("10.9.9.9:5").GetData("/ip").Error);
+        Assert.Equal(0, server.Connect("[::ffff:10.9.9.9]:5").GetData("/ip").Error);
     }
 }

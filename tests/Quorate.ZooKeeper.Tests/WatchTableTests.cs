@@ -2,7 +2,7 @@ using System.Text;
 
 namespace Quorate.ZooKeeper.Tests;
 
-/// <summary>The watch table against a naive one that says the same in sets.</summary>
+/// <summary>Compares the watch table with a naive implementation.</summary>
 public sealed class WatchTableTests
 {
     private sealed class Naive
@@ -58,7 +58,7 @@ public sealed class WatchTableTests
     [InlineData(1)]
     [InlineData(2)]
     [InlineData(3)]
-    public void It_says_what_a_naive_one_says(ulong seed)
+    public void The_table_behaves_like_a_naive_one(ulong seed)
     {
         var prng = new Prng(seed);
         var table = new WatchTable();

@@ -3,7 +3,7 @@ using Quorate.Wire;
 
 namespace Quorate.Runtime.Tests.Groups;
 
-/// <summary>Which replicas move, and where (partitions.md §6).</summary>
+/// <summary>Tests which replicas move, and to which members (partitions.md §6).</summary>
 public class MovesTests
 {
     private static ConfiguredMember Member(int id, string? host = null) =>
@@ -25,7 +25,7 @@ public class MovesTests
 
     private static MemberAvailability All(ClusterConfiguration root) => new(root, _ => 0);
 
-    /// <summary>Until nothing is left to do; each move is over before the next is asked for.</summary>
+    /// <summary>Performs moves one at a time until the planner has no more, and returns their number.</summary>
     private static int Run(List<GroupRow> groups, MemberAvailability members)
     {
         int moves = 0;
@@ -35,7 +35,7 @@ public class MovesTests
             Change(groups, move.Partition with { Incoming = move.Target, Outgoing = move.Partition.Present.Find(move.Source) });
             Change(groups, End(Find(groups, move.Partition.Number)));
             Assert.Equal(replicas, Find(groups, move.Partition.Number).Present.VoterCount);
-            Assert.True(++moves < 2_000, "it never ends");
+            Assert.True(++moves < 2_000, "the planner never stops moving replicas");
         }
         return moves;
     }
@@ -62,31 +62,31 @@ public class MovesTests
     private static int LoadOf(List<GroupRow> groups, ConfiguredMember m) =>
         groups.SelectMany(g => g.Partitions).Count(p => p.Present.Find(m.Id) is not null);
 
-    /// <summary>Groups on 3 to 6 members; 1 to 3 members are added and get their share; then one is emptied.</summary>
+    /// <summary>Places groups on 3 to 6 members, adds 1 to 3 members that must get their share, and then drains one member.</summary>
     [Fact]
-    public void Two_thousand_clusters_are_balanced_and_then_have_a_member_emptied()
+    public void Two_thousand_clusters_are_balanced_and_then_have_a_member_drained()
     {
         int moved = 0,
             emptied = 0;
         for (ulong seed = 1; seed <= 2_000; seed++)
         {
-            var chance = new Prng(seed);
-            int before = (int)chance.Between(3, 7),
-                after = before + (int)chance.Between(1, 4);
+            var random = new Prng(seed);
+            int before = (int)random.Between(3, 7),
+                after = before + (int)random.Between(1, 4);
             var groups = new List<GroupRow>();
             for (int i = 0, next = 1; i < 3; i++, next += groups[^1].PartitionCount)
             {
-                var wanted = Group("g" + i, next) with { PartitionCount = (int)chance.Between(1, 7), Replicas = (int)chance.Between(1, 4) };
+                var wanted = Group("g" + i, next) with { PartitionCount = (int)random.Between(1, 7), Replicas = (int)random.Between(1, 4) };
                 groups.Add(Group(wanted.Name, next, Placement.Of(wanted, Cluster(before), _ => true, groups, next).Partitions));
             }
             var members = All(Cluster(after));
-            Assert.Null(new MovePlanner(groups, members).Next()); // nobody asked for it
+            Assert.Null(new MovePlanner(groups, members).Next()); // balancing was not requested
             for (int i = 0; i < groups.Count; i++)
                 groups[i] = groups[i] with { Balances = true };
             moved += Run(groups, members);
             var loads = members.Root.Members.Select(m => LoadOf(groups, m)).ToList();
             Assert.True(loads.Max() - loads.Min() <= 1, $"cluster {seed}: {string.Join(" ", loads)}");
-            var leaving = members.Root.Members[chance.Below(after)];
+            var leaving = members.Root.Members[random.Below(after)];
             for (int i = 0; i < groups.Count; i++)
                 groups[i] = groups[i] with { Balances = false, Drained = [leaving.Id.Value] };
             Run(groups, members);
@@ -99,7 +99,7 @@ public class MovesTests
     }
 
     [Fact]
-    public void A_member_that_is_away_for_long_is_replaced_if_another_one_can()
+    public void A_member_that_is_unreachable_for_long_is_replaced_if_there_is_a_spare_one()
     {
         List<GroupRow> groups = [Group("orders", 1, Cluster(3))];
         MemberAvailability Away(int members, long micros) => new(Cluster(members), id => id.Value == 2 ? micros : 0);
@@ -109,9 +109,9 @@ public class MovesTests
         Assert.Equal((4, 2), (move.Target!.Id.Value, move.Source.Value));
     }
 
-    /// <summary>Member 2 is dead, and member 3 restarts all the time: each time one replica alone is left.</summary>
+    /// <summary>Member 2 is dead and member 3 keeps restarting. During each restart, only one replica is left.</summary>
     [Fact]
-    public void Who_is_dead_is_replaced_while_another_one_comes_and_goes()
+    public void A_dead_member_is_replaced_while_another_keeps_restarting()
     {
         var members = new MemberAvailability(Cluster(4), id => id.Value switch
             {
@@ -123,7 +123,7 @@ public class MovesTests
     }
 
     [Fact]
-    public void One_line_says_why_a_member_is_not_emptied()
+    public void The_planner_reports_why_a_member_cannot_be_drained()
     {
         string Why(MemberAvailability members, GroupPartition? partition = null)
         {
@@ -140,9 +140,11 @@ public class MovesTests
         Assert.Equal("", Why(All(Cluster(5)), former));
     }
 
-    /// <summary>Member 4 was to come, and is away. Another one could come; or its directory is lost, so that it never comes.</summary>
+    /// <summary>
+    /// The target, member 4, is unreachable. Either another member could take its place, or it has lost its directory and can never join.
+    /// </summary>
     [Fact]
-    public void A_move_is_called_off_when_it_cannot_end()
+    public void A_move_is_canceled_when_it_cannot_complete()
     {
         var moving = new GroupPartition(1, Cluster(3), []) { Incoming = Member(4), Outgoing = Member(3) };
         List<GroupRow> groups = [Group("orders", 1, Cluster(3)) with { Partitions = [moving] }];
@@ -160,7 +162,7 @@ public class MovesTests
     }
 
     private static (MoveStep Step, int Member) Next(
-        MoveSequencer office,
+        MoveSequencer sequencer,
         GroupPartition row,
         ClusterConfiguration present,
         int at,
@@ -168,13 +170,13 @@ public class MovesTests
         bool isCommitted = true
     )
     {
-        var (step, member) = office.Next(row, present, at, isCommitted, new ReplicaId((byte)self), _ => true);
+        var (step, member) = sequencer.Next(row, present, at, isCommitted, new ReplicaId((byte)self), _ => true);
         return (step, member?.Id.Value ?? 0);
     }
 
-    /// <summary>Member 1 leads, and is the one that goes.</summary>
+    /// <summary>Member 1 is the leader and the source of the move.</summary>
     [Fact]
-    public void Who_comes_votes_before_anybody_goes()
+    public void The_incoming_member_votes_before_the_outgoing_one_is_removed()
     {
         var row = new GroupPartition(1, Cluster(3), [])
         {
@@ -182,37 +184,38 @@ public class MovesTests
             Incoming = Member(4),
             Outgoing = Member(1),
         };
-        var (present, office) = (Cluster(3), new MoveSequencer(7) { IsFresh = true });
-        Assert.Equal((MoveStep.Add, 4), Next(office, row, present, 0, self: 1));
+        var (present, sequencer) = (Cluster(3), new MoveSequencer(7) { IsFresh = true });
+        Assert.Equal((MoveStep.Add, 4), Next(sequencer, row, present, 0, self: 1));
         present = present.With(Member(4) with { Voter = false });
-        Assert.Equal((MoveStep.Promote, 4), Next(office, row, present, 5, self: 1));
+        Assert.Equal((MoveStep.Promote, 4), Next(sequencer, row, present, 5, self: 1));
         present = present.With(Member(4));
-        Assert.Equal((MoveStep.HandOver, 1), Next(office, row, present, 6, self: 1));
-        Assert.Equal((MoveStep.Remove, 1), Next(office, row, present, 6));
+        Assert.Equal((MoveStep.HandOver, 1), Next(sequencer, row, present, 6, self: 1));
+        Assert.Equal((MoveStep.Remove, 1), Next(sequencer, row, present, 6));
         present = present.Without(new ReplicaId(1));
-        Assert.Equal((MoveStep.Tell, 0), Next(office, row, present, 8));
+        Assert.Equal((MoveStep.Tell, 0), Next(sequencer, row, present, 8));
         row = row with { Present = present, PresentAt = 8, Incoming = null, Outgoing = null };
-        Assert.Equal((MoveStep.None, 0), Next(office, row, present, 8));
+        Assert.Equal((MoveStep.None, 0), Next(sequencer, row, present, 8));
     }
 
     /// <summary>
-    /// 1 Member 4 has come and member 1 has gone, which the catalogue is just being told. 2 The next leader has the catalogue as it was
-    /// when an earlier move was called off: by that it would let member 1 vote again, whose replica is about to end.
+    /// 1. Member 4 was added and member 1 was removed, and the catalog is being updated.
+    /// 2. The next leader has an old catalog, in which an earlier move was canceled.
+    /// 3. By that catalog, it would make member 1 a voter again, although that replica is about to end.
     /// </summary>
     [Fact]
-    public void A_new_leader_first_learns_what_the_catalogue_knows()
+    public void A_new_leader_first_reads_the_current_catalog()
     {
         var present = new ClusterConfiguration([Member(2), Member(3), Member(4)]);
         var old = new GroupPartition(1, Cluster(3), []) { Moves = 2, Outgoing = Member(5) };
-        var office = new MoveSequencer(8);
-        Assert.Equal((MoveStep.Ask, 0), Next(office, old, present, 8));
-        office.IsFresh = true;
-        Assert.Equal((MoveStep.Tell, 0), Next(office, old with { Moves = 3, Incoming = Member(4), Outgoing = Member(1) }, present, 8));
+        var sequencer = new MoveSequencer(8);
+        Assert.Equal((MoveStep.Ask, 0), Next(sequencer, old, present, 8));
+        sequencer.IsFresh = true;
+        Assert.Equal((MoveStep.Tell, 0), Next(sequencer, old with { Moves = 3, Incoming = Member(4), Outgoing = Member(1) }, present, 8));
     }
 
-    /// <summary>Another leader may still cut it off, and then the one that went votes again.</summary>
+    /// <summary>Another leader may still truncate that configuration, and then the removed member votes again.</summary>
     [Fact]
-    public void A_configuration_that_is_not_committed_ends_nothing()
+    public void An_uncommitted_configuration_does_not_complete_a_move()
     {
         var row = new GroupPartition(1, Cluster(3), [])
         {
@@ -220,36 +223,38 @@ public class MovesTests
             Incoming = Member(4),
             Outgoing = Member(1),
         };
-        var (present, office) = (Cluster(4).Without(new ReplicaId(1)), new MoveSequencer(7) { IsFresh = true });
-        Assert.Equal((MoveStep.None, 0), Next(office, row, present, 8, isCommitted: false));
-        Assert.Equal((MoveStep.Tell, 0), Next(office, row, present, 8));
+        var (present, sequencer) = (Cluster(4).Without(new ReplicaId(1)), new MoveSequencer(7) { IsFresh = true });
+        Assert.Equal((MoveStep.None, 0), Next(sequencer, row, present, 8, isCommitted: false));
+        Assert.Equal((MoveStep.Tell, 0), Next(sequencer, row, present, 8));
     }
 
-    /// <summary>The old one had gone already when the move was called off: it votes again before the new one goes.</summary>
+    /// <summary>
+    /// The outgoing member was already removed when the move was canceled. It must vote again before the incoming member is removed.
+    /// </summary>
     [Fact]
-    public void A_move_that_is_called_off_late_is_undone()
+    public void A_move_that_is_canceled_late_is_undone()
     {
         var row = new GroupPartition(1, Cluster(3), []) { Moves = 2, Outgoing = Member(4) };
-        var (present, office) = (new ClusterConfiguration([Member(2), Member(3), Member(4)]), new MoveSequencer(7) { IsFresh = true });
-        Assert.Equal((MoveStep.Add, 1), Next(office, row, present, 8));
+        var (present, sequencer) = (new ClusterConfiguration([Member(2), Member(3), Member(4)]), new MoveSequencer(7) { IsFresh = true });
+        Assert.Equal((MoveStep.Add, 1), Next(sequencer, row, present, 8));
         present = present.With(Member(1));
-        Assert.Equal((MoveStep.Remove, 4), Next(office, row, present, 10));
-        Assert.Equal((MoveStep.Tell, 0), Next(office, row, Cluster(3), 11));
+        Assert.Equal((MoveStep.Remove, 4), Next(sequencer, row, present, 10));
+        Assert.Equal((MoveStep.Tell, 0), Next(sequencer, row, Cluster(3), 11));
     }
 
-    /// <summary>Nobody was added yet. A deposed leader could say the same of a configuration that is not the newest any more.</summary>
+    /// <summary>No member was added yet, but a deposed leader could report the same from an outdated configuration.</summary>
     [Fact]
-    public void A_move_that_is_called_off_early_ends_by_a_configuration_that_was_written_since()
+    public void A_move_that_is_canceled_early_ends_only_after_a_new_configuration_is_written()
     {
         var row = new GroupPartition(1, Cluster(3), []) { Moves = 2, Outgoing = Member(4) };
-        var office = new MoveSequencer(7) { IsFresh = true };
-        Assert.Equal((MoveStep.Write, 0), Next(office, row, Cluster(3), 3));
-        Assert.Equal((MoveStep.Tell, 0), Next(office, row, Cluster(3), 4));
+        var sequencer = new MoveSequencer(7) { IsFresh = true };
+        Assert.Equal((MoveStep.Write, 0), Next(sequencer, row, Cluster(3), 3));
+        Assert.Equal((MoveStep.Tell, 0), Next(sequencer, row, Cluster(3), 4));
     }
 
-    /// <summary>By Multi-Paxos each configuration begins a new term, and the one that was written stands in the term before.</summary>
+    /// <summary>In Multi-Paxos, each configuration begins a new term, so the written configuration belongs to the previous term.</summary>
     [Fact]
-    public void A_move_that_is_called_off_ends_where_each_configuration_begins_a_term()
+    public void A_canceled_move_ends_when_each_configuration_begins_a_term()
     {
         var row = new GroupPartition(1, Cluster(3), []) { Moves = 2, Outgoing = Member(4) };
         var first = new MoveSequencer(7) { IsFresh = true };
@@ -258,6 +263,6 @@ public class MovesTests
         Assert.Equal((MoveStep.Ask, 0), Next(second, row, Cluster(3), 4));
         second.IsFresh = true;
         Assert.Equal((MoveStep.Tell, 0), Next(second, row, Cluster(3), 4));
-        Assert.Equal((MoveStep.Write, 0), Next(second, row with { Moves = 4 }, Cluster(3), 4)); // another move, called off as well
+        Assert.Equal((MoveStep.Write, 0), Next(second, row with { Moves = 4 }, Cluster(3), 4)); // another move, which is also canceled
     }
 }

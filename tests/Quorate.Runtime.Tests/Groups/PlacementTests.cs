@@ -3,7 +3,7 @@ using Quorate.Wire;
 
 namespace Quorate.Runtime.Tests.Groups;
 
-/// <summary>Where the replicas of groups stand (partitions.md §6).</summary>
+/// <summary>Tests the placement of the replicas of groups (partitions.md §6).</summary>
 public class PlacementTests
 {
     private static ConfiguredMember Member(int id, string host) =>
@@ -29,24 +29,24 @@ public class PlacementTests
             Partitions = [.. partitions.Select((p, i) => new GroupPartition(first + i, p, []))],
         };
 
-    /// <summary>Clusters of 1 to 9 members on some hosts, some of them away, with groups that are made one after the other.</summary>
+    /// <summary>Creates groups one after another in clusters of 1 to 9 members, some of which share a host or are unreachable.</summary>
     [Fact]
     public void Ten_thousand_clusters_have_their_replicas_and_leaders_spread()
     {
         int planned = 0;
         for (ulong seed = 1; seed <= 10_000; seed++)
         {
-            var chance = new Prng(seed);
-            int members = (int)chance.Between(1, 10),
-                hosts = chance.Chance(0.5) ? members : (int)chance.Between(1, members + 1);
+            var random = new Prng(seed);
+            int members = (int)random.Between(1, 10),
+                hosts = random.Chance(0.5) ? members : (int)random.Between(1, members + 1);
             var root = new ClusterConfiguration(Enumerable.Range(1, members).Select(id => Member(id * 3, "h" + id % hosts)));
-            ulong away = chance.Chance(0.7) ? 0 : chance.Next();
+            ulong away = random.Chance(0.7) ? 0 : random.Next();
             bool IsHere(ReplicaId id) => (away >> id.Value & 1) == 0;
             var here = root.Members.Where(m => IsHere(m.Id)).ToList();
             var groups = new List<GroupRow>();
-            for (int next = 1, left = (int)chance.Between(1, 4); left > 0; left--)
+            for (int next = 1, left = (int)random.Between(1, 4); left > 0; left--)
             {
-                var wanted = Wanted("g" + left, (int)chance.Between(1, 9), (int)chance.Between(0, members + 1));
+                var wanted = Wanted("g" + left, (int)random.Between(1, 9), (int)random.Between(0, members + 1));
                 int replicas = wanted.Replicas > 0 ? wanted.Replicas : Math.Min(3, members);
                 var plan = Placement.Of(wanted, root, IsHere, groups, next);
                 Assert.Equal(replicas > here.Count, plan.Missing.Length > 0);
@@ -92,7 +92,7 @@ public class PlacementTests
         var leads = here.Select(m => partitions.Count(p => Placement.Preferred(p) == m.Id)).ToList();
         Assert.Equal(partitions.Count, leads.Sum());
         if (!allApart)
-            return; // a host with one member has more to hold than one with three
+            return; // a member that is alone on its host holds more replicas than one that shares it
         Assert.True(replicas.Max() - replicas.Min() <= 1, $"cluster {seed}: replicas {string.Join(" ", replicas)}");
         Assert.True(leads.Max() - leads.Min() <= 3, $"cluster {seed}: leaders {string.Join(" ", leads)}");
     }
@@ -100,7 +100,7 @@ public class PlacementTests
     private static string HostOf(ConfiguredMember member) => member.Address[..member.Address.LastIndexOf(':')];
 
     [Fact]
-    public void Three_members_lead_a_group_in_turn()
+    public void Three_members_lead_the_partitions_of_a_group_in_turn()
     {
         var plan = Placement.Of(Wanted("orders", 6, 0), Cluster(3), _ => true, [], 5);
         var leaders = Begun(Wanted("orders", 6, 0), plan.Partitions, 5).Partitions.Select(Placement.Preferred);
@@ -110,17 +110,17 @@ public class PlacementTests
     }
 
     [Fact]
-    public void One_line_says_what_is_missing()
+    public void A_failed_placement_reports_what_is_missing()
     {
         Assert.Contains("need 5 members, and the cluster has 3", Missing(Wanted("a", 1, 5), 3, _ => true), StringComparison.Ordinal);
         Assert.Contains("and 2 are: start member 2", Missing(Wanted("a", 1, 0), 3, id => id.Value != 2), StringComparison.Ordinal);
         var full = Begun(Wanted("full", 60, 2), Enumerable.Repeat(Cluster(2), 60));
         Assert.Equal("", Missing(Wanted("a", 4, 2), 2, _ => true, full));
         Assert.Contains("at most 64 replicas", Missing(Wanted("a", 5, 2), 2, _ => true, full), StringComparison.Ordinal);
-        Assert.Equal("", Missing(Wanted("FULL", 64, 2), 2, _ => true, full)); // its own offer is replaced
+        Assert.Equal("", Missing(Wanted("FULL", 64, 2), 2, _ => true, full)); // the group's own earlier offer is replaced
     }
 
-    /// <summary>Members 3 and 4 have room for one replica each. Whoever wants three hosts for the first partition fills both.</summary>
+    /// <summary>Members 3 and 4 have capacity for one replica each. Using three hosts for the first partition would fill both.</summary>
     [Fact]
     public void Members_that_are_nearly_full_leave_no_choice_of_hosts()
     {

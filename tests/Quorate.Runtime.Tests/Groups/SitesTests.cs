@@ -3,7 +3,7 @@ using Quorate.Wire;
 
 namespace Quorate.Runtime.Tests.Groups;
 
-/// <summary>Replicas stand in different zones, racks and hosts as far as they can (partitions.md §6).</summary>
+/// <summary>Tests that replicas are spread over zones, racks and hosts as far as possible (partitions.md §6).</summary>
 public class SitesTests
 {
     private static GroupRow Wanted(int partitions, int replicas, string labels = "") =>
@@ -25,21 +25,21 @@ public class SitesTests
             Partitions = [.. partitions.Select((p, i) => new GroupPartition(i + 1, p, []))],
         };
 
-    /// <summary>Members whose zones, racks and hosts are letters: "ars" is host s in rack r of zone a.</summary>
+    /// <summary>Creates members whose zones, racks and hosts are letters: "ars" is host s in rack r of zone a.</summary>
     private static (ClusterConfiguration Root, Sites Sites) Cluster(params string[] places) =>
         (
             new(places.Select((place, i) => new ConfiguredMember(new ReplicaId((byte)(i + 1)), (ulong)i + 1, true, $"{place}:{i + 1}"))),
             new Sites(id => [new Label("rack", places[id.Value - 1][1..2]), new Label("zone", places[id.Value - 1][..1])])
         );
 
-    private static string[] Places(Prng chance, int members) =>
+    private static string[] Places(Prng random, int members) =>
         [
             .. Enumerable
                 .Range(0, members)
-                .Select(_ => $"{"abc"[(int)chance.Below(3)]}{"rs"[(int)chance.Below(2)]}{"hij"[(int)chance.Below(3)]}"),
+                .Select(_ => $"{"abc"[(int)random.Below(3)]}{"rs"[(int)random.Below(2)]}{"hij"[(int)random.Below(3)]}"),
         ];
 
-    /// <summary>Pairs of members in one zone, then in one rack, then on one host.</summary>
+    /// <summary>Scores the pairs of members that share a zone, then those that share a rack, and then those that share a host.</summary>
     private static int Closeness(IReadOnlyList<string> places)
     {
         int sum = 0;
@@ -55,7 +55,7 @@ public class SitesTests
 
     private static int Closeness(ClusterConfiguration partition) => Closeness([.. partition.Members.Select(m => m.Address[..3])]);
 
-    /// <summary>By looking at every choice that there is.</summary>
+    /// <summary>Finds the lowest score by trying every choice of members.</summary>
     private static int LeastCloseness(string[] places, int replicas)
     {
         int least = int.MaxValue;
@@ -66,21 +66,21 @@ public class SitesTests
     }
 
     [Fact]
-    public void In_two_thousand_clusters_no_other_members_would_stand_further_apart()
+    public void In_two_thousand_clusters_no_other_placement_is_spread_further()
     {
         for (ulong seed = 1; seed <= 2_000; seed++)
         {
-            var chance = new Prng(seed);
-            string[] places = Places(chance, (int)chance.Between(1, 8));
+            var random = new Prng(seed);
+            string[] places = Places(random, (int)random.Between(1, 8));
             var (root, sites) = Cluster(places);
-            int replicas = (int)chance.Between(1, places.Length + 1),
+            int replicas = (int)random.Between(1, places.Length + 1),
                 least = LeastCloseness(places, replicas);
-            var plan = Placement.Of(Wanted((int)chance.Between(1, 9), replicas), root, _ => true, [], 1, sites);
+            var plan = Placement.Of(Wanted((int)random.Between(1, 9), replicas), root, _ => true, [], 1, sites);
             Assert.All(plan.Partitions, p => Assert.True(Closeness(p) == least, $"cluster {seed}: {string.Join(' ', places)}: {p}"));
         }
     }
 
-    /// <summary>Members without a zone may all stand in one, so each partition has one of them at most.</summary>
+    /// <summary>Members without a zone may all be in the same one, so each partition uses at most one of them.</summary>
     [Fact]
     public void Members_without_labels_count_as_one_zone()
     {
@@ -92,18 +92,18 @@ public class SitesTests
         Assert.Equal(["123", "123", "124", "124"], plan.Partitions.Select(p => string.Concat(p.Members.Select(m => m.Id.Value))).Order());
     }
 
-    /// <summary>The labels are others than those that a group was placed by.</summary>
+    /// <summary>The labels differ from those by which the group was placed.</summary>
     [Fact]
-    public void Balance_brings_replicas_apart_when_labels_have_changed()
+    public void Balancing_spreads_replicas_after_labels_have_changed()
     {
         int moved = 0;
         for (ulong seed = 1; seed <= 500; seed++)
         {
-            var chance = new Prng(seed);
-            string[] places = Places(chance, (int)chance.Between(3, 8));
+            var random = new Prng(seed);
+            string[] places = Places(random, (int)random.Between(3, 8));
             var (root, sites) = Cluster(places);
-            int replicas = (int)chance.Between(1, places.Length);
-            var wanted = Wanted((int)chance.Between(1, 5), replicas);
+            int replicas = (int)random.Between(1, places.Length);
+            var wanted = Wanted((int)random.Between(1, 5), replicas);
             var group = Listed(wanted, Placement.Of(wanted, root, _ => true, [], 1).Partitions) with { Balances = true };
             moved += Balance(ref group, new MemberAvailability(root, _ => 0) { Sites = sites });
             int least = LeastCloseness(places, replicas);
@@ -117,7 +117,7 @@ public class SitesTests
         int moves = 0;
         for (; new MovePlanner([group], members).Next() is { } move; moves++)
         {
-            Assert.True(moves < 200, "it never ends");
+            Assert.True(moves < 200, "the planner never stops moving replicas");
             var moved = move.Partition with { Present = move.Partition.Present.Without(move.Source).With(move.Target!) };
             group = group with { Partitions = [.. group.Partitions.Select(p => p == move.Partition ? moved : p)] };
         }
@@ -125,7 +125,7 @@ public class SitesTests
     }
 
     [Fact]
-    public void A_group_lives_on_members_with_its_labels_alone()
+    public void A_group_is_placed_only_on_members_with_its_labels()
     {
         var (root, sites) = Cluster("arh", "brh", "ari", "crh", "asj", "bsh");
         var wanted = Wanted(5, 2, "zone=b,c");
@@ -143,9 +143,9 @@ public class SitesTests
         );
     }
 
-    /// <summary>Member 4 goes; only member 6 has the labels, too. Then that one goes as well.</summary>
+    /// <summary>Member 4 is drained, and only member 6 also has the labels. Then member 6 is drained too.</summary>
     [Fact]
-    public void Whoever_takes_a_replica_has_the_labels()
+    public void The_target_of_a_move_has_the_labels_of_the_group()
     {
         var (root, sites) = Cluster("arh", "brh", "ari", "crh", "asj", "bsh");
         var two = new ClusterConfiguration([root.Members[1], root.Members[3]]);
@@ -161,9 +161,9 @@ public class SitesTests
         );
     }
 
-    /// <summary>Member 1 had them when the group was made.</summary>
+    /// <summary>Member 1 had the labels when the group was created.</summary>
     [Fact]
-    public void Balance_takes_replicas_from_who_has_the_labels_no_more()
+    public void Balancing_moves_replicas_from_a_member_that_has_lost_the_labels()
     {
         var (root, sites) = Cluster("arh", "brh", "ari", "crh");
         var group = Listed(Wanted(1, 1, "zone=b,c"), [new ClusterConfiguration([root.Members[0]])]);

@@ -2,7 +2,7 @@ using Quorate.Wire;
 
 namespace Quorate.Runtime.Tests.Messages;
 
-/// <summary>The memory that messages of many clients take at one member.</summary>
+/// <summary>Tests the memory that the messages of many clients use at one member.</summary>
 public sealed class MessageMemoryTests
 {
     private const int Budget = 8 * 1024 * 1024,
@@ -10,20 +10,20 @@ public sealed class MessageMemoryTests
     private static readonly string s_large = new('x', MessageLimits.MaxBytes);
 
     [Fact]
-    public void Open_questions_of_all_clients_share_one_limit_and_small_ones_go_beyond_it()
+    public void Open_requests_of_all_clients_share_one_limit_which_small_ones_may_exceed()
     {
-        var all = new Messengers(1);
+        var all = new MessengerCluster(1);
         all[1].QueueBudget = Budget;
-        var answerer = new Talker(all, 1);
+        var answerer = new FakeMessageClient(all, 1);
         answerer.Listen("t", TopicRole.Answerer);
         Assert.Equal(Fitting - 1, Enumerable.Range(0, Fitting).Count(_ => Waits(s_large))); // each has an overhead
         Assert.True(Waits("small"));
-        all.Pass(6_000);
+        all.Advance(6_000);
         Assert.True(Waits(s_large));
 
         bool Waits(string text)
         {
-            var asker = new Talker(all, 1);
+            var asker = new FakeMessageClient(all, 1);
             long question = asker.Ask("t", text);
             if (asker.IsPassedOn(question))
                 return false;
@@ -33,15 +33,15 @@ public sealed class MessageMemoryTests
     }
 
     [Fact]
-    public void Listeners_that_take_nothing_cannot_each_keep_a_message()
+    public void Subscribers_that_do_not_read_cannot_each_keep_a_message()
     {
-        var all = new Messengers(1);
+        var all = new MessengerCluster(1);
         all[1].QueueBudget = Budget;
         for (int i = 0; i <= 2 * Fitting; i++)
         {
             Assert.Equal(0, all[1].Lost);
-            new Talker(all, 1).Listen($"t{i}");
-            new Talker(all, 1).Publish($"t{i}", s_large);
+            new FakeMessageClient(all, 1).Listen($"t{i}");
+            new FakeMessageClient(all, 1).Publish($"t{i}", s_large);
             all.Run();
         }
         Assert.Equal(1, all[1].Lost);

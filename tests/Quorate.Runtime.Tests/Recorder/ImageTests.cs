@@ -3,7 +3,7 @@ using Quorate.Runtime.Sessions;
 
 namespace Quorate.Runtime.Tests.Recorder;
 
-/// <summary>What an opening holds is put together as it was: shared objects once, hash tables with their order, calls with their targets.</summary>
+/// <summary>Tests that a state image restores shared objects, the order of hash tables, and the targets of delegates.</summary>
 public class ImageTests
 {
     private sealed class Root
@@ -13,7 +13,7 @@ public class ImageTests
         public readonly Queue<(int Number, string Text)> Waiting = new();
         public List<object?> Things = [];
         public UInt128 Wide;
-        public long? Perhaps,
+        public long? HasValue,
             Not = 1;
         public Func<int, int>? Call;
         public byte[] Bytes = [];
@@ -58,14 +58,14 @@ public class ImageTests
     }
 
     [Fact]
-    public void A_graph_comes_back_as_it_was()
+    public void An_object_graph_is_restored_unchanged()
     {
         var named = new object();
         var adder = new Adder { By = 3 };
         var root = new Root
         {
             Wide = UInt128.MaxValue - 5,
-            Perhaps = 7,
+            HasValue = 7,
             Not = null,
             Call = adder.Add,
             Bytes = new byte[3_000_000],
@@ -85,8 +85,8 @@ public class ImageTests
         var copy = Copy(root, named);
         Assert.NotSame(root, copy);
         Assert.Same(named, copy.Named);
-        Assert.Equal((root.Wide, 7L, null), (copy.Wide, copy.Perhaps, copy.Not));
-        Assert.Equal(root.ByNumber.ToList(), copy.ByNumber.ToList()); // in the very order in which they lie
+        Assert.Equal((root.Wide, 7L, null), (copy.Wide, copy.HasValue, copy.Not));
+        Assert.Equal(root.ByNumber.ToList(), copy.ByNumber.ToList()); // in the same order
         Assert.Same(copy, copy.ByName["self"]);
         Assert.Equal(root.Waiting, copy.Waiting);
         Assert.Same(copy.Things[0], copy.Things[1]);
@@ -101,7 +101,7 @@ public class ImageTests
     }
 
     [Fact]
-    public void The_session_table_comes_back_with_its_digest()
+    public void The_session_table_is_restored_with_the_same_digest()
     {
         var table = new SessionTable();
         for (int i = 0; i < 100; i++)
@@ -113,7 +113,7 @@ public class ImageTests
     }
 
     [Fact]
-    public void What_stands_outside_of_the_doors_is_refused_by_its_name()
+    public void An_object_that_holds_a_socket_is_refused_with_the_name_of_its_type()
     {
         var refused = Assert.Throws<ImageException>(() =>
             Copy(

@@ -4,7 +4,7 @@ using Quorate.Runtime.Recorder;
 
 namespace Quorate.Runtime.Tests.Recorder;
 
-/// <summary>No password comes into a record, however the network cuts the packets (docs/decisions/0011).</summary>
+/// <summary>Tests that no password enters a record, however the network splits the packets (docs/decisions/0011).</summary>
 public class PasswordMaskTests
 {
     private static byte[] Frame(params object[] parts)
@@ -48,7 +48,7 @@ public class PasswordMaskTests
     }
 
     [Fact]
-    public void A_password_is_blotted_out_wherever_the_stream_is_cut()
+    public void A_password_is_masked_wherever_the_stream_is_split()
     {
         byte[] before = [.. Handshake(), .. Get("/a")],
             auth = Auth("user:PASSWORD"),
@@ -62,7 +62,7 @@ public class PasswordMaskTests
             Assert.DoesNotContain("user", text, StringComparison.Ordinal);
             Assert.DoesNotContain("TOKEN", text, StringComparison.Ordinal);
             Assert.Equal(before, masked[..before.Length]);
-            // Everything that says where frames and fields end stays, and so does every other request.
+            // The lengths of frames and fields are kept, and so is every other request.
             Assert.Equal(auth[..^13], masked[before.Length..(before.Length + auth.Length - 13)]);
             Assert.Equal(new string('*', 13), text.Substring(before.Length + auth.Length - 13, 13));
             Assert.Equal(Get("/b"), masked[(before.Length + auth.Length)..(before.Length + auth.Length + Get("/b").Length)]);
@@ -71,7 +71,7 @@ public class PasswordMaskTests
     }
 
     [Fact]
-    public void A_handshake_whose_zxid_looks_like_an_auth_is_left_as_it_is()
+    public void A_handshake_whose_zxid_looks_like_an_auth_is_unchanged()
     {
         byte[] stream = Handshake();
         Assert.Equal(100, BinaryPrimitives.ReadInt32BigEndian(stream.AsSpan(8)));
@@ -79,7 +79,7 @@ public class PasswordMaskTests
     }
 
     [Fact]
-    public void What_is_no_frame_is_left_as_it_is()
+    public void A_four_letter_word_is_unchanged()
     {
         byte[] word = Encoding.ASCII.GetBytes("mntr");
         Assert.Equal(word, Masked(word, [2]));
@@ -88,7 +88,7 @@ public class PasswordMaskTests
     [Theory]
     [InlineData(-1)]
     [InlineData(1_000_000)]
-    public void A_scheme_of_no_sensible_length_hides_nothing(int length)
+    public void An_invalid_scheme_length_does_not_expose_the_password(int length)
     {
         byte[] auth = Auth("user:PASSWORD");
         BinaryPrimitives.WriteInt32BigEndian(auth.AsSpan(16), length);

@@ -1,16 +1,16 @@
 using Quorate.Runtime.Signatures;
-using Quorate.Runtime.Tests.Harness;
+using Quorate.Runtime.Tests.Support;
 using Quorate.Simulation;
 using Quorate.Simulation.Signatures;
 using Quorate.Storage;
 
 namespace Quorate.Runtime.Tests.Signatures;
 
-/// <summary>A group that a keys file describes is formed by that alone (pbft.md §17 H6).</summary>
+/// <summary>Tests that a group forms from its keys file alone (pbft.md §17 H6).</summary>
 public class KeyedFormationTests
 {
     private readonly InMemoryNetwork _network = new();
-    private readonly SimKeyIssuer _mint = new(1);
+    private readonly SimKeyIssuer _keyIssuer = new(1);
     private readonly List<SimDisk> _disks = [];
     private int _endpoints;
 
@@ -20,11 +20,11 @@ public class KeyedFormationTests
             DataDirectory = "/data",
             Self = new ReplicaId(id),
             SegmentBytes = 8 * 1024 * 1024,
-            MaxEntryBytes = Resident.EntryBytes,
+            MaxEntryBytes = MemberNode.EntryBytes,
             Prepared = true,
         };
 
-    /// <summary>What `keys new` does, four times.</summary>
+    /// <summary>Prepares four members, as <c>keys new</c> does.</summary>
     private KeyedGroup Prepare(string protocol = "raft")
     {
         var members = new List<ConfiguredMember>();
@@ -37,7 +37,7 @@ public class KeyedFormationTests
                     MemberStore.Prepare(_disks[^1], Options(id), new SimSeed((ulong)_disks.Count)),
                     true,
                     $"m{id}:1",
-                    Key: _mint.New()
+                    Key: _keyIssuer.New()
                 )
             );
         }
@@ -46,7 +46,7 @@ public class KeyedFormationTests
 
     private Member Start(KeyedGroup group, byte id, SimDisk disk)
     {
-        var resident = new Nobody();
+        var node = new IdleHost();
         var member = new Member(
             new MemberOptions
             {
@@ -54,20 +54,20 @@ public class KeyedFormationTests
                 Members = [.. group.Formed.Members.Select(m => (m.Id, m.Address))],
                 Group = group,
                 Storage = Options(id),
-                Protocol = GroupProtocol.Raft(new Protocols.Raft.RaftOptions { MaxEntryBytes = Resident.EntryBytes }),
-                Sessions = new Sessions.SessionOptions { MaxEntryBytes = Resident.EntryBytes, StreamWindowBytes = Resident.EntryBytes },
+                Protocol = GroupProtocol.Raft(new Protocols.Raft.RaftOptions { MaxEntryBytes = MemberNode.EntryBytes }),
+                Sessions = new Sessions.SessionOptions { MaxEntryBytes = MemberNode.EntryBytes, StreamWindowBytes = MemberNode.EntryBytes },
             },
             disk,
-            _network.Open($"door{_endpoints++}:1", resident),
+            _network.Open($"endpoint{_endpoints++}:1", node),
             new SimSeed(id),
-            resident,
-            resident
+            node,
+            node
         );
         member.Start(_network.Now);
         return member;
     }
 
-    private sealed class Nobody : ITurnHandler, IEventLog, IFrontendFactory
+    private sealed class IdleHost : ITurnHandler, IEventLog, IFrontendFactory
     {
         public void BeginTurn(Instant now) { }
 
@@ -78,11 +78,11 @@ public class KeyedFormationTests
         public IStateMachine CreateMachine() => new ListMachine();
 
         public Frontends.IFrontend CreateFrontend(IStateMachine machine, Frontends.ISessions sessions, Member member) =>
-            new Resident.Faceless();
+            new NullFrontend();
     }
 
     [Fact]
-    public void Everybody_forms_the_same_group_without_a_word_and_again_after_a_restart()
+    public void All_members_form_the_same_group_without_messages_and_again_after_a_restart()
     {
         var group = Prepare();
         for (byte id = 1; id <= 4; id++)
@@ -100,7 +100,7 @@ public class KeyedFormationTests
     }
 
     [Fact]
-    public void A_directory_that_the_file_does_not_name_is_refused_and_one_of_another_group_too()
+    public void A_directory_of_another_group_or_one_that_the_file_does_not_name_is_refused()
     {
         var group = Prepare();
         Start(group, 1, _disks[0]).Dispose();

@@ -5,12 +5,12 @@ using Quorate.Transport;
 
 namespace Quorate.Runtime.Tests.Signatures;
 
-/// <summary>The real door of link keys: two members find one secret, and nobody else does.</summary>
+/// <summary>Tests the real implementation of link keys: two members derive a secret that no other member knows.</summary>
 public sealed class LinkThreadTests : IDisposable
 {
     private readonly string _directory = Path.Join(Path.GetTempPath(), "quorate-links-" + Path.GetRandomFileName());
-    private readonly SemaphoreSlim _rung = new(0);
-    private readonly List<IDisposable> _endpoints = [];
+    private readonly SemaphoreSlim _completed = new(0);
+    private readonly List<IDisposable> _disposables = [];
     private readonly MemberKey[] _keys;
     private readonly KeyedGroup _group;
 
@@ -22,9 +22,9 @@ public sealed class LinkThreadTests : IDisposable
 
     public void Dispose()
     {
-        foreach (var endpoint in _endpoints)
-            endpoint.Dispose();
-        _rung.Dispose();
+        foreach (var disposable in _disposables)
+            disposable.Dispose();
+        _completed.Dispose();
         Directory.Delete(_directory, recursive: true);
     }
 
@@ -40,23 +40,23 @@ public sealed class LinkThreadTests : IDisposable
         var signatures = new SignatureThreads(_keys[place], self, () => { }, threads: 1);
         foreach (var m in group.Formed.Members)
             signatures.AddKey(new Signer(m.Id, m.Directory), m.Key);
-        var links = new LinkThread(signatures, _keys[place], self, group, () => _rung.Release());
-        _endpoints.AddRange([links, signatures]);
+        var links = new LinkThread(signatures, _keys[place], self, group, () => _completed.Release());
+        _disposables.AddRange([links, signatures]);
         Assert.InRange(links.Card.Length, 1, LinkLimits.MaxCardBytes);
         return links;
     }
 
-    private byte[]? Ask(LinkThread endpoint, byte id, ulong directory, byte[] card)
+    private byte[]? Ask(LinkThread links, byte id, ulong directory, byte[] card)
     {
-        endpoint.BeginVerify(new CardQuery(new ReplicaId(id), directory, card));
+        links.BeginVerify(new CardQuery(new ReplicaId(id), directory, card));
         CardQuery answered;
-        while (!endpoint.TryComplete(out answered))
-            Assert.True(_rung.Wait(TimeSpan.FromSeconds(30)), "no bell");
+        while (!links.TryComplete(out answered))
+            Assert.True(_completed.Wait(TimeSpan.FromSeconds(30)), "the work did not complete");
         return answered.Secret;
     }
 
     [Fact]
-    public void Two_members_share_what_a_third_does_not_know()
+    public void Two_members_share_a_secret_that_a_third_does_not_know()
     {
         LinkThread one = Open(0, _group),
             two = Open(1, _group),
@@ -66,11 +66,11 @@ public sealed class LinkThreadTests : IDisposable
         Assert.Equal(secret, Ask(two, 1, 11, one.Card.ToArray()));
         Assert.NotEqual(secret, Ask(three, 1, 11, one.Card.ToArray()));
         Assert.NotEqual(secret, Ask(three, 2, 12, two.Card.ToArray()));
-        Assert.NotEqual(one.Card.ToArray(), Open(0, _group).Card.ToArray()); // each run has its own
+        Assert.NotEqual(one.Card.ToArray(), Open(0, _group).Card.ToArray()); // each run has its own card
     }
 
     [Fact]
-    public void A_card_counts_for_its_owner_in_its_group_alone()
+    public void A_card_is_valid_only_for_its_owner_in_its_group()
     {
         LinkThread one = Open(0, _group),
             two = Open(1, _group),
@@ -85,9 +85,9 @@ public sealed class LinkThreadTests : IDisposable
             Assert.Null(Ask(one, 2, 12, card[..length]));
         for (int at = 0; at < card.Length; at += 9)
         {
-            byte[] bent = [.. card];
-            bent[at] ^= 4;
-            Assert.Null(Ask(one, 2, 12, bent));
+            byte[] corrupted = [.. card];
+            corrupted[at] ^= 4;
+            Assert.Null(Ask(one, 2, 12, corrupted));
         }
     }
 }

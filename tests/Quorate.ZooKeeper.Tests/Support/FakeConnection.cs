@@ -1,0 +1,61 @@
+namespace Quorate.ZooKeeper.Tests.Support;
+
+/// <summary>The transport's side of a connection. It keeps input until that is consumed, and collects the output.</summary>
+internal sealed class FakeConnection : Connection
+{
+    private readonly ByteWriter _input = new();
+
+    public FakeConnection(long number, string remote)
+    {
+        Number = number;
+        RemoteAddress = remote;
+    }
+
+    public bool Closed { get; private set; }
+    public bool Aborted { get; private set; }
+    public bool AskedAgain { get; private set; }
+    public bool Flushed { get; private set; }
+    public override bool Reading { get; set; } = true;
+    public int Unconsumed => _input.Length;
+    public bool IsClosed => Closed || Aborted;
+
+    public override void Flush() => Flushed = true;
+
+    public override void Again() => AskedAgain = true;
+
+    public override void Close() => Closed = true;
+
+    public override void Abort() => Aborted = true;
+
+    /// <summary>Adds bytes from the network to the socket's buffer.</summary>
+    public void Arrive(ReadOnlySpan<byte> bytes) => _input.Bytes(bytes);
+
+    /// <summary>Passes the buffered input to the owner, as the transport does in each turn.</summary>
+    public void Turn()
+    {
+        if (IsClosed || !(AskedAgain || (Reading && _input.Length > 0)))
+            return;
+        AskedAgain = false;
+        int used = Owner!.OnBytes(this, _input.Written);
+        _input.Consume(used);
+    }
+
+    /// <summary>Takes at most the specified number of bytes from the output, as a slow link would.</summary>
+    public byte[] Read(int most)
+    {
+        byte[] bytes = Output.Written[..Math.Min(most, Output.Length)].ToArray();
+        Output.Consume(bytes.Length);
+        return bytes;
+    }
+
+    /// <summary>Takes the output, and checks that it was flushed.</summary>
+    public byte[] TakeOutput()
+    {
+        byte[] bytes = Output.Written.ToArray();
+        if (bytes.Length > 0)
+            Assert.True(Flushed, "bytes were written and never flushed");
+        Output.Clear();
+        Flushed = false;
+        return bytes;
+    }
+}
