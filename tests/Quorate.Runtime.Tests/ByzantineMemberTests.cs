@@ -151,13 +151,15 @@ public sealed class ByzantineMemberTests
     /// No frontend has validated these requests before every member applies them. One that made apply throw would stop all members.
     /// </summary>
     [Fact]
+    [Trait("Tier", "Slow")]
     public void Malformed_commands_of_a_member_crash_no_replica()
     {
         long kept = Open(Correct, 7),
             own = Open(Faulty, 3);
         Order(Correct, Numbered(Correct, CommandKind.Write, kept, 7, Create("/kept", flags: 1)));
         var random = new Prng(4);
-        for (int i = 0; i < 60_000; i++)
+        int commands = (int)Amounts.Of(20_000, 60_000);
+        for (int i = 0; i < commands; i++)
         {
             byte[] command = RandomCommand(ref random, own);
             if (random.Chance(0.8))
@@ -171,12 +173,13 @@ public sealed class ByzantineMemberTests
         int before = Nodes;
         Order(Correct, Numbered(Correct, CommandKind.Write, kept, 7, Create("/still-there")));
         Assert.Equal(before + 1, Nodes);
-        Assert.True(_sessions.Table.PositionOf(Faulty).Number > 30_000, "most commands must be accepted into the stream");
+        Assert.True(_sessions.Table.PositionOf(Faulty).Number > commands / 2, "most commands must be accepted into the stream");
         _state.Digests();
     }
 
     /// <summary>Any client can sign a direct operation.</summary>
     [Fact]
+    [Trait("Tier", "Slow")]
     public void Malformed_operations_of_a_direct_client_crash_no_replica()
     {
         var key = PublicKey.Of([.. Enumerable.Repeat((byte)7, PublicKey.Bytes)]);

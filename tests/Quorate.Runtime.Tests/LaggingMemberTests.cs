@@ -16,6 +16,7 @@ public class LaggingMemberTests
     /// 3. The other members keep deciding.
     /// </summary>
     [Fact]
+    [Trait("Tier", "Slow")]
     public void A_lagging_member_queues_only_the_messages_that_it_needs_for_verification()
     {
         var cluster = new PbftCluster();

@@ -1,5 +1,4 @@
 #if MUTANTS
-using Quorate.TestKit;
 using Quorate.Runtime.Tests.Groups;
 using Quorate.Runtime.Tests.Messages;
 
@@ -80,14 +79,14 @@ public class MutantTests
         [Mutant.ImportCountsEmptyMembers] = () => new ImportFormationTests().A_majority_forms_only_if_those_with_data_are_a_quorum(),
         [Mutant.GoneWritesKeepRoom] = () => new RequestStreamTests().Writes_of_disconnected_clients_release_their_window_to_other_partitions(),
         [Mutant.PlacementLeadsFromOne] = () => new PlacementTests().Three_members_lead_the_partitions_of_a_group_in_turn(),
-        [Mutant.PlacementSharesHost] = () => new PlacementTests().Ten_thousand_clusters_have_their_replicas_and_leaders_spread(),
+        [Mutant.PlacementSharesHost] = () => new PlacementTests().Random_clusters_have_their_replicas_and_leaders_spread(),
         [Mutant.PlacementSharesZone] = () => new SitesTests().In_two_thousand_clusters_no_other_placement_is_spread_further(),
         [Mutant.PlacementForgetsLabels] = () => new SitesTests().A_group_is_placed_only_on_members_with_its_labels(),
         [Mutant.PlacementForgetsOthers] = () => new PlacementTests().A_failed_placement_reports_what_is_missing(),
         [Mutant.PlacementChoosesWhoIsAway] = () => new PlacementTests().A_failed_placement_reports_what_is_missing(),
         [Mutant.SessionsOutliveLoss] = () => new HistoryLossTests().Sessions_end_when_history_may_have_been_lost(),
         [Mutant.LostNumbersAwaited] = () => new HistoryLossTests().A_member_whose_state_was_rolled_back_can_write_again(),
-        [Mutant.MoveToWhoHasOne] = () => new MovesTests().Two_thousand_clusters_are_balanced_and_then_have_a_member_drained(),
+        [Mutant.MoveToWhoHasOne] = () => new MovesTests().Random_clusters_are_balanced_and_then_have_a_member_drained(),
         [Mutant.ReplacedInQuietOnly] = () => new MovesTests().A_dead_member_is_replaced_while_another_keeps_restarting(),
         [Mutant.MoverTrustsOldCatalogue] = () => new MovesTests().A_new_leader_first_reads_the_current_catalog(),
         [Mutant.MovedUncommitted] = () => new MovesTests().An_uncommitted_configuration_does_not_complete_a_move(),

@@ -14,7 +14,8 @@ public class RequestRingTests
         var ring = new RequestRing();
         var model = new Queue<byte[]>();
         long first = 1;
-        for (int step = 0; step < 200_000; step++)
+        int steps = (int)Amounts.Of(20_000, 200_000);
+        for (int step = 0; step < steps; step++)
         {
             if (model.Count > 0 && random.Chance(step / 1000 % 2 == 0 ? 0.45 : 0.55))
             {

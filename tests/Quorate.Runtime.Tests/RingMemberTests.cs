@@ -130,6 +130,7 @@ public class RingMemberTests
     /// Messages that cannot be ordered yet wait up to a limit. Beyond it, the sender is told that the message had no effect.
     /// </summary>
     [Fact]
+    [Trait("Tier", "Slow")]
     public void Messages_beyond_the_limit_are_refused_and_the_rest_are_delivered()
     {
         var all = RingOf(2);

@@ -16,6 +16,7 @@ public sealed class ChildWindowTests
     }
 
     [Theory]
+    [Trait("Tier", "Slow")]
     [InlineData("", "", false)]
     [InlineData("2", "77", false)]
     [InlineData("", "77", true)]

@@ -1,5 +1,4 @@
 #if MUTANTS
-using Quorate.TestKit;
 namespace Quorate.ZooKeeper.Tests;
 
 /// <summary>Checks that a test detects each planted bug of the ZooKeeper frontend (sessions.md §6.1, §7).</summary>

@@ -72,7 +72,8 @@ public sealed class WatchTableTests
                 ),
             "/" + new string('l', 70_000),
         ];
-        for (int step = 0; step < 20_000; step++)
+        int steps = (int)Amounts.Of(5_000, 20_000);
+        for (int step = 0; step < steps; step++)
         {
             int owner = (int)prng.Below(30);
             string path = paths[prng.Below(paths.Length)];

@@ -64,11 +64,12 @@ public class MovesTests
 
     /// <summary>Places groups on 3 to 6 members, adds 1 to 3 members that must get their share, and then drains one member.</summary>
     [Fact]
-    public void Two_thousand_clusters_are_balanced_and_then_have_a_member_drained()
+    public void Random_clusters_are_balanced_and_then_have_a_member_drained()
     {
         int moved = 0,
             emptied = 0;
-        for (ulong seed = 1; seed <= 2_000; seed++)
+        int clusters = (int)Amounts.Of(200, 2_000);
+        for (ulong seed = 1; seed <= (ulong)clusters; seed++)
         {
             var random = new Prng(seed);
             int before = (int)random.Between(3, 7),
@@ -95,7 +96,7 @@ public class MovesTests
             if (!isStuck)
                 emptied++;
         }
-        Assert.True(moved > 5_000 && emptied > 1_500, $"{moved} moved, {emptied} emptied");
+        Assert.True(moved > clusters * 5 / 2 && emptied > clusters * 3 / 4, $"{moved} moved, {emptied} emptied");
     }
 
     [Fact]

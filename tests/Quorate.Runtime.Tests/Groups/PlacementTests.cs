@@ -31,10 +31,11 @@ public class PlacementTests
 
     /// <summary>Creates groups one after another in clusters of 1 to 9 members, some of which share a host or are unreachable.</summary>
     [Fact]
-    public void Ten_thousand_clusters_have_their_replicas_and_leaders_spread()
+    public void Random_clusters_have_their_replicas_and_leaders_spread()
     {
-        int planned = 0;
-        for (ulong seed = 1; seed <= 10_000; seed++)
+        ulong planned = 0;
+        ulong clusters = Amounts.Of(1_000, 10_000);
+        for (ulong seed = 1; seed <= clusters; seed++)
         {
             var random = new Prng(seed);
             int members = (int)random.Between(1, 10),
@@ -61,7 +62,7 @@ public class PlacementTests
             }
             CheckSpread(seed, groups, here, hosts == members);
         }
-        Assert.True(planned > 10_000);
+        Assert.True(planned > clusters);
     }
 
     [Fact]
