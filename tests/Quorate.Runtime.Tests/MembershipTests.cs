@@ -84,7 +84,8 @@ public class MembershipTests
         cluster.Network.Until(() => fourth.Member.Sessions.Serving, 30_000);
     }
 
-    private static bool IsRemovalNotice(string note) => note.StartsWith("this member was removed from the cluster", StringComparison.Ordinal);
+    private static bool IsRemovalNotice(string note) =>
+        note.StartsWith("this member was removed from the cluster", StringComparison.Ordinal);
 
     [Fact]
     public void A_list_that_differs_from_the_recorded_configuration_causes_one_warning()
@@ -150,7 +151,9 @@ public class MembershipTests
     {
         var cluster = new MemberCluster(10);
         cluster.StartAll(1, 2, 3, 4, 5, 6, 7, 8, 9, 10);
-        cluster.Network.Until(() => cluster.Nodes[0].LogLines.Exists(static n => n.Contains("at most 9 may vote", StringComparison.Ordinal)));
+        cluster.Network.Until(() =>
+            cluster.Nodes[0].LogLines.Exists(static n => n.Contains("at most 9 may vote", StringComparison.Ordinal))
+        );
         Assert.DoesNotContain(cluster.Nodes, static r => r.Member.Formed);
     }
 

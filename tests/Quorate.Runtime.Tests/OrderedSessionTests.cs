@@ -26,7 +26,9 @@ public class OrderedSessionTests
             if (i % 3 == 0)
                 cluster.Network.Run(2);
         }
-        cluster.Network.Until(() => clients.TrueForAll(c => c.Received.Count(h => h.StartsWith("applied", StringComparison.Ordinal)) == 20));
+        cluster.Network.Until(() =>
+            clients.TrueForAll(c => c.Received.Count(h => h.StartsWith("applied", StringComparison.Ordinal)) == 20)
+        );
         cluster.AllApplied();
         foreach (var node in cluster.Nodes)
         {
@@ -55,7 +57,9 @@ public class OrderedSessionTests
                     client.Write($"{client.Session >> 56}:{i} ");
                 cluster.Network.Run(random.Below(4));
             }
-            cluster.Network.Until(() => clients.TrueForAll(c => c.Received.Count(h => h.StartsWith("applied", StringComparison.Ordinal)) == 40));
+            cluster.Network.Until(() =>
+                clients.TrueForAll(c => c.Received.Count(h => h.StartsWith("applied", StringComparison.Ordinal)) == 40)
+            );
             cluster.AllApplied();
             for (int m = 1; m <= 3; m++)
                 Assert.Equal(Enumerable.Range(0, 40).Select(i => $"{m}:{i} "), cluster[1].Machine.Written.Where(w => w[0] == '0' + m));

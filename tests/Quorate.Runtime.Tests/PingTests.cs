@@ -49,7 +49,10 @@ public class PingTests
         long second = client.Ping(),
             third = client.Ping();
         cluster.Network.Until(() => IsKept(client, third), 100);
-        Assert.Equal(["kept " + second, "kept " + third], client.Received.Where(h => h.StartsWith("kept", StringComparison.Ordinal)).Skip(1));
+        Assert.Equal(
+            ["kept " + second, "kept " + third],
+            client.Received.Where(h => h.StartsWith("kept", StringComparison.Ordinal)).Skip(1)
+        );
     }
 
     [Fact]

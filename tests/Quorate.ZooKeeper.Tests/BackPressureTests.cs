@@ -92,7 +92,11 @@ public sealed class BackPressureTests
             client.Connection.Read(20);
         }
         Assert.InRange(events, 4_000, 7_000);
-        Assert.Contains("it reads more slowly than watch events arrive: 100,0", Assert.Single(server.DisconnectLines), StringComparison.Ordinal);
+        Assert.Contains(
+            "it reads more slowly than watch events arrive: 100,0",
+            Assert.Single(server.DisconnectLines),
+            StringComparison.Ordinal
+        );
     }
 
     /// <summary>

@@ -63,7 +63,11 @@ public sealed class ClosingTests
 
         client = server.Connect("10.0.0.9:1241");
         client.Connection.Owner!.OnClosed(client.Connection, "Connection reset by peer");
-        Assert.EndsWith("it disconnected without closing its session: Connection reset by peer", TakeLogLine(server), StringComparison.Ordinal);
+        Assert.EndsWith(
+            "it disconnected without closing its session: Connection reset by peer",
+            TakeLogLine(server),
+            StringComparison.Ordinal
+        );
 
         server.Accept("10.0.0.9:1242").Send(RawClient.ConnectFrame(session: 99));
         Assert.EndsWith("its session is unknown: it expired or was closed", TakeLogLine(server), StringComparison.Ordinal);

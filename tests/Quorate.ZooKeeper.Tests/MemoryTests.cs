@@ -13,7 +13,10 @@ public sealed class MemoryTests
     private const int PathBytes = 2_000;
 
     private static TestServer CreateServer(bool appliesImmediately = true) =>
-        new(new FrontendOptions { Memory = new MemoryLimits(MemoryLimits.Max, MemoryLimits.MinClients) }, appliesImmediately: appliesImmediately);
+        new(
+            new FrontendOptions { Memory = new MemoryLimits(MemoryLimits.Max, MemoryLimits.MinClients) },
+            appliesImmediately: appliesImmediately
+        );
 
     private static string PathOf(int number) => $"/{number}".PadRight(PathBytes, 'p');
 

@@ -89,6 +89,9 @@ public sealed class MultiCreateTests
         Assert.Equal("entry -6", Answer(new TestServer(tree: off), OpCode.CreateTtl, 5, ttl: 1000));
         Assert.Equal("1", Answer(new TestServer(tree: off), OpCode.CreateTtl, 0));
         Assert.Equal("entry -8", Answer(new TestServer(tree: off), OpCode.CreateTtl, 99));
-        Assert.Equal(ErrorCode.BadArguments, new TestServer(tree: off).Connect().Create("/t", flags: 0, op: OpCode.CreateTtl, ttl: 5).Error);
+        Assert.Equal(
+            ErrorCode.BadArguments,
+            new TestServer(tree: off).Connect().Create("/t", flags: 0, op: OpCode.CreateTtl, ttl: 5).Error
+        );
     }
 }

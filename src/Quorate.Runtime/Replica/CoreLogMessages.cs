@@ -82,13 +82,17 @@ internal static class CoreLogMessages
             foreach (var (begins, kind, sentence) in s_templates)
                 if (fact.StartsWith(begins, StringComparison.Ordinal))
                     return (kind, string.Format(CultureInfo.InvariantCulture, sentence, a, b, c, TrimArgumentNames(fact[begins.Length..])));
-        return (
-            LogEvent.Protocol,
-            c != 0 ? $"{fact} {a} {b} {c}"
-            : b != 0 ? $"{fact} {a} {b}"
-            : a != 0 ? $"{fact} {a}"
-            : fact
-        );
+        return (LogEvent.Protocol, WithNumbers(fact, a, b, c));
+    }
+
+    /// <summary>Appends the numbers of an event, except for trailing zeros.</summary>
+    private static string WithNumbers(string fact, long a, long b, long c)
+    {
+        if (c != 0)
+            return $"{fact} {a} {b} {c}";
+        if (b != 0)
+            return $"{fact} {a} {b}";
+        return a != 0 ? $"{fact} {a}" : fact;
     }
 
     /// <summary>Removes the argument names that end an event, as in <c>two batches for one slot: who, view, slot</c>.</summary>

@@ -13,7 +13,12 @@ internal sealed class ReplayPeak
     /// <summary>Gets the memory of the state when it was last measured.</summary>
     public long Live { get; private set; }
 
-    public void Observe(long live) => (Live, Bytes, _sinceBegun) = (live, Math.Max(Bytes, live), Math.Max(_sinceBegun, live));
+    public void Observe(long live)
+    {
+        Live = live;
+        Bytes = Math.Max(Bytes, live);
+        _sinceBegun = Math.Max(_sinceBegun, live);
+    }
 
     public void OnSnapshotBegun() => _sinceBegun = Live;
 

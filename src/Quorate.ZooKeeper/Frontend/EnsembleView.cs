@@ -31,7 +31,9 @@ internal sealed class EnsembleView(Member member, DataTree tree) : IEnsemble
         long nodeZxid = configuration.HasServerLines ? NodeZxid : 0;
         if (ReferenceEquals(configuration, _configuration) && member.Facts.Changes == _facts && nodeZxid == _nodeZxid)
             return false;
-        (_configuration, _facts, _nodeZxid) = (configuration, member.Facts.Changes, nodeZxid);
+        _configuration = configuration;
+        _facts = member.Facts.Changes;
+        _nodeZxid = nodeZxid;
         if (configuration.Members.Length > 1 || configuration.HasServerLines)
             text = Write(configuration);
         return true;

@@ -104,7 +104,11 @@ internal sealed class ChildWindow
 
     private void Rewind() => MoveTo(_tree.FirstChild(_tree.Find(Query.Parent)));
 
-    private void MoveTo(int row) => (_next, _nextName) = (row, row == 0 ? [] : _tree.Name(row).ToArray());
+    private void MoveTo(int row)
+    {
+        _next = row;
+        _nextName = row == 0 ? [] : _tree.Name(row).ToArray();
+    }
 
     private void RemoveAt(int place)
     {

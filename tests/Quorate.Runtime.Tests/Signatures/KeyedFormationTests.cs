@@ -77,8 +77,7 @@ public class KeyedFormationTests
 
         public IStateMachine CreateMachine() => new ListMachine();
 
-        public Frontends.IFrontend CreateFrontend(IStateMachine machine, Frontends.ISessions sessions, Member member) =>
-            new NullFrontend();
+        public Frontends.IFrontend CreateFrontend(IStateMachine machine, Frontends.ISessions sessions, Member member) => new NullFrontend();
     }
 
     [Fact]

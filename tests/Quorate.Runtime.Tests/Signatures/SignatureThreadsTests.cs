@@ -84,7 +84,9 @@ public sealed class SignatureThreadsTests : IDisposable
 
         // An attacker registers another key under a member's directory number.
         _signatures.AddKey(new Signer(default, s_two.Directory), _key.Public);
-        Assert.False(Ask(keys => keys.Verify(new SignatureClaim(new Signer(default, s_two.Directory), DigestOf("b"), keys.Sign(DigestOf("b"))))));
+        Assert.False(
+            Ask(keys => keys.Verify(new SignatureClaim(new Signer(default, s_two.Directory), DigestOf("b"), keys.Sign(DigestOf("b")))))
+        );
         Assert.True(Ask(keys => keys.Verify(claim)));
     }
 

@@ -166,7 +166,8 @@ internal sealed class PbftMember : ITurnHandler, IEventLog, IFrontendFactory, IS
 
     public ReadOnlyMemory<byte> Sign(in Quorate.Protocols.Pbft.Digest signed) => _cluster.KeyIssuer.Sign(_named.Key, signed);
 
-    public bool Verify(in SignatureClaim claim) => _known.TryGetValue(claim.By.Directory, out var key) && _cluster.KeyIssuer.Holds(key, claim);
+    public bool Verify(in SignatureClaim claim) =>
+        _known.TryGetValue(claim.By.Directory, out var key) && _cluster.KeyIssuer.Holds(key, claim);
 
     public bool Verify(in SignatureClaim claim, in PublicKey key) => _cluster.KeyIssuer.Holds(key, claim);
 
