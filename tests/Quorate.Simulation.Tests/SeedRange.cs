@@ -1,6 +1,6 @@
 namespace Quorate.Simulation.Tests;
 
-/// <summary>Runs a simulation with consecutive seeds, and names each seed that breaks a promise.</summary>
+/// <summary>Runs a simulation with consecutive seeds, and reports each seed that violates an invariant.</summary>
 internal static class SeedRange
 {
     /// <param name="first">The first seed.</param>

@@ -2,7 +2,10 @@ using Quorate.Simulation.Checkers;
 
 namespace Quorate.Simulation.Tests.Checkers;
 
-/// <summary>The checkers without a search: by hand where they must fail, and against the search on small random histories, true ones and ones that were tampered with.</summary>
+/// <summary>
+/// Tests the checkers that need no search: on handwritten violations, and against the general search on small random histories, some of
+/// which are corrupted.
+/// </summary>
 public class LinearCheckersTests
 {
     private const int Histories = 6_000;
@@ -55,49 +58,49 @@ public class LinearCheckersTests
             Returned = returned,
         };
 
-    private static bool Holds(params Operation[] history) =>
+    private static bool IsLinearizable(params Operation[] history) =>
         VersionedRegisters.Check([.. history], out _) == LinearizabilityResult.Linearizable;
 
     private static LinearizabilityResult Queue(params Operation[] history) => LinearQueues.Check([.. history]);
 
     [Fact]
-    public void True_registers_pass()
+    public void Valid_register_histories_pass()
     {
         Assert.True(
-            Holds(Write(1, 2, 7, 1), Write(3, 6, 8, 2, expected: 1), Write(4, 5, 9, 1, expected: 0, done: false), Read(7, 8, 8, 2))
+            IsLinearizable(Write(1, 2, 7, 1), Write(3, 6, 8, 2, expected: 1), Write(4, 5, 9, 1, expected: 0, done: false), Read(7, 8, 8, 2))
         );
-        Assert.True(Holds(Write(1, long.MaxValue, 7, 0), Read(2, 3, 0, 0), Read(4, 5, 7, 1)));
-        Assert.True(Holds(Write(1, long.MaxValue, 7, 0), Write(2, 3, 8, 2)));
+        Assert.True(IsLinearizable(Write(1, long.MaxValue, 7, 0), Read(2, 3, 0, 0), Read(4, 5, 7, 1)));
+        Assert.True(IsLinearizable(Write(1, long.MaxValue, 7, 0), Write(2, 3, 8, 2)));
     }
 
     [Fact]
-    public void Must_fail_stale_read() => Assert.False(Holds(Write(1, 2, 7, 1), Read(3, 4, 0, 0)));
+    public void A_stale_read_is_rejected() => Assert.False(IsLinearizable(Write(1, 2, 7, 1), Read(3, 4, 0, 0)));
 
     [Fact]
-    public void Must_fail_new_then_old() => Assert.False(Holds(Write(1, 20, 7, 1), Read(2, 3, 7, 1), Read(4, 5, 0, 0)));
+    public void Reading_a_new_value_and_then_an_old_one_is_rejected() => Assert.False(IsLinearizable(Write(1, 20, 7, 1), Read(2, 3, 7, 1), Read(4, 5, 0, 0)));
 
     [Fact]
-    public void Must_fail_write_that_was_applied_twice() => Assert.False(Holds(Write(1, 2, 7, 1), Write(3, 4, 8, 3)));
+    public void A_write_that_was_applied_twice_is_rejected() => Assert.False(IsLinearizable(Write(1, 2, 7, 1), Write(3, 4, 8, 3)));
 
     [Fact]
-    public void Must_fail_write_that_was_lost() => Assert.False(Holds(Write(1, 2, 7, 1), Write(3, 4, 8, 1)));
+    public void A_lost_write_is_rejected() => Assert.False(IsLinearizable(Write(1, 2, 7, 1), Write(3, 4, 8, 1)));
 
     [Fact]
-    public void Must_fail_value_from_nowhere() => Assert.False(Holds(Write(1, 2, 7, 1), Read(3, 4, 8, 1)));
+    public void A_value_that_was_never_written_is_rejected() => Assert.False(IsLinearizable(Write(1, 2, 7, 1), Read(3, 4, 8, 1)));
 
     [Fact]
-    public void Must_fail_version_that_only_a_later_write_can_have_made() =>
-        Assert.False(Holds(Write(1, 2, 7, 2), Write(3, long.MaxValue, 8, 0)));
+    public void A_version_that_only_a_later_write_can_have_produced_is_rejected() =>
+        Assert.False(IsLinearizable(Write(1, 2, 7, 2), Write(3, long.MaxValue, 8, 0)));
 
     [Fact]
-    public void Must_fail_condition_that_did_not_hold() => Assert.False(Holds(Write(1, 2, 7, 1), Write(3, 4, 8, 2, expected: 0)));
+    public void A_successful_write_whose_condition_was_false_is_rejected() => Assert.False(IsLinearizable(Write(1, 2, 7, 1), Write(3, 4, 8, 2, expected: 0)));
 
     [Fact]
-    public void Must_fail_refusal_that_had_to_fit() => Assert.False(Holds(Write(1, 2, 7, 1), Write(3, 4, 8, 1, expected: 1, done: false)));
+    public void A_refused_write_whose_condition_was_true_is_rejected() => Assert.False(IsLinearizable(Write(1, 2, 7, 1), Write(3, 4, 8, 1, expected: 1, done: false)));
 
-    /// <summary>It met version 1 alone, which it was to fit.</summary>
+    /// <summary>The refused write can only have seen version 1, which is the version that it expected.</summary>
     [Fact]
-    public void Must_fail_refusal_without_a_version_that_had_to_fit()
+    public void A_refusal_without_a_version_is_rejected_if_its_condition_must_have_been_true()
     {
         Assert.Equal(
             LinearizabilityResult.Broken,
@@ -118,20 +121,20 @@ public class LinearCheckersTests
     }
 
     [Fact]
-    public void Must_fail_count_that_one_increment_was_left_out_of() =>
+    public void A_count_that_misses_an_increment_is_rejected() =>
         Assert.False(VersionedRegisters.IsLinearizableCounter([Write(1, 2, 0, 1), Write(3, 4, 0, 2), Read(5, 6, 0, 1)]));
 
     [Fact]
-    public void Must_fail_queues()
+    public void Each_kind_of_queue_violation_is_rejected()
     {
         Assert.Equal(LinearizabilityResult.Linearizable, Queue(Put(1, 2, 1), Put(3, 4, 2), Take(5, 6, 1), Take(7, 8, 2), Take(9, 10, 0)));
-        Assert.Equal(LinearizabilityResult.Broken, Queue(Put(1, 2, 1), Take(3, 4, 2))); // from nowhere
-        Assert.Equal(LinearizabilityResult.Broken, Queue(Take(1, 2, 1), Put(3, 4, 1))); // from the future
-        Assert.Equal(LinearizabilityResult.Broken, Queue(Put(1, 2, 1), Take(3, 4, 1), Take(5, 6, 1))); // twice
-        Assert.Equal(LinearizabilityResult.Broken, Queue(Put(1, 2, 1), Put(3, 4, 2), Take(5, 6, 2), Take(7, 8, 1))); // against the order
-        // over one that was lost
+        Assert.Equal(LinearizabilityResult.Broken, Queue(Put(1, 2, 1), Take(3, 4, 2))); // never enqueued
+        Assert.Equal(LinearizabilityResult.Broken, Queue(Take(1, 2, 1), Put(3, 4, 1))); // dequeued before it was enqueued
+        Assert.Equal(LinearizabilityResult.Broken, Queue(Put(1, 2, 1), Take(3, 4, 1), Take(5, 6, 1))); // dequeued twice
+        Assert.Equal(LinearizabilityResult.Broken, Queue(Put(1, 2, 1), Put(3, 4, 2), Take(5, 6, 2), Take(7, 8, 1))); // out of order
+        // An earlier value was lost.
         Assert.Equal(LinearizabilityResult.Broken, Queue(Put(1, 2, 1), Put(3, 4, 2), Take(5, 6, 2)));
-        // empty, and it is not
+        // The queue is reported as empty while it holds a value.
         Assert.Equal(LinearizabilityResult.Broken, Queue(Put(1, 2, 1), Take(3, 4, 0)));
         Assert.Equal(LinearizabilityResult.Undecided, Queue(Put(1, 2, 1), Take(3, long.MaxValue, 0)));
     }
@@ -139,56 +142,56 @@ public class LinearCheckersTests
     [Theory]
     [InlineData(1), InlineData(2)]
     public void Registers_agree_with_the_search(ulong seed) =>
-        Agree(seed, Registers, new VersionedModel(refusalsShowVersion: true), h => VersionedRegisters.IsLinearizable(h));
+        AssertAgreesWithSearch(seed, Registers, new VersionedModel(refusalsShowVersion: true), h => VersionedRegisters.IsLinearizable(h));
 
     [Theory]
     [InlineData(7), InlineData(8)]
-    public void Registers_whose_refusals_show_nothing_agree_with_the_search(ulong seed) =>
-        Agree(seed, Registers, new VersionedModel(), h =>
+    public void Registers_whose_refusals_carry_no_version_agree_with_the_search(ulong seed) =>
+        AssertAgreesWithSearch(seed, Registers, new VersionedModel(), h =>
             VersionedRegisters.Check(h, out _, refusalsShowVersion: false) == LinearizabilityResult.Linearizable
         );
 
     [Theory]
     [InlineData(3), InlineData(4)]
     public void Counters_agree_with_the_search(ulong seed) =>
-        Agree(seed, Counter, new CounterModel(), VersionedRegisters.IsLinearizableCounter);
+        AssertAgreesWithSearch(seed, Counter, new CounterModel(), VersionedRegisters.IsLinearizableCounter);
 
     [Theory]
     [InlineData(5), InlineData(6)]
     public void Queues_agree_with_the_search(ulong seed) =>
-        Agree(seed, Queues, new QueueModel(), h => LinearQueues.Check(h) == LinearizabilityResult.Linearizable);
+        AssertAgreesWithSearch(seed, Queues, new QueueModel(), h => LinearQueues.Check(h) == LinearizabilityResult.Linearizable);
 
-    private delegate List<Operation> Making(ref Prng prng);
+    private delegate List<Operation> HistoryGenerator(ref Prng prng);
 
-    private static void Agree(ulong seed, Making make, ISequentialModel model, Func<List<Operation>, bool> linear)
+    private static void AssertAgreesWithSearch(ulong seed, HistoryGenerator generate, ISequentialModel model, Func<List<Operation>, bool> linear)
     {
         var prng = new Prng(seed);
-        int sound = 0,
-            broken = 0;
+        int valid = 0,
+            invalid = 0;
         for (int i = 0; i < Histories; i++)
         {
-            var history = make(ref prng);
+            var history = generate(ref prng);
             if (prng.Chance(0.6))
-                Tamper(history, ref prng);
+                Corrupt(history, ref prng);
             var expected = Linearizability.Check(model, history, out _);
             Assert.NotEqual(LinearizabilityResult.Undecided, expected);
             Assert.True(
                 linear([.. history]) == (expected == LinearizabilityResult.Linearizable),
-                $"seed {seed}, history {i}: the search says {expected}\n{string.Join('\n', history)}"
+                $"seed {seed}, history {i}: the search returned {expected}\n{string.Join('\n', history)}"
             );
             if (expected == LinearizabilityResult.Linearizable)
-                sound++;
+                valid++;
             else
-                broken++;
+                invalid++;
         }
         Assert.True(
-            sound > Histories / 10 && broken > Histories / 10,
-            $"{sound} sound and {broken} broken histories: too much of one kind"
+            valid > Histories / 10 && invalid > Histories / 10,
+            $"{valid} valid and {invalid} invalid histories: one kind is too rare"
         );
     }
 
-    // One answer, or one moment, is another than it was.
-    private static void Tamper(List<Operation> history, ref Prng prng)
+    // Changes the result or the time interval of one operation.
+    private static void Corrupt(List<Operation> history, ref Prng prng)
     {
         if (history.Count == 0)
             return;
@@ -206,7 +209,7 @@ public class LinearCheckersTests
                 o.Output = Math.Clamp(o.Output + by, 0, 15);
                 break;
             default:
-                long earlier = Math.Min(o.Called - 1, prng.Below(20_000)); // it was over, or not yet begun, then
+                long earlier = Math.Min(o.Called - 1, prng.Below(20_000)); // move the operation to an earlier time
                 history[at] = new Operation
                 {
                     Client = o.Client,
@@ -223,11 +226,11 @@ public class LinearCheckersTests
         }
     }
 
-    // Operations take effect at points in order, each inside of its interval; some have no answer, and some of those never took effect.
-    private static List<Operation> Make(
+    // Operations take effect in order, each at a point within its interval. Some get no response, and some of those never take effect.
+    private static List<Operation> Generate(
         ref Prng prng,
         int count,
-        Func<int, (int Kind, long Input, long Input2)> ask,
+        Func<int, (int Kind, long Input, long Input2)> nextRequest,
         Func<(int Kind, long Input, long Input2), (long, long)> effect,
         double unknown
     )
@@ -238,9 +241,9 @@ public class LinearCheckersTests
             long point = (i + 1) * 100;
             long called = Math.Max(1, point - prng.Below(260)),
                 returned = point + 1 + prng.Below(260);
-            var (kind, input, input2) = ask(i);
-            bool silent = prng.Chance(unknown),
-                happens = !silent || prng.Chance(0.5);
+            var (kind, input, input2) = nextRequest(i);
+            bool isUnanswered = prng.Chance(unknown),
+                happens = !isUnanswered || prng.Chance(0.5);
             var (output, output2) = happens ? effect((kind, input, input2)) : (0, 0);
             history.Add(
                 new Operation
@@ -251,9 +254,9 @@ public class LinearCheckersTests
                     Input = input,
                     Input2 = input2,
                     Called = called * 64 + i,
-                    Returned = silent ? long.MaxValue : returned * 64 + 32 + i,
-                    Output = silent ? 0 : output,
-                    Output2 = silent ? 0 : output2,
+                    Returned = isUnanswered ? long.MaxValue : returned * 64 + 32 + i,
+                    Output = isUnanswered ? 0 : output,
+                    Output2 = isUnanswered ? 0 : output2,
                 }
             );
         }
@@ -264,7 +267,7 @@ public class LinearCheckersTests
     {
         (long Value, long Version) state = default;
         var own = new Prng(prng.Next());
-        return Make(
+        return Generate(
             ref prng,
             2 + (int)prng.Below(9),
             i =>
@@ -290,7 +293,7 @@ public class LinearCheckersTests
     {
         long count = 0;
         var own = new Prng(prng.Next());
-        return Make(
+        return Generate(
             ref prng,
             2 + (int)prng.Below(9),
             _ => (own.Chance(0.4) ? VersionedModel.Read : VersionedModel.Write, 0, -1),
@@ -309,7 +312,7 @@ public class LinearCheckersTests
         var queue = new Queue<long>();
         var own = new Prng(prng.Next());
         int puts = 0;
-        var history = Make(
+        var history = Generate(
             ref prng,
             2 + (int)prng.Below(9),
             _ => own.Chance(0.5) ? (QueueModel.Put, ++puts, 0) : (QueueModel.Take, 0, 0),
@@ -322,7 +325,7 @@ public class LinearCheckersTests
             },
             unknown: 0.1
         );
-        history.RemoveAll(o => o.Kind == QueueModel.Take && o.Unknown); // undecided without a search: what it took is put back by nobody
+        history.RemoveAll(o => o.Kind == QueueModel.Take && o.Unknown); // a dequeue without a response needs the general search
         return history;
     }
 }

@@ -13,48 +13,48 @@ internal static class LinearQueues
     /// <summary>The call and return times of the enqueue and dequeue of one value.</summary>
     private readonly record struct ValueTimes(long PutCalled, long PutReturned, long TakeCalled, long TakeReturned);
 
-    /// <summary>One queue's history, in any order.</summary>
+    /// <summary>Checks the history of one queue. The operations may be in any order.</summary>
     public static LinearizabilityResult Check(List<Operation> history)
     {
         if (history.Exists(o => o.Kind == QueueModel.Take && o.Unknown))
             return LinearizabilityResult.Undecided;
-        return Lives(history) is { } lives && TakenInOrder(lives) && EmptyMayBe(history, lives)
+        return PairOperations(history) is { } values && AreTakenInOrder(values) && AreEmptyResultsPossible(history, values)
             ? LinearizabilityResult.Linearizable
             : LinearizabilityResult.Broken;
     }
 
-    // Each value from its put to its take; null for a value from nowhere, from the future, or taken twice.
-    private static List<ValueTimes>? Lives(List<Operation> history)
+    // Pairs each enqueue with its dequeue. Returns null if a value was never enqueued, was dequeued too early, or was dequeued twice.
+    private static List<ValueTimes>? PairOperations(List<Operation> history)
     {
         var puts = new SortedDictionary<long, Operation>();
         foreach (var o in history)
             if (o.Kind == QueueModel.Put)
                 puts.Add(o.Input, o);
-        var lives = new List<ValueTimes>();
+        var values = new List<ValueTimes>();
         foreach (var o in history)
         {
             if (o.Kind != QueueModel.Take || o.Output == 0)
                 continue;
             if (!puts.Remove(o.Output, out var put) || o.Returned < put.Called)
                 return null;
-            lives.Add(new ValueTimes(put.Called, put.Returned, o.Called, o.Returned));
+            values.Add(new ValueTimes(put.Called, put.Returned, o.Called, o.Returned));
         }
         foreach (var put in puts.Values)
-            // one without an answer that nobody took may never have been put
+            // an unanswered enqueue whose value was never dequeued may have had no effect
             if (!put.Unknown)
-                lives.Add(new ValueTimes(put.Called, put.Returned, long.MaxValue, long.MaxValue));
-        return lives;
+                values.Add(new ValueTimes(put.Called, put.Returned, long.MaxValue, long.MaxValue));
+        return values;
     }
 
-    /// <summary>Nobody takes b, in a take that ends before a's begins, if a was put in a put that ended before b's began.</summary>
-    private static bool TakenInOrder(List<ValueTimes> lives)
+    /// <summary>Checks FIFO order: if a was enqueued strictly before b, then b is not dequeued strictly before a.</summary>
+    private static bool AreTakenInOrder(List<ValueTimes> values)
     {
-        var byEnd = new List<ValueTimes>(lives);
+        var byEnd = new List<ValueTimes>(values);
         byEnd.Sort(static (x, y) => x.PutReturned.CompareTo(y.PutReturned));
-        lives.Sort(static (x, y) => x.PutCalled.CompareTo(y.PutCalled));
-        long latestTake = long.MinValue; // of those that were put before
+        values.Sort(static (x, y) => x.PutCalled.CompareTo(y.PutCalled));
+        long latestTake = long.MinValue; // among the values that were enqueued earlier
         int before = 0;
-        foreach (var b in lives)
+        foreach (var b in values)
         {
             while (before < byEnd.Count && byEnd[before].PutReturned < b.PutCalled)
                 latestTake = Math.Max(latestTake, byEnd[before++].TakeCalled);
@@ -64,13 +64,13 @@ internal static class LinearQueues
         return true;
     }
 
-    /// <summary>Whoever was told that it is empty had a moment at which it can have been.</summary>
-    private static bool EmptyMayBe(List<Operation> history, List<ValueTimes> lives)
+    /// <summary>Checks that the queue can have been empty at some point during each dequeue that reported it as empty.</summary>
+    private static bool AreEmptyResultsPossible(List<Operation> history, List<ValueTimes> values)
     {
-        // When something surely stood in it, as spans that do not touch.
+        // The disjoint intervals in which the queue certainly held a value.
         var full = new List<(long From, long To)>();
-        lives.Sort(static (x, y) => x.PutReturned.CompareTo(y.PutReturned));
-        foreach (var valueTimes in lives)
+        values.Sort(static (x, y) => x.PutReturned.CompareTo(y.PutReturned));
+        foreach (var valueTimes in values)
         {
             if (valueTimes.TakeCalled <= valueTimes.PutReturned)
                 continue;

@@ -44,38 +44,38 @@ public class LinearizabilityTests
     private static LinearizabilityResult Check(params Operation[] history) => Linearizability.Check(s_register, [.. history], out _);
 
     [Fact]
-    public void One_after_the_other_is_linearizable() =>
+    public void A_sequential_history_is_linearizable() =>
         Assert.Equal(LinearizabilityResult.Linearizable, Check(Write(1, 2, 7), Read(3, 4, 7)));
 
     [Fact]
-    public void A_read_beside_a_write_may_see_either()
+    public void A_read_that_overlaps_a_write_may_see_either_value()
     {
         Assert.Equal(LinearizabilityResult.Linearizable, Check(Write(1, 10, 7), Read(2, 3, 0)));
         Assert.Equal(LinearizabilityResult.Linearizable, Check(Write(1, 10, 7), Read(2, 3, 7)));
     }
 
     [Fact]
-    public void Must_fail_stale_read() => Assert.Equal(LinearizabilityResult.Broken, Check(Write(1, 2, 7), Read(3, 4, 0)));
+    public void A_stale_read_is_rejected() => Assert.Equal(LinearizabilityResult.Broken, Check(Write(1, 2, 7), Read(3, 4, 0)));
 
     [Fact]
-    public void Must_fail_value_from_nowhere() => Assert.Equal(LinearizabilityResult.Broken, Check(Write(1, 2, 7), Read(3, 4, 8)));
+    public void A_value_that_was_never_written_is_rejected() => Assert.Equal(LinearizabilityResult.Broken, Check(Write(1, 2, 7), Read(3, 4, 8)));
 
     [Fact]
-    public void Must_fail_new_then_old() =>
+    public void Reading_a_new_value_and_then_an_old_one_is_rejected() =>
         Assert.Equal(LinearizabilityResult.Broken, Check(Write(1, 20, 7), Read(2, 3, 7), Read(4, 5, 0, client: 4)));
 
     [Fact]
-    public void Must_fail_lost_write() => Assert.Equal(LinearizabilityResult.Broken, Check(Write(1, 2, 7), Write(3, 4, 8), Read(5, 6, 7)));
+    public void A_lost_write_is_rejected() => Assert.Equal(LinearizabilityResult.Broken, Check(Write(1, 2, 7), Write(3, 4, 8), Read(5, 6, 7)));
 
     [Fact]
-    public void Must_fail_two_swaps_of_one_value() =>
+    public void Two_successful_swaps_of_one_value_are_rejected() =>
         Assert.Equal(
             LinearizabilityResult.Broken,
             Check(Write(1, 2, 7), Swap(3, 6, 7, 8, done: true), Swap(4, 5, 7, 9, done: true, client: 4))
         );
 
     [Fact]
-    public void Swap_that_failed_must_have_seen_another_value() =>
+    public void A_failed_swap_must_have_seen_another_value() =>
         Assert.Equal(LinearizabilityResult.Broken, Check(Write(1, 2, 7), Swap(3, 4, 7, 8, done: false)));
 
     [Fact]
@@ -91,14 +91,14 @@ public class LinearizabilityTests
         Assert.Equal(LinearizabilityResult.Linearizable, Check(Write(1, long.MaxValue, 7), Swap(2, 3, 0, 8, done: false)));
 
     [Fact]
-    public void Keys_are_judged_apart() =>
+    public void Keys_are_checked_separately() =>
         Assert.Equal(
             LinearizabilityResult.Linearizable,
             Check(Write(1, 2, 7, key: 1), Write(3, 4, 8, key: 2), Read(5, 6, 7, key: 1), Read(7, 8, 8, key: 2))
         );
 
     [Fact]
-    public void Versions_must_fit()
+    public void Versions_must_be_consistent_with_the_writes()
     {
         var model = new VersionedModel();
         Operation W(long called, long value, long expected, bool done, long version) =>
@@ -136,12 +136,12 @@ public class LinearizabilityTests
 
     [Theory]
     [InlineData(1), InlineData(2), InlineData(3)]
-    public void Random_true_histories_pass_and_one_false_answer_is_found(ulong seed)
+    public void Random_valid_histories_pass_and_one_wrong_result_is_detected(ulong seed)
     {
         var prng = new Prng(seed);
         for (int round = 0; round < 200; round++)
         {
-            var history = TrueHistory(ref prng, 40);
+            var history = ValidHistory(ref prng, 40);
             Assert.Equal(LinearizabilityResult.Linearizable, Linearizability.Check(s_register, history, out _));
             var last = history.FindLast(o =>
                 o.Kind == RegisterModel.Read && !o.Unknown && o.Called > history.FindLast(w => w.Kind != RegisterModel.Read)!.Returned
@@ -153,8 +153,8 @@ public class LinearizabilityTests
         }
     }
 
-    // Operations with chance intervals that take effect at a point inside of them, some without an answer.
-    private static List<Operation> TrueHistory(ref Prng prng, int count)
+    // Generates operations with random intervals, each of which takes effect within its interval. Some get no response.
+    private static List<Operation> ValidHistory(ref Prng prng, int count)
     {
         long value = 0,
             next = 1,

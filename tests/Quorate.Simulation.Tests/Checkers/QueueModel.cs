@@ -7,7 +7,7 @@ namespace Quorate.Simulation.Tests.Checkers;
 /// </summary>
 internal sealed class QueueModel : ISequentialModel
 {
-    /// <summary>Take: Output the value, 0 from an empty queue. Put: Input the value.</summary>
+    /// <summary>For Take, Output is the value, or 0 if the queue is empty. For Put, Input is the value.</summary>
     public const int Take = 0,
         Put = 1;
 
@@ -15,7 +15,7 @@ internal sealed class QueueModel : ISequentialModel
 
     public bool Step((long A, long B) state, Operation operation, out (long A, long B) next)
     {
-        // A: the values, the oldest in the lowest four bits; B: how many.
+        // A holds the values, with the oldest in the lowest four bits. B is their count.
         next = state;
         if (operation.Kind == Put)
         {

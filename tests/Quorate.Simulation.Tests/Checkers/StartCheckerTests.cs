@@ -4,13 +4,13 @@ using Quorate.Storage;
 
 namespace Quorate.Simulation.Tests.Checkers;
 
-/// <summary>What a start may find by what was done to its disk: each promise is seen to fail.</summary>
+/// <summary>Verifies that the checker detects each outcome of a member's start that the damage to its disk does not justify.</summary>
 public class StartCheckerTests
 {
     private static readonly IReadOnlyList<StorageDamage> None = [],
         One = [new StorageDamage("0000000000000001.segment", 4096, 0, 7, 7, "entries 7 to 7 of term 1 are damaged")];
 
-    private static void Breaks(string promise, Action act) => Assert.Equal(promise, Assert.Throws<BreachException>(act).Promise);
+    private static void AssertViolates(string invariant, Action act) => Assert.Equal(invariant, Assert.Throws<BreachException>(act).Promise);
 
     [Theory]
     [InlineData(Harm.None, true)]
@@ -19,10 +19,10 @@ public class StartCheckerTests
     [InlineData(Harm.Headers, false)]
     [InlineData(Harm.Identity, false)]
     [InlineData(Harm.Disk, true)]
-    public void Only_what_may_be_lost_for_good_is_a_reason_to_refuse(Harm harm, bool breaks)
+    public void A_member_may_refuse_to_start_only_after_unrecoverable_damage(Harm harm, bool isViolation)
     {
-        if (breaks)
-            Breaks("RefusesOnlyDamage", () => StartChecker.Refused("n1", harm, "both slots are bad"));
+        if (isViolation)
+            AssertViolates("RefusesOnlyDamage", () => StartChecker.Refused("n1", harm, "both slots are bad"));
         else
             StartChecker.Refused("n1", harm, "both slots are bad");
     }
@@ -32,11 +32,11 @@ public class StartCheckerTests
     [InlineData(Harm.OneCopy, true)]
     [InlineData(Harm.Entries, false)]
     [InlineData(Harm.Headers, false)]
-    public void A_disk_that_lost_nothing_shows_no_damage(Harm harm, bool breaks)
+    public void A_disk_that_lost_nothing_reports_no_damage(Harm harm, bool isViolation)
     {
         StartChecker.Started("n1", harm, None, fresh: false, full: false);
-        if (breaks)
-            Breaks("DamageIsNamed", () => StartChecker.Started("n1", harm, One, fresh: false, full: false));
+        if (isViolation)
+            AssertViolates("DamageIsNamed", () => StartChecker.Started("n1", harm, One, fresh: false, full: false));
         else
             StartChecker.Started("n1", harm, One, fresh: false, full: false);
     }
@@ -47,12 +47,12 @@ public class StartCheckerTests
     [InlineData(Harm.Entries, true)]
     [InlineData(Harm.Headers, false)]
     [InlineData(Harm.Disk, false)]
-    public void A_member_comes_back_as_itself(Harm harm, bool breaks)
+    public void A_member_keeps_its_directory_id_unless_the_damage_explains_a_new_one(Harm harm, bool isViolation)
     {
         foreach (bool full in (bool[])[false, true])
         {
-            if (breaks)
-                Breaks("DirectoryKept", () => StartChecker.Started("n1", harm, None, fresh: true, full));
+            if (isViolation)
+                AssertViolates("DirectoryKept", () => StartChecker.Started("n1", harm, None, fresh: true, full));
             else
                 StartChecker.Started("n1", harm, None, fresh: true, full);
         }

@@ -4,22 +4,22 @@ using Quorate.Storage;
 
 namespace Quorate.Simulation.Tests.Core;
 
-/// <summary>DESIGN §4: what a peer that lags needs of the disk waits, a few reads at a time; what it does not need goes past.</summary>
+/// <summary>Entries for a lagging peer wait for disk reads, a few at a time, while other messages are sent at once (DESIGN §4).</summary>
 public class DelayedSendsTests
 {
     private readonly SimDisk _disk = new(7);
-    private readonly List<string> _said = [];
+    private readonly List<string> _diskOperations = [];
     private long _now = 1_000;
 
-    private sealed class Silent : IEventLog
+    private sealed class NullEventLog : IEventLog
     {
         public void Log(LogEvent kind, int level, string text)
         {
-            // nobody asks
+            // These tests do not examine the log.
         }
     }
 
-    private sealed class Zeros : IRandomSource
+    private sealed class CountingRandomSource : IRandomSource
     {
         private byte _next;
 
@@ -31,9 +31,9 @@ public class DelayedSendsTests
     }
 
     [Fact]
-    public void Ranges_leave_peer_by_peer_in_order_a_few_reads_at_a_time_and_nothing_else_waits()
+    public void Ranges_are_sent_in_order_per_peer_with_few_concurrent_reads_and_nothing_else_waits()
     {
-        var store = Opened();
+        var store = OpenWithEntriesOnDisk();
         var log = store.Journal.Partition(0);
         var sends = new DelayedSends(log);
         Assert.Equal(EntryRead.Later, log.Read(1, out _));
@@ -42,15 +42,15 @@ public class DelayedSendsTests
             foreach (byte to in new byte[] { 2, 3 })
                 sends.Add(new ReplicaId(to), Range(1 + (i * 10), 10));
         Assert.True(sends.HoldsUp(new ReplicaId(2), Range(150, 5)));
-        Assert.False(sends.HoldsUp(new ReplicaId(2), Range(150, 0))); // a beat
+        Assert.False(sends.HoldsUp(new ReplicaId(2), Range(150, 0))); // a heartbeat
         Assert.False(sends.HoldsUp(new ReplicaId(2), new TimeoutNow(1)));
         Assert.False(sends.HoldsUp(new ReplicaId(4), Range(150, 5))); // another peer
-        Assert.Equal([(2, true), (3, true)], Heard(sends).Order());
+        Assert.Equal([(2, true), (3, true)], TakeNotifications(sends).Order());
 
         Assert.False(sends.TryTake(out _, out _, out _));
-        _disk.Trace = _said.Add;
-        Pump(store, 2_000_000);
-        Assert.Equal(4, _said.Count(s => s.StartsWith("Read", StringComparison.Ordinal)));
+        _disk.Trace = _diskOperations.Add;
+        Advance(store, 2_000_000);
+        Assert.Equal(4, _diskOperations.Count(s => s.StartsWith("Read", StringComparison.Ordinal)));
 
         var taken = new List<(int To, long First)>();
         for (int i = 0; i < 1_000 && sends.Any; i++)
@@ -65,24 +65,24 @@ public class DelayedSendsTests
                 }
                 taken.Add((to.Value, m.First));
             }
-            Pump(store, 500);
+            Advance(store, 500);
         }
         foreach (int to in new[] { 2, 3 })
             Assert.Equal(Enumerable.Range(0, 10).Select(i => 1L + (i * 10)), taken.Where(t => t.To == to).Select(t => t.First));
-        Assert.Equal([(2, false), (3, false)], Heard(sends).Order());
-        Assert.Empty(Heard(sends));
+        Assert.Equal([(2, false), (3, false)], TakeNotifications(sends).Order());
+        Assert.Empty(TakeNotifications(sends));
     }
 
     [Fact]
-    public void What_waits_for_a_peer_whose_link_changed_leaves_for_nobody()
+    public void Queued_ranges_are_dropped_when_the_link_to_their_peer_changes()
     {
-        var store = Opened();
+        var store = OpenWithEntriesOnDisk();
         var sends = new DelayedSends(store.Journal.Partition(0));
         foreach (byte to in new byte[] { 2, 3, 2, 3 })
             sends.Add(new ReplicaId(to), Range(1, 10));
         Assert.False(sends.TryTake(out _, out _, out _));
         sends.Drop(new ReplicaId(2));
-        Assert.Equal([(3, true)], Heard(sends)); // of n2 nothing was said yet, and nothing is to be said any more
+        Assert.Equal([(3, true)], TakeNotifications(sends)); // n2's wait was not reported yet, and is not reported at all
         int left = 0;
         for (int i = 0; i < 1_000 && sends.Any; i++)
         {
@@ -91,19 +91,19 @@ public class DelayedSendsTests
                 Assert.Equal(3, to.Value);
                 left++;
             }
-            Pump(store, 500);
+            Advance(store, 500);
         }
         Assert.Equal(2, left);
     }
 
     /// <summary>
-    /// 1 A peer has much to read. 2 Entries for it wait here, in order, and heartbeats go past them. 3 It has read: they leave from
-    /// memory, without a disk.
+    /// 1. A peer is busy. 2. Its entries wait in order, while heartbeats are sent at once. 3. When the peer is ready, the entries are sent
+    /// from memory without a disk read.
     /// </summary>
     [Fact]
-    public void Entries_wait_for_a_peer_that_has_much_to_read()
+    public void Entries_wait_for_a_busy_peer()
     {
-        var store = Filled();
+        var store = OpenWithEntriesInMemory();
         var busy = new ReplicaId(2);
         bool isBusy = true;
         var sends = new DelayedSends(store.Journal.Partition(0)) { IsBusy = to => isBusy && to == busy };
@@ -112,29 +112,29 @@ public class DelayedSendsTests
         Assert.False(sends.HoldsUp(new ReplicaId(3), Range(1, 10))); // another peer
         for (int i = 0; i < 3; i++)
             sends.Add(busy, Range(1 + (i * 10), 10), reads: false);
-        Assert.Equal([(2, true)], Heard(sends));
+        Assert.Equal([(2, true)], TakeNotifications(sends));
         Assert.False(sends.TryTake(out _, out _, out _));
 
         isBusy = false;
-        Assert.True(sends.HoldsUp(busy, Range(150, 5))); // behind those that wait
-        _disk.Trace = _said.Add;
+        Assert.True(sends.HoldsUp(busy, Range(150, 5))); // queued behind the waiting ranges
+        _disk.Trace = _diskOperations.Add;
         for (int i = 0; i < 3; i++)
         {
             Assert.True(sends.TryTake(out var to, out var message, out var entries));
             Assert.Equal((busy, 1 + (i * 10)), (to, message.Range.First));
             Assert.Equal(EntryRead.Here, entries.Read(message.Range.First, out _));
         }
-        Assert.Empty(_said);
-        Assert.Equal([(2, false)], Heard(sends));
+        Assert.Empty(_diskOperations);
+        Assert.Equal([(2, false)], TakeNotifications(sends));
     }
 
     /// <summary>
-    /// 1 Entries wait for a busy peer. 2 They leave the memory meanwhile. 3 They are read from the disk, and still leave in order.
+    /// 1. Entries wait for a busy peer. 2. Meanwhile, they are evicted from memory. 3. They are read from disk and sent in order.
     /// </summary>
     [Fact]
-    public void Entries_that_left_the_memory_while_they_waited_are_read()
+    public void Entries_that_were_evicted_while_they_waited_are_read_from_disk()
     {
-        var store = Opened();
+        var store = OpenWithEntriesOnDisk();
         var sends = new DelayedSends(store.Journal.Partition(0));
         for (int i = 0; i < 3; i++)
             sends.Add(new ReplicaId(2), Range(1 + (i * 10), 10), reads: false);
@@ -146,17 +146,17 @@ public class DelayedSendsTests
                 Assert.Equal(EntryRead.Here, entries.Read(message.Range.Last, out _));
                 taken.Add(message.Range.First);
             }
-            Pump(store, 500);
+            Advance(store, 500);
         }
         Assert.Equal([1, 11, 21], taken);
     }
 
-    private static List<(int To, bool Waits)> Heard(DelayedSends sends)
+    private static List<(int To, bool Waits)> TakeNotifications(DelayedSends sends)
     {
-        var heard = new List<(int, bool)>();
-        while (sends.NextNotification() is { } news)
-            heard.Add((news.To.Value, news.Waits));
-        return heard;
+        var notifications = new List<(int, bool)>();
+        while (sends.NextNotification() is { } notification)
+            notifications.Add((notification.To.Value, notification.Waits));
+        return notifications;
     }
 
     private static Append Range(long first, int count) =>
@@ -180,20 +180,20 @@ public class DelayedSendsTests
         MaxEntryBytes = 4096,
     };
 
-    private readonly Zeros _seed = new();
+    private readonly CountingRandomSource _seed = new();
 
-    /// <summary>A log of 200 entries of which nothing is in memory.</summary>
-    private MemberStore Opened()
+    /// <summary>Opens a log of 200 entries, none of which is in memory.</summary>
+    private MemberStore OpenWithEntriesOnDisk()
     {
-        Filled();
+        OpenWithEntriesInMemory();
         _disk.Kill();
-        return MemberStore.Open(_disk, s_options, _seed, new Silent());
+        return MemberStore.Open(_disk, s_options, _seed, new NullEventLog());
     }
 
-    /// <summary>A log of 200 entries, all of them in memory.</summary>
-    private MemberStore Filled()
+    /// <summary>Creates a log of 200 entries, all of which are in memory.</summary>
+    private MemberStore OpenWithEntriesInMemory()
     {
-        var store = MemberStore.Open(_disk, s_options, _seed, new Silent());
+        var store = MemberStore.Open(_disk, s_options, _seed, new NullEventLog());
         var box = new Outbox();
         for (int i = 1; i <= 200; i++)
         {
@@ -201,14 +201,14 @@ public class DelayedSendsTests
             foreach (ref readonly var v in box.Actions)
                 store.Journal.Partition(0).Gather(v, box.EntriesOf(v));
             box.Clear();
-            Pump(store, 1_000);
+            Advance(store, 1_000);
         }
-        Pump(store, 1_000_000);
-        Pump(store, 1_000_000);
+        Advance(store, 1_000_000);
+        Advance(store, 1_000_000);
         return store;
     }
 
-    private void Pump(MemberStore store, long micros)
+    private void Advance(MemberStore store, long micros)
     {
         _now += micros;
         _disk.RunDue(_now);

@@ -4,7 +4,9 @@ using Xunit.Abstractions;
 
 namespace Quorate.Simulation.Tests.Explore;
 
-/// <summary>Planted bugs that a small world shows, each by the shortest way to it. The true core goes through the same bounds (to the depth that the bug was found at) and breaks nothing.</summary>
+/// <summary>
+/// Checks that the explorer finds the shortest path to each planted bug. Without the bug, a search to the same depth finds nothing.
+/// </summary>
 [Trait("Category", "Mutants")]
 public class ExplorerMutantTests(ITestOutputHelper output)
 {
@@ -177,16 +179,16 @@ public class ExplorerMutantTests(ITestOutputHelper output)
 
     [Theory]
     [MemberData(nameof(Planted))]
-    public void The_shortest_way_is_found(Mutant mutant, string promise, ExploreBounds bounds)
+    public void The_shortest_path_to_a_planted_bug_is_found(Mutant mutant, string invariant, ExploreBounds bounds)
     {
         bounds = bounds with { States = 400_000 };
         var found = new Explorer(bounds) { Mutant = mutant }.Run();
         foreach (string line in found.Trace)
             output.WriteLine(line);
-        Assert.Equal(promise, found.Broken);
+        Assert.Equal(invariant, found.Broken);
         Assert.Equal(found.Reached.Depth, found.Trace.Count);
 
-        // What the reduction leaves out would not have shown it sooner. Else only ReductionTests hold that, with the true cores.
+        // The reduction omits no shorter path. In the other tiers, ReductionTests check the reduction without planted bugs.
         if (Amounts.Full)
         {
             var whole = new Explorer(bounds with { Reductions = Reductions.None, States = long.MaxValue }) { Mutant = mutant }.Run();
@@ -194,13 +196,13 @@ public class ExplorerMutantTests(ITestOutputHelper output)
             Assert.True(found.Reached.Steps <= whole.Reached.Steps);
         }
 
-        // The way shows it again, from its file.
+        // Replaying the path from its file reproduces the violation.
         Kernel.Mutants.Planted = mutant;
-        var played = ExploredPath.Replay(ExploredPath.Write(bounds, found.Trace));
-        Assert.Equal(promise, played.Broken);
+        var replayed = ExploredPath.Replay(ExploredPath.Write(bounds, found.Trace));
+        Assert.Equal(invariant, replayed.Broken);
 
-        var honest = new Explorer(bounds with { Depth = found.Reached.Depth }).Run();
-        Assert.Null(honest.Detail);
+        var withoutBug = new Explorer(bounds with { Depth = found.Reached.Depth }).Run();
+        Assert.Null(withoutBug.Detail);
     }
 }
 #endif

@@ -2,7 +2,7 @@ using Quorate.Simulation.Explore;
 
 namespace Quorate.Simulation.Tests.Explore;
 
-/// <summary>Small worlds of real cores, searched to their end.</summary>
+/// <summary>Explores all interleavings of real protocol cores within small bounds.</summary>
 [Trait("Tier", "Slow")]
 public class ExplorerTests
 {
@@ -10,7 +10,7 @@ public class ExplorerTests
     [InlineData(3, 0, 0, 1)]
     [InlineData(2, 1, 1, 1)]
     [InlineData(1, 2, 2, 2)]
-    public void Nothing_is_left_and_no_promise_breaks(int members, int proposals, int crashes, int timeouts)
+    public void A_complete_search_finds_no_violation(int members, int proposals, int crashes, int timeouts)
     {
         var found = new Explorer(
             new ExploreBounds
@@ -25,12 +25,12 @@ public class ExplorerTests
         Assert.True(found.Whole);
     }
 
-    /// <summary>Worlds that have one of everything, as wide as the time of a test allows.</summary>
-    public static TheoryData<string, ExploreBounds> Worlds =>
+    /// <summary>Gets bounds that cover each feature of each protocol, as large as the time for a test allows.</summary>
+    public static TheoryData<string, ExploreBounds> Cases =>
         new()
         {
             {
-                "doubled messages",
+                "duplicated messages",
                 new()
                 {
                     Proposals = 0,
@@ -316,7 +316,7 @@ public class ExplorerTests
                 }
             },
             {
-                "PBFT, one of four lies in another one's view, and opens its own",
+                "PBFT, a Byzantine backup that later becomes the primary",
                 new()
                 {
                     Protocol = "pbft",
@@ -327,7 +327,7 @@ public class ExplorerTests
                 }
             },
             {
-                "PBFT, one of four lies and others crash",
+                "PBFT, one Byzantine member and crashes",
                 new()
                 {
                     Protocol = "pbft",
@@ -338,7 +338,7 @@ public class ExplorerTests
                 }
             },
             {
-                "PBFT, three that do not lie",
+                "PBFT, three correct members",
                 new()
                 {
                     Protocol = "pbft",
@@ -394,7 +394,7 @@ public class ExplorerTests
             },
         };
 
-    /// <summary>The worlds that every tier searches completely. The others are searched breadth first up to the tier's limit.</summary>
+    /// <summary>The cases that every tier searches completely. The others are searched breadth first up to the tier's limit.</summary>
     private static readonly string[] s_exhausted =
     [
         "snapshots and crashes",
@@ -409,8 +409,8 @@ public class ExplorerTests
     ];
 
     [Theory]
-    [MemberData(nameof(Worlds))]
-    public void No_promise_breaks_within_the_bounds(string what, ExploreBounds bounds)
+    [MemberData(nameof(Cases))]
+    public void No_invariant_is_violated_within_the_bounds(string what, ExploreBounds bounds)
     {
         int limit = Amounts.Full ? 1_500_000 : 75_000;
         var found = new Explorer(bounds with { States = limit }).Run();
@@ -421,9 +421,12 @@ public class ExplorerTests
             Assert.True(found.Reached.States >= (found.Whole ? 75_000 : limit), $"{what}: only {found.Reached.States} states");
     }
 
-    /// <summary>Any timer may ring here, so silence is no death: what three-phase commit relies on (atomic-commit.md §4.4).</summary>
+    /// <summary>
+    /// Any timer may fire in this search, so a timeout does not imply a crash. Three-phase commit assumes that it does
+    /// (atomic-commit.md §4.4).
+    /// </summary>
     [Fact]
-    public void Three_phase_commit_breaks_when_somebody_is_only_slow()
+    public void Three_phase_commit_violates_agreement_when_a_member_is_only_slow()
     {
         var found = new Explorer(
             new ExploreBounds
@@ -438,9 +441,12 @@ public class ExplorerTests
         Assert.StartsWith("Agreement", found.Detail, StringComparison.Ordinal);
     }
 
-    /// <summary>PBFT, four members, one slot: the primary gives it to whom it likes, to each another batch; whoever is shown both leaves the view, the liar votes along with anybody, and the next primary plans from what it is shown. To the end with ./test --full; <see cref="ReductionTests"/> does that without a proposal.</summary>
+    /// <summary>
+    /// Explores one PBFT slot with four members. A Byzantine primary may send a different batch to each backup and vote for any of them. A
+    /// backup that sees two batches starts a view change. Only ./test --full completes this search.
+    /// </summary>
     [Fact]
-    public void A_lying_primary_and_a_view_change_break_no_promise()
+    public void A_Byzantine_primary_and_a_view_change_violate_no_invariant()
     {
         var bounds = new ExploreBounds
         {
@@ -456,7 +462,7 @@ public class ExplorerTests
     }
 
     [Fact]
-    public void The_same_bounds_are_the_same_search()
+    public void The_same_bounds_produce_the_same_search()
     {
         var bounds = new ExploreBounds
         {
@@ -471,7 +477,7 @@ public class ExplorerTests
         Assert.False(one.Whole);
     }
 
-    /// <summary>Whoever of three times out first, the states are the same but for the names.</summary>
+    /// <summary>Whichever of three members times out first, the resulting states differ only in the members' names.</summary>
     [Fact]
     public void Members_are_interchangeable()
     {
@@ -481,16 +487,19 @@ public class ExplorerTests
     }
 
     [Fact]
-    public void It_stops_at_its_number_of_states()
+    public void The_search_stops_at_its_state_limit()
     {
         var found = new Explorer(new ExploreBounds { States = 100 }).Run();
         Assert.False(found.Whole);
         Assert.InRange(found.Reached.States, 100, 120);
     }
 
-    /// <summary>Member 1 leads its first term and everybody knows; nothing is on its way. It proposes, or one of the others finds that it was not heard for a time-out.</summary>
+    /// <summary>
+    /// Member 1 is the established leader of the first term, and no message is in flight. The possible steps are a proposal by the leader,
+    /// and the expiry of its lease at either follower.
+    /// </summary>
     [Fact]
-    public void A_world_may_begin_where_somebody_leads()
+    public void A_search_can_start_with_an_established_leader()
     {
         var found = new Explorer(
             new ExploreBounds

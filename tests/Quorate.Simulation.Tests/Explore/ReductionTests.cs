@@ -2,17 +2,19 @@ using Quorate.Simulation.Explore;
 
 namespace Quorate.Simulation.Tests.Explore;
 
-/// <summary>What the partial-order reduction leaves out hides nothing.</summary>
+/// <summary>Checks that the partial-order reduction hides no state and no violation.</summary>
 [Trait("Tier", "Slow")]
 public class ReductionTests
 {
-    private static readonly Dictionary<string, (List<ExplorationProgress> Depths, Exploration Found)> s_all = [];
+    private static readonly Dictionary<string, (List<ExplorationProgress> Depths, Exploration Found)> s_unreduced = [];
 
-    /// <summary>Without the reduction PBFT's world takes half a minute: ./test --full has it.</summary>
-    public static IEnumerable<object[]> Worlds =>
-        ((IEnumerable<object[]>)Every).Where(static w => Amounts.Full || ((ExploreBounds)w[1]).Protocol != "pbft");
+    /// <summary>
+    /// Gets the cases of this tier. Without the reduction, the PBFT case takes half a minute, so only ./test --full runs it.
+    /// </summary>
+    public static IEnumerable<object[]> Cases =>
+        ((IEnumerable<object[]>)AllCases).Where(static w => Amounts.Full || ((ExploreBounds)w[1]).Protocol != "pbft");
 
-    private static TheoryData<string, ExploreBounds> Every =>
+    private static TheoryData<string, ExploreBounds> AllCases =>
         new()
         {
             {
@@ -39,7 +41,7 @@ public class ReductionTests
                 }
             },
             {
-                "doubled messages",
+                "duplicated messages",
                 new()
                 {
                     Members = 2,
@@ -106,7 +108,7 @@ public class ReductionTests
                 }
             },
             {
-                "PBFT, a lying primary and a view change",
+                "PBFT, a Byzantine primary and a view change",
                 new()
                 {
                     Protocol = "pbft",
@@ -128,32 +130,32 @@ public class ReductionTests
             },
         };
 
-    /// <summary>Every state is reached, at the same depth, by fewer steps.</summary>
+    /// <summary>The reduced search reaches every state at the same depth, with fewer steps.</summary>
     [Theory]
-    [MemberData(nameof(Worlds))]
-    public void One_order_of_commuting_steps_reaches_every_state(string world, ExploreBounds bounds)
+    [MemberData(nameof(Cases))]
+    public void One_order_of_commuting_steps_reaches_every_state(string name, ExploreBounds bounds)
     {
-        var (all, reduced) = (All(world, bounds).Depths, Depths(bounds with { Reductions = Reductions.Order }).Depths);
+        var (all, reduced) = (SearchUnreduced(name, bounds).Depths, Depths(bounds with { Reductions = Reductions.Order }).Depths);
         Assert.Equal(all.Select(e => (e.Depth, e.States, e.Frontier)), reduced.Select(e => (e.Depth, e.States, e.Frontier)));
-        Assert.True(reduced[^1].Steps < all[^1].Steps, $"{world}: {reduced[^1].Steps} of {all[^1].Steps} steps");
+        Assert.True(reduced[^1].Steps < all[^1].Steps, $"{name}: {reduced[^1].Steps} of {all[^1].Steps} steps");
         Assert.Equal(all[^1].Steps, reduced[^1].Steps + reduced[^1].LeftOut);
     }
 
-    /// <summary>Without the steps that change nothing there are fewer states, and the search ends with the same verdict.</summary>
+    /// <summary>Omitting the steps that change nothing yields fewer states and the same result.</summary>
     [Theory]
-    [MemberData(nameof(Worlds))]
-    public void Steps_that_change_nothing_are_not_missed(string world, ExploreBounds bounds)
+    [MemberData(nameof(Cases))]
+    public void Omitting_steps_without_effect_does_not_change_the_result(string name, ExploreBounds bounds)
     {
-        var all = All(world, bounds).Found;
+        var all = SearchUnreduced(name, bounds).Found;
         var reduced = new Explorer(bounds).Run();
         Assert.Equal((all.Whole, all.Detail), (reduced.Whole, reduced.Detail));
-        Assert.True(reduced.Reached.States <= all.Reached.States, world);
-        Assert.True(reduced.Reached.Steps < all.Reached.Steps, world);
+        Assert.True(reduced.Reached.States <= all.Reached.States, name);
+        Assert.True(reduced.Reached.Steps < all.Reached.Steps, name);
     }
 
-    /// <summary>Every step in every order, searched once for both tests.</summary>
-    private static (List<ExplorationProgress> Depths, Exploration Found) All(string world, ExploreBounds bounds) =>
-        s_all.TryGetValue(world, out var all) ? all : s_all[world] = Depths(bounds with { Reductions = Reductions.None });
+    /// <summary>Searches without any reduction. Both tests share the result.</summary>
+    private static (List<ExplorationProgress> Depths, Exploration Found) SearchUnreduced(string name, ExploreBounds bounds) =>
+        s_unreduced.TryGetValue(name, out var all) ? all : s_unreduced[name] = Depths(bounds with { Reductions = Reductions.None });
 
     private static (List<ExplorationProgress> Depths, Exploration Found) Depths(ExploreBounds bounds)
     {

@@ -9,8 +9,8 @@ public class FaultTallyTests
     [Fact]
     public void A_total_is_the_sum_of_the_kinds_that_count()
     {
-        var one = SimRun.Run(7, CoreHunt.Options);
-        var other = SimRun.Run(7, ServedHunt.Options);
+        var one = SimRun.Run(7, CoreSeeds.Options);
+        var other = SimRun.Run(7, ServedSeeds.Options);
         var both = new FaultTally();
         both.Add(one.FaultsByKind);
         both.Add(other.FaultsByKind);
@@ -19,13 +19,13 @@ public class FaultTallyTests
         Assert.Equal(both.Total, FaultTally.Kinds.Where(FaultTally.IsInTotal).Sum(k => both[k]));
     }
 
-    /// <summary>A fault strikes in at least one phase, and in each at most as often as in all.</summary>
+    /// <summary>Each fault is counted in at least one phase, and no phase has more than the total.</summary>
     [Fact]
-    public void Each_fault_struck_while_something_went_on()
+    public void Each_fault_is_counted_in_a_phase()
     {
         var tally = new FaultTally();
         for (ulong seed = 1; seed <= 10; seed++)
-            tally.Add(SimRun.Run(seed, CoreHunt.Options).FaultsByKind);
+            tally.Add(SimRun.Run(seed, CoreSeeds.Options).FaultsByKind);
         foreach (var kind in FaultTally.Kinds)
         {
             var phases = Enum.GetValues<FaultPhase>().Select(p => tally.Of(kind, p)).ToList();
@@ -38,5 +38,5 @@ public class FaultTallyTests
     }
 
     [Fact]
-    public void Names_are_words() => Assert.Equal("power cut of all", FaultTally.NameOf(FaultKind.PowerCutOfAll));
+    public void Fault_kinds_have_readable_names() => Assert.Equal("power cut of all", FaultTally.NameOf(FaultKind.PowerCutOfAll));
 }

@@ -2,7 +2,7 @@ using Quorate.Simulation.Fencing;
 
 namespace Quorate.Simulation.Tests.Fencing;
 
-/// <summary>Fences across partitions under faults, with few remembered marks (primitives.md §4).</summary>
+/// <summary>Tests fences across partitions under faults, with a small limit on the number of stored marks (primitives.md §4).</summary>
 [Trait("Tier", "Slow")]
 public class FenceSimulationTests
 {

@@ -12,14 +12,14 @@ public class MutantTests
     [InlineData(Mutant.FenceTokenTrusted, "RightfulHolderPasses")]
     [InlineData(Mutant.FenceFloorUnsynced, "RightfulHolderPasses")]
     [InlineData(Mutant.FenceDroppedUnheard, "StaleHolderRefused")]
-    public void The_simulation_finds_a_planted_bug(Mutant mutant, string promise) => With(mutant, () =>
+    public void The_simulation_finds_a_planted_bug(Mutant mutant, string invariant) => With(mutant, () =>
         {
             var breach = Assert.Throws<BreachException>(() =>
             {
                 for (ulong seed = 1; seed <= 20; seed++)
                     new Simulation.Fencing.FenceSimulation("raft", seed).Run();
             });
-            Assert.Contains(promise, breach.Message, StringComparison.Ordinal);
+            Assert.Contains(invariant, breach.Message, StringComparison.Ordinal);
         });
 
     [Fact]

@@ -3,7 +3,7 @@ using Quorate.Wire;
 
 namespace Quorate.Simulation.Tests.Fencing;
 
-/// <summary>Fences whose lock is in another partition than the data (primitives.md §4).</summary>
+/// <summary>Tests fences whose lock is in a different partition from the data (primitives.md §4).</summary>
 public class RemoteLockTests
 {
     private const int Root = 0;
@@ -90,7 +90,7 @@ public class RemoteLockTests
             Assert.Contains("the partition of election \"night\" in group \"Shop\" did not respond", _reason, StringComparison.Ordinal);
         }
         home.Start();
-        _cluster.RunUntil(() => home.Member.Groups!.Find(_cluster.PartitionOf(s_night))?.Sessions.Serving == true, "the lock is back");
+        _cluster.RunUntil(() => home.Member.Groups!.Find(_cluster.PartitionOf(s_night))?.Sessions.Serving == true, "the lock's partition serves again");
         Assert.Equal(AnswerCode.Done, Send(Root, FenceUse.Write, other, unmarked.Token));
     }
 

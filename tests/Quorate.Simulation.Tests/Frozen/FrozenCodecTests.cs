@@ -5,7 +5,7 @@ using Quorate.Simulation.Tests.Core;
 
 namespace Quorate.Simulation.Tests.Frozen;
 
-/// <summary>v0.1.0's messages beside today's.</summary>
+/// <summary>Compares the current Raft messages with those of v0.1.0.</summary>
 public class FrozenCodecTests
 {
     private sealed class OneEntry : IEntrySource
@@ -64,7 +64,7 @@ public class FrozenCodecTests
         );
 
     [Theory, MemberData(nameof(Messages))]
-    public void Todays_bytes_are_those_of_v010_and_each_reads_the_others(object message)
+    public void The_current_codec_and_the_v010_codec_write_the_same_bytes_and_read_each_other(object message)
     {
         var (today, frozen) = (new ByteWriter(256), new ByteWriter(256));
         Assert.Equal(EntryRead.Here, new RaftCodec().Encode((ProtocolMessage)message, new OneEntry(), today));
@@ -81,11 +81,11 @@ public class FrozenCodecTests
     }
 
     [Fact]
-    public void Members_of_v010_stand_beside_todays_and_are_upgraded_in_the_middle_of_everything()
+    public void The_seeds_upgrade_v010_members_that_run_beside_current_ones()
     {
         var tally = new FaultTally();
         for (ulong seed = 1; seed <= 40; seed++)
-            tally.Add(SimRun.Run(seed, CoreHunt.Options).FaultsByKind);
+            tally.Add(SimRun.Run(seed, CoreSeeds.Options).FaultsByKind);
         Assert.True(tally[FaultKind.Upgrade] >= 5, $"{tally[FaultKind.Upgrade]} upgrades in 40 worlds: too tame");
     }
 }

@@ -6,13 +6,15 @@ using Quorate.Wire;
 
 namespace Quorate.Simulation.Tests.Groups;
 
-/// <summary>The members finish what a client leaves within two seconds, and leave a slow client alone (transactions.md §4).</summary>
+/// <summary>
+/// Checks that the members finish an abandoned transaction within two seconds, and do not abort a slow client's (transactions.md §4).
+/// </summary>
 [Trait("Tier", "Slow")]
 public class AbandonedTransactionTests
 {
     private const int Root = 0;
 
-    /// <summary>A quarter of the two documented seconds is left for what a simulation lacks: processor time and slow disks.</summary>
+    /// <summary>Leaves a quarter of the documented two seconds for what a simulation omits: CPU time and slow disks.</summary>
     private const long LimitMicros = 1_500_000;
 
     private readonly FenceCluster _cluster = new(members: 3, maxMarks: 100);
@@ -59,7 +61,7 @@ public class AbandonedTransactionTests
         }
     }
 
-    /// <summary>The row is written into the state directly, because today no leader accepts such a decision.</summary>
+    /// <summary>The test writes the row directly into the state, because a current leader rejects such a decision.</summary>
     [Fact]
     public void A_decision_for_partitions_that_never_existed_is_finished()
     {
@@ -99,7 +101,7 @@ public class AbandonedTransactionTests
     private void Begin(string protocol)
     {
         _cluster.CreateGroup(protocol, partitions: 2, replicas: 3);
-        _cluster.Run(4_000_000); // the leaders are spread by now
+        _cluster.Run(4_000_000); // wait until leadership is balanced
         _client = _cluster.NewClient();
         _client.Send(Root, TransactionOperation.Begin, static _ => { }, (_, fields) => _decider = BitConverter.ToInt64(fields));
         _cluster.RunUntil(() => _decider != 0, "the client may decide");

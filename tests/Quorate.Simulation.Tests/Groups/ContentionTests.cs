@@ -1,6 +1,6 @@
 namespace Quorate.Simulation.Tests.Groups;
 
-/// <summary>Transactions that reserve the same rows, under faults (transactions.md §6).</summary>
+/// <summary>Tests transactions that reserve the same rows, under faults (transactions.md §6).</summary>
 [Trait("Tier", "Slow")]
 public class ContentionTests
 {
@@ -14,5 +14,5 @@ public class ContentionTests
 
     /// <summary>With this seed, a partition changes its leader just after the last reservation was made.</summary>
     [Fact]
-    public void A_change_of_leaders_only_restarts_the_time_of_a_reservation() => new ContentionSimulation("raft", 9).Run();
+    public void A_leader_change_only_restarts_the_time_to_live_of_a_reservation() => new ContentionSimulation("raft", 9).Run();
 }

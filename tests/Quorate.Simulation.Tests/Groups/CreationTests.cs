@@ -3,7 +3,7 @@ using Quorate.Wire;
 
 namespace Quorate.Simulation.Tests.Groups;
 
-/// <summary>Creation of groups (partitions.md §4.2). All times are simulated.</summary>
+/// <summary>Tests the creation of groups (partitions.md §4.2). All times are simulated.</summary>
 [Trait("Tier", "Slow")]
 public class CreationTests
 {
@@ -13,24 +13,24 @@ public class CreationTests
     [Theory, InlineData("raft"), InlineData("multi-paxos"), InlineData("zab"), InlineData(GroupRow.PrimaryBackup)]
     public void A_large_group_serves_within_five_seconds_from_its_first_offer(string protocol)
     {
-        var world = new NeighborWorld(3);
-        world.Start();
-        world.Operator.Create("shop", protocol, Partitions);
-        world.Until(
-            () => world.Members.All(static m => m.Member.Groups!.All.Count(static p => p.Sessions.Serving) == Partitions),
-            "all serve"
+        var cluster = new GroupCluster(3);
+        cluster.Start();
+        cluster.Operator.Create("shop", protocol, Partitions);
+        cluster.Until(
+            () => cluster.Members.All(static m => m.Member.Groups!.All.Count(static p => p.Sessions.Serving) == Partitions),
+            "all partitions serve"
         );
-        Assert.InRange(world.Schedule.NowMicros, 0, 5_000_000);
-        Assert.Equal(1, world.Group!.Partitions[0].Number);
+        Assert.InRange(cluster.Schedule.NowMicros, 0, 5_000_000);
+        Assert.Equal(1, cluster.Group!.Partitions[0].Number);
     }
 
     [Fact]
     public void A_slow_disk_does_not_restart_the_creation()
     {
-        var world = new NeighborWorld(3);
-        world.Form(1);
-        world.Members[1].Disk.Stall(DiskQueue.Reads, world.Schedule.NowMicros + 7_000_000);
-        world.Clients[0].AtOnce = 0;
-        Assert.Equal(2, world.Make("bank").Partitions[0].Number);
+        var cluster = new GroupCluster(3);
+        cluster.Form(1);
+        cluster.Members[1].Disk.Stall(DiskQueue.Reads, cluster.Schedule.NowMicros + 7_000_000);
+        cluster.Clients[0].Concurrency = 0;
+        Assert.Equal(2, cluster.CreateGroup("bank").Partitions[0].Number);
     }
 }

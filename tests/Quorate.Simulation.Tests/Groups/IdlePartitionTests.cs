@@ -9,22 +9,22 @@ public sealed class IdlePartitionTests
     [Fact]
     public void The_turns_of_a_busy_partition_do_not_visit_the_idle_ones()
     {
-        var world = new NeighborWorld(3);
-        world.Form(16);
-        foreach (var client in world.Clients)
-            client.AtOnce = 0;
-        world.Run(4_000_000);
-        var (busy, groups) = (world.Clients[0], world.LeaderOf(world.Clients[0].Partition).Member.Groups!.Open);
+        var cluster = new GroupCluster(3);
+        cluster.Form(16);
+        foreach (var client in cluster.Clients)
+            client.Concurrency = 0;
+        cluster.Run(4_000_000);
+        var (busy, groups) = (cluster.Clients[0], cluster.LeaderOf(cluster.Clients[0].Partition).Member.Groups!.Open);
         long idle = VisitsInOneSecond(),
             written = busy.Written;
-        (busy.AtOnce, busy.PauseMicros) = (1, 0);
+        (busy.Concurrency, busy.PauseMicros) = (1, 0);
         long added = VisitsInOneSecond() - idle;
         Assert.InRange(added / (busy.Written - written), 1, 15);
 
         long VisitsInOneSecond()
         {
             long before = groups.Visits;
-            world.Run(1_000_000);
+            cluster.Run(1_000_000);
             return groups.Visits - before;
         }
     }
@@ -34,23 +34,23 @@ public sealed class IdlePartitionTests
     [InlineData(SessionTable.FewReaders + 1, 60)] // simulated members tick 30 times per second
     public void A_few_sessions_that_have_not_written_do_not_raise_the_heartbeat_rate(int readers, int proofsInTwoSeconds)
     {
-        var world = new NeighborWorld(3);
-        world.Form(1);
-        int partition = world.Clients[0].Partition;
-        world.Clients[0].AtOnce = 0;
-        world.Run(4_000_000);
-        world.Clients[0].Close();
-        var follower = world.Members.First(m => m != world.LeaderOf(partition));
+        var cluster = new GroupCluster(3);
+        cluster.Form(1);
+        int partition = cluster.Clients[0].Partition;
+        cluster.Clients[0].Concurrency = 0;
+        cluster.Run(4_000_000);
+        cluster.Clients[0].Close();
+        var follower = cluster.Members.First(m => m != cluster.LeaderOf(partition));
         var replica = follower.Member.Groups!.All[0];
-        world.Until(() => replica.Sessions.SessionCount == 0, "the writer's session is closed");
+        cluster.Until(() => replica.Sessions.SessionCount == 0, "the writer's session is closed");
         for (int i = 0; i < readers; i++)
-            _ = new Neighbor(world.Fabric, [follower.ClientAddress], new SimClock(i, 0, 1_700_000_000_000), partition, $"reader{i}");
-        world.Until(() => replica.Sessions.SessionCount == readers, "all readers have a session");
+            _ = new PartitionWriter(cluster.Fabric, [follower.ClientAddress], new SimClock(i, 0, 1_700_000_000_000), partition, $"reader{i}");
+        cluster.Until(() => replica.Sessions.SessionCount == readers, "all readers have a session");
         int proofs = Enumerable
             .Range(0, 400)
             .Select(_ =>
             {
-                world.Run(5_000);
+                cluster.Run(5_000);
                 Assert.True(replica.Sessions is { Serving: true, IsSilent: false });
                 return replica.Status.MayServeUntilMicros;
             })

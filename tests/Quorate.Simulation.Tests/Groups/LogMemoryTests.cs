@@ -10,36 +10,36 @@ public class LogMemoryTests
 {
     private const long Never = 1L << 40;
 
-    private static NeighborWorld WorldWith(long budget)
+    private static GroupCluster ClusterWith(long budget)
     {
-        var world = new NeighborWorld(3) { SnapshotBytes = Never, TrailingBytes = Never };
-        foreach (var member in world.Members)
+        var cluster = new GroupCluster(3) { SnapshotBytes = Never, TrailingBytes = Never };
+        foreach (var member in cluster.Members)
             member.Memory = new MemoryLimits(budget, MemoryLimits.Max);
-        return world;
+        return cluster;
     }
 
     [Theory, InlineData("raft"), InlineData("zab"), InlineData("multi-paxos"), InlineData("primary-backup")]
     public void The_logs_of_a_memory_group_share_one_limit_and_a_restarted_member_catches_up(string protocol)
     {
-        var world = WorldWith(16 * MemoryLimits.Mebibyte);
-        world.Form(3, protocol, storage: GroupRow.Memory);
-        foreach (var client in world.Clients)
-            (client.ValueBytes, client.AtOnce, client.PauseMicros) = (8_000, 4, 100);
-        world.Until(
+        var cluster = ClusterWith(16 * MemoryLimits.Mebibyte);
+        cluster.Form(3, protocol, storage: GroupRow.Memory);
+        foreach (var client in cluster.Clients)
+            (client.ValueBytes, client.Concurrency, client.PauseMicros) = (8_000, 4, 100);
+        cluster.Until(
             () =>
             {
-                Assert.All(world.Members, static m => Assert.Equal(0, m.Member.Groups!.ExcessLogBytes));
-                return world.Clients.Sum(static client => client.Written) > 3_000;
+                Assert.All(cluster.Members, static m => Assert.Equal(0, m.Member.Groups!.ExcessLogBytes));
+                return cluster.Clients.Sum(static client => client.Written) > 3_000;
             },
             "three times the limit is written"
         );
-        foreach (var client in world.Clients)
+        foreach (var client in cluster.Clients)
             client.PauseMicros = 20_000;
-        world.Members[0].Kill();
-        world.Members[0].Start();
-        world.Until(
-            () => world.Members[0].Member.Groups is { All.Count: 3 } groups && groups.All.All(static p => p.Sessions.Serving),
-            "it has caught up"
+        cluster.Members[0].Kill();
+        cluster.Members[0].Start();
+        cluster.Until(
+            () => cluster.Members[0].Member.Groups is { All.Count: 3 } groups && groups.All.All(static p => p.Sessions.Serving),
+            "the restarted member has caught up"
         );
     }
 
@@ -47,32 +47,32 @@ public class LogMemoryTests
     public void Partitions_that_were_filled_and_emptied_in_turn_do_not_pass_through_their_peaks_together_after_a_restart()
     {
         const long Budget = 2_000_000;
-        var world = WorldWith(Budget);
-        world.Form(4);
-        foreach (var client in world.Clients)
+        var cluster = ClusterWith(Budget);
+        cluster.Form(4);
+        foreach (var client in cluster.Clients)
         {
             client.Keys = 150;
             foreach (int bytes in (int[])[8_000, 8])
             {
                 long before = client.Written;
                 client.ValueBytes = bytes;
-                world.Until(() => client.Written > before + 170, "every key is overwritten");
+                cluster.Until(() => client.Written > before + 170, "every key is overwritten");
             }
         }
-        var member = world.Members[0];
+        var member = cluster.Members[0];
         member.Kill();
         member.Start();
-        world.Until(() => member.Member.Groups is { All.Count: 4 } groups && groups.All.All(static p => p.Sessions.Serving), "it serves");
+        cluster.Until(() => member.Member.Groups is { All.Count: 4 } groups && groups.All.All(static p => p.Sessions.Serving), "the restarted member serves");
         Assert.InRange(member.Member.Groups!.All.Sum(static p => p.Host!.Peak.Bytes), 1, Budget);
-        Assert.Contains(world.Notes, static note => note.Contains("snapshot at index", StringComparison.Ordinal));
+        Assert.Contains(cluster.LogLines, static note => note.Contains("snapshot at index", StringComparison.Ordinal));
     }
 
     [Fact]
     public void A_group_is_refused_if_a_member_has_no_memory_for_its_partitions()
     {
-        var world = WorldWith(16 * MemoryLimits.Mebibyte);
-        world.Form(2);
-        var admission = world.Members[0].Member.Groups!.Admission;
+        var cluster = ClusterWith(16 * MemoryLimits.Mebibyte);
+        cluster.Form(2);
+        var admission = cluster.Members[0].Member.Groups!.Admission;
         Assert.Null(WhyNot(30));
         Assert.Contains("a member would hold 33 partitions, and a memory budget of 16 MiB allows 32", WhyNot(31), StringComparison.Ordinal);
 

@@ -1,6 +1,6 @@
 namespace Quorate.Simulation.Tests.Groups;
 
-/// <summary>`quorate recover --group` in a cluster that keeps running (partitions.md §4.7).</summary>
+/// <summary>Tests `quorate recover --group` in a cluster that keeps running (partitions.md §4.7).</summary>
 [Trait("Tier", "Slow")]
 public class PartitionRecoveryTests
 {

@@ -3,7 +3,7 @@ using Quorate.Wire;
 
 namespace Quorate.Simulation.Tests.Groups;
 
-/// <summary>Clusters with many members and partitions.</summary>
+/// <summary>Tests clusters with many members and partitions.</summary>
 [Trait("Tier", "Slow")]
 public class ScaleTests
 {
@@ -34,50 +34,50 @@ public class ScaleTests
     [Theory, InlineData(GroupRow.Disk), InlineData(GroupRow.Mapped), InlineData(GroupRow.Memory)]
     public void Deleted_groups_leave_no_logs_in_the_journal(string storage)
     {
-        var world = new NeighborWorld(1);
-        world.Start();
-        var member = world.Members[0];
+        var cluster = new GroupCluster(1);
+        cluster.Start();
+        var member = cluster.Members[0];
         for (int round = 0; round < 5; round++)
         {
-            world.Operator.Create($"g{round}", "raft", 25, storage: storage);
-            world.Until(() => member.Member.Groups!.All.Count(static p => p.Sessions.Serving) == 25, "all partitions serve");
-            world.Operator.Delete($"g{round}");
-            world.Until(() => member.Member.Groups!.All.Count == 0 && member.Store!.Journal.PartitionNumbers.Count() == 1, "they are gone");
+            cluster.Operator.Create($"g{round}", "raft", 25, storage: storage);
+            cluster.Until(() => member.Member.Groups!.All.Count(static p => p.Sessions.Serving) == 25, "all partitions serve");
+            cluster.Operator.Delete($"g{round}");
+            cluster.Until(() => member.Member.Groups!.All.Count == 0 && member.Store!.Journal.PartitionNumbers.Count() == 1, "all partitions are removed");
         }
         member.LosePower();
         member.Start();
-        world.Until(() => member.Member.Serving, "the member serves again");
+        cluster.Until(() => member.Member.Serving, "the member serves again");
         Assert.Equal([0], member.Store!.Journal.PartitionNumbers);
     }
 
     [Fact]
     public void The_partitions_of_a_forced_deletion_do_not_wait_one_after_the_other()
     {
-        var world = new NeighborWorld(3);
-        world.Start();
-        world.Operator.Create("shop", "raft", 54, replicas: 2);
-        world.Until(() => world.Group is { State: GroupState.Listed }, "the group is listed");
-        world.Members[2].Kill();
-        long start = world.Schedule.NowMicros;
-        world.Operator.ForceDelete("shop");
-        world.Until(() => world.Group is { State: GroupState.Leaving } g && g.Partitions.All(static p => p.HasEnded), "all have ended");
-        Assert.InRange(world.Schedule.NowMicros - start, 2_000_000, 6_000_000); // simulated time
+        var cluster = new GroupCluster(3);
+        cluster.Start();
+        cluster.Operator.Create("shop", "raft", 54, replicas: 2);
+        cluster.Until(() => cluster.Group is { State: GroupState.Listed }, "the group is listed");
+        cluster.Members[2].Kill();
+        long start = cluster.Schedule.NowMicros;
+        cluster.Operator.ForceDelete("shop");
+        cluster.Until(() => cluster.Group is { State: GroupState.Leaving } g && g.Partitions.All(static p => p.HasEnded), "all partitions have ended");
+        Assert.InRange(cluster.Schedule.NowMicros - start, 2_000_000, 6_000_000); // simulated time
     }
 
     [Fact]
     public void The_lost_partitions_of_a_group_in_memory_restart_together()
     {
-        var world = new NeighborWorld(1);
-        world.Start();
-        world.Operator.Create("shop", "raft", 50, storage: GroupRow.Memory);
-        world.Until(() => world.Group is { State: GroupState.Listed }, "the group is listed");
-        world.Members[0].Kill();
-        world.Members[0].Start();
-        world.Until(() => Renewed() > 0, "one partition has restarted");
-        world.Run(5_000_000);
+        var cluster = new GroupCluster(1);
+        cluster.Start();
+        cluster.Operator.Create("shop", "raft", 50, storage: GroupRow.Memory);
+        cluster.Until(() => cluster.Group is { State: GroupState.Listed }, "the group is listed");
+        cluster.Members[0].Kill();
+        cluster.Members[0].Start();
+        cluster.Until(() => Renewed() > 0, "one partition has restarted");
+        cluster.Run(5_000_000);
         Assert.Equal(50, Renewed());
 
-        int Renewed() => world.Members[0].Member.Groups!.All.Count(static p => p.Number > 50);
+        int Renewed() => cluster.Members[0].Member.Groups!.All.Count(static p => p.Number > 50);
     }
 
     [Fact]

@@ -24,21 +24,21 @@ internal sealed class GossipLoad : ClientTurns, IConnectionOwner
     private const int WritesPerConnection = 10;
     private static readonly byte[] s_map = "pages"u8.ToArray();
 
-    private readonly NeighborWorld _cluster;
+    private readonly GroupCluster _cluster;
     private readonly GossipLimits _limits;
     private readonly double _loss;
-    private readonly List<(long Key, SimMember At, int Life)> _acknowledged = [];
+    private readonly List<(long Key, SimMember At, int Incarnation)> _acknowledged = [];
     private readonly Dictionary<SimMember, long> _startedAtKey = [];
     private Prng _prng;
     private Connection? _connection;
-    private (SimMember Member, int Life) _server;
+    private (SimMember Member, int Incarnation) _server;
     private long _lastKey,
         _nextAt;
     private bool _isWelcome,
         _isWaiting,
         _isStopped;
 
-    public GossipLoad(NeighborWorld cluster, ulong seed)
+    public GossipLoad(GroupCluster cluster, ulong seed)
         : base(cluster.Fabric, new SimClock(0, 0, 0))
     {
         (_cluster, _prng) = (cluster, new Prng(seed ^ 0x60_551B));
@@ -72,7 +72,7 @@ internal sealed class GossipLoad : ClientTurns, IConnectionOwner
             Disconnect();
         _acknowledged.RemoveAll(write =>
             write.At == member
-            && write.Life == member.Incarnation
+            && write.Incarnation == member.Incarnation
             && !_cluster.Members.Any(other => other != member && Has(other, write.Key))
         );
     }
@@ -119,7 +119,7 @@ internal sealed class GossipLoad : ClientTurns, IConnectionOwner
             return 0;
         bool isDone = (AnswerCode)frame[1 + sizeof(long)] == AnswerCode.Done;
         if (isDone && _isWelcome)
-            _acknowledged.Add((_lastKey, _server.Member, _server.Life));
+            _acknowledged.Add((_lastKey, _server.Member, _server.Incarnation));
         if (!isDone || (_isWelcome && _lastKey % WritesPerConnection == 0))
             Disconnect();
         else

@@ -3,7 +3,7 @@ using Quorate.Wire;
 
 namespace Quorate.Simulation.Tests.Health;
 
-/// <summary>Rolling restarts and disk replacements by an operator who waits no longer than the documentation requires.</summary>
+/// <summary>Tests rolling restarts and disk replacements by an operator who waits no longer than the documentation requires.</summary>
 [Trait("Tier", "Slow")]
 public class MaintenanceTests
 {
@@ -37,22 +37,22 @@ public class MaintenanceTests
     public void The_last_holder_of_a_killed_members_gossip_entries_is_not_safe_to_stop() =>
         Assert.Contains(Enumerable.Range(6_000, 300), static seed => RestartWithLearner((ulong)seed).HasMetLastCopy);
 
-    private static MaintenanceWorld RestartWithLearner(ulong seed)
+    private static MaintenanceSimulation RestartWithLearner(ulong seed)
     {
-        // The small segments of simulated members have no room for a sixth member.
-        var world = new MaintenanceWorld(seed, s_protocols[seed % 4], GroupRow.Memory, hasGossip: true, maxMembers: 3);
-        world.AddLearner();
-        world.Maintain((MaintenanceGate)(seed % 3), replacesDisks: false);
-        var learner = world.Cluster.Members[^1].Member;
+        // The small segments of simulated members are too small for a sixth member.
+        var simulation = new MaintenanceSimulation(seed, s_protocols[seed % 4], GroupRow.Memory, hasGossip: true, maxMembers: 3);
+        simulation.AddLearner();
+        simulation.Maintain((MaintenanceGate)(seed % 3), replacesDisks: false);
+        var learner = simulation.Cluster.Members[^1].Member;
         Assert.False(learner.Sessions.Configuration.Find(learner.Options.Self)!.Voter);
-        return world;
+        return simulation;
     }
 
     internal static void RestartWithGossip(ulong seed)
     {
-        var world = new MaintenanceWorld(seed, "raft", GroupRow.Disk, hasGossip: true);
-        world.Maintain(MaintenanceGate.Ready, replacesDisks: seed % 3 == 0);
-        Assert.True(world.DroppedChanges > 0, $"seed {seed}: no change was dropped");
+        var simulation = new MaintenanceSimulation(seed, "raft", GroupRow.Disk, hasGossip: true);
+        simulation.Maintain(MaintenanceGate.Ready, replacesDisks: seed % 3 == 0);
+        Assert.True(simulation.DroppedChanges > 0, $"seed {seed}: no change was dropped");
     }
 
     private static void Run(string protocol, string storage, MaintenanceGate gate, bool replacesDisks)
@@ -62,7 +62,7 @@ public class MaintenanceTests
         {
             try
             {
-                new MaintenanceWorld((ulong)seed, protocol, storage).Maintain(gate, replacesDisks);
+                new MaintenanceSimulation((ulong)seed, protocol, storage).Maintain(gate, replacesDisks);
             }
             catch (BreachException breach)
             {

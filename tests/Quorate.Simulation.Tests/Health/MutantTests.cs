@@ -3,7 +3,7 @@ using Xunit.Sdk;
 
 namespace Quorate.Simulation.Tests.Health;
 
-/// <summary>Each rule of partitions.md §9 is left out, and a test that passes with the real code must fail.</summary>
+/// <summary>Plants each bug in the rules of partitions.md §9, and requires that the test of that rule fails.</summary>
 [Trait("Category", "Mutants")]
 public class MutantTests
 {

@@ -6,43 +6,43 @@ namespace Quorate.Simulation.Tests.Network;
 
 public class FabricTests
 {
-    private sealed class Talker : IConnectionOwner
+    private sealed class Endpoint : IConnectionOwner
     {
-        public StringBuilder Heard { get; } = new();
-        public List<string> News { get; } = [];
+        public StringBuilder Received { get; } = new();
+        public List<string> Events { get; } = [];
         public Connection? Connection { get; set; }
-        public int Take { get; set; } = int.MaxValue;
+        public int MaxBytesPerRead { get; set; } = int.MaxValue;
 
-        public void OnConnected(Connection connection) => News.Add("connected");
+        public void OnConnected(Connection connection) => Events.Add("connected");
 
         public int OnBytes(Connection connection, ReadOnlySpan<byte> bytes)
         {
-            int n = Math.Min(Take, bytes.Length);
-            Heard.Append(Encoding.ASCII.GetString(bytes[..n]));
+            int n = Math.Min(MaxBytesPerRead, bytes.Length);
+            Received.Append(Encoding.ASCII.GetString(bytes[..n]));
             if (n < bytes.Length)
                 connection.Again();
             return n;
         }
 
-        public void OnClosed(Connection connection, string reason) => News.Add(reason);
+        public void OnClosed(Connection connection, string reason) => Events.Add(reason);
 
-        public void Say(string text)
+        public void Send(string text)
         {
             Connection!.Output.Bytes(Encoding.ASCII.GetBytes(text));
             Connection.Flush();
         }
     }
 
-    private sealed class Room
+    private sealed class TwoMachines
     {
         public Schedule Schedule { get; } = new();
         public SimFabric Fabric { get; }
         public SimNetwork A { get; }
         public SimNetwork B { get; }
-        public Talker Client { get; } = new();
-        public Talker Server { get; } = new();
+        public Endpoint Client { get; } = new();
+        public Endpoint Server { get; } = new();
 
-        public Room(ulong seed)
+        public TwoMachines(ulong seed)
         {
             Fabric = new SimFabric(Schedule, seed, new Trace(null)) { Chop = 0.5 };
             SimNetwork? a = null,
@@ -94,124 +94,124 @@ public class FabricTests
     }
 
     [Fact]
-    public void A_stream_arrives_in_order_and_whole_in_whatever_pieces()
+    public void A_stream_arrives_complete_and_in_order_however_it_is_fragmented()
     {
         for (ulong seed = 1; seed < 50; seed++)
         {
-            var room = new Room(seed);
-            room.Open();
-            room.Server.Take = 7;
-            var said = new StringBuilder();
+            var network = new TwoMachines(seed);
+            network.Open();
+            network.Server.MaxBytesPerRead = 7;
+            var sent = new StringBuilder();
             for (int i = 0; i < 100; i++)
             {
                 string word = $"word {i}, ";
-                said.Append(word);
-                room.Client.Say(word);
-                room.Run((long)seed);
+                sent.Append(word);
+                network.Client.Send(word);
+                network.Run((long)seed);
             }
-            room.Run(1_000_000);
-            Assert.Equal(["connected"], room.Client.News);
-            Assert.Equal(said.ToString(), room.Server.Heard.ToString());
+            network.Run(1_000_000);
+            Assert.Equal(["connected"], network.Client.Events);
+            Assert.Equal(sent.ToString(), network.Server.Received.ToString());
         }
     }
 
     [Fact]
-    public void A_connect_to_nobody_is_refused()
+    public void A_connection_to_a_port_without_a_listener_is_refused()
     {
-        var room = new Room(1);
-        room.A.Connect("10.0.0.2:1", room.Client);
-        room.Run(1_000_000);
-        Assert.Equal(["connection refused"], room.Client.News);
+        var network = new TwoMachines(1);
+        network.A.Connect("10.0.0.2:1", network.Client);
+        network.Run(1_000_000);
+        Assert.Equal(["connection refused"], network.Client.Events);
     }
 
     [Fact]
     public void A_blocked_direction_holds_bytes_until_it_heals()
     {
-        var room = new Room(2);
-        room.Open();
-        room.Run(10_000);
-        room.Fabric.Block(0, 1);
-        room.Client.Say("late");
-        room.Server.Say("early");
-        room.Run(5_000_000);
-        Assert.Equal("", room.Server.Heard.ToString());
-        Assert.Equal("early", room.Client.Heard.ToString());
-        room.Fabric.Heal();
-        room.Run(10_000);
-        Assert.Equal("late", room.Server.Heard.ToString());
+        var network = new TwoMachines(2);
+        network.Open();
+        network.Run(10_000);
+        network.Fabric.Block(0, 1);
+        network.Client.Send("late");
+        network.Server.Send("early");
+        network.Run(5_000_000);
+        Assert.Equal("", network.Server.Received.ToString());
+        Assert.Equal("early", network.Client.Received.ToString());
+        network.Fabric.Heal();
+        network.Run(10_000);
+        Assert.Equal("late", network.Server.Received.ToString());
     }
 
     [Fact]
-    public void A_cut_loses_what_is_in_flight_and_both_hear_of_it()
+    public void A_cut_loses_the_bytes_in_flight_and_resets_both_ends()
     {
-        var room = new Room(3);
-        room.Open();
-        room.Run(10_000);
-        room.Client.Say("lost");
-        room.Run(2);
-        room.Fabric.Cut(0, 1);
-        room.Run(10_000);
-        Assert.Equal("", room.Server.Heard.ToString());
-        Assert.Equal(["connected", "connection reset"], room.Client.News);
-        Assert.Equal(["connection reset"], room.Server.News);
+        var network = new TwoMachines(3);
+        network.Open();
+        network.Run(10_000);
+        network.Client.Send("lost");
+        network.Run(2);
+        network.Fabric.Cut(0, 1);
+        network.Run(10_000);
+        Assert.Equal("", network.Server.Received.ToString());
+        Assert.Equal(["connected", "connection reset"], network.Client.Events);
+        Assert.Equal(["connection reset"], network.Server.Events);
     }
 
     [Fact]
-    public void Killed_process_is_heard_of_behind_what_it_said()
+    public void The_reset_from_a_killed_process_arrives_after_its_last_bytes()
     {
-        var room = new Room(4);
-        room.Open();
-        room.Run(10_000);
-        room.Server.Say("last words");
-        room.Run(1);
-        room.B.Kill();
-        room.Run(10_000);
-        Assert.Equal("last words", room.Client.Heard.ToString());
-        Assert.Equal(["connected", "connection reset by peer"], room.Client.News);
+        var network = new TwoMachines(4);
+        network.Open();
+        network.Run(10_000);
+        network.Server.Send("last words");
+        network.Run(1);
+        network.B.Kill();
+        network.Run(10_000);
+        Assert.Equal("last words", network.Client.Received.ToString());
+        Assert.Equal(["connected", "connection reset by peer"], network.Client.Events);
     }
 
     [Fact]
-    public void A_power_cut_is_silent_until_the_machine_is_back_and_resets_what_it_does_not_know()
+    public void A_power_failure_is_silent_until_the_machine_restarts_and_resets_the_connection()
     {
-        var room = new Room(5);
-        room.Open();
-        room.Run(10_000);
-        room.B.PowerCut();
-        room.Client.Say("hello?");
-        room.Run(5_000_000);
-        Assert.Equal(["connected"], room.Client.News);
-        room.B.PowerOn();
-        room.Run(10_000);
-        Assert.Equal(["connected", "connection reset by peer"], room.Client.News);
+        var network = new TwoMachines(5);
+        network.Open();
+        network.Run(10_000);
+        network.B.PowerCut();
+        network.Client.Send("hello?");
+        network.Run(5_000_000);
+        Assert.Equal(["connected"], network.Client.Events);
+        network.B.PowerOn();
+        network.Run(10_000);
+        Assert.Equal(["connected", "connection reset by peer"], network.Client.Events);
     }
 
     [Fact]
-    public void A_reader_that_does_not_read_holds_its_sender_back()
+    public void A_receiver_that_does_not_read_blocks_its_sender()
     {
-        var room = new Room(6);
-        room.Fabric.WindowBytes = 1000;
-        room.Open();
-        room.Run(10_000);
-        room.Server.Connection!.Reading = false;
-        room.Client.Say(new string('x', 5000));
-        room.Run(1_000_000);
-        Assert.Equal(4000, room.Client.Connection!.Output.Length);
-        room.Server.Connection.Reading = true;
-        room.Run(1_000_000);
-        Assert.Equal(5000, room.Server.Heard.Length);
+        var network = new TwoMachines(6);
+        network.Fabric.WindowBytes = 1000;
+        network.Open();
+        network.Run(10_000);
+        network.Server.Connection!.Reading = false;
+        network.Client.Send(new string('x', 5000));
+        network.Run(1_000_000);
+        Assert.Equal(4000, network.Client.Connection!.Output.Length);
+        network.Server.Connection.Reading = true;
+        network.Run(1_000_000);
+        Assert.Equal(5000, network.Server.Received.Length);
     }
 
     [Fact]
-    public void Closing_comes_behind_what_was_said()
+    public void A_close_arrives_after_the_bytes_that_were_sent()
     {
-        var room = new Room(7);
-        room.Open();
-        room.Run(10_000);
-        room.Client.Say("bye");
-        room.Client.Connection!.Close();
-        room.Run(10_000);
-        Assert.Equal("bye", room.Server.Heard.ToString());
-        Assert.Equal(["closed by peer"], room.Server.News);
-        Assert.Equal(["connected"], room.Client.News);
+        var network = new TwoMachines(7);
+        network.Open();
+        network.Run(10_000);
+        network.Client.Send("bye");
+        network.Client.Connection!.Close();
+        network.Run(10_000);
+        Assert.Equal("bye", network.Server.Received.ToString());
+        Assert.Equal(["closed by peer"], network.Server.Events);
+        Assert.Equal(["connected"], network.Client.Events);
     }
 }

@@ -3,11 +3,11 @@ using Quorate.Simulation.Coverage;
 
 namespace Quorate.Simulation.Tests.Planted;
 
-/// <summary>What is counted, and the numbers that pages give to it.</summary>
+/// <summary>Tests the coverage counters, and the rule numbers that the documentation uses.</summary>
 public class CoverageTests
 {
     [Fact]
-    public void Every_rule_that_the_code_counts_has_one_number_and_a_text()
+    public void Every_counted_rule_has_one_number_and_a_description()
     {
         Assert.Equal(Enum.GetValues<Rule>().Order(), RuleCatalog.All.Select(r => r.Rule).Order());
         Assert.All(RuleCatalog.All, r => Assert.NotEmpty(r.Text));
@@ -20,15 +20,15 @@ public class CoverageTests
     [InlineData("PBFT", "Pbft")]
     [InlineData("Totem", "Totem")]
     [InlineData("Primary-backup", "PrimaryBackup")]
-    public void A_protocols_README_has_the_same_numbers(string room, string folder) =>
+    public void The_README_of_a_protocol_has_the_same_rule_numbers(string protocol, string folder) =>
         Assert.Contains(
-            ListOf(room),
+            ListOf(protocol),
             File.ReadAllText(Path.Combine(Root(), "src", "Quorate.Protocols", folder, "README.md")),
             StringComparison.Ordinal
         );
 
     [Fact]
-    public void A_world_says_which_messages_came_to_whom()
+    public void A_run_records_which_messages_each_role_received()
     {
         var tally = new CoverageTally();
         for (ulong seed = 1; seed <= 4; seed++)
@@ -36,7 +36,8 @@ public class CoverageTests
         Assert.Equal(4, tally.Seeds);
         int Named(string name) => tally.Classifier!.Names.ToList().IndexOf(name);
         Assert.Equal(4, tally.SeedsOf(Named("AppendEntries"), Role.Follower));
-        Assert.Equal(4, tally.SeedsOf(Named("AppendEntries"), Role.Follower, Named("AppendAccepted"))); // it leaves when the disk is done
+        // The reply is sent after the disk write.
+        Assert.Equal(4, tally.SeedsOf(Named("AppendEntries"), Role.Follower, Named("AppendAccepted")));
         Assert.Equal(0, tally.SeedsOf(Named("VoteGranted"), Role.Learner));
         Assert.InRange(tally.Reached, 10, tally.Pairs - 10);
     }
@@ -50,19 +51,19 @@ public class CoverageTests
         for (ulong seed = 1; seed <= 3; seed++)
             tally.Add(SimRun.Run(seed, new SimOptions()));
         Assert.Equal(3, tally.SeedsOf(Rule.TermOpened));
-        Assert.Equal(0, tally.SeedsOf(Rule.SessionExpired)); // the core world has none
+        Assert.Equal(0, tally.SeedsOf(Rule.SessionExpired)); // the core simulation has no sessions
     }
 #endif
 
     private static string Root([CallerFilePath] string here = "") =>
         Path.GetFullPath(Path.Combine(Path.GetDirectoryName(here)!, "..", "..", ".."));
 
-    /// <summary>The numbered list of a protocol's README.</summary>
-    private static string ListOf(string room)
+    /// <summary>Builds the numbered list that a protocol's README must contain.</summary>
+    private static string ListOf(string protocol)
     {
         var text = new System.Text.StringBuilder();
         foreach (var rule in RuleCatalog.All)
-            if (rule.Section.StartsWith(room, StringComparison.Ordinal))
+            if (rule.Section.StartsWith(protocol, StringComparison.Ordinal))
                 text.Append(System.Globalization.CultureInfo.InvariantCulture, $"{rule.Number}. {rule.Text} (`{rule.Rule}`)\n");
         return text.ToString();
     }

@@ -3,13 +3,15 @@ using Quorate.Simulation.Scenarios;
 
 namespace Quorate.Simulation.Tests.Scenarios;
 
-/// <summary>The schedules that storage.md and sessions.md name, for whole members. QUORATE_REWRITE=1 writes the transcripts anew; read them before they are committed.</summary>
+/// <summary>
+/// Runs the scenario files in this folder. QUORATE_REWRITE=1 updates their transcripts; review the difference before you commit it.
+/// </summary>
 public class ScenarioTests
 {
     public static TheoryData<string> Names => new(Files());
 
     [Theory, MemberData(nameof(Names))]
-    public void Plays_as_written(string name)
+    public void A_scenario_passes_and_matches_its_transcript(string name)
     {
         string file = Path.Combine(Folder(), name + ".txt"),
             written = File.ReadAllText(file);
@@ -21,7 +23,7 @@ public class ScenarioTests
         Assert.True(broken is null, broken);
     }
 
-    /// <summary>The limit that operations.md states for a copy that is started without reaching a peer.</summary>
+    /// <summary>Checks the limit that operations.md states for a copy that is started without reaching a peer.</summary>
     [Theory, InlineData(24, true), InlineData(25, false)]
     public void An_older_copy_is_detected_after_at_most_24_starts(int starts, bool isDetected)
     {
@@ -34,9 +36,9 @@ public class ScenarioTests
         Assert.Equal(isDetected, played.Contains("the data directory of member 3 is an older copy", StringComparison.Ordinal));
     }
 
-    /// <summary>Every file says in its first line which rule it keeps; the list of them stands in this folder's README.</summary>
+    /// <summary>The first line of each file states the rule that it tests, and this folder's README lists those lines.</summary>
     [Fact]
-    public void The_list_of_rules_names_every_file()
+    public void The_README_lists_every_scenario()
     {
         var rows = new List<(string Rule, string Row)>();
         foreach (string name in Files())
@@ -59,7 +61,7 @@ public class ScenarioTests
         int from = written.IndexOf("| rule |", StringComparison.Ordinal);
         string wanted =
             written[..from]
-            + "| rule | file | what it keeps |\n|---|---|---|\n"
+            + "| rule | file | what it checks |\n|---|---|---|\n"
             + string.Concat(rows.OrderBy(r => r.Rule, StringComparer.Ordinal).Select(r => r.Row + "\n"));
         if (Environment.GetEnvironmentVariable("QUORATE_REWRITE") == "1")
             File.WriteAllText(file, wanted);

@@ -2,15 +2,17 @@ using Quorate.Simulation.Scenarios;
 
 namespace Quorate.Simulation.Tests.Scenarios;
 
-/// <summary>A new cluster from one survivor, with each protocol that can (the whole story over Raft is the play
-/// new-cluster-from-one-survivor), and one line from those that cannot.</summary>
+/// <summary>
+/// Tests the recovery of a new cluster from one survivor with each protocol that supports it, and the error messages otherwise. The
+/// scenario new-cluster-from-one-survivor covers Raft.
+/// </summary>
 public class SurvivorTests
 {
     [Theory]
     [InlineData("multi-paxos")]
     [InlineData("zab")]
     [InlineData("totem")]
-    public void A_new_cluster_begins_with_one_survivor(string protocol)
+    public void A_new_cluster_starts_from_one_survivor(string protocol)
     {
         var (text, broken) = Scenario.Run(
             $"""
@@ -53,7 +55,7 @@ public class SurvivorTests
     [Theory]
     [InlineData("wipe n1\nrecover n1", "contains no member data")]
     [InlineData("ruin log treasure\nrecover n1", "no way to tell what the damaged part contained")]
-    public void What_no_cluster_can_begin_with_is_one_clear_line(string commands, string line)
+    public void Recovery_from_an_unusable_directory_reports_the_reason(string commands, string line)
     {
         commands = commands.Replace("ruin", "disk n1 ruin", StringComparison.Ordinal);
         var (text, broken) = Scenario.Run(
@@ -64,7 +66,7 @@ public class SurvivorTests
     }
 
     [Fact]
-    public void Members_that_believe_nobody_say_what_to_do_instead()
+    public void Recovery_with_PBFT_reports_the_command_to_use_instead()
     {
         var (text, broken) = Scenario.Run(
             "cluster 4 protocol=pbft\nkill n1 n2 n3 n4\nrecover n1\nexpect n1 said \"quorate members " + "approve\""
@@ -73,7 +75,7 @@ public class SurvivorTests
     }
 
     [Fact]
-    public void At_level_mapped_a_killed_member_can_be_the_one()
+    public void A_killed_member_with_mapped_storage_can_be_the_survivor()
     {
         var (text, broken) = Scenario.Run(
             """

@@ -4,24 +4,24 @@ using Quorate.Simulation.Tests.Served;
 
 namespace Quorate.Simulation.Tests.Shrink;
 
-/// <summary>What was drawn, said outright, is the same world; a part of it is a world, too.</summary>
+/// <summary>Checks that a script of a run's random choices reproduces that run, and that an edited script also runs.</summary>
 [Trait("Tier", "Slow")]
 public class ScriptTests
 {
     [Theory, InlineData(WorldKind.Core, 15), InlineData(WorldKind.Served, 4), InlineData(WorldKind.Cas, 10)]
-    public void A_recorded_world_said_outright_is_that_very_world(WorldKind kind, int seeds)
+    public void A_recorded_script_reproduces_its_run(WorldKind kind, int seeds)
     {
         var options = OptionsOf(kind);
         long faults = 0;
         for (ulong seed = 1; seed <= (ulong)seeds; seed++)
         {
             var record = new WorldRecord();
-            var drawn = SimRun.Run(seed, options with { Record = record });
-            Assert.Equal(drawn, SimRun.Run(seed, options)); // taking down changes nothing
-            var said = SimRun.Run(seed, options with { Script = record.Script() });
+            var original = SimRun.Run(seed, options with { Record = record });
+            Assert.Equal(original, SimRun.Run(seed, options)); // recording does not change the run
+            var replayed = SimRun.Run(seed, options with { Script = record.Script() });
             Assert.True(
-                drawn.Hash == said.Hash && drawn.Operations == said.Operations && drawn.Faults == said.Faults,
-                $"seed {seed}: {drawn} and {said}"
+                original.Hash == replayed.Hash && original.Operations == replayed.Operations && original.Faults == replayed.Faults,
+                $"seed {seed}: {original} and {replayed}"
             );
             faults += record.Faults.Count;
         }
@@ -31,18 +31,18 @@ public class ScriptTests
     internal static SimOptions OptionsOf(WorldKind kind) =>
         kind switch
         {
-            WorldKind.Core => CoreHunt.Options,
-            WorldKind.Served => ServedHunt.Options,
+            WorldKind.Core => CoreSeeds.Options,
+            WorldKind.Served => ServedSeeds.Options,
             _ => new SimOptions { World = kind, FaultMicros = 2_000_000 },
         };
 
     [Fact]
-    public void Who_is_hit_can_be_said_otherwise()
+    public void A_script_can_change_the_target_of_a_fault()
     {
         var record = new WorldRecord();
         ulong seed = 1;
         while (!record.Faults.Exists(f => f.Name == "power-cut" && f.On.Count > 0))
-            SimRun.Run(seed++, CoreHunt.Options with { Record = record = new WorldRecord() });
+            SimRun.Run(seed++, CoreSeeds.Options with { Record = record = new WorldRecord() });
         seed--;
         var crash = record.Faults.Find(f => f.Name == "power-cut")!;
         foreach (string member in (string[])["n1", "n2"])
@@ -51,7 +51,7 @@ public class ScriptTests
             var lost = new List<string>();
             _ = SimRun.Run(
                 seed,
-                CoreHunt.Options with
+                CoreSeeds.Options with
                 {
                     Script = record.Script() with { Faults = [crash with { On = [member] }] },
                     Record = again,
@@ -68,9 +68,9 @@ public class ScriptTests
     }
 
     [Fact]
-    public void A_world_without_faults_and_with_one_client_holds_every_promise()
+    public void A_script_with_one_client_and_no_faults_keeps_all_invariants()
     {
-        foreach (var options in (SimOptions[])[CoreHunt.Options, ServedHunt.Options, OptionsOf(WorldKind.Cas)])
+        foreach (var options in (SimOptions[])[CoreSeeds.Options, ServedSeeds.Options, OptionsOf(WorldKind.Cas)])
         {
             var outcome = SimRun.Run(
                 7,

@@ -5,7 +5,10 @@ using Xunit.Abstractions;
 
 namespace Quorate.Simulation.Tests.Shrink;
 
-/// <summary>The first failing seed of a planted bug becomes a scenario with a few faults that breaks the same promise, and nothing without the bug.</summary>
+/// <summary>
+/// Checks that a failing seed of a planted bug shrinks to a scenario with few faults, which violates the same invariant with the bug and
+/// passes without it.
+/// </summary>
 [Trait("Category", "Mutants")]
 public class ShrinkMutantTests(ITestOutputHelper output)
 {
@@ -16,7 +19,7 @@ public class ShrinkMutantTests(ITestOutputHelper output)
     [InlineData(WorldKind.Core, Mutant.AcknowledgeBeforeSync, 4)]
     [InlineData(WorldKind.Served, Mutant.SyncAnsweredLocally, 4)]
     [InlineData(WorldKind.Cas, Mutant.RegisterReadFromPhaseOne, 4)]
-    public void A_planted_bugs_world_shrinks_to_a_few_faults(WorldKind kind, Mutant mutant, int mostFaults)
+    public void The_failing_run_of_a_planted_bug_shrinks_to_a_few_faults(WorldKind kind, Mutant mutant, int mostFaults)
     {
         var options = ScriptTests.OptionsOf(kind) with { Mutant = mutant };
         var broken = FirstBroken(options);
@@ -25,18 +28,18 @@ public class ShrinkMutantTests(ITestOutputHelper output)
         string text = (shrunk.Scenario with { Mutant = mutant.ToString() }).Write(
             $"{kind} seed {broken.Seed}: {shrunk.Before.To(shrunk.After)}"
         );
-        output.WriteLine($"{shrunk.Tries} worlds, {(shrunk.Whole ? "nothing more can go" : "ended early")}\n{text}");
+        output.WriteLine($"{shrunk.Tries} runs, {(shrunk.Whole ? "minimal" : "ended early")}\n{text}");
         Assert.Equal(broken.Broken, shrunk.Outcome.Broken);
         Assert.True(shrunk.After.Faults <= mostFaults && shrunk.After.Turns <= shrunk.Before.Turns, shrunk.Before.To(shrunk.After));
 
         var read = SeededScenario.Read(text);
         Assert.Null(read.Run(null, out var again));
         Assert.Equal((shrunk.Outcome.Hash, shrunk.Outcome.Broken, shrunk.Outcome.Detail), (again.Hash, again.Broken, again.Detail));
-        Assert.Null((read with { Mutant = null, Promise = null }).Run(null, out _)); // the true code keeps every promise in it
+        Assert.Null((read with { Mutant = null, Promise = null }).Run(null, out _)); // the scenario passes without the bug
     }
 
     [Fact]
-    public void Scenario_files_of_planted_bugs_break_what_they_say()
+    public void Scenario_files_with_planted_bugs_violate_the_expected_invariant()
     {
         int played = 0;
         foreach (string file in Directory.GetFiles(Folder(), "*.txt").Order(StringComparer.Ordinal))

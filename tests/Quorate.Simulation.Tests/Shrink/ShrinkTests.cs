@@ -3,12 +3,12 @@ using Quorate.Simulation.Shrink;
 
 namespace Quorate.Simulation.Tests.Shrink;
 
-/// <summary>The parts of shrinking that need no bug; with planted ones: <c>ShrinkMutantTests</c>.</summary>
+/// <summary>Tests the parts of shrinking that need no planted bug. <c>ShrinkMutantTests</c> covers the rest.</summary>
 [Trait("Tier", "Slow")]
 public class ShrinkTests
 {
     [Theory, InlineData(1), InlineData(2), InlineData(3)]
-    public void Of_a_list_that_shows_something_those_pieces_are_left_that_it_needs(int needed)
+    public void Delta_debugging_keeps_exactly_the_needed_elements(int needed)
     {
         var wanted = Enumerable.Range(1, needed).Select(i => i * 29).ToList();
         int tries = 0;
@@ -26,7 +26,7 @@ public class ShrinkTests
     }
 
     [Fact]
-    public void A_search_that_is_ended_keeps_the_smallest_so_far()
+    public void A_stopped_search_returns_the_smallest_result_so_far()
     {
         int tries = 0;
         var least = DeltaDebugger.Min(
@@ -43,17 +43,17 @@ public class ShrinkTests
     }
 
     [Theory, InlineData(WorldKind.Core), InlineData(WorldKind.Served), InlineData(WorldKind.Cas), InlineData(WorldKind.Served, "pbft")]
-    public void A_world_comes_back_from_its_scenario_file(WorldKind kind, string protocol = "raft")
+    public void A_scenario_file_reproduces_its_run(WorldKind kind, string protocol = "raft")
     {
         var options = ScriptTests.OptionsOf(kind) with { Protocol = protocol };
         for (ulong seed = 1; seed <= 4; seed++)
         {
             var record = new WorldRecord();
-            var drawn = SimRun.Run(seed, options with { Record = record });
+            var original = SimRun.Run(seed, options with { Record = record });
             string text = new SeededScenario(seed, options with { Script = record.Script() }, null).Write("a page: a sentence");
             var read = SeededScenario.Read(text);
-            Assert.Null(read.Run(null, out var said));
-            Assert.Equal(drawn.Hash, said.Hash);
+            Assert.Null(read.Run(null, out var replayed));
+            Assert.Equal(original.Hash, replayed.Hash);
             Assert.Equal(text, read.Write("a page: a sentence"));
             Assert.Equal((text, null), Scenario.Run(text));
         }
@@ -66,7 +66,7 @@ public class ShrinkTests
     [InlineData("world core faults=10ms\nexpect holds", "seed= is missing")]
     [InlineData("world core seed=1 faults=10ms\nat noon crash n1\nexpect holds", "'noon' is not a time in seconds")]
     [InlineData("world core seed=1 faults=10ms\nkill n1\nexpect holds", "unknown command")]
-    public void What_a_file_says_wrong_is_said(string script, string wrong)
+    public void An_error_in_a_scenario_file_is_reported(string script, string wrong)
     {
         var (text, broken) = Scenario.Run(script + "\n");
         Assert.StartsWith(wrong, broken, StringComparison.Ordinal);
@@ -74,7 +74,7 @@ public class ShrinkTests
     }
 
     [Fact]
-    public void A_fault_that_no_world_knows_is_said_and_not_passed_over()
+    public void An_unknown_fault_is_reported_and_not_ignored()
     {
         var (_, broken) = Scenario.Run("world core seed=1 faults=100ms\nat 0.01 earthquake n1\nexpect holds\n");
         Assert.Contains("earthquake", broken, StringComparison.Ordinal);

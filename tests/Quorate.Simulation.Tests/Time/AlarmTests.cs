@@ -6,18 +6,18 @@ public class AlarmTests
 {
     [Theory]
     [InlineData(1), InlineData(2), InlineData(3)]
-    public void It_rings_once_at_the_time_that_it_was_last_set_to(ulong seed)
+    public void An_alarm_fires_once_at_the_time_that_was_set_last(ulong seed)
     {
         var schedule = new Schedule();
         var prng = new Prng(seed);
-        long rang = 0,
-            rings = 0,
+        long firedAt = 0,
+            firings = 0,
             expected = Instant.Never,
-            expectedRings = 0;
+            expectedFirings = 0;
         var alarm = new Alarm(schedule, () =>
         {
-            rang = schedule.NowMicros;
-            rings++;
+            firedAt = schedule.NowMicros;
+            firings++;
         });
         for (int i = 0; i < 2_000; i++)
         {
@@ -44,11 +44,11 @@ public class AlarmTests
             while (schedule.Step(until)) { }
             if (due)
             {
-                Assert.Equal(expected, rang);
-                expectedRings++;
+                Assert.Equal(expected, firedAt);
+                expectedFirings++;
                 expected = Instant.Never;
             }
-            Assert.Equal(expectedRings, rings);
+            Assert.Equal(expectedFirings, firings);
         }
     }
 }

@@ -5,10 +5,10 @@ namespace Quorate.Simulation.Tests.Time;
 public class TimeTests
 {
     [Fact]
-    public void Events_come_in_order_of_time_and_then_of_asking()
+    public void Events_run_in_order_of_time_and_then_of_scheduling()
     {
         var schedule = new Schedule();
-        var said = new List<int>();
+        var order = new List<int>();
         var prng = new Prng(1);
         var expected = new List<(long At, int N)>();
         for (int i = 0; i < 1000; i++)
@@ -16,10 +16,10 @@ public class TimeTests
             int n = i;
             long at = prng.Below(50);
             expected.Add((at, n));
-            schedule.At(at, () => said.Add(n));
+            schedule.At(at, () => order.Add(n));
         }
         while (schedule.Step(1000)) { }
-        Assert.Equal(expected.OrderBy(e => e.At).ThenBy(e => e.N).Select(e => e.N), said);
+        Assert.Equal(expected.OrderBy(e => e.At).ThenBy(e => e.N).Select(e => e.N), order);
         Assert.Equal(1000, schedule.NowMicros);
     }
 

@@ -4,51 +4,51 @@ using Quorate.Wire;
 
 namespace Quorate.Simulation.Tests.Typed;
 
-/// <summary>Each promise of a countdown, which begins at 3, is seen to break.</summary>
+/// <summary>Verifies that the checker detects each violation for a countdown that starts at 3.</summary>
 public class CountdownCheckerTests
 {
     private readonly CountdownChecker _countdown = new();
 
     [Fact]
-    public void A_signal_that_was_answered_counted_once()
+    public void An_acknowledged_signal_counts_exactly_once()
     {
         Apply(10, 2);
-        _countdown.Told(Ask(), 2, 10);
-        Breaks("ExactlyOnce", () => _countdown.Told(Ask(), 2, 10)); // one change for two
+        _countdown.Told(Request(), 2, 10);
+        AssertViolates("ExactlyOnce", () => _countdown.Told(Request(), 2, 10)); // two signals share one change
         Apply(11, 0);
-        Breaks("ExactlyOnce", () => _countdown.Told(Ask(), 0, 11)); // two at once
-        _countdown.Told(Ask(), 0, 12); // zero stays zero
-        Breaks("AnswersFit", () => _countdown.Told(Ask(reset: 4), 3, 13));
+        AssertViolates("ExactlyOnce", () => _countdown.Told(Request(), 0, 11)); // one signal counted twice
+        _countdown.Told(Request(), 0, 12); // zero stays zero
+        AssertViolates("AnswersFit", () => _countdown.Told(Request(reset: 4), 3, 13));
     }
 
     [Fact]
-    public void A_change_is_one_requests()
+    public void Every_change_is_caused_by_one_request()
     {
         Apply(10, 2);
-        Breaks("ExactlyOnce", _countdown.Check); // nobody asked
-        var signal = Ask();
-        _countdown.Check(); // whether it counted nobody was told
+        AssertViolates("ExactlyOnce", _countdown.Check); // no request was sent
+        var signal = Request();
+        _countdown.Check(); // the outcome of the signal is unknown
         signal.IsNever = true;
-        Breaks("ExactlyOnce", _countdown.Check);
-        Ask();
-        Ask();
+        AssertViolates("ExactlyOnce", _countdown.Check);
+        Request();
+        Request();
         Apply(11, 5);
-        Breaks("ExactlyOnce", _countdown.Check); // no signal does that
-        Ask(reset: 5);
+        AssertViolates("ExactlyOnce", _countdown.Check); // a signal cannot raise the count
+        Request(reset: 5);
         _countdown.Check();
     }
 
     [Fact]
-    public void What_was_answered_is_not_lost()
+    public void An_acknowledged_signal_is_not_lost()
     {
-        _countdown.Told(Ask(), 2, -20);
-        Breaks("ExactlyOnce", _countdown.Check);
+        _countdown.Told(Request(), 2, -20);
+        AssertViolates("ExactlyOnce", _countdown.Check);
         Apply(10, 2);
         _countdown.Check();
     }
 
     [Fact]
-    public void Who_waits_goes_on_at_zero_and_only_then()
+    public void A_waiter_is_released_exactly_when_the_count_reached_zero()
     {
         Apply(10, 0);
         Apply(20, 2);
@@ -56,11 +56,12 @@ public class CountdownCheckerTests
         Apply(40, 2);
         _countdown.Heard(begun: 20, heard: 29, goesOn: false);
         _countdown.Heard(begun: 20, heard: 40, goesOn: true);
-        Breaks("WaitersHearZero", () => _countdown.Heard(begun: 20, heard: 29, goesOn: true)); // that zero was over
-        Breaks("WaitersHearZero", () => _countdown.Heard(begun: 20, heard: 40, goesOn: false)); // it is forgotten
+        // The count was zero only before the wait began.
+        AssertViolates("WaitersHearZero", () => _countdown.Heard(begun: 20, heard: 29, goesOn: true));
+        AssertViolates("WaitersHearZero", () => _countdown.Heard(begun: 20, heard: 40, goesOn: false)); // the waiter missed a zero
     }
 
-    private SimCountdownOperation Ask(long? reset = null)
+    private SimCountdownOperation Request(long? reset = null)
     {
         var asked = new SimCountdownOperation { Reset = reset };
         _countdown.Asked(asked);
@@ -82,5 +83,5 @@ public class CountdownCheckerTests
         );
     }
 
-    private static void Breaks(string promise, Action act) => Assert.Equal(promise, Assert.Throws<BreachException>(act).Promise);
+    private static void AssertViolates(string invariant, Action act) => Assert.Equal(invariant, Assert.Throws<BreachException>(act).Promise);
 }

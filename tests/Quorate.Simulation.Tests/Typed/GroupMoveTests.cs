@@ -3,8 +3,8 @@ using Xunit.Abstractions;
 namespace Quorate.Simulation.Tests.Typed;
 
 /// <summary>
-/// Operators drain members and balance while everything goes wrong: five members, of which three hold each partition. That nothing
-/// acknowledged is lost, and that every move ends, is checked in the world.
+/// Operators drain and balance five members under all faults, with three replicas per partition. The simulation checks that no acknowledged
+/// write is lost and that every move completes.
 /// </summary>
 public class GroupMoveTests(ITestOutputHelper output)
 {

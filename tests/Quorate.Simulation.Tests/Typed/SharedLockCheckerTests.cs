@@ -6,81 +6,81 @@ using Quorate.Wire;
 
 namespace Quorate.Simulation.Tests.Typed;
 
-/// <summary>Each promise of a read-write lock is seen to break.</summary>
+/// <summary>Verifies that the checker detects each violation for a reader-writer lock.</summary>
 public class SharedLockCheckerTests
 {
     private static readonly SimWaiterId s_x = new(0x11, 1),
         s_y = new(0x22, 1),
         s_z = new(0x33, 7);
-    private readonly LockStats _sights = new();
+    private readonly LockStats _stats = new();
     private readonly SharedLockChecker _lock;
 
-    public SharedLockCheckerTests() => _lock = new SharedLockChecker(_sights);
+    public SharedLockCheckerTests() => _lock = new SharedLockChecker(_stats);
 
     [Fact]
-    public void No_writer_is_let_in_while_somebody_reads_by_its_own_clock()
+    public void No_writer_is_granted_while_a_reader_holds_the_lock_by_its_own_clock()
     {
         bool reads = true;
         _lock.Granted(new Holding(1, s_x, 5, () => reads) { IsShared = true });
         _lock.Granted(new Holding(2, s_y, 5, () => true) { IsShared = true });
-        Breaks("LockExclusion", () => _lock.Granted(new Holding(3, s_z, 6, () => true)));
-        Breaks("LockExclusion", () => Put(6, s_z, token: 6));
+        AssertViolates("LockExclusion", () => _lock.Granted(new Holding(3, s_z, 6, () => true)));
+        AssertViolates("LockExclusion", () => Put(6, s_z, token: 6));
         reads = false;
-        Breaks("LockExclusion", () => _lock.Granted(new Holding(3, s_z, 6, () => true)));
+        AssertViolates("LockExclusion", () => _lock.Granted(new Holding(3, s_z, 6, () => true)));
     }
 
     [Fact]
-    public void Whoever_became_a_reader_keeps_writers_out_and_lets_readers_in()
+    public void A_downgraded_writer_excludes_writers_and_admits_readers()
     {
         var writer = new Holding(1, s_x, 5, () => true);
         var reader = writer with { IsShared = true };
         Join(5, s_x, token: 5);
         _lock.Granted(writer);
-        Breaks("LockExclusion", () => _lock.Granted(new Holding(2, s_y, 6, () => true) { IsShared = true }));
+        AssertViolates("LockExclusion", () => _lock.Granted(new Holding(2, s_y, 6, () => true) { IsShared = true }));
         _lock.Became(writer, reader);
-        Breaks("AnswersFit", () => _lock.OnShared(reader)); // its entry still writes
+        AssertViolates("AnswersFit", () => _lock.OnShared(reader)); // its entry is still exclusive
         Put(7, s_x, token: 5, isShared: true);
         _lock.OnShared(reader);
         _lock.Granted(new Holding(2, s_y, 7, () => true) { IsShared = true });
-        Breaks("LockExclusion", () => _lock.Granted(new Holding(3, s_z, 8, () => true)));
-        Assert.Equal((1, 1, 1), (_sights.Writes, _sights.Downgrades, _sights.Reads));
+        AssertViolates("LockExclusion", () => _lock.Granted(new Holding(3, s_z, 8, () => true)));
+        Assert.Equal((1, 1, 1), (_stats.Writes, _stats.Downgrades, _stats.Reads));
     }
 
     [Fact]
-    public void One_writes_or_many_read()
+    public void The_lock_has_one_writer_or_only_readers()
     {
         Join(5, s_x, token: 5, isShared: true);
         Join(6, s_y, token: 6, isShared: true);
         Join(7, s_z, token: 7);
-        Breaks("OneHolder", _lock.CheckEmpty);
+        AssertViolates("OneHolder", _lock.CheckEmpty);
     }
 
     [Fact]
-    public void Nobody_waits_who_is_next_and_fits()
+    public void The_next_waiter_is_granted_as_soon_as_it_is_compatible()
     {
         Join(5, s_x, token: 5);
         Join(6, s_y, token: 0, isShared: true);
-        Put(7, s_x, token: 5, isShared: true); // and nobody else is let in
-        Breaks("InTurn", _lock.CheckEmpty);
+        Put(7, s_x, token: 5, isShared: true); // the waiting reader is not granted
+        AssertViolates("InTurn", _lock.CheckEmpty);
     }
 
     [Fact]
-    public void Nobody_passes_whoever_waits()
+    public void A_reader_does_not_overtake_a_waiting_writer()
     {
         Join(5, s_x, token: 5, isShared: true);
         Join(6, s_y, token: 0);
         Join(7, s_z, token: 7, isShared: true);
-        Breaks("InTurn", _lock.CheckEmpty);
+        AssertViolates("InTurn", _lock.CheckEmpty);
     }
 
     [Fact]
-    public void An_entry_keeps_its_token_and_never_writes_again()
+    public void An_entry_keeps_its_token_and_is_never_upgraded()
     {
         Join(5, s_x, token: 5);
-        Breaks("FencingGrows", () => Put(6, s_x, token: 6, isShared: true));
+        AssertViolates("FencingGrows", () => Put(6, s_x, token: 6, isShared: true));
         Put(7, s_x, token: 5, isShared: true);
-        Breaks("OneHolder", () => Put(8, s_x, token: 5));
-        Breaks("FencingGrows", () => Join(9, s_y, token: 3, isShared: true));
+        AssertViolates("OneHolder", () => Put(8, s_x, token: 5));
+        AssertViolates("FencingGrows", () => Join(9, s_y, token: 3, isShared: true));
     }
 
     private void Join(long version, SimWaiterId name, long token, bool isShared = false)
@@ -130,5 +130,5 @@ public class SharedLockCheckerTests
         return key;
     }
 
-    private static void Breaks(string promise, Action act) => Assert.Equal(promise, Assert.Throws<BreachException>(act).Promise);
+    private static void AssertViolates(string invariant, Action act) => Assert.Equal(invariant, Assert.Throws<BreachException>(act).Promise);
 }

@@ -2,12 +2,12 @@ using Quorate.Simulation.SmallLimits;
 
 namespace Quorate.Simulation.Tests.Typed;
 
-/// <summary>Ordinary seeds draw small limits and reach them, under the faults and beside the clients of their simulation.</summary>
+/// <summary>Checks that ordinary seeds choose small limits and reach them, under the usual faults and load of their simulation.</summary>
 [Trait("Tier", "Slow")]
 public class SmallLimitTests
 {
     [Fact]
-    public void Ordinary_seeds_reach_every_drawn_limit()
+    public void Ordinary_seeds_reach_every_kind_of_limit()
     {
         var reached = Run(WorldKind.Groups, "raft", 7) | Run(WorldKind.Queues, "raft", 7) | Run(WorldKind.Typed, "raft", 14);
         Assert.All(Enum.GetValues<LimitKinds>(), limit => Assert.True(reached.HasFlag(limit), $"{limit} was not reached"));

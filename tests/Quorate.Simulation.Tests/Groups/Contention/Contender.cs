@@ -4,8 +4,8 @@ using Quorate.Wire;
 namespace Quorate.Simulation.Tests.Groups;
 
 /// <summary>
-/// A client that reads all accounts, moves money between two of them and commits, again and again. After a conflict it reserves the rows
-/// as the .NET client does (transactions.md §6), whose asynchronous code cannot be simulated.
+/// Simulates a client that repeatedly reads all accounts, moves money between two of them and commits. After a conflict it reserves the
+/// rows as the .NET client does (transactions.md §6), whose asynchronous code cannot be simulated.
 /// </summary>
 internal sealed class Contender(ScriptedCaller caller, Ledger ledger, long thinkMicros, ulong seed)
 {
@@ -132,7 +132,7 @@ internal sealed class Contender(ScriptedCaller caller, Ledger ledger, long think
             yield return decision.IsOver;
             Record(decision);
             if (decision.Code is null)
-                yield break; // the members finish it
+                yield break; // the members finish the transaction
         }
         yield return ScriptedCaller.All(others.ConvertAll(partition => caller.Do(partition, TransactionOperation.Finish, w =>
                 {

@@ -16,7 +16,7 @@ internal sealed class ContentionSimulation
     private const int Faults = 3;
     private const long SlowMicros = 150_000,
         ExpiryMicros = Primitives.Transactions.Reservations.TtlMillis * 1_000;
-    private readonly NeighborWorld _cluster;
+    private readonly GroupCluster _cluster;
     private readonly Ledger _ledger;
     private readonly List<Contender> _contenders = [];
     private Prng _prng;
@@ -24,7 +24,7 @@ internal sealed class ContentionSimulation
     public ContentionSimulation(string protocol, ulong seed, Action<string>? line = null)
     {
         _prng = new Prng(seed);
-        _cluster = new NeighborWorld(3, seed, line);
+        _cluster = new GroupCluster(3, seed, line);
         _cluster.Fabric.Usual = new Delay(1_000, 2_000); // fewer transactions per simulated second
         _cluster.Form(2, protocol);
         foreach (var client in _cluster.Clients)

@@ -12,13 +12,13 @@ namespace Quorate.Simulation.Tests.Groups;
 internal sealed class OfflineRecovery : IDisposable
 {
     private const long StepMicros = 250;
-    private readonly NeighborWorld _cluster;
+    private readonly GroupCluster _cluster;
     private readonly SimMember _member;
     private readonly IDisposable _held;
     private readonly Survivor _survivor;
     private readonly SurvivingPartition _partition;
 
-    public OfflineRecovery(NeighborWorld cluster, SimMember member, int partition)
+    public OfflineRecovery(GroupCluster cluster, SimMember member, int partition)
     {
         (_cluster, _member) = (cluster, member);
         var storage = member.Storage;

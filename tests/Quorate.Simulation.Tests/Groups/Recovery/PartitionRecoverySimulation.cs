@@ -7,9 +7,9 @@ using Quorate.Wire;
 namespace Quorate.Simulation.Tests.Groups;
 
 /// <summary>
-/// Loses the quorum of one partition for good, and recovers it from a remaining copy while the root serves (partitions.md §4.7). The seed
-/// chooses the number of replicas, whether the copy lags behind the lost ones, whether the lost members return empty or are removed, and
-/// whether the power fails during the recovery. In addition to the checks of <see cref="RecoveryWitness"/>:
+/// Permanently loses the quorum of one partition, and recovers it from a remaining copy while the root serves (partitions.md §4.7). The
+/// seed chooses the number of replicas, whether the copy lags behind the lost ones, whether the lost members return empty or are removed,
+/// and whether the power fails during the recovery. In addition to the checks of <see cref="RecoveryWitness"/>:
 /// <code>
 /// RecoveryNeedsLoss   The recovery is refused while the other voters are only down.
 /// Progress            The partition serves again, and all its replicas catch up and vote.
@@ -17,7 +17,7 @@ namespace Quorate.Simulation.Tests.Groups;
 /// </summary>
 internal sealed class PartitionRecoverySimulation
 {
-    private readonly NeighborWorld _cluster;
+    private readonly GroupCluster _cluster;
     private readonly int _partition;
     private readonly List<SimMember> _lost,
         _survivors;
@@ -33,10 +33,10 @@ internal sealed class PartitionRecoverySimulation
             1 => (5, 3, 2),
             _ => (5, 4, 2),
         };
-        _cluster = new NeighborWorld(members, seed, line) { SnapshotBytes = 8 * 1024, TrailingBytes = 2 * 1024 };
+        _cluster = new GroupCluster(members, seed, line) { SnapshotBytes = 8 * 1024, TrailingBytes = 2 * 1024 };
         _cluster.Form(1, protocol, replicas);
         _cluster.Clients[0].Close();
-        _cluster.Until(() => _cluster.Members.All(MaintenanceWorld.IsHealthy), "the cluster is healthy");
+        _cluster.Until(() => _cluster.Members.All(MaintenanceSimulation.IsHealthy), "the cluster is healthy");
         var row = _cluster.Group!.Partitions[0];
         var holders = row.Present.Members.Select(m => _cluster.Members[m.Id.Value - 1]).OrderBy(_ => _prng.Next()).ToList();
         (_partition, _lost, _survivors) = (row.Number, holders[..losses], holders[losses..]);
@@ -49,7 +49,8 @@ internal sealed class PartitionRecoverySimulation
     /// <summary>Gets a value indicating whether an early recovery is tried. That restarts a survivor, so the leader steps down.</summary>
     public bool ChecksRefusal { get; init; } = true;
 
-    /// <exception cref="BreachException">A promise was broken.</exception>
+    /// <summary>Runs the simulation.</summary>
+    /// <exception cref="BreachException">An invariant was violated.</exception>
     public void Run()
     {
         LoseQuorum();

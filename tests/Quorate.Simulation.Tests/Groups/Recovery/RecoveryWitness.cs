@@ -17,7 +17,7 @@ internal sealed class RecoveryWitness
 {
     private static readonly byte[] s_map = "orders"u8.ToArray(),
         s_lock = "night"u8.ToArray();
-    private readonly NeighborWorld _cluster;
+    private readonly GroupCluster _cluster;
     private readonly int _partition;
     private readonly List<long> _acknowledged = [];
     private readonly Dictionary<SimMember, int> _applied = [];
@@ -27,7 +27,7 @@ internal sealed class RecoveryWitness
         _resumedAtGrants = int.MaxValue,
         _resumedAtWrites;
 
-    public RecoveryWitness(NeighborWorld cluster, int partition)
+    public RecoveryWitness(GroupCluster cluster, int partition)
     {
         (_cluster, _partition) = (cluster, partition);
         var (writer, first, second) = (cluster.NewCaller("writer"), cluster.NewCaller("first"), cluster.NewCaller("second"));

@@ -7,16 +7,16 @@ using Quorate.Wire;
 
 namespace Quorate.Simulation.Tests.Groups;
 
-/// <summary>A machine whose client writes a sequence of values to a map in one partition.</summary>
-internal sealed class Neighbor : SingleCoreClient
+/// <summary>Simulates a client that writes a sequence of values to a map in one partition.</summary>
+internal sealed class PartitionWriter : SingleCoreClient
 {
     private long _next,
-        _restsUntil;
+        _pausedUntil;
     private int _open,
-        _atOnce;
+        _concurrency;
     private bool _closes;
 
-    public Neighbor(SimFabric fabric, IReadOnlyList<string> servers, SimClock clock, int partition, string name = "client")
+    public PartitionWriter(SimFabric fabric, IReadOnlyList<string> servers, SimClock clock, int partition, string name = "client")
         : base(
             fabric,
             clock,
@@ -37,12 +37,12 @@ internal sealed class Neighbor : SingleCoreClient
     public int Partition { get; }
 
     /// <summary>The number of concurrent writes. With 0, the client only keeps its session alive.</summary>
-    public int AtOnce
+    public int Concurrency
     {
-        get => _atOnce;
+        get => _concurrency;
         set
         {
-            _atOnce = value;
+            _concurrency = value;
             WakeSoon();
         }
     }
@@ -71,7 +71,7 @@ internal sealed class Neighbor : SingleCoreClient
 
     public void Close()
     {
-        AtOnce = 0;
+        Concurrency = 0;
         _closes = true;
     }
 
@@ -79,27 +79,27 @@ internal sealed class Neighbor : SingleCoreClient
     {
         if (_closes && !Core.IsClosed)
             Core.Close();
-        if (Micros < _restsUntil)
+        if (Micros < _pausedUntil)
         {
-            WakeAt(_restsUntil);
+            WakeAt(_pausedUntil);
             return;
         }
-        for (; _open < AtOnce; _open++)
-            Core.Commands.Submit(new Setting(this, _next++));
+        for (; _open < Concurrency; _open++)
+            Core.Commands.Submit(new SetCommand(this, _next++));
     }
 
-    private void Over(long since, bool isDone)
+    private void OnCompleted(long since, bool isDone)
     {
         _open--;
         if (isDone)
             Written++;
         LongestMicros = Math.Max(LongestMicros, Micros - since);
-        _restsUntil = Micros + PauseMicros;
-        WakeAt(_restsUntil);
+        _pausedUntil = Micros + PauseMicros;
+        WakeAt(_pausedUntil);
     }
 
-    /// <summary>A command that writes one value.</summary>
-    private sealed class Setting(Neighbor owner, long number)
+    /// <summary>Writes one value.</summary>
+    private sealed class SetCommand(PartitionWriter owner, long number)
         : Command(PrimitiveKind.Map, NameOf(owner.Partition), (byte)DataOperation.Change)
     {
         private readonly long _since = owner.Micros;
@@ -120,9 +120,9 @@ internal sealed class Neighbor : SingleCoreClient
             }.Write(into);
         }
 
-        internal override void OnAnswer(AnswerCode code, ref ByteReader rest) => owner.Over(_since, code == AnswerCode.Done);
+        internal override void OnAnswer(AnswerCode code, ref ByteReader rest) => owner.OnCompleted(_since, code == AnswerCode.Done);
 
-        protected internal override void OnOutcomeUnknown(string reason) => owner.Over(_since, false);
+        protected internal override void OnOutcomeUnknown(string reason) => owner.OnCompleted(_since, false);
     }
 
     protected override void Begin(Instant now)

@@ -2,8 +2,8 @@ using Quorate.Simulation.Explore;
 
 namespace Quorate.Simulation.Tests.Explore;
 
-/// <summary>A way in a file: what a search wrote is played against the core again.</summary>
-public class ExploredWayTests
+/// <summary>Replays a path that the explorer wrote to a file.</summary>
+public class ExploredPathTests
 {
     private static readonly ExploreBounds s_bounds = new()
     {
@@ -25,18 +25,18 @@ public class ExploredWayTests
     ];
 
     [Fact]
-    public void It_is_played_in_the_words_of_the_trace()
+    public void A_replayed_path_produces_the_same_trace()
     {
         string text = ExploredPath.Write(s_bounds, s_steps);
-        var played = ExploredPath.Replay(text);
-        Assert.Null(played.Detail);
-        Assert.True(played.Whole);
-        Assert.Equal(s_steps, played.Trace);
+        var replayed = ExploredPath.Replay(text);
+        Assert.Null(replayed.Detail);
+        Assert.True(replayed.Whole);
+        Assert.Equal(s_steps, replayed.Trace);
         Assert.StartsWith("explore protocol=raft members=2 proposals=1 crashes=1 timeouts=1 ", text, StringComparison.Ordinal);
     }
 
     [Fact]
-    public void A_step_that_is_not_possible_is_named()
+    public void An_impossible_step_is_reported_with_its_line()
     {
         var e = Assert.Throws<FormatException>(() =>
             ExploredPath.Replay(ExploredPath.Write(s_bounds, [s_steps[0], "durable n2: term 1, vote n1"]))
@@ -44,9 +44,9 @@ public class ExploredWayTests
         Assert.Contains("line 3", e.Message, StringComparison.Ordinal);
     }
 
-    /// <summary>The bounds of the file hold for what is played, too.</summary>
+    /// <summary>The bounds in the file also apply to the replay.</summary>
     [Fact]
-    public void No_more_than_the_bounds_is_possible()
+    public void A_step_beyond_the_bounds_is_rejected()
     {
         var e = Assert.Throws<FormatException>(() => ExploredPath.Replay(ExploredPath.Write(s_bounds with { Timeouts = 0 }, s_steps)));
         Assert.Contains("line 2", e.Message, StringComparison.Ordinal);
@@ -57,5 +57,5 @@ public class ExploredWayTests
     [InlineData("explore members=9")]
     [InlineData("explore protocol=other")]
     [InlineData("explore what=1")]
-    public void A_first_line_that_is_none_is_refused(string line) => Assert.Throws<FormatException>(() => ExploredPath.Replay(line));
+    public void An_invalid_header_line_is_rejected(string line) => Assert.Throws<FormatException>(() => ExploredPath.Replay(line));
 }

@@ -4,23 +4,19 @@ using Xunit.Abstractions;
 
 namespace Quorate.Simulation.Tests.Typed;
 
-/// <summary>
-/// Clients that run the core of Quorate.Client take and give back locks while everything goes wrong. A few seeds a protocol, each time;
-/// with QUORATE_FULL=1 a thousand.
-/// </summary>
+/// <summary>Runs the core of Quorate.Client with locks, maps and counters under all faults.</summary>
 [Trait("Tier", "Slow")]
-public class TypedWorldTests(ITestOutputHelper output)
+public class TypedSimulationTests(ITestOutputHelper output)
 {
     internal static SimOptions Options { get; } = new() { World = WorldKind.Typed, FaultMicros = 8_000_000 };
 
     [Fact]
-    public void The_same_seed_is_the_same_world()
+    public void The_same_seed_produces_the_same_run()
     {
         for (ulong seed = 1; seed <= 3; seed++)
             Assert.Equal(SimRun.Run(seed, Options), SimRun.Run(seed, Options with { Line = _ => { } }));
     }
 
-    /// <summary>Nothing goes wrong, and so nobody loses anything.</summary>
     [Theory, InlineData("raft"), InlineData("totem")]
     public void Without_faults_no_lock_and_no_connection_is_lost(string protocol)
     {
@@ -61,9 +57,9 @@ public class TypedWorldTests(ITestOutputHelper output)
         Assert.True(revocations > 0, "no session was revoked");
     }
 
-    /// <summary>Whatever members and clients believe of who is there, all other promises hold (gossip README, M6).</summary>
+    /// <summary>False membership gossip among members and clients violates no other invariant (gossip README, M6).</summary>
     [Fact]
-    public void Lies_about_who_is_there_change_nothing_else()
+    public void False_membership_gossip_violates_no_other_invariant()
     {
         for (ulong seed = 1; seed <= (ulong)Amounts.Of(3, 300); seed++)
         {
@@ -74,7 +70,7 @@ public class TypedWorldTests(ITestOutputHelper output)
     }
 
     [Theory, InlineData("raft", 12), InlineData("multi-paxos", 6), InlineData("zab", 6), InlineData("totem", 6), InlineData("pbft", 4)]
-    public void Every_promise_of_locks_and_data_holds(string protocol, int seeds)
+    public void All_invariants_of_locks_and_data_hold(string protocol, int seeds)
     {
         if (Amounts.Full)
             seeds = 1_000;
@@ -89,12 +85,12 @@ public class TypedWorldTests(ITestOutputHelper output)
             data.Add(outcome.Data!);
         }
         output.WriteLine($"{protocol}, {seeds} seeds: {seen}, {data}");
-        Assert.True(seen.Grants > 15 * seeds && seen.HandOvers > 5 * seeds, $"too little was seen: {seen}");
-        Assert.True(seen.Losses > seeds / 4 && seen.LocksLost > seeds / 8 && seen.Moves > seeds, $"too little went wrong: {seen}");
-        Assert.True(seen.Downgrades > 3 * seeds && seen.Reads > seeds, $"too few read and wrote under one lock: {seen}");
+        Assert.True(seen.Grants > 15 * seeds && seen.HandOvers > 5 * seeds, $"the seeds exercise too little: {seen}");
+        Assert.True(seen.Losses > seeds / 4 && seen.LocksLost > seeds / 8 && seen.Moves > seeds, $"the seeds cause too few failures: {seen}");
+        Assert.True(seen.Downgrades > 3 * seeds && seen.Reads > seeds, $"too few downgrades and shared reads: {seen}");
         Assert.True(
             data is { Unknown: > 0, Fenced: > 0, Ends: > 0, Undecided: 0 } && data.Writes > 40 * seeds,
-            $"too little was seen: {data}"
+            $"the seeds exercise too little: {data}"
         );
     }
 }

@@ -2,13 +2,13 @@ using Quorate.Simulation.Broadcast;
 
 namespace Quorate.Simulation.Tests.Broadcast;
 
-/// <summary>Worlds of members that publish to each other.</summary>
-public class TreeWorldTests
+/// <summary>Runs the simulation of members that broadcast to each other.</summary>
+public class BroadcastSimulationTests
 {
     private static readonly SimOptions s_options = new() { World = WorldKind.Tree, FaultMicros = 2_000_000 };
 
     [Fact]
-    public void Seeds_hold_every_promise()
+    public void All_invariants_hold()
     {
         for (ulong seed = 1; seed <= Amounts.Of(20, 1_000); seed++)
         {
@@ -19,15 +19,15 @@ public class TreeWorldTests
     }
 
     [Fact]
-    public void The_same_seed_is_the_same_world()
+    public void The_same_seed_produces_the_same_run()
     {
         for (ulong seed = 1; seed <= 4; seed++)
             Assert.Equal(SimRun.Run(seed, s_options).Hash, SimRun.Run(seed, s_options with { Line = _ => { } }).Hash);
     }
 
-    // What the worlds are there for must happen in them: else they prove nothing.
+    // The seeds prove nothing unless these events occur in them.
     [Fact]
-    public void Links_are_full_and_messages_are_asked_for_and_come_twice()
+    public void The_seeds_cause_full_links_and_grafts_and_prunes()
     {
         long refused = 0,
             grafts = 0,

@@ -1,11 +1,11 @@
 namespace Quorate.Simulation.Tests.Core;
 
-/// <summary>Long calm worlds and busy ones, of three and five members: every promise holds, and they are what they are called.</summary>
-public class LongWorldTests
+/// <summary>Checks that the long-running calm and busy simulations keep all invariants and have the load that their names imply.</summary>
+public class LongSimulationTests
 {
     [Theory]
     [InlineData(3), InlineData(5)]
-    public void Calm_worlds_hold_every_promise_at_a_hundred_operations_a_second(int members)
+    public void A_calm_simulation_keeps_all_invariants_at_about_100_operations_per_second(int members)
     {
         var outcome = SimRun.Run(
             (ulong)members,
@@ -22,7 +22,7 @@ public class LongWorldTests
 
     [Theory]
     [InlineData(3), InlineData(5)]
-    public void Busy_worlds_hold_every_promise(int members)
+    public void A_busy_simulation_keeps_all_invariants(int members)
     {
         var outcome = SimRun.Run(
             (ulong)members,
@@ -34,6 +34,6 @@ public class LongWorldTests
             }
         );
         Assert.True(outcome.Broken is null, $"{outcome.Broken}: {outcome.Detail}");
-        Assert.True(outcome.Operations > 10_000, $"{outcome.Operations} operations: not busy at all");
+        Assert.True(outcome.Operations > 10_000, $"only {outcome.Operations} operations were executed");
     }
 }

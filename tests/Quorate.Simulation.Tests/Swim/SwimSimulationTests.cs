@@ -1,13 +1,13 @@
 namespace Quorate.Simulation.Tests.Swim;
 
-/// <summary>Worlds of members and clients that want to know who is there.</summary>
+/// <summary>Runs the simulation of SWIM failure detection among members and clients.</summary>
 [Trait("Tier", "Slow")]
-public class SwimWorldTests
+public class SwimSimulationTests
 {
     private static readonly SimOptions s_options = new() { World = WorldKind.Swim };
 
     [Fact]
-    public void Seeds_hold_every_promise()
+    public void All_invariants_hold()
     {
         for (ulong seed = 1; seed <= Amounts.Of(40, 1_000); seed++)
         {
@@ -20,15 +20,15 @@ public class SwimWorldTests
     }
 
     [Fact]
-    public void The_same_seed_is_the_same_world()
+    public void The_same_seed_produces_the_same_run()
     {
         for (ulong seed = 1; seed <= 10; seed++)
             Assert.Equal(SimRun.Run(seed, s_options).Hash, SimRun.Run(seed, s_options with { Line = _ => { } }).Hash);
     }
 
-    // What the worlds are there for must happen in them: else they prove nothing.
+    // The seeds prove nothing unless these events occur in them.
     [Fact]
-    public void Peers_are_suspected_refute_die_leave_and_come_back()
+    public void The_seeds_cause_suspicions_refutations_deaths_and_departures()
     {
         string[] wanted = ["is Suspect", "is Dead", "is Left", "Refuted", "ProbeFailed", "Implausible", "Misdirected"];
         int[] seen = new int[wanted.Length];

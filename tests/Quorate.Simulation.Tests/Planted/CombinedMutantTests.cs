@@ -5,9 +5,11 @@ using Quorate.Simulation.Tests.Typed;
 
 namespace Quorate.Simulation.Tests.Planted;
 
-/// <summary>The simulations of small limits and of combined features must catch planted bugs, each by the expected promise.</summary>
+/// <summary>
+/// Checks that the simulations of small limits and of combined features catch planted bugs, each by the expected invariant.
+/// </summary>
 [Trait("Category", "Mutants")]
-public class CombinedHuntTests
+public class CombinedMutantTests
 {
     private const ulong MostSeeds = 20;
 
@@ -15,7 +17,7 @@ public class CombinedHuntTests
     private static readonly Action<ulong> s_contention = static seed => new ContentionSimulation("raft", seed).Run();
     private static readonly Action<ulong> s_recovery = static seed => new PartitionRecoverySimulation("raft", seed).Run();
 
-    private static readonly Dictionary<Mutant, (string Promise, Action<ulong> Simulate)> s_hunts = new()
+    private static readonly Dictionary<Mutant, (string Promise, Action<ulong> Simulate)> s_searches = new()
     {
         [Mutant.MemoryHasNoReserve] = ("ReserveServesLocks", s_limits),
         [Mutant.ForgottenIsNever] = ("OneOutcome", s_limits),
@@ -25,12 +27,12 @@ public class CombinedHuntTests
         [Mutant.GossipStopsWithoutHandOver] = ("CaughtUpHasAll", MaintenanceTests.RestartWithGossip),
     };
 
-    public static TheoryData<Mutant> Planted => [.. s_hunts.Keys];
+    public static TheoryData<Mutant> Planted => [.. s_searches.Keys];
 
     [Theory, MemberData(nameof(Planted))]
-    public void A_planted_bug_breaks_its_promise(Mutant mutant)
+    public void A_planted_bug_violates_its_invariant(Mutant mutant)
     {
-        var (promise, simulate) = s_hunts[mutant];
+        var (invariant, simulate) = s_searches[mutant];
         Mutants.Planted = mutant;
         try
         {
@@ -39,7 +41,7 @@ public class CombinedHuntTests
                 for (ulong seed = 0; seed < MostSeeds; seed++)
                     simulate(seed);
             });
-            Assert.Equal(promise, caught.Promise);
+            Assert.Equal(invariant, caught.Promise);
         }
         finally
         {

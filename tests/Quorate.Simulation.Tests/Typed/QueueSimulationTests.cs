@@ -5,16 +5,13 @@ using Xunit.Abstractions;
 
 namespace Quorate.Simulation.Tests.Typed;
 
-/// <summary>
-/// Clients that run the core of Quorate.Client use queues, logs, topics, barriers, countdowns and transactions while everything goes wrong.
-/// A few seeds, each time; with QUORATE_FULL=1 a thousand.
-/// </summary>
-public class QueueWorldTests(ITestOutputHelper output)
+/// <summary>Runs the core of Quorate.Client with queues, logs, topics, barriers, countdowns and transactions under all faults.</summary>
+public class QueueSimulationTests(ITestOutputHelper output)
 {
     private static readonly SimOptions s_options = new() { World = WorldKind.Queues, FaultMicros = 6_000_000 };
 
     [Fact]
-    public void Without_faults_nobody_loses_anything()
+    public void Without_faults_no_session_is_lost()
     {
         var calm = new WorldScript { Faults = [], CalmNetwork = true };
         var outcome = SimRun.Run(5, s_options with { Script = calm });
@@ -26,7 +23,7 @@ public class QueueWorldTests(ITestOutputHelper output)
     }
 
     [Theory, InlineData("raft", 6), InlineData("zab", 2), InlineData("totem", 2)]
-    public void Every_promise_of_queues_and_the_like_holds(string protocol, int seeds)
+    public void All_invariants_of_queues_and_related_primitives_hold(string protocol, int seeds)
     {
         if (Amounts.Full)
             seeds = 1_000;
@@ -41,6 +38,6 @@ public class QueueWorldTests(ITestOutputHelper output)
             locks.Add(outcome.Locks!);
         }
         output.WriteLine($"{protocol}, {seeds} seeds: {seen}, {locks}");
-        Assert.True(seen.Completed > 10 * seeds && seen.Records > 10 * seeds && seen.Moves > 5 * seeds, $"too little was seen: {seen}");
+        Assert.True(seen.Completed > 10 * seeds && seen.Records > 10 * seeds && seen.Moves > 5 * seeds, $"the seeds exercise too little: {seen}");
     }
 }

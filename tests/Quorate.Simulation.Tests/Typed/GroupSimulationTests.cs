@@ -4,20 +4,20 @@ using Xunit.Abstractions;
 namespace Quorate.Simulation.Tests.Typed;
 
 /// <summary>
-/// All that is promised of typed primitives in the root, in the partition of a group; beside it stands another group, which is deleted at
-/// the end. The protocols of both change with the seed.
+/// Checks the invariants of typed primitives in a partition of a group. A second group runs beside it, and is deleted at the end. The seed
+/// chooses the protocols of both.
 /// </summary>
 [Trait("Tier", "Slow")]
-public class GroupWorldTests(ITestOutputHelper output)
+public class GroupSimulationTests(ITestOutputHelper output)
 {
     private static readonly SimOptions s_options = new() { World = WorldKind.Groups, FaultMicros = 6_000_000 };
 
     [Fact]
-    public void The_same_seed_is_the_same_world() =>
+    public void The_same_seed_produces_the_same_run() =>
         Assert.Equal(SimRun.Run(2, s_options), SimRun.Run(2, s_options with { Line = _ => { } }));
 
     [Theory, InlineData("raft", 6), InlineData("zab", 2)]
-    public void Every_promise_holds_in_the_partition_of_a_group(string protocol, int seeds)
+    public void All_invariants_hold_in_the_partition_of_a_group(string protocol, int seeds)
     {
         if (Amounts.Full)
             seeds = 500;
@@ -32,7 +32,7 @@ public class GroupWorldTests(ITestOutputHelper output)
             data.Add(outcome.Data!);
         }
         output.WriteLine($"{protocol}, {seeds} seeds: {seen}, {data}");
-        Assert.True(seen.Grants > 8 * seeds && seen.Losses > 0 && data.Writes > 20 * seeds, $"too little was seen: {seen}, {data}");
+        Assert.True(seen.Grants > 8 * seeds && seen.Losses > 0 && data.Writes > 20 * seeds, $"the seeds exercise too little: {seen}, {data}");
     }
 
     [Fact]

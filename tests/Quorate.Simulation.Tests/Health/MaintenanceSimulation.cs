@@ -8,7 +8,7 @@ using Quorate.Wire;
 
 namespace Quorate.Simulation.Tests.Health;
 
-/// <summary>What the operator of a <see cref="MaintenanceWorld"/> waits for before stopping the next member.</summary>
+/// <summary>What the operator of a <see cref="MaintenanceSimulation"/> waits for before stopping the next member.</summary>
 internal enum MaintenanceGate : byte
 {
     /// <summary>The member that was restarted last is ready.</summary>
@@ -26,16 +26,16 @@ internal enum MaintenanceGate : byte
 /// continues the moment that the gate opens, and no acknowledged write may be lost (partitions.md §9). The seed chooses the size of the
 /// cluster, the partitions, the order, slow links, and whether a member is stopped or killed.
 /// </summary>
-internal sealed class MaintenanceWorld
+internal sealed class MaintenanceSimulation
 {
     private const string NothingLost = "MaintenanceLosesNothing";
     private const int WritesBefore = 20;
 
-    private readonly long[] _firstUniqueKey; // of each client: its earlier writes reused keys
+    private readonly long[] _firstUniqueKey; // per client; its earlier writes reused keys
     private readonly GossipLoad? _gossip;
     private Prng _random;
 
-    public MaintenanceWorld(
+    public MaintenanceSimulation(
         ulong seed,
         string protocol,
         string storage,
@@ -46,7 +46,7 @@ internal sealed class MaintenanceWorld
     {
         _random = new Prng(seed);
         int members = Math.Min(_random.Chance(0.7) ? 3 : 5, maxMembers);
-        Cluster = new NeighborWorld(members, seed, line) { SnapshotBytes = 16 * 1024, TrailingBytes = 4 * 1024 };
+        Cluster = new GroupCluster(members, seed, line) { SnapshotBytes = 16 * 1024, TrailingBytes = 4 * 1024 };
         _gossip = hasGossip ? new GossipLoad(Cluster, seed) : null;
         foreach (var member in Cluster.Members)
             _gossip?.Configure(member);
@@ -54,13 +54,13 @@ internal sealed class MaintenanceWorld
         foreach (var client in Cluster.Clients)
             (client.Keys, client.ValueBytes) = (int.MaxValue, 1_000);
         _firstUniqueKey = [.. Cluster.Clients.Select(static c => c.Written + 1)];
-        Cluster.OthersWrite(WritesBefore);
+        Cluster.AwaitWrites(WritesBefore);
         foreach (var client in Cluster.Clients)
             client.PauseMicros = 100_000;
         _gossip?.Start();
     }
 
-    public NeighborWorld Cluster { get; }
+    public GroupCluster Cluster { get; }
 
     /// <summary>Gets the number of gossip messages with changes that were dropped.</summary>
     public int DroppedChanges => _gossip?.DroppedChanges ?? 0;
@@ -168,11 +168,11 @@ internal sealed class MaintenanceWorld
     }
 
     /// <summary>Checks that every replica has at least as many distinct keys as writes were acknowledged.</summary>
-    private void CheckWrites(Neighbor client, long firstKey)
+    private void CheckWrites(PartitionWriter client, long firstKey)
     {
         long written = client.Written - firstKey;
-        client.AtOnce = 0;
-        byte[] map = Neighbor.NameOf(client.Partition);
+        client.Concurrency = 0;
+        byte[] map = PartitionWriter.NameOf(client.Partition);
         Cluster.Run(500_000);
         foreach (var member in Cluster.Members)
         {

@@ -6,76 +6,79 @@ using Quorate.Simulation.Picture;
 
 namespace Quorate.Simulation.Tests.Picture;
 
-/// <summary>A picture shows what happened, changes nothing of it, asks no network for anything, and a browser can draw it.</summary>
+/// <summary>
+/// Checks that the timeline page shows a run without changing it, loads nothing from the network, and works in a browser.
+/// </summary>
 [Trait("Tier", "Slow")]
-public partial class PictureTests
+public partial class TimelineTests
 {
     [Theory, InlineData(WorldKind.Core), InlineData(WorldKind.Served)]
-    public void A_picture_has_lanes_messages_disks_operations_roles_and_faults(WorldKind kind)
+    public void A_timeline_has_lanes_messages_disks_operations_roles_and_faults(WorldKind kind)
     {
         var options = Options(kind);
-        var story = new RunTimeline();
-        var outcome = SimRun.Run(3, options with { Timeline = story });
+        var timeline = new RunTimeline();
+        var outcome = SimRun.Run(3, options with { Timeline = timeline });
         Assert.Equal(SimRun.Run(3, options), outcome);
-        Assert.Contains("n1", story.Lanes);
-        Assert.Contains("c1", story.Lanes);
-        Assert.Contains(story.Messages, m => m.Arrived > m.Sent);
-        Assert.Contains(story.Messages, m => m.Text.StartsWith("Append t", StringComparison.Ordinal)); // what a message says, not how long it is
+        Assert.Contains("n1", timeline.Lanes);
+        Assert.Contains("c1", timeline.Lanes);
+        Assert.Contains(timeline.Messages, m => m.Arrived > m.Sent);
+        // The content of the message, not its length.
+        Assert.Contains(timeline.Messages, m => m.Text.StartsWith("Append t", StringComparison.Ordinal));
         foreach (var kindOf in (TimelineSpanKind[])[TimelineSpanKind.Role, TimelineSpanKind.Disk, TimelineSpanKind.Operation])
-            Assert.Contains(story.Spans, s => s.Kind == kindOf && s.To > s.From);
-        Assert.Contains(story.Spans, s => s.Kind == TimelineSpanKind.Role && s.Text.StartsWith("Leader", StringComparison.Ordinal));
-        Assert.Contains(story.Marks, m => m.Kind == TimelineMarkKind.Fault);
+            Assert.Contains(timeline.Spans, s => s.Kind == kindOf && s.To > s.From);
+        Assert.Contains(timeline.Spans, s => s.Kind == TimelineSpanKind.Role && s.Text.StartsWith("Leader", StringComparison.Ordinal));
+        Assert.Contains(timeline.Marks, m => m.Kind == TimelineMarkKind.Fault);
 
-        string page = TimelinePage.Of(story, outcome, "a world", "./quorate sim --seed 3");
+        string page = TimelinePage.Of(timeline, outcome, "a world", "./quorate sim --seed 3");
         using var data = JsonDocument.Parse(DataElement().Match(page).Groups[1].Value);
-        Assert.Equal(story.Messages.Count, data.RootElement.GetProperty("messages").GetArrayLength());
+        Assert.Equal(timeline.Messages.Count, data.RootElement.GetProperty("messages").GetArrayLength());
         Assert.DoesNotContain("http:", page, StringComparison.Ordinal);
         Assert.DoesNotContain("https:", page, StringComparison.Ordinal);
         Assert.DoesNotContain("src=", page, StringComparison.Ordinal);
     }
 
     [Fact]
-    public void A_world_of_registers_is_drawn_too()
+    public void The_register_simulation_also_has_a_timeline()
     {
-        var story = new RunTimeline();
-        var outcome = SimRun.Run(3, Options(WorldKind.Cas) with { Timeline = story });
+        var timeline = new RunTimeline();
+        var outcome = SimRun.Run(3, Options(WorldKind.Cas) with { Timeline = timeline });
         Assert.Equal(SimRun.Run(3, Options(WorldKind.Cas)), outcome);
-        Assert.Contains(story.Messages, m => m.Arrived > m.Sent && m.Text.Length > 0);
-        Assert.Contains(story.Spans, s =>
+        Assert.Contains(timeline.Messages, m => m.Arrived > m.Sent && m.Text.Length > 0);
+        Assert.Contains(timeline.Spans, s =>
             s.Kind == TimelineSpanKind.Operation && s.To > s.From && s.Text.StartsWith("Write k", StringComparison.Ordinal)
         );
-        Assert.Contains(story.Spans, s => s.Kind == TimelineSpanKind.Disk);
+        Assert.Contains(timeline.Spans, s => s.Kind == TimelineSpanKind.Disk);
     }
 
     [Fact]
-    public void Words_of_a_world_cannot_end_the_page()
+    public void Text_from_a_simulation_cannot_close_the_script_element()
     {
-        var story = new RunTimeline();
-        story.Happens("n1", TimelineMarkKind.Note, 1, "</script><b>");
-        string page = TimelinePage.Of(story, new SimOutcome(1, 0, "P", "</script>", 2, 0, 0, 0, 0, new FaultTally()), "t", "c");
+        var timeline = new RunTimeline();
+        timeline.Happens("n1", TimelineMarkKind.Note, 1, "</script><b>");
+        string page = TimelinePage.Of(timeline, new SimOutcome(1, 0, "P", "</script>", 2, 0, 0, 0, 0, new FaultTally()), "t", "c");
         Assert.Equal(2, Regex.Count(page, "</script>"));
     }
 
     [Fact]
-    public void Of_very_much_the_last_is_kept()
+    public void A_long_timeline_keeps_its_newest_messages()
     {
-        var story = new RunTimeline();
+        var timeline = new RunTimeline();
         long last = 0;
         for (int i = 0; i < RunTimeline.MaxMessages * 3; i++)
-            last = story.Sent("n1", "n2", i, "m");
-        story.Arrived(last, 1_000_000);
-        story.Arrived(0, 5); // long gone
-        Assert.True(story.Messages.Count <= RunTimeline.MaxMessages * 2 && story.LeftOut >= RunTimeline.MaxMessages);
-        Assert.Equal(1_000_000, story.Messages[^1].Arrived);
-        Assert.DoesNotContain(story.Messages, m => m.Arrived == 5);
+            last = timeline.Sent("n1", "n2", i, "m");
+        timeline.Arrived(last, 1_000_000);
+        timeline.Arrived(0, 5); // this message was dropped from the timeline
+        Assert.True(timeline.Messages.Count <= RunTimeline.MaxMessages * 2 && timeline.LeftOut >= RunTimeline.MaxMessages);
+        Assert.Equal(1_000_000, timeline.Messages[^1].Arrived);
+        Assert.DoesNotContain(timeline.Messages, m => m.Arrived == 5);
     }
 
     [ChromiumFact]
-    public void A_browser_draws_it_and_an_event_can_be_selected()
+    public void A_browser_draws_the_timeline_and_an_event_can_be_selected()
     {
-        var story = new RunTimeline();
-        var outcome = SimRun.Run(3, Options(WorldKind.Core) with { Timeline = story });
-        story.Happens("faults", TimelineMarkKind.Breach, outcome.SimulatedMicros, "a breach for the picture's sake");
+        var timeline = new RunTimeline();
+        var outcome = SimRun.Run(3, Options(WorldKind.Core) with { Timeline = timeline });
+        timeline.Happens("faults", TimelineMarkKind.Breach, outcome.SimulatedMicros, "a violation for this test");
         var folder = Directory.CreateTempSubdirectory("picture");
         try
         {
@@ -83,15 +86,15 @@ public partial class PictureTests
             File.WriteAllText(
                 file,
                 TimelinePage
-                    .Of(story, outcome with { Broken = "Sake", Detail = "for the picture's" }, "a world", "none")
-                    .Replace("</body>", Hand + "</body>", StringComparison.Ordinal)
+                    .Of(timeline, outcome with { Broken = "Sake", Detail = "for this test" }, "a world", "none")
+                    .Replace("</body>", InteractionScript + "</body>", StringComparison.Ordinal)
             );
-            string dom = Dom(file + "#from=0&to=400000&event=5", folder.FullName);
+            string dom = RenderDom(file + "#from=0&to=400000&event=5", folder.FullName);
             int drawn = int.Parse(
                 Regex.Match(dom, "data-drawn=\"([0-9]+)\"").Groups[1].Value,
                 System.Globalization.CultureInfo.InvariantCulture
             );
-            Assert.True(drawn > 20, $"{drawn} things were drawn");
+            Assert.True(drawn > 20, $"only {drawn} elements were drawn");
             Assert.Contains("Sake</span> was violated", dom, StringComparison.Ordinal);
             Assert.Matches("<tr class=\"on\">", dom);
             Assert.Matches("id=\"said\"[^>]*><b>[0-9]+\\.[0-9]{6}", dom);
@@ -105,8 +108,8 @@ public partial class PictureTests
         }
     }
 
-    // A hand on the page: it turns the wheel, drags, points at the first thing that it finds, and steps on.
-    private const string Hand = """
+    // Simulates a user who zooms with the wheel, drags, points at the first element found, and selects the next event.
+    private const string InteractionScript = """
         <script>
         { const did = document.documentElement.dataset, box = c.getBoundingClientRect(), range = () => $('range').textContent, there = (x, y) => ({ clientX: box.left + x, clientY: box.top + y, bubbles: true, cancelable: true, pointerId: 1 });
         let before = range(); c.dispatchEvent(new WheelEvent('wheel', { deltaY: -100, ...there(300, 60) })); did.zoomed = range() !== before;
@@ -119,7 +122,7 @@ public partial class PictureTests
 
     private static SimOptions Options(WorldKind kind) => Shrink.ScriptTests.OptionsOf(kind);
 
-    private static string Dom(string url, string profile)
+    private static string RenderDom(string url, string profile)
     {
         using var browser = Process.Start(
             new ProcessStartInfo(
@@ -152,7 +155,7 @@ public partial class PictureTests
     private static partial Regex DataElement();
 }
 
-/// <summary>Needs Debian's chromium, which ./test installs; without it the test is skipped, by name.</summary>
+/// <summary>Skips a test unless Debian's chromium, which ./test installs, is present.</summary>
 [AttributeUsage(AttributeTargets.Method)]
 public sealed class ChromiumFactAttribute : FactAttribute
 {
@@ -161,6 +164,6 @@ public sealed class ChromiumFactAttribute : FactAttribute
     public ChromiumFactAttribute()
     {
         if (!File.Exists(Path))
-            Skip = $"there is no {Path}";
+            Skip = $"{Path} is not installed";
     }
 }

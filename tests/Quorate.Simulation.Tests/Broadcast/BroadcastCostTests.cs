@@ -3,18 +3,18 @@ using Xunit.Abstractions;
 
 namespace Quorate.Simulation.Tests.Broadcast;
 
-/// <summary>The figures that README.md of Broadcast states, in simulated time.</summary>
-public class TreeFiguresTests(ITestOutputHelper output)
+/// <summary>Checks the costs that the README of Broadcast states, in simulated time.</summary>
+public class BroadcastCostTests(ITestOutputHelper output)
 {
     private const long Second = 1_000_000;
 
-    /// <summary>Payloads have 100 bytes; each message counts with 66 more for IP, TCP, TLS and its frame.</summary>
+    /// <summary>Payloads have 100 bytes. Each message is counted with 66 more bytes for IP, TCP, TLS and framing.</summary>
     [Theory]
     [InlineData(3, 0, 2, 450)]
     [InlineData(9, 0, 8, 1_800)]
     [InlineData(50, 0, 68, 13_000)]
-    [InlineData(9, 1, 16, 2_800)] // two do not reach each other
-    public void A_message_costs_little_more_than_its_way_to_each(int members, int cuts, int mostFrames, int mostBytes)
+    [InlineData(9, 1, 16, 2_800)] // two members cannot reach each other
+    public void A_broadcast_costs_little_more_than_one_frame_per_receiver(int members, int cuts, int mostFrames, int mostBytes)
     {
         var prng = new Prng(1);
         var plan = new TreePlan(ref prng)
@@ -43,7 +43,7 @@ public class TreeFiguresTests(ITestOutputHelper output)
         double payloadsEach = (world.Payloads - payloads) / messages;
         output.WriteLine(
             $"{members} members, {cuts} pairs cut: {framesEach:0.0} frames, {payloadsEach:0.0} of them with the payload, "
-                + $"{bytesEach:0} bytes a message; {world.Oracle.LongestMillis:0.0} ms until the last one had it"
+                + $"{bytesEach:0} bytes per message; {world.Oracle.LongestMillis:0.0} ms until the last member received it"
         );
         Assert.InRange(framesEach, members - 1, mostFrames);
         Assert.InRange(bytesEach, 0, mostBytes);

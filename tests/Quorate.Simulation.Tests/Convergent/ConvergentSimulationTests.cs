@@ -1,12 +1,12 @@
 namespace Quorate.Simulation.Tests.Convergent;
 
-/// <summary>Worlds of data that every member changes at once.</summary>
-public class ConvergentWorldTests
+/// <summary>Runs the simulation of convergent data that all members change concurrently.</summary>
+public class ConvergentSimulationTests
 {
     private static readonly SimOptions s_options = new() { World = WorldKind.Convergent };
 
     [Fact]
-    public void Seeds_hold_every_promise()
+    public void All_invariants_hold()
     {
         for (ulong seed = 1; seed <= Amounts.Of(60, 20_000); seed++)
         {
@@ -19,7 +19,7 @@ public class ConvergentWorldTests
     }
 
     [Fact]
-    public void The_same_seed_is_the_same_world()
+    public void The_same_seed_produces_the_same_run()
     {
         for (ulong seed = 1; seed <= 10; seed++)
             Assert.Equal(SimRun.Run(seed, s_options).Hash, SimRun.Run(seed, s_options with { Line = _ => { } }).Hash);

@@ -10,10 +10,10 @@ using Quorate.Wire;
 namespace Quorate.Simulation.Tests.Groups;
 
 /// <summary>
-/// Tests isolation between partitions. A few members share a group's partitions, each with a writing client. The only faults are those that
-/// a test injects into one partition, and the others must keep serving (partitions.md §5). The common member and state checks also apply.
+/// Simulates a few members that share a group's partitions, with one writing client per partition. The only faults are those that a test
+/// injects. The common checks of members and replica states run after every turn.
 /// </summary>
-internal sealed class NeighborWorld : IMemberWorld
+internal sealed class GroupCluster : IMemberWorld
 {
     /// <summary>The name of the invariant that <see cref="Break"/> violates.</summary>
     public const string Planted = "PlantedHere";
@@ -21,7 +21,7 @@ internal sealed class NeighborWorld : IMemberWorld
     private const string Name = "shop";
     private const long Timeout = 60_000_000;
     private readonly List<SimMember> _members = [];
-    private readonly List<Neighbor> _clients = [];
+    private readonly List<PartitionWriter> _clients = [];
     private readonly MemberChecker _checker;
     private readonly SortedDictionary<int, DigestChecker> _digests = [];
     private readonly HashSet<(int Member, int Partition)> _breaks = [];
@@ -29,7 +29,7 @@ internal sealed class NeighborWorld : IMemberWorld
     private Prng _seeds;
     private GroupOperator? _operator;
 
-    public NeighborWorld(int members, ulong seed = 1, Action<string>? line = null)
+    public GroupCluster(int members, ulong seed = 1, Action<string>? line = null)
     {
         var trace = new Trace(line);
         _seeds = new Prng(seed);
@@ -51,12 +51,12 @@ internal sealed class NeighborWorld : IMemberWorld
     public IReadOnlyList<SimMember> Members => _members;
 
     /// <summary>One client per partition, in partition order.</summary>
-    public IReadOnlyList<Neighbor> Clients => _clients;
+    public IReadOnlyList<PartitionWriter> Clients => _clients;
 
-    public SimMember MemberOf(Neighbor client) => _members.Find(m => m.ClientAddress == client.Server)!;
+    public SimMember MemberOf(PartitionWriter client) => _members.Find(m => m.ClientAddress == client.Server)!;
 
     /// <summary>The members' log lines, each prefixed with the member's name.</summary>
-    public List<string> Notes { get; } = [];
+    public List<string> LogLines { get; } = [];
 
     /// <summary>The first group in the newest catalog of any running member.</summary>
     public GroupRow? Group =>
@@ -89,9 +89,9 @@ internal sealed class NeighborWorld : IMemberWorld
         Start();
         var servers = _members.ConvertAll(static m => m.ClientAddress);
         Operator.Create(Name, protocol, partitions, replicas, storage);
-        Until(() => Group is { State: GroupState.Listed }, "the group is there");
+        Until(() => Group is { State: GroupState.Listed }, "the group is listed");
         foreach (var p in Group!.Partitions)
-            _clients.Add(new Neighbor(Fabric, servers, NewClock(), p.Number) { AtOnce = 1 });
+            _clients.Add(new PartitionWriter(Fabric, servers, NewClock(), p.Number) { Concurrency = 1 });
         Until(() => _clients.TrueForAll(static c => c.Written > 0), "every partition serves");
     }
 
@@ -102,9 +102,9 @@ internal sealed class NeighborWorld : IMemberWorld
     {
         long before = Group!.Partitions[^1].Number;
         Delete();
-        Until(() => Group is null, "its name is free");
+        Until(() => Group is null, "the group's name is free");
         _operator!.Create(Name, "raft", 1);
-        Until(() => Group is { State: GroupState.Listed } next && next.Partitions[0].Number > before, "the next group is there");
+        Until(() => Group is { State: GroupState.Listed } next && next.Partitions[0].Number > before, "the new group is listed");
     }
 
     /// <summary>
@@ -114,7 +114,7 @@ internal sealed class NeighborWorld : IMemberWorld
     public void LoseCatalog()
     {
         foreach (var client in _clients)
-            client.AtOnce = 0;
+            client.Concurrency = 0;
         Run(500_000); // damage to the last batch would look like a torn write
         foreach (var member in _members)
             member.Kill();
@@ -128,23 +128,23 @@ internal sealed class NeighborWorld : IMemberWorld
             member.Disk.FlipBit(path, member.Disk.Peek(path).AsSpan().IndexOf("shop"u8));
             member.Start();
         }
-        Until(() => damaged.TrueForAll(static m => m.Marked > 0), "the damage is known");
+        Until(() => damaged.TrueForAll(static m => m.Marked > 0), "the members have detected the damage");
         foreach (var member in damaged)
         {
             long[] lost = [.. member.Store!.Damage.Where(static d => d.Partition == 0).SelectMany(static d => Indexes(d.First, d.Last))];
             member.Member.Host!.AcceptLoss(member.Now, lost, static (_, _) => { });
             member.WakeAfter(1);
         }
-        Until(() => damaged.Exists(static m => m.Member.Sessions.Leading), "the root goes on");
+        Until(() => damaged.Exists(static m => m.Member.Sessions.Leading), "the root has a leader");
         foreach (var member in _members.Except(damaged))
             member.Start();
         Until(
             () => _members.TrueForAll(static m => m.Member.Sessions.Serving && m.Member.Groups!.Catalog.Groups.Count == 0),
-            "all have forgotten the group"
+            "all members have lost the group"
         );
         _operator = new GroupOperator(Fabric, _members.ConvertAll(static m => m.ClientAddress), NewClock());
         foreach (var client in _clients)
-            (client.AtOnce, client.PauseMicros) = (1, 50_000);
+            (client.Concurrency, client.PauseMicros) = (1, 50_000);
     }
 
     /// <summary>Removes a member from the cluster, and retries until that succeeds.</summary>
@@ -170,7 +170,7 @@ internal sealed class NeighborWorld : IMemberWorld
     public SimMember Add()
     {
         var added = AddLearner();
-        Until(() => Ask(MembershipChange.Promote, added) is null, $"n{added.Number} votes");
+        Until(() => ChangeMembership(MembershipChange.Promote, added) is null, $"n{added.Number} votes");
         return added;
     }
 
@@ -181,15 +181,15 @@ internal sealed class NeighborWorld : IMemberWorld
         var added = new SimMember(this, _members.Count + 1, NewClock(), new SimDisk(_seeds.Next()), _seeds.Next());
         _members.Add(added);
         _listed = _members.ConvertAll(m => (new ReplicaId((byte)m.Number), m.PeerAddress));
-        Until(() => Ask(MembershipChange.Add, added) is null, $"n{added.Number} is added");
+        Until(() => ChangeMembership(MembershipChange.Add, added) is null, $"n{added.Number} is added");
         configure?.Invoke(added);
         added.Start();
         return added;
     }
 
-    /// <summary>Asks the root's leader for a change of the members, and runs until it answers.</summary>
+    /// <summary>Requests a membership change from the root's leader, and runs until it responds.</summary>
     /// <returns>The refusal, or <see langword="null"/> if the change is done.</returns>
-    public string? Ask(MembershipChange change, SimMember of)
+    public string? ChangeMembership(MembershipChange change, SimMember of)
     {
         Until(() => _members.Exists(Leads), "the root has a leader");
         var leader = _members.Find(Leads)!;
@@ -208,12 +208,12 @@ internal sealed class NeighborWorld : IMemberWorld
     }
 
     /// <summary>Creates a group, and runs until it is listed or reports a problem.</summary>
-    public GroupRow Make(string name)
+    public GroupRow CreateGroup(string name)
     {
         _operator!.Create(name, "raft", 1);
         Until(
             () => Group is { } group && group.Name == name && (group.State == GroupState.Listed || group.Trouble.Length > 0),
-            "it is made"
+            "the group is listed or reports a problem"
         );
         return Group!;
     }
@@ -223,7 +223,7 @@ internal sealed class NeighborWorld : IMemberWorld
     {
         foreach (string path in member.Disk.Paths.Where(static p => p.EndsWith(".segment", StringComparison.Ordinal)))
         {
-            int at = member.Disk.Peek(path).AsSpan().LastIndexOf(Neighbor.NameOf(partition));
+            int at = member.Disk.Peek(path).AsSpan().LastIndexOf(PartitionWriter.NameOf(partition));
             if (at < 0)
                 continue;
             member.Disk.FlipBit(path, at);
@@ -232,7 +232,7 @@ internal sealed class NeighborWorld : IMemberWorld
         throw new BreachException("SeesEnough", $"n{member.Number} has no record of partition {partition}");
     }
 
-    public Neighbor ClientOf(int partition) => _clients.Find(c => c.Partition == partition)!;
+    public PartitionWriter ClientOf(int partition) => _clients.Find(c => c.Partition == partition)!;
 
     public SimMember LeaderOf(int partition) =>
         _members.Find(m => m.Alive && m.Member.Groups!.Find(partition) is { Status.Role: Role.Leader })
@@ -257,11 +257,11 @@ internal sealed class NeighborWorld : IMemberWorld
     }
 
     /// <summary>Runs until all partitions except the given ones have acknowledged this many more writes.</summary>
-    public void OthersWrite(int writes, params int[] but)
+    public void AwaitWrites(int writes, params int[] except)
     {
-        var others = _clients.FindAll(c => !but.Contains(c.Partition));
+        var others = _clients.FindAll(c => !except.Contains(c.Partition));
         var from = others.ConvertAll(static c => c.Written);
-        Until(() => !others.Where((c, i) => c.Written < from[i] + writes).Any(), $"all partitions but {string.Join(", ", but)} write");
+        Until(() => !others.Where((c, i) => c.Written < from[i] + writes).Any(), $"all partitions except {string.Join(", ", except)} accept writes");
     }
 
     public IReadOnlyList<(ReplicaId Id, string Address)> ListedFor(SimMember member) => _listed;
@@ -278,7 +278,7 @@ internal sealed class NeighborWorld : IMemberWorld
         if (Fabric.Trace.Verbose)
             Fabric.Trace.Line(Schedule.NowMicros, "n" + member.Number, text);
         if (level > 0)
-            Notes.Add($"n{member.Number} {text}");
+            LogLines.Add($"n{member.Number} {text}");
     }
 
     public void OnApplied(SimMember member, int partition, long index)

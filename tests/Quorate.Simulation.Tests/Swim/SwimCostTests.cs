@@ -3,19 +3,19 @@ using Xunit.Abstractions;
 
 namespace Quorate.Simulation.Tests.Swim;
 
-/// <summary>The figures that README.md of Gossip states, measured in worlds of 200, in simulated time.</summary>
+/// <summary>Checks the metrics that the README of Gossip states, with 200 members in simulated time.</summary>
 [Trait("Tier", "Slow")]
-public class SwimFiguresTests(ITestOutputHelper output)
+public class SwimCostTests(ITestOutputHelper output)
 {
     private const long Second = 1_000_000;
 
-    private static SwimWorld Of(int peers, SwimFaultProfile weather, ulong seed)
+    private static SwimWorld Of(int peers, SwimFaultProfile faults, ulong seed)
     {
         var prng = new Prng(seed);
         var plan = new SwimPlan(ref prng)
         {
             Peers = peers,
-            FaultProfile = weather,
+            FaultProfile = faults,
             Loss = 0,
             DelayMicros = 2_000,
         };
@@ -25,7 +25,7 @@ public class SwimFiguresTests(ITestOutputHelper output)
     }
 
     [Fact]
-    public void All_of_200_know_of_a_death_within_five_seconds()
+    public void All_of_200_members_learn_of_a_death_within_five_seconds()
     {
         var world = Of(200, SwimFaultProfile.Calm, 1);
         var times = new List<long>();
@@ -39,12 +39,12 @@ public class SwimFiguresTests(ITestOutputHelper output)
             times.Add((world.Schedule.NowMicros - gone.EndedAt) / 1000);
         }
         times.Sort();
-        output.WriteLine($"milliseconds until all know: {string.Join(", ", times)}");
+        output.WriteLine($"milliseconds until all members know: {string.Join(", ", times)}");
         Assert.True(times[^1] < 5_000, $"{times[^1]} ms");
     }
 
     [Fact]
-    public void A_member_of_200_sends_less_than_five_kilobytes_a_second()
+    public void One_of_200_members_sends_less_than_five_kilobytes_per_second()
     {
         var world = Of(200, SwimFaultProfile.Calm, 2);
         world.RunFor(10 * Second);
@@ -52,7 +52,7 @@ public class SwimFiguresTests(ITestOutputHelper output)
         world.RunFor(20 * Second);
         long quiet = (world.Bytes - before) / 20 / 200;
         before = world.Bytes;
-        for (int i = 0; i < 20; i++) // somebody's load changes all the time, and somebody dies every other second
+        for (int i = 0; i < 20; i++) // each member's load changes every second, and a member dies every other second
         {
             if (i % 2 == 0)
                 world.Nodes[20 + i].End();
@@ -62,7 +62,7 @@ public class SwimFiguresTests(ITestOutputHelper output)
             world.RunFor(Second);
         }
         long busy = (world.Bytes - before) / 20 / 200;
-        output.WriteLine($"bytes a second and member: {quiet} when nothing happens, {busy} with a death every other second and new loads");
-        Assert.True(busy < 5_000, $"{busy} bytes a second");
+        output.WriteLine($"bytes per second and member: {quiet} when idle, {busy} with a death every other second and changing loads");
+        Assert.True(busy < 5_000, $"{busy} bytes per second");
     }
 }

@@ -3,12 +3,12 @@ using Quorate.Simulation.Checkers;
 
 namespace Quorate.Simulation.Tests.Cas;
 
-/// <summary>Worlds of registers from seeds.</summary>
-internal static class CasHunt
+/// <summary>Runs the simulation of CASPaxos registers.</summary>
+internal static class CasSeeds
 {
     public static SimOptions Options { get; } = new() { World = WorldKind.Cas, FaultMicros = 2_000_000 };
 
-    /// <summary>Seeds of one half; all of them with ./test --full.</summary>
+    /// <summary>Gets the number of seeds for each of the two test classes.</summary>
     public static ulong Half => Amounts.Of(40, 1_000);
 
     public static void Seeds(ulong from, ulong to)
@@ -24,22 +24,22 @@ internal static class CasHunt
     }
 }
 
-public class CasWorldTests
+public class CasSimulationTests
 {
     [Fact]
-    public void The_same_seed_is_the_same_world()
+    public void The_same_seed_produces_the_same_run()
     {
         for (ulong seed = 1; seed <= 20; seed++)
         {
-            var first = SimRun.Run(seed, CasHunt.Options);
-            var again = SimRun.Run(seed, CasHunt.Options with { Line = _ => { } });
+            var first = SimRun.Run(seed, CasSeeds.Options);
+            var again = SimRun.Run(seed, CasSeeds.Options with { Line = _ => { } });
             Assert.Equal(first, again);
         }
     }
 
-    // What the worlds are there for must happen in them: else they prove nothing.
+    // The seeds prove nothing unless these events occur in them.
     [Fact]
-    public void Registers_are_fought_over_collected_and_lost()
+    public void The_seeds_cause_conflicts_and_garbage_collection_and_data_loss()
     {
         int conflicts = 0,
             collected = 0,
@@ -54,7 +54,7 @@ public class CasWorldTests
         for (ulong seed = 1; seed <= 60; seed++)
             _ = SimRun.Run(
                 seed,
-                CasHunt.Options with
+                CasSeeds.Options with
                 {
                     Line = line =>
                     {
@@ -96,11 +96,11 @@ public class CasWorldTests
         );
     }
 
-    // The model that judges the worlds can say no.
+    // The model that checks the simulation must be able to reject a history.
     [Fact]
-    public void A_version_that_was_never_given_is_no_order()
+    public void A_version_that_was_never_issued_is_not_linearizable()
     {
-        Operation Did(int kind, long input, long expected, long output, long version, long called, long returned) =>
+        Operation Completed(int kind, long input, long expected, long output, long version, long called, long returned) =>
             new()
             {
                 Client = (int)called,
@@ -115,12 +115,12 @@ public class CasWorldTests
             };
         List<Operation> good =
         [
-            Did(1, 7, -1, 1, 257, 1, 2),
-            Did(0, 0, 0, RegisterVersionModel.Saw(7), 257, 3, 4),
-            Did(1, 8, 257, 1, 513, 5, 6),
-            Did(2, 0, 257, RegisterVersionModel.Saw(8), 513, 7, 8),
-            Did(2, 0, 513, 1, 769, 9, 10),
-            Did(0, 0, 0, RegisterVersionModel.Saw(0), 0, 11, 12),
+            Completed(1, 7, -1, 1, 257, 1, 2),
+            Completed(0, 0, 0, RegisterVersionModel.Saw(7), 257, 3, 4),
+            Completed(1, 8, 257, 1, 513, 5, 6),
+            Completed(2, 0, 257, RegisterVersionModel.Saw(8), 513, 7, 8),
+            Completed(2, 0, 513, 1, 769, 9, 10),
+            Completed(0, 0, 0, RegisterVersionModel.Saw(0), 0, 11, 12),
         ];
         Assert.Equal(LinearizabilityResult.Linearizable, Linearizability.Check(new RegisterVersionModel(), good, out _));
         good[1].Output2 = 513;
@@ -134,11 +134,11 @@ public class CasWorldTests
 public class CasSeedsFirstHalf
 {
     [Fact]
-    public void Seeds_hold_every_promise() => CasHunt.Seeds(1, 1 + CasHunt.Half);
+    public void All_invariants_hold() => CasSeeds.Seeds(1, 1 + CasSeeds.Half);
 }
 
 public class CasSeedsSecondHalf
 {
     [Fact]
-    public void More_seeds_hold_every_promise() => CasHunt.Seeds(1 + CasHunt.Half, 1 + 2 * CasHunt.Half);
+    public void All_invariants_hold_with_more_seeds() => CasSeeds.Seeds(1 + CasSeeds.Half, 1 + 2 * CasSeeds.Half);
 }

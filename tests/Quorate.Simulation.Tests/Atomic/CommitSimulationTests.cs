@@ -5,22 +5,22 @@ using Xunit.Abstractions;
 
 namespace Quorate.Simulation.Tests.Atomic;
 
-/// <summary>Worlds of atomic commit from seeds.</summary>
-public class CommitWorldTests(ITestOutputHelper output)
+/// <summary>Runs the simulation of atomic commit with many seeds.</summary>
+public class CommitSimulationTests(ITestOutputHelper output)
 {
     private static SimOptions Options(string protocol) => new() { World = WorldKind.Commit, Protocol = protocol };
 
     [Theory, InlineData("2pc"), InlineData("3pc")]
-    public void The_same_seed_is_the_same_world(string protocol)
+    public void The_same_seed_produces_the_same_run(string protocol)
     {
         var options = Options(protocol);
         for (ulong seed = 1; seed <= 3; seed++)
             Assert.Equal(SimRun.Run(seed, options), SimRun.Run(seed, options with { Line = _ => { } }));
     }
 
-    /// <summary>Two-phase commit under every fault; three-phase commit where processes die, and nothing else is wrong.</summary>
+    /// <summary>Two-phase commit runs under every fault. Three-phase commit runs only under crashes.</summary>
     [Theory, InlineData("2pc"), InlineData("3pc")]
-    public void Everybody_decides_the_same(string protocol)
+    public void All_participants_reach_the_same_decision(string protocol)
     {
         ulong seeds = Amounts.Of(35, 3_000);
         long operations = 0,
@@ -43,21 +43,19 @@ public class CommitWorldTests(ITestOutputHelper output)
     [Fact]
     public void Overlapping_pauses_keep_the_replies_of_a_resource_in_order() => Assert.Null(SimRun.Run(1555, Options("2pc")).Broken);
 
-    /// <summary>
-    /// An expected failure (atomic-commit.md §4.4): a world that did not find it would prove nothing about the other one.
-    /// </summary>
+    /// <summary>This failure is expected (atomic-commit.md §4.4). It shows that the simulation can detect a disagreement.</summary>
     [Fact]
-    public void Three_phase_commit_breaks_in_a_network_that_can_be_cut()
+    public void Three_phase_commit_violates_agreement_under_network_partitions()
     {
         for (ulong seed = 0; seed < 200; seed++)
             if (SimRun.Run(seed, Options("3pc-cut")).Broken is "Agreement")
                 return;
-        Assert.Fail("200 seeds with cuts, pauses and lost messages, and everybody always agreed");
+        Assert.Fail("All participants agreed in 200 seeds with partitions, pauses and lost messages.");
     }
 
-    /// <summary>Whoever types a command of the page sees what the page shows.</summary>
+    /// <summary>Each sample command in atomic-commit.md prints the lines that the page shows.</summary>
     [Fact]
-    public void The_runs_of_the_page_are_as_it_shows_them()
+    public void The_sample_runs_in_the_documentation_are_up_to_date()
     {
         string[] page = File.ReadAllLines(Path.Join(Path.GetDirectoryName(Here()), "../../../docs/protocols/atomic-commit.md"));
         int runs = 0;

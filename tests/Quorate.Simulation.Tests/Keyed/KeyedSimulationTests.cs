@@ -3,14 +3,16 @@ using Xunit.Abstractions;
 
 namespace Quorate.Simulation.Tests.Keyed;
 
-/// <summary>The invariants of keys.md §2 under all faults. The protocol, the final outage and the limits change with the seed.</summary>
+/// <summary>
+/// Checks the invariants of keys.md §2 under all faults. The protocol, the final outage and the limits change with the seed.
+/// </summary>
 [Trait("Tier", "Slow")]
-public class KeyWorldTests(ITestOutputHelper output)
+public class KeyedSimulationTests(ITestOutputHelper output)
 {
     private static readonly SimOptions s_options = new() { World = WorldKind.Keys, FaultMicros = 6_000_000 };
 
     [Fact]
-    public void The_same_seed_is_the_same_world() =>
+    public void The_same_seed_produces_the_same_run() =>
         Assert.Equal(SimRun.Run(2, s_options), SimRun.Run(2, s_options with { Line = _ => { } }));
 
     [Fact]
