@@ -2,7 +2,7 @@ using Quorate.Primitives.Convergent;
 
 namespace Quorate.Primitives.Tests.Convergent;
 
-/// <summary>A gossip replica reports and releases the memory of deleted entries.</summary>
+/// <summary>Checks that a gossip replica reports and releases the memory of deleted entries.</summary>
 public class ConvergentMemoryTests
 {
     private static byte[] KeyOf(int number) => [5, .. BitConverter.GetBytes(number)];
@@ -12,10 +12,10 @@ public class ConvergentMemoryTests
     {
         var (state, other) = (new ConvergentState(1), new ConvergentState(2));
         for (int key = 0; key < 10_000; key++)
-            Tell(state.Write(KeyOf(key), new byte[500], 1, null));
+            Replicate(state.Write(KeyOf(key), new byte[500], 1, null));
         for (int key = 0; key < 10_000; key++)
             if (key % 100 > 0)
-                Tell(state.Remove(KeyOf(key), null));
+                Replicate(state.Remove(KeyOf(key), null));
         Assert.InRange(state.UnusedBytes, 5_000_000, 9_000_000);
         for (int steps = 0; state.Compact(); steps++)
             Assert.True(steps < 1_000);
@@ -23,7 +23,7 @@ public class ConvergentMemoryTests
         for (int key = 0; key < 10_000; key++)
             Assert.True(state.Find(KeyOf(key)).SequenceEqual(other.Find(KeyOf(key))));
 
-        void Tell(ReadOnlySpan<byte> change)
+        void Replicate(ReadOnlySpan<byte> change)
         {
             var r = new ByteReader(change);
             Assert.True(other.Merge(ref r));

@@ -4,7 +4,9 @@ using Quorate.Wire;
 
 namespace Quorate.Primitives.Tests.Convergent;
 
-/// <summary>What every type of a group of protocol `gossip` relies on (src/Quorate.Primitives/Convergent/README.md).</summary>
+/// <summary>
+/// Tests the convergent state on which every type of a gossip group relies (src/Quorate.Primitives/Convergent/README.md).
+/// </summary>
 public sealed class ConvergentTests
 {
     private static readonly byte[] s_key = [(byte)PrimitiveKind.Map],
@@ -14,7 +16,7 @@ public sealed class ConvergentTests
 
     private static ConvergentState Replica(byte member) => new(Dot.ReplicaOf(new ReplicaId(member), 1));
 
-    private static bool Take(ConvergentState into, byte[] change)
+    private static bool Merge(ConvergentState into, byte[] change)
     {
         var r = new ByteReader(change);
         return into.Merge(ref r);
@@ -29,7 +31,7 @@ public sealed class ConvergentTests
     }
 
     [Fact]
-    public void Changes_come_to_the_same_in_whatever_order_and_however_often()
+    public void Replicas_converge_whatever_the_order_and_repetition_of_changes()
     {
         for (ulong seed = 1; seed <= 200; seed++)
         {
@@ -47,13 +49,13 @@ public sealed class ConvergentTests
                 else
                     changes.Add(at.Write(key, BitConverter.GetBytes((long)i), prng.Below(100), null).ToArray());
                 if (prng.Chance(0.5))
-                    Assert.True(Take(replicas[prng.Below(3)], changes[(int)prng.Below(changes.Count)]));
+                    Assert.True(Merge(replicas[prng.Below(3)], changes[(int)prng.Below(changes.Count)]));
             }
             foreach (var replica in replicas)
             {
-                var order = changes.Concat(changes.Take(10)).OrderBy(_ => prng.Next()).ToList();
+                var order = changes.Concat(changes.Merge(10)).OrderBy(_ => prng.Next()).ToList();
                 foreach (byte[] change in order)
-                    Assert.True(Take(replica, change));
+                    Assert.True(Merge(replica, change));
                 Assert.Equal(replicas[0].Tree.Sum, replica.Tree.Sum);
                 for (byte key = 0; key < 4; key++)
                     Assert.Equal(replicas[0].Find([key]).ToArray(), replica.Find([key]).ToArray());
@@ -62,39 +64,39 @@ public sealed class ConvergentTests
     }
 
     [Fact]
-    public void Who_did_not_know_of_the_other_stays_beside_him_until_somebody_who_knows_both_writes()
+    public void Concurrent_writes_stay_siblings_until_a_writer_that_has_seen_both_replaces_them()
     {
         var (one, two) = (Replica(1), Replica(2));
         byte[] first = one.Write(s_key, BitConverter.GetBytes(1L), 10, null).ToArray();
         byte[] second = two.Write(s_key, BitConverter.GetBytes(2L), 5, null).ToArray();
-        Take(one, second);
-        Take(two, first);
+        Merge(one, second);
+        Merge(two, first);
         Assert.Equal([1, 2], Values(one, s_key));
         Assert.Equal(one.Find(s_key).ToArray(), two.Find(s_key).ToArray());
         byte[] merged = two.Write(s_key, BitConverter.GetBytes(3L), 0, null).ToArray();
-        Take(one, merged);
+        Merge(one, merged);
         Assert.Equal([3], Values(one, s_key));
         var r = new ByteReader(one.Find(s_key));
-        Assert.True(Sibling.Read(ref r).Stamp > 10); // above all that its writer has seen, whatever his clock says
+        Assert.True(Sibling.Read(ref r).Stamp > 10); // above every stamp that the writer has seen, whatever its clock shows
     }
 
     [Fact]
-    public void What_was_removed_does_not_come_back_with_who_was_away()
+    public void A_removed_entry_is_not_brought_back_by_a_replica_that_missed_the_removal()
     {
-        var (one, away) = (Replica(1), Replica(2));
+        var (one, offline) = (Replica(1), Replica(2));
         byte[] written = one.Write(s_key, BitConverter.GetBytes(1L), 1, null).ToArray();
-        Take(away, written);
+        Merge(offline, written);
         one.Remove(s_key, null);
-        one.Merge(s_key, away.Find(s_key), away.Seen); // comes back with it
+        one.Merge(s_key, offline.Find(s_key), offline.Seen); // the other replica still has the entry
         Assert.Equal(0, one.Count);
-        away.Merge(s_key, one.Find(s_key), one.Seen);
-        Assert.Equal(0, away.Count);
-        Assert.True(Take(away, written));
-        Assert.Equal((0, 0ul), (away.Count, away.Tree.Sum));
+        offline.Merge(s_key, one.Find(s_key), one.Seen);
+        Assert.Equal(0, offline.Count);
+        Assert.True(Merge(offline, written));
+        Assert.Equal((0, 0ul), (offline.Count, offline.Tree.Sum));
     }
 
     [Fact]
-    public void What_is_written_again_after_its_removal_is_there_everywhere()
+    public void An_entry_that_is_written_again_after_its_removal_exists_everywhere()
     {
         var (one, two) = (Replica(1), Replica(2));
         foreach (
@@ -105,39 +107,39 @@ public sealed class ConvergentTests
                 one.Write(s_key, [2], 2, null).ToArray(),
             }
         )
-            Take(two, change);
+            Merge(two, change);
         Assert.Equal((1, 1), (one.Count, two.Count));
         Assert.Equal(one.Tree.Sum, two.Tree.Sum);
     }
 
     [Fact]
-    public void What_got_lost_on_the_way_is_no_change_that_was_seen()
+    public void A_lost_change_does_not_count_as_seen()
     {
         var (one, two) = (Replica(1), Replica(2));
         byte[] lost = one.Write([1], [1], 1, null).ToArray();
-        Take(two, one.Write([2], [1], 1, null).ToArray());
-        Take(two, lost); // late, or by a comparison
+        Merge(two, one.Write([2], [1], 1, null).ToArray());
+        Merge(two, lost); // delivered late, or by anti-entropy
         Assert.Equal(2, two.Count);
     }
 
     [Fact]
-    public void Nobody_removes_or_replaces_what_he_has_not_seen()
+    public void A_removal_or_a_write_does_not_affect_values_that_its_replica_has_not_seen()
     {
         var (one, two) = (Replica(1), Replica(2));
         byte[] first = one.Write(s_key, BitConverter.GetBytes(1L), 1, null).ToArray();
-        Take(two, first);
+        Merge(two, first);
         byte[] second = two.Write(s_key, BitConverter.GetBytes(2L), 1, null).ToArray();
         byte[] removed = one.Remove(s_key, null).ToArray();
-        Take(one, second);
-        Take(two, removed);
+        Merge(one, second);
+        Merge(two, removed);
         Assert.Equal([2], Values(one, s_key));
         Assert.Equal([2], Values(two, s_key));
-        one.Write(s_key, BitConverter.GetBytes(3L), 1, []); // by somebody who read nothing
+        one.Write(s_key, BitConverter.GetBytes(3L), 1, []); // a writer that has read nothing
         Assert.Equal([2, 3], Values(one, s_key).Order());
     }
 
     [Fact]
-    public void Who_writes_over_what_he_saw_long_ago_is_stopped_before_it_is_too_much()
+    public void Writes_with_an_outdated_context_are_refused_at_the_sibling_limit()
     {
         var one = Replica(1);
         int written = 0;
@@ -145,7 +147,7 @@ public sealed class ConvergentTests
             one.Write(s_key, [], written, []);
         Assert.Equal(ConvergentState.MaxSiblings, written);
         Assert.True(one.CanAddSibling(s_key, null));
-        one.Write(s_key, [], 0, null); // which has seen them all
+        one.Write(s_key, [], 0, null); // this write has seen all siblings
         Assert.True(one.CanAddSibling(s_key, []));
     }
 
@@ -156,9 +158,9 @@ public sealed class ConvergentTests
         for (int i = 0; i < 3; i++)
         {
             byte[] first = one.Add(s_counter, 5, 1).ToArray(),
-                second = two.Add(s_counter, -2, 1).ToArray(); // at the same time
-            Take(one, second);
-            Take(two, first);
+                second = two.Add(s_counter, -2, 1).ToArray(); // concurrent additions
+            Merge(one, second);
+            Merge(two, first);
         }
         Assert.Equal((9, 9), (Values(one, s_counter).Sum(), Values(two, s_counter).Sum()));
     }
@@ -167,11 +169,11 @@ public sealed class ConvergentTests
     public void A_counter_does_not_count_again_what_a_lost_change_replaced()
     {
         var (one, two) = (Replica(1), Replica(2));
-        Take(two, one.Add(s_counter, 1_000, 1).ToArray());
+        Merge(two, one.Add(s_counter, 1_000, 1).ToArray());
         byte[] late = one.Add(s_counter, 10, 1).ToArray();
-        Take(two, one.Add(s_counter, 1, 1).ToArray());
-        Assert.Equal([1_011], Values(two, s_counter)); // one sibling, because an older client adds up all
-        Take(two, late);
+        Merge(two, one.Add(s_counter, 1, 1).ToArray());
+        Assert.Equal([1_011], Values(two, s_counter)); // one sibling, because an older client sums all of them
+        Merge(two, late);
         Assert.Equal(one.Find(s_counter).ToArray(), two.Find(s_counter).ToArray());
     }
 
@@ -213,7 +215,7 @@ public sealed class ConvergentTests
     }
 
     [Fact]
-    public void More_differences_than_fit_into_a_message_are_found_one_after_the_other()
+    public void Differences_that_exceed_one_message_are_repaired_in_several()
     {
         var (one, two) = (
             new ConvergentCore(Dot.ReplicaOf(new ReplicaId(1), 1), 1) { Limits = new() { PageBytes = 16_384 } },
@@ -224,7 +226,7 @@ public sealed class ConvergentTests
         {
             var r = new ByteReader(one.State.Write(Entry(i), BitConverter.GetBytes((long)round), i, []));
             if (round == 0)
-                two.State.Merge(ref r); // the second round is lost on the way
+                two.State.Merge(ref r); // the changes of the second round are lost
         }
         Pull(one, two);
         Assert.Equal((5_000, one.State.Tree.Sum), (two.State.Count, two.State.Tree.Sum));
@@ -233,7 +235,7 @@ public sealed class ConvergentTests
     }
 
     [Fact]
-    public void Whoever_watches_hears_of_what_changes_from_then_on()
+    public void A_watcher_receives_the_keys_that_change_after_it_starts()
     {
         var (one, two) = (new ConvergentState(Dot.ReplicaOf(new ReplicaId(1), 1), 7), Replica(2));
         one.Write([1], [], 1, null);
@@ -242,8 +244,8 @@ public sealed class ConvergentTests
         changed.Begin();
         Assert.True(changed.Has(7));
         byte[] other = two.Write([2, 3], [5], 1, null).ToArray();
-        Take(one, other);
-        Take(one, other); // nothing new
+        Merge(one, other);
+        Merge(one, other); // a duplicate is not a change
         one.Remove([1], null);
         Assert.Equal((9, 2), (changed.End, changed[7].Length));
         Assert.Equal([1], changed[8].ToArray());
@@ -252,7 +254,7 @@ public sealed class ConvergentTests
         Assert.Equal((false, true), (changed.Has(8), changed.Has(9)));
     }
 
-    /// <summary>Two replicas of a hundred thousand entries, or of a million, that differ in a hundred.</summary>
+    /// <summary>Synchronizes two replicas of 100,000 entries (a million in the full tier) that differ in 100.</summary>
     [Fact]
     public void Few_differences_cost_few_bytes()
     {

@@ -23,16 +23,18 @@ public class RegisterTableTests
     }
 
     [Fact]
-    public void What_is_no_record_is_said_to_be_none()
+    public void A_malformed_record_is_rejected()
     {
         var table = new RegisterTable();
         Assert.Throws<InvariantException>(() => table.Put([1, 2, 3]));
         Assert.False(table.RestoreSlice([9, 0, 0, 0, 1]));
     }
 
-    /// <summary>storage.md §4.1: a snapshot holds the state of its beginning, whatever changes while it is written, and each register once.</summary>
+    /// <summary>
+    /// A snapshot contains each register once, as it was when the snapshot began, whatever changes meanwhile (storage.md §4.1).
+    /// </summary>
     [Fact]
-    public void A_snapshot_is_of_its_beginning()
+    public void A_snapshot_contains_the_state_at_its_start()
     {
         for (ulong seed = 1; seed <= 300; seed++)
             SnapshotWhileItChanges(new Prng(seed));

@@ -4,7 +4,7 @@ using Quorate.Wire;
 
 namespace Quorate.Primitives.Tests.RowStores;
 
-/// <summary>Writes with a size limit (primitives.md §17).</summary>
+/// <summary>Tests writes with a size limit (primitives.md §17).</summary>
 public sealed class BoundedMapTests
 {
     /// <summary>The size of an entry of the map "c" with a key of one byte and no value.</summary>
@@ -16,9 +16,9 @@ public sealed class BoundedMapTests
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    public void The_limit_holds_at_every_version_however_many_writes_are_pending(bool judgesAtApply)
+    public void The_limit_holds_at_every_version_however_many_writes_are_pending(bool isLeaderless)
     {
-        _partition = new() { JudgesAtApply = judgesAtApply };
+        _partition = new() { IsLeaderless = isLeaderless };
         const int Limit = 40_000;
         var random = new Random(1);
         long largest = 0;
@@ -30,9 +30,9 @@ public sealed class BoundedMapTests
             if (random.Next(20) == 0)
                 _partition.RunDue();
             if (random.Next(50) == 0)
-                _partition.Apply(random.Next(_partition.Waiting + 1));
+                _partition.Apply(random.Next(_partition.PendingEntries + 1));
             if (i % 900 == 0)
-                _partition.ChangeLeader(_partition.Waiting / 2);
+                _partition.ChangeLeader(_partition.PendingEntries / 2);
             if (i % 700 != 0)
                 continue;
             _partition.Settle();
@@ -70,7 +70,7 @@ public sealed class BoundedMapTests
         _partition.ClockMillis += 10;
         _partition.Send(1, PrimitiveKind.Map, "c", (byte)DataOperation.Change, w =>
         {
-            PlainMark.Write(null, w);
+            TestMark.Write(null, w);
             new DataChange
             {
                 Action = DataAction.Expire,
@@ -96,7 +96,7 @@ public sealed class BoundedMapTests
     }
 
     [Fact]
-    public void Older_rules_refuse_it_and_a_load_like_an_unknown_operation()
+    public void Older_rules_refuse_a_bounded_write_and_a_load_like_an_unknown_operation()
     {
         _partition.Level = Since.BoundedMaps - 1;
         Assert.Equal(AnswerCode.Invalid, Set("a", 0, Small));
@@ -135,7 +135,7 @@ public sealed class BoundedMapTests
             (byte)DataOperation.SetBounded,
             w =>
             {
-                PlainMark.Write(null, w);
+                TestMark.Write(null, w);
                 new DataChange
                 {
                     Action = DataAction.Set,

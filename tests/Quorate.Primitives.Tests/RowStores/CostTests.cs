@@ -4,7 +4,7 @@ using Xunit.Abstractions;
 
 namespace Quorate.Primitives.Tests.RowStores;
 
-/// <summary>What a command costs: nothing that outlives it, and no more in a long line than in a short one.</summary>
+/// <summary>Checks that a command allocates nothing once warm, and costs no more in a long wait queue than in a short one.</summary>
 public sealed class CostTests(ITestOutputHelper output) : IApplySink
 {
     private readonly PartitionStateMachine _machine = new();
@@ -79,8 +79,8 @@ public sealed class CostTests(ITestOutputHelper output) : IApplySink
         var watch = Stopwatch.StartNew();
         AcquireAndRelease(50_000);
         output.WriteLine(
-            $"{watch.Elapsed.TotalMicroseconds / 100_000:0.00} us a command, prepared and applied; "
-                + $"{_transaction.Length} bytes the last transaction"
+            $"{watch.Elapsed.TotalMicroseconds / 100_000:0.00} us per command, prepared and applied; "
+                + $"the last transaction has {_transaction.Length} bytes"
         );
     }
 
@@ -130,7 +130,7 @@ public sealed class CostTests(ITestOutputHelper output) : IApplySink
         Assert.Equal(0, least);
         var watch = Stopwatch.StartNew();
         SetAndGet(50_000);
-        output.WriteLine($"{watch.Elapsed.TotalMicroseconds / 50_000:0.00} us a set, prepared and applied, and a get");
+        output.WriteLine($"{watch.Elapsed.TotalMicroseconds / 50_000:0.00} us per set and get");
     }
 
     [Fact]
@@ -143,21 +143,21 @@ public sealed class CostTests(ITestOutputHelper output) : IApplySink
         Assert.Equal(before, _machine.Store.Searches);
     }
 
-    /// <summary>A function may look at so many rows as wait here: one that walked along the line would be refused.</summary>
+    /// <summary>The number of waiters equals a command's row budget, so a command that scanned the queue would be refused.</summary>
     [Fact]
-    public void A_hundred_thousand_wait_and_each_command_looks_at_a_few()
+    public void Each_command_reads_only_a_few_rows_of_a_queue_of_100000_waiters()
     {
         const int Waiters = 100_000;
         var watch = Stopwatch.StartNew();
         for (int i = 0; i < Waiters; i++)
             Assert.Equal(AnswerCode.Done, Do(1 + (i % 1000), WaitQueueOperation.Join));
-        output.WriteLine($"{watch.Elapsed.TotalMicroseconds / Waiters:0.00} us a join");
+        output.WriteLine($"{watch.Elapsed.TotalMicroseconds / Waiters:0.00} us per join");
         watch.Restart();
         for (int i = 0; i < 10_000; i++)
             Assert.Equal(AnswerCode.Done, Do(1 + (i % 1000), WaitQueueOperation.Leave, i + 1));
         for (int i = Waiters; i > Waiters - 10_000; i--)
             Assert.Equal(AnswerCode.Done, Do(1 + ((i - 1) % 1000), WaitQueueOperation.Leave, i));
-        output.WriteLine($"{watch.Elapsed.TotalMicroseconds / 20_000:0.00} us a leave");
+        output.WriteLine($"{watch.Elapsed.TotalMicroseconds / 20_000:0.00} us per leave");
     }
 
     void IApplySink.Event(int type, ReadOnlySpan<byte> path, long zxid, int access) { }

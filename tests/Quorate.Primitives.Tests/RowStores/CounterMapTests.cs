@@ -2,11 +2,11 @@ using Quorate.Wire;
 
 namespace Quorate.Primitives.Tests.RowStores;
 
-/// <summary>The replicated rules of counter maps. Under Totem and PBFT, an older member runs the same entries.</summary>
+/// <summary>Tests the replicated rules of counter maps. Under Totem and PBFT, an older member executes the same entries.</summary>
 public sealed class CounterMapTests
 {
     private static readonly KeyFamily s_integer = KeyFamily.Of([KeyPart.Integer]);
-    private readonly Partition _partition = new() { JudgesAtApply = true };
+    private readonly Partition _partition = new() { IsLeaderless = true };
     private long _confirmed;
 
     [Fact]
@@ -22,7 +22,7 @@ public sealed class CounterMapTests
                 Token = 1,
             }.Write(w));
         Assert.StartsWith("a 21 has no fence", fenced.Reason, StringComparison.Ordinal);
-        Assert.Equal([(byte)AnswerCode.No], _partition.Ask(PrimitiveKind.CounterMap, "a", (byte)DataOperation.Get, w =>
+        Assert.Equal([(byte)AnswerCode.No], _partition.Query(PrimitiveKind.CounterMap, "a", (byte)DataOperation.Get, w =>
             {
                 default(FenceMark).Write(w);
                 w.Sized("k"u8);

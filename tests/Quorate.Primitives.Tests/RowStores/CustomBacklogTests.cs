@@ -2,7 +2,7 @@ using Quorate.Wire;
 
 namespace Quorate.Primitives.Tests.RowStores;
 
-/// <summary>When a leader postpones a call to a custom primitive.</summary>
+/// <summary>Tests when a leader postpones a call to a custom primitive.</summary>
 public sealed class CustomBacklogTests
 {
     private const int Part = LargeAnswers.InFlightBytes / 4;

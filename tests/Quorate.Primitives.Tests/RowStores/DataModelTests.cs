@@ -3,8 +3,8 @@ using Quorate.Wire;
 namespace Quorate.Primitives.Tests.RowStores;
 
 /// <summary>
-/// Random operations on data against <see cref="PlainData"/>: with sessions that end, leaders that go with what they had prepared, clocks
-/// that jump, snapshots in between; prepared ahead, and judged at apply.
+/// Compares random data operations with <see cref="DataModel"/>, while sessions end, leaders lose their pending changes, clocks jump and
+/// snapshots are restored. Commands are either prepared ahead or evaluated when they are applied.
 /// </summary>
 public sealed class DataModelTests
 {
@@ -13,26 +13,26 @@ public sealed class DataModelTests
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    public void Data_does_what_a_dictionary_does(bool atApply)
+    public void Data_operations_match_a_dictionary(bool isLeaderless)
     {
         var seen = new Dictionary<AnswerCode, int>();
         int expired = 0;
         for (ulong seed = 1; seed <= 25; seed++)
         {
-            var run = new Run(atApply, seed, seen);
-            run.Go(400);
+            var run = new ModelRun(isLeaderless, seed, seen);
+            run.Execute(400);
             expired += run.Expired;
         }
-        Assert.True(expired > 100, $"saw too little: {expired} expired");
+        Assert.True(expired > 100, $"only {expired} rows expired");
         bool isEnough = seen[AnswerCode.Done] > 1500 && seen[AnswerCode.No] > 1000 && seen[AnswerCode.Invalid] > 100;
         isEnough &= seen[AnswerCode.Unconfirmed] > 200;
-        Assert.True(isEnough && seen[AnswerCode.Fenced] > 200, $"saw too little: {string.Join(", ", seen)}");
+        Assert.True(isEnough && seen[AnswerCode.Fenced] > 200, $"some answers are too rare: {string.Join(", ", seen)}");
     }
 
-    private sealed class Run
+    private sealed class ModelRun
     {
         private readonly Partition _partition;
-        private readonly PlainData _data = new();
+        private readonly DataModel _data = new();
         private readonly List<long> _sessions = [1, 2, 3];
         private readonly Dictionary<AnswerCode, int> _seen;
         private Prng _prng;
@@ -41,25 +41,25 @@ public sealed class DataModelTests
 
         public int Expired { get; private set; }
 
-        public Run(bool atApply, ulong seed, Dictionary<AnswerCode, int> seen)
+        public ModelRun(bool isLeaderless, ulong seed, Dictionary<AnswerCode, int> seen)
         {
             (_prng, _seen) = (new Prng(seed), seen);
             _partition = new Partition
             {
-                JudgesAtApply = atApply,
+                IsLeaderless = isLeaderless,
                 Applied = Check,
-                Before = 1L << 32,
+                InitialZxid = 1L << 32,
             };
         }
 
-        public void Go(int steps)
+        public void Execute(int steps)
         {
             for (int i = 0; i < steps; i++)
                 Step();
             for (int i = 0; i < 50; i++)
-                PassTime(); // whatever has a time to live is gone after that
+                PassTime(); // every row with a time to live expires
             _partition.Settle();
-            Assert.All(_data.Rows.Values, r => Assert.Equal(0, r.LifeMillis));
+            Assert.All(_data.Rows.Values, r => Assert.Equal(0, r.TtlMillis));
             foreach (long session in _sessions)
                 _partition.End(session);
             _partition.Send(
@@ -67,13 +67,13 @@ public sealed class DataModelTests
                 PrimitiveKind.Map,
                 Name,
                 (byte)DataOperation.Change,
-                w => PlainChange.Write([new PlainChange(DataAction.RemoveRange, [], [])], w),
+                w => TestChange.Write([new TestChange(DataAction.RemoveRange, [], [])], w),
                 _ => _data.Rows.Clear()
             );
             _partition.End(1000);
             _partition.Apply(int.MaxValue);
-            int marks = _data.Marks.Count; // each has its place by age, too, and there is a head
-            int others = 1 + (_isTimed ? 1 : 0); // that it was used, and the running time
+            int marks = _data.Marks.Count; // each mark also has a row in the age order, and all share one head row
+            int others = 1 + (_isTimed ? 1 : 0); // the "was used" row and the running time
             Assert.Equal(others + (marks == 0 ? 0 : 1 + 2 * marks), _partition.Leader.Store.Count);
             Assert.Empty(_partition.Watched);
         }
@@ -111,10 +111,10 @@ public sealed class DataModelTests
             long session = _sessions[(int)_prng.Below(_sessions.Count)];
             var mark = _prng.Below(4) == 0 ? AnyMark() : null;
             long now = _partition.ClockMillis;
-            List<PlainChange> changes = [];
+            List<TestChange> changes = [];
             for (long n = _prng.Below(3) == 0 ? 1 + _prng.Below(5) : 1; n > 0; n--)
                 changes.Add(AnyChange());
-            void Write(ByteWriter w) => PlainChange.Write(changes, w, mark);
+            void Write(ByteWriter w) => TestChange.Write(changes, w, mark);
             _partition.Send(session, PrimitiveKind.Map, Name, (byte)DataOperation.Change, Write, answer =>
             {
                 byte[] expected = _data.Refusal(mark) is { } code ? [(byte)code] : _data.Change(changes, session, answer.Zxid, now);
@@ -124,8 +124,8 @@ public sealed class DataModelTests
             });
         }
 
-        /// <summary>Tokens grow, and somebody always wakes up late.</summary>
-        private PlainMark AnyMark() => new("line " + _prng.Below(3), 1 + _partition.Zxid / 10 + _prng.Below(10));
+        /// <summary>Chooses a token from a growing range, so that some tokens are stale.</summary>
+        private TestMark AnyMark() => new("line " + _prng.Below(3), 1 + _partition.Zxid / 10 + _prng.Below(10));
 
         private void Mark()
         {
@@ -135,7 +135,7 @@ public sealed class DataModelTests
                 PrimitiveKind.Map,
                 Name,
                 (byte)DataOperation.Mark,
-                w => PlainMark.Write(mark, w),
+                w => TestMark.Write(mark, w),
                 answer =>
                 {
                     Assert.Equal(_data.IsFenced(mark) ? AnswerCode.Fenced : AnswerCode.Done, answer.Code);
@@ -145,7 +145,7 @@ public sealed class DataModelTests
             );
         }
 
-        private PlainChange AnyChange()
+        private TestChange AnyChange()
         {
             var action = _prng.Below(10) switch
             {
@@ -164,21 +164,21 @@ public sealed class DataModelTests
             var condition = action == DataAction.RemoveRange ? DataCondition.Always : (DataCondition)_prng.Below(4);
             byte[] key = Key();
             long version = _data.Rows.GetValueOrDefault(key)?.Version ?? 0;
-            bool isUnderWay = condition == DataCondition.HasVersion && _prng.Below(3) == 0;
-            if (isUnderWay)
-                version = _partition.Zxid + _partition.Waiting; // the last one of those
-            long life = _prng.Below(5) switch
+            bool isPending = condition == DataCondition.HasVersion && _prng.Below(3) == 0;
+            if (isPending)
+                version = _partition.Zxid + _partition.PendingEntries; // the version of the last pending command
+            long ttl = _prng.Below(5) switch
             {
                 0 => DataChange.KeepTtl,
                 1 => 1 + _prng.Below(5_000),
                 _ => 0,
             };
-            return new PlainChange(action, key, value, condition, version, _prng.Below(4) == 0, life);
+            return new TestChange(action, key, value, condition, version, _prng.Below(4) == 0, ttl);
         }
 
         private byte[] Key() => [.. Enumerable.Range(0, (int)_prng.Below(3)).Select(_ => (byte)(_prng.Below(3) * 127))];
 
-        /// <summary>The leader's clock goes on, and the wall clock anywhere.</summary>
+        /// <summary>Advances the leader's monotonic clock steadily, and the wall clock erratically.</summary>
         private void PassTime()
         {
             for (long n = _prng.Below(5); n >= 0; n--)
@@ -202,10 +202,10 @@ public sealed class DataModelTests
         {
             foreach (var lost in _partition.ChangeLeader((int)_prng.Below(3)))
                 if (lost.Transaction is null)
-                    _sessions.Add(lost.Session); // its end was not to be
+                    _sessions.Add(lost.Session); // the end of this session was lost
         }
 
-        /// <summary>After each entry a random range reads as the dictionary has it, from either end, page by page.</summary>
+        /// <summary>Checks after each entry that a random range matches the model, in either direction and page by page.</summary>
         private void Check(Answer answer)
         {
             if (answer.Entry.Transaction is null)
@@ -231,7 +231,7 @@ public sealed class DataModelTests
             _partition.Leader.Store.Fences.AnnouncedLevel = static () => Since.ConfirmedFences;
             var present = _data.Rows.ContainsKey(first) ? AnswerCode.Done : AnswerCode.No;
             Assert.Equal(_data.Refusal(mark) ?? present, Get(first, mark));
-            var counted = new ByteReader(DataTests.Ask(_partition, PrimitiveKind.Map, Name, DataOperation.Count, w =>
+            var counted = new ByteReader(DataTests.Query(_partition, PrimitiveKind.Map, Name, DataOperation.Count, w =>
                 {
                     w.Sized(first);
                     w.Sized(until);
@@ -239,8 +239,8 @@ public sealed class DataModelTests
             Assert.Equal((AnswerCode.Done, expected.Count, 0), ((AnswerCode)counted.Byte(), counted.Int64(), counted.Sized().Length));
         }
 
-        private AnswerCode Get(byte[] key, PlainMark? mark = null) =>
-            (AnswerCode)DataTests.Ask(_partition, PrimitiveKind.Map, Name, DataOperation.Get, w => w.Sized(key), mark)[0];
+        private AnswerCode Get(byte[] key, TestMark? mark = null) =>
+            (AnswerCode)DataTests.Query(_partition, PrimitiveKind.Map, Name, DataOperation.Get, w => w.Sized(key), mark)[0];
 
         private static bool Same((long Version, byte[] Value) a, (long Version, byte[] Value) b) =>
             a.Version == b.Version && a.Value.AsSpan().SequenceEqual(b.Value);

@@ -2,27 +2,27 @@ using Quorate.Wire;
 
 namespace Quorate.Primitives.Tests.RowStores;
 
-/// <summary>Operations on data one by one, and their limits.</summary>
+/// <summary>Tests individual data operations and their limits.</summary>
 public sealed class DataTests
 {
     private readonly Partition _partition = new();
 
-    internal static byte[] Ask(
+    internal static byte[] Query(
         Partition partition,
         PrimitiveKind kind,
         string name,
         DataOperation operation,
         Action<ByteWriter> arguments,
-        PlainMark? mark = null
-    ) => partition.Ask(kind, name, (byte)operation, w =>
+        TestMark? mark = null
+    ) => partition.Query(kind, name, (byte)operation, w =>
         {
-            PlainMark.Write(mark, w);
+            TestMark.Write(mark, w);
             arguments(w);
         });
 
     internal sealed record Read(byte[] Key, long Version, byte[] Value);
 
-    /// <summary>Page after page, as a client does it.</summary>
+    /// <summary>Reads a range page by page, as a client does.</summary>
     internal static List<Read> ReadAll(
         Partition partition,
         PrimitiveKind kind,
@@ -37,7 +37,7 @@ public sealed class DataTests
         var read = new List<Read>();
         for (bool more = true; more; )
         {
-            var r = new ByteReader(Ask(partition, kind, name, DataOperation.Read, w =>
+            var r = new ByteReader(Query(partition, kind, name, DataOperation.Read, w =>
                 {
                     w.Sized(first);
                     w.Sized(until);
@@ -58,33 +58,33 @@ public sealed class DataTests
                 until = read[^1].Key;
             else
                 first = [.. read[^1].Key, 0];
-            Assert.False(backwards && until.Length == 0, "nothing comes before the empty key");
+            Assert.False(backwards && until.Length == 0, "no key precedes the empty key");
         }
         return read;
     }
 
-    private void Change(long session, Action<Answer> then, params PlainChange[] changes) =>
-        _partition.Send(session, PrimitiveKind.Map, "stock", (byte)DataOperation.Change, w => PlainChange.Write(changes, w), then);
+    private void Change(long session, Action<Answer> then, params TestChange[] changes) =>
+        _partition.Send(session, PrimitiveKind.Map, "stock", (byte)DataOperation.Change, w => TestChange.Write(changes, w), then);
 
     [Fact]
-    public void One_get_shows_one_row()
+    public void A_get_returns_one_row()
     {
-        Change(1, a => Assert.Equal(AnswerCode.Done, a.Code), new PlainChange(DataAction.Set, [7], [1, 2, 3]));
+        Change(1, a => Assert.Equal(AnswerCode.Done, a.Code), new TestChange(DataAction.Set, [7], [1, 2, 3]));
         _partition.Settle();
-        var r = new ByteReader(Ask(_partition, PrimitiveKind.Map, "stock", DataOperation.Get, w => w.Sized([7])));
+        var r = new ByteReader(Query(_partition, PrimitiveKind.Map, "stock", DataOperation.Get, w => w.Sized([7])));
         Assert.Equal((AnswerCode.Done, 1L), ((AnswerCode)r.Byte(), r.Int64()));
         Assert.Equal([1, 2, 3], r.Sized().ToArray());
-        Assert.Equal([(byte)AnswerCode.No], Ask(_partition, PrimitiveKind.Map, "stock", DataOperation.Get, w => w.Sized([8])));
-        Assert.Equal([(byte)AnswerCode.No], Ask(_partition, PrimitiveKind.Set, "stock", DataOperation.Get, w => w.Sized([7])));
+        Assert.Equal([(byte)AnswerCode.No], Query(_partition, PrimitiveKind.Map, "stock", DataOperation.Get, w => w.Sized([8])));
+        Assert.Equal([(byte)AnswerCode.No], Query(_partition, PrimitiveKind.Set, "stock", DataOperation.Get, w => w.Sized([7])));
     }
 
     [Fact]
-    public void A_page_ends_before_it_is_too_large_and_has_one_row_at_least()
+    public void A_page_stays_below_its_size_limit_but_has_at_least_one_row()
     {
         for (byte i = 0; i < 20; i++)
-            Change(1, _ => { }, new PlainChange(DataAction.Set, [i], new byte[i == 9 ? 600_000 : 50_000]));
+            Change(1, _ => { }, new TestChange(DataAction.Set, [i], new byte[i == 9 ? 600_000 : 50_000]));
         _partition.Settle();
-        byte[] page = Ask(_partition, PrimitiveKind.Map, "stock", DataOperation.Read, w =>
+        byte[] page = Query(_partition, PrimitiveKind.Map, "stock", DataOperation.Read, w =>
         {
             w.Sized([]);
             w.Sized([]);
@@ -103,14 +103,14 @@ public sealed class DataTests
     }
 
     [Fact]
-    public void A_large_range_goes_in_several_commands_and_is_counted_in_several_reads()
+    public void A_large_range_is_removed_in_several_commands_and_counted_in_several_reads()
     {
         const int Rows = 120_000;
         for (int i = 0; i < Rows; i += 1000)
         {
             var changes = Enumerable
                 .Range(i, 1000)
-                .Select(n => new PlainChange(DataAction.Set, [1, (byte)(n >> 16), (byte)(n >> 8), (byte)n], []));
+                .Select(n => new TestChange(DataAction.Set, [1, (byte)(n >> 16), (byte)(n >> 8), (byte)n], []));
             Change(1, a => Assert.Equal(AnswerCode.Done, a.Code), [.. changes]);
         }
         _partition.Settle();
@@ -119,7 +119,7 @@ public sealed class DataTests
         int reads = 0;
         do
         {
-            var r = new ByteReader(Ask(_partition, PrimitiveKind.Map, "stock", DataOperation.Count, w =>
+            var r = new ByteReader(Query(_partition, PrimitiveKind.Map, "stock", DataOperation.Count, w =>
                 {
                     w.Sized(from);
                     w.Sized([]);
@@ -137,7 +137,7 @@ public sealed class DataTests
         int commands = 0;
         for (; last != 0; commands++)
         {
-            Change(1, a => last = a.Code == AnswerCode.Done ? a.Fields.Int64() : -1, new PlainChange(DataAction.RemoveRange, [1], [2]));
+            Change(1, a => last = a.Code == AnswerCode.Done ? a.Fields.Int64() : -1, new TestChange(DataAction.RemoveRange, [1], [2]));
             _partition.Settle();
             Assert.True(last >= 0);
             removed += last;
@@ -147,21 +147,21 @@ public sealed class DataTests
     }
 
     [Fact]
-    public void What_makes_no_sense_is_refused_with_its_reason()
+    public void An_invalid_change_is_refused_with_its_reason()
     {
         var reasons = new List<string>();
-        void Take(Answer a)
+        void RecordRefusal(Answer a)
         {
             Assert.Equal(AnswerCode.Invalid, a.Code);
             reasons.Add(a.Reason);
         }
 
-        Change(1, Take);
-        Change(1, Take, new PlainChange((DataAction)77, [1], []));
-        Change(1, Take, new PlainChange(DataAction.Set, [1], [], (DataCondition)77));
-        Change(1, Take, new PlainChange(DataAction.RemoveRange, [1], [], DataCondition.Exists));
-        Change(1, Take, new PlainChange(DataAction.Add, [1], [1]));
-        Change(1, Take, new PlainChange(DataAction.Set, [1], [1]), new PlainChange(DataAction.Add, [1], new byte[8]));
+        Change(1, RecordRefusal);
+        Change(1, RecordRefusal, new TestChange((DataAction)77, [1], []));
+        Change(1, RecordRefusal, new TestChange(DataAction.Set, [1], [], (DataCondition)77));
+        Change(1, RecordRefusal, new TestChange(DataAction.RemoveRange, [1], [], DataCondition.Exists));
+        Change(1, RecordRefusal, new TestChange(DataAction.Add, [1], [1]));
+        Change(1, RecordRefusal, new TestChange(DataAction.Set, [1], [1]), new TestChange(DataAction.Add, [1], new byte[8]));
         _partition.Settle();
         Assert.Equal(6, reasons.Distinct().Count());
         Assert.Empty(_partition.Watched);

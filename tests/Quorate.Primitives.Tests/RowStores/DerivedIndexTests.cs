@@ -1,6 +1,6 @@
 namespace Quorate.Primitives.Tests.RowStores;
 
-/// <summary>The structures that spare a command the key order agree with the rows.</summary>
+/// <summary>Checks that the indexes that let a command avoid the key order agree with the rows.</summary>
 public sealed class DerivedIndexTests
 {
     private static byte[] KeyOf(long session, long number)

@@ -4,14 +4,14 @@ using Quorate.Wire;
 
 namespace Quorate.Primitives.Tests.RowStores;
 
-/// <summary>The rules by which one partition judges fences (primitives.md §4). "group@lock" names a lock in another partition.</summary>
+/// <summary>Tests how one partition validates fences (primitives.md §4). "group@lock" names a lock in another partition.</summary>
 public sealed class FenceTests
 {
     private const long Holder = 2;
-    private Partition _partition = new() { Before = 1L << 32 };
+    private Partition _partition = new() { InitialZxid = 1L << 32 };
 
     [Fact]
-    public void Who_held_it_before_is_refused_from_the_mark_on()
+    public void An_earlier_holder_is_refused_once_a_later_token_is_marked()
     {
         Assert.Equal(AnswerCode.Done, Mark("orders", 5));
         Assert.Equal(AnswerCode.Done, Set("orders", 5));
@@ -45,10 +45,10 @@ public sealed class FenceTests
     [Theory]
     [InlineData((byte)PrimitiveKind.Lock, false), InlineData((byte)PrimitiveKind.Lock, true)]
     [InlineData((byte)PrimitiveKind.ReaderWriterLock, false), InlineData((byte)PrimitiveKind.Election, false)]
-    public void A_token_above_the_holders_cannot_be_marked(byte kindOfLock, bool judgesAtApply)
+    public void A_token_above_the_holders_cannot_be_marked(byte kindOfLock, bool isLeaderless)
     {
         var kind = (PrimitiveKind)kindOfLock;
-        _partition = new Partition { JudgesAtApply = judgesAtApply };
+        _partition = new Partition { IsLeaderless = isLeaderless };
         long token = Acquire("night", kind);
         Acquire("day", kind); // the version after the token exists now
         Assert.Equal(AnswerCode.Invalid, Mark("night", token + 1, kind));
@@ -81,7 +81,7 @@ public sealed class FenceTests
     [Fact]
     public void Without_a_trusted_leader_no_member_can_vouch_for_a_token()
     {
-        _partition = new Partition { JudgesAtApply = true };
+        _partition = new Partition { IsLeaderless = true };
         long token = Acquire("night");
         Assert.Equal(AnswerCode.Invalid, Confirm("night", token + 50, Held(token + 50)));
         Assert.Equal(AnswerCode.Invalid, Confirm("east@night", 1, default));
@@ -95,7 +95,7 @@ public sealed class FenceTests
         KeepOnly(3);
         foreach (string name in "east@a east@b east@c".Split(' '))
             Assert.Equal(AnswerCode.Done, Confirm(name, 7, Held(7)));
-        Assert.Equal(AnswerCode.Done, Confirm("east@a", 8, Held(8))); // now it is the newest
+        Assert.Equal(AnswerCode.Done, Confirm("east@a", 8, Held(8))); // this mark becomes the newest
         Assert.Equal(AnswerCode.Done, Set("east@b", 7));
         int rows = CountRows();
         Assert.Equal(AnswerCode.Done, Confirm("east@d", 7, Held(7)));
@@ -141,7 +141,7 @@ public sealed class FenceTests
         Assert.Equal(AnswerCode.Done, Mark("day", Acquire("day")));
         long next = Acquire("night");
         Assert.Equal(AnswerCode.Locked, Mark("night", next));
-        Assert.Equal(AnswerCode.Done, SpreadTransactionTests.Finish(_partition, 1, id, happens: true));
+        Assert.Equal(AnswerCode.Done, CrossPartitionTransactionTests.Finish(_partition, 1, id, commits: true));
         Assert.Contains(_partition.Watched.Keys, static key => key.StartsWith("Map m ", StringComparison.Ordinal));
         Assert.Equal(AnswerCode.Done, Mark("night", next));
     }
@@ -155,7 +155,7 @@ public sealed class FenceTests
         Assert.Equal(AnswerCode.Done, Prepare(id, "East@night", 20));
         _partition.Level = Since.ConfirmedFences;
         Assert.Equal(AnswerCode.Busy, Confirm("east@night", 30, Held(30)));
-        Assert.Equal(AnswerCode.Done, SpreadTransactionTests.Finish(_partition, 1, id, happens: true));
+        Assert.Equal(AnswerCode.Done, CrossPartitionTransactionTests.Finish(_partition, 1, id, commits: true));
         Assert.Equal(AnswerCode.Done, Confirm("east@night", 30, Held(30)));
     }
 
@@ -207,7 +207,7 @@ public sealed class FenceTests
     [Fact]
     public void Entries_of_the_initial_level_follow_the_initial_rules()
     {
-        _partition = NewPartition(maxMarks: 1, judgesAtApply: true);
+        _partition = NewPartition(maxMarks: 1, isLeaderless: true);
         _partition.Level = RulesLevel.Initial;
         Assert.Equal(AnswerCode.Done, Set("night", 5));
         Assert.Equal(AnswerCode.Invalid, Mark("east@night", _partition.Zxid + 1));
@@ -217,7 +217,7 @@ public sealed class FenceTests
         Assert.Equal(AnswerCode.Done, Set("night", 700));
 
         _partition.Level = Since.ConfirmedFences;
-        Assert.Equal(AnswerCode.Fenced, Mark("night", 700)); // it may have been the mark that was evicted
+        Assert.Equal(AnswerCode.Fenced, Mark("night", 700)); // this may be the mark that was evicted
         Assert.Equal(AnswerCode.Done, Mark("night", Acquire("night")));
     }
 
@@ -228,7 +228,7 @@ public sealed class FenceTests
         Assert.Equal(AnswerCode.Done, Confirm("night", 20, Held(20), group: "East"));
         Assert.Equal(AnswerCode.Done, Prepare(id, "night", 20));
         Assert.Equal(AnswerCode.Busy, Confirm("east@night", 30, Held(30)));
-        Assert.Equal(AnswerCode.Done, SpreadTransactionTests.Finish(_partition, 1, id, happens: true));
+        Assert.Equal(AnswerCode.Done, CrossPartitionTransactionTests.Finish(_partition, 1, id, commits: true));
         Assert.Equal(AnswerCode.Done, Confirm("east@night", 30, Held(30)));
         Assert.Equal(AnswerCode.Unconfirmed, Set("night", 20));
         Assert.Equal(AnswerCode.Fenced, Confirm("night", 20, Held(20), group: "East")); // its floor is outdated
@@ -306,13 +306,13 @@ public sealed class FenceTests
             Token = token,
         };
 
-    private static Partition NewPartition(int maxMarks, bool judgesAtApply = false)
+    private static Partition NewPartition(int maxMarks, bool isLeaderless = false)
     {
         var limits = new RowStoreLimits { FenceMarks = maxMarks };
         return new(new PartitionStateMachine(limits: limits), new PartitionStateMachine(limits: limits))
         {
-            Before = 1L << 32,
-            JudgesAtApply = judgesAtApply,
+            InitialZxid = 1L << 32,
+            IsLeaderless = isLeaderless,
         };
     }
 
@@ -327,7 +327,7 @@ public sealed class FenceTests
     }
 
     private long Acquire(string name, PrimitiveKind kind = PrimitiveKind.Lock) =>
-        Run(then => _partition.Send(Holder, kind, name, (byte)WaitQueueOperation.Join, static w => Ask.Join(w), then)).Fields.Int64();
+        Run(then => _partition.Send(Holder, kind, name, (byte)WaitQueueOperation.Join, static w => WaitQueueArguments.Join(w), then)).Fields.Int64();
 
     private AnswerCode Mark(string name, long token, PrimitiveKind kind = PrimitiveKind.Lock) =>
         Command(PrimitiveKind.Map, "stock", (byte)DataOperation.Mark, w => FenceOf(name, token, kind).Write(w));
@@ -340,7 +340,7 @@ public sealed class FenceTests
         DataCondition condition = DataCondition.Always
     ) => Command(PrimitiveKind.Map, map, (byte)DataOperation.Change, w => WriteSet(w, FenceOf(name, token, kind), condition));
 
-    private AnswerCode Get(string name, long token) => (AnswerCode)_partition.Ask(PrimitiveKind.Map, "stock", (byte)DataOperation.Get, w =>
+    private AnswerCode Get(string name, long token) => (AnswerCode)_partition.Query(PrimitiveKind.Map, "stock", (byte)DataOperation.Get, w =>
             {
                 FenceOf(name, token).Write(w);
                 w.Sized([1]);
@@ -393,7 +393,7 @@ public sealed class FenceTests
     {
         fence.Write(w);
         w.Int32(1);
-        new PlainChange(DataAction.Set, [key], [], condition).Write(w);
+        new TestChange(DataAction.Set, [key], [], condition).Write(w);
     }
 
     private AnswerCode Command(PrimitiveKind kind, string name, byte operation, Action<ByteWriter> arguments) =>

@@ -42,9 +42,9 @@ public sealed class IdFloorTests
     [InlineData(false, false, Floor)]
     [InlineData(true, false, 0L)]
     [InlineData(true, true, Floor)]
-    public void Without_a_leader_the_floor_waits_until_all_members_know_it(bool judgesAtApply, bool isV1, long floor)
+    public void Without_a_leader_the_floor_waits_until_all_members_know_it(bool isLeaderless, bool isV1, long floor)
     {
-        var partition = new Partition { JudgesAtApply = judgesAtApply, Level = isV1 ? Since.IdFloors : RulesLevel.Initial };
+        var partition = new Partition { IsLeaderless = isLeaderless, Level = isV1 ? Since.IdFloors : RulesLevel.Initial };
         Recover(partition, Recovered);
         Assert.Equal(floor + 16, Add(partition, PrimitiveKind.IdGenerator, "ids"));
     }
@@ -67,7 +67,7 @@ public sealed class IdFloorTests
         partition.Follower.RecordRecovery(epoch);
     }
 
-    /// <summary>Takes a block as every client does, and returns its last number.</summary>
+    /// <summary>Reserves a block of ids as a client does, and returns the last one.</summary>
     private static long Add(Partition partition, PrimitiveKind kind, string name, long amount = 16)
     {
         long sum = 0;
@@ -78,7 +78,7 @@ public sealed class IdFloorTests
             (byte)DataOperation.Change,
             w =>
             {
-                PlainMark.Write(null, w);
+                TestMark.Write(null, w);
                 w.Int32(1);
                 new DataChange { Action = DataAction.Add, Value = BitConverter.GetBytes(amount) }.Write(w);
             },

@@ -1,7 +1,7 @@
 using System.Text;
 using Quorate.Primitives.Inventory;
 using Quorate.Wire;
-using static Quorate.Primitives.Tests.RowStores.SpreadTransactionTests;
+using static Quorate.Primitives.Tests.RowStores.CrossPartitionTransactionTests;
 
 namespace Quorate.Primitives.Tests.RowStores;
 
@@ -19,9 +19,9 @@ public sealed class InventoryTests
                 SendRandom(partition, session, chance);
             partition.Settle();
             var id = new TransactionId(session, 1);
-            Prepare(partition, session, id, [.. Enumerable.Range(0, 20).Select(i => Set($"t{session}-{i}", i, lifeMillis: i * 1_000))]);
+            Prepare(partition, session, id, [.. Enumerable.Range(0, 20).Select(i => Set($"t{session}-{i}", i, ttlMillis: i * 1_000))]);
             Partition.AssertSizes(partition.Leader);
-            Finish(partition, session, id, happens: session % 3 != 0);
+            Finish(partition, session, id, commits: session % 3 != 0);
             if (session > 6)
                 partition.End(session - 6);
             partition.ClockMillis += 2_000;
@@ -94,10 +94,10 @@ public sealed class InventoryTests
     public void A_deletion_waits_for_a_prepared_transaction()
     {
         var (partition, id) = (new Partition(), new TransactionId(1, 1));
-        var delete = new PlainChange(DataAction.RemoveRange, [], []);
+        var delete = new TestChange(DataAction.RemoveRange, [], []);
         Prepare(partition, 1, id, [Set("a", 1)]);
         Assert.Equal(AnswerCode.Locked, Change(partition, 2, delete));
-        Finish(partition, 1, id, happens: true);
+        Finish(partition, 1, id, commits: true);
         Assert.Equal(AnswerCode.Done, Change(partition, 2, delete));
         Assert.Equal(default, PrimitiveListing.Of(partition.Leader.Store).Sizes.Of(Key("m", "")));
     }
@@ -130,8 +130,8 @@ public sealed class InventoryTests
             roll == 0 ? DataAction.RemoveRange
             : roll < 60 ? DataAction.Remove
             : DataAction.Set;
-        PlainChange.Write(
-            [new(action, [(byte)chance.Next(256)], roll == 0 ? [] : value, IsOwned: roll % 7 == 0, LifeMillis: roll % 5 == 0 ? 3_000 : 0)],
+        TestChange.Write(
+            [new(action, [(byte)chance.Next(256)], roll == 0 ? [] : value, IsOwned: roll % 7 == 0, TtlMillis: roll % 5 == 0 ? 3_000 : 0)],
             change
         );
         new TakeTerms(QueuePart.Items, 1_000, 2, 500).Write(take);

@@ -2,13 +2,15 @@ using Quorate.Wire;
 
 namespace Quorate.Primitives.Tests.RowStores;
 
-/// <summary>Each command takes effect once (primitives.md §5): what a member tells a client that comes back.</summary>
+/// <summary>
+/// Tests that each command takes effect once, and which answers a member keeps for a client that reconnects (primitives.md §5).
+/// </summary>
 public sealed class KeptAnswerTests
 {
     private readonly Partition _partition = new();
 
     private long Join(long session, long confirmed = 0, long number = 0, Action<Answer>? then = null) =>
-        _partition.Send(session, PrimitiveKind.Lock, "a", (byte)WaitQueueOperation.Join, w => Ask.Join(w), then, confirmed, number);
+        _partition.Send(session, PrimitiveKind.Lock, "a", (byte)WaitQueueOperation.Join, w => WaitQueueArguments.Join(w), then, confirmed, number);
 
     private List<long> Kept(long session)
     {
@@ -26,7 +28,9 @@ public sealed class KeptAnswerTests
         return numbers;
     }
 
-    /// <summary>§1.5: what is above the last number is sent again, and of the rest every answer is there that was not confirmed.</summary>
+    /// <summary>
+    /// §1.5: the client resends the commands above the last number. For the others, every unconfirmed answer is available.
+    /// </summary>
     [Fact]
     public void Answers_are_kept_until_they_are_confirmed()
     {
@@ -46,7 +50,7 @@ public sealed class KeptAnswerTests
     }
 
     [Fact]
-    public void A_quiet_client_confirms_without_leaving_another_answer()
+    public void An_idle_client_confirms_without_leaving_another_answer()
     {
         Join(7);
         Join(7);
@@ -57,11 +61,11 @@ public sealed class KeptAnswerTests
     }
 
     [Fact]
-    public void A_number_that_comes_again_takes_no_effect()
+    public void A_repeated_command_number_has_no_effect()
     {
         Join(7, number: 4);
         var codes = new List<AnswerCode>();
-        Join(7, number: 4, then: a => codes.Add(a.Code)); // while the first is under way
+        Join(7, number: 4, then: a => codes.Add(a.Code)); // while the first is still pending
         _partition.Settle();
         Join(7, number: 4, then: a => codes.Add(a.Code));
         Join(7, number: 3, then: a => codes.Add(a.Code));
@@ -73,18 +77,16 @@ public sealed class KeptAnswerTests
     }
 
     [Fact]
-    public void Nothing_is_kept_of_a_session_that_ended()
+    public void Nothing_is_kept_for_a_session_that_ended()
     {
         Join(7);
         _partition.End(7, slice: 1);
         _partition.Settle();
         Assert.Equal(0, _partition.Leader.Store.LastNumberOf(7));
-        Assert.Equal(1, _partition.Leader.Store.Count); // that it was used
+        Assert.Equal(1, _partition.Leader.Store.Count); // the "was used" row
     }
 
-    /// <summary>
-    /// §1.18: a transaction that was made for another version than it gets is skipped by everybody, and its number with it.
-    /// </summary>
+    /// <summary>§1.18: every replica skips a transaction that was prepared for another version, and does not record its number.</summary>
     [Fact]
     public void A_transaction_for_another_version_is_skipped()
     {
@@ -96,7 +98,7 @@ public sealed class KeptAnswerTests
         request.Byte((byte)PrimitiveKind.Lock);
         request.Text("a");
         request.Byte((byte)WaitQueueOperation.Join);
-        Ask.Join(request);
+        WaitQueueArguments.Join(request);
         machine.Prepare(new PrepareContext(1, 7, 0, 1 << 20, Zxid: 41), request.Written, transaction);
         machine.Apply(new ApplyContext(1, 42, 0, 7, true), transaction.Written, _partition, result);
         Assert.Equal(AnswerCode.Busy, (AnswerCode)result.Written[8]);

@@ -2,7 +2,7 @@ using Quorate.Wire;
 
 namespace Quorate.Primitives.Tests.RowStores;
 
-/// <summary>The records of key families (primitives.md §14).</summary>
+/// <summary>Tests the records of key families (primitives.md §14).</summary>
 public sealed class KeyFamilyTests
 {
     private static readonly KeyFamily s_integer = KeyFamily.Of([KeyPart.Integer]);
@@ -10,7 +10,7 @@ public sealed class KeyFamilyTests
     private long _confirmed;
 
     [Fact]
-    public void A_map_that_was_begun_under_an_earlier_level_has_no_record()
+    public void A_map_that_was_created_under_an_earlier_level_has_no_record()
     {
         _partition.Level = Since.KeyFamilies - 1;
         Assert.Equal([AnswerCode.Done, AnswerCode.Done], [Set("old", s_integer), Set("old", KeyFamily.String)]);
@@ -34,7 +34,7 @@ public sealed class KeyFamilyTests
     {
         for (int i = 0; i < 200; i++)
         {
-            Set($"map {i}", s_integer, lifeMillis: 1);
+            Set($"map {i}", s_integer, ttlMillis: 1);
             _partition.ClockMillis += 60_000;
             _partition.TimeMillis += 60_000;
             _partition.Settle();
@@ -42,7 +42,7 @@ public sealed class KeyFamilyTests
         Assert.InRange(_partition.Leader.RowCount, 1, 20);
     }
 
-    private AnswerCode Set(string map, KeyFamily family, long lifeMillis = 0)
+    private AnswerCode Set(string map, KeyFamily family, long ttlMillis = 0)
     {
         Answer? answer = null;
         _partition.Send(
@@ -52,14 +52,14 @@ public sealed class KeyFamilyTests
             (byte)DataOperation.Change,
             w =>
             {
-                PlainMark.Write(null, w);
+                TestMark.Write(null, w);
                 w.Int32(1);
                 new DataChange
                 {
                     Action = DataAction.Set,
                     Version = family.Code,
                     Key = "k"u8,
-                    TtlMillis = lifeMillis,
+                    TtlMillis = ttlMillis,
                 }.Write(w);
             },
             given => answer = given,

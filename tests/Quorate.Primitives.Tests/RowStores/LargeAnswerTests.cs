@@ -2,7 +2,7 @@ using Quorate.Wire;
 
 namespace Quorate.Primitives.Tests.RowStores;
 
-/// <summary>The answers of commands that change nothing (sessions.md §4.6).</summary>
+/// <summary>Tests the answers of commands that change nothing (sessions.md §4.6).</summary>
 public sealed class LargeAnswerTests
 {
     private const long Session = 7;
@@ -39,17 +39,17 @@ public sealed class LargeAnswerTests
     }
 
     [Theory, InlineData(false), InlineData(true)]
-    public void A_large_answer_is_kept_only_if_its_command_changed_something(bool judgesAtApply)
+    public void A_large_answer_is_kept_only_if_its_command_changed_something(bool isLeaderless)
     {
-        var partition = new Partition { JudgesAtApply = judgesAtApply };
+        var partition = new Partition { IsLeaderless = isLeaderless };
         Send(partition, DataCondition.Always, LargeAnswers.KeptBytes - HeadBytes);
         Assert.True(IsKept(partition, Send(partition, DataCondition.IsAbsent, 0)));
 
         Send(partition, DataCondition.Always, LargeAnswers.KeptBytes - HeadBytes + 1);
-        int heard = 0;
-        long failed = Send(partition, DataCondition.IsAbsent, 0, then: answer => heard = answer.Fields.Remaining + 1);
+        int answerBytes = 0;
+        long failed = Send(partition, DataCondition.IsAbsent, 0, then: answer => answerBytes = answer.Fields.Remaining + 1);
         Assert.False(IsKept(partition, failed));
-        Assert.Equal((LargeAnswers.KeptBytes + 1, failed), (heard, partition.Follower.Store.LastNumberOf(Session)));
+        Assert.Equal((LargeAnswers.KeptBytes + 1, failed), (answerBytes, partition.Follower.Store.LastNumberOf(Session)));
 
         Assert.True(IsKept(partition, Send(partition, DataCondition.Always, 1, changes: 100)));
     }

@@ -14,10 +14,10 @@ public sealed class ListModelTests
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    public void A_list_does_what_a_list_in_memory_does(bool atApply)
+    public void A_replicated_list_matches_a_list_in_memory(bool isLeaderless)
     {
-        _partition = new Partition { JudgesAtApply = atApply };
-        var prng = new Prng(atApply ? 1UL : 2UL);
+        _partition = new Partition { IsLeaderless = isLeaderless };
+        var prng = new Prng(isLeaderless ? 1UL : 2UL);
         foreach (int length in new[] { 3, 0, 40, 1, 70, 0, 1_500, 20, 100, 0 }) // 1,500 items need three levels of nodes
         {
             while (_model.Count != length)
@@ -172,7 +172,7 @@ public sealed class ListModelTests
 
     private (long Length, long Revision) ReadPage(long index, List<int> into)
     {
-        var r = new ByteReader(_partition.Ask(PrimitiveKind.List, "steps", (byte)ListOperation.Read, w =>
+        var r = new ByteReader(_partition.Query(PrimitiveKind.List, "steps", (byte)ListOperation.Read, w =>
             {
                 default(FenceMark).Write(w);
                 w.Int64(index);

@@ -2,10 +2,12 @@ using Quorate.Wire;
 
 namespace Quorate.Primitives.Tests.RowStores;
 
-/// <summary>Below level V4, commands get the answers that an older member gives, which runs the same entry under Totem and PBFT.</summary>
+/// <summary>
+/// Checks that below level V4, commands get the same answers as from an older member, which executes the same entry under Totem and PBFT.
+/// </summary>
 public sealed class ListQueueElectionLevelTests
 {
-    private readonly Partition _partition = new() { Level = Since.Lists - 1, JudgesAtApply = true };
+    private readonly Partition _partition = new() { Level = Since.Lists - 1, IsLeaderless = true };
 
     [Theory]
     [InlineData(PrimitiveKind.Election, (byte)WaitQueueOperation.Transfer, "a line has no such command")]

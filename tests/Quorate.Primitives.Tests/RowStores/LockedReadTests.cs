@@ -1,9 +1,9 @@
 using Quorate.Wire;
-using static Quorate.Primitives.Tests.RowStores.SpreadTransactionTests;
+using static Quorate.Primitives.Tests.RowStores.CrossPartitionTransactionTests;
 
 namespace Quorate.Primitives.Tests.RowStores;
 
-/// <summary>Which reads wait for a prepared transaction, and for how long (transactions.md §3).</summary>
+/// <summary>Tests which reads wait for a prepared transaction, and for how long (transactions.md §3).</summary>
 public sealed class LockedReadTests
 {
     private const long Ada = 7,
@@ -17,16 +17,16 @@ public sealed class LockedReadTests
         var partition = new Partition();
         PrepareItem(partition, Ada, s_first);
         long since = partition.Zxid;
-        PrepareItem(partition, Bob, s_second); // adders do not conflict
+        PrepareItem(partition, Bob, s_second); // additions do not conflict
         Assert.Null(Count(partition, since));
         var added = AnswerCode.Invalid;
         partition.Send(Bob, PrimitiveKind.WorkQueue, "mails", (byte)QueueOperation.Add, WriteItem, a => added = a.Code);
         partition.Settle();
         Assert.Equal(AnswerCode.Done, added);
-        Finish(partition, Ada, s_first, happens: true);
+        Finish(partition, Ada, s_first, commits: true);
         Assert.Equal(2, Count(partition, since)); // the second one was prepared after this read began
         Assert.Null(Count(partition, partition.Zxid));
-        Finish(partition, Bob, s_second, happens: false);
+        Finish(partition, Bob, s_second, commits: false);
         Assert.Equal(2, Count(partition, partition.Zxid));
     }
 
@@ -45,7 +45,7 @@ public sealed class LockedReadTests
         Prepare(partition, Ada, s_first, [Set("a", 1)]);
         long since = partition.Zxid;
         Assert.Equal(AnswerCode.Locked, (AnswerCode)GetSince(since)[0]);
-        Finish(partition, Ada, s_first, happens: true);
+        Finish(partition, Ada, s_first, commits: true);
         Prepare(partition, Bob, s_second, [Set("a", 2)]);
         Assert.Equal(1, BitConverter.ToInt64(GetSince(since).AsSpan(^8)));
         Assert.Equal(AnswerCode.Locked, (AnswerCode)GetSince(partition.Zxid)[0]);
@@ -102,14 +102,14 @@ public sealed class LockedReadTests
 
     private static byte[] Read(Partition partition, long since, PrimitiveKind kind, string name, byte operation, Action<ByteWriter> rest)
     {
-        ByteWriter question = new(),
+        ByteWriter query = new(),
             answer = new();
-        question.Byte((byte)kind);
-        question.Text(name);
-        question.Byte(operation);
-        default(FenceMark).Write(question);
-        rest(question);
-        partition.Leader.Store.Query(question.Written, answer, since);
+        query.Byte((byte)kind);
+        query.Text(name);
+        query.Byte(operation);
+        default(FenceMark).Write(query);
+        rest(query);
+        partition.Leader.Store.Query(query.Written, answer, since);
         return answer.Written.ToArray();
     }
 }

@@ -3,7 +3,7 @@ using Quorate.Wire;
 
 namespace Quorate.Primitives.Tests.RowStores;
 
-/// <summary>The memory that rows report, and the compaction that gives it back.</summary>
+/// <summary>Tests the memory that rows report, and the compaction that releases it.</summary>
 public class MemoryTests
 {
     private static byte[] KeyOf(int number) => [5, .. BitConverter.GetBytes(number)];
@@ -11,21 +11,21 @@ public class MemoryTests
     [Theory, InlineData(1UL), InlineData(2UL), InlineData(3UL)]
     public void Compaction_keeps_every_row_while_rows_change_between_its_steps(ulong seed)
     {
-        var (table, model, chance) = (new RowTable(findsEnds: true), new SortedDictionary<int, byte[]>(), new Prng(seed));
+        var (table, model, random) = (new RowTable(findsEnds: true), new SortedDictionary<int, byte[]>(), new Prng(seed));
         int steps = 0;
         foreach (int size in (int[])[300, 2_000, 24, 900, 70_000, 300])
         {
             int count = Math.Min(20_000, 6_000_000 / size);
             for (int i = 0; i < count; i++)
                 Set(i, size);
-            foreach (int gone in model.Keys.Where(_ => chance.Below(10) > 0).ToArray())
+            foreach (int gone in model.Keys.Where(_ => random.Below(10) > 0).ToArray())
                 Remove(gone);
             for (; table.Compact(); steps++)
             {
                 for (int i = 0; i < 20; i++)
-                    Set((int)chance.Below(count), size);
+                    Set((int)random.Below(count), size);
                 for (int i = 0; i < 20; i++)
-                    Remove((int)chance.Below(count));
+                    Remove((int)random.Below(count));
             }
             foreach (var (key, value) in model)
                 Assert.True(table.Value(table.Find(KeyOf(key))).SequenceEqual(value));
@@ -38,8 +38,8 @@ public class MemoryTests
 
         void Set(int key, int size)
         {
-            byte[] value = model[key] = new byte[size / 2 + (int)chance.Below(size)];
-            Array.Fill(value, (byte)chance.Next());
+            byte[] value = model[key] = new byte[size / 2 + (int)random.Below(size)];
+            Array.Fill(value, (byte)random.Next());
             if (table.Find(KeyOf(key)) is not 0 and var row)
                 table.SetValue(row, value);
             else
@@ -57,7 +57,7 @@ public class MemoryTests
     public void Shrinking_keeps_every_row_in_every_order_while_rows_change_between_its_steps(ulong seed, int oneKeptIn)
     {
         const int Rows = 30_000;
-        var (table, model, chance) = (new RowTable(findsEnds: true), new SortedSet<int>(), new Prng(seed));
+        var (table, model, random) = (new RowTable(findsEnds: true), new SortedSet<int>(), new Prng(seed));
         table.OrderBuckets();
         for (int round = 0; round < 2; round++)
         {
@@ -65,11 +65,11 @@ public class MemoryTests
                 if (!model.Contains(key))
                     Toggle(key);
             for (int i = 0; i < Rows; i++)
-                if (chance.Below(oneKeptIn) > 0)
+                if (random.Below(oneKeptIn) > 0)
                     Toggle(i * 7_919 % Rows); // scatters the free list
             while (table.Compact() || table.Shrink())
                 for (int i = 0; i < 20; i++)
-                    Toggle((int)chance.Below(Rows));
+                    Toggle((int)random.Below(Rows));
             Assert.InRange(table.Limit, model.Count, model.Count + 200);
             foreach (int key in model)
                 Assert.Equal(key, BitConverter.ToInt32(table.Value(table.Find(KeyOf(key)))));
@@ -120,19 +120,19 @@ public class MemoryTests
         var partition = new Partition();
         Change(DataAction.Set, 4_000);
         Change(DataAction.Remove, 3_000);
-        var (space, restored, slice) = (partition.Leader, new PartitionStateMachine(), new ByteWriter());
-        space.BeginSnapshot(slice);
+        var (leader, restored, slice) = (partition.Leader, new PartitionStateMachine(), new ByteWriter());
+        leader.BeginSnapshot(slice);
         restored.BeginRestore();
         Assert.True(restored.RestoreSlice(slice.Written));
         slice.Clear();
         for (bool isLast = false; !isLast; slice.Clear())
         {
-            isLast = space.WriteSnapshotSlice(1_000, slice);
+            isLast = leader.WriteSnapshotSlice(1_000, slice);
             Assert.True(restored.RestoreSlice(slice.Written));
-            Assert.Equal(isLast, space.Store.Compact());
+            Assert.Equal(isLast, leader.Store.Compact());
         }
         Assert.True(restored.EndRestore());
-        Assert.Equal(space.Digest, restored.Digest);
+        Assert.Equal(leader.Digest, restored.Digest);
 
         void Change(DataAction action, int count)
         {

@@ -6,8 +6,8 @@ using Quorate.Wire;
 namespace Quorate.Primitives.Tests.RowStores;
 
 /// <summary>
-/// A partition of two replicas: one leads, prepares ahead of what is applied and may lose its leadership; the other applies what the log
-/// holds. Both must be the same after every entry.
+/// Simulates a partition with two replicas. The leader prepares commands ahead of the applied state and may lose its leadership, and the
+/// follower applies the log. Both must be equal after every entry.
 /// </summary>
 internal sealed class Partition : IApplySink
 {
@@ -17,7 +17,7 @@ internal sealed class Partition : IApplySink
     private readonly Dictionary<long, long> _numbers = [];
     private long _sequence,
         _applied,
-        _foreseen;
+        _predictedZxid;
 
     public readonly record struct Entry(long Session, byte[]? Transaction, Action<Answer>? Then);
 
@@ -27,10 +27,13 @@ internal sealed class Partition : IApplySink
         Watch();
     }
 
-    /// <summary>Nobody leads: both replicas judge each request when they apply it, and must come to the same transaction.</summary>
-    public bool JudgesAtApply { get; init; }
+    /// <summary>
+    /// Gets a value indicating whether there is no leader. Both replicas then evaluate each request when they apply it, and must produce
+    /// the same transaction.
+    /// </summary>
+    public bool IsLeaderless { get; init; }
 
-    /// <summary>So many members say a thing that one of them does not lie.</summary>
+    /// <summary>Gets the number of members that must agree for at least one of them to be correct.</summary>
     public int Witnesses { get; init; } = 1;
 
     /// <summary>Gets or sets the level of rules that commands carry.</summary>
@@ -39,28 +42,28 @@ internal sealed class Partition : IApplySink
     public PartitionStateMachine Leader { get; private set; }
     public PartitionStateMachine Follower { get; private set; }
 
-    /// <summary>The last one applied.</summary>
+    /// <summary>Gets the version of the last applied entry.</summary>
     public long Zxid { get; private set; }
 
-    /// <summary>Versions go on behind this one: below there is room for the tokens that a test makes up.</summary>
-    public long Before
+    /// <summary>Sets the initial version. Tests can use the numbers below it as tokens.</summary>
+    public long InitialZxid
     {
         init => Zxid = value;
     }
 
     public long TimeMillis { get; set; } = 1_000_000;
 
-    /// <summary>What the leader's own clock shows.</summary>
+    /// <summary>Gets or sets the leader's monotonic clock.</summary>
     public long ClockMillis { get; set; } = 1;
 
-    /// <summary>Rows as a watcher knows them.</summary>
+    /// <summary>Gets the rows as a watcher sees them.</summary>
     public SortedDictionary<string, string> Watched { get; } = new(StringComparer.Ordinal);
 
-    public int Waiting => _log.Count;
+    public int PendingEntries => _log.Count;
 
     public Action<Answer>? Applied { get; set; }
 
-    /// <summary>Prepares a command; it takes effect when <see cref="Apply"/> comes to it.</summary>
+    /// <summary>Prepares a command. It takes effect when <see cref="Apply"/> reaches it.</summary>
     public long Send(
         long session,
         PrimitiveKind kind,
@@ -89,13 +92,13 @@ internal sealed class Partition : IApplySink
     public void Prepare(long session, ReadOnlySpan<byte> request, Action<Answer>? then = null, int maxBytes = 1 << 20, byte member = 0)
     {
         _transaction.Clear();
-        long clock = JudgesAtApply ? 0 : ClockMillis;
+        long clock = IsLeaderless ? 0 : ClockMillis;
         var context = new PrepareContext(
             ++_sequence,
             session,
             TimeMillis,
             maxBytes,
-            Zxid: Foresee(),
+            Zxid: PredictZxid(),
             ClockMillis: clock,
             Member: member,
             Witnesses: Witnesses
@@ -103,7 +106,7 @@ internal sealed class Partition : IApplySink
         Leader.Prepare(context, request, _transaction);
         byte[] transaction = _transaction.Written.ToArray();
         _log.Enqueue(new Entry(session, transaction, then));
-        if (!JudgesAtApply)
+        if (!IsLeaderless)
             return;
         _transaction.Clear();
         Follower.Prepare(context, request, _transaction);
@@ -113,17 +116,17 @@ internal sealed class Partition : IApplySink
 
     public void End(long session, int slice = int.MaxValue)
     {
-        Foresee();
+        PredictZxid();
         _sequence++;
         while (!Leader.PrepareSessionEnd(_sequence, session, slice)) { }
         _log.Enqueue(new Entry(session, null, null));
-        if (!JudgesAtApply)
+        if (!IsLeaderless)
             return;
         Follower.PrepareSessionEnd(_sequence, session);
         Apply();
     }
 
-    /// <summary>Prepares what is due; how much that was.</summary>
+    /// <summary>Prepares the background requests that are due, and returns their number.</summary>
     public int RunDue(int most = 1000)
     {
         var requests = new List<byte[]>();
@@ -142,7 +145,7 @@ internal sealed class Partition : IApplySink
             Zxid++;
             var result = Apply(Leader, entry, slice);
             Leader.ReleasePending(++_applied);
-            if (JudgesAtApply)
+            if (IsLeaderless)
                 Follower.ReleasePending(_applied);
             byte[] other = Apply(Follower, entry, int.MaxValue);
             Assert.Equal(other, result);
@@ -154,7 +157,7 @@ internal sealed class Partition : IApplySink
         }
     }
 
-    /// <summary>Applies everything, and runs whatever is due until nothing is.</summary>
+    /// <summary>Applies all entries, and runs background requests until none is due.</summary>
     public void Settle()
     {
         do Apply(int.MaxValue);
@@ -162,7 +165,7 @@ internal sealed class Partition : IApplySink
         Assert.Equal(0, Leader.Store.PendingCount);
     }
 
-    /// <summary>The leader goes: what it prepared and nobody has is lost. The other one leads from here on.</summary>
+    /// <summary>Makes the follower the leader, and returns the prepared entries that are lost.</summary>
     public List<Entry> ChangeLeader(int survive = 0)
     {
         Apply(survive);
@@ -175,7 +178,9 @@ internal sealed class Partition : IApplySink
         return lost;
     }
 
-    /// <summary>The follower begins anew from a snapshot of the leader, during which more is applied.</summary>
+    /// <summary>
+    /// Restores a replica from a snapshot of the leader. It replaces the follower, unless entries are applied during the snapshot.
+    /// </summary>
     public void Restore(int slice, int applyBetween = 0)
     {
         var slices = new List<byte[]>();
@@ -232,7 +237,7 @@ internal sealed class Partition : IApplySink
         Assert.Equal(contended, table.Sizes.Contended?.Count ?? 0);
     }
 
-    public byte[] Ask(PrimitiveKind kind, string name, byte operation, Action<ByteWriter>? arguments = null)
+    public byte[] Query(PrimitiveKind kind, string name, byte operation, Action<ByteWriter>? arguments = null)
     {
         var w = new ByteWriter();
         w.Byte((byte)kind);
@@ -246,7 +251,7 @@ internal sealed class Partition : IApplySink
 
     public void Event(int type, ReadOnlySpan<byte> path, long zxid, int access) { }
 
-    private long Foresee() => _foreseen = _log.Count == 0 ? Zxid + 1 : _foreseen + 1;
+    private long PredictZxid() => _predictedZxid = _log.Count == 0 ? Zxid + 1 : _predictedZxid + 1;
 
     private byte[] Apply(PartitionStateMachine machine, Entry entry, int slice)
     {
@@ -271,20 +276,20 @@ internal sealed class Partition : IApplySink
 
         public void Changed(in RowChange change)
         {
-            Assert.True(change.Version >= _last, "changes come in the order of the log");
+            Assert.True(change.Version >= _last, "a change arrived out of log order");
             _last = change.Version;
 
-            // A name may be any bytes, and two of them must not look alike here
+            // A name may contain any bytes, and Latin-1 keeps different names distinct.
             string key = $"{change.Kind} {Encoding.Latin1.GetString(change.Name)} {Convert.ToHexString(change.Key)}";
             if (change.Exists)
                 rows[key] = Convert.ToHexString(change.Value);
             else
-                Assert.True(rows.Remove(key), "what was not there does not go");
+                Assert.True(rows.Remove(key), "a row that did not exist was removed");
         }
     }
 }
 
-/// <summary>What the member of the client gets when a command is applied.</summary>
+/// <summary>Holds the result that the client's member gets when a command is applied.</summary>
 internal sealed class Answer(Partition.Entry entry, long zxid, byte[] result)
 {
     public Partition.Entry Entry { get; } = entry;

@@ -1,10 +1,12 @@
 using Quorate.Primitives.Transactions;
 using Quorate.Wire;
-using static Quorate.Primitives.Tests.RowStores.SpreadTransactionTests;
+using static Quorate.Primitives.Tests.RowStores.CrossPartitionTransactionTests;
 
 namespace Quorate.Primitives.Tests.RowStores;
 
-/// <summary>A user without write permission delays writers only for a bounded time, and stores a bounded amount (access.md §5).</summary>
+/// <summary>
+/// Checks that a user without write permission delays writers only for a bounded time, and stores a bounded amount (access.md §5).
+/// </summary>
 public sealed class ReaderHoldTests
 {
     private const long Reader = 7,
@@ -12,7 +14,7 @@ public sealed class ReaderHoldTests
     private readonly Partition _partition = new();
 
     [Fact]
-    public void Overlapping_locks_of_readers_do_not_block_a_write_for_good()
+    public void Overlapping_locks_of_readers_do_not_block_a_write_forever()
     {
         Assert.True(Prepare(1));
         Assert.Equal(AnswerCode.Locked, Change(_partition, Writer, Set("a", 1)));
@@ -90,7 +92,7 @@ public sealed class ReaderHoldTests
     }
 
     [Fact]
-    public void The_decisions_of_readers_are_bounded_and_settling_frees_their_place()
+    public void The_decisions_of_readers_are_bounded_and_settling_frees_their_slot()
     {
         const int most = ReaderHolds.MaxBytes / ReaderHolds.MinBytes;
         Ask(_partition, Reader, TransactionOperation.Begin);
@@ -99,7 +101,7 @@ public sealed class ReaderHoldTests
             Assert.Equal(AnswerCode.Done, Decide(number, isAsked: number > 0).Code);
         Settle(1); // its outcome is still kept
         Assert.Contains("too many outcomes", Decide(most, isAsked: true).Reason, StringComparison.Ordinal);
-        Assert.Equal(AnswerCode.Done, SpreadTransactionTests.Decide(_partition, Writer, new(Writer, 1), isAsked: true).Code);
+        Assert.Equal(AnswerCode.Done, CrossPartitionTransactionTests.Decide(_partition, Writer, new(Writer, 1), isAsked: true).Code);
         Settle(0);
         Assert.Equal(AnswerCode.Done, Decide(most, isAsked: true).Code);
     }
@@ -107,7 +109,7 @@ public sealed class ReaderHoldTests
     private static TransactionOperation ByReader(TransactionOperation operation) =>
         (TransactionOperation)((byte)operation | TransactionLog.ByReader);
 
-    private static PlainChange Absent(string key) =>
+    private static TestChange Absent(string key) =>
         new(DataAction.Check, System.Text.Encoding.ASCII.GetBytes(key), [], DataCondition.IsAbsent);
 
     private void Pass(long millis)

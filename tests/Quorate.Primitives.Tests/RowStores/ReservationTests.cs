@@ -1,10 +1,10 @@
 using Quorate.Primitives.Transactions;
 using Quorate.Wire;
-using static Quorate.Primitives.Tests.RowStores.SpreadTransactionTests;
+using static Quorate.Primitives.Tests.RowStores.CrossPartitionTransactionTests;
 
 namespace Quorate.Primitives.Tests.RowStores;
 
-/// <summary>Contending transactions take turns (transactions.md §6).</summary>
+/// <summary>Checks that contending transactions take turns (transactions.md §6).</summary>
 public sealed class ReservationTests
 {
     private const long Ada = 7,
@@ -31,7 +31,7 @@ public sealed class ReservationTests
         Assert.Equal(AnswerCode.Done, Change(partition, Eve, Set("a", 1))); // not a transaction
         Assert.True(Run(partition, Ada, ada, "b"));
 
-        Send(partition, Eve, TransactionOperation.Release, ada, "a", "b"); // not its own
+        Send(partition, Eve, TransactionOperation.Release, ada, "a", "b"); // Eve does not own this reservation
         Assert.False(Run(partition, Bob, bob, "b"));
         Send(partition, Ada, TransactionOperation.Release, ada, "a", "b");
         Assert.Equal(0, partition.Leader.Store.LockOf(waits.Bytes.AsSpan(9)));
@@ -49,7 +49,7 @@ public sealed class ReservationTests
     }
 
     [Fact]
-    public void A_reservation_ends_with_its_session_or_its_time()
+    public void A_reservation_ends_with_its_session_or_its_time_to_live()
     {
         var partition = new Partition();
         Reserve(partition, Ada, 0, "a");
@@ -68,7 +68,7 @@ public sealed class ReservationTests
     {
         var partition = new Partition();
         partition.Settle();
-        partition.ClockMillis += 20_000; // the first leader counts this time, but does not write it down
+        partition.ClockMillis += 20_000; // the first leader counts this time, but does not record it
         Reserve(partition, Ada, 0, "a");
         partition.ChangeLeader();
         partition.Settle();
@@ -98,7 +98,7 @@ public sealed class ReservationTests
         Assert.Equal(AnswerCode.Done, Reserve(new Partition(), Ada, 0, keys[1..]).Code);
         Assert.Equal(AnswerCode.Invalid, Reserve(new Partition(), Ada, 0, keys).Code);
         Assert.Equal(AnswerCode.Invalid, Reserve(new Partition { Level = RulesLevel.Initial }, Ada, 0, "a").Code);
-        Assert.Equal(AnswerCode.Invalid, Reserve(new Partition { JudgesAtApply = true }, Ada, 0, "a").Code);
+        Assert.Equal(AnswerCode.Invalid, Reserve(new Partition { IsLeaderless = true }, Ada, 0, "a").Code);
     }
 
     private static Answer Reserve(Partition partition, long session, long ticket, params string[] keys) =>

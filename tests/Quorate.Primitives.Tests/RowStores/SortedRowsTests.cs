@@ -2,7 +2,7 @@ using System.Buffers.Binary;
 
 namespace Quorate.Primitives.Tests.RowStores;
 
-/// <summary>The order of rows, against a sorted set.</summary>
+/// <summary>Compares the order of rows with a sorted dictionary.</summary>
 public sealed class SortedRowsTests
 {
     private static byte[] KeyOf(long number, int length)
@@ -16,14 +16,14 @@ public sealed class SortedRowsTests
     [InlineData(1, 40, 3000)]
     [InlineData(2, 5_000, 30_000)]
     [InlineData(3, 100_000, 60_000)]
-    public void Rows_are_found_in_order_whatever_comes_and_goes(ulong seed, int keys, int steps)
+    public void Rows_stay_in_order_under_random_additions_and_removals(ulong seed, int keys, int steps)
     {
         var table = new RowTable(findsEnds: true);
         var model = new SortedDictionary<long, long>();
         var prng = new Prng(seed);
         for (int i = 0; i < steps; i++)
         {
-            // Grows at first, then shrinks; now and then a run of neighbours, as lines and queues have them
+            // The table first grows and then shrinks. Some keys are consecutive, as in wait queues and work queues.
             long key = prng.Below(20) == 0 ? i : prng.Below(keys);
             bool grows = prng.Below(10) < (i < steps / 2 ? 7 : 3);
             int row = table.Find(KeyOf(key, 3));
@@ -41,7 +41,7 @@ public sealed class SortedRowsTests
                 model.Remove(key);
             }
             if (i % (steps / 20) == 0)
-                Same(table, model);
+                AssertMatches(table, model);
         }
         foreach (long key in model.Keys.ToList())
             table.Remove(table.Find(KeyOf(key, 3)));
@@ -78,18 +78,18 @@ public sealed class SortedRowsTests
                 if (!adds && model.Remove(key))
                     table.Remove(table.Find(KeyOf(key, 3)));
             }
-            Same(table, model);
+            AssertMatches(table, model);
         }
     }
 
-    private static void Same(RowTable table, SortedDictionary<long, long> model)
+    private static void AssertMatches(RowTable table, SortedDictionary<long, long> model)
     {
         var place = table.Seek(default);
         foreach (long key in model.Keys)
         {
             int row = table.At(place);
             Assert.Equal(key, BinaryPrimitives.ReadInt64BigEndian(table.Key(row)));
-            Assert.Equal(row, table.At(table.Seek(KeyOf(key, 2)))); // what comes right before it finds it, too
+            Assert.Equal(row, table.At(table.Seek(KeyOf(key, 2)))); // a seek for a prefix of the key also finds it
             place = table.Next(place);
         }
         Assert.Equal(0, table.At(place));

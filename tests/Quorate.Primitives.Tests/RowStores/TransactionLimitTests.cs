@@ -2,11 +2,11 @@ using System.Text;
 using Quorate.Primitives.Tests.RowStores.Groups;
 using Quorate.Primitives.Transactions;
 using Quorate.Wire;
-using static Quorate.Primitives.Tests.RowStores.SpreadTransactionTests;
+using static Quorate.Primitives.Tests.RowStores.CrossPartitionTransactionTests;
 
 namespace Quorate.Primitives.Tests.RowStores;
 
-/// <summary>The members' own work does not depend on how many rows clients have created (transactions.md §2, §4).</summary>
+/// <summary>Checks that the members' own work does not depend on how many rows clients have created (transactions.md §2, §4).</summary>
 public sealed class TransactionLimitTests
 {
     private const long Ada = 7,
@@ -21,7 +21,7 @@ public sealed class TransactionLimitTests
         var partition = With(s_small);
         Assert.Equal(AnswerCode.Invalid, TryPrepare(partition, Ada, s_id, Sets("k", 101)).Code);
         Prepare(partition, Ada, s_id, Sets("k", 100));
-        Assert.Equal(AnswerCode.Done, Finish(partition, Ada, s_id, happens: true));
+        Assert.Equal(AnswerCode.Done, Finish(partition, Ada, s_id, commits: true));
         Assert.Equal((0, 99), (ValueOf(partition, "k0"), ValueOf(partition, "k99")));
         Assert.Equal(AnswerCode.Done, Get(partition, "k99"));
     }
@@ -45,8 +45,8 @@ public sealed class TransactionLimitTests
             }).Code);
         partition.Restore(100_000);
         partition.ChangeLeader();
-        Assert.Equal(AnswerCode.Done, Finish(partition, Ada, s_id, happens: true));
-        byte[] answer = partition.Ask(PrimitiveKind.Map, name, (byte)DataOperation.Get, w =>
+        Assert.Equal(AnswerCode.Done, Finish(partition, Ada, s_id, commits: true));
+        byte[] answer = partition.Query(PrimitiveKind.Map, name, (byte)DataOperation.Get, w =>
         {
             default(FenceMark).Write(w);
             w.Sized(set.Key);
@@ -58,11 +58,11 @@ public sealed class TransactionLimitTests
     public void A_change_without_an_effect_is_busy_while_another_transaction_holds_its_row(bool expires)
     {
         var partition = new Partition();
-        var check = new PlainChange(DataAction.Check, "a"u8.ToArray(), []);
+        var check = new TestChange(DataAction.Check, "a"u8.ToArray(), []);
         var change = expires ? check with { Action = DataAction.Expire } : check;
         Prepare(partition, Ada, s_id, expires ? [check] : [Set("a", 1), check]);
         Assert.Equal((AnswerCode.No, AnswerCode.Busy), TryPrepare(partition, Bob, new(Bob, 1), [change]));
-        Assert.Equal(AnswerCode.Done, Finish(partition, Ada, s_id, happens: true));
+        Assert.Equal(AnswerCode.Done, Finish(partition, Ada, s_id, commits: true));
         Prepare(partition, Bob, new(Bob, 2), [change]);
     }
 
@@ -70,7 +70,7 @@ public sealed class TransactionLimitTests
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
-    public void A_transaction_that_exceeds_one_entry_is_finished_in_several_and_never_seen_in_part(bool happens)
+    public void A_transaction_that_exceeds_one_entry_is_finished_in_several_and_never_seen_in_part(bool commits)
     {
         const int count = 1_500;
         string name = new('n', PrimitiveRequest.MaxNameBytes);
@@ -84,16 +84,17 @@ public sealed class TransactionLimitTests
                 WritePart(w, name, adds);
                 WritePart(w, "last", Set("a", 1)); // an entry omits only the name of its last primitive
             }).Code);
-        if (happens)
-            Assert.Equal(AnswerCode.Invalid, Finish(partition, Ada, s_id, happens));
+        if (commits)
+            Assert.Equal(AnswerCode.Invalid, Finish(partition, Ada, s_id, commits));
         partition.Level = Since.BoundedTransactions;
-        Assert.Equal(AnswerCode.No, Finish(partition, Ada, s_id, happens));
+        Assert.Equal(AnswerCode.No, Finish(partition, Ada, s_id, commits));
         do
         {
             AssertNothingOrAll(mayWait: true);
             partition.Restore(100_000);
             partition.ChangeLeader();
-        } while (Finish(partition, Member, s_id, !happens, TransactionOperation.Resolve) == AnswerCode.No); // the first verdict stands
+        // The first outcome stays in effect.
+        } while (Finish(partition, Member, s_id, !commits, TransactionOperation.Resolve) == AnswerCode.No);
         Assert.False(partition.Leader.IsPrepared(s_id));
         AssertNothingOrAll(mayWait: false);
 
@@ -101,15 +102,15 @@ public sealed class TransactionLimitTests
         {
             for (int i = 0; i < count; i++)
             {
-                byte[] answer = partition.Ask(PrimitiveKind.Map, name, (byte)DataOperation.Get, w =>
+                byte[] answer = partition.Query(PrimitiveKind.Map, name, (byte)DataOperation.Get, w =>
                 {
                     default(FenceMark).Write(w);
                     w.Sized(adds[i].Key);
                 });
                 if (mayWait && (AnswerCode)answer[0] == AnswerCode.Locked)
                     continue;
-                Assert.Equal(happens ? AnswerCode.Done : AnswerCode.No, (AnswerCode)answer[0]);
-                if (happens)
+                Assert.Equal(commits ? AnswerCode.Done : AnswerCode.No, (AnswerCode)answer[0]);
+                if (commits)
                     Assert.Equal(i, BitConverter.ToInt64(answer.AsSpan(^8)));
             }
         }
@@ -121,10 +122,10 @@ public sealed class TransactionLimitTests
         var partition = With(new RowStoreLimits { FinishBytes = 1 }); // one step per entry
         Prepare(partition, Ada, s_id, [Set("a", 1), Set("a", 2)]);
         while (Get(partition, "a") == AnswerCode.Locked)
-            Assert.Equal(AnswerCode.No, Finish(partition, Ada, s_id, happens: true));
+            Assert.Equal(AnswerCode.No, Finish(partition, Ada, s_id, commits: true));
         Assert.Equal(2, ValueOf(partition, "a"));
         Prepare(partition, Bob, new(Bob, 1), [Set("a", 3)]);
-        Assert.Equal(AnswerCode.Done, Finish(partition, Ada, s_id, happens: true));
+        Assert.Equal(AnswerCode.Done, Finish(partition, Ada, s_id, commits: true));
         Assert.Equal(AnswerCode.Locked, Get(partition, "a"));
     }
 
@@ -144,7 +145,7 @@ public sealed class TransactionLimitTests
         partition.End(Bob);
         Assert.Equal((AnswerCode.No, AnswerCode.Busy), TryPrepare(partition, Ada, new(Ada, 99), [Set("z", 2)]));
         Assert.Equal((AnswerCode.No, AnswerCode.Done), (Get(partition, "owned0"), Get(partition, "z")));
-        Finish(partition, Ada, s_id, happens: true);
+        Finish(partition, Ada, s_id, commits: true);
         Assert.Equal(AnswerCode.No, Get(partition, "z"));
     }
 
@@ -152,14 +153,14 @@ public sealed class TransactionLimitTests
     public void Rows_expire_behind_any_number_of_locked_ones()
     {
         var partition = new Partition();
-        var locked = Sets("k", 2_500).Select(static set => set with { LifeMillis = 1_000 }).ToArray();
-        partition.Send(Bob, PrimitiveKind.Map, "m", 1, w => PlainChange.Write([.. locked, Set("late", 1, lifeMillis: 2_000)], w));
+        var locked = Sets("k", 2_500).Select(static set => set with { TtlMillis = 1_000 }).ToArray();
+        partition.Send(Bob, PrimitiveKind.Map, "m", 1, w => TestChange.Write([.. locked, Set("late", 1, ttlMillis: 2_000)], w));
         partition.Settle();
         Prepare(partition, Ada, s_id, [.. locked.Select(static set => Check(Encoding.ASCII.GetString(set.Key), 0, isThere: true))]);
         partition.ClockMillis += 5_000;
         partition.Settle();
         Assert.Equal((AnswerCode.Done, AnswerCode.No), (Get(partition, "k0"), Get(partition, "late")));
-        Finish(partition, Ada, s_id, happens: true);
+        Finish(partition, Ada, s_id, commits: true);
         partition.ClockMillis += 100;
         partition.Settle();
         Assert.Equal((AnswerCode.No, AnswerCode.No), (Get(partition, "k0"), Get(partition, "k999")));
@@ -206,27 +207,27 @@ public sealed class TransactionLimitTests
     [Fact]
     public void A_decision_names_existing_partitions_once_each()
     {
-        var catalogue = new CatalogueGround();
-        catalogue.Begin("bank", partitions: 2);
-        catalogue.Create("dropped");
-        catalogue.Offer("dropped", 1);
-        catalogue.Delete("dropped");
-        var root = catalogue.Root;
+        var catalog = new TestCatalog();
+        catalog.Begin("bank", partitions: 2);
+        catalog.Create("dropped");
+        catalog.Offer("dropped", 1);
+        catalog.Delete("dropped");
+        var root = catalog.Root;
         Ask(root, Ada, TransactionOperation.Begin);
         Assert.Contains("no group has partition 4", Decide(root, Ada, s_id, 1, 4).Reason, StringComparison.Ordinal);
         Assert.Contains("no group has partition 0", Decide(root, Ada, s_id, 0).Reason, StringComparison.Ordinal);
         Assert.Contains("partition 2 twice", Decide(root, Ada, s_id, 2, 1, 2).Reason, StringComparison.Ordinal);
         Assert.Contains("at most 4096", Decide(root, Ada, s_id, new int[Decisions.MaxPartitions + 1]).Reason, StringComparison.Ordinal);
-        Assert.Equal(AnswerCode.No, Decide(root, Ada, s_id, 1, 3).Code); // it is gone
+        Assert.Equal(AnswerCode.No, Decide(root, Ada, s_id, 1, 3).Code); // partition 3 was deleted
         Assert.Equal(0, CountDecisions(root));
         Assert.Equal(AnswerCode.Done, Decide(root, Ada, s_id, 2, 1).Code);
     }
 
-    /// <summary>A replica that judges at apply under the initial rules stores any list, as older releases did.</summary>
+    /// <summary>Without a leader and under the initial rules, a replica stores any list, as older releases did.</summary>
     [Fact]
     public void One_report_removes_all_partitions_that_never_existed_from_an_old_decision()
     {
-        var root = new Partition { JudgesAtApply = true, Level = RulesLevel.Initial };
+        var root = new Partition { IsLeaderless = true, Level = RulesLevel.Initial };
         Ask(root, Ada, TransactionOperation.Begin);
         Assert.Equal(AnswerCode.Done, Decide(root, Ada, s_id, [0, 0, -1, .. Enumerable.Range(1, 2 * Decisions.MaxPartitions)]).Code);
         var found = new List<Decided>();
@@ -267,10 +268,10 @@ public sealed class TransactionLimitTests
         Assert.Equal(100, passed);
     }
 
-    internal static void WritePart(ByteWriter into, string name, params PlainChange[] changes)
+    internal static void WritePart(ByteWriter into, string name, params TestChange[] changes)
     {
         var arguments = new ByteWriter();
-        PlainChange.Write(changes, arguments);
+        TestChange.Write(changes, arguments);
         new TransactionPart
         {
             Kind = PrimitiveKind.Map,
@@ -298,5 +299,5 @@ public sealed class TransactionLimitTests
     private static Partition With(RowStoreLimits limits) =>
         new(new PartitionStateMachine(limits: limits), new PartitionStateMachine(limits: limits));
 
-    private static PlainChange[] Sets(string prefix, int count) => [.. Enumerable.Range(0, count).Select(i => Set($"{prefix}{i}", i))];
+    private static TestChange[] Sets(string prefix, int count) => [.. Enumerable.Range(0, count).Select(i => Set($"{prefix}{i}", i))];
 }

@@ -3,17 +3,17 @@ using Quorate.Wire;
 
 namespace Quorate.Primitives.Tests.RowStores;
 
-/// <summary>Random transactions over the rows of two maps, against a dictionary: with conditions that were right some time ago.</summary>
+/// <summary>Compares random transactions over two maps with a dictionary. Their conditions may be outdated when they are applied.</summary>
 public sealed class TransactionModelTests
 {
     private static readonly string[] s_maps = ["stock", "orders"];
 
-    private sealed record Step(int Map, PlainChange Change);
+    private sealed record Step(int Map, TestChange Change);
 
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    public void All_of_a_transaction_happens_or_nothing(bool atApply)
+    public void A_transaction_takes_effect_completely_or_not_at_all(bool isLeaderless)
     {
         int done = 0,
             refused = 0;
@@ -21,14 +21,14 @@ public sealed class TransactionModelTests
         {
             var prng = new Prng(seed);
             var rows = new Dictionary<(int Map, byte Key), (long Value, long Version)>();
-            var partition = new Partition { JudgesAtApply = atApply };
+            var partition = new Partition { IsLeaderless = isLeaderless };
             for (int i = 0; i < 300; i++)
             {
                 if (prng.Chance(0.5))
                     partition.Apply(1 + (int)prng.Below(4));
                 if (prng.Chance(0.02))
                     partition.ChangeLeader((int)prng.Below(3));
-                var steps = Enumerable.Range(0, 1 + (int)prng.Below(4)).Select(_ => Draw(ref prng, rows)).ToList();
+                var steps = Enumerable.Range(0, 1 + (int)prng.Below(4)).Select(_ => RandomStep(ref prng, rows)).ToList();
                 partition.Send(
                     1 + prng.Below(3),
                     PrimitiveKind.Transaction,
@@ -37,7 +37,7 @@ public sealed class TransactionModelTests
                     w => Write(steps, w),
                     answer =>
                     {
-                        int failed = Judge(steps, rows, answer.Zxid);
+                        int failed = ApplyToModel(steps, rows, answer.Zxid);
                         if (failed < 0)
                             done++;
                         else
@@ -61,10 +61,10 @@ public sealed class TransactionModelTests
     }
 
     [Fact]
-    public void What_cannot_take_part_is_refused_whole()
+    public void A_transaction_with_an_unsupported_part_is_refused_as_a_whole()
     {
         var partition = new Partition();
-        var set = new Step(0, new PlainChange(DataAction.Set, [1], new byte[8]));
+        var set = new Step(0, new TestChange(DataAction.Set, [1], new byte[8]));
         void Refused(string reason, PrimitiveKind kind, byte operation, byte[] arguments) =>
             partition.Send(
                 1,
@@ -96,22 +96,22 @@ public sealed class TransactionModelTests
 
     private static byte[] Name(int map) => System.Text.Encoding.UTF8.GetBytes(s_maps[map]);
 
-    private static Step Draw(ref Prng prng, Dictionary<(int, byte), (long, long Version)> rows)
+    private static Step RandomStep(ref Prng prng, Dictionary<(int, byte), (long, long Version)> rows)
     {
         int map = (int)prng.Below(2);
         byte key = (byte)prng.Below(3);
         long version = rows.GetValueOrDefault((map, key)).Version;
         var condition = version == 0 ? DataCondition.IsAbsent : DataCondition.HasVersion;
         if (prng.Chance(0.4))
-            return new(map, new PlainChange(DataAction.Check, [key], [], condition, version));
+            return new(map, new TestChange(DataAction.Check, [key], [], condition, version));
         if (prng.Chance(0.5))
             condition = DataCondition.Always;
         byte[] value = BitConverter.GetBytes(prng.Below(1000));
-        return new(map, new PlainChange(prng.Chance(0.2) ? DataAction.Remove : DataAction.Set, [key], value, condition, version));
+        return new(map, new TestChange(prng.Chance(0.2) ? DataAction.Remove : DataAction.Set, [key], value, condition, version));
     }
 
-    /// <summary>Which one does not hold; -1: all did, and happened.</summary>
-    private static int Judge(List<Step> steps, Dictionary<(int, byte), (long, long Version)> rows, long zxid)
+    /// <summary>Applies the steps to the model and returns -1, or returns the index of the first step whose condition fails.</summary>
+    private static int ApplyToModel(List<Step> steps, Dictionary<(int, byte), (long, long Version)> rows, long zxid)
     {
         var after = new Dictionary<(int, byte), (long, long Version)>(rows);
         for (int i = 0; i < steps.Count; i++)
@@ -146,7 +146,7 @@ public sealed class TransactionModelTests
     private static void WritePart(Step step, ByteWriter into)
     {
         var arguments = new ByteWriter();
-        PlainChange.Write([step.Change], arguments);
+        TestChange.Write([step.Change], arguments);
         new TransactionPart
         {
             Kind = PrimitiveKind.Map,

@@ -1,35 +1,37 @@
 using Quorate.Wire;
-using static Quorate.Primitives.Tests.RowStores.SpreadTransactionTests;
+using static Quorate.Primitives.Tests.RowStores.CrossPartitionTransactionTests;
 
 namespace Quorate.Primitives.Tests.RowStores;
 
-/// <summary>The work of a transaction is linear in its size, whatever other transactions have locked, reserved or released.</summary>
+/// <summary>
+/// Checks that the work of a transaction is linear in its size, whatever other transactions have locked, reserved or released.
+/// </summary>
 public sealed class TransactionWorkTests
 {
     private const long Ada = 7,
         Bob = 8;
     private const int Changes = 4_000;
 
-    /// <summary>A change counts as ten. Preparing judges it and writes its lock; finishing writes it and deletes the lock.</summary>
+    /// <summary>A change counts as ten. Preparing validates it and writes its lock; finishing writes it and deletes the lock.</summary>
     private const int MostWorkPerChange = 30;
 
     private static readonly TransactionId s_id = new(Ada, 1);
-    private readonly Partition _partition = new() { Before = 1L << 32 };
+    private readonly Partition _partition = new() { InitialZxid = 1L << 32 };
 
     private long Work => _partition.Leader.Store.RowsOf(PrimitiveKind.Transaction, TransactionLog.Key).Work;
 
     [Theory, InlineData(true), InlineData(false)]
-    public void Preparing_and_finishing_take_constant_work_per_change(bool happens)
+    public void Preparing_and_finishing_take_constant_work_per_change(bool commits)
     {
         AssertLinear(() => Prepare(_partition, Ada, s_id, Sets(Changes)));
-        AssertLinear(() => Assert.Equal(AnswerCode.Done, Finish(_partition, Ada, s_id, happens)));
+        AssertLinear(() => Assert.Equal(AnswerCode.Done, Finish(_partition, Ada, s_id, commits)));
     }
 
     [Fact]
     public void A_fence_that_many_transactions_share_is_locked_once()
     {
-        var fence = new PlainMark("night", 5);
-        _partition.Send(Ada, PrimitiveKind.Map, "m", (byte)DataOperation.Mark, w => PlainMark.Write(fence, w));
+        var fence = new TestMark("night", 5);
+        _partition.Send(Ada, PrimitiveKind.Map, "m", (byte)DataOperation.Mark, w => TestMark.Write(fence, w));
         for (int i = 0; i < 200; i++)
             Assert.Equal(AnswerCode.Done, TryPrepare(_partition, Bob, new(Bob, i), [Set($"b{i}", 1)], fence).Code);
         AssertLinear(() => Assert.Equal(AnswerCode.Done, TryPrepare(_partition, Ada, s_id, Sets(Changes), fence).Code));
@@ -54,7 +56,7 @@ public sealed class TransactionWorkTests
     {
         long removed = 0,
             before = CommitWithoutApplying();
-        _partition.Send(Bob, PrimitiveKind.Map, "m", 1, static w => PlainChange.Write([RemoveAll()], w), a => removed = a.Fields.Int64());
+        _partition.Send(Bob, PrimitiveKind.Map, "m", 1, static w => TestChange.Write([RemoveAll()], w), a => removed = a.Fields.Int64());
         Assert.InRange(Work - before, 0, RowStoreLimits.Default.RowBudget);
         _partition.Settle();
         Assert.InRange(removed, 1, Changes);
@@ -64,19 +66,19 @@ public sealed class TransactionWorkTests
     public void A_command_with_many_scans_waits_until_the_finish_is_applied()
     {
         long before = CommitWithoutApplying();
-        PlainChange[] scans = [.. Enumerable.Repeat(RemoveAll() with { Value = [1] }, Changes)];
+        TestChange[] scans = [.. Enumerable.Repeat(RemoveAll() with { Value = [1] }, Changes)];
         var codes = new List<AnswerCode>();
-        _partition.Send(Bob, PrimitiveKind.Map, "m", 1, w => PlainChange.Write(scans, w), answer => codes.Add(answer.Code));
+        _partition.Send(Bob, PrimitiveKind.Map, "m", 1, w => TestChange.Write(scans, w), answer => codes.Add(answer.Code));
         Assert.InRange(Work - before, 0, 3 * RowStoreLimits.Default.RowBudget);
         _partition.Settle();
-        _partition.Send(Bob, PrimitiveKind.Map, "m", 1, w => PlainChange.Write(scans, w), answer => codes.Add(answer.Code));
+        _partition.Send(Bob, PrimitiveKind.Map, "m", 1, w => TestChange.Write(scans, w), answer => codes.Add(answer.Code));
         _partition.Settle();
         Assert.Equal([AnswerCode.Locked, AnswerCode.Done], codes);
     }
 
-    private static PlainChange RemoveAll() => new(DataAction.RemoveRange, [], []);
+    private static TestChange RemoveAll() => new(DataAction.RemoveRange, [], []);
 
-    private static PlainChange[] Sets(int count) => [.. Enumerable.Range(0, count).Select(static i => Set($"k{i}", i))];
+    private static TestChange[] Sets(int count) => [.. Enumerable.Range(0, count).Select(static i => Set($"k{i}", i))];
 
     /// <returns>The work so far.</returns>
     private long CommitWithoutApplying()
@@ -90,7 +92,7 @@ public sealed class TransactionWorkTests
         return Work;
     }
 
-    private void Send(long session, TransactionOperation operation, PlainChange[] changes, long ticket, Action<Answer>? then = null) =>
+    private void Send(long session, TransactionOperation operation, TestChange[] changes, long ticket, Action<Answer>? then = null) =>
         _partition.Send(
             session,
             PrimitiveKind.Transaction,

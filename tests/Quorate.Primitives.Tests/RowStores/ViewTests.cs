@@ -4,16 +4,16 @@ using Quorate.Wire;
 namespace Quorate.Primitives.Tests.RowStores;
 
 /// <summary>
-/// What functions see are the rows as they will be (primitives.md §2), however much is under way: a scribbler changes rows at random and
-/// tells what it sees, and a sorted dictionary that goes by the log alone must have seen the same.
+/// Checks that a primitive sees the rows with all pending changes (primitives.md §2). A test primitive changes rows at random and returns
+/// what it sees, which must match a sorted dictionary that follows the log.
 /// </summary>
 public sealed class ViewTests
 {
     private const PrimitiveKind Kind = PrimitiveKind.Map;
     private const string Name = "scribbles";
 
-    /// <summary>Each command is a list of steps. What each finds is the answer.</summary>
-    private sealed class Scribbler : IPrimitive
+    /// <summary>Executes each command as a list of steps, and answers with the row that each step finds.</summary>
+    private sealed class ScriptedPrimitive : IPrimitive
     {
         public const byte Put = 1,
             SetValue = 2,
@@ -61,19 +61,19 @@ public sealed class ViewTests
         public AnswerCode Read(byte operation, ref ByteReader arguments, Rows rows, ByteWriter answer) =>
             Command(operation, ref arguments, rows, answer);
 
-        public void Ended(in Row row, Rows rows) => throw new InvalidOperationException("nobody asked to be told");
+        public void Ended(in Row row, Rows rows) => throw new InvalidOperationException("no row requested a notification");
     }
 
-    private sealed record Kept(byte[] Value, long Version, long Created, long Owner);
+    private sealed record StoredValue(byte[] Value, long Version, long Created, long Owner);
 
     private sealed class KeyOrder : IComparer<byte[]>
     {
         public int Compare(byte[]? x, byte[]? y) => x.AsSpan().SequenceCompareTo(y);
     }
 
-    private static PartitionStateMachine Machine() => new(new DataTree(), new RowStore(new() { [Kind] = new Scribbler() }));
+    private static PartitionStateMachine Machine() => new(new DataTree(), new RowStore(new() { [Kind] = new ScriptedPrimitive() }));
 
-    private readonly SortedDictionary<byte[], Kept> _model = new(new KeyOrder());
+    private readonly SortedDictionary<byte[], StoredValue> _model = new(new KeyOrder());
     private Prng _prng;
 
     [Theory]
@@ -81,7 +81,7 @@ public sealed class ViewTests
     [InlineData(2)]
     [InlineData(3)]
     [InlineData(4)]
-    public void Functions_see_the_rows_as_they_will_be(ulong seed)
+    public void Functions_see_the_rows_with_all_pending_changes(ulong seed)
     {
         _prng = new Prng(seed);
         var partition = new Partition(Machine(), Machine());
@@ -98,12 +98,12 @@ public sealed class ViewTests
             seen = 0;
         for (int i = 0; i < 4000; i++)
         {
-            int who = (int)_prng.Below(sessions.Count);
-            long session = sessions[who];
+            int index = (int)_prng.Below(sessions.Count);
+            long session = sessions[index];
             if (_prng.Below(100) == 0)
             {
                 partition.End(session);
-                sessions[who] = next++;
+                sessions[index] = next++;
             }
             else if (_prng.Below(300) == 0)
             {
@@ -145,7 +145,7 @@ public sealed class ViewTests
         var steps = new List<(byte, byte[], byte[])>();
         for (long n = 1 + _prng.Below(5); n > 0; n--)
         {
-            byte step = _prng.Below(60) == 0 ? Scribbler.Refuse : (byte)(1 + _prng.Below(6));
+            byte step = _prng.Below(60) == 0 ? ScriptedPrimitive.Refuse : (byte)(1 + _prng.Below(6));
             byte[] key = [.. Enumerable.Range(0, (int)_prng.Below(4)).Select(_ => (byte)(_prng.Below(3) * 127))];
             steps.Add((step, key, new byte[_prng.Below(30)]));
         }
@@ -162,26 +162,26 @@ public sealed class ViewTests
         }
     }
 
-    /// <summary>Null: it is refused, and nothing was done.</summary>
+    /// <summary>Applies the steps to the model and returns the expected answer, or null if the command must be refused.</summary>
     private byte[]? Expect(List<(byte Step, byte[] Key, byte[] Value)> steps, long session, long zxid)
     {
-        if (steps.Exists(s => s.Step == Scribbler.Refuse))
+        if (steps.Exists(s => s.Step == ScriptedPrimitive.Refuse))
             return null;
         var w = new ByteWriter();
         foreach (var (step, key, value) in steps)
         {
-            _model.TryGetValue(key, out var kept);
-            if (step == Scribbler.Put)
-                _model[key] = new Kept(value, zxid, kept?.Created ?? zxid, value.Length % 2 == 0 ? session : 0);
-            if (step == Scribbler.SetValue)
-                _model[key] = new Kept(value, zxid, kept?.Created ?? zxid, kept?.Owner ?? 0);
-            if (step == Scribbler.Delete)
+            _model.TryGetValue(key, out var stored);
+            if (step == ScriptedPrimitive.Put)
+                _model[key] = new StoredValue(value, zxid, stored?.Created ?? zxid, value.Length % 2 == 0 ? session : 0);
+            if (step == ScriptedPrimitive.SetValue)
+                _model[key] = new StoredValue(value, zxid, stored?.Created ?? zxid, stored?.Owner ?? 0);
+            if (step == ScriptedPrimitive.Delete)
                 _model.Remove(key);
             var found = step switch
             {
-                Scribbler.Get when kept is not null => key,
-                Scribbler.From => _model.Keys.FirstOrDefault(k => k.AsSpan().SequenceCompareTo(key) >= 0),
-                Scribbler.After => _model.Keys.FirstOrDefault(k => k.AsSpan().SequenceCompareTo(key) > 0),
+                ScriptedPrimitive.Get when stored is not null => key,
+                ScriptedPrimitive.From => _model.Keys.FirstOrDefault(k => k.AsSpan().SequenceCompareTo(key) >= 0),
+                ScriptedPrimitive.After => _model.Keys.FirstOrDefault(k => k.AsSpan().SequenceCompareTo(key) > 0),
                 _ => null,
             };
             w.Bool(found is not null);
@@ -197,20 +197,20 @@ public sealed class ViewTests
     }
 
     /// <summary>
-    /// primitives.md §2: a client reads version 100 at a member that applied it before the leader did, and asks for a change
-    /// on the condition that it still is 100.
+    /// A client reads version 100 at a member that applied it before the leader did, and then sends a change that is conditional on version
+    /// 100 (primitives.md §2).
     /// </summary>
     [Fact]
     public void A_version_is_known_before_it_is_applied()
     {
         var partition = new Partition(Machine(), Machine());
-        partition.Send(1, Kind, Name, 0, w => Write([(Scribbler.Put, [1], new byte[3])], w));
+        partition.Send(1, Kind, Name, 0, w => Write([(ScriptedPrimitive.Put, [1], new byte[3])], w));
         partition.Send(
             2,
             Kind,
             Name,
             0,
-            w => Write([(Scribbler.Get, [1], [])], w),
+            w => Write([(ScriptedPrimitive.Get, [1], [])], w),
             answer =>
             {
                 var r = answer.Fields;
@@ -220,7 +220,7 @@ public sealed class ViewTests
                 Assert.Equal(answer.Zxid - 1, r.Int64());
             }
         );
-        Assert.Equal(2, partition.Waiting);
+        Assert.Equal(2, partition.PendingEntries);
         partition.Settle();
     }
 }

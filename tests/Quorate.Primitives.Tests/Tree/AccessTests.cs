@@ -3,7 +3,7 @@ using Quorate.Primitives.Tree;
 
 namespace Quorate.Primitives.Tests.Tree;
 
-/// <summary>Access lists: form, replacement of auth, whom they let pass (zookeeper.md §2.5).</summary>
+/// <summary>Tests the validation of ACLs, the replacement of the auth scheme, and permission checks (zookeeper.md §2.5).</summary>
 public sealed class AccessTests
 {
     [Theory] // row 102
@@ -27,8 +27,8 @@ public sealed class AccessTests
     [InlineData("x509", "nonsense")]
     [InlineData("x509", "CN=me")]
     [InlineData("super", "")]
-    public void Refused(string scheme, string id) =>
-        Assert.Equal("Create -114", new Driven().Do(new NaiveOp(TreeOp.Create, "/a") { Acl = [new(31, scheme, id)] }));
+    public void An_invalid_ACL_is_refused(string scheme, string id) =>
+        Assert.Equal("Create -114", new TreeDriver().Do(new NaiveOp(TreeOp.Create, "/a") { Acl = [new(31, scheme, id)] }));
 
     [Theory]
     [InlineData("digest", "u:Jq7wMyA/w2Vd5WIDAKdu4OIIFEQ=")]
@@ -37,10 +37,10 @@ public sealed class AccessTests
     [InlineData("ip", "2001:db8::1/64")]
     [InlineData("ip", "::")]
     [InlineData("ip", "1:2:3:4:5:6:7:8")]
-    public void Accepted(string scheme, string id) =>
-        Assert.Equal("Create 0 /a", new Driven().Do(new NaiveOp(TreeOp.Create, "/a") { Acl = [new(31, scheme, id)] }));
+    public void A_valid_ACL_is_accepted(string scheme, string id) =>
+        Assert.Equal("Create 0 /a", new TreeDriver().Do(new NaiveOp(TreeOp.Create, "/a") { Acl = [new(31, scheme, id)] }));
 
-    /// <summary>Where every member judges, a group goes by the rules of the first release until all its members know newer ones.</summary>
+    /// <summary>Without a leader, a group uses the rules of the first release until all its members know newer ones.</summary>
     [Theory]
     [InlineData("ip", "::ffff:1.2.3.4", true)]
     [InlineData("sasl", "bob", true)]
@@ -49,7 +49,7 @@ public sealed class AccessTests
     [InlineData("sasl", "a@b@c", false)]
     [InlineData("x509", "nonsense", false)]
     [InlineData("foo", "x", false)]
-    public void What_the_first_release_took_is_taken_while_its_rules_hold(string scheme, string id, bool taken)
+    public void An_ACL_that_the_first_release_accepted_is_accepted_under_its_rules(string scheme, string id, bool taken)
     {
         var t = FirstRules();
         var op = new NaiveOp(TreeOp.Create, "/a") { Acl = [new(31, scheme, id)] };
@@ -59,7 +59,7 @@ public sealed class AccessTests
     }
 
     [Fact]
-    public void A_list_of_the_first_release_that_names_nobody_is_opened_by_super()
+    public void The_superuser_can_replace_an_ACL_of_the_first_release_that_matches_no_client()
     {
         var t = Locked(new TreeOptions());
         Assert.Equal("SetAcl -102", t.SetAcl("/a", [new(31, "world", "anyone")]));
@@ -67,9 +67,9 @@ public sealed class AccessTests
         Assert.StartsWith("SetAcl 0", t.SetAcl("/a", [new(31, "world", "anyone")]), StringComparison.Ordinal);
     }
 
-    /// <summary>There nobody is super (pbft.md §17 H4).</summary>
+    /// <summary>With PBFT there is no superuser (pbft.md §17 H4).</summary>
     [Fact]
-    public void Where_members_may_lie_whoever_administers_the_node_above_opens_it()
+    public void With_PBFT_an_administrator_of_an_ancestor_can_replace_an_ACL_that_matches_no_client()
     {
         var t = Locked(new TreeOptions { IsByzantine = true });
         t.Ids = [("super", "")];
@@ -79,20 +79,20 @@ public sealed class AccessTests
         t.Ids = [("digest", "u:h")];
         Assert.StartsWith("SetAcl 0", t.SetAcl("/a/b", [new(31, "world", "anyone")]), StringComparison.Ordinal);
         t.Do(new NaiveOp(TreeOp.Create, "/own") { Acl = [new(31, "digest", "v:h")] });
-        Assert.Equal("SetAcl -102", t.SetAcl("/own", [new(31, "world", "anyone")])); // somebody has this one
+        Assert.Equal("SetAcl -102", t.SetAcl("/own", [new(31, "world", "anyone")])); // a client can have this identity
         t.Do(new NaiveOp(TreeOp.Create, "/frozen") { Acl = [new(1, "world", "anyone")] });
-        Assert.Equal("SetAcl -102", t.SetAcl("/frozen", [new(31, "world", "anyone")])); // and here nobody was meant to
+        Assert.Equal("SetAcl -102", t.SetAcl("/frozen", [new(31, "world", "anyone")])); // this ACL deliberately has no administrator
     }
 
-    private static Driven FirstRules(TreeOptions? started = null)
+    private static TreeDriver FirstRules(TreeOptions? started = null)
     {
-        var t = new Driven(started);
+        var t = new TreeDriver(started);
         Assert.True(t.Tree.ApplySettings(new TreeOptions { Rules = TreeOptions.FirstRules }.Encode()));
         return t;
     }
 
-    /// <summary>/a and /a/b as the first release left them.</summary>
-    private static Driven Locked(TreeOptions started)
+    /// <summary>Creates /a and /a/b with ACLs that only the first release accepted.</summary>
+    private static TreeDriver Locked(TreeOptions started)
     {
         var t = FirstRules(started);
         t.Create("/a");
@@ -103,18 +103,18 @@ public sealed class AccessTests
     }
 
     [Fact]
-    public void NullAndEmptyAreRefused()
+    public void Null_and_empty_ACLs_are_refused()
     {
-        Assert.Equal("Create -114", new Driven().Do(new NaiveOp(TreeOp.Create, "/a") { Acl = null }));
-        Assert.Equal("Create -114", new Driven().Do(new NaiveOp(TreeOp.Create, "/a") { Acl = [] }));
+        Assert.Equal("Create -114", new TreeDriver().Do(new NaiveOp(TreeOp.Create, "/a") { Acl = null }));
+        Assert.Equal("Create -114", new TreeDriver().Do(new NaiveOp(TreeOp.Create, "/a") { Acl = [] }));
     }
 
     [Fact]
-    public void AuthIsReplacedByEachId()
+    public void The_auth_scheme_is_replaced_by_each_authenticated_id()
     {
-        var t = new Driven { Ids = [("ip", "127.0.0.1"), ("digest", "u:h"), ("sasl", "bob"), ("super", "")] }; // 103
+        var t = new TreeDriver { Ids = [("ip", "127.0.0.1"), ("digest", "u:h"), ("sasl", "bob"), ("super", "")] }; // row 103
         t.Do(new NaiveOp(TreeOp.Create, "/a") { Acl = [new(5, "auth", "ignored"), new(1, "world", "anyone"), new(5, "auth", "ignored")] });
-        Assert.Equal("5:digest:u:h|5:sasl:bob|1:world:anyone", Bench.AclText(t.Tree, t.Tree.Access(t.Node("/a")))); // 105
+        Assert.Equal("5:digest:u:h|5:sasl:bob|1:world:anyone", TreeText.AclText(t.Tree, t.Tree.Access(t.Node("/a")))); // row 105
     }
 
     [Theory]
@@ -132,24 +132,24 @@ public sealed class AccessTests
     [InlineData("sasl", "bob", "sasl", "super", true)]
     [InlineData("digest", "u:h", "super", "", true)]
     [InlineData("world", "anyone", "ip", "1.1.1.1", true)]
-    public void Matches(string scheme, string id, string mine, string myId, bool passes)
+    public void An_ACL_matches_the_expected_identities(string scheme, string id, string mine, string myId, bool passes)
     {
         var t = FirstRules();
         t.Do(new NaiveOp(TreeOp.Create, "/a") { Acl = [new(TreePerms.Read | TreePerms.Admin, scheme, id)] });
         int access = t.Tree.Access(t.Node("/a"));
         var ids = Identities.Encode([(mine, myId)]);
         Assert.Equal(passes, t.Tree.Allows(access, TreePerms.Read, ids));
-        Assert.Equal(passes, t.Tree.Allows(access, TreePerms.Read | TreePerms.Write, ids)); // any one of them
+        Assert.Equal(passes, t.Tree.Allows(access, TreePerms.Read | TreePerms.Write, ids)); // any one of the permissions suffices
         Assert.Equal(passes && mine == "super", t.Tree.Allows(access, TreePerms.Write, ids));
-        t.Tree.Allows(access, TreePerms.Read, [1, 2, 3, 4]); // what is no identity blob lets nobody pass
+        t.Tree.Allows(access, TreePerms.Read, [1, 2, 3, 4]); // a malformed identity list must not throw
     }
 
     [Fact]
-    public void PermissionsAreAskedOfTheRightNode()
+    public void Permissions_are_checked_on_the_right_node()
     {
-        var t = new Driven();
+        var t = new TreeDriver();
         t.Create("/p");
-        t.Do(new NaiveOp(TreeOp.Create, "/p/x") { Acl = [new(0, "world", "anyone")] }); // 106, 107
+        t.Do(new NaiveOp(TreeOp.Create, "/p/x") { Acl = [new(0, "world", "anyone")] }); // rows 106, 107
         Assert.Equal("SetData -102", t.Set("/p/x"));
         Assert.Equal("Create -102", t.Create("/p/x/y"));
         Assert.Equal("SetAcl -102", t.SetAcl("/p/x", [new(31, "world", "anyone")]));
@@ -159,15 +159,15 @@ public sealed class AccessTests
         t.SetAcl("/p", [new(31 & ~TreePerms.Delete, "world", "anyone")]);
         Assert.Equal("Delete -102", t.Delete("/p/z"));
         Assert.Equal("Delete -102", t.Delete("/p/none"));
-        var open = new Driven(new TreeOptions { SkipAcl = true });
+        var open = new TreeDriver(new TreeOptions { SkipAcl = true });
         open.Do(new NaiveOp(TreeOp.Create, "/p") { Acl = [new(0, "world", "anyone")] });
         Assert.StartsWith("SetData 0", open.Set("/p"));
     }
 
     [Fact]
-    public void ListsThatNobodyHoldsAreFreed()
+    public void Unused_ACLs_are_freed()
     {
-        var t = new Driven();
+        var t = new TreeDriver();
         long bytes = t.Tree.EncodedBytes;
         for (int i = 0; i < 100; i++)
         {
@@ -181,22 +181,24 @@ public sealed class AccessTests
     }
 
     [Fact]
-    public void SuperNeedsNoList()
+    public void The_superuser_needs_no_ACL()
     {
-        var t = new Driven();
+        var t = new TreeDriver();
         t.Do(new NaiveOp(TreeOp.Create, "/p") { Acl = [new(0, "world", "anyone")] });
         t.Ids = [("super", ""), ("ip", "127.0.0.1")];
-        Assert.StartsWith("SetData 0", t.Set("/p")); // 110
+        Assert.StartsWith("SetData 0", t.Set("/p")); // row 110
         Assert.Equal("Create 0 /p/x", t.Create("/p/x"));
         Assert.Equal(Encoding.UTF8.GetBytes("x"), t.Tree.Name(t.Node("/p/x")).ToArray());
     }
 
-    /// <summary>pbft.md §17 H4: a member may call its clients what it likes, and gets no further with it than a client that has shown nothing.</summary>
+    /// <summary>
+    /// A member may claim any identity for its clients, but gets no more access than an anonymous client (pbft.md §17 H4).
+    /// </summary>
     [Fact]
-    public void Where_members_may_lie_nobody_is_super_and_only_its_own_signature_holds_a_key()
+    public void With_PBFT_there_is_no_superuser_and_only_a_signature_proves_a_key()
     {
         var key = PublicKey.Of([.. Enumerable.Range(1, PublicKey.Bytes).Select(i => (byte)i)]);
-        var t = new Driven(new TreeOptions { IsByzantine = true });
+        var t = new TreeDriver(new TreeOptions { IsByzantine = true });
         t.Tree.ApplySettings(t.Tree.Settings);
         Assert.Equal("Create 0 /p", t.Do(new NaiveOp(TreeOp.Create, "/p") { Acl = [new(31, "key", key.ToString())] }));
         foreach (var claimed in new[] { ("super", ""), ("sasl", "super"), ("key", key.ToString()) })
@@ -215,6 +217,6 @@ public sealed class AccessTests
         t.Tree.Answer(PublicKey.Of([.. Enumerable.Range(2, PublicKey.Bytes).Select(i => (byte)i)]), "/mine"u8, answer);
         Assert.Equal(TreeError.NoAuth, new ByteReader(answer.Written).Int32());
         Assert.Equal("Create -114", t.Do(new NaiveOp(TreeOp.Create, "/r") { Acl = [new(31, "key", "no key")] }));
-        Assert.Equal("Create -114", new Driven().Do(new NaiveOp(TreeOp.Create, "/r") { Acl = [new(31, "key", key.ToString())] })); // ZooKeeper knows no such scheme
+        Assert.Equal("Create -114", new TreeDriver().Do(new NaiveOp(TreeOp.Create, "/r") { Acl = [new(31, "key", key.ToString())] })); // ZooKeeper knows no such scheme
     }
 }

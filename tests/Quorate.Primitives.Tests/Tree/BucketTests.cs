@@ -2,10 +2,10 @@ using Quorate.Primitives.Tree;
 
 namespace Quorate.Primitives.Tests.Tree;
 
-/// <summary>The tree as buckets that a quorum can certify: the same bytes everywhere, whatever a replica's history (pbft.md §17 H5).</summary>
+/// <summary>Checks that the buckets that a quorum certifies have the same bytes whatever a replica's history (pbft.md §17 H5).</summary>
 public sealed class BucketTests
 {
-    /// <summary>Keeps each bucket as it was when it last changed, as a frozen view does.</summary>
+    /// <summary>Keeps each bucket as it was before its first change, as a frozen view does.</summary>
     private sealed class Watcher(DataTree tree) : IBucketWatcher
     {
         public SortedDictionary<int, byte[]> Before { get; } = [];
@@ -26,75 +26,75 @@ public sealed class BucketTests
 
     private static byte[][] All(DataTree tree) => [.. Enumerable.Range(0, tree.Buckets).Select(b => Rows(tree, b))];
 
-    private static void Work(Driven driven, OpMaker maker, int steps)
+    private static void Work(TreeDriver driver, RequestGenerator generator, int steps)
     {
         for (int i = 0; i < steps; i++)
         {
-            driven.Time += 7;
-            long session = Driven.Session + maker.Prng.Below(4);
-            if (maker.Prng.Chance(0.03))
-                driven.End(session);
+            driver.Time += 7;
+            long session = TreeDriver.Session + generator.Prng.Below(4);
+            if (generator.Prng.Chance(0.03))
+                driver.End(session);
             else
-                driven.Do(maker.Next(session), session);
+                driver.Do(generator.Next(session), session);
         }
     }
 
     [Fact]
-    public void What_is_restored_from_buckets_is_the_same_tree_and_the_same_buckets()
+    public void Restoring_from_buckets_produces_the_same_tree_and_the_same_buckets()
     {
         for (ulong seed = 0; seed < Amounts.Of(8, 40); seed++)
         {
-            var driven = new Driven();
-            driven.Tree.Watch(new Watcher(driven.Tree));
-            Work(driven, new OpMaker(seed), 250);
-            var buckets = All(driven.Tree);
+            var driver = new TreeDriver();
+            driver.Tree.Watch(new Watcher(driver.Tree));
+            Work(driver, new RequestGenerator(seed), 250);
+            var buckets = All(driver.Tree);
 
-            var other = new Driven();
-            Work(other, new OpMaker(seed + 1000), 50); // a history of its own
+            var other = new TreeDriver();
+            Work(other, new RequestGenerator(seed + 1000), 50); // a different history
             other.Tree.Watch(new Watcher(other.Tree));
             other.Tree.BeginRestore();
             for (int b = buckets.Length - 1; b >= 0; b--)
                 other.Tree.RestoreBucket(buckets[b]);
             Assert.True(other.Tree.EndRestore());
 
-            Assert.Equal(Bench.Dump(driven.Tree), Bench.Dump(other.Tree));
-            Assert.Equal(driven.Tree.Digest, other.Tree.Digest);
-            Assert.Equal(driven.Tree.BucketBytes, other.Tree.BucketBytes);
+            Assert.Equal(TreeText.Dump(driver.Tree), TreeText.Dump(other.Tree));
+            Assert.Equal(driver.Tree.Digest, other.Tree.Digest);
+            Assert.Equal(driver.Tree.BucketBytes, other.Tree.BucketBytes);
             Assert.Equal(buckets, All(other.Tree));
         }
     }
 
     [Fact]
-    public void Every_bucket_that_changes_is_told_before()
+    public void Every_change_of_a_bucket_is_reported_in_advance()
     {
         for (ulong seed = 0; seed < 40; seed++)
         {
-            var driven = new Driven();
-            var maker = new OpMaker(seed);
-            Work(driven, maker, 100);
-            var watcher = new Watcher(driven.Tree);
-            driven.Tree.Watch(watcher);
+            var driver = new TreeDriver();
+            var generator = new RequestGenerator(seed);
+            Work(driver, generator, 100);
+            var watcher = new Watcher(driver.Tree);
+            driver.Tree.Watch(watcher);
             watcher.Before.Clear();
-            var before = All(driven.Tree);
-            Work(driven, maker, 60);
+            var before = All(driver.Tree);
+            Work(driver, generator, 60);
             for (int b = 0; b < before.Length; b++)
-                Assert.Equal(before[b], watcher.Before.GetValueOrDefault(b) ?? Rows(driven.Tree, b));
+                Assert.Equal(before[b], watcher.Before.GetValueOrDefault(b) ?? Rows(driver.Tree, b));
         }
     }
 
     [Fact]
-    public void Rows_without_their_parent_are_no_tree()
+    public void Rows_without_their_parent_are_rejected()
     {
-        var driven = new Driven();
-        driven.Tree.Watch(new Watcher(driven.Tree));
-        driven.Create("/a");
-        driven.Create("/a/b");
-        var buckets = All(driven.Tree);
+        var driver = new TreeDriver();
+        driver.Tree.Watch(new Watcher(driver.Tree));
+        driver.Create("/a");
+        driver.Create("/a/b");
+        var buckets = All(driver.Tree);
         int parent = Array.FindIndex(buckets, static b => b.AsSpan().IndexOf("/a"u8) == 8 && b.AsSpan().IndexOf("/a/b"u8) < 0);
-        driven.Tree.BeginRestore();
+        driver.Tree.BeginRestore();
         for (int b = 0; b < buckets.Length; b++)
             if (b != parent)
-                driven.Tree.RestoreBucket(buckets[b]);
-        Assert.False(driven.Tree.EndRestore());
+                driver.Tree.RestoreBucket(buckets[b]);
+        Assert.False(driver.Tree.EndRestore());
     }
 }

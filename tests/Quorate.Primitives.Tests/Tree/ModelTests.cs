@@ -2,20 +2,23 @@ using Quorate.Primitives.Tree;
 
 namespace Quorate.Primitives.Tests.Tree;
 
-/// <summary>The tree against the naive one: requests prepared several ahead of apply, session ends, sweeps, snapshots taken while it changes, replicas that only apply, replicas that were restored.</summary>
+/// <summary>
+/// Compares the tree with <see cref="NaiveTree"/>, with requests that are prepared ahead, session ends, sweeps, snapshots during changes,
+/// replicas that only apply, and restored replicas.
+/// </summary>
 public sealed class ModelTests
 {
     private static ulong Seeds => Amounts.Of(55, 250);
     private const int Steps = 400;
 
     [Fact]
-    public void RandomRequestsGiveWhatTheNaiveTreeGives()
+    public void Random_requests_match_the_naive_tree()
     {
         for (ulong seed = 0; seed < Seeds; seed++)
-            new Run(seed).Go(Steps);
+            new ModelRun(seed).Execute(Steps);
     }
 
-    /// <summary>One transaction that was prepared: what the naive tree said of it, and what it should show.</summary>
+    /// <summary>Holds a prepared transaction with the result and the events that the naive tree expects.</summary>
     private sealed record Prepared(
         long Sequence,
         byte[] Transaction,
@@ -26,13 +29,13 @@ public sealed class ModelTests
         IReadOnlyList<NaiveEvent> Events
     );
 
-    private sealed class Run(ulong seed)
+    private sealed class ModelRun(ulong seed)
     {
         private readonly NaiveTree _naive = new();
-        private readonly OpMaker _maker = new(seed);
+        private readonly RequestGenerator _generator = new(seed);
         private readonly DataTree _leader = new();
         private readonly List<DataTree> _followers = [new(), new()];
-        private readonly Queue<Prepared> _flight = new();
+        private readonly Queue<Prepared> _pending = new();
         private readonly List<Prepared> _log = [];
         private readonly ByteWriter _result = new(),
             _transaction = new();
@@ -45,11 +48,11 @@ public sealed class ModelTests
         private ulong _snapshotDigest;
         private long _snapshotRows;
 
-        public void Go(int steps)
+        public void Execute(int steps)
         {
             for (int step = 0; step < steps; step++)
             {
-                long dice = _maker.Prng.Below(100);
+                long dice = _generator.Prng.Below(100);
                 if (dice < 55)
                     PrepareRequest();
                 else if (dice < 58)
@@ -65,7 +68,7 @@ public sealed class ModelTests
                 else
                     LoseLeadership();
             }
-            while (_flight.Count > 0)
+            while (_pending.Count > 0)
                 ApplyOldest();
             Compare();
             Release();
@@ -74,41 +77,41 @@ public sealed class ModelTests
 
         private void PrepareRequest(NaiveOp? op = null, long session = -1)
         {
-            _time += _maker.Prng.Below(50);
+            _time += _generator.Prng.Below(50);
             if (session < 0)
-                session = 0x0100_0000_0000_0000 + 1 + _maker.Prng.Below(4);
-            op ??= _maker.Next(session);
-            var ids = _maker.Ids();
+                session = 0x0100_0000_0000_0000 + 1 + _generator.Prng.Below(4);
+            op ??= _generator.Next(session);
+            var ids = _generator.Ids();
             long sequence = ++_sequence;
             _transaction.Clear();
-            _leader.Prepare(new PrepareContext(sequence, session, _time, 1 << 20), Bench.Encode(op, ids), _transaction);
+            _leader.Prepare(new PrepareContext(sequence, session, _time, 1 << 20), TreeText.Encode(op, ids), _transaction);
             string expected = _naive.Execute(op, session, ids, sequence, _time);
-            _flight.Enqueue(new Prepared(sequence, _transaction.Written.ToArray(), session, false, _time, expected, [.. _naive.Events]));
+            _pending.Enqueue(new Prepared(sequence, _transaction.Written.ToArray(), session, false, _time, expected, [.. _naive.Events]));
         }
 
         private void PrepareEnd()
         {
-            long session = 0x0100_0000_0000_0000 + 1 + _maker.Prng.Below(4),
+            long session = 0x0100_0000_0000_0000 + 1 + _generator.Prng.Below(4),
                 sequence = ++_sequence;
             _leader.PrepareSessionEnd(sequence, session);
             _naive.EndSession(session, sequence);
-            _flight.Enqueue(new Prepared(sequence, [], session, true, _time, "", [.. _naive.Events]));
+            _pending.Enqueue(new Prepared(sequence, [], session, true, _time, "", [.. _naive.Events]));
         }
 
         private void ApplyOldest()
         {
-            if (!_flight.TryDequeue(out var p))
+            if (!_pending.TryDequeue(out var p))
                 return;
             ApplyTo(_leader, p, wantsResult: true);
             foreach (var follower in _followers)
             {
-                ApplyTo(follower, p, wantsResult: _maker.Prng.Below(2) == 0);
+                ApplyTo(follower, p, wantsResult: _generator.Prng.Below(2) == 0);
                 Assert.Equal(_leader.Digest, follower.Digest);
             }
             _log.Add(p);
-            if (_maker.Prng.Below(3) > 0)
+            if (_generator.Prng.Below(3) > 0)
                 _leader.ReleasePending(p.Sequence);
-            if (_snapshotting && _maker.Prng.Below(3) == 0)
+            if (_snapshotting && _generator.Prng.Below(3) == 0)
                 Slice();
         }
 
@@ -129,8 +132,8 @@ public sealed class ModelTests
                 return;
             if (wantsResult)
                 Assert.True(
-                    p.Expected == Bench.ResultText(_result.Written),
-                    $"seed {seed} seq {p.Sequence}: expected {p.Expected}, got {Bench.ResultText(_result.Written)}"
+                    p.Expected == TreeText.ResultText(_result.Written),
+                    $"seed {seed} seq {p.Sequence}: expected {p.Expected}, got {TreeText.ResultText(_result.Written)}"
                 );
             else
                 Assert.Equal(0, _result.Length);
@@ -144,9 +147,9 @@ public sealed class ModelTests
 
         private void Sweep()
         {
-            while (_flight.Count > 0)
+            while (_pending.Count > 0)
                 ApplyOldest();
-            _time += _maker.Prng.Below(1500);
+            _time += _generator.Prng.Below(1500);
             var requests = new List<byte[]>();
             _leader.CollectSweep(_time, 3, requests);
             foreach (var request in requests)
@@ -156,8 +159,8 @@ public sealed class ModelTests
                 r.Byte();
                 string path = System.Text.Encoding.UTF8.GetString(r.Sized());
                 PrepareRequest(new NaiveOp(TreeOp.DeleteContainer, path), session: 0);
-                Assert.Equal("DeleteContainer 0", _flight.Last().Expected);
-                if (_maker.Prng.Below(3) == 0)
+                Assert.Equal("DeleteContainer 0", _pending.Last().Expected);
+                if (_generator.Prng.Below(3) == 0)
                     PrepareRequest();
             }
         }
@@ -166,14 +169,14 @@ public sealed class ModelTests
         {
             if (_snapshotting)
             {
-                if (_maker.Prng.Below(4) > 0)
+                if (_generator.Prng.Below(4) > 0)
                     return;
                 _leader.AbandonSnapshot();
             }
             _slices.Clear();
             _snapshotting = true;
             _snapshotAt = _log.Count;
-            (_snapshotDump, _snapshotDigest, _snapshotRows) = (Bench.Dump(_leader), _leader.Digest, _leader.RowCount);
+            (_snapshotDump, _snapshotDigest, _snapshotRows) = (TreeText.Dump(_leader), _leader.Digest, _leader.RowCount);
             var w = new ByteWriter();
             _leader.BeginSnapshot(w);
             _slices.Add(w.Written.ToArray());
@@ -182,35 +185,35 @@ public sealed class ModelTests
         private void Slice()
         {
             var w = new ByteWriter();
-            bool finished = _leader.WriteSnapshotSlice((int)_maker.Prng.Between(1, 600), w);
+            bool finished = _leader.WriteSnapshotSlice((int)_generator.Prng.Between(1, 600), w);
             _slices.Add(w.Written.ToArray());
             if (!finished)
                 return;
             _snapshotting = false;
             var restored = new DataTree();
-            if (_maker.Prng.Below(2) == 0)
-                restored = _followers[1]; // one that had a state before
+            if (_generator.Prng.Below(2) == 0)
+                restored = _followers[1]; // restore over an existing state
             restored.BeginRestore();
             foreach (var slice in _slices)
                 Assert.True(restored.RestoreSlice(slice));
             Assert.True(restored.EndRestore());
             Assert.Equal(_snapshotDigest, restored.Digest);
             Assert.Equal(_snapshotRows, restored.RowCount);
-            Assert.Equal(_snapshotDump, Bench.Dump(restored));
+            Assert.Equal(_snapshotDump, TreeText.Dump(restored));
             for (int i = _snapshotAt; i < _log.Count; i++)
                 ApplyTo(restored, _log[i], wantsResult: true);
             _followers[1] = restored;
             CompareCounts(restored);
             Assert.Equal(_leader.Digest, restored.Digest);
-            Assert.Equal(Bench.Dump(_leader), Bench.Dump(restored));
+            Assert.Equal(TreeText.Dump(_leader), TreeText.Dump(restored));
         }
 
         private void LoseLeadership()
         {
-            // What was prepared is still committed, by the log of the new leader; only the pending changes go. So everything is applied first.
-            if (_maker.Prng.Below(4) > 0)
+            // The new leader still commits what was prepared, and only the pending changes are dropped. So everything is applied first.
+            if (_generator.Prng.Below(4) > 0)
                 return;
-            while (_flight.Count > 0)
+            while (_pending.Count > 0)
                 ApplyOldest();
             _leader.ResetPending();
             Assert.Equal(0, _leader.PendingCount);
@@ -218,10 +221,10 @@ public sealed class ModelTests
 
         private void Compare()
         {
-            Assert.Equal(_naive.Dump(), Bench.Dump(_leader));
+            Assert.Equal(_naive.Dump(), TreeText.Dump(_leader));
             foreach (var follower in _followers)
             {
-                Assert.Equal(_naive.Dump(), Bench.Dump(follower));
+                Assert.Equal(_naive.Dump(), TreeText.Dump(follower));
                 CompareCounts(follower);
             }
         }

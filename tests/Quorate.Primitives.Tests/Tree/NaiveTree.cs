@@ -9,7 +9,7 @@ public sealed record NaiveAcl(int Perms, string Scheme, string Id)
     public override string ToString() => $"{Perms}:{Scheme}:{Id}";
 }
 
-/// <summary>One operation of a request, as a test thinks of it.</summary>
+/// <summary>Describes one operation of a request.</summary>
 internal sealed record NaiveOp(TreeOp Op, string Path)
 {
     public byte[]? Data { get; init; }
@@ -44,8 +44,8 @@ public sealed class NaiveNode
 public sealed record NaiveEvent(int Type, string Path, long Zxid, string Acl);
 
 /// <summary>
-/// The tree as one would write it in an afternoon: a dictionary of strings, each request executed at once, a failed multi by restoring a copy. Written from zookeeper.md, not from the code that it judges.
-/// Its results and dumps are text.
+/// Models the tree as a dictionary of paths. It executes each request at once, and undoes a failed multi by restoring a copy. It is written
+/// from zookeeper.md and not from the code under test. Its results and dumps are text.
 /// </summary>
 internal sealed class NaiveTree
 {

@@ -4,21 +4,21 @@ using Quorate.Primitives.Tree;
 
 namespace Quorate.Primitives.Tests.Tree;
 
-/// <summary>Quotas as ZooKeeper 3.9.5 has them: /zookeeper/quota/PATH/zookeeper_limits and zookeeper_stats.</summary>
+/// <summary>Tests quotas as in ZooKeeper 3.9.5: /zookeeper/quota/PATH/zookeeper_limits and zookeeper_stats.</summary>
 public sealed class QuotaTests
 {
-    private static string Usage(Driven t, string path) =>
+    private static string Usage(TreeDriver t, string path) =>
         Encoding.UTF8.GetString(t.Tree.Data(t.Node("/zookeeper/quota" + path + "/zookeeper_stats")));
 
-    /// <summary>Judges without applying: the error's number, or ok.</summary>
-    private static string Judge(Driven t, long sequence, NaiveOp op, ByteWriter into, (string, string)[]? ids = null)
+    /// <summary>Prepares a request without applying it. Returns the error code, or "ok".</summary>
+    private static string Prepare(TreeDriver t, long sequence, NaiveOp op, ByteWriter into, (string, string)[]? ids = null)
     {
-        t.Tree.Prepare(new PrepareContext(sequence, Driven.Session, t.Time, 1 << 22), Bench.Encode(op, ids ?? t.Ids), into);
+        t.Tree.Prepare(new PrepareContext(sequence, TreeDriver.Session, t.Time, 1 << 22), TreeText.Encode(op, ids ?? t.Ids), into);
         return into.Written[0] == 0 ? BitConverter.ToInt32(into.Written[2..]).ToString(CultureInfo.InvariantCulture) : "ok";
     }
 
-    /// <summary>In the order of zkCli's setquota.</summary>
-    private static void SetQuota(Driven t, string path, string limits)
+    /// <summary>Creates a quota's nodes in the same order as zkCli's setquota.</summary>
+    private static void SetQuota(TreeDriver t, string path, string limits)
     {
         string home = "/zookeeper/quota";
         foreach (var name in path.Split('/', StringSplitOptions.RemoveEmptyEntries))
@@ -28,9 +28,9 @@ public sealed class QuotaTests
     }
 
     [Fact]
-    public void What_a_quota_counts_is_true_from_the_first_read_on()
+    public void The_usage_of_a_quota_is_correct_from_the_first_read_on()
     {
-        var t = new Driven();
+        var t = new TreeDriver();
         t.Create("/q", data: "12");
         t.Create("/q/old", data: "345");
         t.Create("/quite", data: "another");
@@ -52,9 +52,9 @@ public sealed class QuotaTests
     }
 
     [Fact]
-    public void Its_Stat_has_the_length_of_what_is_shown_and_nothing_else_changes()
+    public void The_Stat_of_the_usage_node_changes_only_in_its_data_length()
     {
-        var t = new Driven();
+        var t = new TreeDriver();
         t.Create("/q");
         SetQuota(t, "/q", "count=-1,bytes=-1");
         var before = t.Stat("/zookeeper/quota/q/zookeeper_stats");
@@ -64,12 +64,12 @@ public sealed class QuotaTests
     }
 
     [Fact]
-    public void Usage_is_no_part_of_the_state_and_is_there_again_after_a_restore()
+    public void Usage_is_not_part_of_the_state_and_is_recomputed_after_a_restore()
     {
-        var t = new Driven();
+        var t = new TreeDriver();
         t.Create("/q");
         SetQuota(t, "/q", "count=2,bytes=-1");
-        var twin = new Driven();
+        var twin = new TreeDriver();
         twin.Create("/q");
         SetQuota(twin, "/q", "count=2,bytes=-1");
         t.Create("/q/c", data: "abc");
@@ -77,15 +77,15 @@ public sealed class QuotaTests
         twin.Create("/q/c", data: "abc");
         Assert.Equal(twin.Tree.Digest, t.Tree.Digest);
         var restored = new DataTree();
-        Bench.Copy(t.Tree, restored);
+        TreeText.Copy(t.Tree, restored);
         Assert.Equal(t.Tree.Digest, restored.Digest);
         Assert.Equal("count=2,bytes=3", Encoding.UTF8.GetString(restored.Data(restored.Find("/zookeeper/quota/q/zookeeper_stats"u8))));
     }
 
     [Fact]
-    public void The_root_has_one_too_and_each_of_two_over_one_node_counts_it()
+    public void The_root_can_have_a_quota_and_nested_quotas_each_count_a_node()
     {
-        var t = new Driven();
+        var t = new TreeDriver();
         t.Create("/a", data: "1");
         t.Create("/a/b", data: "2");
         SetQuota(t, "/a", "");
@@ -107,7 +107,7 @@ public sealed class QuotaTests
     {
         foreach (bool enforce in new[] { false, true })
         {
-            var t = new Driven(new TreeOptions { EnforceQuota = enforce });
+            var t = new TreeDriver(new TreeOptions { EnforceQuota = enforce });
             t.Create("/q", data: "1");
             t.Create("/q/old", data: "2");
             SetQuota(t, "/q", limits);
@@ -126,7 +126,7 @@ public sealed class QuotaTests
     public void An_exceeded_limit_is_logged_at_once_and_then_once_per_minute(string limits, string warning)
     {
         var warnings = new Warnings();
-        var t = new Driven(new TreeOptions { EnforceQuota = true }, warnings);
+        var t = new TreeDriver(new TreeOptions { EnforceQuota = true }, warnings);
         t.Create("/q");
         SetQuota(t, "/q", limits);
         t.Create("/q/a");
@@ -138,17 +138,20 @@ public sealed class QuotaTests
         Assert.Equal(2, warnings.Count);
     }
 
-    /// <summary>PrepRequestProcessor: permission, quota, version; and a set that shrinks but is still too large is refused.</summary>
+    /// <summary>
+    /// As in PrepRequestProcessor, the order of checks is permission, quota, version. A set that shrinks the data but still exceeds the
+    /// limit is refused.
+    /// </summary>
     [Fact]
-    public void A_set_is_judged_by_what_it_leaves()
+    public void A_set_is_checked_against_the_resulting_size()
     {
-        var t = new Driven(new TreeOptions { EnforceQuota = true });
+        var t = new TreeDriver(new TreeOptions { EnforceQuota = true });
         t.Create("/q", data: "0123456789");
         SetQuota(t, "/q", "count=-1,bytes=-1=;byteHardLimit=5");
         Assert.Equal("SetData -125", t.Set("/q", data: "012345"));
         Assert.Equal("SetData -125", t.Set("/q", version: 7, data: "012345"));
         Assert.Equal("SetData -103", t.Set("/q", version: 7, data: "0123"));
-        Assert.StartsWith("SetData 0", t.Set("/q", data: "9876543210"), StringComparison.Ordinal); // the same length: nothing to check
+        Assert.StartsWith("SetData 0", t.Set("/q", data: "9876543210"), StringComparison.Ordinal); // an unchanged length is not checked
         Assert.StartsWith("SetData 0", t.Set("/q", data: "01234"), StringComparison.Ordinal);
         t.Set("/zookeeper/quota/q/zookeeper_limits", data: "byteHardLimit=6");
         Assert.StartsWith("SetData 0", t.Set("/q", data: "012345"), StringComparison.Ordinal);
@@ -156,23 +159,23 @@ public sealed class QuotaTests
         Assert.StartsWith("SetData 0", t.Set("/q", data: "0123456"), StringComparison.Ordinal);
     }
 
-    /// <summary>A leader judges many requests before the first is applied: a limit holds for all of them together.</summary>
+    /// <summary>A leader prepares many requests before the first is applied, and a limit holds for all of them together.</summary>
     [Fact]
-    public void A_limit_holds_for_what_is_on_its_way()
+    public void A_limit_includes_pending_requests()
     {
-        var t = new Driven(new TreeOptions { EnforceQuota = true });
+        var t = new TreeDriver(new TreeOptions { EnforceQuota = true });
         t.Create("/q");
         SetQuota(t, "/q", "countHardLimit=3");
         var transactions = new List<byte[]>();
         string Ahead(NaiveOp op)
         {
             var w = new ByteWriter();
-            string answer = Judge(t, 100 + transactions.Count, op, w);
+            string answer = Prepare(t, 100 + transactions.Count, op, w);
             transactions.Add(w.Written.ToArray());
             return answer;
         }
         Assert.Equal("ok", Ahead(new NaiveOp(TreeOp.Create, "/q/a")));
-        // This one fails, and leaves its place free.
+        // This multi fails, so it uses none of the quota.
         Ahead(new NaiveOp(TreeOp.Multi, "") { Subs = [new NaiveOp(TreeOp.Create, "/q/b"), new NaiveOp(TreeOp.Delete, "/none")] });
         Assert.Equal("ok", Ahead(new NaiveOp(TreeOp.Create, "/q/b")));
         Assert.Equal("-125", Ahead(new NaiveOp(TreeOp.Create, "/q/c")));
@@ -181,7 +184,7 @@ public sealed class QuotaTests
         Assert.Equal("-125", Ahead(new NaiveOp(TreeOp.Create, "/q/d")));
         for (int i = 0; i < transactions.Count; i++)
         {
-            t.Tree.Apply(new ApplyContext(100 + i, 100 + i, t.Time, Driven.Session, false), transactions[i], t.Log, new ByteWriter());
+            t.Tree.Apply(new ApplyContext(100 + i, 100 + i, t.Time, TreeDriver.Session, false), transactions[i], t.Log, new ByteWriter());
             t.Tree.ReleasePending(100 + i);
             if (i < transactions.Count - 1)
                 Assert.Equal("-125", Refused(t));
@@ -190,11 +193,11 @@ public sealed class QuotaTests
         Assert.Equal("-125", Refused(t));
     }
 
-    private static string Refused(Driven t) => Judge(t, 1000, new NaiveOp(TreeOp.Create, "/q/more"), new ByteWriter());
+    private static string Refused(TreeDriver t) => Prepare(t, 1000, new NaiveOp(TreeOp.Create, "/q/more"), new ByteWriter());
 
     /// <summary>
-    /// Random requests, many of them judged before the first is applied; usage is compared with a walk, and no position of the log ever
-    /// exceeds a limit that was there from the beginning.
+    /// Prepares many random requests before the first is applied. Usage must match a walk of the tree, and no log position may exceed a
+    /// limit that was set from the start.
     /// </summary>
     [Theory]
     [InlineData(1)]
@@ -204,33 +207,33 @@ public sealed class QuotaTests
     {
         const int Most = 5,
             MostBytes = 60;
-        var maker = new OpMaker(seed);
-        var t = new Driven(new TreeOptions { EnforceQuota = true });
+        var generator = new RequestGenerator(seed);
+        var t = new TreeDriver(new TreeOptions { EnforceQuota = true });
         SetQuota(t, "/a", $"countHardLimit={Most};byteHardLimit={MostBytes}");
         SetQuota(t, "/b", "count=1");
         SetQuota(t, "", "count=1");
-        var flight = new Queue<byte[]>();
+        var pending = new Queue<byte[]>();
         long prepared = 100,
             applied = 100;
         int refused = 0;
         for (int step = 0; step < 6000; step++)
         {
-            if (flight.Count < 12 && maker.Prng.Below(2) == 0)
+            if (pending.Count < 12 && generator.Prng.Below(2) == 0)
             {
                 var w = new ByteWriter();
-                bool ends = maker.Prng.Below(40) == 0;
+                bool ends = generator.Prng.Below(40) == 0;
                 if (ends)
-                    t.Tree.PrepareSessionEnd(++prepared, Driven.Session);
-                else if (Judge(t, ++prepared, maker.Next(Driven.Session), w, maker.Ids()) == "-125")
+                    t.Tree.PrepareSessionEnd(++prepared, TreeDriver.Session);
+                else if (Prepare(t, ++prepared, generator.Next(TreeDriver.Session), w, generator.Ids()) == "-125")
                     refused++;
-                flight.Enqueue(w.Written.ToArray());
+                pending.Enqueue(w.Written.ToArray());
             }
-            else if (flight.Count > 0)
+            else if (pending.Count > 0)
             {
-                byte[] transaction = flight.Dequeue();
-                var context = new ApplyContext(++applied, applied, t.Time, Driven.Session, false);
+                byte[] transaction = pending.Dequeue();
+                var context = new ApplyContext(++applied, applied, t.Time, TreeDriver.Session, false);
                 if (transaction.Length == 0)
-                    t.Tree.ApplySessionEnd(context, Driven.Session, t.Log);
+                    t.Tree.ApplySessionEnd(context, TreeDriver.Session, t.Log);
                 else
                     t.Tree.Apply(context, transaction, t.Log, new ByteWriter());
                 t.Tree.ReleasePending(applied);
@@ -246,12 +249,12 @@ public sealed class QuotaTests
         Assert.True(refused > 0);
     }
 
-    private static (long Nodes, long Bytes) Walk(Driven t, string path)
+    private static (long Nodes, long Bytes) Walk(TreeDriver t, string path)
     {
         int top = t.Node(path);
         if (top == 0)
             return default;
-        // What a quota's own stats show is not what they hold.
+        // A quota's stats node shows the computed usage, but stores its initial data.
         bool isStats = t.Tree.Name(top).SequenceEqual("zookeeper_stats"u8);
         long nodes = 1,
             bytes = isStats ? "count=0,bytes=0".Length : t.Tree.Data(top).Length;

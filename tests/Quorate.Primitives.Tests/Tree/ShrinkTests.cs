@@ -3,7 +3,7 @@ using Quorate.Primitives.Tree;
 
 namespace Quorate.Primitives.Tests.Tree;
 
-/// <summary>The rows of deleted nodes are released, and the nodes that get other row numbers do not change.</summary>
+/// <summary>Checks that the rows of deleted nodes are released, and that renumbered nodes do not change.</summary>
 public sealed class ShrinkTests
 {
     private const int Ephemeral = 1;
@@ -11,7 +11,7 @@ public sealed class ShrinkTests
     [Theory, InlineData(1UL), InlineData(2UL)]
     public void A_tree_that_shrinks_between_requests_behaves_as_one_that_does_not(ulong seed)
     {
-        var (plain, shrunk, chance) = (new Driven(), new Driven(), new Prng(seed));
+        var (plain, shrunk, chance) = (new TreeDriver(), new TreeDriver(), new Prng(seed));
         for (int i = 0; i < 12_000; i++)
             Both(t => t.Create($"/junk{i}", i % 2 * Ephemeral));
         for (int i = 0; i < 2_000; i++)
@@ -52,7 +52,7 @@ public sealed class ShrinkTests
             );
         }
 
-        void Both(Func<Driven, string> request)
+        void Both(Func<TreeDriver, string> request)
         {
             Assert.Equal(request(plain), request(shrunk));
             Assert.Equal(plain.Tree.Digest, shrunk.Tree.Digest);
@@ -62,7 +62,7 @@ public sealed class ShrinkTests
     [Fact]
     public void A_tree_shrinks_after_a_restore_that_left_out_whole_chunks_but_not_during_a_snapshot()
     {
-        var t = new Driven();
+        var t = new TreeDriver();
         for (int i = 0; i < 20_000; i++)
             t.Create($"/n{i}");
         for (int i = 1_500; i < 17_000; i++)
@@ -82,11 +82,11 @@ public sealed class ShrinkTests
         Assert.NotEqual(last, t.Node("/n19999"));
     }
 
-    /// <summary>The pieces leave the largest possible rests in small slabs, which no compaction can remove.</summary>
+    /// <summary>These sizes leave the largest possible remainders in small slabs, which no compaction can remove.</summary>
     [Theory, InlineData(40_000), InlineData(45_000), InlineData(56_000), InlineData(24_000)]
     public void Compaction_ends_and_an_emptied_tree_keeps_no_large_slab(int size)
     {
-        var t = new Driven();
+        var t = new TreeDriver();
         string data = new('x', size);
         for (int i = 0; i < 100; i++)
         {

@@ -4,42 +4,42 @@ using Quorate.Primitives.Tree;
 namespace Quorate.Primitives.Tests.Tree;
 
 /// <summary>
-/// The end of a session comes to the same in slices of any size as in one step: events, their order, what is left, the digest.
+/// Checks that ending a session in slices of any size has the same events, remaining nodes and digest as ending it in one step.
 /// </summary>
 public sealed class SlicedEndTests
 {
     private const int Nodes = 100;
 
-    private static Driven Owning()
+    private static TreeDriver Owning()
     {
-        var driven = new Driven();
+        var driver = new TreeDriver();
         for (int p = 0; p < 3; p++)
-            driven.Create("/p" + p);
+            driver.Create("/p" + p);
         for (int i = 0; i < Nodes; i++)
-            driven.Create($"/p{i % 3}/e{i}", 1);
-        driven.Create("/p0/stays");
-        driven.Log.Events.Clear();
-        return driven;
+            driver.Create($"/p{i % 3}/e{i}", 1);
+        driver.Create("/p0/stays");
+        driver.Log.Events.Clear();
+        return driver;
     }
 
-    private static ApplyContext At(Driven driven) => new(driven.Zxid + 1, driven.Zxid + 1, driven.Time, Driven.Session, false);
+    private static ApplyContext At(TreeDriver driver) => new(driver.Zxid + 1, driver.Zxid + 1, driver.Time, TreeDriver.Session, false);
 
     [Theory]
     [InlineData(1, Nodes)]
     [InlineData(7, 15)]
     [InlineData(Nodes, 1)]
     [InlineData(Nodes + 1, 1)]
-    public void A_session_ends_alike_in_slices_of_any_size(int slice, int turns)
+    public void A_session_ends_the_same_way_in_slices_of_any_size(int slice, int turns)
     {
         var (whole, sliced) = (Owning(), Owning());
         whole.End();
         var context = At(sliced);
         int took = 1;
-        while (!sliced.Tree.PrepareSessionEnd(context.Index, Driven.Session, slice))
+        while (!sliced.Tree.PrepareSessionEnd(context.Index, TreeDriver.Session, slice))
             took++;
         Assert.Equal(turns, took);
         took = 1;
-        while (!sliced.Tree.ApplySessionEnd(context, Driven.Session, sliced.Log, slice))
+        while (!sliced.Tree.ApplySessionEnd(context, TreeDriver.Session, sliced.Log, slice))
             took++;
         Assert.Equal(turns, took);
         sliced.Tree.ReleasePending(context.Index);
@@ -50,32 +50,32 @@ public sealed class SlicedEndTests
     }
 
     [Fact]
-    public void What_is_prepared_behind_a_sliced_end_finds_the_nodes_gone()
+    public void A_request_that_is_prepared_after_a_sliced_end_finds_the_nodes_deleted()
     {
-        var driven = Owning();
-        var context = At(driven);
-        while (!driven.Tree.PrepareSessionEnd(context.Index, Driven.Session, 9))
-            Assert.Empty(driven.Log.Events);
+        var driver = Owning();
+        var context = At(driver);
+        while (!driver.Tree.PrepareSessionEnd(context.Index, TreeDriver.Session, 9))
+            Assert.Empty(driver.Log.Events);
         var transaction = new ByteWriter();
-        byte[] request = Bench.Encode(new NaiveOp(TreeOp.Delete, "/p1/e1"), driven.Ids);
-        driven.Tree.Prepare(new PrepareContext(context.Index + 1, 5, driven.Time, 1 << 20), request, transaction);
-        while (!driven.Tree.ApplySessionEnd(context, Driven.Session, driven.Log, 9))
-            Assert.NotEqual(0, driven.Tree.EphemeralCount);
+        byte[] request = TreeText.Encode(new NaiveOp(TreeOp.Delete, "/p1/e1"), driver.Ids);
+        driver.Tree.Prepare(new PrepareContext(context.Index + 1, 5, driver.Time, 1 << 20), request, transaction);
+        while (!driver.Tree.ApplySessionEnd(context, TreeDriver.Session, driver.Log, 9))
+            Assert.NotEqual(0, driver.Tree.EphemeralCount);
         var result = new ByteWriter();
-        var next = new ApplyContext(context.Index + 1, context.Index + 1, driven.Time, 5, true);
-        driven.Tree.Apply(next, transaction.Written, driven.Log, result);
-        Assert.Equal("Delete -101", Bench.ResultText(result.Written));
-        Assert.NotEqual(0, driven.Tree.Find(Encoding.UTF8.GetBytes("/p0/stays")));
+        var next = new ApplyContext(context.Index + 1, context.Index + 1, driver.Time, 5, true);
+        driver.Tree.Apply(next, transaction.Written, driver.Log, result);
+        Assert.Equal("Delete -101", TreeText.ResultText(result.Written));
+        Assert.NotEqual(0, driver.Tree.Find(Encoding.UTF8.GetBytes("/p0/stays")));
     }
 
     [Fact]
     public void A_leadership_that_ends_within_a_slice_leaves_nothing_pending()
     {
-        var driven = Owning();
-        Assert.False(driven.Tree.PrepareSessionEnd(driven.Zxid + 1, Driven.Session, 9));
-        driven.Tree.ResetPending();
-        Assert.Equal(0, driven.Tree.PendingCount);
-        driven.End();
-        Assert.Equal(0, driven.Tree.EphemeralCount);
+        var driver = Owning();
+        Assert.False(driver.Tree.PrepareSessionEnd(driver.Zxid + 1, TreeDriver.Session, 9));
+        driver.Tree.ResetPending();
+        Assert.Equal(0, driver.Tree.PendingCount);
+        driver.End();
+        Assert.Equal(0, driver.Tree.EphemeralCount);
     }
 }

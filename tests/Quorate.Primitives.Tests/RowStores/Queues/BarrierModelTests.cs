@@ -2,7 +2,7 @@ using Quorate.Wire;
 
 namespace Quorate.Primitives.Tests.RowStores.Queues;
 
-/// <summary>Random arrivals at a barrier against a list: with who gives up, sessions that end and leaders that go.</summary>
+/// <summary>Compares random arrivals at a barrier with a list, while participants cancel, sessions end and leaders change.</summary>
 public sealed class BarrierModelTests
 {
     private sealed class Arrival
@@ -16,21 +16,21 @@ public sealed class BarrierModelTests
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    public void As_many_as_take_part_go_on_together(bool atApply)
+    public void A_barrier_releases_exactly_its_number_of_participants_together(bool isLeaderless)
     {
         int opened = 0,
-            gaveUp = 0,
+            canceled = 0,
             ended = 0;
         for (ulong seed = 1; seed <= 40; seed++)
         {
-            var run = new Run(atApply, seed);
-            run.Go(400);
-            (opened, gaveUp, ended) = (opened + run.Opened, gaveUp + run.GaveUp, ended + run.Ended);
+            var run = new ModelRun(isLeaderless, seed);
+            run.Execute(400);
+            (opened, canceled, ended) = (opened + run.Opened, canceled + run.Canceled, ended + run.Ended);
         }
-        Assert.True(opened > 100 && gaveUp > 100 && ended > 100, $"{opened} times opened, {gaveUp} gave up, {ended} ended");
+        Assert.True(opened > 100 && canceled > 100 && ended > 100, $"{opened} releases, {canceled} cancellations, {ended} ended sessions");
     }
 
-    private sealed class Run
+    private sealed class ModelRun
     {
         private const int Participants = 3;
         private readonly Partition _partition;
@@ -39,21 +39,21 @@ public sealed class BarrierModelTests
         private Prng _prng;
         private long _nextSession = 5;
         public int Opened,
-            GaveUp,
+            Canceled,
             Ended;
 
-        public Run(bool atApply, ulong seed)
+        public ModelRun(bool isLeaderless, ulong seed)
         {
             _prng = new Prng(seed);
-            _partition = new Partition { JudgesAtApply = atApply, Applied = Check };
+            _partition = new Partition { IsLeaderless = isLeaderless, Applied = Check };
         }
 
-        public void Go(int steps)
+        public void Execute(int steps)
         {
             for (int i = 0; i < steps; i++)
                 Step();
             Settle();
-            Assert.True(_arrivals.Count(a => a.Phase == 0) < Participants, "enough are there, and wait");
+            Assert.True(_arrivals.Count(a => a.Phase == 0) < Participants, "enough participants have arrived, but they still wait");
             foreach (long session in _sessions)
                 _partition.End(session);
             Settle();
@@ -127,7 +127,7 @@ public sealed class BarrierModelTests
                     if (answer.Code == AnswerCode.Done)
                         Assert.Equal(arrival.Phase, answer.Fields.Int64());
                     if (arrival.Phase == 0)
-                        GaveUp++;
+                        Canceled++;
                 }
             );
         }
@@ -145,11 +145,11 @@ public sealed class BarrierModelTests
             if (_partition.Leader.HasDue(_partition.ClockMillis))
                 _partition.Leader.CollectDue(most, requests);
             foreach (byte[] request in requests)
-                _partition.Prepare(0, request, answer => Tell(request, answer.Zxid));
+                _partition.Prepare(0, request, answer => ApplyDueRequest(request, answer.Zxid));
             return requests.Count;
         }
 
-        private void Tell(byte[] request, long zxid)
+        private void ApplyDueRequest(byte[] request, long zxid)
         {
             var r = new ByteReader(request);
             r.Int32();

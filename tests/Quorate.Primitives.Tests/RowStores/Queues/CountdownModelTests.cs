@@ -2,7 +2,7 @@ using Quorate.Wire;
 
 namespace Quorate.Primitives.Tests.RowStores.Queues;
 
-/// <summary>Random signals and resets of a countdown against a number: with sessions that end and leaders that go.</summary>
+/// <summary>Compares random signals and resets of a countdown with a number, while sessions end and leaders change.</summary>
 public sealed class CountdownModelTests
 {
     private const long Initial = 5;
@@ -10,7 +10,7 @@ public sealed class CountdownModelTests
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    public void It_falls_to_zero_and_says_when_it_was_there_last(bool atApply)
+    public void A_countdown_stops_at_zero_and_records_when_it_last_reached_it(bool isLeaderless)
     {
         int zeros = 0,
             late = 0;
@@ -18,7 +18,7 @@ public sealed class CountdownModelTests
         {
             var prng = new Prng(seed);
             var row = new CountdownRow(Initial, 0);
-            var partition = new Partition { JudgesAtApply = atApply };
+            var partition = new Partition { IsLeaderless = isLeaderless };
             for (int i = 0; i < 400; i++)
             {
                 long session = 1 + prng.Below(3) + (i / 100 * 10);
@@ -44,9 +44,9 @@ public sealed class CountdownModelTests
             Assert.True(partition.Leader.Store.TryGetRow(PrimitiveKind.Countdown, "start"u8, default, out var found));
             Assert.Equal(row, CountdownRow.Read(found.Value));
 
-            void Send(long who, CountdownOperation operation, long count) =>
+            void Send(long sender, CountdownOperation operation, long count) =>
                 partition.Send(
-                    who,
+                    sender,
                     PrimitiveKind.Countdown,
                     "start",
                     (byte)operation,
@@ -68,6 +68,6 @@ public sealed class CountdownModelTests
                     }
                 );
         }
-        Assert.True(zeros > 100 && late > 100, $"{zeros} times zero, {late} signals came later");
+        Assert.True(zeros > 100 && late > 100, $"zero was reached {zeros} times, and {late} signals arrived at zero");
     }
 }

@@ -15,12 +15,12 @@ public sealed class DequeueModelTests
     private int _exchanges;
 
     [Theory, InlineData(false), InlineData(true)]
-    public void Items_leave_in_order_and_once(bool atApply)
+    public void Items_leave_in_order_and_once(bool isLeaderless)
     {
         for (ulong seed = 1; seed <= 20; seed++)
         {
             var prng = new Prng(seed);
-            _partition = new Partition { JudgesAtApply = atApply };
+            _partition = new Partition { IsLeaderless = isLeaderless };
             for (int i = 0; i < 400; i++)
                 Step(ref prng);
             _partition.Settle();
@@ -54,7 +54,7 @@ public sealed class DequeueModelTests
     }
 
     [Fact]
-    public void The_earlier_level_refuses_it_as_older_members_do()
+    public void The_earlier_level_refuses_a_dequeue_as_older_members_do()
     {
         _partition.Level = Since.OrderedDequeue - 1;
         SendDequeue(Take(), answer => Assert.Equal("a work queue has no such command", answer.Reason));
@@ -192,7 +192,7 @@ public sealed class DequeueModelTests
     }
 
     private long Count() =>
-        new ByteReader(_partition.Ask(PrimitiveKind.Queue, "q", (byte)QueueOperation.Count, w => w.UInt16(0)).AsSpan(1)).Int64();
+        new ByteReader(_partition.Query(PrimitiveKind.Queue, "q", (byte)QueueOperation.Count, w => w.UInt16(0)).AsSpan(1)).Int64();
 
     private void SendWithToken(long session, QueueOperation operation, long first, Action<Answer> then) =>
         Send(

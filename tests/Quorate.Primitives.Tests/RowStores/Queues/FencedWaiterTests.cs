@@ -2,21 +2,21 @@ using Quorate.Wire;
 
 namespace Quorate.Primitives.Tests.RowStores.Queues;
 
-/// <summary>A call that waits in a queue has its fence checked again at its turn (primitives.md §9).</summary>
+/// <summary>Checks that the fence of a call that waits in a queue is validated again when its turn comes (primitives.md §9).</summary>
 public sealed class FencedWaiterTests
 {
     private const long Earlier = 1,
         Later = 2,
         Plain = 3;
-    private Partition _partition = new() { Before = 100 };
+    private Partition _partition = new() { InitialZxid = 100 };
 
     [Theory, InlineData(false), InlineData(true)]
-    public void A_waiting_take_of_an_earlier_holder_gets_no_item(bool judgesAtApply)
+    public void A_waiting_take_of_an_earlier_holder_gets_no_item(bool isLeaderless)
     {
-        _partition = new Partition { Before = 100, JudgesAtApply = judgesAtApply };
+        _partition = new Partition { InitialZxid = 100, IsLeaderless = isLeaderless };
         Mark(Earlier);
         for (int i = 0; i < 1_200; i++)
-            Assert.Equal(0, Take(Earlier)); // more than one log entry removes
+            Assert.Equal(0, Take(Earlier)); // more waiters than one log entry can remove
         Mark(Later);
         Assert.Equal(0, Take(Later));
         Put(Plain, capacity: 10);
@@ -27,7 +27,7 @@ public sealed class FencedWaiterTests
     }
 
     [Fact]
-    public void A_waiting_put_of_an_earlier_holder_adds_nothing_and_holds_up_no_other()
+    public void A_waiting_put_of_an_earlier_holder_adds_nothing_and_blocks_no_other()
     {
         Mark(Earlier);
         Put(Plain, capacity: 1);
@@ -81,9 +81,9 @@ public sealed class FencedWaiterTests
         });
 
     private long Count() =>
-        new ByteReader(_partition.Ask(PrimitiveKind.Queue, "q", (byte)QueueOperation.Count, w => w.UInt16(0)).AsSpan(1)).Int64();
+        new ByteReader(_partition.Query(PrimitiveKind.Queue, "q", (byte)QueueOperation.Count, w => w.UInt16(0)).AsSpan(1)).Int64();
 
-    /// <summary>Each holder's token is the number of its session.</summary>
+    /// <summary>Sends a command whose fencing token is the number of its session.</summary>
     private Answer Send(long session, QueueOperation operation, Action<ByteWriter> arguments) => Run(session, operation, w =>
         {
             (

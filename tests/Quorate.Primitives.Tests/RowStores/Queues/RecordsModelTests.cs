@@ -3,13 +3,13 @@ using Quorate.Wire;
 
 namespace Quorate.Primitives.Tests.RowStores.Queues;
 
-/// <summary>Random appends to a log and a topic, and trimming, against a list: with sessions that end and leaders that go.</summary>
+/// <summary>Compares random appends to a log and a topic, and trimming, with a list, while sessions end and leaders change.</summary>
 public sealed class RecordsModelTests
 {
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    public void Positions_have_no_holes_and_records_stay_until_they_are_trimmed(bool atApply)
+    public void Positions_have_no_gaps_and_records_stay_until_they_are_trimmed(bool isLeaderless)
     {
         for (ulong seed = 1; seed <= 20; seed++)
         {
@@ -17,7 +17,7 @@ public sealed class RecordsModelTests
             var log = new List<byte>();
             int published = 0,
                 trimmed = 0;
-            var partition = new Partition { JudgesAtApply = atApply };
+            var partition = new Partition { IsLeaderless = isLeaderless };
             for (int i = 0; i < 400; i++)
             {
                 long session = 1 + prng.Below(3) + (i / 100 * 10);
@@ -37,7 +37,7 @@ public sealed class RecordsModelTests
                             PrimitiveKind.Log,
                             "log",
                             (byte)DataOperation.Change,
-                            w => PlainChange.Write([new(DataAction.RemoveRange, KeyOf(0), KeyOf(before))], w),
+                            w => TestChange.Write([new(DataAction.RemoveRange, KeyOf(0), KeyOf(before))], w),
                             _ => trimmed = Math.Max(trimmed, before - 1)
                         );
                         break;
@@ -58,9 +58,9 @@ public sealed class RecordsModelTests
             Assert.Equal(log.Skip(trimmed), rows.Select(r => r.Value[^1]));
             Assert.True(log.Count > 50 && published > 10 && trimmed > 5, $"{log.Count} appended, {published} published, {trimmed} trimmed");
 
-            void Append(PrimitiveKind kind, long who, byte value, Action add, Func<int> count) =>
+            void Append(PrimitiveKind kind, long sender, byte value, Action add, Func<int> count) =>
                 partition.Send(
-                    who,
+                    sender,
                     kind,
                     "log",
                     (byte)RecordOperation.Append,

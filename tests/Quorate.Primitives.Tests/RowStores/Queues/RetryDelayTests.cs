@@ -2,7 +2,7 @@ using Quorate.Wire;
 
 namespace Quorate.Primitives.Tests.RowStores.Queues;
 
-/// <summary>The delays between the attempts at an item (docs/primitives/queues.md).</summary>
+/// <summary>Tests the delays between the attempts to process an item (docs/primitives/queues.md).</summary>
 public sealed class RetryDelayTests
 {
     private const long Second = 1000,
@@ -29,7 +29,7 @@ public sealed class RetryDelayTests
         }
     }
 
-    /// <summary>Asks for an item in a session that then ends, and returns whether it got one.</summary>
+    /// <summary>Requests an item in a session that then ends, and returns whether it got one.</summary>
     private bool TakeAndFail()
     {
         _session++;

@@ -4,24 +4,24 @@ using Quorate.Wire;
 namespace Quorate.Primitives.Tests.RowStores.Queues;
 
 /// <summary>
-/// Random commands against <see cref="PlainWorkQueue"/>: with sessions that end, times that run out, leaders that go with what they had
-/// prepared, snapshots in between; prepared ahead, and judged at apply.
+/// Compares random commands with <see cref="WorkQueueModel"/>, while sessions end, timers expire, leaders lose their pending changes and
+/// snapshots are restored. Commands are either prepared ahead or evaluated when they are applied.
 /// </summary>
 public sealed class WorkQueueModelTests
 {
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    public void A_work_queue_does_what_two_lists_do(bool atApply)
+    public void A_work_queue_matches_two_lists(bool isLeaderless)
     {
         var seen = new Dictionary<string, int>();
         for (ulong seed = 1; seed <= 40; seed++)
-            new Run(atApply, seed, seen).Go(400);
+            new ModelRun(isLeaderless, seed, seen).Execute(400);
         string[] expected =
         [
             "given",
             "waited",
-            "gave up",
+            "canceled",
             "failed",
             "completed",
             "refused",
@@ -31,7 +31,7 @@ public sealed class WorkQueueModelTests
             "expired",
             "delayed",
             "dead",
-            "let in",
+            "admitted",
             "added many",
             "reported",
             "removed",
@@ -40,10 +40,10 @@ public sealed class WorkQueueModelTests
         Assert.All(expected, what => Assert.True(seen.GetValueOrDefault(what) > 10, $"{what}: {seen.GetValueOrDefault(what)} times"));
     }
 
-    private sealed class Run
+    private sealed class ModelRun
     {
         private readonly Partition _partition;
-        private readonly PlainWorkQueue _queue = new();
+        private readonly WorkQueueModel _queue = new();
         private readonly Dictionary<string, int> _seen;
         private readonly List<long> _sessions = [1, 2, 3];
         private readonly List<(long Id, long Token)> _given = [];
@@ -52,14 +52,14 @@ public sealed class WorkQueueModelTests
         private Prng _prng;
         private long _nextSession = 4;
 
-        public Run(bool atApply, ulong seed, Dictionary<string, int> seen)
+        public ModelRun(bool isLeaderless, ulong seed, Dictionary<string, int> seen)
         {
             (_prng, _seen) = (new Prng(seed), seen);
-            _adds = seed % 2 == 0 ? 25 : 12; // in every second run items wait, else takers do
-            _partition = new Partition { JudgesAtApply = atApply, Applied = Check };
+            _adds = seed % 2 == 0 ? 25 : 12; // in every second run items wait, and in the others takers wait
+            _partition = new Partition { IsLeaderless = isLeaderless, Applied = Check };
         }
 
-        public void Go(int steps)
+        public void Execute(int steps)
         {
             for (int i = 0; i < steps; i++)
                 Step();
@@ -215,7 +215,7 @@ public sealed class WorkQueueModelTests
                 QueueOperation.Report,
                 w =>
                 {
-                    Name(w, id, token);
+                    WriteClaim(w, id, token);
                     w.Text(error);
                 },
                 answer => Expect(_queue.Report(id, token, error), answer, "reported")
@@ -245,7 +245,7 @@ public sealed class WorkQueueModelTests
 
         private void CheckListing(QueuePart part)
         {
-            var r = new ByteReader(_partition.Ask(PrimitiveKind.WorkQueue, "mails", (byte)QueueOperation.List, w =>
+            var r = new ByteReader(_partition.Query(PrimitiveKind.WorkQueue, "mails", (byte)QueueOperation.List, w =>
                 {
                     default(FenceMark).Write(w);
                     w.Byte((byte)part);
@@ -267,9 +267,9 @@ public sealed class WorkQueueModelTests
         {
             int capacity = _prng.Below(10) == 0 ? 20 : 5;
             byte[] value = new byte[_prng.Below(30)];
-            var adder = new PlainWorkQueue.Adder { Session = AnySession(), Value = value };
+            var producer = new WorkQueueModel.Producer { Session = AnySession(), Value = value };
             Send(
-                adder.Session,
+                producer.Session,
                 QueueOperation.Put,
                 w =>
                 {
@@ -278,20 +278,20 @@ public sealed class WorkQueueModelTests
                 },
                 answer =>
                 {
-                    adder.Number = answer.Number;
-                    bool fits = _queue.Put(adder, capacity, answer.Zxid);
+                    producer.Number = answer.Number;
+                    bool fits = _queue.Put(producer, capacity, answer.Zxid);
                     Assert.Equal((AnswerCode.Done, fits ? answer.Zxid : 0), (answer.Code, answer.Fields.Int64()));
                     if (!fits)
-                        _takes.Add((adder.Session, adder.Number));
+                        _takes.Add((producer.Session, producer.Number));
                 }
             );
         }
 
         private void Take()
         {
-            long life = _prng.Below(2) == 0 ? 0 : 1 + _prng.Below(1000);
-            var terms = new TakeTerms(AnyPart(), life, 1 + (int)_prng.Below(3), _prng.Below(3000));
-            var taker = new PlainWorkQueue.Taker { Session = AnySession(), Terms = terms };
+            long ttl = _prng.Below(2) == 0 ? 0 : 1 + _prng.Below(1000);
+            var terms = new TakeTerms(AnyPart(), ttl, 1 + (int)_prng.Below(3), _prng.Below(3000));
+            var taker = new WorkQueueModel.Taker { Session = AnySession(), Terms = terms };
             Send(taker.Session, QueueOperation.Take, terms.Write, answer =>
             {
                 taker.Number = answer.Number;
@@ -330,18 +330,18 @@ public sealed class WorkQueueModelTests
                 answer =>
                 {
                     Assert.Equal(_queue.Leave(session, number, hasFailed, answer.Zxid) ? AnswerCode.Done : AnswerCode.NotHeld, answer.Code);
-                    Saw(hasFailed ? "failed" : "gave up");
+                    Saw(hasFailed ? "failed" : "canceled");
                 }
             );
 
-        /// <summary>By any session, and also by who had an item long ago.</summary>
+        /// <summary>Completes an item from any session, sometimes with an outdated token.</summary>
         private void Complete()
         {
             var (id, token) = _given[_prng.Below(2) == 0 ? _given.Count - 1 : (int)_prng.Below(_given.Count)];
             Send(
                 AnySession(),
                 QueueOperation.Complete,
-                w => Name(w, id, token),
+                w => WriteClaim(w, id, token),
                 answer =>
                 {
                     bool isHeld = _queue.Takers.Exists(t => t.Token == token && !t.HasEnded);
@@ -359,7 +359,7 @@ public sealed class WorkQueueModelTests
                 QueueOperation.Retry,
                 w =>
                 {
-                    Name(w, id, token);
+                    WriteClaim(w, id, token);
                     w.Int64(delay);
                 },
                 answer => Expect(_queue.Retry(id, token, delay, answer.Zxid), answer, "retried")
@@ -372,7 +372,7 @@ public sealed class WorkQueueModelTests
             Send(
                 AnySession(),
                 QueueOperation.Extend,
-                w => Name(w, id, token),
+                w => WriteClaim(w, id, token),
                 answer => Expect(_queue.Extend(id, token), answer, "extended")
             );
         }
@@ -394,7 +394,7 @@ public sealed class WorkQueueModelTests
             );
         }
 
-        private static void Name(ByteWriter w, long id, long token)
+        private static void WriteClaim(ByteWriter w, long id, long token)
         {
             w.Int64(id);
             w.Int64(token);
@@ -412,7 +412,7 @@ public sealed class WorkQueueModelTests
         {
             foreach (var lost in _partition.ChangeLeader((int)_prng.Below(3)))
                 if (lost.Transaction is null)
-                    _sessions.Add(lost.Session); // its end was not to be
+                    _sessions.Add(lost.Session); // the end of this session was lost
         }
 
         private int RunDue(int most)
@@ -426,14 +426,14 @@ public sealed class WorkQueueModelTests
                 _partition.Prepare(0, request, answer =>
                 {
                     _queue.Clock = clock;
-                    Tell(request, answer.Zxid);
+                    ApplyDueRequest(request, answer.Zxid);
                 });
             }
             return requests.Count;
         }
 
-        /// <summary>The queue was told what is due: that a row ended.</summary>
-        private void Tell(byte[] request, long zxid)
+        /// <summary>Applies a background request, such as the end of a row, to the model.</summary>
+        private void ApplyDueRequest(byte[] request, long zxid)
         {
             var r = new ByteReader(request);
             r.Int32();
@@ -443,27 +443,27 @@ public sealed class WorkQueueModelTests
             else if (RowKeys.TrySplit(RowKeys.OfDue(due), out _, out _, out var key))
             {
                 if (key[0] == (byte)QueueRow.Head && key[1] == (byte)QueuePart.Room)
-                    _queue.LetIn(zxid);
+                    _queue.AdmitProducer(zxid);
                 if (key[0] == (byte)QueueRow.Delayed)
-                    _queue.TellDelay(QueueKeys.NumberOf(key), zxid);
+                    _queue.NotifyDelayOver(QueueKeys.NumberOf(key), zxid);
                 if (key[0] != (byte)QueueRow.Taker)
                     return;
                 var numbers = new ByteReader(key[1..]);
                 long session = System.Buffers.Binary.BinaryPrimitives.ReverseEndianness(numbers.Int64());
-                _queue.TellEnd(session, QueueKeys.TakeOf(key), zxid);
+                _queue.NotifyEnd(session, QueueKeys.TakeOf(key), zxid);
                 if (_queue.CountOf(QueuePart.DeadLetters) > 0)
                     Saw("dead");
             }
         }
 
-        /// <summary>Time may have ended rows: none of them too early.</summary>
+        /// <summary>Finds the rows that expired, and asserts that none expired early.</summary>
         private void FindExpired()
         {
             foreach (var taker in _queue.Takers.Where(t => t is { HasEnded: false, Until: > 0 }))
             {
-                if (IsThere(TakerKey(taker)))
+                if (HasRow(TakerKey(taker)))
                     continue;
-                Assert.True(taker.Until <= _queue.Clock, $"taken away after {_queue.Clock - taker.Until + taker.Terms.TtlMillis} ms");
+                Assert.True(taker.Until <= _queue.Clock, $"a taker expired after only {_queue.Clock - taker.Until + taker.Terms.TtlMillis} ms");
                 _queue.End(taker);
                 Saw("expired");
             }
@@ -471,15 +471,15 @@ public sealed class WorkQueueModelTests
             {
                 byte[] key = new byte[QueueKeys.NumberedBytes];
                 QueueKeys.Write(key, QueueRow.Delayed, item.Part, item.Id);
-                if (IsThere(key))
+                if (HasRow(key))
                     continue;
-                Assert.True(item.Until <= _queue.Clock, $"delayed for {item.Until - _queue.Clock} ms too few");
+                Assert.True(item.Until <= _queue.Clock, $"a delay ended {item.Until - _queue.Clock} ms early");
                 item.Until = -1;
                 Saw("delayed");
             }
         }
 
-        private static byte[] TakerKey(PlainWorkQueue.Taker taker) => TakerKey(taker.Session, taker.Number);
+        private static byte[] TakerKey(WorkQueueModel.Taker taker) => TakerKey(taker.Session, taker.Number);
 
         private static byte[] TakerKey(long session, long number)
         {
@@ -488,29 +488,29 @@ public sealed class WorkQueueModelTests
             return key;
         }
 
-        private bool IsThere(byte[] key) => _partition.Leader.Store.TryGetRow(PrimitiveKind.WorkQueue, "mails"u8, key, out _);
+        private bool HasRow(byte[] key) => _partition.Leader.Store.TryGetRow(PrimitiveKind.WorkQueue, "mails"u8, key, out _);
 
-        /// <summary>After each entry: every taker's row says what it should, and as many items are there as should.</summary>
+        /// <summary>Checks after each entry that the takers' rows and the number of items match the model.</summary>
         private void Check(Answer answer)
         {
             if (answer.Entry.Transaction is null)
             {
                 foreach (var taker in _queue.Takers.Where(t => t.Session == answer.Entry.Session))
                     _queue.End(taker);
-                foreach (var adder in _queue.Adders.Where(a => a.Session == answer.Entry.Session))
-                    adder.HasEnded = true;
+                foreach (var producer in _queue.Producers.Where(a => a.Session == answer.Entry.Session))
+                    producer.HasEnded = true;
             }
-            foreach (var adder in _queue.Adders.Where(a => !a.HasEnded))
+            foreach (var producer in _queue.Producers.Where(a => !a.HasEnded))
             {
-                byte[] key = TakerKey(adder.Session, adder.Number);
+                byte[] key = TakerKey(producer.Session, producer.Number);
                 Assert.True(_partition.Leader.Store.TryGetRow(PrimitiveKind.WorkQueue, "mails"u8, key, out var row));
-                Assert.Equal(adder.Token, new ByteReader(row.Value).Int64());
-                if (adder.Token != 0)
-                    Saw("let in");
+                Assert.Equal(producer.Token, new ByteReader(row.Value).Int64());
+                if (producer.Token != 0)
+                    Saw("admitted");
             }
             foreach (var part in Enum.GetValues<QueuePart>())
             {
-                var r = new ByteReader(_partition.Ask(PrimitiveKind.WorkQueue, "mails", (byte)QueueOperation.Count, w =>
+                var r = new ByteReader(_partition.Query(PrimitiveKind.WorkQueue, "mails", (byte)QueueOperation.Count, w =>
                     {
                         default(FenceMark).Write(w);
                         w.Byte((byte)part);
@@ -527,7 +527,7 @@ public sealed class WorkQueueModelTests
             }
         }
 
-        private void Compare(PlainWorkQueue.Taker taker, TakenItem taken)
+        private void Compare(WorkQueueModel.Taker taker, TakenItem taken)
         {
             Assert.Equal((taker.Token, taker.Item?.Id ?? 0, taker.Attempt), (taken.Token, taken.Id, taken.Attempt));
             Assert.Equal(taker.Terms, taken.Terms);
@@ -540,7 +540,7 @@ public sealed class WorkQueueModelTests
                 _given.Add((taken.Id, taken.Token));
         }
 
-        /// <summary>Nothing is lost: whoever worked is gone, and all items can be taken and completed, however often they failed.</summary>
+        /// <summary>Ends all sessions, and checks that every item can still be taken and completed, however often it failed.</summary>
         private void Drain()
         {
             foreach (long session in _sessions)
@@ -554,7 +554,7 @@ public sealed class WorkQueueModelTests
                 while (RunDue(100) > 0);
                 foreach (var item in _queue.Items.Where(i => i.CanBeTaken).ToArray())
                 {
-                    var taker = new PlainWorkQueue.Taker { Session = _sessions[0], Terms = new TakeTerms(item.Part, 0, 1, 0) };
+                    var taker = new WorkQueueModel.Taker { Session = _sessions[0], Terms = new TakeTerms(item.Part, 0, 1, 0) };
                     Send(taker.Session, QueueOperation.Take, taker.Terms.Write, answer =>
                     {
                         taker.Number = answer.Number;
@@ -566,7 +566,7 @@ public sealed class WorkQueueModelTests
                     Send(
                         taker.Session,
                         QueueOperation.Complete,
-                        w => Name(w, id, token),
+                        w => WriteClaim(w, id, token),
                         answer => Expect(_queue.Complete(id, token, answer.Zxid), answer, "completed")
                     );
                     _partition.Apply(int.MaxValue);

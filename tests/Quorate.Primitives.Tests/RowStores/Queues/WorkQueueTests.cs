@@ -2,7 +2,7 @@ using Quorate.Wire;
 
 namespace Quorate.Primitives.Tests.RowStores.Queues;
 
-/// <summary>Work queues with many items, and with requests that nobody meant.</summary>
+/// <summary>Tests work queues with many items, and with malformed requests.</summary>
 public sealed class WorkQueueTests
 {
     private readonly Partition _partition = new();
@@ -33,14 +33,14 @@ public sealed class WorkQueueTests
 
     private long Count()
     {
-        var r = new ByteReader(_partition.Ask(PrimitiveKind.WorkQueue, "mails", (byte)QueueOperation.Count, w => w.UInt16(0)));
+        var r = new ByteReader(_partition.Query(PrimitiveKind.WorkQueue, "mails", (byte)QueueOperation.Count, w => w.UInt16(0)));
         r.Byte();
         return r.Int64();
     }
 
-    /// <summary>A function may look at so many rows as are taken here: one that passed over them each time would be refused.</summary>
+    /// <summary>The takes are so many that a command that scanned all taken items would exceed its row budget.</summary>
     [Fact]
-    public void Who_takes_passes_over_nothing_that_was_taken_before()
+    public void A_take_does_not_scan_the_items_that_were_taken_before()
     {
         const int Many = 30_000;
         for (int i = 0; i < Many; i++)
@@ -48,19 +48,19 @@ public sealed class WorkQueueTests
         _partition.Apply(int.MaxValue);
         _answers.Clear();
         for (int i = 0; i < Many; i++)
-            Take(2); // all are under way at once
+            Take(2); // all takes are pending at once
         _partition.Apply(int.MaxValue);
         Assert.Equal(Many, _answers.Count(a => a.Code == AnswerCode.Done && a.Fields.Int64() > 0));
     }
 
     /// <summary>
-    /// 1 The first of many takers is gone, and the queue has not been told. 2 Items come, more than one transaction can give out. 3 All of
-    /// them are given when it is told.
+    /// 1. The session of the first of many takers ends, and the queue is not yet notified. 2. More items arrive than one transaction can
+    /// assign. 3. After the notification, all are assigned.
     /// </summary>
     [Theory]
     [InlineData(3000, 10)]
     [InlineData(1200, 4000)]
-    public void What_gathered_behind_an_ended_session_is_given_out_in_several_transactions(int many, int bytes)
+    public void Items_that_queued_behind_an_ended_session_are_assigned_in_several_transactions(int many, int bytes)
     {
         Take(1);
         for (int i = 0; i < many; i++)
@@ -148,7 +148,7 @@ public sealed class WorkQueueTests
     }
 
     [Fact]
-    public void Many_items_are_removed_some_at_a_time()
+    public void Many_items_are_removed_in_batches()
     {
         for (int i = 0; i < 2500; i++)
             Add([1]);
@@ -168,9 +168,9 @@ public sealed class WorkQueueTests
     }
 
     [Fact]
-    public void Requests_that_nobody_meant_are_refused_and_leave_nothing()
+    public void Malformed_requests_are_refused()
     {
-        int[] lengths = [0, 22, 9, 0, 0, 1, 14, 17, 25, 17, 2, 0, 9, 21, 10, 9]; // of each operation's arguments
+        int[] lengths = [0, 22, 9, 0, 0, 1, 14, 17, 25, 17, 2, 0, 9, 21, 10, 9]; // the length of each operation's arguments
         var prng = new Prng(3);
         int refused = 0,
             done = 0;
@@ -199,7 +199,7 @@ public sealed class WorkQueueTests
             if (prng.Below(10) == 0)
                 _partition.Settle();
             byte read = (byte)(128 + prng.Below(4));
-            byte[] answer = _partition.Ask(PrimitiveKind.WorkQueue, "mails", read, w => w.Bytes(arguments));
+            byte[] answer = _partition.Query(PrimitiveKind.WorkQueue, "mails", read, w => w.Bytes(arguments));
             Assert.True((AnswerCode)answer[0] is <= AnswerCode.Invalid or AnswerCode.Unconfirmed, $"{answer[0]}");
         }
         Assert.True(refused > 1000 && done > 100, $"{refused} refused, {done} done");

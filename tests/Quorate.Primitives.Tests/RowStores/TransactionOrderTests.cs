@@ -1,14 +1,13 @@
 using Quorate.Wire;
-using static Quorate.Primitives.Tests.RowStores.SpreadTransactionTests;
+using static Quorate.Primitives.Tests.RowStores.CrossPartitionTransactionTests;
 
 namespace Quorate.Primitives.Tests.RowStores;
 
 /// <summary>
-/// Every order in which the client of a transaction over two partitions, and the members that finish what it leaves, come to the root and
-/// to the partitions (transactions.md §2, §4). From each state on the members alone must bring the transaction to one end: the client may
-/// die anywhere.
+/// Explores every order in which the steps of a transaction over two partitions can run: those of its client, and those of the members that
+/// finish it (transactions.md §2, §4). The client may die at any point, so from every state the members alone must reach a single outcome.
 /// </summary>
-public sealed class RecorderExplorerTests
+public sealed class TransactionOrderTests
 {
     private const long Client = 7,
         Member = 9;
@@ -16,49 +15,49 @@ public sealed class RecorderExplorerTests
 
     private enum Step : byte
     {
-        /// <summary>What the client does next: it prepares both, decides, and finishes both.</summary>
+        /// <summary>The client's next step. It prepares both partitions, decides, and finishes both.</summary>
         Client,
 
-        /// <summary>The client's session at the root is over.</summary>
+        /// <summary>The client's session at the root ends.</summary>
         End,
 
-        /// <summary>Whoever leads this partition asks the root.</summary>
+        /// <summary>The leader of a partition asks the root for the outcome.</summary>
         AskOfOne,
         AskOfOther,
 
-        /// <summary>It does what it has heard, maybe long ago.</summary>
+        /// <summary>The leader of a partition applies the outcome that it received, possibly long ago.</summary>
         ResolveOne,
         ResolveOther,
     }
 
     [Fact]
-    public void In_whatever_order_they_come_a_transaction_has_one_outcome()
+    public void A_transaction_has_one_outcome_in_every_order_of_steps()
     {
         var seen = new HashSet<(ulong, ulong, ulong, string)>();
         var open = new Stack<Step[]>();
         for (open.Push([]); open.TryPop(out var path); )
         {
-            var world = new World(path);
-            if (!seen.Add(world.State))
+            var execution = new Execution(path);
+            if (!seen.Add(execution.State))
                 continue;
-            foreach (var next in world.Next())
+            foreach (var next in execution.Next())
                 open.Push([.. path, next]);
-            world.FinishWithoutClient();
+            execution.FinishWithoutClient();
         }
         Assert.True(seen.Count > 200, $"only {seen.Count} states were seen");
     }
 
-    private sealed class World
+    private sealed class Execution
     {
         private readonly Partition _root = NewRoot();
         private readonly Partition[] _partitions = [new(), new()];
-        private readonly bool?[] _heard = new bool?[2];
+        private readonly bool?[] _outcomes = new bool?[2];
         private readonly bool[] _resolved = new bool[2];
         private int _client;
         private bool? _decided;
         private bool _isOver;
 
-        public World(Step[] path)
+        public Execution(Step[] path)
         {
             Ask(_root, Client, TransactionOperation.Begin);
             foreach (var step in path)
@@ -70,7 +69,7 @@ public sealed class RecorderExplorerTests
                 _root.Leader.Digest,
                 _partitions[0].Leader.Digest,
                 _partitions[1].Leader.Digest,
-                string.Join(' ', [_client, _decided, _isOver, .. _heard.Cast<object?>(), .. _resolved.Cast<object?>()])
+                string.Join(' ', [_client, _decided, _isOver, .. _outcomes.Cast<object?>(), .. _resolved.Cast<object?>()])
             );
 
         public Step[] Next()
@@ -82,15 +81,15 @@ public sealed class RecorderExplorerTests
                 next.Add(Step.End);
             for (int i = 0; i < 2; i++)
             {
-                if (_heard[i] is null && _partitions[i].Leader.IsPrepared(s_id))
+                if (_outcomes[i] is null && _partitions[i].Leader.IsPrepared(s_id))
                     next.Add(Step.AskOfOne + (byte)i);
-                if (_heard[i] is not null && !_resolved[i])
+                if (_outcomes[i] is not null && !_resolved[i])
                     next.Add(Step.ResolveOne + (byte)i);
             }
             return [.. next];
         }
 
-        /// <summary>The client is gone, and the members bring to an end what it has left.</summary>
+        /// <summary>Ends the client's session, lets the members finish the transaction, and checks the outcome.</summary>
         public void FinishWithoutClient()
         {
             if (!_isOver)
@@ -99,15 +98,15 @@ public sealed class RecorderExplorerTests
             {
                 if (!_partitions[i].Leader.IsPrepared(s_id))
                     continue;
-                if (_heard[i] is null)
+                if (_outcomes[i] is null)
                     Do(Step.AskOfOne + (byte)i);
                 Do(Step.ResolveOne + (byte)i);
                 Assert.False(_partitions[i].Leader.IsPrepared(s_id));
             }
-            bool[] happened = [.. _partitions.Select(static p => ValueOf(p, "row") == 1)];
-            Assert.Equal(happened[0], happened[1]);
-            if (_decided is { } told)
-                Assert.Equal(told, happened[0]);
+            bool[] committed = [.. _partitions.Select(static p => ValueOf(p, "row") == 1)];
+            Assert.Equal(committed[0], committed[1]);
+            if (_decided is { } decided)
+                Assert.Equal(decided, committed[0]);
         }
 
         private void Do(Step step)
@@ -115,7 +114,7 @@ public sealed class RecorderExplorerTests
             switch (step)
             {
                 case Step.Client:
-                    GoOn(_client++);
+                    RunClientStep(_client++);
                     break;
                 case Step.End:
                     _isOver = true;
@@ -123,24 +122,24 @@ public sealed class RecorderExplorerTests
                     _root.Settle();
                     break;
                 case Step.AskOfOne or Step.AskOfOther:
-                    _heard[step - Step.AskOfOne] = Ask(_root, Member, TransactionOperation.Ask, s_id.Write).Code == AnswerCode.Done;
+                    _outcomes[step - Step.AskOfOne] = Ask(_root, Member, TransactionOperation.Ask, s_id.Write).Code == AnswerCode.Done;
                     break;
                 default:
                     int at = step - Step.ResolveOne;
                     _resolved[at] = true;
-                    Finish(_partitions[at], Member, s_id, _heard[at]!.Value, TransactionOperation.Resolve);
+                    Finish(_partitions[at], Member, s_id, _outcomes[at]!.Value, TransactionOperation.Resolve);
                     break;
             }
         }
 
-        private void GoOn(int stage)
+        private void RunClientStep(int number)
         {
-            if (stage < 2)
-                Assert.Equal(AnswerCode.Done, TryPrepare(_partitions[stage], Client, s_id, [Set("row", 1)]).Code);
-            else if (stage == 2)
+            if (number < 2)
+                Assert.Equal(AnswerCode.Done, TryPrepare(_partitions[number], Client, s_id, [Set("row", 1)]).Code);
+            else if (number == 2)
                 _decided = Decide(_root, Client, s_id, 1, 2).Code == AnswerCode.Done;
             else
-                Finish(_partitions[stage - 3], Client, s_id, _decided!.Value);
+                Finish(_partitions[number - 3], Client, s_id, _decided!.Value);
         }
     }
 }

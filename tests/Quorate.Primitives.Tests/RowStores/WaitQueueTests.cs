@@ -3,8 +3,8 @@ using Quorate.Wire;
 
 namespace Quorate.Primitives.Tests.RowStores;
 
-/// <summary>The schedules of schedules/primitives.md that lines must bear, and what clients rely on.</summary>
-public sealed class LineTests
+/// <summary>Tests wait queues with the schedules of schedules/primitives.md, and the guarantees that clients rely on.</summary>
+public sealed class WaitQueueTests
 {
     private const string Name = "orders";
     private readonly Partition _partition = new();
@@ -23,7 +23,7 @@ public sealed class LineTests
             kind,
             Name,
             (byte)WaitQueueOperation.Join,
-            w => Ask.Join(w, permits, capacity, shared, waits),
+            w => WaitQueueArguments.Join(w, permits, capacity, shared, waits),
             _answers.Add
         );
 
@@ -32,7 +32,7 @@ public sealed class LineTests
 
     private List<(long Session, long Token)> Holders(PrimitiveKind kind = PrimitiveKind.Lock)
     {
-        var r = new ByteReader(_partition.Ask(kind, Name, (byte)WaitQueueOperation.Holders));
+        var r = new ByteReader(_partition.Query(kind, Name, (byte)WaitQueueOperation.Holders));
         Assert.Equal(AnswerCode.Done, (AnswerCode)r.Byte());
         var holders = new List<(long, long)>();
         for (int count = r.Int32(); count > 0; count--)
@@ -46,10 +46,10 @@ public sealed class LineTests
     private long TokenOf(int answer) => _answers[answer].Fields.Int64();
 
     /// <summary>
-    /// §1.3: the holder's session ends, somebody waits, and a third one tries in the same turn: it must not be told that it has the lock.
+    /// §1.3: the holder's session ends while a second session waits. A third one that tries in the same turn must not get the lock.
     /// </summary>
     [Fact]
-    public void Who_only_tries_does_not_pass_somebody_who_waits_behind_an_ended_session()
+    public void A_try_does_not_overtake_a_waiter_behind_an_ended_session()
     {
         Join(1);
         Join(2);
@@ -61,7 +61,7 @@ public sealed class LineTests
         Assert.Equal(2, Assert.Single(Holders()).Session);
     }
 
-    /// <summary>A frame that is too large would end the connection of whoever asks.</summary>
+    /// <summary>An oversized frame would close the caller's connection.</summary>
     [Fact]
     public void More_holders_than_fit_into_an_answer_are_an_error()
     {
@@ -89,17 +89,17 @@ public sealed class LineTests
         Enter(900);
         Assert.Equal(900, Holders(PrimitiveKind.Semaphore).Count);
         Enter(200);
-        var r = new ByteReader(_partition.Ask(PrimitiveKind.Semaphore, Name, (byte)WaitQueueOperation.Holders));
+        var r = new ByteReader(_partition.Query(PrimitiveKind.Semaphore, Name, (byte)WaitQueueOperation.Holders));
         Assert.Equal((AnswerCode.Invalid, "one answer has no room for all who hold it"), ((AnswerCode)r.Byte(), r.Text()));
     }
 
     [Fact]
-    public void A_leased_lock_outlives_its_session_and_goes_by_its_time()
+    public void A_leased_lock_outlives_its_session_and_expires_with_its_lease()
     {
         long join = Join(1);
         _partition.Settle();
         long token = TokenOf(0);
-        AnswerCode Ask(long session, WaitQueueOperation operation, params long[] numbers)
+        AnswerCode Send(long session, WaitQueueOperation operation, params long[] numbers)
         {
             var code = AnswerCode.Busy;
             _partition.Send(session, PrimitiveKind.Lock, Name, (byte)operation, w => Array.ForEach(numbers, w.Int64), a => code = a.Code);
@@ -107,15 +107,16 @@ public sealed class LineTests
             return code;
         }
 
-        Assert.Equal(AnswerCode.No, Ask(1, WaitQueueOperation.Lease, join, token + 1, 1000));
-        Assert.Equal(AnswerCode.No, Ask(1, WaitQueueOperation.Return, token)); // what a session holds is not to be given back by others
-        Assert.Equal(AnswerCode.Done, Ask(1, WaitQueueOperation.Lease, join, token, 1000));
+        Assert.Equal(AnswerCode.No, Send(1, WaitQueueOperation.Lease, join, token + 1, 1000));
+        // A grant that belongs to a session cannot be returned as a lease.
+        Assert.Equal(AnswerCode.No, Send(1, WaitQueueOperation.Return, token));
+        Assert.Equal(AnswerCode.Done, Send(1, WaitQueueOperation.Lease, join, token, 1000));
         Join(2);
         _partition.End(1);
         _partition.ClockMillis += 900;
         _partition.Settle();
         Assert.Equal((1, token), Assert.Single(Holders()));
-        Assert.Equal(AnswerCode.Done, Ask(3, WaitQueueOperation.Renew, token, 1000));
+        Assert.Equal(AnswerCode.Done, Send(3, WaitQueueOperation.Renew, token, 1000));
         _partition.ClockMillis += 900;
         _partition.Settle();
         Assert.Equal((1, token), Assert.Single(Holders()));
@@ -124,13 +125,13 @@ public sealed class LineTests
         Assert.Equal(2, Assert.Single(Holders()).Session);
         Assert.Equal(
             (AnswerCode.No, AnswerCode.No),
-            (Ask(3, WaitQueueOperation.Renew, token, 1000), Ask(3, WaitQueueOperation.Return, token))
+            (Send(3, WaitQueueOperation.Renew, token, 1000), Send(3, WaitQueueOperation.Return, token))
         );
     }
 
-    /// <summary>The same with nobody waiting: free is what the line was told of, and a moment later it is.</summary>
+    /// <summary>Without waiters, the lock is free as soon as the queue has processed the end of the holder's session.</summary>
     [Fact]
-    public void A_lock_is_free_when_its_line_was_told_of_the_end()
+    public void A_lock_is_free_when_its_queue_has_processed_the_end_of_the_session()
     {
         Join(1);
         _partition.End(1);
@@ -141,9 +142,11 @@ public sealed class LineTests
         Assert.Equal([AnswerCode.Done, AnswerCode.No, AnswerCode.Done], _answers.Select(a => a.Code));
     }
 
-    /// <summary>§1.11: of five permits three are held, one waits for four, one behind it for one. Then there are three.</summary>
+    /// <summary>
+    /// §1.11: three of five permits are held. One session waits for four, and another behind it for one. Then the capacity falls to three.
+    /// </summary>
     [Fact]
-    public void Who_can_never_fit_leaves_the_line_and_holds_nobody_up()
+    public void A_waiter_that_can_never_fit_is_removed_and_blocks_no_other()
     {
         const PrimitiveKind Semaphore = PrimitiveKind.Semaphore;
         long first = Join(1, Semaphore, permits: 3, capacity: 5);
@@ -163,9 +166,9 @@ public sealed class LineTests
         Assert.Equal("4 permits never fit into 3", _answers[^1].Reason);
     }
 
-    /// <summary>§1.11: a heavy one at the head gives up, and there was room for the next one all the time.</summary>
+    /// <summary>§1.11: a large request at the head is canceled, and the next one has fit all along.</summary>
     [Fact]
-    public void Who_gives_up_makes_room_for_those_behind()
+    public void A_canceled_waiter_unblocks_the_waiters_behind_it()
     {
         const PrimitiveKind Semaphore = PrimitiveKind.Semaphore;
         Join(1, Semaphore, permits: 2, capacity: 3);
@@ -176,9 +179,9 @@ public sealed class LineTests
         Assert.Equal([1L, 3L], Holders(Semaphore).Select(h => h.Session));
     }
 
-    /// <summary>§1.11: room that comes by a larger capacity lets in whoever waits, too.</summary>
+    /// <summary>§1.11: a larger capacity also grants the requests that already wait.</summary>
     [Fact]
-    public void A_larger_capacity_lets_in_who_waits()
+    public void A_larger_capacity_grants_the_waiting_requests()
     {
         const PrimitiveKind Semaphore = PrimitiveKind.Semaphore;
         Join(1, Semaphore);
@@ -188,22 +191,22 @@ public sealed class LineTests
         Assert.Equal([1L, 2L], Holders(Semaphore).Select(h => h.Session));
     }
 
-    /// <summary>§1.17: the follower's release has other rules for lines, none at all. Its rows are the leader's.</summary>
+    /// <summary>§1.17: the follower's release has no wait queues at all, but its rows equal the leader's.</summary>
     [Fact]
     public void Replicas_of_two_releases_have_the_same_rows()
     {
         var old = new PartitionStateMachine(new DataTree(), new RowStore(new()));
         var partition = new Partition(follower: old);
         for (long session = 1; session < 6; session++)
-            partition.Send(session, PrimitiveKind.Lock, Name, (byte)WaitQueueOperation.Join, w => Ask.Join(w));
+            partition.Send(session, PrimitiveKind.Lock, Name, (byte)WaitQueueOperation.Join, w => WaitQueueArguments.Join(w));
         partition.Apply(3);
         partition.End(1);
         partition.End(3);
-        partition.Settle(); // which compares the digests after each entry
+        partition.Settle(); // this compares both replicas after each entry
         Assert.Equal(5 - 2, partition.Watched.Keys.Count(k => k.Length == $"Lock {Name} ".Length + 2 * 17));
     }
 
-    /// <summary>primitives.md §3: a request that waited longer has the greater token, not the older one.</summary>
+    /// <summary>A request that waited gets the version of its grant as its token, not the version of its join (primitives.md §3).</summary>
     [Fact]
     public void A_token_is_the_version_of_the_grant()
     {
@@ -217,9 +220,9 @@ public sealed class LineTests
         Assert.True(_answers[2].Zxid > TokenOf(0));
     }
 
-    /// <summary>primitives.md §3: whoever gives up leaves before it knows whether it was let in.</summary>
+    /// <summary>A client that cancels leaves before it knows whether it was granted (primitives.md §3).</summary>
     [Fact]
-    public void A_place_can_be_left_before_its_answer_came()
+    public void A_waiter_can_leave_before_its_join_is_answered()
     {
         long holder = Join(1);
         long second = Join(2);
@@ -231,9 +234,9 @@ public sealed class LineTests
         Assert.DoesNotContain(_partition.Watched.Keys, k => k.StartsWith("Lock", StringComparison.Ordinal));
     }
 
-    /// <summary>A hundred thousand wait behind a writer, as readers: no entry of the log lets in all of them, and all get in.</summary>
+    /// <summary>Thousands of readers wait behind a writer. No single log entry grants them all, but all are granted eventually.</summary>
     [Fact]
-    public void A_crowd_of_readers_gets_in_by_parts()
+    public void Many_waiting_readers_are_granted_in_batches()
     {
         const PrimitiveKind Kind = PrimitiveKind.ReaderWriterLock;
         const int Readers = 5_000;
@@ -249,10 +252,10 @@ public sealed class LineTests
     }
 
     /// <summary>
-    /// What a session's end leaves to do is part of the state: the next leader does it, also one that began with a snapshot.
+    /// The work that remains after a session ends is part of the state, so the next leader does it, even after restoring a snapshot.
     /// </summary>
     [Fact]
-    public void Who_waits_behind_an_ended_session_gets_in_under_the_next_leader()
+    public void A_waiter_behind_an_ended_session_is_granted_under_the_next_leader()
     {
         Join(1);
         Join(2);
@@ -261,10 +264,10 @@ public sealed class LineTests
         Assert.Equal(1, _partition.RunDue());
         _partition.ChangeLeader();
         _partition.Restore(100);
-        _partition.ChangeLeader(); // it is a new replica that leads now
+        _partition.ChangeLeader(); // the restored replica leads
         Assert.Equal(1, _partition.RunDue());
         _partition.ChangeLeader();
-        _partition.ChangeLeader(); // and again, with what it had prepared forgotten
+        _partition.ChangeLeader(); // the same replica leads again, without its pending changes
         Assert.Empty(Holders());
         _partition.Settle();
         Assert.Equal(2, Assert.Single(Holders()).Session);
@@ -274,7 +277,7 @@ public sealed class LineTests
     [InlineData(PrimitiveKind.Lock, 2, 1, false, "only a semaphore has permits")]
     [InlineData(PrimitiveKind.Election, 1, 1, true, "only a read-write lock can be shared")]
     [InlineData(PrimitiveKind.Semaphore, 0, 1, false, "permits are counted from 1")]
-    public void What_a_line_cannot_be_is_refused(object kind, int permits, int capacity, bool shared, string reason)
+    public void An_invalid_join_is_refused(object kind, int permits, int capacity, bool shared, string reason)
     {
         Join(1, (PrimitiveKind)kind, permits, capacity, shared);
         _partition.Settle();

@@ -3,8 +3,8 @@ using Quorate.Primitives.Tree;
 
 namespace Quorate.Primitives.Tests.Tree;
 
-/// <summary>One tree, each request prepared and applied at once; zxids count from 1.</summary>
-internal sealed class Driven
+/// <summary>Prepares and applies each request on one tree at once. Zxids start at 1.</summary>
+internal sealed class TreeDriver
 {
     public const long Session = 0x0100_0000_0000_0001;
 
@@ -14,19 +14,19 @@ internal sealed class Driven
     public long Zxid { get; private set; }
     public long Time { get; set; } = 1000;
 
-    /// <summary>The direct client that asks, if one does.</summary>
+    /// <summary>Gets or sets the key of the direct client that sends the requests, if any.</summary>
     public PublicKey Key { get; set; }
 
     private readonly ByteWriter _transaction = new(),
         _result = new();
 
-    public Driven(TreeOptions? options = null, IEventLog? eventLog = null)
+    public TreeDriver(TreeOptions? options = null, IEventLog? eventLog = null)
     {
         Tree = new DataTree(options, eventLog);
         Log.Tree = Tree;
     }
 
-    public string Do(NaiveOp op, long session = Session, int maxBytes = 1 << 22) => Do(Bench.Encode(op, Ids), session, maxBytes);
+    public string Do(NaiveOp op, long session = Session, int maxBytes = 1 << 22) => Do(TreeText.Encode(op, Ids), session, maxBytes);
 
     public string Do(byte[] request, long session = Session, int maxBytes = 1 << 22)
     {
@@ -38,10 +38,10 @@ internal sealed class Driven
         Tree.Apply(new ApplyContext(Zxid, Zxid, Time, session, true), _transaction.Written, Log, _result);
         Tree.ReleasePending(Zxid);
         Assert.Equal(0, Tree.PendingCount);
-        return Bench.ResultText(_result.Written);
+        return TreeText.ResultText(_result.Written);
     }
 
-    /// <summary>Error of a create with these flags.</summary>
+    /// <summary>Creates a node and returns the result as text.</summary>
     public string Create(string path, int flags = 0, TreeOp op = TreeOp.Create, long ttl = -1, string? data = "") =>
         Do(
             new NaiveOp(op, path)

@@ -4,8 +4,10 @@ using Quorate.Wire;
 
 namespace Quorate.Primitives.Tests.RowStores;
 
-/// <summary>A partition's part in a transaction that spans several, and the root's (transactions.md §2, §3).</summary>
-public sealed class SpreadTransactionTests
+/// <summary>
+/// Tests the roles of a partition and of the root in a transaction that spans several partitions (transactions.md §2, §3).
+/// </summary>
+public sealed class CrossPartitionTransactionTests
 {
     private const long Ada = 7,
         Bob = 8,
@@ -14,56 +16,56 @@ public sealed class SpreadTransactionTests
         s_other = new(Bob, 1);
 
     [Fact]
-    public void What_is_prepared_happens_when_it_is_decided_and_not_before()
+    public void A_prepared_change_takes_effect_when_it_is_committed_and_not_before()
     {
         var partition = new Partition();
         Put(partition, "a", 5);
         Prepare(partition, Ada, s_id, [Check("a", 0, isThere: true), Set("b", 1), Set("a", 6)]);
         Assert.Equal(AnswerCode.Locked, Get(partition, "a"));
-        Assert.Equal(AnswerCode.Locked, Get(partition, "b")); // it is not there yet, and may be soon
+        Assert.Equal(AnswerCode.Locked, Get(partition, "b")); // the row does not exist yet, but the transaction may create it
         Assert.Equal(AnswerCode.No, Get(partition, "c"));
-        Finish(partition, Ada, s_id, happens: true);
+        Finish(partition, Ada, s_id, commits: true);
         Assert.Equal((6, 1), (ValueOf(partition, "a"), ValueOf(partition, "b")));
         Assert.Equal(0, partition.Leader.Store.LockOf([0]));
     }
 
     [Fact]
-    public void What_never_happens_leaves_nothing()
+    public void An_aborted_transaction_leaves_no_change_and_no_lock()
     {
         var partition = new Partition();
         Put(partition, "a", 5);
         ulong before = partition.Leader.Digest;
         Prepare(partition, Ada, s_id, [Set("a", 6), Set("b", 1)]);
-        Finish(partition, Ada, s_id, happens: false);
+        Finish(partition, Ada, s_id, commits: false);
         Assert.Equal(5, ValueOf(partition, "a"));
         Assert.Equal(AnswerCode.No, Get(partition, "b"));
         Assert.False(partition.Leader.IsPrepared(s_id));
-        Assert.NotEqual(before, partition.Leader.Digest); // the sessions' last numbers
+        Assert.NotEqual(before, partition.Leader.Digest); // the sessions' last command numbers have changed
         Prepare(partition, Bob, s_other, [Set("a", 7)]);
-        Finish(partition, Bob, s_other, happens: true);
+        Finish(partition, Bob, s_other, commits: true);
         Assert.Equal(7, ValueOf(partition, "a"));
     }
 
     [Fact]
-    public void Whoever_would_change_what_was_read_waits_and_keeps_his_number()
+    public void A_write_to_a_row_that_a_transaction_has_read_waits_and_keeps_its_number()
     {
         var partition = new Partition();
         Put(partition, "a", 5);
         Prepare(partition, Ada, s_id, [Check("a", 0, isThere: true)]);
-        Assert.Equal(AnswerCode.Done, Get(partition, "a")); // it is only looked at
+        Assert.Equal(AnswerCode.Done, Get(partition, "a")); // the transaction only reads the row
         var code = AnswerCode.Done;
-        long number = partition.Send(Bob, PrimitiveKind.Map, "m", 1, w => PlainChange.Write([Set("a", 9)], w), a => code = a.Code);
+        long number = partition.Send(Bob, PrimitiveKind.Map, "m", 1, w => TestChange.Write([Set("a", 9)], w), a => code = a.Code);
         partition.Settle();
         Assert.Equal(AnswerCode.Locked, code);
         Assert.Equal(5, ValueOf(partition, "a"));
-        Finish(partition, Ada, s_id, happens: true);
-        partition.Send(Bob, PrimitiveKind.Map, "m", 1, w => PlainChange.Write([Set("a", 9)], w), a => code = a.Code, number: number);
+        Finish(partition, Ada, s_id, commits: true);
+        partition.Send(Bob, PrimitiveKind.Map, "m", 1, w => TestChange.Write([Set("a", 9)], w), a => code = a.Code, number: number);
         partition.Settle();
         Assert.Equal((AnswerCode.Done, 9), (code, ValueOf(partition, "a")));
     }
 
     [Fact]
-    public void Two_may_look_at_a_row_and_one_may_change_it()
+    public void Transactions_share_a_row_for_reading_but_not_for_writing()
     {
         var partition = new Partition();
         Put(partition, "a", 5);
@@ -71,9 +73,9 @@ public sealed class SpreadTransactionTests
         Prepare(partition, Bob, s_other, [Check("a", 0, isThere: true)]);
         var third = new TransactionId(Bob, 2);
         Assert.Equal((AnswerCode.No, AnswerCode.Busy), TryPrepare(partition, Bob, third, [Set("a", 1)]));
-        Finish(partition, Ada, s_id, happens: true);
+        Finish(partition, Ada, s_id, commits: true);
         Assert.Equal((AnswerCode.No, AnswerCode.Busy), TryPrepare(partition, Bob, third, [Set("a", 1)]));
-        Finish(partition, Bob, s_other, happens: false);
+        Finish(partition, Bob, s_other, commits: false);
         Assert.Equal(AnswerCode.Done, TryPrepare(partition, Bob, third, [Set("a", 1)]).Code);
         Assert.Equal((AnswerCode.No, AnswerCode.Busy), TryPrepare(partition, Ada, new(Ada, 2), [Check("a", 0, isThere: true)]));
     }
@@ -81,23 +83,23 @@ public sealed class SpreadTransactionTests
     [Fact]
     public void An_entry_whose_session_ends_waits_for_the_decision()
     {
-        foreach (bool happens in new[] { true, false })
+        foreach (bool commits in new[] { true, false })
         {
             var partition = new Partition();
             partition.Send(Bob, PrimitiveKind.Map, "m", 1, w =>
-                PlainChange.Write([Set("a", 5, isOwned: true), Set("b", 5, isOwned: true)], w)
+                TestChange.Write([Set("a", 5, isOwned: true), Set("b", 5, isOwned: true)], w)
             );
             partition.Settle();
             Prepare(partition, Ada, s_id, [Check("a", 0, isThere: true), Set("c", 1)]);
             partition.End(Bob);
-            Assert.Equal(AnswerCode.Locked, Change(partition, Ada, Set("a", 6))); // foreseen by the leader
+            Assert.Equal(AnswerCode.Locked, Change(partition, Ada, Set("a", 6))); // the leader has prepared the end of the session
             partition.Settle();
             Assert.Equal((AnswerCode.Done, AnswerCode.No), (Get(partition, "a"), Get(partition, "b")));
             partition.Restore(100);
             partition.ChangeLeader();
-            Finish(partition, Member, s_id, happens, TransactionOperation.Resolve);
+            Finish(partition, Member, s_id, commits, TransactionOperation.Resolve);
             Assert.Equal((AnswerCode.No, AnswerCode.No), (Get(partition, "a"), Get(partition, "b")));
-            Assert.Equal(happens ? AnswerCode.Done : AnswerCode.No, Get(partition, "c"));
+            Assert.Equal(commits ? AnswerCode.Done : AnswerCode.No, Get(partition, "c"));
         }
     }
 
@@ -105,42 +107,42 @@ public sealed class SpreadTransactionTests
     public void A_time_to_live_waits_for_the_decision()
     {
         var partition = new Partition();
-        partition.Send(Bob, PrimitiveKind.Map, "m", 1, w => PlainChange.Write([Set("a", 5, lifeMillis: 1_000)], w));
+        partition.Send(Bob, PrimitiveKind.Map, "m", 1, w => TestChange.Write([Set("a", 5, ttlMillis: 1_000)], w));
         partition.Settle();
         Prepare(partition, Ada, s_id, [Check("a", 0, isThere: true)]);
         partition.ClockMillis += 5_000;
         partition.Settle();
         Assert.Equal(AnswerCode.Done, Get(partition, "a"));
-        Finish(partition, Ada, s_id, happens: true);
+        Finish(partition, Ada, s_id, commits: true);
         partition.ClockMillis += 100;
         partition.Settle();
         Assert.Equal(AnswerCode.No, Get(partition, "a"));
     }
 
     [Fact]
-    public void Only_who_prepared_it_and_members_finish_it()
+    public void Only_the_preparing_session_and_the_members_can_finish_a_transaction()
     {
         var partition = new Partition();
         Prepare(partition, Ada, s_id, [Set("a", 1)]);
-        Assert.Equal(AnswerCode.No, Finish(partition, Bob, s_id, happens: true));
+        Assert.Equal(AnswerCode.No, Finish(partition, Bob, s_id, commits: true));
         Assert.Equal(AnswerCode.Locked, Get(partition, "a"));
-        Assert.Equal(AnswerCode.Done, Finish(partition, Bob, s_id, happens: true, TransactionOperation.Resolve));
-        Assert.Equal(AnswerCode.Done, Finish(partition, Ada, s_id, happens: false)); // it is over
+        Assert.Equal(AnswerCode.Done, Finish(partition, Bob, s_id, commits: true, TransactionOperation.Resolve));
+        Assert.Equal(AnswerCode.Done, Finish(partition, Ada, s_id, commits: false)); // the transaction is already finished
         Assert.Equal(1, ValueOf(partition, "a"));
     }
 
     [Fact]
-    public void The_next_holder_of_a_lock_waits_with_his_mark()
+    public void The_mark_of_the_next_holder_waits_for_a_prepared_transaction()
     {
-        var partition = new Partition { Before = 100 };
+        var partition = new Partition { InitialZxid = 100 };
         Mark(partition, 20);
-        Assert.Equal(AnswerCode.Done, TryPrepare(partition, Ada, s_id, [Set("a", 1)], new PlainMark("night", 20)).Code);
+        Assert.Equal(AnswerCode.Done, TryPrepare(partition, Ada, s_id, [Set("a", 1)], new TestMark("night", 20)).Code);
         Assert.Equal(AnswerCode.Locked, Mark(partition, 30));
-        Finish(partition, Ada, s_id, happens: true);
+        Finish(partition, Ada, s_id, commits: true);
         Assert.Equal(AnswerCode.Done, Mark(partition, 30));
         Assert.Equal(
             (AnswerCode.No, AnswerCode.Fenced),
-            TryPrepare(partition, Ada, new(Ada, 2), [Set("a", 2)], new PlainMark("night", 20))
+            TryPrepare(partition, Ada, new(Ada, 2), [Set("a", 2)], new TestMark("night", 20))
         );
         Assert.Equal(1, ValueOf(partition, "a"));
 
@@ -152,7 +154,7 @@ public sealed class SpreadTransactionTests
                 PrimitiveKind.Map,
                 "m",
                 (byte)DataOperation.Mark,
-                w => PlainMark.Write(new("night", token), w),
+                w => TestMark.Write(new("night", token), w),
                 a => code = a.Code
             );
             at.Settle();
@@ -171,13 +173,13 @@ public sealed class SpreadTransactionTests
         Assert.Equal((1, true), Page(partition, "", backwards: true));
         Assert.Equal((1, false), Page(partition, "d", backwards: false));
         Assert.Equal(AnswerCode.Locked, (AnswerCode)ReadPage(partition, "c", backwards: false)[0]);
-        Assert.Equal(AnswerCode.Done, Change(partition, Bob, new PlainChange(DataAction.RemoveRange, "a"u8.ToArray(), [])));
-        Assert.Equal(AnswerCode.Locked, Change(partition, Bob, new PlainChange(DataAction.RemoveRange, "a"u8.ToArray(), [])));
+        Assert.Equal(AnswerCode.Done, Change(partition, Bob, new TestChange(DataAction.RemoveRange, "a"u8.ToArray(), [])));
+        Assert.Equal(AnswerCode.Locked, Change(partition, Bob, new TestChange(DataAction.RemoveRange, "a"u8.ToArray(), [])));
         Assert.Equal((AnswerCode.No, AnswerCode.Done), (Get(partition, "b"), Get(partition, "d")));
     }
 
     [Fact]
-    public void Once_somebody_heard_never_it_is_never_decided()
+    public void A_transaction_that_was_reported_as_aborted_is_never_committed()
     {
         var root = NewRoot();
         Assert.Equal(Ada, Ask(root, Ada, TransactionOperation.Begin).Fields.Int64());
@@ -190,21 +192,22 @@ public sealed class SpreadTransactionTests
         root.Settle();
         Assert.Equal(AnswerCode.Done, Ask(root, Member, TransactionOperation.Ask, next.Write).Code);
         Assert.Equal(AnswerCode.Done, Ask(root, Bob, TransactionOperation.Begin).Code);
-        Assert.Equal(AnswerCode.No, Decide(root, Bob, s_id with { Number = 5 }, 3).Code); // only Ada could
+        Assert.Equal(AnswerCode.No, Decide(root, Bob, s_id with { Number = 5 }, 3).Code); // only Ada's session may decide
         foreach (int partition in new[] { 3, 4 })
             Ask(root, Member, TransactionOperation.Finished, w =>
             {
                 next.Write(w);
                 w.Int32(partition);
             });
-        Assert.Equal(AnswerCode.Done, Ask(root, Member, TransactionOperation.Ask, next.Write).Code); // whoever lost his session still asks
+        // A client that lost its session may still ask.
+        Assert.Equal(AnswerCode.Done, Ask(root, Member, TransactionOperation.Ask, next.Write).Code);
         root.ClockMillis += 700_000;
         root.Settle();
         Assert.Equal(AnswerCode.No, Ask(root, Member, TransactionOperation.Ask, next.Write).Code);
     }
 
     [Fact]
-    public void A_member_that_begins_again_respects_the_locks()
+    public void A_restored_replica_respects_the_locks()
     {
         var partition = new Partition();
         Put(partition, "a", 5);
@@ -212,10 +215,10 @@ public sealed class SpreadTransactionTests
         partition.Restore(100);
         partition.ChangeLeader();
         Assert.Equal((AnswerCode.Locked, AnswerCode.Locked), (Get(partition, "a"), Change(partition, Bob, Set("a", 7))));
-        Finish(partition, Member, s_id, happens: true, TransactionOperation.Resolve);
+        Finish(partition, Member, s_id, commits: true, TransactionOperation.Resolve);
         Assert.Equal(6, ValueOf(partition, "a"));
         Put(partition, "a", 7);
-        Finish(partition, Member, s_id, happens: true, TransactionOperation.Resolve); // it is over
+        Finish(partition, Member, s_id, commits: true, TransactionOperation.Resolve); // the transaction is already finished
         Assert.Equal(7, ValueOf(partition, "a"));
     }
 
@@ -231,7 +234,7 @@ public sealed class SpreadTransactionTests
             s_id.Write(w);
             w.Int32(3);
         });
-        root.ClockMillis += 3_600_000; // the other one has no majority for an hour
+        root.ClockMillis += 3_600_000; // the other partition has no quorum for an hour
         root.Settle();
         Assert.Equal(AnswerCode.Done, Ask(root, Member, TransactionOperation.Ask, s_id.Write).Code);
     }
@@ -253,7 +256,7 @@ public sealed class SpreadTransactionTests
     }
 
     [Fact]
-    public void Another_question_does_not_turn_a_forgotten_commit_into_an_abort()
+    public void Another_query_does_not_turn_a_forgotten_commit_into_an_abort()
     {
         var root = NewRoot();
         long before = Ask(root, Ada, TransactionOperation.Begin).Zxid;
@@ -270,12 +273,12 @@ public sealed class SpreadTransactionTests
     }
 
     [Fact]
-    public void What_somebody_may_ask_about_is_known_for_ten_minutes_and_then_forgotten()
+    public void An_outcome_that_a_client_may_query_is_kept_for_ten_minutes_and_then_forgotten()
     {
         var root = NewRoot();
         long before = Ask(root, Ada, TransactionOperation.Begin).Zxid;
         var (second, third, late) = (s_id with { Number = 2 }, s_id with { Number = 3 }, s_id with { Number = 4 });
-        Assert.Equal(AnswerCode.Done, Decide(root, Ada, s_id, isAsked: true).Code); // all of it in the root
+        Assert.Equal(AnswerCode.Done, Decide(root, Ada, s_id, isAsked: true).Code); // the whole transaction is in the root
         Assert.Equal(AnswerCode.Done, Decide(root, Ada, second, isAsked: true, 3).Code);
         Ask(root, Ada, TransactionOperation.Settle, w =>
         {
@@ -283,16 +286,16 @@ public sealed class SpreadTransactionTests
             second.Write(w);
         });
         Assert.Equal((AnswerCode.Done, AnswerCode.Done), (Outcome(s_id).Code, Outcome(second).Code));
-        Assert.Equal((AnswerCode.No, false), Told(Outcome(third)));
+        Assert.Equal((AnswerCode.No, false), Reported(Outcome(third)));
         root.ClockMillis += 700_000;
         root.Settle();
         root.ChangeLeader();
-        Assert.Equal((AnswerCode.No, true), Told(Outcome(s_id)));
-        Assert.Equal((AnswerCode.No, false), Told(Outcome(third))); // it was told so before
-        Assert.Equal((AnswerCode.No, true), Told(Outcome(late))); // it may have happened, for all that is known
+        Assert.Equal((AnswerCode.No, true), Reported(Outcome(s_id)));
+        Assert.Equal((AnswerCode.No, false), Reported(Outcome(third))); // the abort was reported earlier
+        Assert.Equal((AnswerCode.No, true), Reported(Outcome(late))); // the root cannot rule out that it committed
         Assert.Equal(AnswerCode.No, Decide(root, Ada, late, 3).Code);
         before = Ask(root, Ada, TransactionOperation.Begin).Zxid;
-        Assert.Equal((AnswerCode.No, false), Told(Outcome(s_id with { Number = 5 })));
+        Assert.Equal((AnswerCode.No, false), Reported(Outcome(s_id with { Number = 5 })));
 
         Answer Outcome(TransactionId id) => Ask(root, Bob, TransactionOperation.Ask, w =>
             {
@@ -300,25 +303,25 @@ public sealed class SpreadTransactionTests
                 w.Int64(before);
             });
 
-        static (AnswerCode, bool IsForgotten) Told(Answer answer) => (answer.Code, answer.Fields.Bool());
+        static (AnswerCode, bool IsForgotten) Reported(Answer answer) => (answer.Code, answer.Fields.Bool());
     }
 
     /// <summary>Creates a root whose catalog has the partitions 1 to 4.</summary>
     internal static Partition NewRoot(RowStoreLimits? limits = null)
     {
-        var catalogue = new CatalogueGround(limits: limits);
-        catalogue.Begin("bank", partitions: 4);
-        return catalogue.Root;
+        var catalog = new TestCatalog(limits: limits);
+        catalog.Begin("bank", partitions: 4);
+        return catalog.Root;
     }
 
-    internal static PlainChange Set(string key, long value, bool isOwned = false, long lifeMillis = 0) =>
+    internal static TestChange Set(string key, long value, bool isOwned = false, long ttlMillis = 0) =>
         new(DataAction.Set, System.Text.Encoding.ASCII.GetBytes(key), BitConverter.GetBytes(value))
         {
             IsOwned = isOwned,
-            LifeMillis = lifeMillis,
+            TtlMillis = ttlMillis,
         };
 
-    internal static PlainChange Check(string key, long version, bool isThere) =>
+    internal static TestChange Check(string key, long version, bool isThere) =>
         new(
             DataAction.Check,
             System.Text.Encoding.ASCII.GetBytes(key),
@@ -330,23 +333,23 @@ public sealed class SpreadTransactionTests
     private static void Put(Partition partition, string key, long value) =>
         Assert.Equal(AnswerCode.Done, Change(partition, Bob, Set(key, value)));
 
-    internal static AnswerCode Change(Partition partition, long session, PlainChange change)
+    internal static AnswerCode Change(Partition partition, long session, TestChange change)
     {
         var code = AnswerCode.Invalid;
-        partition.Send(session, PrimitiveKind.Map, "m", 1, w => PlainChange.Write([change], w), a => code = a.Code);
+        partition.Send(session, PrimitiveKind.Map, "m", 1, w => TestChange.Write([change], w), a => code = a.Code);
         partition.Apply(int.MaxValue);
         return code;
     }
 
-    internal static void Prepare(Partition partition, long session, TransactionId id, PlainChange[] changes) =>
+    internal static void Prepare(Partition partition, long session, TransactionId id, TestChange[] changes) =>
         Assert.Equal(AnswerCode.Done, TryPrepare(partition, session, id, changes).Code);
 
     internal static (AnswerCode Code, AnswerCode Part) TryPrepare(
         Partition partition,
         long session,
         TransactionId id,
-        PlainChange[] changes,
-        PlainMark? mark = null
+        TestChange[] changes,
+        TestMark? mark = null
     )
     {
         var answer = Ask(partition, session, TransactionOperation.Prepare, w =>
@@ -357,7 +360,7 @@ public sealed class SpreadTransactionTests
             foreach (var change in changes)
             {
                 var arguments = new ByteWriter();
-                PlainChange.Write([change], arguments, mark);
+                TestChange.Write([change], arguments, mark);
                 new TransactionPart
                 {
                     Kind = PrimitiveKind.Map,
@@ -374,12 +377,12 @@ public sealed class SpreadTransactionTests
         Partition partition,
         long session,
         TransactionId id,
-        bool happens,
+        bool commits,
         TransactionOperation operation = TransactionOperation.Finish
     ) => Ask(partition, session, operation, w =>
         {
             id.Write(w);
-            w.Bool(happens);
+            w.Bool(commits);
         }).Code;
 
     internal static Answer Decide(Partition root, long session, TransactionId id, params int[] partitions) =>
@@ -404,7 +407,7 @@ public sealed class SpreadTransactionTests
         return answer!;
     }
 
-    internal static AnswerCode Get(Partition partition, string key) => (AnswerCode)partition.Ask(PrimitiveKind.Map, "m", 2, w =>
+    internal static AnswerCode Get(Partition partition, string key) => (AnswerCode)partition.Query(PrimitiveKind.Map, "m", 2, w =>
             {
                 default(FenceMark).Write(w);
                 w.Text(key);
@@ -422,7 +425,7 @@ public sealed class SpreadTransactionTests
         return (BitConverter.ToInt32(answer, 1), answer[^1] != 0);
     }
 
-    private static byte[] ReadPage(Partition partition, string first, bool backwards) => partition.Ask(PrimitiveKind.Map, "m", 3, w =>
+    private static byte[] ReadPage(Partition partition, string first, bool backwards) => partition.Query(PrimitiveKind.Map, "m", 3, w =>
         {
             default(FenceMark).Write(w);
             w.Text(first);

@@ -2,29 +2,29 @@ using Quorate.Wire;
 
 namespace Quorate.Primitives.Tests.RowStores.Groups;
 
-/// <summary>How a replica moves, as the catalogue judges it (partitions.md §4.3). Partition 1 is at members 1 to 3.</summary>
-public sealed class CatalogueMovesTests
+/// <summary>Tests how the catalog validates the move of a replica (partitions.md §4.3). Partition 1 is on members 1 to 3.</summary>
+public sealed class CatalogMoveTests
 {
-    private readonly CatalogueGround _ground = new();
+    private readonly TestCatalog _catalog = new();
 
-    public CatalogueMovesTests() => _ground.Begin("orders");
+    public CatalogMoveTests() => _catalog.Begin("orders");
 
-    private GroupPartition Partition => _ground.Group("orders").Partitions[0];
+    private GroupPartition Partition => _catalog.Group("orders").Partitions[0];
 
     private static ConfiguredMember Member(int id, int directory = 0, bool votes = true) =>
         new(new ReplicaId((byte)id), (ulong)(directory == 0 ? id : directory), votes, $"host{id}:1");
 
-    private Answer Move(ConfiguredMember? coming, int going, long? version = null) => _ground.Say(GroupOperation.Move, w =>
+    private Answer Move(ConfiguredMember? coming, int going, long? version = null) => _catalog.Send(GroupOperation.Move, w =>
         {
             w.Int32(1);
-            w.Int64(version ?? _ground.Group("orders").Version);
+            w.Int64(version ?? _catalog.Group("orders").Version);
             w.Sized((coming is null ? ClusterConfiguration.None : new ClusterConfiguration([coming])).Encode());
             w.Byte((byte)going);
         });
 
     private Answer Moved(long index, params ConfiguredMember[] members) => Moved(Partition.Moves, index, members);
 
-    private Answer Moved(int move, long index, params ConfiguredMember[] members) => _ground.Say(GroupOperation.Moved, w =>
+    private Answer Moved(int move, long index, params ConfiguredMember[] members) => _catalog.Send(GroupOperation.Moved, w =>
         {
             w.Int32(1);
             w.Int32(move);
@@ -32,14 +32,14 @@ public sealed class CatalogueMovesTests
             w.Sized(new ClusterConfiguration(members).Encode());
         });
 
-    private Answer Stray(int member, int directory) => _ground.Say(GroupOperation.Stray, w =>
+    private Answer Stray(int member, int directory) => _catalog.Send(GroupOperation.Stray, w =>
         {
             w.Int32(1);
             w.Byte((byte)member);
             w.UInt64((ulong)directory);
         });
 
-    private Answer SetReplicas(string name, int replicas) => _ground.Say(GroupOperation.SetReplicas, w =>
+    private Answer SetReplicas(string name, int replicas) => _catalog.Send(GroupOperation.SetReplicas, w =>
         {
             w.Text(name);
             w.Int32(replicas);
@@ -49,25 +49,25 @@ public sealed class CatalogueMovesTests
     public void The_replica_count_changes_within_its_limits_and_a_refusal_changes_nothing()
     {
         Assert.Equal(AnswerCode.Done, SetReplicas("orders", GroupRow.MaxReplicas).Code);
-        _ground.Create("presence", GroupRow.Gossip);
-        _ground.Create("wanted");
-        long version = _ground.Group("orders").Version;
+        _catalog.Create("presence", GroupRow.Gossip);
+        _catalog.Create("wanted");
+        long version = _catalog.Group("orders").Version;
         Assert.Contains("replicas, and not", SetReplicas("orders", GroupRow.MaxReplicas + 1).Reason, StringComparison.Ordinal);
         Assert.Contains("replicas, and not", SetReplicas("orders", -1).Reason, StringComparison.Ordinal);
         Assert.Contains("use that spelling", SetReplicas("Orders", 1).Reason, StringComparison.Ordinal);
         Assert.Contains("no such group", SetReplicas("other", 1).Reason, StringComparison.Ordinal);
         Assert.Contains("gossip group", SetReplicas("presence", 1).Reason, StringComparison.Ordinal);
         Assert.Contains("still being created", SetReplicas("wanted", 1).Reason, StringComparison.Ordinal);
-        Assert.Equal((GroupRow.MaxReplicas, version), (_ground.Group("orders").Replicas, _ground.Group("orders").Version));
+        Assert.Equal((GroupRow.MaxReplicas, version), (_catalog.Group("orders").Replicas, _catalog.Group("orders").Version));
     }
 
     [Fact]
     public void A_new_group_inherits_a_drain_even_if_a_newer_gossip_group_sorts_first()
     {
-        _ground.Say(GroupOperation.Drain, static w => w.Bytes([3, 1]));
-        _ground.Create("a", GroupRow.Gossip);
-        _ground.Create("next");
-        Assert.Equal([3], _ground.Group("next").Drained);
+        _catalog.Send(GroupOperation.Drain, static w => w.Bytes([3, 1]));
+        _catalog.Create("a", GroupRow.Gossip);
+        _catalog.Create("next");
+        Assert.Equal([3], _catalog.Group("next").Drained);
     }
 
     [Fact]
@@ -83,9 +83,9 @@ public sealed class CatalogueMovesTests
     }
 
     [Fact]
-    public void A_move_ends_by_the_word_that_the_new_one_votes_and_the_old_one_is_out()
+    public void A_move_ends_when_the_new_member_is_reported_as_a_voter_and_the_old_one_as_removed()
     {
-        long planned = _ground.Group("orders").Version;
+        long planned = _catalog.Group("orders").Version;
         Assert.Equal(AnswerCode.Done, Move(Member(4), 1, planned).Code);
         Assert.Equal(AnswerCode.No, Move(Member(5), 2, planned).Code);
         Assert.Contains("is moving", Move(Member(5), 2).Reason, StringComparison.Ordinal);
@@ -112,9 +112,11 @@ public sealed class CatalogueMovesTests
         Assert.Equal(AnswerCode.Done, Move(Member(1, directory: 11), 2).Code);
     }
 
-    /// <summary>The word that the first move was over is on its way when that is called off. It must not end the second.</summary>
+    /// <summary>
+    /// A report that the first move is complete is in flight when that move is canceled. It must not complete the second move.
+    /// </summary>
     [Fact]
-    public void A_move_that_was_called_off_ends_before_the_next_begins()
+    public void A_canceled_move_ends_before_the_next_one_begins()
     {
         Move(Member(4), 1);
         Assert.Contains("cannot be called off", Move(null, 1).Reason, StringComparison.Ordinal);
@@ -128,9 +130,9 @@ public sealed class CatalogueMovesTests
         Assert.Equal(AnswerCode.No, Moved(11, Member(2), Member(3), Member(5)).Code);
     }
 
-    /// <summary>Member 1 was to go, and lost its directory meanwhile: the row names the old one.</summary>
+    /// <summary>Member 1 was being removed and lost its directory meanwhile, so the row names its old directory.</summary>
     [Fact]
-    public void A_replica_that_nobody_named_ends_when_the_catalogue_does_not_want_it()
+    public void An_unlisted_replica_is_removed_only_when_the_catalog_does_not_need_it()
     {
         Move(Member(4), 1);
         Assert.Equal(AnswerCode.No, Stray(1, 11).Code);
@@ -142,36 +144,37 @@ public sealed class CatalogueMovesTests
     }
 
     /// <summary>
-    /// 1 Member 3 votes again with another directory, and what it says counts. 2 The group is deleted while a replica moves.
+    /// 1. Member 3 votes again with another directory, whose reports count. 2. The group is deleted while a replica moves.
     /// </summary>
     [Fact]
     public void A_deleted_group_is_over_when_no_configuration_of_its_log_can_decide()
     {
         Assert.Equal(AnswerCode.Done, Moved(5, Member(1), Member(2), Member(3, directory: 33)).Code);
         Move(Member(4), 1);
-        _ground.Delete("orders");
-        _ground.Over(1, 1, 5);
-        _ground.Over(1, 2, 5);
-        Assert.Contains("may still serve", _ground.Forget("orders").Reason, StringComparison.Ordinal); // 3 and 4 could be two of three
-        Assert.Equal(AnswerCode.No, _ground.Over(1, 3, 5).Code);
-        Assert.Equal(AnswerCode.Done, _ground.Over(1, 3, 5, directory: 33).Code);
-        Assert.Equal(AnswerCode.Done, _ground.Forget("orders").Code);
+        _catalog.Delete("orders");
+        _catalog.Over(1, 1, 5);
+        _catalog.Over(1, 2, 5);
+        // Members 3 and 4 could still be a majority.
+        Assert.Contains("may still serve", _catalog.Forget("orders").Reason, StringComparison.Ordinal);
+        Assert.Equal(AnswerCode.No, _catalog.Over(1, 3, 5).Code);
+        Assert.Equal(AnswerCode.Done, _catalog.Over(1, 3, 5, directory: 33).Code);
+        Assert.Equal(AnswerCode.Done, _catalog.Forget("orders").Code);
     }
 
     [Fact]
-    public void An_operators_wishes_stand_with_every_group()
+    public void Drain_and_balance_requests_apply_to_every_group()
     {
-        void Drain(byte member, bool drains) => _ground.Say(GroupOperation.Drain, w =>
+        void Drain(byte member, bool drains) => _catalog.Send(GroupOperation.Drain, w =>
             {
                 w.Byte(member);
                 w.Bool(drains);
             });
         Drain(3, true);
         Drain(2, true);
-        _ground.Create("mail");
+        _catalog.Create("mail");
         Drain(3, false);
-        Assert.All(_ground.All, g => Assert.Equal([2], g.Drained));
-        _ground.Say(GroupOperation.Balance, w => w.Bool(true));
-        Assert.All(_ground.All, g => Assert.True(g.Balances));
+        Assert.All(_catalog.All, g => Assert.Equal([2], g.Drained));
+        _catalog.Send(GroupOperation.Balance, w => w.Bool(true));
+        Assert.All(_catalog.All, g => Assert.True(g.Balances));
     }
 }

@@ -4,10 +4,10 @@ using Quorate.Wire;
 namespace Quorate.Primitives.Tests.RowStores;
 
 /// <summary>
-/// Random commands against <see cref="PlainLine"/>: with sessions that end, leaders that go with what they had prepared, snapshots in
-/// between; prepared ahead, and judged at apply.
+/// Compares random commands with <see cref="WaitQueueModel"/>, while sessions end, leaders lose their pending changes and snapshots are
+/// restored. Commands are either prepared ahead or evaluated when they are applied.
 /// </summary>
-public sealed class LineModelTests
+public sealed class WaitQueueModelTests
 {
     private const string Name = "orders";
 
@@ -24,7 +24,7 @@ public sealed class LineModelTests
 
     [Theory]
     [MemberData(nameof(Kinds))]
-    public void A_line_does_what_a_list_does(object kind, bool atApply)
+    public void A_wait_queue_matches_a_list(object kind, bool isLeaderless)
     {
         long granted = 0,
             waited = 0,
@@ -32,15 +32,15 @@ public sealed class LineModelTests
             promoted = 0;
         for (ulong seed = 1; seed <= 25; seed++)
         {
-            var run = new Run((PrimitiveKind)kind, atApply, seed);
-            run.Go(400);
+            var run = new ModelRun((PrimitiveKind)kind, isLeaderless, seed);
+            run.Execute(400);
             (granted, waited, refused) = (granted + run.Granted, waited + run.Waited, refused + run.Refused);
             promoted += run.Promoted;
         }
         Assert.Equal(kind is PrimitiveKind.Election, promoted > 100);
         Assert.True(
             granted > 50 && waited > 200 && refused > 100,
-            $"saw too little: {granted} granted at once, {waited} waited, {refused} refused"
+            $"some outcomes are too rare: {granted} granted at once, {waited} waited, {refused} refused"
         );
     }
 
@@ -55,18 +55,18 @@ public sealed class LineModelTests
         {
             var search = AnswerCode.Done;
             for (int i = 0; i < candidates; i++)
-                partition.Send(1, PrimitiveKind.Election, Name, (byte)WaitQueueOperation.Join, w => Ask.Join(w));
+                partition.Send(1, PrimitiveKind.Election, Name, (byte)WaitQueueOperation.Join, w => WaitQueueArguments.Join(w));
             partition.Send(1, PrimitiveKind.Election, Name, (byte)WaitQueueOperation.Evict, w => w.Text("none"), a => search = a.Code);
             partition.Settle();
-            return ((AnswerCode)partition.Ask(PrimitiveKind.Election, Name, (byte)WaitQueueOperation.Candidates)[0], search);
+            return ((AnswerCode)partition.Query(PrimitiveKind.Election, Name, (byte)WaitQueueOperation.Candidates)[0], search);
         }
     }
 
-    private sealed class Run
+    private sealed class ModelRun
     {
         private readonly PrimitiveKind _kind;
         private readonly Partition _partition;
-        private readonly PlainLine _line;
+        private readonly WaitQueueModel _model;
         private readonly List<long> _sessions = [1, 2, 3];
         private readonly List<(long Session, long Number)> _joined = [];
         private readonly int _joins;
@@ -80,23 +80,23 @@ public sealed class LineModelTests
             Refused,
             Promoted;
 
-        public Run(PrimitiveKind kind, bool atApply, ulong seed)
+        public ModelRun(PrimitiveKind kind, bool isLeaderless, ulong seed)
         {
-            (_kind, _prng, _line) = (kind, new Prng(seed), new PlainLine(kind));
-            _joins = seed % 2 == 0 ? 45 : 20; // in every second run lines are short, and who comes is let in at once
-            _partition = new Partition { JudgesAtApply = atApply, Applied = Check };
+            (_kind, _prng, _model) = (kind, new Prng(seed), new WaitQueueModel(kind));
+            _joins = seed % 2 == 0 ? 45 : 20; // in every second run the queues are short, and most joins are granted at once
+            _partition = new Partition { IsLeaderless = isLeaderless, Applied = Check };
         }
 
-        public void Go(int steps)
+        public void Execute(int steps)
         {
             for (int i = 0; i < steps; i++)
                 Step();
             _partition.Settle();
-            Assert.False(_line.WaitsForNothing, "nobody waits while there is room");
+            Assert.False(_model.HasGrantableWaiter, "a waiter that could be granted is still waiting");
             foreach (long session in _sessions)
                 _partition.End(session);
             _partition.Settle();
-            Assert.Equal(1, _partition.Leader.Store.Count); // that it was used
+            Assert.Equal(1, _partition.Leader.Store.Count); // the "was used" row
             Assert.Empty(_partition.Watched);
         }
 
@@ -144,23 +144,23 @@ public sealed class LineModelTests
             int capacity = isSemaphore ? _capacity : 1,
                 permits = isSemaphore ? 1 + (int)_prng.Below(capacity) : 1;
             bool shared = _kind == PrimitiveKind.ReaderWriterLock && _prng.Below(3) > 0;
-            var place = new PlainLine.Place
+            var waiter = new WaitQueueModel.Waiter
             {
                 Session = session,
                 Permits = permits,
                 Shared = shared,
                 Name = AnyName(),
             };
-            place.Number = _partition.Send(
+            waiter.Number = _partition.Send(
                 session,
                 _kind,
                 Name,
                 (byte)WaitQueueOperation.Join,
-                w => Ask.Join(w, permits, capacity, shared, waits, place.Name),
+                w => WaitQueueArguments.Join(w, permits, capacity, shared, waits, waiter.Name),
                 answer =>
                 {
-                    place.Number = answer.Number;
-                    long? expected = _line.Join(place, capacity, waits, answer.Zxid);
+                    waiter.Number = answer.Number;
+                    long? expected = _model.Join(waiter, capacity, waits, answer.Zxid);
                     Assert.Equal(expected is null ? AnswerCode.No : AnswerCode.Done, answer.Code);
                     if (expected is not null)
                         Assert.Equal(expected, answer.Fields.Int64());
@@ -172,7 +172,7 @@ public sealed class LineModelTests
                         Granted++;
                 }
             );
-            _joined.Add((session, place.Number));
+            _joined.Add((session, waiter.Number));
         }
 
         private void Leave()
@@ -186,7 +186,7 @@ public sealed class LineModelTests
                 Name,
                 (byte)WaitQueueOperation.Leave,
                 w => w.Int64(number),
-                answer => Assert.Equal(_line.Leave(session, number, answer.Zxid) ? AnswerCode.Done : AnswerCode.NotHeld, answer.Code)
+                answer => Assert.Equal(_model.Leave(session, number, answer.Zxid) ? AnswerCode.Done : AnswerCode.NotHeld, answer.Code)
             );
         }
 
@@ -201,7 +201,7 @@ public sealed class LineModelTests
                 Name,
                 (byte)WaitQueueOperation.Share,
                 w => w.Int64(number),
-                answer => Assert.Equal(_line.Share(session, number, answer.Zxid) ? AnswerCode.Done : AnswerCode.NotHeld, answer.Code)
+                answer => Assert.Equal(_model.Share(session, number, answer.Zxid) ? AnswerCode.Done : AnswerCode.NotHeld, answer.Code)
             );
         }
 
@@ -220,7 +220,7 @@ public sealed class LineModelTests
                 w => w.Text(name),
                 answer =>
                 {
-                    bool isFound = evicts ? _line.Evict(name) : _line.Transfer(name, answer.Zxid);
+                    bool isFound = evicts ? _model.Evict(name) : _model.Transfer(name, answer.Zxid);
                     Assert.Equal(isFound ? AnswerCode.Done : AnswerCode.No, answer.Code);
                 }
             );
@@ -229,12 +229,12 @@ public sealed class LineModelTests
         /// <summary>Compares the candidates, whether the leader is asked to resign, and the floor that its fence relies on.</summary>
         private void CheckElection()
         {
-            var r = new ByteReader(_partition.Ask(_kind, Name, (byte)WaitQueueOperation.Candidates));
-            Assert.Equal((AnswerCode.Done, _line.Candidates.Count), ((AnswerCode)r.Byte(), r.Int32()));
-            foreach (var place in _line.Candidates)
-                Assert.Equal((place.Token != 0, place.Name), (r.Bool(), r.Text()));
+            var r = new ByteReader(_partition.Query(_kind, Name, (byte)WaitQueueOperation.Candidates));
+            Assert.Equal((AnswerCode.Done, _model.Candidates.Count), ((AnswerCode)r.Byte(), r.Int32()));
+            foreach (var waiter in _model.Candidates)
+                Assert.Equal((waiter.Token != 0, waiter.Name), (r.Bool(), r.Text()));
             var floor = _partition.Leader.FloorOf(_kind, "orders"u8, _partition.Zxid);
-            var leader = _line.Holders.SingleOrDefault();
+            var leader = _model.Holders.SingleOrDefault();
             Assert.Equal(new FenceFloor(leader?.Token ?? _partition.Zxid + 1, IsHeld: leader is not null), floor);
             if (leader is null)
                 return;
@@ -266,19 +266,19 @@ public sealed class LineModelTests
         {
             foreach (var lost in _partition.ChangeLeader((int)_prng.Below(3)))
                 if (lost.Transaction is null)
-                    _sessions.Add(lost.Session); // its end was not to be
+                    _sessions.Add(lost.Session); // the end of this session was lost
         }
 
-        /// <summary>After each entry: who holds is who should, and nobody's token is older than one before it.</summary>
+        /// <summary>Checks after each entry that the holders match the model, and that tokens never decrease.</summary>
         private void Check(Answer answer)
         {
             if (answer.Entry.Transaction is null)
-                _line.End(answer.Entry.Session);
+                _model.End(answer.Entry.Session);
             else if (answer.Entry.Session == 0)
-                _line.Tell(answer.Zxid);
+                _model.NotifyEnd(answer.Zxid);
             if (_kind == PrimitiveKind.Election)
                 CheckElection();
-            var r = new ByteReader(_partition.Ask(_kind, Name, (byte)WaitQueueOperation.Holders));
+            var r = new ByteReader(_partition.Query(_kind, Name, (byte)WaitQueueOperation.Holders));
             Assert.Equal(AnswerCode.Done, (AnswerCode)r.Byte());
             var holders = new List<(long, long, long)>();
             long newest = 0;
@@ -289,24 +289,24 @@ public sealed class LineModelTests
                 newest = Math.Max(newest, entry.Token);
             }
             Assert.True(r.Ok && r.AtEnd);
-            Assert.Equal(_line.Holders.Select(h => (h.Session, h.Number, h.Token)), holders);
+            Assert.Equal(_model.Holders.Select(h => (h.Session, h.Number, h.Token)), holders);
             if (newest == 0)
                 return;
-            Assert.True(newest >= _lastToken || _kind is PrimitiveKind.Semaphore or PrimitiveKind.ReaderWriterLock, "tokens only grow");
+            Assert.True(newest >= _lastToken || _kind is PrimitiveKind.Semaphore or PrimitiveKind.ReaderWriterLock, "a token decreased");
             _lastToken = newest;
         }
     }
 }
 
-/// <summary>Arguments of lines' operations.</summary>
-internal static class Ask
+/// <summary>Writes the arguments of wait queue operations.</summary>
+internal static class WaitQueueArguments
 {
-    public static void Join(ByteWriter w, int permits = 1, int capacity = 1, bool shared = false, bool waits = true, string who = "a test")
+    public static void Join(ByteWriter w, int permits = 1, int capacity = 1, bool shared = false, bool waits = true, string name = "a test")
     {
         w.Int32(permits);
         w.Int32(capacity);
         w.Bool(shared);
         w.Bool(waits);
-        w.Text(who);
+        w.Text(name);
     }
 }

@@ -3,8 +3,8 @@ using Quorate.Wire;
 
 namespace Quorate.Primitives.Tests.RowStores.Groups;
 
-/// <summary>The catalogue in a partition of two members, and those who use it.</summary>
-internal sealed class CatalogueGround(IViewRules? views = null, RowStoreLimits? limits = null)
+/// <summary>Sends commands to the group catalog in a root partition with two replicas.</summary>
+internal sealed class TestCatalog(IViewRules? views = null, RowStoreLimits? limits = null)
 {
     public Partition Root { get; } =
         new(new PartitionStateMachine(views: views, limits: limits), new PartitionStateMachine(views: views, limits: limits));
@@ -15,11 +15,11 @@ internal sealed class CatalogueGround(IViewRules? views = null, RowStoreLimits? 
 
     public List<GroupRow> All => CatalogRows.All(Root.Leader.Store.RowsOf(PrimitiveKind.Groups, "groups"u8));
 
-    /// <summary>Three voters, whose directories are their numbers.</summary>
+    /// <summary>Gets a configuration of three voters whose directory ids equal their member ids.</summary>
     public static ClusterConfiguration Three { get; } =
         new(Enumerable.Range(1, 3).Select(i => new ConfiguredMember(new ReplicaId((byte)i), (ulong)i, true, $"host{i}:1")));
 
-    public Answer Say(GroupOperation operation, Action<ByteWriter> arguments)
+    public Answer Send(GroupOperation operation, Action<ByteWriter> arguments)
     {
         Answer? answer = null;
         Root.Send(1, PrimitiveKind.Groups, GroupRow.CatalogName, (byte)operation, arguments, a => answer = a);
@@ -35,7 +35,7 @@ internal sealed class CatalogueGround(IViewRules? views = null, RowStoreLimits? 
         string storage = GroupRow.Disk,
         bool isAsynchronous = false,
         params Label[] labels
-    ) => Say(GroupOperation.Create, w =>
+    ) => Send(GroupOperation.Create, w =>
         {
             w.Text(name);
             w.Text(protocol);
@@ -47,14 +47,15 @@ internal sealed class CatalogueGround(IViewRules? views = null, RowStoreLimits? 
                 Labels.Write(w, labels);
         });
 
-    public Answer Delete(string name) => Say(GroupOperation.Delete, w => w.Text(name));
+    public Answer Delete(string name) => Send(GroupOperation.Delete, w => w.Text(name));
 
-    /// <param name="name">To which group.</param>
-    /// <param name="partitions">So many.</param>
-    /// <param name="version">Of its row; null: the present one.</param>
-    /// <param name="why">When there are none.</param>
-    /// <param name="held">Above all numbers that members hold and the catalogue does not know.</param>
-    public Answer Offer(string name, int partitions, long? version = null, string why = "", int held = 0) => Say(GroupOperation.Offer, w =>
+    /// <summary>Offers partitions for a group, or records why none can be offered.</summary>
+    /// <param name="name">The name of the group.</param>
+    /// <param name="partitions">The number of partitions.</param>
+    /// <param name="version">The expected version of the group's row, or null for the current one.</param>
+    /// <param name="why">The reason, if there are no partitions.</param>
+    /// <param name="held">A number above all partitions that members hold and the catalog does not know.</param>
+    public Answer Offer(string name, int partitions, long? version = null, string why = "", int held = 0) => Send(GroupOperation.Offer, w =>
         {
             w.Text(name);
             w.Int64(version ?? Group(name).Version);
@@ -68,21 +69,21 @@ internal sealed class CatalogueGround(IViewRules? views = null, RowStoreLimits? 
         });
 
     public Answer Ready(int partition, byte member, ulong? directory = null) =>
-        Say(GroupOperation.Ready, w => WriteMember(w, partition, member, directory));
+        Send(GroupOperation.Ready, w => WriteMember(w, partition, member, directory));
 
-    public Answer Over(int partition, byte member, uint epoch, ulong? directory = null) => Say(GroupOperation.Over, w =>
+    public Answer Over(int partition, byte member, uint epoch, ulong? directory = null) => Send(GroupOperation.Over, w =>
         {
             WriteMember(w, partition, member, directory);
             w.UInt32(epoch);
         });
 
-    public Answer Forget(string name, long? version = null) => Say(GroupOperation.Forget, w =>
+    public Answer Forget(string name, long? version = null) => Send(GroupOperation.Forget, w =>
         {
             w.Text(name);
             w.Int64(version ?? Group(name).Version);
         });
 
-    /// <summary>A group that serves.</summary>
+    /// <summary>Creates a group and brings it into service.</summary>
     public GroupRow Begin(string name, int partitions = 1, string protocol = "raft", string storage = GroupRow.Disk)
     {
         Assert.Equal(AnswerCode.Done, Create(name, protocol, partitions, storage: storage).Code);

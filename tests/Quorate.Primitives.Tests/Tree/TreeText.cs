@@ -3,7 +3,7 @@ using Quorate.Primitives.Tree;
 
 namespace Quorate.Primitives.Tests.Tree;
 
-/// <summary>Takes events as text, with the access list that they name as it is at that moment.</summary>
+/// <summary>Records events, each with the text of its ACL at that moment.</summary>
 internal sealed class EventLog : IApplySink
 {
     public DataTree? Tree { get; set; }
@@ -11,11 +11,11 @@ internal sealed class EventLog : IApplySink
     public List<NaiveEvent> Events { get; } = [];
 
     public void Event(int type, ReadOnlySpan<byte> path, long zxid, int access) =>
-        Events.Add(new NaiveEvent(type, Encoding.UTF8.GetString(path), zxid, Bench.AclText(Tree!, access)));
+        Events.Add(new NaiveEvent(type, Encoding.UTF8.GetString(path), zxid, TreeText.AclText(Tree!, access)));
 }
 
-/// <summary>Requests, results and dumps between a test's words and the tree's records.</summary>
-internal static class Bench
+/// <summary>Encodes the requests of tests, and formats results and trees as text.</summary>
+internal static class TreeText
 {
     public static byte[] Encode(NaiveOp op, (string, string)[] ids)
     {
@@ -50,7 +50,9 @@ internal static class Bench
         return NaiveTree.ShowAcl(list);
     }
 
-    /// <summary>Every node by path, as <see cref="NaiveTree.Dump"/> shows them; found by walking, and found again by path.</summary>
+    /// <summary>
+    /// Formats every node like <see cref="NaiveTree.Dump"/>, and checks that a lookup by path finds each node of the walk.
+    /// </summary>
     public static string Dump(DataTree tree)
     {
         var lines = new SortedDictionary<string, string>(StringComparer.Ordinal);
@@ -82,7 +84,7 @@ internal static class Bench
         }
     }
 
-    /// <summary>By a snapshot.</summary>
+    /// <summary>Copies a tree through a snapshot.</summary>
     public static void Copy(DataTree from, DataTree to)
     {
         var w = new ByteWriter();

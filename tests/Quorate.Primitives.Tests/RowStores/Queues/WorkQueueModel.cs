@@ -3,10 +3,10 @@ using Quorate.Wire;
 namespace Quorate.Primitives.Tests.RowStores.Queues;
 
 /// <summary>
-/// A work queue as one would write it down without thinking of speed: two lists, looked through from their beginning. Takers whose session
-/// ended, and items whose delay is over, stand in them until the queue is told.
+/// Models a work queue as two lists that are scanned from their start. Takers whose session ended, and items whose delay has passed, stay
+/// unchanged until the queue is notified.
 /// </summary>
-internal sealed class PlainWorkQueue
+internal sealed class WorkQueueModel
 {
     private const long LongestPauseMillis = 24L * 60 * 60 * 1000;
 
@@ -34,8 +34,8 @@ internal sealed class PlainWorkQueue
         public bool HasEnded;
     }
 
-    /// <summary>Who waits for room, or did.</summary>
-    public sealed class Adder
+    /// <summary>Represents a producer that waits or has waited for capacity.</summary>
+    public sealed class Producer
     {
         public long Session,
             Number,
@@ -47,11 +47,11 @@ internal sealed class PlainWorkQueue
     private int _capacity;
     private long _lastId;
 
-    public List<Adder> Adders { get; } = [];
+    public List<Producer> Producers { get; } = [];
     public List<Item> Items { get; } = [];
     public List<Taker> Takers { get; } = [];
 
-    /// <summary>The leader's clock when it judged what is being applied.</summary>
+    /// <summary>Gets or sets the leader's clock at the time when it prepared the entry that is being applied.</summary>
     public long Clock { get; set; }
 
     public long CountOf(QueuePart part) => Items.Count(i => i.Part == part);
@@ -65,7 +65,7 @@ internal sealed class PlainWorkQueue
             Value = value,
         };
         Items.Add(item);
-        PutIn(item, delay, zxid);
+        MakeAvailable(item, delay, zxid);
         return item.Id;
     }
 
@@ -86,7 +86,7 @@ internal sealed class PlainWorkQueue
     {
         if (Items.RemoveAll(i => i.Id == id && i.Part == part) == 0)
             return false;
-        LetIn(zxid);
+        AdmitProducer(zxid);
         return true;
     }
 
@@ -95,28 +95,28 @@ internal sealed class PlainWorkQueue
         if (Items.Find(i => i.Id == id && i.Part == QueuePart.DeadLetters && (i.CanBeTaken || i.Until > 0)) is not { } item)
             return false;
         (item.Part, item.Attempts) = (QueuePart.Items, 0);
-        PutIn(item, 0, zxid);
+        MakeAvailable(item, 0, zxid);
         return true;
     }
 
-    /// <summary>True: it did not have to wait.</summary>
-    public bool Put(Adder adder, int capacity, long zxid)
+    /// <summary>Adds an item or queues its producer. Returns true if the producer did not have to wait.</summary>
+    public bool Put(Producer producer, int capacity, long zxid)
     {
-        if (!Adders.Exists(a => a.Token == 0) && CountOf(QueuePart.Items) < capacity)
+        if (!Producers.Exists(a => a.Token == 0) && CountOf(QueuePart.Items) < capacity)
         {
-            Add(zxid, QueuePart.Items, 0, adder.Value);
+            Add(zxid, QueuePart.Items, 0, producer.Value);
             return true;
         }
         _capacity = capacity;
-        Adders.Add(adder);
-        LetIn(zxid);
+        Producers.Add(producer);
+        AdmitProducer(zxid);
         return false;
     }
 
-    /// <summary>One at a time: two items would have one id.</summary>
-    public void LetIn(long zxid)
+    /// <summary>Admits at most one waiting producer, because two items would get the same id.</summary>
+    public void AdmitProducer(long zxid)
     {
-        if (Adders.Find(a => a.Token == 0) is not { HasEnded: false } first || CountOf(QueuePart.Items) >= _capacity)
+        if (Producers.Find(a => a.Token == 0) is not { HasEnded: false } first || CountOf(QueuePart.Items) >= _capacity)
             return;
         first.Token = zxid;
         Add(zxid, QueuePart.Items, 0, first.Value);
@@ -124,11 +124,11 @@ internal sealed class PlainWorkQueue
 
     private bool StopAdding(long session, long number, long zxid)
     {
-        if (Adders.Find(a => a.Session == session && a.Number == number) is not { } adder)
+        if (Producers.Find(a => a.Session == session && a.Number == number) is not { } producer)
             return false;
-        Adders.Remove(adder);
-        if (adder.Token == 0)
-            LetIn(zxid);
+        Producers.Remove(producer);
+        if (producer.Token == 0)
+            AdmitProducer(zxid);
         return true;
     }
 
@@ -137,14 +137,14 @@ internal sealed class PlainWorkQueue
         bool isNext = !Takers.Exists(t => t.Terms.Part == taker.Terms.Part && t.Token == 0);
         Takers.Add(taker);
         if (isNext)
-            GiveOut(taker.Terms.Part, zxid);
+            AssignItems(taker.Terms.Part, zxid);
     }
 
     public bool Leave(long session, long number, bool hasFailed, long zxid)
     {
         if (Takers.Find(t => t.Session == session && t.Number == number && !t.HasEnded) is not { } taker)
-            return Adders.Exists(a => a.Session == session && !a.HasEnded) && StopAdding(session, number, zxid);
-        GoBack(taker, hasFailed, zxid);
+            return Producers.Exists(a => a.Session == session && !a.HasEnded) && StopAdding(session, number, zxid);
+        ReturnItem(taker, hasFailed, zxid);
         return true;
     }
 
@@ -154,7 +154,7 @@ internal sealed class PlainWorkQueue
             return false;
         Items.Remove(item);
         Takers.RemoveAll(t => t.Item == item && t.Token == token && !t.HasEnded);
-        LetIn(zxid);
+        AdmitProducer(zxid);
         return true;
     }
 
@@ -166,11 +166,11 @@ internal sealed class PlainWorkQueue
         {
             Takers.Remove(taker);
             (taker.Item!.Part, taker.Item.Attempts) = (QueuePart.Items, 0);
-            PutIn(taker.Item, delay, zxid);
-            LetIn(zxid);
+            MakeAvailable(taker.Item, delay, zxid);
+            AdmitProducer(zxid);
         }
         else
-            GoBack(taker, true, zxid, delay);
+            ReturnItem(taker, true, zxid, delay);
         return true;
     }
 
@@ -185,13 +185,13 @@ internal sealed class PlainWorkQueue
     public void Clear(QueuePart part, long zxid)
     {
         if (Items.RemoveAll(i => i.Part == part) > 0)
-            LetIn(zxid);
+            AdmitProducer(zxid);
     }
 
-    /// <summary>The taker's row is gone, by its session or its time.</summary>
+    /// <summary>Records that the taker's row was deleted, because its session ended or it expired.</summary>
     public void End(Taker taker) => taker.HasEnded = true;
 
-    public void TellEnd(long session, long number, long zxid)
+    public void NotifyEnd(long session, long number, long zxid)
     {
         if (Takers.Find(t => t.Session == session && t.Number == number) is not { HasEnded: true } taker)
         {
@@ -200,31 +200,31 @@ internal sealed class PlainWorkQueue
         }
         if (taker is { Terms.Part: QueuePart.Items, Item: { } item })
             Report(item.Id, taker.Token, "The worker's session ended, or it held the item for longer than MaxDuration.");
-        GoBack(taker, true, zxid);
+        ReturnItem(taker, true, zxid);
     }
 
-    public void TellDelay(long id, long zxid)
+    public void NotifyDelayOver(long id, long zxid)
     {
         if (Items.Find(i => i.Id == id) is { Until: -1 } item)
-            PutIn(item, 0, zxid);
+            MakeAvailable(item, 0, zxid);
     }
 
     private Taker? Holder(long id, long token) =>
         Takers.Find(t => t.Item?.Id == id && t.Token == token && !t.HasEnded && Items.Contains(t.Item));
 
-    private void GoBack(Taker taker, bool hasFailed, long zxid, long delay = -1)
+    private void ReturnItem(Taker taker, bool hasFailed, long zxid, long delay = -1)
     {
         Takers.Remove(taker);
         var (item, terms) = (taker.Item, taker.Terms);
         if (item is null)
-            GiveOut(terms.Part, zxid);
+            AssignItems(terms.Part, zxid);
         if (item is null || !Items.Contains(item) || item.Token != taker.Token)
             return;
         if (hasFailed && terms.Part == QueuePart.Items && item.Attempts >= terms.MaxAttempts)
         {
             item.Part = QueuePart.DeadLetters;
-            PutIn(item, 0, zxid);
-            LetIn(zxid);
+            MakeAvailable(item, 0, zxid);
+            AdmitProducer(zxid);
             return;
         }
         if (hasFailed && delay < 0)
@@ -235,18 +235,18 @@ internal sealed class PlainWorkQueue
         }
         if (!hasFailed)
             item.Attempts--;
-        PutIn(item, hasFailed ? delay : 0, zxid);
+        MakeAvailable(item, hasFailed ? delay : 0, zxid);
     }
 
-    private void PutIn(Item item, long delay, long zxid)
+    private void MakeAvailable(Item item, long delay, long zxid)
     {
         item.CanBeTaken = delay == 0;
         item.Until = delay == 0 ? 0 : Clock + delay;
         if (delay == 0)
-            GiveOut(item.Part, zxid);
+            AssignItems(item.Part, zxid);
     }
 
-    private void GiveOut(QueuePart part, long zxid)
+    private void AssignItems(QueuePart part, long zxid)
     {
         while (
             Items.Where(i => i.Part == part && i.CanBeTaken).MinBy(i => i.Id) is { } item

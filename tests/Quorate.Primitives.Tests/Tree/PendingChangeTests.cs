@@ -3,27 +3,27 @@ using Quorate.Primitives.Tree;
 
 namespace Quorate.Primitives.Tests.Tree;
 
-/// <summary>Prepare over pending changes: schedules that random runs meet too seldom.</summary>
-public sealed class AheadTests
+/// <summary>Tests preparing requests on top of pending changes, with schedules that random runs rarely produce.</summary>
+public sealed class PendingChangeTests
 {
     private readonly DataTree _tree = new();
-    private readonly Queue<(byte[] Transaction, long Session, bool Ends)> _flight = new();
+    private readonly Queue<(byte[] Transaction, long Session, bool Ends)> _pending = new();
     private readonly EventLog _log = new();
     private long _prepared,
         _applied,
         _time = 1000;
 
-    public AheadTests() => _log.Tree = _tree;
+    public PendingChangeTests() => _log.Tree = _tree;
 
     [Fact]
-    public void AnEntryGoesWithItsLastChange()
+    public void A_pending_entry_is_released_with_its_last_change()
     {
         Prepare(new NaiveOp(TreeOp.Create, "/a"));
         Prepare(new NaiveOp(TreeOp.Create, "/b"));
         Prepare(new NaiveOp(TreeOp.SetData, "/a"));
         Prepare(new NaiveOp(TreeOp.SetData, "/b"));
         Prepare(new NaiveOp(TreeOp.SetData, "/a"));
-        Assert.Equal(3, _tree.PendingCount); // with the root
+        Assert.Equal(3, _tree.PendingCount); // including the root
         Apply(2);
         Assert.Equal(2, _tree.PendingCount);
         Apply(1);
@@ -35,7 +35,7 @@ public sealed class AheadTests
     }
 
     [Fact]
-    public void ASetThatIsPreparedKeepsATtlNode()
+    public void A_prepared_set_keeps_a_TTL_node()
     {
         Prepare(new NaiveOp(TreeOp.CreateTtl, "/t") { Flags = 5, Ttl = 100 });
         Apply(1);
@@ -47,7 +47,7 @@ public sealed class AheadTests
     }
 
     [Fact]
-    public void AChildThatIsPreparedKeepsAContainer()
+    public void A_prepared_child_keeps_a_container()
     {
         Prepare(new NaiveOp(TreeOp.CreateContainer, "/k") { Flags = 4 });
         Prepare(new NaiveOp(TreeOp.Create, "/k/x"));
@@ -60,12 +60,12 @@ public sealed class AheadTests
     }
 
     [Fact]
-    public void ASessionsPreparedNodesGoThoughTheNewestWasDeleted()
+    public void The_prepared_nodes_of_a_session_end_with_it_after_the_newest_was_deleted()
     {
         foreach (var name in new[] { "/e1", "/e2", "/e3" })
             Prepare(new NaiveOp(TreeOp.Create, name) { Flags = 1 });
         Prepare(new NaiveOp(TreeOp.Delete, "/e3"));
-        PrepareEnd(Driven.Session);
+        PrepareEnd(TreeDriver.Session);
         Prepare(new NaiveOp(TreeOp.Create, "/e1"));
         Prepare(new NaiveOp(TreeOp.Create, "/e2"), session: 5);
         Apply(7);
@@ -74,12 +74,12 @@ public sealed class AheadTests
     }
 
     [Fact]
-    public void ANodeThatChangedHandsStays()
+    public void A_node_that_another_session_recreated_stays()
     {
         Prepare(new NaiveOp(TreeOp.Create, "/e") { Flags = 1 });
         Prepare(new NaiveOp(TreeOp.Delete, "/e"));
         Prepare(new NaiveOp(TreeOp.Create, "/e") { Flags = 1 }, session: 5);
-        PrepareEnd(Driven.Session);
+        PrepareEnd(TreeDriver.Session);
         Prepare(new NaiveOp(TreeOp.Create, "/e"));
         Apply(5);
         Assert.Equal("Create -110", Last());
@@ -87,7 +87,7 @@ public sealed class AheadTests
     }
 
     [Fact]
-    public void AListThatOnlyPendingChangesHoldJudgesAlready()
+    public void The_ACL_of_a_pending_node_is_enforced()
     {
         Prepare(new NaiveOp(TreeOp.Create, "/a") { Acl = [new(1, "world", "anyone")] });
         Prepare(new NaiveOp(TreeOp.SetData, "/a"));
@@ -96,7 +96,7 @@ public sealed class AheadTests
     }
 
     [Fact]
-    public void NodesAreFoundWhileTheIndexGrows()
+    public void Nodes_are_found_while_the_index_grows()
     {
         for (int i = 0; i < 3000; i++)
         {
@@ -120,24 +120,24 @@ public sealed class AheadTests
 
     private readonly ByteWriter _result = new();
 
-    private void Prepare(NaiveOp op, long session = Driven.Session)
+    private void Prepare(NaiveOp op, long session = TreeDriver.Session)
     {
         var w = new ByteWriter();
-        _tree.Prepare(new PrepareContext(++_prepared, session, _time, 1 << 20), Bench.Encode(op, [("ip", "127.0.0.1")]), w);
-        _flight.Enqueue((w.Written.ToArray(), session, false));
+        _tree.Prepare(new PrepareContext(++_prepared, session, _time, 1 << 20), TreeText.Encode(op, [("ip", "127.0.0.1")]), w);
+        _pending.Enqueue((w.Written.ToArray(), session, false));
     }
 
     private void PrepareEnd(long session)
     {
         _tree.PrepareSessionEnd(++_prepared, session);
-        _flight.Enqueue(([], session, true));
+        _pending.Enqueue(([], session, true));
     }
 
     private void Apply(int count)
     {
         for (; count > 0; count--)
         {
-            var (transaction, session, ends) = _flight.Dequeue();
+            var (transaction, session, ends) = _pending.Dequeue();
             _applied++;
             _result.Clear();
             var context = new ApplyContext(_applied, _applied, _time, session, true);
@@ -149,5 +149,5 @@ public sealed class AheadTests
         }
     }
 
-    private string Last() => Bench.ResultText(_result.Written);
+    private string Last() => TreeText.ResultText(_result.Written);
 }

@@ -2,10 +2,8 @@ using Quorate.Wire;
 
 namespace Quorate.Primitives.Tests.RowStores;
 
-/// <summary>
-/// Bytes that nobody meant: requests are refused, and what stands in the log stops a member with one line and nothing else.
-/// </summary>
-public sealed class GarbageTests
+/// <summary>Checks that malformed requests are refused, and that a malformed log entry stops a member with a named invariant.</summary>
+public sealed class MalformedInputTests
 {
     private static ByteWriter Request(ref Prng prng, long number = 1, bool isData = false)
     {
@@ -22,7 +20,7 @@ public sealed class GarbageTests
         if (operation != (byte)WaitQueueOperation.Join)
             w.Int64(number - 1 - prng.Below(20));
         else
-            Ask.Join(w, waits: prng.Below(2) == 0);
+            WaitQueueArguments.Join(w, waits: prng.Below(2) == 0);
         return w;
     }
 
@@ -32,7 +30,7 @@ public sealed class GarbageTests
         w.Text("orders");
         var operation = (DataOperation)(1 + prng.Below(5));
         w.Byte((byte)operation);
-        PlainMark.Write(operation == DataOperation.Mark || prng.Below(5) == 0 ? new PlainMark("L", 1 + prng.Below(50)) : null, w);
+        TestMark.Write(operation == DataOperation.Mark || prng.Below(5) == 0 ? new TestMark("L", 1 + prng.Below(50)) : null, w);
         if (operation == DataOperation.Mark)
             return w;
         if (operation == DataOperation.Change)
@@ -41,7 +39,7 @@ public sealed class GarbageTests
         {
             byte[] key = [(byte)prng.Below(5)];
             if (operation == DataOperation.Change)
-                new PlainChange((DataAction)(1 + prng.Below(5)), key, new byte[8], IsOwned: true, LifeMillis: prng.Below(3) - 1).Write(w);
+                new TestChange((DataAction)(1 + prng.Below(5)), key, new byte[8], IsOwned: true, TtlMillis: prng.Below(3) - 1).Write(w);
             else if (i == 0 || operation != DataOperation.Get)
                 w.Sized(key);
         }
@@ -53,7 +51,7 @@ public sealed class GarbageTests
         return w;
     }
 
-    private static byte[] Spoil(ReadOnlySpan<byte> whole, ref Prng prng, int from)
+    private static byte[] Corrupt(ReadOnlySpan<byte> whole, ref Prng prng, int from)
     {
         byte[] bytes = whole.ToArray();
         if (prng.Below(4) == 0)
@@ -68,7 +66,7 @@ public sealed class GarbageTests
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    public void No_request_throws_or_leaves_half_of_it(bool isData)
+    public void No_malformed_request_throws_or_is_partly_applied(bool isData)
     {
         var prng = new Prng(17);
         var partition = new Partition();
@@ -79,7 +77,7 @@ public sealed class GarbageTests
         {
             byte[] request = Request(ref prng, i + 1, isData).Written.ToArray();
             if (prng.Below(2) == 0)
-                request = Spoil(request, ref prng, sizeof(int) + sizeof(long)); // numbers have to grow
+                request = Corrupt(request, ref prng, sizeof(int) + sizeof(long)); // keep the request number, which must grow
             ref long session = ref sessions[prng.Below(sessions.Length)];
             partition.Prepare(
                 prng.Below(20) == 0 ? 0 : session,
@@ -111,31 +109,31 @@ public sealed class GarbageTests
             partition.End(session);
         partition.Settle();
         if (!isData)
-            Assert.Equal(1, partition.Leader.Store.Count); // that it was used
+            Assert.Equal(1, partition.Leader.Store.Count); // the "was used" row
         Assert.True(done > 500 && refused > 5000, $"{done} done, {refused} refused");
     }
 
     [Fact]
-    public void No_question_throws()
+    public void No_malformed_query_throws()
     {
         var prng = new Prng(18);
         var partition = new Partition();
-        partition.Send(1, PrimitiveKind.Lock, "orders", (byte)WaitQueueOperation.Join, w => Ask.Join(w));
+        partition.Send(1, PrimitiveKind.Lock, "orders", (byte)WaitQueueOperation.Join, w => WaitQueueArguments.Join(w));
         partition.Send(1, PrimitiveKind.Map, "orders", (byte)DataOperation.Change, w =>
-            PlainChange.Write([new(DataAction.Set, [1], [2]), new(DataAction.Set, [3], [4])], w)
+            TestChange.Write([new(DataAction.Set, [1], [2]), new(DataAction.Set, [3], [4])], w)
         );
         partition.Settle();
         var answer = new ByteWriter();
         for (int i = 0; i < 20_000; i++)
         {
             answer.Clear();
-            partition.Leader.Store.Query(Spoil(Request(ref prng, isData: i % 2 == 0).Written[20..], ref prng, 0), answer);
+            partition.Leader.Store.Query(Corrupt(Request(ref prng, isData: i % 2 == 0).Written[20..], ref prng, 0), answer);
             Assert.True((AnswerCode)answer.Written[0] is <= AnswerCode.Invalid or AnswerCode.Unconfirmed, $"{answer.Written[0]}");
         }
     }
 
     [Fact]
-    public void A_spoilt_transaction_stops_the_member_by_name()
+    public void A_corrupt_transaction_violates_a_named_invariant()
     {
         var prng = new Prng(19);
         int stopped = 0;
@@ -147,7 +145,7 @@ public sealed class GarbageTests
             machine.Prepare(new PrepareContext(1, 1, 0, 1 << 20, Zxid: 1), Request(ref prng, isData: i % 2 == 0).Written, transaction);
             try
             {
-                machine.Apply(new ApplyContext(1, 1, 0, 1, true), Spoil(transaction.Written, ref prng, 1), result);
+                machine.Apply(new ApplyContext(1, 1, 0, 1, true), Corrupt(transaction.Written, ref prng, 1), result);
             }
             catch (InvariantException e)
             {

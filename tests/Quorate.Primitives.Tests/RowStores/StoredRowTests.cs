@@ -2,14 +2,14 @@ using System.Runtime.CompilerServices;
 
 namespace Quorate.Primitives.Tests.RowStores;
 
-public class SpaceRowTests
+public class StoredRowTests
 {
-    /// <summary>A million rows are 64 MB: eight bytes more of each would be 8 MB.</summary>
+    /// <summary>A million rows take 64 MB, and eight more bytes per row would add 8 MB.</summary>
     [Fact]
     public void A_row_fills_64_bytes() => Assert.Equal(64, Unsafe.SizeOf<StoredRow>());
 
     [Fact]
-    public void Marks_and_the_length_of_the_key_leave_each_other_alone()
+    public void The_flags_and_the_key_length_do_not_overwrite_each_other()
     {
         var row = new StoredRow { Flags = RowFlags.InUse, KeyLength = Limits.MaxEntryBytes };
         row.Flags |= RowFlags.NotifiesOnEnd;

@@ -5,15 +5,16 @@ using Quorate.Wire;
 namespace Quorate.Primitives.Tests.RowStores;
 
 /// <summary>
-/// Beside an empty space everything is the tree's own, byte for byte: members and directories of the first release go on.
+/// Checks the tree and the row store together. With an empty row store, all bytes equal those of the tree alone, so members and directories
+/// of the first release stay compatible.
 /// </summary>
-public sealed class TreeAndSpaceTests : IApplySink
+public sealed class TreeAndRowStoreTests : IApplySink
 {
     private static void Do(IStateMachine machine, long zxid, byte[] request, ByteWriter transaction, IApplySink sink)
     {
         transaction.Clear();
-        machine.Prepare(new PrepareContext(zxid, Driven.Session, 1000 + zxid, 1 << 20, Zxid: zxid), request, transaction);
-        machine.Apply(new ApplyContext(zxid, zxid, 1000 + zxid, Driven.Session, false), transaction.Written, sink, new ByteWriter());
+        machine.Prepare(new PrepareContext(zxid, TreeDriver.Session, 1000 + zxid, 1 << 20, Zxid: zxid), request, transaction);
+        machine.Apply(new ApplyContext(zxid, zxid, 1000 + zxid, TreeDriver.Session, false), transaction.Written, sink, new ByteWriter());
         machine.ReleasePending(zxid);
     }
 
@@ -42,29 +43,29 @@ public sealed class TreeAndSpaceTests : IApplySink
     }
 
     [Fact]
-    public void With_an_empty_space_everything_is_the_trees_own()
+    public void With_an_empty_row_store_all_bytes_equal_those_of_the_tree()
     {
-        var (tree, both) = (new DataTree(), new PartitionStateMachine());
-        var maker = new OpMaker(11);
-        ByteWriter trees = new(),
-            boths = new();
+        var (tree, combined) = (new DataTree(), new PartitionStateMachine());
+        var generator = new RequestGenerator(11);
+        ByteWriter treeBytes = new(),
+            combinedBytes = new();
         for (int i = 1; i <= 1500; i++)
         {
-            byte[] request = Tree.Bench.Encode(maker.Next(Driven.Session), maker.Ids());
-            Do(tree, i, request, trees, this);
-            Do(both, i, request, boths, this);
-            Assert.Equal(trees.Written.ToArray(), boths.Written.ToArray());
-            Assert.Equal(tree.Digest, both.Digest);
+            byte[] request = Tree.TreeText.Encode(generator.Next(TreeDriver.Session), generator.Ids());
+            Do(tree, i, request, treeBytes, this);
+            Do(combined, i, request, combinedBytes, this);
+            Assert.Equal(treeBytes.Written.ToArray(), combinedBytes.Written.ToArray());
+            Assert.Equal(tree.Digest, combined.Digest);
         }
-        Assert.Equal((tree.RowCount, tree.EncodedBytes, tree.BucketBytes), (both.RowCount, both.EncodedBytes, both.BucketBytes));
-        Assert.Equal(tree.Settings, both.Settings);
+        Assert.Equal((tree.RowCount, tree.EncodedBytes, tree.BucketBytes), (combined.RowCount, combined.EncodedBytes, combined.BucketBytes));
+        Assert.Equal(tree.Settings, combined.Settings);
         var slices = Snapshot(tree, 500);
-        Assert.Equal(slices, Snapshot(both, 500));
+        Assert.Equal(slices, Snapshot(combined, 500));
         Assert.Equal(tree.Digest, Restored(slices).Digest);
     }
 
     [Fact]
-    public void What_the_space_holds_comes_back_beside_the_tree()
+    public void A_snapshot_restores_the_row_store_together_with_the_tree()
     {
         var partition = Filled();
         var slices = Snapshot(partition.Leader, 300);
@@ -85,10 +86,10 @@ public sealed class TreeAndSpaceTests : IApplySink
     }
 
     /// <summary>
-    /// pbft.md §17 H5: the same rows in the same bytes, whatever a replica's history; and each bucket that changes is said.
+    /// Buckets have the same bytes whatever a replica's history, and every change of a bucket is reported (pbft.md §17 H5).
     /// </summary>
     [Fact]
-    public void Buckets_are_the_same_at_every_replica_and_come_back()
+    public void Buckets_are_equal_at_every_replica_and_can_be_restored()
     {
         var partition = Filled();
         var (other, changed) = (Restored(Snapshot(partition.Leader, 300)), new Changed());
@@ -115,7 +116,7 @@ public sealed class TreeAndSpaceTests : IApplySink
         for (int bucket = 0; bucket < before.Count; bucket++)
             Assert.True(
                 changed.Buckets.Contains(bucket) || before[bucket].AsSpan().SequenceEqual(BucketOf(partition.Leader, bucket)),
-                $"bucket {bucket} changed unsaid"
+                $"bucket {bucket} changed without a notification"
             );
 
         byte[] BucketOf(PartitionStateMachine machine, int bucket)
@@ -130,7 +131,7 @@ public sealed class TreeAndSpaceTests : IApplySink
     {
         var partition = new Partition();
         for (long i = 0; i < 60; i++)
-            partition.Send(1 + i % 7, PrimitiveKind.Lock, "lock " + i % 11, (byte)WaitQueueOperation.Join, w => Ask.Join(w));
+            partition.Send(1 + i % 7, PrimitiveKind.Lock, "lock " + i % 11, (byte)WaitQueueOperation.Join, w => WaitQueueArguments.Join(w));
         partition.End(2);
         partition.Apply(int.MaxValue);
         return partition;

@@ -5,10 +5,10 @@ using Xunit.Abstractions;
 
 namespace Quorate.Primitives.Tests.Tree;
 
-/// <summary>Garbage, size, memory and speed.</summary>
-[Collection(AloneCollection.Name)]
+/// <summary>Tests the tree with malformed input and large sizes, and measures its memory use and speed.</summary>
+[Collection(NonParallelCollection.Name)]
 [Trait("Tier", "Slow")]
-public sealed class TortureTests(ITestOutputHelper output)
+public sealed class TreeStressTests(ITestOutputHelper output)
 {
     private sealed class NoEvents : IApplySink
     {
@@ -16,14 +16,14 @@ public sealed class TortureTests(ITestOutputHelper output)
     }
 
     [Fact]
-    public void PrepareThrowsOnNoBytes()
+    public void Prepare_never_throws_on_malformed_requests()
     {
-        var maker = new OpMaker(7);
-        var t = new Driven();
+        var generator = new RequestGenerator(7);
+        var t = new TreeDriver();
         var prng = new Prng(99);
         for (int i = 0; i < 60_000; i++)
         {
-            byte[] request = Bench.Encode(maker.Next(Driven.Session), maker.Ids());
+            byte[] request = TreeText.Encode(generator.Next(TreeDriver.Session), generator.Ids());
             int kind = (int)prng.Below(5);
             if (kind == 0)
                 request = request[..(int)prng.Below(request.Length + 1)];
@@ -37,18 +37,18 @@ public sealed class TortureTests(ITestOutputHelper output)
                 for (int b = 0; b < request.Length; b++)
                     request[b] = (byte)prng.Next();
             }
-            t.Do(request, session: prng.Below(10) == 0 ? 0 : Driven.Session, maxBytes: prng.Below(10) == 0 ? 200 : 1 << 20);
+            t.Do(request, session: prng.Below(10) == 0 ? 0 : TreeDriver.Session, maxBytes: prng.Below(10) == 0 ? 200 : 1 << 20);
         }
-        RestoresWhole(t.Tree, prng);
+        AssertRestores(t.Tree, prng);
     }
 
     [Fact]
-    public void RestoreRefusesGarbage()
+    public void Restore_refuses_corrupt_slices()
     {
-        var t = new Driven();
-        var maker = new OpMaker(3);
+        var t = new TreeDriver();
+        var generator = new RequestGenerator(3);
         for (int i = 0; i < 500; i++)
-            t.Do(Bench.Encode(maker.Next(Driven.Session), maker.Ids()));
+            t.Do(TreeText.Encode(generator.Next(TreeDriver.Session), generator.Ids()));
         var slices = Slices(t.Tree, 300);
         var prng = new Prng(5);
         int refused = 0;
@@ -70,15 +70,15 @@ public sealed class TortureTests(ITestOutputHelper output)
             if (!ok)
                 refused++;
             else
-                Assert.Equal(t.Tree.Digest, restored.Digest); // a flipped bit in a number that only places a row
+                Assert.Equal(t.Tree.Digest, restored.Digest); // the flipped bit was in a number that only positions a row
         }
         Assert.True(refused > tries * 9 / 10, $"{refused} of {tries} were refused");
     }
 
     [Fact]
-    public void WhatIsTooLargeBecomesAnError()
+    public void An_oversized_transaction_is_an_error()
     {
-        var t = new Driven();
+        var t = new TreeDriver();
         Assert.Equal("Create -5", t.Do(new NaiveOp(TreeOp.Create, "/a") { Data = new byte[1000] }, maxBytes: 900));
         var subs = Enumerable.Range(0, 20).Select(i => new NaiveOp(TreeOp.Create, "/m" + i) { Data = new byte[100] }).ToArray();
         Assert.Equal("Multi -5", t.Do(new NaiveOp(TreeOp.Multi, "") { Subs = subs }, maxBytes: 1500));
@@ -95,7 +95,7 @@ public sealed class TortureTests(ITestOutputHelper output)
     }
 
     [Fact]
-    public void WarmSetsAndReadsAllocateNothing()
+    public void Sets_and_reads_allocate_nothing_once_warm()
     {
         var tree = new DataTree();
         var sink = new NoEvents();
@@ -165,7 +165,7 @@ public sealed class TortureTests(ITestOutputHelper output)
     }
 
     [Fact]
-    public void CreatesAndDeletesAllocateNothingOnceWarm()
+    public void Creates_and_deletes_allocate_nothing_once_warm()
     {
         var tree = new DataTree();
         var sink = new NoEvents();
@@ -212,7 +212,7 @@ public sealed class TortureTests(ITestOutputHelper output)
     }
 
     [Fact]
-    public void AMillionZnodes()
+    public void A_million_znodes_stay_within_their_memory_budget()
     {
         const int Count = 1_000_000;
         var tree = new DataTree();
@@ -240,7 +240,7 @@ public sealed class TortureTests(ITestOutputHelper output)
         );
         long bytes = GC.GetTotalMemory(true) - before;
         output.WriteLine(
-            $"{bytes / (double)Count:F0} bytes a znode, {bytes / (double)Count - 110:F0} beyond its 10 of name and 100 of data"
+            $"{bytes / (double)Count:F0} bytes per znode, {bytes / (double)Count - 110:F0} beyond 10 for the name and 100 for the data"
         );
         Assert.True(bytes / Count < 110 + 150);
 
@@ -253,7 +253,7 @@ public sealed class TortureTests(ITestOutputHelper output)
             Number(path, (int)prng.Below(Count));
             found += tree.Find(path) != 0 ? 1 : 0;
         }
-        output.WriteLine($"{watch.ElapsedMilliseconds * 1e6 / Count:F0} ns a random lookup");
+        output.WriteLine($"{watch.ElapsedMilliseconds * 1e6 / Count:F0} ns per random lookup");
         Assert.Equal(Count, found);
 
         watch.Restart();
@@ -267,10 +267,10 @@ public sealed class TortureTests(ITestOutputHelper output)
             prepare += Run(create);
         }
         output.WriteLine(
-            $"{watch.ElapsedMilliseconds * 1e6 / Count:F0} ns a setData of a random node, {prepare * 1e9 / Stopwatch.Frequency / Count:F0} of it in prepare"
+            $"{watch.ElapsedMilliseconds * 1e6 / Count:F0} ns per setData of a random node, {prepare * 1e9 / Stopwatch.Frequency / Count:F0} of it in prepare"
         );
         bytes = GC.GetTotalMemory(true) - before;
-        output.WriteLine($"{bytes / (double)Count:F0} bytes a znode when all were changed");
+        output.WriteLine($"{bytes / (double)Count:F0} bytes per znode after all were changed");
         Assert.True(bytes / Count < 110 + 160);
 
         long Run(ByteWriter request)
@@ -324,25 +324,25 @@ public sealed class TortureTests(ITestOutputHelper output)
     }
 
     [Fact]
-    public void ASessionOfFortyThousandEnds()
+    public void A_session_with_40000_ephemeral_nodes_ends()
     {
-        var t = new Driven();
+        var t = new TreeDriver();
         for (int i = 0; i < 40_000; i++)
             t.Create($"/e{i}", flags: 1);
         var watch = Stopwatch.StartNew();
-        t.Tree.PrepareSessionEnd(t.Zxid + 1, Driven.Session);
+        t.Tree.PrepareSessionEnd(t.Zxid + 1, TreeDriver.Session);
         long prepared = watch.ElapsedMilliseconds;
-        t.Tree.ApplySessionEnd(new ApplyContext(t.Zxid + 1, t.Zxid + 1, 2000, Driven.Session, false), Driven.Session, new NoEvents());
+        t.Tree.ApplySessionEnd(new ApplyContext(t.Zxid + 1, t.Zxid + 1, 2000, TreeDriver.Session, false), TreeDriver.Session, new NoEvents());
         t.Tree.ReleasePending(t.Zxid + 1);
         output.WriteLine($"40,000 ephemerals gone: prepare {prepared} ms, apply {watch.ElapsedMilliseconds - prepared} ms");
         Assert.Equal((4, 0L, 0), (t.Tree.NodeCount, t.Tree.EphemeralCount, t.Tree.PendingCount));
     }
 
     [Fact]
-    public void ManyNodesComeAndGo()
+    public void Many_creates_and_deletes_match_a_set()
     {
         var prng = new Prng(11);
-        var t = new Driven();
+        var t = new TreeDriver();
         var there = new HashSet<string>();
         for (int round = 0; round < 6; round++)
         {
@@ -362,11 +362,11 @@ public sealed class TortureTests(ITestOutputHelper output)
             for (int i = 0; i < 12_000; i++)
                 Assert.Equal(there.Contains("/n" + i), t.Node("/n" + i) != 0);
         }
-        RestoresWhole(t.Tree, prng);
+        AssertRestores(t.Tree, prng);
     }
 
     [Fact]
-    public void SlabsKeepWhatIsStored()
+    public void Slabs_keep_the_stored_bytes()
     {
         var slabs = new ByteSlabs();
         var prng = new Prng(21);
@@ -417,7 +417,9 @@ public sealed class TortureTests(ITestOutputHelper output)
         }
     }
 
-    /// <summary>The least of some tries: a collection that another test causes counts what this thread's allocation buffer had left.</summary>
+    /// <summary>
+    /// Returns the minimum of several attempts, because a garbage collection adds the rest of this thread's allocation buffer to the count.
+    /// </summary>
     private static long LeastAllocated(Action action)
     {
         long least = long.MaxValue;
@@ -430,7 +432,7 @@ public sealed class TortureTests(ITestOutputHelper output)
         return least;
     }
 
-    private static void RestoresWhole(DataTree tree, Prng prng)
+    private static void AssertRestores(DataTree tree, Prng prng)
     {
         var slices = Slices(tree, (int)prng.Between(100, 5000));
         var restored = new DataTree();
@@ -439,7 +441,7 @@ public sealed class TortureTests(ITestOutputHelper output)
             Assert.True(restored.RestoreSlice(slice));
         Assert.True(restored.EndRestore());
         Assert.Equal(tree.Digest, restored.Digest);
-        Assert.Equal(Bench.Dump(tree), Bench.Dump(restored));
+        Assert.Equal(TreeText.Dump(tree), TreeText.Dump(restored));
     }
 
     private static List<byte[]> Slices(DataTree tree, int bytes)

@@ -2,8 +2,8 @@ using Quorate.Primitives.Tree;
 
 namespace Quorate.Primitives.Tests.Tree;
 
-/// <summary>Seeded requests over few names, so that they meet; some of them odd.</summary>
-internal sealed class OpMaker(ulong seed)
+/// <summary>Generates seeded requests over a few paths, so that they collide. Some are invalid.</summary>
+internal sealed class RequestGenerator(ulong seed)
 {
     private static readonly string[] s_odd =
     [

@@ -3,15 +3,15 @@ using Quorate.Wire;
 
 namespace Quorate.Primitives.Tests.RowStores;
 
-/// <summary>A <see cref="DataChange"/> that outlives a turn.</summary>
-internal sealed record PlainChange(
+/// <summary>Holds a <see cref="DataChange"/> on the heap.</summary>
+internal sealed record TestChange(
     DataAction Action,
     byte[] Key,
     byte[] Value,
     DataCondition Condition = DataCondition.Always,
     long Version = 0,
     bool IsOwned = false,
-    long LifeMillis = 0
+    long TtlMillis = 0
 )
 {
     public void Write(ByteWriter into) =>
@@ -23,22 +23,22 @@ internal sealed record PlainChange(
             Condition = Condition,
             Version = Version,
             IsOwned = IsOwned,
-            TtlMillis = LifeMillis,
+            TtlMillis = TtlMillis,
         }.Write(into);
 
-    public static void Write(IReadOnlyCollection<PlainChange> changes, ByteWriter into, PlainMark? mark = null)
+    public static void Write(IReadOnlyCollection<TestChange> changes, ByteWriter into, TestMark? mark = null)
     {
-        PlainMark.Write(mark, into);
+        TestMark.Write(mark, into);
         into.Int32(changes.Count);
         foreach (var change in changes)
             change.Write(into);
     }
 }
 
-/// <summary>A <see cref="FenceMark"/> that outlives a turn.</summary>
-internal sealed record PlainMark(string Name, long Token, PrimitiveKind Kind = PrimitiveKind.Lock)
+/// <summary>Holds a <see cref="FenceMark"/> on the heap.</summary>
+internal sealed record TestMark(string Name, long Token, PrimitiveKind Kind = PrimitiveKind.Lock)
 {
-    public static void Write(PlainMark? mark, ByteWriter into)
+    public static void Write(TestMark? mark, ByteWriter into)
     {
         if (mark is null)
             new FenceMark().Write(into);
@@ -52,51 +52,51 @@ internal sealed record PlainMark(string Name, long Token, PrimitiveKind Kind = P
     }
 }
 
-/// <summary>Data as one would write it down without thinking of speed: a sorted dictionary, copied before each command.</summary>
-internal sealed class PlainData
+/// <summary>Models data primitives as a sorted dictionary that is copied before each command.</summary>
+internal sealed class DataModel
 {
-    /// <param name="Value">Its value.</param>
-    /// <param name="Version">The version that changed it last.</param>
-    /// <param name="Owner">The session that it goes with.</param>
-    /// <param name="LifeMillis">How long it lives at least; 0: for ever.</param>
-    /// <param name="SinceMillis">When that began, by a clock that only grows.</param>
-    public sealed record Kept(byte[] Value, long Version, long Owner, long LifeMillis, long SinceMillis);
+    /// <param name="Value">The value.</param>
+    /// <param name="Version">The version of the last change.</param>
+    /// <param name="Owner">The session that owns the row, or 0.</param>
+    /// <param name="TtlMillis">The time to live, or 0 for none.</param>
+    /// <param name="SinceMillis">The monotonic time at which the time to live started.</param>
+    public sealed record StoredValue(byte[] Value, long Version, long Owner, long TtlMillis, long SinceMillis);
 
     private sealed class KeyOrder : IComparer<byte[]>
     {
         public int Compare(byte[]? x, byte[]? y) => x.AsSpan().SequenceCompareTo(y);
     }
 
-    public SortedDictionary<byte[], Kept> Rows { get; private set; } = new(new KeyOrder());
+    public SortedDictionary<byte[], StoredValue> Rows { get; private set; } = new(new KeyOrder());
 
-    /// <summary>The largest token that was marked for each line.</summary>
+    /// <summary>Gets the largest token that was marked for each lock.</summary>
     public Dictionary<string, long> Marks { get; } = [];
 
-    public bool IsFenced(PlainMark? mark) => mark is not null && mark.Token < Marks.GetValueOrDefault(mark.Name);
+    public bool IsFenced(TestMark? mark) => mark is not null && mark.Token < Marks.GetValueOrDefault(mark.Name);
 
     /// <summary>Gets the answer to a request whose token is not the marked one.</summary>
-    public AnswerCode? Refusal(PlainMark? mark) =>
+    public AnswerCode? Refusal(TestMark? mark) =>
         mark is null || mark.Token == Marks.GetValueOrDefault(mark.Name) ? null
         : IsFenced(mark) ? AnswerCode.Fenced
         : AnswerCode.Unconfirmed;
 
-    /// <summary>The answer, with its code; just the code when it is refused.</summary>
-    public byte[] Change(IReadOnlyList<PlainChange> changes, long session, long zxid, long nowMillis)
+    /// <summary>Applies the changes and returns the expected answer. For an invalid change, it returns only the code.</summary>
+    public byte[] Change(IReadOnlyList<TestChange> changes, long session, long zxid, long nowMillis)
     {
         var answer = new ByteWriter();
         for (int i = 0; i < changes.Count; i++)
         {
-            var kept = Rows.GetValueOrDefault(changes[i].Key);
-            if (Holds(changes[i], kept))
+            var stored = Rows.GetValueOrDefault(changes[i].Key);
+            if (Holds(changes[i], stored))
                 continue;
             answer.Byte((byte)AnswerCode.No);
             answer.Int32(i);
-            answer.Bool(kept is not null);
-            answer.Int64(kept?.Version ?? 0);
-            answer.Sized(kept?.Value ?? []);
+            answer.Bool(stored is not null);
+            answer.Int64(stored?.Version ?? 0);
+            answer.Sized(stored?.Value ?? []);
             return answer.Written.ToArray();
         }
-        var before = new SortedDictionary<byte[], Kept>(Rows, Rows.Comparer);
+        var before = new SortedDictionary<byte[], StoredValue>(Rows, Rows.Comparer);
         answer.Byte((byte)AnswerCode.Done);
         foreach (var change in changes)
         {
@@ -111,16 +111,16 @@ internal sealed class PlainData
         return answer.Written.ToArray();
     }
 
-    /// <summary>These are gone, since their time was over. That must be true.</summary>
+    /// <summary>Removes rows that expired, and asserts that their time to live had passed.</summary>
     public void Expire(IEnumerable<byte[]> keys, long nowMillis)
     {
         foreach (byte[] key in keys)
         {
-            Assert.True(Rows.Remove(key, out var kept), "a row ended that was not there");
-            Assert.True(kept.LifeMillis > 0, "a row ended that had no end");
+            Assert.True(Rows.Remove(key, out var stored), "a row expired that did not exist");
+            Assert.True(stored.TtlMillis > 0, "a row without a time to live expired");
             Assert.True(
-                nowMillis - kept.SinceMillis >= kept.LifeMillis,
-                $"a row ended after {nowMillis - kept.SinceMillis} of {kept.LifeMillis} ms"
+                nowMillis - stored.SinceMillis >= stored.TtlMillis,
+                $"a row expired after {nowMillis - stored.SinceMillis} of {stored.TtlMillis} ms"
             );
         }
     }
@@ -134,33 +134,33 @@ internal sealed class PlainData
     public List<byte[]> Range(byte[] first, byte[] until) =>
         [.. Rows.Keys.Where(k => Rows.Comparer.Compare(k, first) >= 0 && (until.Length == 0 || Rows.Comparer.Compare(k, until) < 0))];
 
-    private static bool Holds(PlainChange change, Kept? kept) =>
+    private static bool Holds(TestChange change, StoredValue? stored) =>
         change.Condition switch
         {
             DataCondition.Always => true,
-            DataCondition.IsAbsent => kept is null,
-            DataCondition.Exists => kept is not null,
-            _ => kept?.Version == change.Version,
+            DataCondition.IsAbsent => stored is null,
+            DataCondition.Exists => stored is not null,
+            _ => stored?.Version == change.Version,
         };
 
-    private long? Do(PlainChange change, long session, long zxid, long nowMillis)
+    private long? Do(TestChange change, long session, long zxid, long nowMillis)
     {
         var before = Rows.GetValueOrDefault(change.Key);
         long owner = change.IsOwned ? session : 0,
-            life = change.LifeMillis;
-        if (life == DataChange.KeepTtl)
-            life = before?.LifeMillis ?? 0;
+            ttl = change.TtlMillis;
+        if (ttl == DataChange.KeepTtl)
+            ttl = before?.TtlMillis ?? 0;
         switch (change.Action)
         {
             case DataAction.Set:
-                Rows[change.Key] = new Kept(change.Value, zxid, owner, life, nowMillis);
+                Rows[change.Key] = new StoredValue(change.Value, zxid, owner, ttl, nowMillis);
                 return 0;
             case DataAction.Remove:
                 Rows.Remove(change.Key);
                 return 0;
             case DataAction.Expire:
                 if (before is not null)
-                    Rows[change.Key] = before with { LifeMillis = life, SinceMillis = nowMillis };
+                    Rows[change.Key] = before with { TtlMillis = ttl, SinceMillis = nowMillis };
                 return 0;
             case DataAction.RemoveRange:
                 var gone = Range(change.Key, change.Value);
@@ -174,7 +174,7 @@ internal sealed class PlainData
                 var sum = (Int128)BinaryPrimitives.ReadInt64LittleEndian(value) + BinaryPrimitives.ReadInt64LittleEndian(change.Value);
                 if (sum != (long)sum)
                     return null;
-                Rows[change.Key] = new Kept(BitConverter.GetBytes((long)sum), zxid, owner, life, nowMillis);
+                Rows[change.Key] = new StoredValue(BitConverter.GetBytes((long)sum), zxid, owner, ttl, nowMillis);
                 return (long)sum;
             default:
                 throw new ArgumentOutOfRangeException(nameof(change));

@@ -2,18 +2,18 @@ using Quorate.Wire;
 
 namespace Quorate.Primitives.Tests.RowStores;
 
-/// <summary>Users' own functions, which may differ from member to member (primitives.md §11).</summary>
-public sealed class OwnTests
+/// <summary>Tests custom primitives, whose functions may differ between members (primitives.md §11).</summary>
+public sealed class CustomPrimitiveTests
 {
     private static PartitionStateMachine With(string kind, CustomFunction function) =>
         new(own: new Dictionary<string, CustomFunction> { [kind] = function });
 
-    private static void Ask(Partition partition, string name, Action<Answer> then, byte[]? request = null) =>
+    private static void Call(Partition partition, string name, Action<Answer> then, byte[]? request = null) =>
         partition.Send(
             1,
             PrimitiveKind.Own,
             name,
-            (byte)CustomOperation.Ask,
+            (byte)CustomOperation.Call,
             w =>
             {
                 default(FenceMark).Write(w);
@@ -22,7 +22,7 @@ public sealed class OwnTests
             then
         );
 
-    /// <summary>Writes what it is asked for beside what its build is.</summary>
+    /// <summary>Creates a function that stores its build number under the requested key.</summary>
     private static CustomFunction Build(byte build) =>
         (request, rows) =>
         {
@@ -43,7 +43,7 @@ public sealed class OwnTests
             return [];
         };
         var partition = new Partition(With("shop", store), With("shop", store)) { Level = Since.CustomGrowthChecks };
-        Ask(partition, "shop/a", static a => Assert.Equal(AnswerCode.Done, a.Code), new byte[5_000]);
+        Call(partition, "shop/a", static a => Assert.Equal(AnswerCode.Done, a.Code), new byte[5_000]);
         partition.Send(
             1,
             PrimitiveKind.Own,
@@ -64,13 +64,13 @@ public sealed class OwnTests
     }
 
     [Fact]
-    public void Members_with_other_builds_have_the_same_rows()
+    public void Members_with_different_builds_have_the_same_rows()
     {
         var partition = new Partition(With("shop", Build(1)), With("shop", Build(2)));
-        Ask(partition, "shop/a", a => Assert.Equal([1, 7], a.Fields.Sized().ToArray()));
-        partition.Settle(); // which compares both members after every entry
+        Call(partition, "shop/a", a => Assert.Equal([1, 7], a.Fields.Sized().ToArray()));
+        partition.Settle(); // this compares both replicas after each entry
         partition.ChangeLeader();
-        Ask(partition, "shop/a", a => Assert.Equal([2, 7], a.Fields.Sized().ToArray()));
+        Call(partition, "shop/a", a => Assert.Equal([2, 7], a.Fields.Sized().ToArray()));
         partition.Settle();
         Assert.True(partition.Leader.Store.TryGetRow(PrimitiveKind.Own, "shop/a"u8, [7], out var row));
         Assert.Equal([2], row.Value.ToArray());
@@ -78,7 +78,7 @@ public sealed class OwnTests
     }
 
     [Fact]
-    public void One_that_is_not_registered_or_fails_changes_nothing_and_says_why()
+    public void An_unregistered_or_failing_function_changes_nothing_and_reports_why()
     {
         var partition = new Partition(With("shop", (_, rows) =>
             {
@@ -86,28 +86,28 @@ public sealed class OwnTests
                 throw new TimeoutException("no rate");
             }));
         int answers = 0;
-        void Says(string name, string reason) =>
-            Ask(partition, name, a => answers += a.Reason.Contains(reason, StringComparison.Ordinal) ? 1 : 0);
-        Says("bank/a", "no primitive \"bank\" is registered");
-        Says("shop/a", "TimeoutException: no rate");
+        void ExpectRefusal(string name, string reason) =>
+            Call(partition, name, a => answers += a.Reason.Contains(reason, StringComparison.Ordinal) ? 1 : 0);
+        ExpectRefusal("bank/a", "no primitive \"bank\" is registered");
+        ExpectRefusal("shop/a", "TimeoutException: no rate");
         partition.Settle();
         Assert.Equal(2, answers);
         Assert.False(partition.Leader.Store.TryGetRow(PrimitiveKind.Own, "shop/a"u8, [1], out _));
     }
 
-    /// <summary>Every member would run it, and come to rows of its own.</summary>
+    /// <summary>Every member would run its own build of the function, and their rows could differ.</summary>
     [Fact]
-    public void Where_nobody_leads_none_runs()
+    public void Without_a_leader_no_custom_function_runs()
     {
-        var partition = new Partition(With("shop", Build(1)), With("shop", Build(2))) { JudgesAtApply = true };
+        var partition = new Partition(With("shop", Build(1)), With("shop", Build(2))) { IsLeaderless = true };
         string reason = "";
-        Ask(partition, "shop/a", a => reason = a.Reason);
+        Call(partition, "shop/a", a => reason = a.Reason);
         partition.Settle();
         Assert.Contains("need a protocol with a leader", reason, StringComparison.Ordinal);
     }
 
     [Fact]
-    public void One_that_goes_on_after_it_was_stopped_changes_nothing()
+    public void A_function_that_continues_after_it_was_stopped_changes_nothing()
     {
         var partition = new Partition(With("shop", (_, rows) =>
             {
@@ -125,7 +125,7 @@ public sealed class OwnTests
                 return [2];
             }));
         string reason = "";
-        Ask(partition, "shop/a", a => reason = a.Reason);
+        Call(partition, "shop/a", a => reason = a.Reason);
         partition.Settle();
         Assert.Contains("too many rows", reason, StringComparison.Ordinal);
     }
