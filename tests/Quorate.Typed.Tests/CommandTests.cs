@@ -1,19 +1,19 @@
-using Quorate.Typed.Tests.Ground;
+using Quorate.Typed.Tests.Support;
 using Quorate.Wire;
 
 namespace Quorate.Typed.Tests;
 
-/// <summary>Commands take effect once, whatever becomes of the connection, and none waits behind another.</summary>
+/// <summary>Checks that commands take effect once whatever happens to the connection, and that none blocks another.</summary>
 public class CommandTests
 {
     /// <summary>
-    /// primitives.md §7: 1 Many callers of one process wait for a lock. 2 The holder's Leave comes behind them, in the same connection.
+    /// Many callers in one process wait for a lock, and the holder's Leave follows them on the same connection (primitives.md §7).
     /// </summary>
     [Fact]
-    public void Those_who_wait_hold_nobody_up()
+    public void Waiting_joins_do_not_block_other_requests()
     {
-        var stage = new TypedStage();
-        var client = stage.Connect();
+        var cluster = new TypedCluster();
+        var client = cluster.Connect();
         client.Join(1);
         Assert.True(client.AwaitJoined(1).Token > 0);
         byte[] second = [];
@@ -38,23 +38,23 @@ public class CommandTests
     }
 
     /// <summary>
-    /// 1 Commands are sent to a member. 2 They take effect, and the member dies before it answers. 3 Their client goes on elsewhere: it is
-    /// told what was done, with the answers, and sends only the others again.
+    /// 1. A client sends commands to a member. 2. They take effect, and the member dies before it answers. 3. The client reconnects to
+    /// another member, receives the answers of the applied commands, and resends only the others.
     /// </summary>
     [Fact]
     public void After_a_lost_connection_the_client_is_told_what_took_effect()
     {
         for (int turns = 0; turns < 12; turns++)
         {
-            var stage = new TypedStage(3);
-            var first = stage.Follower;
-            var client = stage.Connect(first);
+            var cluster = new TypedCluster(3);
+            var first = cluster.Follower;
+            var client = cluster.Connect(first);
             for (int n = 1; n <= 3; n++)
                 client.Join(n, "L" + n);
-            stage.Network.Run(turns);
+            cluster.Network.Run(turns);
             first.Kill();
-            stage.Network.Until(() => client.Ended is not null);
-            var again = stage.Dial(stage.Leader);
+            cluster.Network.Until(() => client.Ended is not null);
+            var again = cluster.Dial(cluster.Leader);
             again.Hello(client);
             Assert.Equal(HandshakeResult.Welcome, again.AwaitWelcome());
             Assert.Equal(again.LastNumber, again.Unconfirmed.Count);
@@ -78,19 +78,19 @@ public class CommandTests
         }
     }
 
-    /// <summary>The member is alive, and only the connection breaks: what it has forwarded before counts, and nothing later.</summary>
+    /// <summary>Only the connection breaks. The commands that the member forwarded before take effect, and no later ones.</summary>
     [Fact]
-    public void A_connection_that_breaks_loses_and_doubles_nothing()
+    public void A_broken_connection_neither_loses_nor_duplicates_a_command()
     {
         for (int turns = 0; turns < 8; turns++)
         {
-            var stage = new TypedStage(3);
-            var client = stage.Connect(stage.Follower);
+            var cluster = new TypedCluster(3);
+            var client = cluster.Connect(cluster.Follower);
             for (int n = 1; n <= 3; n++)
                 client.Join(n, "L" + n);
-            stage.Network.Run(turns);
+            cluster.Network.Run(turns);
             client.Break();
-            var again = stage.Dial(stage.Follower);
+            var again = cluster.Dial(cluster.Follower);
             again.Hello(client);
             Assert.Equal(HandshakeResult.Welcome, again.AwaitWelcome());
             long done = again.LastNumber;
@@ -104,16 +104,16 @@ public class CommandTests
     }
 
     [Fact]
-    public void What_was_confirmed_is_not_told_again()
+    public void Confirmed_answers_are_not_sent_again()
     {
-        var stage = new TypedStage();
-        var client = stage.Connect();
+        var cluster = new TypedCluster();
+        var client = cluster.Connect();
         for (int n = 1; n <= 4; n++)
         {
             client.Join(n, "L" + n, confirmed: n == 4 ? 2 : 0);
             client.AwaitJoined(n);
         }
-        var again = stage.Dial(stage[1]);
+        var again = cluster.Dial(cluster[1]);
         again.Hello(client, confirmed: 3);
         again.AwaitWelcome();
         Assert.Equal(4, again.LastNumber);
@@ -121,17 +121,17 @@ public class CommandTests
     }
 
     [Fact]
-    public void What_cannot_be_taken_is_refused_with_its_reason()
+    public void An_unacceptable_command_is_refused_with_its_reason()
     {
-        var stage = new TypedStage();
-        var client = stage.Connect();
+        var cluster = new TypedCluster();
+        var client = cluster.Connect();
         client.Command(1, 0, PrimitiveKind.Lock, "", (byte)WaitQueueOperation.Join, _ => { });
         Refused(1, AnswerCode.Invalid, "a name of 1 to 512 bytes");
         client.Command(2, 0, PrimitiveKind.Lock, "L", (byte)WaitQueueOperation.Join, w => w.Take(300_000));
         Refused(2, AnswerCode.Invalid, "bytes, and this one has 300");
         client.Join(1100, confirmed: 10);
         Refused(1100, AnswerCode.Busy, "1024 responses are waiting");
-        client.Join(1101, confirmed: 1100); // the numbers between were never used, and never will be
+        client.Join(1101, confirmed: 1100); // the numbers in between are never used
         Assert.True(client.AwaitJoined(1101).Token > 0);
         client.Command(1102, 1101, (PrimitiveKind)99, "L", 1, _ => { });
         Refused(1102, AnswerCode.Invalid, "does not know the operation");
@@ -144,12 +144,14 @@ public class CommandTests
         }
     }
 
-    /// <summary>A member holds 256 KiB of what it has not applied. It refuses the rest, reads on, and everybody else is served.</summary>
+    /// <summary>
+    /// A member holds at most 256 KiB of unapplied commands. It refuses the rest, keeps reading, and serves other clients.
+    /// </summary>
     [Fact]
-    public void A_full_member_refuses_commands_and_reads_on()
+    public void A_member_with_a_full_window_refuses_commands_and_keeps_reading()
     {
-        var stage = new TypedStage(3);
-        var (client, other) = (stage.Connect(stage.Follower), stage.Connect(stage.Follower));
+        var cluster = new TypedCluster(3);
+        var (client, other) = (cluster.Connect(cluster.Follower), cluster.Connect(cluster.Follower));
         for (int n = 1; n <= 6; n++)
             client.Command(n, 0, PrimitiveKind.Lock, "L" + n, (byte)WaitQueueOperation.Join, w =>
             {
@@ -161,9 +163,9 @@ public class CommandTests
         client.Await(MemberFrame.Pong, 1);
         other.Join(1);
         Assert.True(other.AwaitJoined(1).Token > 0);
-        stage.Network.Until(() => client.Heard.Count == 6);
-        Assert.Contains(client.Heard, f => f.Kind == MemberFrame.Refused);
-        Assert.Contains(client.Heard, f => f.Kind == MemberFrame.Answer);
+        cluster.Network.Until(() => client.Received.Count == 6);
+        Assert.Contains(client.Received, f => f.Kind == MemberFrame.Refused);
+        Assert.Contains(client.Received, f => f.Kind == MemberFrame.Answer);
     }
 
     private static List<long> Tokens(RawClient client, string name, long ask)

@@ -1,20 +1,20 @@
 using Quorate.Client.Core;
 using Quorate.Runtime.Frontends;
-using Quorate.Typed.Tests.Ground;
+using Quorate.Typed.Tests.Support;
 using Quorate.Wire;
 
 namespace Quorate.Typed.Tests;
 
 /// <summary>
-/// The client's core follows parts of a map at three members, while its connection is cut between any two frames, members fall behind, and
-/// remember little. Whatever it is told must be what was there, and every change comes once and in order.
+/// Follows ranges of a map with the client's core at three members, while connections are cut between frames, members lag, and few recent
+/// changes are kept. Every reported state must have existed, and every change must arrive once and in order.
 /// </summary>
 public class FollowModelTests
 {
     private const int Keys = 12;
 
     [Fact]
-    public void Whatever_happens_a_follower_sees_the_states_that_there_were()
+    public void A_follow_reports_only_states_that_existed()
     {
         int cuts = 0,
             lists = 0;
@@ -25,18 +25,18 @@ public class FollowModelTests
             lists += listed;
         }
         Assert.True(cuts > 300, $"{cuts} connections were cut");
-        Assert.True(lists > 100, $"{lists} lists were made");
+        Assert.True(lists > 100, $"ranges were listed {lists} times");
     }
 
-    private static (int Cuts, int Lists) Run(ulong seed)
+    private static (int CutProbability, int Lists) Run(ulong seed)
     {
-        var chance = new Prng(seed);
-        var limits = new ServingLimits { MaxAheadBytes = chance.Chance(0.5) ? 400 : Limits.MaxAheadBytes };
-        var stage = new TypedStage(3, limits, recentBytes: 512 << (int)chance.Below(6));
-        var truth = new Truth(stage[1]);
-        var client = new CutClient(stage, chance.Next()) { Cuts = 0.02 + (0.1 * chance.Below(3)) };
-        HeardFollow[] follows = [new("", ""), new("k03", "k08"), new("k05", "k05\0")];
-        var writers = stage.Members.Select(m => stage.Connect(m)).ToArray();
+        var random = new Prng(seed);
+        var limits = new ServingLimits { MaxAheadBytes = random.Chance(0.5) ? 400 : Limits.MaxAheadBytes };
+        var cluster = new TypedCluster(3, limits, recentBytes: 512 << (int)random.Below(6));
+        var history = new MapHistory(cluster[1]);
+        var client = new CuttingClient(cluster, random.Next()) { CutProbability = 0.02 + (0.1 * random.Below(3)) };
+        RecordingFollow[] follows = [new("", ""), new("k03", "k08"), new("k05", "k05\0")];
+        var writers = cluster.Members.Select(m => cluster.Connect(m)).ToArray();
         long[] numbers = new long[writers.Length];
         for (int i = 0; i < Keys; i += 2)
             writers[0].Changed(++numbers[0], "M", ($"k{i:D2}", "old"));
@@ -45,56 +45,56 @@ public class FollowModelTests
 
         for (int step = 0; step < 150; step++)
         {
-            int writer = (int)chance.Below(writers.Length);
+            int writer = (int)random.Below(writers.Length);
             var changes = new SortedDictionary<string, string?>(StringComparer.Ordinal);
-            for (long left = 1 + chance.Below(chance.Chance(0.2) ? Keys : 2); left > 0; left--)
-                changes[$"k{chance.Below(Keys):D2}"] = chance.Chance(0.3) ? null : $"{step}";
+            for (long left = 1 + random.Below(random.Chance(0.2) ? Keys : 2); left > 0; left--)
+                changes[$"k{random.Below(Keys):D2}"] = random.Chance(0.3) ? null : $"{step}";
             writers[writer].Change(++numbers[writer], "M", [.. changes.Select(c => (c.Key, c.Value))]);
-            if (chance.Chance(0.2))
+            if (random.Chance(0.2))
                 client.Core.Queries.Submit(new Idle());
-            var other = follows[chance.Below(follows.Length)];
-            if (chance.Chance(0.1))
+            var other = follows[random.Below(follows.Length)];
+            if (random.Chance(0.1))
                 client.Core.Follows.Pause(other);
-            else if (chance.Chance(0.3))
+            else if (random.Chance(0.3))
                 client.Core.Follows.Resume(other);
-            if (chance.Chance(0.1))
-                Lag(stage, ref chance);
-            stage.Network.Run(chance.Below(12));
+            if (random.Chance(0.1))
+                Lag(cluster, ref random);
+            cluster.Network.Run(random.Below(12));
         }
-        client.Cuts = 0;
+        client.CutProbability = 0;
         foreach (var follow in follows)
             client.Core.Follows.Resume(follow);
-        stage.Network.Run(2_000);
+        cluster.Network.Run(2_000);
         foreach (var follow in follows)
-            Judge(seed, follow, truth);
+            AssertMatchesHistory(seed, follow, history);
         return (client.CutCount, follows.Sum(f => f.ListNumber));
     }
 
-    /// <summary>A member that follows hears nothing of the leader for a moment, and goes on to serve.</summary>
-    private static void Lag(TypedStage stage, ref Prng chance)
+    /// <summary>Delays the leader's messages to a follower for a moment, during which the follower continues to serve.</summary>
+    private static void Lag(TypedCluster cluster, ref Prng random)
     {
-        var follower = stage.Members[(int)chance.Below(stage.Members.Count)];
-        if (follower == stage.Leader)
+        var follower = cluster.Members[(int)random.Below(cluster.Members.Count)];
+        if (follower == cluster.Leader)
             return;
-        stage.Network.Hold(stage.Leader.Peers, follower.Peers);
-        stage.Network.Run(chance.Below(60));
-        stage.Network.Release(stage.Leader.Peers, follower.Peers);
+        cluster.Network.Hold(cluster.Leader.Peers, follower.Peers);
+        cluster.Network.Run(random.Below(60));
+        cluster.Network.Release(cluster.Leader.Peers, follower.Peers);
     }
 
-    private static void Judge(ulong seed, HeardFollow follow, Truth truth)
+    private static void AssertMatchesHistory(ulong seed, RecordingFollow follow, MapHistory history)
     {
-        var (from, to) = follow.Part;
-        string who = $"seed {seed}, {from}..{to}: ";
-        Assert.True(follow.Wrong.Count == 0, who + string.Join("; ", follow.Wrong));
-        foreach (var (version, rows) in follow.Wholes)
+        var (from, to) = follow.Range;
+        string context = $"seed {seed}, {from}..{to}: ";
+        Assert.True(follow.Errors.Count == 0, context + string.Join("; ", follow.Errors));
+        foreach (var (version, rows) in follow.ConsistentStates)
             Assert.True(
-                rows == truth.At(version, from, to),
-                $"{who}at {version} told [{rows}], and there was [{truth.At(version, from, to)}]"
+                rows == history.At(version, from, to),
+                $"{context}at {version} the follow reported [{rows}], but the state was [{history.At(version, from, to)}]"
             );
-        Assert.Equal(truth.At(long.MaxValue, from, to), follow.Wholes[^1].Rows);
+        Assert.Equal(history.At(long.MaxValue, from, to), follow.ConsistentStates[^1].Rows);
     }
 
-    /// <summary>A question about something else, whose answer says how far the member has told.</summary>
+    /// <summary>Sends an unrelated query, whose reply shows up to which version the member has sent changes.</summary>
     private sealed class Idle() : Query(PrimitiveKind.Lock, "L"u8.ToArray(), (byte)WaitQueueOperation.Holders)
     {
         protected internal override void OnReply(AnswerCode code, ref ByteReader rest) => Assert.Equal(AnswerCode.Done, code);

@@ -1,21 +1,21 @@
 using Quorate.Runtime.Frontends;
-using Quorate.Typed.Tests.Ground;
+using Quorate.Typed.Tests.Support;
 using Quorate.Wire;
 
 namespace Quorate.Typed.Tests;
 
-/// <summary>Every change in the order of the log, to those who follow it (primitives.md §6).</summary>
+/// <summary>Checks that a follow receives every change in log order (primitives.md §6).</summary>
 public class FollowTests
 {
     [Fact]
-    public void A_follower_is_told_every_change_of_its_range_and_which_one_ends_a_version()
+    public void A_follow_receives_every_change_of_its_range_and_the_end_of_each_version()
     {
-        var stage = new TypedStage();
-        var (writer, follower) = (stage.Connect(), stage.Connect());
+        var cluster = new TypedCluster();
+        var (writer, follower) = (cluster.Connect(), cluster.Connect());
         follower.Follow(1, "b", "d");
         follower.Follow(2, "c", "c\0");
-        Assert.False(follower.AwaitFollowing(1).GoesOn);
-        Assert.False(follower.AwaitFollowing(2).GoesOn);
+        Assert.False(follower.AwaitFollowing(1).Resumes);
+        Assert.False(follower.AwaitFollowing(2).Resumes);
         long first = writer.Changed(1, "M", ("a", "1"), ("b", "2"), ("c", "3"), ("d", "4"));
         writer.Changed(2, "other", ("b", "5"));
         long second = writer.Changed(3, "M", ("b", null));
@@ -26,18 +26,18 @@ public class FollowTests
         follower.Send(ClientFrame.Unwatch, w => w.Int64(1));
         writer.Changed(4, "M", ("b", "6"), ("c", "7"));
         follower.AwaitEvent(2);
-        stage.Network.Run(20);
-        Assert.Empty(follower.Heard);
+        cluster.Network.Run(20);
+        Assert.Empty(follower.Received);
         follower.Break();
-        stage.Network.Until(() => stage[1].Face.WatchCount == 0);
+        cluster.Network.Until(() => cluster[1].Frontend.WatchCount == 0);
     }
 
     [Fact]
-    public void After_a_reconnect_it_goes_on_behind_the_version_that_it_names()
+    public void After_a_reconnect_a_follow_resumes_after_the_version_that_it_names()
     {
-        var stage = new TypedStage(3);
-        var (writer, follower) = (stage.Connect(stage.Leader), stage.Connect(stage.Follower));
-        stage.Connect(stage.Leader).Follow(1); // so that this member remembers, too
+        var cluster = new TypedCluster(3);
+        var (writer, follower) = (cluster.Connect(cluster.Leader), cluster.Connect(cluster.Follower));
+        cluster.Connect(cluster.Leader).Follow(1); // so that this member also keeps recent changes
         follower.Follow(1);
         var (begin, _) = follower.AwaitFollowing(1);
         long first = writer.Changed(1, "M", ("a", "1"), ("b", "2"));
@@ -45,7 +45,7 @@ public class FollowTests
         follower.Break();
         long second = writer.Changed(2, "M", ("b", null));
 
-        var again = stage.Connect(stage.Leader);
+        var again = cluster.Connect(cluster.Leader);
         again.Follow(1, version: begin);
         Assert.Equal((begin, true), again.AwaitFollowing(1));
         Assert.Equal([$"{first} a=1", $"{first} b=2.", $"{second} b."], Enumerable.Range(0, 3).Select(_ => again.AwaitEvent(1)));
@@ -53,59 +53,59 @@ public class FollowTests
         Assert.Equal((first, true), again.AwaitFollowing(2));
         again.Follow(3, "b", "b\0", first);
         Assert.Equal($"{second} b.", again.AwaitEvent(3));
-        stage.Network.Run(20);
-        Assert.Single(again.Heard); // Following of 3
+        cluster.Network.Run(20);
+        Assert.Single(again.Received); // the Following frame of follow 3
     }
 
     [Fact]
-    public void Nothing_is_remembered_before_the_first_follow_and_older_versions_must_be_listed()
+    public void No_changes_are_kept_before_the_first_follow_and_older_versions_must_be_listed()
     {
-        var stage = new TypedStage();
-        var client = stage.Connect();
+        var cluster = new TypedCluster();
+        var client = cluster.Connect();
         long before = client.Changed(1, "M", ("a", "1"));
         client.Changed(2, "M", ("a", "2"));
-        Assert.False(stage[1].Recent.IsEnabled);
+        Assert.False(cluster[1].Recent.IsEnabled);
         client.Follow(1, version: before);
-        var (version, goesOn) = client.AwaitFollowing(1);
-        Assert.False(goesOn);
+        var (version, resumes) = client.AwaitFollowing(1);
+        Assert.False(resumes);
         Assert.True(version > before);
-        Assert.True(stage[1].Recent.IsEnabled);
+        Assert.True(cluster[1].Recent.IsEnabled);
     }
 
-    /// <summary>S's end deletes more rows than one turn does: they are one version all the same, for whoever follows.</summary>
+    /// <summary>The end of a session deletes more rows than one turn can, but a follow still sees them as one version.</summary>
     [Fact]
     public void The_end_of_a_session_is_one_version_however_many_turns_it_takes()
     {
         const int Rows = 2_500;
-        var stage = new TypedStage();
-        var (owner, follower) = (stage.Connect(), stage.Connect());
+        var cluster = new TypedCluster();
+        var (owner, follower) = (cluster.Connect(), cluster.Connect());
         for (int i = 0; i < Rows / 100; i++)
             owner.Changed(i + 1, "M", [.. Enumerable.Range(0, 100).Select(n => ($"{i:D3}{n:D3}", (string?)"~"))]);
         follower.Follow(1);
         follower.AwaitFollowing(1);
         owner.Bye();
-        var told = Enumerable.Range(0, Rows).Select(_ => follower.AwaitEvent(1)).ToList();
-        Assert.Single(told.Select(t => t.Split(' ')[0]).Distinct());
-        Assert.Equal(told.Order(StringComparer.Ordinal), told);
-        Assert.EndsWith(".", told[^1], StringComparison.Ordinal);
-        Assert.Single(told, t => t.EndsWith('.'));
+        var events = Enumerable.Range(0, Rows).Select(_ => follower.AwaitEvent(1)).ToList();
+        Assert.Single(events.Select(t => t.Split(' ')[0]).Distinct());
+        Assert.Equal(events.Order(StringComparer.Ordinal), events);
+        Assert.EndsWith(".", events[^1], StringComparison.Ordinal);
+        Assert.Single(events, t => t.EndsWith('.'));
     }
 
     /// <summary>
-    /// 1 Two clients stop reading. 2 Many changes happen: less than the member remembers while the first is away, more while the second is.
-    /// 3 The first is told all, the second is told to list, and both go on.
+    /// 1. Two clients stop reading. 2. The first misses fewer changes than the member keeps, and the second misses more. 3. The first
+    /// receives all of them, the second is told to list the range again, and both continue.
     /// </summary>
     [Fact]
-    public void A_slow_follower_goes_on_where_it_was_or_lists_again_when_that_is_forgotten()
+    public void A_slow_follow_resumes_or_lists_again_if_its_changes_were_dropped()
     {
-        var stage = new TypedStage(limits: new ServingLimits { MaxAheadBytes = 2_000 });
-        var (slow, slower, writer) = (stage.Connect(timeoutMillis: 40_000), stage.Connect(timeoutMillis: 40_000), stage.Connect());
+        var cluster = new TypedCluster(limits: new ServingLimits { MaxAheadBytes = 2_000 });
+        var (slow, slower, writer) = (cluster.Connect(timeoutMillis: 40_000), cluster.Connect(timeoutMillis: 40_000), cluster.Connect());
         foreach (var client in new[] { slow, slower })
         {
             client.Follow(1);
             client.AwaitFollowing(1);
-            stage.Network.Run(5);
-            stage.Network.Hold(client.Endpoint, stage[1].Clients);
+            cluster.Network.Run(5);
+            cluster.Network.Hold(client.Endpoint, cluster[1].Clients);
         }
         var versions = new List<string>();
         int number = 0;
@@ -115,94 +115,94 @@ public class FollowTests
                 versions.Add($"{writer.Changed(++number, "M", ($"k{number % 7}", $"{number}"))} k{number % 7}={number}.");
         }
         Write(300);
-        stage.Network.Release(slow.Endpoint, stage[1].Clients);
+        cluster.Network.Release(slow.Endpoint, cluster[1].Clients);
         Assert.Equal(versions, versions.Select(_ => slow.AwaitEvent(1)));
         Write(2_000);
         Assert.Equal(versions[300..], versions[300..].Select(_ => slow.AwaitEvent(1)));
-        Assert.DoesNotContain(slow.Heard, h => h.Kind == MemberFrame.Following);
+        Assert.DoesNotContain(slow.Received, h => h.Kind == MemberFrame.Following);
 
-        stage.Network.Release(slower.Endpoint, stage[1].Clients);
-        var (version, goesOn) = slower.AwaitFollowing(1);
-        Assert.False(goesOn);
+        cluster.Network.Release(slower.Endpoint, cluster[1].Clients);
+        var (version, resumes) = slower.AwaitFollowing(1);
+        Assert.False(resumes);
         Assert.StartsWith($"{version} ", versions[^1], StringComparison.Ordinal);
-        stage.Network.Run(50);
-        Assert.InRange(slower.Heard.Count, 1, 100); // what was on its way when it stopped reading
-        slower.Heard.Clear();
+        cluster.Network.Run(50);
+        Assert.InRange(slower.Received.Count, 1, 100); // the changes that were in flight when the client stopped reading
+        slower.Received.Clear();
         Write(1);
         Assert.Equal(versions[^1], slower.AwaitEvent(1));
     }
 
-    /// <summary>Or a client that goes on from what a reply has shown would miss a change that was still behind it.</summary>
+    /// <summary>Otherwise, a client that resumed from the version of a reply would miss a change that was sent after the reply.</summary>
     [Fact]
-    public void A_reply_stands_behind_all_changes_that_it_shows()
+    public void A_reply_is_sent_after_all_changes_that_it_shows()
     {
         const int Writes = 300;
-        var stage = new TypedStage(3, new ServingLimits { MaxAheadBytes = 200 });
-        foreach (var member in stage.Members)
+        var cluster = new TypedCluster(3, new ServingLimits { MaxAheadBytes = 200 });
+        foreach (var member in cluster.Members)
         {
             string name = $"M{member.Id}";
-            var (writer, reader) = (stage.Connect(stage.Leader), stage.Connect(member));
+            var (writer, reader) = (cluster.Connect(cluster.Leader), cluster.Connect(member));
             reader.Follow(0, name: name);
             reader.AwaitFollowing(0);
             for (int n = 1; n <= Writes; n++)
             {
                 writer.Change(n, name, ("a", new string('x', n % 50)));
                 reader.Ask(n);
-                stage.Network.Run(n % 3);
-                stage.Network.Hold(stage.Leader.Peers, member.Peers); // then much comes to it in one turn
-                stage.Network.Run(n % 7);
-                stage.Network.Release(stage.Leader.Peers, member.Peers);
+                cluster.Network.Run(n % 3);
+                cluster.Network.Hold(cluster.Leader.Peers, member.Peers); // so that many entries arrive in one turn
+                cluster.Network.Run(n % 7);
+                cluster.Network.Release(cluster.Leader.Peers, member.Peers);
             }
-            stage.Network.Until(() => reader.Heard.Count == 2 * Writes);
+            cluster.Network.Until(() => reader.Received.Count == 2 * Writes);
             long shown = 0;
-            foreach (var came in reader.Heard)
+            foreach (var frame in reader.Received)
             {
-                var r = came.Read();
+                var r = frame.Read();
                 r.Int64();
                 long version = r.Int64();
-                if (came.Kind == MemberFrame.Reply)
+                if (frame.Kind == MemberFrame.Reply)
                     shown = version;
                 else
-                    Assert.True(version > shown, $"a change at {version} behind a reply at {shown}");
+                    Assert.True(version > shown, $"a change at {version} arrived after a reply at {shown}");
             }
         }
     }
 
     /// <summary>
-    /// 1 A member that remembers changes hears nothing of the others, and hangs its clients up. 2 It comes back, and goes on where they
-    /// were. 3 The same again, but so much happens meanwhile that it gets a snapshot: then they must list.
+    /// 1. A member with recent changes is isolated, and disconnects its clients. 2. It returns, and their follows resume. 3. It is isolated
+    /// again and misses so much that it installs a snapshot, so the follows must list again.
     /// </summary>
     [Fact]
-    public void A_member_remembers_over_a_pause_and_forgets_when_a_snapshot_is_installed()
+    public void A_member_keeps_recent_changes_across_an_outage_but_not_across_an_installed_snapshot()
     {
-        var stage = new TypedStage(3, recentBytes: 32 * 1024 * 1024);
-        var away = stage.Follower;
-        var writer = stage.Connect(stage.Leader);
-        stage.Connect(away).Follow(1);
+        var cluster = new TypedCluster(3, recentBytes: 32 * 1024 * 1024);
+        var away = cluster.Follower;
+        var writer = cluster.Connect(cluster.Leader);
+        cluster.Connect(away).Follow(1);
         long seen = writer.Changed(1, "M", ("a", "1"));
         long next = writer.Changed(2, "M", ("a", "2"));
         int number = 2;
         bool Pause(int writes)
         {
-            foreach (var other in stage.Members)
+            foreach (var other in cluster.Members)
             {
                 if (other == away)
                     continue;
-                stage.Network.Hold(away.Peers, other.Peers);
-                stage.Network.Cut(away.Peers, other.Peers);
+                cluster.Network.Hold(away.Peers, other.Peers);
+                cluster.Network.Cut(away.Peers, other.Peers);
             }
-            stage.Network.Until(() => !away.Member.Sessions.Serving);
+            cluster.Network.Until(() => !away.Member.Sessions.Serving);
             for (; writes > 0; writes--)
                 writer.Changed(++number, "M", ("b", new string('x', 200_000)));
-            foreach (var other in stage.Members)
-                stage.Network.Release(away.Peers, other.Peers);
-            stage.Network.Until(() => away.Member.Sessions.Serving);
-            var client = stage.Connect(away);
+            foreach (var other in cluster.Members)
+                cluster.Network.Release(away.Peers, other.Peers);
+            cluster.Network.Until(() => away.Member.Sessions.Serving);
+            var client = cluster.Connect(away);
             client.Follow(1, "a", "a\0", version: seen);
-            bool goesOn = client.AwaitFollowing(1).GoesOn;
-            if (goesOn)
+            bool resumes = client.AwaitFollowing(1).Resumes;
+            if (resumes)
                 Assert.Equal($"{next} a=2.", client.AwaitEvent(1));
-            return goesOn;
+            return resumes;
         }
         Assert.True(Pause(1));
         Assert.DoesNotContain(away.Lines, l => l.Contains("installing a snapshot", StringComparison.Ordinal));
@@ -211,29 +211,29 @@ public class FollowTests
     }
 
     [Fact]
-    public void Ten_thousand_followers_of_one_row_are_told_within_a_few_turns()
+    public void Ten_thousand_follows_of_one_row_are_notified_within_a_few_turns()
     {
         const int Followers = 10_000;
-        var stage = new TypedStage();
-        var writer = stage.Connect();
-        var followers = Enumerable.Range(0, Followers / 10).Select(_ => stage.Connect()).ToArray();
+        var cluster = new TypedCluster();
+        var writer = cluster.Connect();
+        var followers = Enumerable.Range(0, Followers / 10).Select(_ => cluster.Connect()).ToArray();
         foreach (var follower in followers)
             for (int id = 0; id < 10; id++)
                 follower.Follow(id, "a", "a\0");
-        stage.Network.Until(() => followers.All(f => f.Heard.Count == 10));
+        cluster.Network.Until(() => followers.All(f => f.Received.Count == 10));
         foreach (var follower in followers)
-            follower.Heard.Clear();
+            follower.Received.Clear();
         long version = writer.Changed(1, "M", ("a", "1"), ("b", "2"));
-        stage.Network.Run(5);
-        Assert.All(followers, f => Assert.Equal(10, f.Heard.Count));
+        cluster.Network.Run(5);
+        Assert.All(followers, f => Assert.Equal(10, f.Received.Count));
         Assert.Equal($"{version} a=1.", followers[^1].AwaitEvent(9));
     }
 
     [Fact]
     public void A_topic_resumes_at_a_member_that_had_no_follows()
     {
-        var stage = new TypedStage(3);
-        var writer = stage.Connect(stage.Leader);
+        var cluster = new TypedCluster(3);
+        var writer = cluster.Connect(cluster.Leader);
         long subscribed = writer.Changed(1, "M", ("a", "1"));
         long before = writer.Changed(2, "M", ("a", "2"));
         writer.Command(3, 0, PrimitiveKind.Topic, "T", (byte)RecordOperation.Append, w =>
@@ -241,9 +241,9 @@ public class FollowTests
             default(FenceMark).Write(w);
             w.Text("news");
         });
-        stage.Network.Run(20);
+        cluster.Network.Run(20);
 
-        var subscriber = stage.Connect(stage.Follower);
+        var subscriber = cluster.Connect(cluster.Follower);
         foreach (long version in new[] { subscribed, before })
         {
             subscriber.Send(ClientFrame.Follow, w =>

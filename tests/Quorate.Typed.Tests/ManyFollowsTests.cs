@@ -1,10 +1,10 @@
 using Quorate.Primitives;
-using Quorate.Typed.Tests.Ground;
+using Quorate.Typed.Tests.Support;
 using Quorate.Wire;
 
 namespace Quorate.Typed.Tests;
 
-/// <summary>The cost of a change, and the memory of recent changes, with many follows and partitions.</summary>
+/// <summary>Tests the cost of a change, and the memory of recent changes, with many follows and partitions.</summary>
 public class ManyFollowsTests
 {
     private static byte[] KeyOf(long number) => [(byte)(number >> 16), (byte)(number >> 8), (byte)number];
@@ -12,7 +12,7 @@ public class ManyFollowsTests
     [Theory, InlineData(1UL), InlineData(2UL)]
     public void The_tree_finds_exactly_the_ranges_that_hold_a_key(ulong seed)
     {
-        var (tree, all, found, chance) = (new RangeTree(), new List<FollowedRange>(), new List<FollowedRange>(), new Prng(seed));
+        var (tree, all, found, random) = (new RangeTree(), new List<FollowedRange>(), new List<FollowedRange>(), new Prng(seed));
         for (int step = 0; step < 4_000; step++)
         {
             var range = new FollowedRange([], Bound(), Bound());
@@ -36,7 +36,7 @@ public class ManyFollowsTests
             Assert.Equal(all.Count, tree.Count);
         }
 
-        byte[] Bound() => chance.Below(30) is not 0 and var number ? KeyOf(number) : [];
+        byte[] Bound() => random.Below(30) is not 0 and var number ? KeyOf(number) : [];
     }
 
     [Fact]
@@ -69,8 +69,8 @@ public class ManyFollowsTests
     public void Every_one_of_many_follows_of_one_range_gets_each_change_once()
     {
         const int Follows = 600;
-        var stage = new TypedStage();
-        var (writer, follower) = (stage.Connect(), stage.Connect());
+        var cluster = new TypedCluster();
+        var (writer, follower) = (cluster.Connect(), cluster.Connect());
         for (int id = 1; id <= Follows; id++)
             follower.Follow(id);
         for (int id = 1; id <= Follows; id++)
@@ -82,8 +82,8 @@ public class ManyFollowsTests
             for (int id = 1; id <= Follows; id++)
                 Assert.Equal($"{version} a={value}.", follower.AwaitEvent(id));
         }
-        stage.Network.Run(20);
-        Assert.Empty(follower.Heard);
+        cluster.Network.Run(20);
+        Assert.Empty(follower.Received);
     }
 
     [Theory, InlineData(100), InlineData(900_000)]

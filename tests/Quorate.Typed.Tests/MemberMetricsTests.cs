@@ -11,12 +11,12 @@ public class MemberMetricsTests
     [Theory, InlineData("raft"), InlineData("multi-paxos"), InlineData("zab"), InlineData("totem")]
     public void Commits_are_timed(string protocol)
     {
-        var (stage, watch) = (new FuzzStage(3, protocol), new CommitCounter());
+        var (cluster, watch) = (new FuzzCluster(3, protocol), new CommitCounter());
         TurnParts.WatchedBy(watch);
         try
         {
-            stage.ConnectTyped();
-            stage.Network.Until(() => watch.Commits > 0);
+            cluster.ConnectTyped();
+            cluster.Network.Until(() => watch.Commits > 0);
         }
         finally
         {
@@ -27,13 +27,13 @@ public class MemberMetricsTests
     [Fact]
     public void A_peer_lags_once_its_position_is_older_than_two_reports()
     {
-        var stage = new FuzzStage(3);
-        stage.AwaitGroups();
-        var (member, peer) = (stage.Members[0].Member, stage.Members[1].Member);
+        var cluster = new FuzzCluster(3);
+        cluster.AwaitGroups();
+        var (member, peer) = (cluster.Members[0].Member, cluster.Members[1].Member);
         peer.Measured(s_load);
         long reported = peer.Sessions.AppliedIndex;
-        stage.ConnectTyped();
-        stage.Network.Run(100);
+        cluster.ConnectTyped();
+        cluster.Network.Run(100);
         member.Measured(s_load);
         member.Measured(s_load);
         Assert.Equal(0, member.Loads.LagOf(peer.Options.Self, 0));
@@ -41,13 +41,13 @@ public class MemberMetricsTests
         Assert.True(member.Sessions.AppliedIndex > reported);
         Assert.Equal(member.Sessions.AppliedIndex - reported, member.Loads.LagOf(peer.Options.Self, 0));
         peer.Measured(s_load);
-        stage.Network.Until(() => member.Loads.LagOf(peer.Options.Self, 0) == 0);
+        cluster.Network.Until(() => member.Loads.LagOf(peer.Options.Self, 0) == 0);
     }
 
     [Fact]
     public void The_load_of_an_older_release_is_accepted()
     {
-        var (loads, peer, body) = (new FuzzStage(3).Members[0].Member.Loads, new ReplicaId(2), new ByteWriter());
+        var (loads, peer, body) = (new FuzzCluster(3).Members[0].Member.Loads, new ReplicaId(2), new ByteWriter());
         body.Int32(5);
         for (int number = 1; number <= 5; number++)
             body.Int64(number);

@@ -4,31 +4,29 @@ using Xunit.Sdk;
 
 namespace Quorate.Typed.Tests;
 
-/// <summary>
-/// The rules of the face, each left out (src/Quorate.Kernel/Mutants.cs): its story passes with the true code and fails with the bug in it.
-/// </summary>
+/// <summary>Plants each bug in the rules of the typed frontend. The test of that rule must pass without the bug and fail with it.</summary>
 [Trait("Category", "Mutants")]
 public class MutantTests
 {
-    private static readonly Dictionary<Mutant, Action> s_stories = new()
+    private static readonly Dictionary<Mutant, Action> s_tests = new()
     {
-        [Mutant.QueueGivesBackWithRoomOnly] = () => new RoomTests().What_gives_something_back_needs_no_room(),
+        [Mutant.QueueGivesBackWithRoomOnly] = () => new DiskSpaceTests().Releases_and_deletions_need_no_disk_space(),
         [Mutant.OldBackupLeavesFirst] = () =>
-            new PrimaryCatalogueTests().Who_comes_learns_first_and_whoever_goes_leaves_when_it_is_in_sync(),
+            new PrimaryBackupCatalogTests().A_new_replica_starts_as_a_learner_and_the_old_one_leaves_when_it_is_in_sync(),
         [Mutant.LossAcceptedBesidePrimary] = () =>
-            new PrimaryCatalogueTests().An_operator_names_a_member_that_lacks_something_when_nobody_else_is_there(),
-        [Mutant.LastInSyncForgotten] = () => new PrimaryCatalogueTests().The_last_replica_in_sync_must_end_a_deleted_partition(),
-        [Mutant.AsyncLossUntold] = () => new PrimaryCatalogueTests().Where_answers_do_not_wait_a_new_primary_says_that_some_may_be_lost(),
-        [Mutant.TypedTimeoutOfMember] = () => new SessionTests().A_session_that_moves_keeps_its_time_out_and_its_older_connection_ends(),
+            new PrimaryBackupCatalogTests().An_operator_can_promote_a_stale_replica_only_when_no_replica_is_in_sync(),
+        [Mutant.LastInSyncForgotten] = () => new PrimaryBackupCatalogTests().The_last_replica_in_sync_must_end_a_deleted_partition(),
+        [Mutant.AsyncLossUntold] = () => new PrimaryBackupCatalogTests().With_asynchronous_replication_a_failover_records_a_possible_loss(),
+        [Mutant.TypedTimeoutOfMember] = () => new SessionTests().A_session_that_moves_keeps_its_timeout_and_its_older_connection_ends(),
         [Mutant.TypedNumberUnknown] = () => new CommandTests().After_a_lost_connection_the_client_is_told_what_took_effect(),
-        [Mutant.TypedReadOfOldState] = () => new WatchTests().A_read_that_must_be_newer_waits_until_its_member_has_applied_that(),
-        [Mutant.TypedLastStateMissed] = () => new WatchTests().A_slow_client_misses_states_in_between_and_never_the_last(),
-        [Mutant.FollowGoesOnFromPart] = () => new FollowModelTests().Whatever_happens_a_follower_sees_the_states_that_there_were(),
-        [Mutant.TypedReplyPassesChanges] = () => new FollowTests().A_reply_stands_behind_all_changes_that_it_shows(),
-        [Mutant.FollowListsFirst] = () => new FollowModelTests().Whatever_happens_a_follower_sees_the_states_that_there_were(),
+        [Mutant.TypedReadOfOldState] = () => new WatchTests().A_read_with_a_minimum_version_waits_until_its_member_has_applied_it(),
+        [Mutant.TypedLastStateMissed] = () => new WatchTests().A_slow_client_misses_intermediate_states_but_never_the_last(),
+        [Mutant.FollowGoesOnFromPart] = () => new FollowModelTests().A_follow_reports_only_states_that_existed(),
+        [Mutant.TypedReplyPassesChanges] = () => new FollowTests().A_reply_is_sent_after_all_changes_that_it_shows(),
+        [Mutant.FollowListsFirst] = () => new FollowModelTests().A_follow_reports_only_states_that_existed(),
         [Mutant.MemoryHasNoReserve] = () => new MemoryTests().A_full_member_refuses_data_and_still_reads_locks_and_deletes(),
         [Mutant.MemoryOfPeersIgnored] = () => new MemoryTests().One_full_replica_stops_writes_everywhere_for_as_long_as_it_is_reachable(),
-        [Mutant.MemoryNeverCompacted] = () => new MemoryTests().Deleted_values_make_room_for_values_of_any_other_size(),
+        [Mutant.MemoryNeverCompacted] = () => new MemoryTests().Deleted_values_free_memory_for_values_of_any_other_size(),
         [Mutant.BackupTrustsHold] = () => new Backup.BackupHoldTests().A_hold_expires_and_a_later_decision_voids_the_attempt(200),
         [Mutant.BackupHoldNeverExpires] = () => new Backup.BackupHoldTests().A_hold_expires_and_a_later_decision_voids_the_attempt(200),
         [Mutant.BackupFreezesStaleReplica] = () => new Backup.BackupHoldTests().A_replica_that_lags_is_frozen_only_after_it_has_caught_up(),
@@ -50,13 +48,13 @@ public class MutantTests
             nameof(Proof.Password)
         );
 
-    public static TheoryData<Mutant> Planted => [.. s_stories.Keys];
+    public static TheoryData<Mutant> Planted => [.. s_tests.Keys];
 
     [Theory]
     [MemberData(nameof(Planted))]
-    public void A_planted_bug_fails_the_story_that_the_true_code_passes(Mutant mutant)
+    public void A_planted_bug_fails_its_test(Mutant mutant)
     {
-        var story = s_stories[mutant];
+        var story = s_tests[mutant];
         Mutants.Planted = Mutant.None;
         story();
         Mutants.Planted = mutant;

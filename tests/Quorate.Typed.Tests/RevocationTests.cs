@@ -4,12 +4,12 @@ using Quorate.Primitives.Tree;
 using Quorate.Runtime.Memory;
 using Quorate.Typed.Tests.Access;
 using Quorate.Typed.Tests.Budgets;
-using Quorate.Typed.Tests.Ground;
+using Quorate.Typed.Tests.Support;
 using Quorate.Wire;
 
 namespace Quorate.Typed.Tests;
 
-/// <summary>Revoking and listing sessions on the wire (sessions.md §9).</summary>
+/// <summary>Tests revoking and listing sessions over the wire (sessions.md §9).</summary>
 public class RevocationTests
 {
     private static void End(RawClient admin, long number, long session, int partition = 0) =>
@@ -18,22 +18,22 @@ public class RevocationTests
     [Fact]
     public void A_write_and_a_close_behind_a_pending_revocation_have_no_effect()
     {
-        var stage = new TypedStage(3);
-        var client = stage.Connect(stage.Leader);
+        var cluster = new TypedCluster(3);
+        var client = cluster.Connect(cluster.Leader);
         End(client, 1, client.Session);
         client.Join(2);
         client.Bye();
         Assert.Equal(AnswerCode.Done, client.AwaitAnswer(1));
-        stage.Network.Run(500);
+        cluster.Network.Run(500);
         Assert.NotNull(client.Ended);
-        Assert.All(stage.Members, m => Assert.True(m.Member.Sessions.Table.IsRevoked(client.Session)));
-        Assert.Equal(1, stage.Leader.Machine.Store.LastNumberOf(client.Session));
+        Assert.All(cluster.Members, m => Assert.True(m.Member.Sessions.Table.IsRevoked(client.Session)));
+        Assert.Equal(1, cluster.Leader.Machine.Store.LastNumberOf(client.Session));
     }
 
     [Fact]
     public void The_id_of_another_partition_is_refused()
     {
-        var client = new TypedStage().Connect();
+        var client = new TypedCluster().Connect();
         End(client, 1, client.Session, partition: 7);
         Assert.Contains("does not belong to this partition", client.AwaitRefused().Reason, StringComparison.Ordinal);
     }
@@ -41,10 +41,10 @@ public class RevocationTests
     [Fact]
     public void A_member_that_may_run_an_older_release_prevents_a_revocation()
     {
-        var stage = new TypedStage(3);
-        stage.Follower.Kill();
-        stage.Network.Run(1_000);
-        var client = stage.Connect(stage.Leader);
+        var cluster = new TypedCluster(3);
+        cluster.Follower.Kill();
+        cluster.Network.Run(1_000);
+        var client = cluster.Connect(cluster.Leader);
         End(client, 1, client.Session);
         Assert.Contains("may run an older release", client.AwaitRefused().Reason, StringComparison.Ordinal);
     }
@@ -52,9 +52,9 @@ public class RevocationTests
     [Fact]
     public void Neither_full_memory_nor_a_full_disk_refuses_a_revocation()
     {
-        var stage = new BudgetStage(MemoryLimits.Mebibyte);
-        var holder = stage.Exhaust();
-        var admin = stage.Connect();
+        var cluster = new BudgetCluster(MemoryLimits.Mebibyte);
+        var holder = cluster.Exhaust();
+        var admin = cluster.Connect();
         End(admin, 1, holder.Session);
         Assert.Equal(AnswerCode.Done, admin.AwaitAnswer(1));
         foreach (var code in new[] { SessionOperation.End, SessionOperation.Break })
@@ -64,9 +64,9 @@ public class RevocationTests
     [Fact]
     public void Ten_thousand_sessions_are_listed_in_pages_without_their_passwords()
     {
-        var stage = new GateStage();
-        var admin = stage.Typed(GateStage.Admin);
-        var table = stage.Stage[1].Member.Sessions.Table;
+        var cluster = new GateCluster();
+        var admin = cluster.Typed(GateCluster.Admin);
+        var table = cluster.Cluster[1].Member.Sessions.Table;
         var password = new UInt128(0x5A5A5A5A5A5A5A5A, 0x5A5A5A5A5A5A5A5A);
         var added = Enumerable.Range(0, 10_000).Select(i => table.Add((byte)(1 + i % 200), int.MaxValue, password, default).Id).ToList();
         Outcome List(long from, int max) =>

@@ -1,83 +1,83 @@
 using Quorate.Runtime.Membership;
-using Quorate.Typed.Tests.Ground;
+using Quorate.Typed.Tests.Support;
 
 namespace Quorate.Typed.Tests;
 
-/// <summary>New replicated rules start only after every member has announced them (primitives.md §12).</summary>
+/// <summary>Checks that new replicated rules start only after every member has announced them (primitives.md §12).</summary>
 public class RulesLevelTests
 {
     [Fact]
     public void A_new_cluster_follows_the_latest_rules_from_its_first_command()
     {
-        var stage = new TypedStage(3);
-        Assert.All(stage.Members, m => Assert.Equal(RulesLevel.Initial, m.Member.Store.Identity.Rules));
-        Write(stage, stage.Connect(), 1);
-        AssertLevel(stage, RulesLevel.Latest);
+        var cluster = new TypedCluster(3);
+        Assert.All(cluster.Members, m => Assert.Equal(RulesLevel.Initial, m.Member.Store.Identity.Rules));
+        Write(cluster, cluster.Connect(), 1);
+        AssertLevel(cluster, RulesLevel.Latest);
     }
 
     [Fact]
     public void The_level_rises_with_the_first_command_after_the_last_member_is_upgraded()
     {
-        var stage = WithOlderMember2();
-        var client = stage.Connect();
-        Write(stage, client, 1);
-        AssertLevel(stage, RulesLevel.Initial);
-        Assert.Contains("member 2 runs an older release", stage[1].Member.Rules.Validate(RulesLevel.V1), StringComparison.Ordinal);
+        var cluster = WithOlderMember2();
+        var client = cluster.Connect();
+        Write(cluster, client, 1);
+        AssertLevel(cluster, RulesLevel.Initial);
+        Assert.Contains("member 2 runs an older release", cluster[1].Member.Rules.Validate(RulesLevel.V1), StringComparison.Ordinal);
 
-        stage[2].Member.Facts.Announce(MemberFeatures.Of(RulesLevel.V1));
-        stage.Network.Run(1_000);
-        AssertLevel(stage, RulesLevel.Initial); // until it is used, the older release can be installed again
-        Assert.Null(stage[1].Member.Rules.Validate(RulesLevel.V1));
+        cluster[2].Member.Facts.Announce(MemberFeatures.Of(RulesLevel.V1));
+        cluster.Network.Run(1_000);
+        AssertLevel(cluster, RulesLevel.Initial); // until it is used, the older release can be installed again
+        Assert.Null(cluster[1].Member.Rules.Validate(RulesLevel.V1));
 
-        Write(stage, client, 2);
-        AssertLevel(stage, RulesLevel.V1); // no higher than member 2 has announced
+        Write(cluster, client, 2);
+        AssertLevel(cluster, RulesLevel.V1); // no higher than member 2 has announced
 
-        stage[2].Member.Facts.Announce(MemberFeatures.Of(RulesLevel.V2));
-        stage.Network.Run(1_000);
-        AssertLevel(stage, RulesLevel.V1);
-        Write(stage, client, 3);
-        AssertLevel(stage, RulesLevel.V2);
+        cluster[2].Member.Facts.Announce(MemberFeatures.Of(RulesLevel.V2));
+        cluster.Network.Run(1_000);
+        AssertLevel(cluster, RulesLevel.V1);
+        Write(cluster, client, 3);
+        AssertLevel(cluster, RulesLevel.V2);
     }
 
     [Fact]
     public void The_announcement_of_an_unreachable_member_does_not_raise_the_level()
     {
-        var stage = new TypedStage(3);
-        var (leader, gone) = (stage.Leader, stage.Follower);
+        var cluster = new TypedCluster(3);
+        var (leader, gone) = (cluster.Leader, cluster.Follower);
         gone.Kill();
-        stage.Network.Run(1_000);
-        Write(stage, stage.Connect(leader), 1);
-        AssertLevel(stage, RulesLevel.Initial);
+        cluster.Network.Run(1_000);
+        Write(cluster, cluster.Connect(leader), 1);
+        AssertLevel(cluster, RulesLevel.Initial);
         Assert.Contains($"member {gone.Id} is unreachable", leader.Member.Rules.Validate(RulesLevel.V1), StringComparison.Ordinal);
     }
 
     [Fact]
     public void A_level_in_use_stays_when_a_member_becomes_unreachable()
     {
-        var stage = new TypedStage(3);
-        var leader = stage.Leader;
-        Write(stage, stage.Connect(leader), 1);
-        stage.Follower.Kill();
-        stage.Network.Run(1_000);
+        var cluster = new TypedCluster(3);
+        var leader = cluster.Leader;
+        Write(cluster, cluster.Connect(leader), 1);
+        cluster.Follower.Kill();
+        cluster.Network.Run(1_000);
         Assert.Equal(RulesLevel.Latest, leader.Member.Rules.Level);
     }
 
-    private static TypedStage WithOlderMember2()
+    private static TypedCluster WithOlderMember2()
     {
-        var stage = new TypedStage(3, old: 2);
-        stage[2].Member.Facts.Announce(MemberFeatures.Typed);
-        stage.Network.Run(100);
-        return stage;
+        var cluster = new TypedCluster(3, old: 2);
+        cluster[2].Member.Facts.Announce(MemberFeatures.Typed);
+        cluster.Network.Run(100);
+        return cluster;
     }
 
-    private static void Write(TypedStage stage, RawClient client, long number)
+    private static void Write(TypedCluster cluster, RawClient client, long number)
     {
         client.Join(number, name: $"lock{number}");
         client.AwaitJoined(number);
-        stage.Network.Run(1_000);
+        cluster.Network.Run(1_000);
     }
 
-    private static void AssertLevel(TypedStage stage, RulesLevel level) => Assert.All(stage.Members.Where(m => m.Alive), m =>
+    private static void AssertLevel(TypedCluster cluster, RulesLevel level) => Assert.All(cluster.Members.Where(m => m.Alive), m =>
         {
             Assert.Equal(level, m.Machine.Store.Level);
             Assert.Equal(level, m.Member.Store.Identity.Rules);

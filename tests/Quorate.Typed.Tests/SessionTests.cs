@@ -1,16 +1,16 @@
-using Quorate.Typed.Tests.Ground;
+using Quorate.Typed.Tests.Support;
 using Quorate.Wire;
 
 namespace Quorate.Typed.Tests;
 
-/// <summary>Greeting, pings and farewell (primitives.md §5).</summary>
+/// <summary>Tests opening, pinging and closing a session (primitives.md §5).</summary>
 public class SessionTests
 {
     [Fact]
-    public void A_greeting_is_answered_with_a_session()
+    public void A_Hello_is_answered_with_a_session()
     {
-        var stage = new TypedStage();
-        var client = stage.Connect(timeoutMillis: 6_000);
+        var cluster = new TypedCluster();
+        var client = cluster.Connect(timeoutMillis: 6_000);
         Assert.NotEqual(0, client.Session);
         Assert.Equal(6_000, client.TimeoutMillis);
         Assert.Equal(0, client.LastNumber);
@@ -18,25 +18,25 @@ public class SessionTests
     }
 
     [Fact]
-    public void A_session_that_moves_keeps_its_time_out_and_its_older_connection_ends()
+    public void A_session_that_moves_keeps_its_timeout_and_its_older_connection_ends()
     {
-        var stage = new TypedStage(3);
-        var client = stage.Connect(stage[1], 6_000);
-        var moved = stage.Dial(stage[2]);
+        var cluster = new TypedCluster(3);
+        var client = cluster.Connect(cluster[1], 6_000);
+        var moved = cluster.Dial(cluster[2]);
         moved.Hello(client, timeoutMillis: 9_000);
         Assert.Equal(HandshakeResult.Welcome, moved.AwaitWelcome());
         Assert.Equal(client.Session, moved.Session);
         Assert.Equal(6_000, moved.TimeoutMillis);
         Assert.Equal("m1:2181,m2:2181,m3:2181", moved.Addresses);
         Assert.Equal("its session moved to another connection", client.Await(MemberFrame.Closing).Read().Text());
-        stage.Network.Until(() => client.Ended is not null);
+        cluster.Network.Until(() => client.Ended is not null);
     }
 
     [Fact]
-    public void Who_is_not_let_in_is_told_why()
+    public void A_refused_client_receives_the_reason()
     {
-        var stage = new TypedStage();
-        var client = stage.Connect();
+        var cluster = new TypedCluster();
+        var client = cluster.Connect();
         client.Password[3]++;
         Assert.Equal(HandshakeResult.WrongPassword, Try(c => c.Hello(client)));
         client.Password[3]--;
@@ -47,49 +47,49 @@ public class SessionTests
 
         HandshakeResult Try(Action<RawClient> hello)
         {
-            var other = stage.Dial(stage[1]);
+            var other = cluster.Dial(cluster[1]);
             hello(other);
             var verdict = other.AwaitWelcome();
             Assert.NotEqual("", other.Reason);
-            stage.Network.Until(() => other.Ended is not null);
+            cluster.Network.Until(() => other.Ended is not null);
             return verdict;
         }
     }
 
     [Fact]
-    public void A_member_without_a_quorum_sends_its_clients_on()
+    public void A_member_without_a_quorum_disconnects_its_clients()
     {
-        var stage = new TypedStage(3);
-        var left = stage.Follower;
-        var client = stage.Connect(left);
-        foreach (var other in stage.Members.Where(m => m != left))
+        var cluster = new TypedCluster(3);
+        var left = cluster.Follower;
+        var client = cluster.Connect(left);
+        foreach (var other in cluster.Members.Where(m => m != left))
             other.Kill();
         Assert.Equal("this member is not serving", client.Await(MemberFrame.Closing).Read().Text());
-        var again = stage.Dial(left);
+        var again = cluster.Dial(left);
         again.Hello(client);
         Assert.Equal(HandshakeResult.NotServing, again.AwaitWelcome());
     }
 
-    /// <summary>primitives.md §5: what only a member without its leader has heard of does not keep a lock.</summary>
+    /// <summary>A ping that only a member without a leader has received must not keep a lock alive (primitives.md §5).</summary>
     [Fact]
-    public void A_ping_is_answered_by_the_leader_and_by_nobody_else()
+    public void A_ping_is_answered_only_after_it_reached_the_leader()
     {
-        var stage = new TypedStage(3);
-        var client = stage.Connect(stage.Follower);
+        var cluster = new TypedCluster(3);
+        var client = cluster.Connect(cluster.Follower);
         client.Ping(1);
         client.Await(MemberFrame.Pong, 1);
-        foreach (var other in stage.Members.Where(m => m != stage.Follower).ToArray())
+        foreach (var other in cluster.Members.Where(m => m != cluster.Follower).ToArray())
             other.Kill();
         client.Ping(2);
-        stage.Network.Until(() => client.Ended is not null);
-        Assert.DoesNotContain(client.Heard, f => f.Kind == MemberFrame.Pong);
+        cluster.Network.Until(() => client.Ended is not null);
+        Assert.DoesNotContain(client.Received, f => f.Kind == MemberFrame.Pong);
     }
 
     [Fact]
-    public void Farewell_gives_back_what_was_held()
+    public void Closing_a_session_releases_its_locks()
     {
-        var stage = new TypedStage();
-        var (holder, next) = (stage.Connect(), stage.Connect());
+        var cluster = new TypedCluster();
+        var (holder, next) = (cluster.Connect(), cluster.Connect());
         holder.Join(1);
         Assert.True(holder.AwaitJoined(1).Token > 0);
         next.Join(1);
@@ -98,7 +98,7 @@ public class SessionTests
         next.Watch(5, key);
         Assert.Equal(0, next.AwaitToken(5));
         holder.Bye();
-        stage.Network.Until(() => holder.Ended is not null);
+        cluster.Network.Until(() => holder.Ended is not null);
         Assert.True(next.AwaitToken(5) > 0);
     }
 }

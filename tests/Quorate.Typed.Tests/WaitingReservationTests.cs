@@ -1,17 +1,17 @@
-using Quorate.Typed.Tests.Ground;
+using Quorate.Typed.Tests.Support;
 using Quorate.Wire;
 
 namespace Quorate.Typed.Tests;
 
-/// <summary>A command that waits for its turn must not use up its client's command numbers (transactions.md §6).</summary>
+/// <summary>Checks that a command that waits for its turn does not use up its client's command numbers (transactions.md §6).</summary>
 public class WaitingReservationTests
 {
     [Fact]
     public void A_waiting_reservation_is_returned_when_768_later_commands_have_arrived()
     {
         const long Waiting = 3;
-        var stage = new TypedStage();
-        var client = stage.Connect();
+        var cluster = new TypedCluster();
+        var client = cluster.Connect();
         Reserve(client, number: 1, ticket: 1);
         Reserve(client, number: 2, ticket: 2);
         Assert.Equal((AnswerCode.Done, AnswerCode.No), (client.AwaitAnswer(1), client.AwaitAnswer(2)));
@@ -19,14 +19,14 @@ public class WaitingReservationTests
         for (long number = Waiting + 1; number < Waiting + 768; number++)
             client.Change(number, "other", ("k", "v"));
         client.AwaitAnswer(Waiting + 767);
-        Assert.DoesNotContain(client.Heard, IsRefusal);
+        Assert.DoesNotContain(client.Received, IsRefusal);
 
         client.Changed(Waiting + 768, "other", ("k", "v"));
-        Assert.Contains(client.Heard, IsRefusal);
+        Assert.Contains(client.Received, IsRefusal);
         Assert.Equal((ClientFrame.Command, Waiting, AnswerCode.Locked, ""), client.AwaitRefused());
     }
 
-    private static bool IsRefusal(Came frame) => frame.Kind == MemberFrame.Refused;
+    private static bool IsRefusal(ReceivedFrame frame) => frame.Kind == MemberFrame.Refused;
 
     private static void Reserve(RawClient client, long number, long ticket) =>
         client.Command(number, 0, PrimitiveKind.Transaction, "M", (byte)TransactionOperation.Reserve, w =>

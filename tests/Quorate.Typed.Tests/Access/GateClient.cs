@@ -1,20 +1,20 @@
 using Quorate.Runtime.Frontends;
-using Quorate.Typed.Tests.Ground;
+using Quorate.Typed.Tests.Support;
 using Quorate.Wire;
 
 namespace Quorate.Typed.Tests.Access;
 
-/// <summary>One member with users, an audit log and a gossip group.</summary>
-internal sealed class GateStage
+/// <summary>Runs one member with users, an audit log and a gossip group.</summary>
+internal sealed class GateCluster
 {
     public const string Group = "loose",
         Admin = "admin";
     private int _port;
 
-    public GateStage(ServingLimits? limits = null, string release = "")
+    public GateCluster(ServingLimits? limits = null, string release = "")
     {
         Users.With(Admin, Proof.Password, ("", Right.Read | Right.Write | Right.Hold | Right.Manage));
-        Stage = new TypedStage(limits: limits, gate: new AccessGate(Users, Audit), release: release);
+        Cluster = new TypedCluster(limits: limits, gate: new AccessGate(Users, Audit), release: release);
         var admin = Typed(Admin, host: "setup");
         Assert.Equal(
             AnswerCode.Done,
@@ -30,17 +30,17 @@ internal sealed class GateStage
                 })
                 .Code
         );
-        Stage.Network.Run(1_000);
+        Cluster.Network.Run(1_000);
         Audit.Lines.Clear();
     }
 
     public TestUsers Users { get; } = new();
     public TestAudit Audit { get; } = new();
-    public TypedStage Stage { get; }
+    public TypedCluster Cluster { get; }
 
     public GateClient Dial(string certificate = "", string host = "client")
     {
-        var endpoint = Stage.Network.Open($"{host}:{++_port}");
+        var endpoint = Cluster.Network.Open($"{host}:{++_port}");
         endpoint.Certificate = certificate;
         return new GateClient(this, endpoint);
     }
@@ -53,7 +53,7 @@ internal sealed class GateStage
 
     /// <summary>Runs the member, and verifies passwords, until the condition holds.</summary>
     public void Until(Func<bool> holds) =>
-        Stage.Network.Until(
+        Cluster.Network.Until(
             () =>
             {
                 Users.CompleteChecks();
@@ -63,7 +63,7 @@ internal sealed class GateStage
         );
 }
 
-/// <summary>The code of an answer or a refusal, and the bytes after it.</summary>
+/// <summary>Holds the code of an answer or a refusal, and the bytes after it.</summary>
 internal sealed record Outcome(AnswerCode Code, byte[] Rest)
 {
     public string Reason => new ByteReader(Rest).Text();
@@ -72,28 +72,28 @@ internal sealed record Outcome(AnswerCode Code, byte[] Rest)
 /// <summary>Speaks the typed or the gossip protocol, one request at a time.</summary>
 internal sealed class GateClient : IConnectionOwner
 {
-    private readonly GateStage _stage;
+    private readonly GateCluster _cluster;
     private readonly Connection _connection;
     private readonly ByteWriter _unread = new();
     private byte[] _session = new byte[8 + 16];
     private bool _isConnected;
     private long _number;
 
-    public GateClient(GateStage stage, NetworkEndpoint endpoint)
+    public GateClient(GateCluster cluster, NetworkEndpoint endpoint)
     {
-        _stage = stage;
-        _connection = endpoint.Connect(stage.Stage[1].Address, this);
-        stage.Until(() => _isConnected || IsClosed);
+        _cluster = cluster;
+        _connection = endpoint.Connect(cluster.Cluster[1].Address, this);
+        cluster.Until(() => _isConnected || IsClosed);
     }
 
     public Queue<byte[]> Frames { get; } = new();
     public bool IsClosed { get; private set; }
     public bool IsWelcome { get; private set; }
 
-    /// <summary>Why the member turned the client away.</summary>
+    /// <summary>Gets the reason for which the member refused the client.</summary>
     public string Reason { get; private set; } = "";
 
-    /// <summary>The whole answer to the typed Hello.</summary>
+    /// <summary>Gets the complete response to the typed Hello.</summary>
     public byte[] Welcome { get; private set; } = [];
 
     public void OnConnected(Connection connection) => _isConnected = true;
@@ -167,7 +167,7 @@ internal sealed class GateClient : IConnectionOwner
         Send((byte)GossipFrame.Hello, w =>
         {
             w.Int64(1);
-            w.Text(GateStage.Group);
+            w.Text(GateCluster.Group);
             w.Text(user);
             w.Text(password);
         });
@@ -252,7 +252,7 @@ internal sealed class GateClient : IConnectionOwner
 
     private byte[] Next()
     {
-        _stage.Until(() => Frames.Count > 0 || IsClosed);
+        _cluster.Until(() => Frames.Count > 0 || IsClosed);
         Assert.True(Frames.Count > 0, "the member closed the connection without an answer");
         return Frames.Dequeue();
     }

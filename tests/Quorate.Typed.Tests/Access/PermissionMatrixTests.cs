@@ -9,7 +9,9 @@ public class PermissionMatrixTests
     private const string Name = "a/x",
         Elsewhere = "b/";
 
-    /// <summary>Each kind of user: what the users file gives it, and which permissions of the table that must satisfy.</summary>
+    /// <summary>
+    /// Maps each kind of user to its rights in the users file, and to the permissions of the table that those rights satisfy.
+    /// </summary>
     private static readonly Dictionary<string, ((string, Right)[] Given, Permission[] Has)> s_users = new()
     {
         ["nothing"] = ([], []),
@@ -50,11 +52,11 @@ public class PermissionMatrixTests
     {
         var (given, has) = s_users[kind];
         var by = Enum.Parse<Proof>(proof);
-        var stage = new GateStage();
-        stage.Users.With(by == Proof.None ? IUsers.Anyone : kind, by, given);
+        var cluster = new GateCluster();
+        cluster.Users.With(by == Proof.None ? IUsers.Anyone : kind, by, given);
         string login = by == Proof.Password ? kind : "",
             certificate = by == Proof.Certificate ? kind : "";
-        var (typed, gossip) = (stage.Typed(login, certificate: certificate), stage.Gossip(login, certificate: certificate));
+        var (typed, gossip) = (cluster.Typed(login, certificate: certificate), cluster.Gossip(login, certificate: certificate));
         Assert.True(typed.IsWelcome && gossip.IsWelcome, typed.Reason + gossip.Reason);
         foreach (
             var row in OperationTable.All.Where(row => row.Path is not (RequestPath.Http or RequestPath.Backup or RequestPath.ZooKeeper))
@@ -63,14 +65,14 @@ public class PermissionMatrixTests
             bool allowed = row.Permission == Permission.None || has.Contains(row.Permission);
             if (row.Permission == Permission.Manage && !row.Has(OperationTraits.NamesGroup) && kind == "manager")
                 allowed = false;
-            stage.Audit.Lines.Clear();
+            cluster.Audit.Lines.Clear();
             var outcome = row.Path == RequestPath.Gossip ? gossip.Gossip((GossipFrame)row.Code, Name) : Send(typed, row, default);
             Assert.Equal((row.Name, allowed), (row.Name, outcome.Code != AnswerCode.NotAllowed));
             if (row.Path == RequestPath.Watch)
                 Assert.Equal(outcome.Code, typed.Watch(row.Kind, Name, follows: true).Code);
             bool audited = row.Writes || (!allowed && row.Permission == Permission.Administer);
-            Assert.Equal(audited ? [row.Name] : [], stage.Audit.Lines.Select(line => line.What));
-            Assert.All(stage.Audit.Lines, line => Assert.Equal(by == Proof.None ? line.From : kind, line.Who));
+            Assert.Equal(audited ? [row.Name] : [], cluster.Audit.Lines.Select(line => line.What));
+            Assert.All(cluster.Audit.Lines, line => Assert.Equal(by == Proof.None ? line.From : kind, line.Who));
         }
     }
 
@@ -79,9 +81,9 @@ public class PermissionMatrixTests
     [InlineData("b/lock", false)]
     public void Each_operation_that_carries_a_fence_needs_the_permission_to_hold_its_lock(string fence, bool allowed)
     {
-        var stage = new GateStage();
-        stage.Users.With("shop", Proof.Password, ("", Right.Read | Right.Write | Right.Manage), ("a/", Right.Hold));
-        var shop = stage.Typed("shop");
+        var cluster = new GateCluster();
+        cluster.Users.With("shop", Proof.Password, ("", Right.Read | Right.Write | Right.Manage), ("a/", Right.Hold));
+        var shop = cluster.Typed("shop");
         byte[] bare = Encoding.UTF8.GetBytes(fence),
             inGroup = [.. "a/group"u8, 0xFF, .. bare];
         foreach (byte[] name in new[] { bare, inGroup })
@@ -101,9 +103,9 @@ public class PermissionMatrixTests
     [InlineData(false, true)]
     public void A_fenced_read_and_its_mark_need_only_read_on_the_data_and_hold_on_the_lock(bool reads, bool holds)
     {
-        var stage = new GateStage();
-        stage.Users.With("report", Proof.Password, (reads ? Name : Elsewhere, Right.Read), (holds ? "a/" : Elsewhere, Right.Hold));
-        var report = stage.Typed("report");
+        var cluster = new GateCluster();
+        cluster.Users.With("report", Proof.Password, (reads ? Name : Elsewhere, Right.Read), (holds ? "a/" : Elsewhere, Right.Hold));
+        var report = cluster.Typed("report");
         foreach (var row in OperationTable.All.Where(row => row.Has(OperationTraits.Fenced)))
         {
             bool isForReading = row.Path == RequestPath.Ask || row.Name.EndsWith(" mark", StringComparison.Ordinal);
@@ -115,23 +117,23 @@ public class PermissionMatrixTests
     [Fact]
     public void A_user_without_any_data_that_asks_for_a_transaction_id_is_told_what_is_missing()
     {
-        var stage = new GateStage();
-        stage.Users.With("holder", Proof.Password, ("", Right.Hold));
+        var cluster = new GateCluster();
+        cluster.Users.With("holder", Proof.Password, ("", Right.Hold));
         var begin = OperationTable.Find(RequestPath.Command, PrimitiveKind.Transaction, (byte)TransactionOperation.Begin)!;
-        Assert.Contains("if it has an id", Send(stage.Typed("holder"), begin, null).Reason, StringComparison.Ordinal);
+        Assert.Contains("if it has an id", Send(cluster.Typed("holder"), begin, null).Reason, StringComparison.Ordinal);
     }
 
-    /// <summary>A made-up ticket is older than all others. Only a user that may write all of the rows is trusted with one.</summary>
+    /// <summary>A made-up ticket is older than all others, so only a user that may write all of the rows is trusted with one.</summary>
     [Theory]
     [InlineData(null, false)]
     [InlineData(Elsewhere, false)]
     [InlineData(Name, true)]
     public void What_a_user_holds_without_write_permission_is_bounded(string? writes, bool isTrusted)
     {
-        var stage = new GateStage();
-        stage.Users.With("ann", Proof.Password, ("", Right.Read), (writes ?? "", writes is null ? Right.Hold : Right.Write));
-        stage.Stage.Network.Run(5_000);
-        var ann = stage.Typed("ann");
+        var cluster = new GateCluster();
+        cluster.Users.With("ann", Proof.Password, ("", Right.Read), (writes ?? "", writes is null ? Right.Hold : Right.Write));
+        cluster.Cluster.Network.Run(5_000);
+        var ann = cluster.Typed("ann");
         Outcome Reserve(byte flags) => ann.Command(PrimitiveKind.Transaction, Name, (byte)((byte)TransactionOperation.Reserve | flags), w =>
             {
                 WritePart(w, OperationTable.Find(RequestPath.Command, PrimitiveKind.Map, (byte)DataOperation.Change)!, null);
@@ -147,9 +149,9 @@ public class PermissionMatrixTests
     [Fact]
     public void A_transaction_takes_exactly_the_operations_that_the_table_allows_in_one()
     {
-        var stage = new GateStage();
-        stage.Users.With("reader", Proof.Password, ("", Right.Read));
-        var (admin, reader) = (stage.Typed(GateStage.Admin), stage.Typed("reader"));
+        var cluster = new GateCluster();
+        cluster.Users.With("reader", Proof.Password, ("", Right.Read));
+        var (admin, reader) = (cluster.Typed(GateCluster.Admin), cluster.Typed("reader"));
         foreach (var row in OperationTable.All.Where(row => row.Path == RequestPath.Command && row.Writes))
         {
             Assert.Equal(
@@ -163,9 +165,9 @@ public class PermissionMatrixTests
     [Fact]
     public void A_request_without_a_row_is_refused_before_it_reaches_the_log()
     {
-        var stage = new GateStage();
-        var admin = stage.Typed(GateStage.Admin);
-        long before = stage.Stage[1].Member.Sessions.LastZxid;
+        var cluster = new GateCluster();
+        var admin = cluster.Typed(GateCluster.Admin);
+        long before = cluster.Cluster[1].Member.Sessions.LastZxid;
         foreach (
             var outcome in new[]
             {
@@ -179,7 +181,7 @@ public class PermissionMatrixTests
             Assert.Equal(AnswerCode.Invalid, outcome.Code);
             Assert.Contains("does not know the operation", outcome.Reason, StringComparison.Ordinal);
         }
-        Assert.Equal(before, stage.Stage[1].Member.Sessions.LastZxid);
+        Assert.Equal(before, cluster.Cluster[1].Member.Sessions.LastZxid);
     }
 
     private static Outcome Transact(GateClient client, Operation part, byte[]? fence) =>
@@ -214,7 +216,9 @@ public class PermissionMatrixTests
         };
     }
 
-    /// <summary>Writes what the gate looks at. If the gate lets it pass, the primitive may then answer Invalid.</summary>
+    /// <summary>
+    /// Writes the arguments that the gate examines. If the gate lets the request pass, the primitive may still answer Invalid.
+    /// </summary>
     private static void WriteArguments(ByteWriter w, Operation row, byte[]? fence)
     {
         if (row.Has(OperationTraits.Fenced))

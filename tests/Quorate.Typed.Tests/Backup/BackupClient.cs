@@ -41,7 +41,7 @@ internal sealed class BackupClient : IConnectionOwner
         {
             w.UInt16(BackupWire.Version);
             w.Text(User);
-            w.Text(Ground.TestUsers.Password);
+            w.Text(Support.TestUsers.Password);
         });
     }
 

@@ -6,12 +6,12 @@ using Quorate.Wire;
 
 namespace Quorate.Typed.Tests.Backup;
 
-/// <summary>The hold and the frozen replicas of a backup, on three members in simulated time (backup.md §2 to §4).</summary>
+/// <summary>Tests the hold and the frozen replicas of a backup, on three members in simulated time (backup.md §2 to §4).</summary>
 public class BackupHoldTests
 {
     private const int HoldMillis = 200;
 
-    private readonly FuzzStage _stage = SharingClient.Start(3, new FuzzSettings());
+    private readonly FuzzCluster _cluster = SharingClient.Start(3, new FuzzSettings());
     private readonly SharingClient _user;
     private readonly NetworkEndpoint _endpoint;
     private long _decider,
@@ -20,13 +20,13 @@ public class BackupHoldTests
 
     public BackupHoldTests()
     {
-        (_user, _endpoint) = (new SharingClient(_stage, 1, "m2:2181"), Network.Open("backup:1"));
+        (_user, _endpoint) = (new SharingClient(_cluster, 1, "m2:2181"), Network.Open("backup:1"));
         _user.UseAll();
         Submit(TransactionOperation.Begin, static _ => { }, (_, _, ref rest) => _decider = rest.Int64());
         Network.Until(() => _decider != 0);
     }
 
-    private InMemoryNetwork Network => _stage.Network;
+    private InMemoryNetwork Network => _cluster.Network;
     private int Partition => _user.Cores.Keys[1];
 
     [Fact]
@@ -86,14 +86,14 @@ public class BackupHoldTests
     [Fact]
     public void A_replica_that_lags_is_frozen_only_after_it_has_caught_up()
     {
-        var lagging = _stage.Members.First(static m => m.Member.Options.Self.Value != 2 && !m.Member.Groups!.All[0].Sessions.Leading);
+        var lagging = _cluster.Members.First(static m => m.Member.Options.Self.Value != 2 && !m.Member.Groups!.All[0].Sessions.Leading);
         var backup = Open(lagging.Member.Options.Self.Value);
-        _stage.Members.ForEach(other => Network.Hold(lagging.Peers, other.Peers));
+        _cluster.Members.ForEach(other => Network.Hold(lagging.Peers, other.Peers));
         Write(Partition);
-        ulong digest = _stage.Members[1].Member.Groups!.All[0].Sessions.Machine.Digest;
+        ulong digest = _cluster.Members[1].Member.Groups!.All[0].Sessions.Machine.Digest;
         backup.Send(BackupFrame.Freeze, 1, Partition);
         Network.Run(10);
-        _stage.Members.ForEach(other => Network.Release(lagging.Peers, other.Peers));
+        _cluster.Members.ForEach(other => Network.Release(lagging.Peers, other.Peers));
         Network.Until(() => !backup.IsWaiting);
         Assert.Equal(digest, Read(backup, Partition).Digest);
     }
@@ -101,7 +101,7 @@ public class BackupHoldTests
     [Fact]
     public void Two_backups_and_a_snapshot_each_keep_their_own_state()
     {
-        var member = _stage.Members[1].Member;
+        var member = _cluster.Members[1].Member;
         var frozen = new List<(BackupClient Backup, ulong Digest)>();
         for (int i = 0; i < 2; i++)
         {
@@ -119,7 +119,7 @@ public class BackupHoldTests
     {
         Write(0);
         var backup = Call(Open(2), BackupFrame.FreezeRoot, 1);
-        var port = _stage.Members[1].Backups;
+        var port = _cluster.Members[1].Backups;
         port.MaxBytes = port.Bytes;
         Assert.True(Confirm(backup));
         Write(0);
@@ -134,7 +134,7 @@ public class BackupHoldTests
         Network.Run(BackupWire.IdleMillis - 100);
         Assert.False(backup.IsClosed);
         Network.Until(() => backup.IsClosed, 200);
-        Assert.Equal(0, _stage.Members[0].Backups.Bytes);
+        Assert.Equal(0, _cluster.Members[0].Backups.Bytes);
     }
 
     [Fact]

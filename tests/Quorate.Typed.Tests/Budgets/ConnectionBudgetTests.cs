@@ -1,25 +1,25 @@
 using Quorate.Runtime.Frontends;
 using Quorate.Runtime.Memory;
 using Quorate.Typed.Tests.Access;
-using Quorate.Typed.Tests.Ground;
+using Quorate.Typed.Tests.Support;
 using Quorate.Wire;
-using static Quorate.Typed.Tests.Budgets.BudgetStage;
+using static Quorate.Typed.Tests.Budgets.BudgetCluster;
 
 namespace Quorate.Typed.Tests.Budgets;
 
-/// <summary>What connections can make their own member hold (sessions.md §4.6).</summary>
+/// <summary>Tests the limits on the memory that connections use at their own member (sessions.md §4.6).</summary>
 public sealed class ConnectionBudgetTests
 {
     private const int Mebibyte = 1024 * 1024,
         Share = 16 * Mebibyte;
 
-    private static RawClient SendPart(BudgetStage stage, int bytes)
+    private static RawClient SendPart(BudgetCluster cluster, int bytes)
     {
-        var client = stage.Connect();
+        var client = cluster.Connect();
         byte[] part = new byte[bytes];
         BitConverter.TryWriteBytes(part, 4 * Mebibyte);
         client.Send(part);
-        stage.Stage.Network.Run(3);
+        cluster.Cluster.Network.Run(3);
         return client;
     }
 
@@ -36,14 +36,14 @@ public sealed class ConnectionBudgetTests
         });
 
     /// <summary>Prepares a transaction that locks the key, and returns the action that aborts it.</summary>
-    private static Action Lock(BudgetStage stage)
+    private static Action Lock(BudgetCluster cluster)
     {
-        var (client, change) = (stage.Connect(), new ByteWriter());
+        var (client, change) = (cluster.Connect(), new ByteWriter());
         var id = new TransactionId(client.Session, 1);
         Change(DataAction.Set)(change);
         Assert.Equal(
             AnswerCode.Done,
-            stage
+            cluster
                 .Transact(client, TransactionOperation.Prepare, w =>
                 {
                     id.Write(w);
@@ -59,33 +59,33 @@ public sealed class ConnectionBudgetTests
                 })
                 .Code
         );
-        return () => stage.Transact(client, TransactionOperation.Finish, w =>
+        return () => cluster.Transact(client, TransactionOperation.Finish, w =>
             {
                 id.Write(w);
                 w.Bool(false);
             });
     }
 
-    private static List<RawClient> FillInput(BudgetStage stage)
+    private static List<RawClient> FillInput(BudgetCluster cluster)
     {
-        List<RawClient> clients = [.. Enumerable.Range(0, 64).Select(_ => SendPart(stage, Share / 64))];
-        Assert.Equal(Share, stage.Clients.Input);
+        List<RawClient> clients = [.. Enumerable.Range(0, 64).Select(_ => SendPart(cluster, Share / 64))];
+        Assert.Equal(Share, cluster.Clients.Input);
         return clients;
     }
 
     [Fact]
     public void Incomplete_requests_of_any_size_share_one_limit_and_small_requests_always_work()
     {
-        var stage = new BudgetStage(clients: MemoryLimits.MinClients);
-        var clients = FillInput(stage);
-        Assert.NotNull(SendPart(stage, ClientMemory.ModestBytes + 1).Ended);
+        var cluster = new BudgetCluster(clients: MemoryLimits.MinClients);
+        var clients = FillInput(cluster);
+        Assert.NotNull(SendPart(cluster, ClientMemory.ModestBytes + 1).Ended);
         for (int i = 0; i < Share / 4 / ClientMemory.ModestBytes; i++)
-            clients.Add(SendPart(stage, ClientMemory.ModestBytes));
-        Assert.NotNull(SendPart(stage, ClientMemory.PrepaidInputBytes + 1).Ended);
-        clients.Add(SendPart(stage, ClientMemory.PrepaidInputBytes));
+            clients.Add(SendPart(cluster, ClientMemory.ModestBytes));
+        Assert.NotNull(SendPart(cluster, ClientMemory.PrepaidInputBytes + 1).Ended);
+        clients.Add(SendPart(cluster, ClientMemory.PrepaidInputBytes));
         Assert.All(clients, static client => Assert.Null(client.Ended));
 
-        var reader = stage.Connect();
+        var reader = cluster.Connect();
         Get(reader, 1, newest: true);
         reader.Await(MemberFrame.Reply, 1);
         for (int id = 2; id < 60; id++)
@@ -93,40 +93,40 @@ public sealed class ConnectionBudgetTests
         Assert.True(reader.AwaitRefused() is (ClientFrame.Ask, _, AnswerCode.Busy, ClientMemory.InputFull));
         foreach (var client in clients)
             client.Break();
-        stage.Stage.Network.Until(() => stage.Clients.Input == 0);
+        cluster.Cluster.Network.Until(() => cluster.Clients.Input == 0);
     }
 
     [Fact]
     public void Reads_that_wait_for_a_transaction_are_charged_and_refused_as_busy_beyond_the_limit()
     {
-        var stage = new BudgetStage(clients: MemoryLimits.MinClients);
-        FillInput(stage);
-        var abort = Lock(stage);
-        var reader = stage.Connect();
+        var cluster = new BudgetCluster(clients: MemoryLimits.MinClients);
+        FillInput(cluster);
+        var abort = Lock(cluster);
+        var reader = cluster.Connect();
         for (int id = 1; id <= 400; id++)
             Get(reader, id);
         long first = reader.AwaitRefused().Id;
-        stage.Stage.Network.Run(20);
-        Assert.InRange(stage.Clients.Input - Share, ClientMemory.ModestBytes - 256, ClientMemory.ModestBytes);
+        cluster.Cluster.Network.Run(20);
+        Assert.InRange(cluster.Clients.Input - Share, ClientMemory.ModestBytes - 256, ClientMemory.ModestBytes);
         abort();
         for (int id = 1; id < first; id++)
             reader.Await(MemberFrame.Reply, id);
-        Assert.Equal(Share, stage.Clients.Input);
+        Assert.Equal(Share, cluster.Clients.Input);
     }
 
     [Fact]
     public void Reads_that_waited_for_a_large_value_are_not_all_answered_at_once()
     {
-        var stage = new BudgetStage();
-        var reader = stage.Connect();
-        stage.Do(reader, Change(DataAction.Set, 100_000));
-        var abort = Lock(stage);
+        var cluster = new BudgetCluster();
+        var reader = cluster.Connect();
+        cluster.Execute(reader, Change(DataAction.Set, 100_000));
+        var abort = Lock(cluster);
         for (int id = 1; id <= 100; id++)
             Get(reader, id);
-        stage.Stage.Network.Run(10);
+        cluster.Cluster.Network.Run(10);
         abort();
-        stage.Stage.Network.Until(() => reader.Heard.Count == 100);
-        Assert.Equal(Limits.MaxAheadBytes / 100_000 + 1, reader.Heard.Count(static came => came.Kind == MemberFrame.Reply));
+        cluster.Cluster.Network.Until(() => reader.Received.Count == 100);
+        Assert.Equal(Limits.MaxAheadBytes / 100_000 + 1, reader.Received.Count(static frame => frame.Kind == MemberFrame.Reply));
         Assert.Equal(AnswerCode.Busy, reader.AwaitRefused().Code);
     }
 
@@ -135,8 +135,8 @@ public sealed class ConnectionBudgetTests
     {
         const int Watchers = 200,
             ValueBytes = 100_000;
-        var stage = new BudgetStage(clients: MemoryLimits.MinClients);
-        var watchers = Enumerable.Range(0, Watchers).Select(_ => stage.Connect()).ToList();
+        var cluster = new BudgetCluster(clients: MemoryLimits.MinClients);
+        var watchers = Enumerable.Range(0, Watchers).Select(_ => cluster.Connect()).ToList();
         foreach (var watcher in watchers)
         {
             watcher.Send(ClientFrame.Watch, static w =>
@@ -149,31 +149,31 @@ public sealed class ConnectionBudgetTests
             });
             watcher.Await(MemberFrame.Change);
         }
-        stage.Send(stage.Connect(), Change(DataAction.Set, ValueBytes));
-        int Told() => watchers.Count(static watcher => watcher.Heard.Count > 0);
-        stage.Stage.Network.Until(() => Told() > 0);
-        Assert.InRange(Told(), 1, 2 * Limits.TurnBytes / ValueBytes + 1);
-        stage.Stage.Network.Until(() => Told() == Watchers);
+        cluster.Send(cluster.Connect(), Change(DataAction.Set, ValueBytes));
+        int Notified() => watchers.Count(static watcher => watcher.Received.Count > 0);
+        cluster.Cluster.Network.Until(() => Notified() > 0);
+        Assert.InRange(Notified(), 1, 2 * Limits.TurnBytes / ValueBytes + 1);
+        cluster.Cluster.Network.Until(() => Notified() == Watchers);
     }
 
     [Fact]
     public void Connections_are_limited_and_the_local_machine_has_a_few_more()
     {
         const int Fitting = 8;
-        var stage = new BudgetStage(clients: 2 * Fitting * ClientMemory.ConnectionBytes);
-        var clients = Enumerable.Range(0, Fitting).Select(_ => stage.Connect()).ToList();
+        var cluster = new BudgetCluster(clients: 2 * Fitting * ClientMemory.ConnectionBytes);
+        var clients = Enumerable.Range(0, Fitting).Select(_ => cluster.Connect()).ToList();
         Assert.False(IsAccepted("app"));
-        Assert.Contains(stage.Stage[1].Closings, static line => line.Contains(ClientMemory.ConnectionsFull, StringComparison.Ordinal));
+        Assert.Contains(cluster.Cluster[1].DisconnectLines, static line => line.Contains(ClientMemory.ConnectionsFull, StringComparison.Ordinal));
         clients[0].Break();
-        stage.Resume(clients[0]);
+        cluster.Resume(clients[0]);
         for (int i = 0; i < ClientMemory.LocalConnections; i++)
             Assert.True(IsAccepted("127.0.0.1"));
         Assert.False(IsAccepted("127.0.0.1"));
 
         bool IsAccepted(string host)
         {
-            var client = stage.Dial(host);
-            stage.Stage.Network.Run(3);
+            var client = cluster.Dial(host);
+            cluster.Cluster.Network.Run(3);
             return client.Ended is null;
         }
     }
@@ -181,18 +181,18 @@ public sealed class ConnectionBudgetTests
     [Fact]
     public void Subscriptions_stop_at_the_budget_for_watches_and_return_when_one_ends()
     {
-        var stage = new GateStage(new ServingLimits { Memory = new MemoryLimits(MemoryLimits.Max, 2 * Mebibyte) }, release: "test");
-        var (greedy, modest) = (stage.Typed(GateStage.Admin), stage.Typed(GateStage.Admin));
+        var cluster = new GateCluster(new ServingLimits { Memory = new MemoryLimits(MemoryLimits.Max, 2 * Mebibyte) }, release: "test");
+        var (greedy, modest) = (cluster.Typed(GateCluster.Admin), cluster.Typed(GateCluster.Admin));
         const ulong Fitting = 384 * 1024 / ClientMemory.SubscriptionBytes;
         for (ulong number = 1; number <= Fitting; number++)
             Assert.Equal(AnswerCode.Done, Subscribe(greedy, number).Code);
         Assert.Equal(ClientMemory.WatchesFull, Subscribe(greedy, Fitting + 1).Reason);
-        Assert.Equal(AnswerCode.Done, Subscribe(greedy, 1).Code); // it exists already
+        Assert.Equal(AnswerCode.Done, Subscribe(greedy, 1).Code); // this subscription already exists
         greedy.Ask(MessageLimits.Kind, "t", (byte)MessageOperation.Leave, static w => w.UInt64(1));
         Assert.Equal(AnswerCode.Done, Subscribe(greedy, Fitting + 1).Code);
         Assert.Equal(AnswerCode.Done, Subscribe(modest, 1).Code);
         greedy.Close();
-        stage.Until(() => stage.Stage[1].ZooKeeper.Shares.Memory.Watches == ClientMemory.SubscriptionBytes);
+        cluster.Until(() => cluster.Cluster[1].ZooKeeper.Shares.Memory.Watches == ClientMemory.SubscriptionBytes);
 
         static Outcome Subscribe(GateClient client, ulong number) => client.Ask(MessageLimits.Kind, "t", (byte)MessageOperation.Take, w =>
             {
@@ -206,8 +206,8 @@ public sealed class ConnectionBudgetTests
     [Fact]
     public void Gossip_watches_stop_at_the_budget_for_watches_and_return_when_their_client_leaves()
     {
-        var stage = new GateStage(new ServingLimits { Memory = new MemoryLimits(MemoryLimits.Max, 2 * Mebibyte) });
-        var (greedy, memory) = (stage.Gossip(GateStage.Admin), stage.Stage[1].ZooKeeper.Shares.Memory);
+        var cluster = new GateCluster(new ServingLimits { Memory = new MemoryLimits(MemoryLimits.Max, 2 * Mebibyte) });
+        var (greedy, memory) = (cluster.Gossip(GateCluster.Admin), cluster.Cluster[1].ZooKeeper.Shares.Memory);
         long position = new ByteReader(greedy.Gossip(GossipFrame.Watch, "m").Rest).Int64();
         const int Fitting = 384 * 1024 / ClientMemory.FollowBytes;
         for (int i = 0; i < Fitting; i++)
@@ -222,18 +222,18 @@ public sealed class ConnectionBudgetTests
                 w.Int32(60_000);
             });
         }
-        stage.Until(() => memory.Watches == Fitting * ClientMemory.FollowBytes);
+        cluster.Until(() => memory.Watches == Fitting * ClientMemory.FollowBytes);
         Assert.Equal(ClientMemory.WatchesFull, greedy.Gossip(GossipFrame.Watch, "m").Reason);
-        Assert.Equal(AnswerCode.Done, stage.Gossip(GateStage.Admin).Gossip(GossipFrame.Watch, "m").Code);
+        Assert.Equal(AnswerCode.Done, cluster.Gossip(GateCluster.Admin).Gossip(GossipFrame.Watch, "m").Code);
         greedy.Close();
-        stage.Until(() => memory.Watches == 0);
+        cluster.Until(() => memory.Watches == 0);
     }
 
     [Fact]
-    public void The_deadline_of_a_gossip_watch_leaves_with_its_client()
+    public void The_deadline_of_a_gossip_watch_is_removed_when_its_client_disconnects()
     {
-        var stage = new GateStage();
-        var (client, memory) = (stage.Gossip(GateStage.Admin), stage.Stage[1].ZooKeeper.Shares.Memory);
+        var cluster = new GateCluster();
+        var (client, memory) = (cluster.Gossip(GateCluster.Admin), cluster.Cluster[1].ZooKeeper.Shares.Memory);
         long position = new ByteReader(client.Gossip(GossipFrame.Watch, "m").Rest).Int64();
         client.Send((byte)GossipFrame.Watch, w =>
         {
@@ -244,11 +244,11 @@ public sealed class ConnectionBudgetTests
             w.Int64(position);
             w.Int32(500);
         });
-        stage.Until(() => memory.Watches > 0);
+        cluster.Until(() => memory.Watches > 0);
         client.Close();
-        stage.Until(() => memory.Watches == 0);
-        var late = stage.Stage.Network.Now with { Micros = stage.Stage.Network.Now.Micros + 600_000 };
-        long[] wakes = [.. Enumerable.Range(0, 10).Select(_ => stage.Stage[1].Member.Poll(late))];
-        Assert.True(wakes[^1] > late.Micros, "the member keeps asking for a turn");
+        cluster.Until(() => memory.Watches == 0);
+        var late = cluster.Cluster.Network.Now with { Micros = cluster.Cluster.Network.Now.Micros + 600_000 };
+        long[] wakes = [.. Enumerable.Range(0, 10).Select(_ => cluster.Cluster[1].Member.Poll(late))];
+        Assert.True(wakes[^1] > late.Micros, "the member keeps requesting a turn");
     }
 }

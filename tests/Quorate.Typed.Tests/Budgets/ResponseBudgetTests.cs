@@ -1,10 +1,10 @@
 using Quorate.Runtime.Memory;
 using Quorate.Wire;
-using static Quorate.Typed.Tests.Budgets.BudgetStage;
+using static Quorate.Typed.Tests.Budgets.BudgetCluster;
 
 namespace Quorate.Typed.Tests.Budgets;
 
-/// <summary>What a session can make every replica keep (sessions.md §4.6).</summary>
+/// <summary>Tests the limits on the responses that every replica keeps for a session (sessions.md §4.6).</summary>
 public sealed class ResponseBudgetTests
 {
     private const long Mebibyte = MemoryLimits.Mebibyte;
@@ -13,97 +13,97 @@ public sealed class ResponseBudgetTests
     [Fact]
     public void Failed_conditions_that_are_never_confirmed_take_no_memory()
     {
-        var stage = new BudgetStage();
-        var client = stage.Connect();
-        stage.Do(client, Change(DataAction.Set, 100_000));
+        var cluster = new BudgetCluster();
+        var client = cluster.Connect();
+        cluster.Execute(client, Change(DataAction.Set, 100_000));
         for (int i = 0; i < 20; i++)
-            Assert.Equal(AnswerCode.No, stage.Do(client, s_failing, confirmed: 0).Code);
-        Assert.InRange(stage.Stage[1].Machine.Memory.Coordination, 0, 1_000);
-        var again = stage.Resume(client);
+            Assert.Equal(AnswerCode.No, cluster.Execute(client, s_failing, confirmed: 0).Code);
+        Assert.InRange(cluster.Cluster[1].Machine.Memory.Coordination, 0, 1_000);
+        var again = cluster.Resume(client);
         Assert.Equal((21L, 1L), (again.LastNumber, Assert.Single(again.Unconfirmed).Key));
     }
 
     [Fact]
     public void A_client_that_does_not_read_is_told_to_repeat_the_commands_whose_large_responses_do_not_fit()
     {
-        var stage = new BudgetStage();
-        var client = stage.Connect();
-        stage.Do(client, Change(DataAction.Set, 100_000));
-        var network = stage.Stage.Network;
+        var cluster = new BudgetCluster();
+        var client = cluster.Connect();
+        cluster.Execute(client, Change(DataAction.Set, 100_000));
+        var network = cluster.Cluster.Network;
         for (int i = 0; i < 60; i++)
-            stage.Send(client, s_failing);
+            cluster.Send(client, s_failing);
         network.Run(1);
-        network.Hold(client.Endpoint, stage.Stage[1].Clients);
+        network.Hold(client.Endpoint, cluster.Cluster[1].Clients);
         network.Run(1_000);
-        network.Release(client.Endpoint, stage.Stage[1].Clients);
-        network.Until(() => client.Heard.Count == 60);
-        int answered = client.Heard.Count(static came => came.Kind == MemberFrame.Answer);
+        network.Release(client.Endpoint, cluster.Cluster[1].Clients);
+        network.Until(() => client.Received.Count == 60);
+        int answered = client.Received.Count(static frame => frame.Kind == MemberFrame.Answer);
         Assert.Equal(Limits.MaxAheadBytes / 100_000 + 1, answered);
         for (int i = answered; i < 60; i++)
             Assert.True(client.AwaitRefused() is (ClientFrame.Command, _, AnswerCode.Locked, ""));
-        client.Heard.Clear();
-        Assert.Equal(AnswerCode.No, stage.Do(client, s_failing).Code);
+        client.Received.Clear();
+        Assert.Equal(AnswerCode.No, cluster.Execute(client, s_failing).Code);
     }
 
     [Fact]
     public void A_session_keeps_two_mebibytes_of_responses_on_any_of_its_connections()
     {
-        var stage = new BudgetStage();
-        var client = stage.Connect();
-        var large = Change(DataAction.Set, changes: 8_175); // 32 of these responses leave room for less than a small one
+        var cluster = new BudgetCluster();
+        var client = cluster.Connect();
+        var large = Change(DataAction.Set, changes: 8_175); // 32 of these responses leave less capacity than a small one needs
         for (int i = 0; i < 32; i++)
-            Assert.Equal(AnswerCode.Done, stage.Do(client, large, confirmed: 0).Code);
-        long applied = stage.Stage[1].Member.Sessions.LastZxid;
-        Assert.Equal(AnswerCode.Busy, stage.Do(client, Change(DataAction.Set), confirmed: 0).Code);
+            Assert.Equal(AnswerCode.Done, cluster.Execute(client, large, confirmed: 0).Code);
+        long applied = cluster.Cluster[1].Member.Sessions.LastZxid;
+        Assert.Equal(AnswerCode.Busy, cluster.Execute(client, Change(DataAction.Set), confirmed: 0).Code);
 
-        client = stage.Resume(client);
+        client = cluster.Resume(client);
         Assert.Equal(32, client.Unconfirmed.Count);
-        Assert.Equal(AnswerCode.Busy, stage.Do(client, Change(DataAction.Set), confirmed: 0).Code);
-        Assert.Equal(applied, stage.Stage[1].Member.Sessions.LastZxid);
-        Assert.Equal(AnswerCode.Done, stage.Do(client, large, confirmed: 1).Code);
+        Assert.Equal(AnswerCode.Busy, cluster.Execute(client, Change(DataAction.Set), confirmed: 0).Code);
+        Assert.Equal(applied, cluster.Cluster[1].Member.Sessions.LastZxid);
+        Assert.Equal(AnswerCode.Done, cluster.Execute(client, large, confirmed: 1).Code);
     }
 
     [Fact]
     public void A_confirmation_in_a_refused_command_is_applied_with_the_next_command()
     {
-        var stage = new BudgetStage();
-        var client = stage.Connect();
-        stage.Do(client, Change(DataAction.Set));
-        Assert.Equal(AnswerCode.Invalid, stage.Do(client, Change(DataAction.Set, 300_000), confirmed: 1).Code);
-        stage.Do(client, Change(DataAction.Set), confirmed: 0);
-        Assert.Equal(3, Assert.Single(stage.Resume(client).Unconfirmed).Key);
+        var cluster = new BudgetCluster();
+        var client = cluster.Connect();
+        cluster.Execute(client, Change(DataAction.Set));
+        Assert.Equal(AnswerCode.Invalid, cluster.Execute(client, Change(DataAction.Set, 300_000), confirmed: 1).Code);
+        cluster.Execute(client, Change(DataAction.Set), confirmed: 0);
+        Assert.Equal(3, Assert.Single(cluster.Resume(client).Unconfirmed).Key);
     }
 
     [Fact]
     public void Without_a_reserve_a_session_still_deletes_and_keeps_four_small_responses()
     {
-        var stage = new BudgetStage(Mebibyte);
-        var client = stage.Connect();
-        stage.Exhaust();
-        long before = stage.Number;
+        var cluster = new BudgetCluster(Mebibyte);
+        var client = cluster.Connect();
+        cluster.Exhaust();
+        long before = cluster.Number;
         for (int i = 0; i < 4; i++)
-            Assert.Equal(AnswerCode.Done, stage.Do(client, Change(DataAction.Remove), before).Code);
-        Assert.Equal((AnswerCode.Locked, ""), stage.Do(client, Change(DataAction.Remove), before));
-        Assert.Equal(AnswerCode.Done, stage.Do(client, Change(DataAction.Remove), before + 1).Code);
+            Assert.Equal(AnswerCode.Done, cluster.Execute(client, Change(DataAction.Remove), before).Code);
+        Assert.Equal((AnswerCode.Locked, ""), cluster.Execute(client, Change(DataAction.Remove), before));
+        Assert.Equal(AnswerCode.Done, cluster.Execute(client, Change(DataAction.Remove), before + 1).Code);
 
-        Assert.Equal(AnswerCode.Done, stage.Do(client, Change(DataAction.Remove, changes: 111)).Code);
-        Assert.Equal(AnswerCode.NoRoom, stage.Do(client, Change(DataAction.Remove, changes: 112)).Code);
+        Assert.Equal(AnswerCode.Done, cluster.Execute(client, Change(DataAction.Remove, changes: 111)).Code);
+        Assert.Equal(AnswerCode.NoRoom, cluster.Execute(client, Change(DataAction.Remove, changes: 112)).Code);
     }
 
     [Fact]
     public void Without_a_reserve_no_abort_is_recorded_and_other_outcomes_are_still_reported()
     {
-        var stage = new BudgetStage(Mebibyte);
-        var client = stage.Connect();
-        stage.Transact(client, TransactionOperation.Begin, static _ => { });
+        var cluster = new BudgetCluster(Mebibyte);
+        var client = cluster.Connect();
+        cluster.Transact(client, TransactionOperation.Begin, static _ => { });
         Assert.Equal(AnswerCode.No, Ask(client.Session, 1));
-        stage.Exhaust();
+        cluster.Exhaust();
         Assert.Equal(AnswerCode.NoRoom, Ask(client.Session, 2));
         Assert.Equal(AnswerCode.No, Ask(client.Session, 1));
         Assert.Equal(AnswerCode.No, Ask(client.Session + 1_000, 1)); // no such session exists, as after it was lost
 
         AnswerCode Ask(long decider, long number) =>
-            stage.Transact(client, TransactionOperation.Ask, w => new TransactionId(decider, number).Write(w)).Code;
+            cluster.Transact(client, TransactionOperation.Ask, w => new TransactionId(decider, number).Write(w)).Code;
     }
 
     [Fact]

@@ -2,7 +2,7 @@ using Quorate.Runtime.Sessions;
 
 namespace Quorate.Typed.Tests.Channels;
 
-/// <summary>A leader with many sessions checks them less often, which must not change when they expire.</summary>
+/// <summary>Checks that sessions expire at the same time when the leader has so many that it checks them less often.</summary>
 public sealed class ManySessionsTests
 {
     [Theory, InlineData(0), InlineData(400), InlineData(800)]
@@ -14,18 +14,18 @@ public sealed class ManySessionsTests
 
     private static int MillisUntilExpiry(int others, int startMillis)
     {
-        var stage = SharingClient.Start(3, new());
+        var cluster = SharingClient.Start(3, new());
         for (int i = 0; i < others; i++)
-            _ = new SharingClient(stage, (ulong)i + 2);
-        stage.Network.Run(startMillis);
-        var client = new SharingClient(stage);
-        foreach (var member in stage.Members)
-            stage.Network.Hold(client.Endpoint, member.Clients);
-        var sessions = stage.Members[0].Member.Sessions;
+            _ = new SharingClient(cluster, (ulong)i + 2);
+        cluster.Network.Run(startMillis);
+        var client = new SharingClient(cluster);
+        foreach (var member in cluster.Members)
+            cluster.Network.Hold(client.Endpoint, member.Clients);
+        var sessions = cluster.Members[0].Member.Sessions;
         long session = client.Cores[0].SessionId;
         int millis = 0;
         for (; millis == 0 || (sessions.Knows(session) && millis < 20_000); millis += 50)
-            stage.Network.Run(50);
+            cluster.Network.Run(50);
         Assert.Equal(others, sessions.SessionCount);
         return millis;
     }

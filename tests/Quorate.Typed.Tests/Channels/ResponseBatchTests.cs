@@ -2,7 +2,7 @@ using Quorate.Runtime.Frontends;
 
 namespace Quorate.Typed.Tests.Channels;
 
-/// <summary>When a member defers and sends the responses to writes (partitions.md §3.3).</summary>
+/// <summary>Tests when a member defers and sends the responses to writes (partitions.md §3.3).</summary>
 public sealed class ResponseBatchTests
 {
     private readonly ResponseBatch.Load _load = new() { Writes = ResponseBatch.BusyWrites };

@@ -4,22 +4,22 @@ using Quorate.Wire;
 
 namespace Quorate.Typed.Tests.Channels;
 
-/// <summary>The real cores of one client over shared connections. Like the .NET client, it connects to the root first.</summary>
+/// <summary>Runs the real cores of one client over shared connections. Like the .NET client, it connects to the root first.</summary>
 internal sealed class SharingClient : ITurnHandler, INetwork, IEventLog
 {
-    private readonly FuzzStage _stage;
+    private readonly FuzzCluster _cluster;
     private readonly SharedConnections _shared;
     private readonly ClusterIdentity _identity = new();
     private readonly string[] _servers;
     private Prng _seeds;
 
-    public SharingClient(FuzzStage stage, ulong seed = 1, params string[] servers)
+    public SharingClient(FuzzCluster cluster, ulong seed = 1, params string[] servers)
     {
-        (_stage, _seeds, _shared) = (stage, new Prng(seed), new SharedConnections(this, (int)(seed % SharedConnections.PingSlots)));
-        _servers = servers.Length > 0 ? servers : [.. stage.Members.Select(static member => member.Clients.Address)];
-        Endpoint = stage.Network.Open($"client{seed}:1", this);
+        (_cluster, _seeds, _shared) = (cluster, new Prng(seed), new SharedConnections(this, (int)(seed % SharedConnections.PingSlots)));
+        _servers = servers.Length > 0 ? servers : [.. cluster.Members.Select(static member => member.Clients.Address)];
+        Endpoint = cluster.Network.Open($"client{seed}:1", this);
         Add(0);
-        stage.Network.Until(() => Cores[0].IsServed);
+        cluster.Network.Until(() => Cores[0].IsServed);
     }
 
     public NetworkEndpoint Endpoint { get; }
@@ -41,27 +41,27 @@ internal sealed class SharingClient : ITurnHandler, INetwork, IEventLog
 
     public bool IsServed => Cores.Values.All(static core => core.IsServed);
 
-    public static FuzzStage Start(int members, FuzzSettings settings)
+    public static FuzzCluster Start(int members, FuzzSettings settings)
     {
-        var stage = new FuzzStage(members, settings: settings);
+        var cluster = new FuzzCluster(members, settings: settings);
         int replicas = settings.Partitions * (settings.Replicas ?? members);
-        stage.Network.Until(() => stage.Members.Sum(static m => m.Member.Groups!.All.Count(static p => p.Sessions.Serving)) == replicas);
-        return stage;
+        cluster.Network.Until(() => cluster.Members.Sum(static m => m.Member.Groups!.All.Count(static p => p.Sessions.Serving)) == replicas);
+        return cluster;
     }
 
     /// <summary>Opens a session in every partition, and waits until all are served.</summary>
     public void UseAll()
     {
         BeginAll();
-        _stage.Network.Until(() => IsServed);
-        _stage.Network.Run(5);
+        _cluster.Network.Until(() => IsServed);
+        _cluster.Network.Run(5);
     }
 
     /// <summary>Begins to open a session in every partition.</summary>
     public void BeginAll()
     {
         _shared.Share();
-        foreach (int number in _stage.Members.SelectMany(static m => m.Member.Groups!.All).Select(static p => p.Number).Distinct())
+        foreach (int number in _cluster.Members.SelectMany(static m => m.Member.Groups!.All).Select(static p => p.Number).Distinct())
             Add(number);
     }
 

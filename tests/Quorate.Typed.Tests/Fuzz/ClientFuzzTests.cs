@@ -2,11 +2,15 @@ using Quorate.Wire;
 
 namespace Quorate.Typed.Tests.Fuzz;
 
-/// <summary>Whatever a client sends, the member does not fail, stays within bounds, and keeps no watch after it leaves.</summary>
+/// <summary>
+/// Checks that whatever a client sends, the member does not fail, stays within its limits, and keeps no watch after the client leaves.
+/// </summary>
 [Trait("Tier", "Slow")]
 public class ClientFuzzTests
 {
-    /// <summary>Arguments that operations take, as <see cref="Fields.Write"/> reads them. A leading 0 is an absent fence.</summary>
+    /// <summary>
+    /// The argument layouts of operations, in the notation of <see cref="Fields.Write"/>. A leading 0 is an absent fence.
+    /// </summary>
     private static readonly string[] s_layouts =
     [
         "",
@@ -47,13 +51,13 @@ public class ClientFuzzTests
     ];
 
     [Theory, InlineData(1UL), InlineData(2UL), InlineData(3UL)]
-    public void Typed_frames(ulong seed)
+    public void Random_typed_frames_do_not_harm_the_member(ulong seed)
     {
-        var (stage, fields) = (new FuzzStage(1), new Fields(seed));
+        var (cluster, fields) = (new FuzzCluster(1), new Fields(seed));
         var rows = OperationTable
             .All.Where(static row => row.Path is RequestPath.Command or RequestPath.Ask or RequestPath.Watch)
             .ToArray();
-        var client = stage.ConnectTyped();
+        var client = cluster.ConnectTyped();
         int closed = 0,
             answered = 0;
         for (int number = 1; number <= 12_000; number++)
@@ -61,17 +65,17 @@ public class ClientFuzzTests
             var row = rows[fields.Below(rows.Length)];
             int before = client.Frames;
             SendTyped(client, fields, row, number);
-            FuzzStage.Bounded($"seed {seed}, frame {number} ({row.Name})", () => stage.Network.Run(4));
+            FuzzCluster.Bounded($"seed {seed}, frame {number} ({row.Name})", () => cluster.Network.Run(4));
             if (!client.IsClosed)
                 answered += Math.Min(1, client.Frames - before);
             else
-                (client, closed) = (stage.ConnectTyped(), closed + 1);
+                (client, closed) = (cluster.ConnectTyped(), closed + 1);
         }
         Assert.True(closed > 100 && answered > 6_000, $"{closed} closed, {answered} answered");
         client.Connection.Abort();
-        stage.Network.Run(6_000); // the sessions end, with all that they own
-        Assert.Equal(0, stage.Members[0].ClientMemory.Watches);
-        Assert.False(stage.ConnectTyped().IsClosed);
+        cluster.Network.Run(6_000); // the sessions end, with all that they own
+        Assert.Equal(0, cluster.Members[0].ClientMemory.Watches);
+        Assert.False(cluster.ConnectTyped().IsClosed);
     }
 
     private static void SendTyped(FuzzClient client, Fields fields, Operation row, long number)
@@ -125,12 +129,12 @@ public class ClientFuzzTests
     }
 
     [Theory, InlineData(1UL), InlineData(2UL)]
-    public void Gossip_frames(ulong seed)
+    public void Random_gossip_frames_do_not_harm_the_member(ulong seed)
     {
         string[] layouts = ["", "ttt", "", "tb0000", "b1ll", "l", "i", "li", "tbi"]; // by the kind of frame
-        var (stage, fields) = (new FuzzStage(1), new Fields(seed));
-        stage.AwaitGroups();
-        var client = stage.ConnectGossip();
+        var (cluster, fields) = (new FuzzCluster(1), new Fields(seed));
+        cluster.AwaitGroups();
+        var client = cluster.ConnectGossip();
         int closed = 0,
             answered = 0;
         for (int number = 1; number <= 5_000; number++)
@@ -143,24 +147,24 @@ public class ClientFuzzTests
                 fields.Text(w, isPlain: true);
                 fields.Write(w, "t" + (fields.OneIn(10) ? fields.AnyLayout() : layouts[kind]));
             });
-            FuzzStage.Bounded($"seed {seed}, frame {number} of kind {kind}", () => stage.Network.Run(3));
+            FuzzCluster.Bounded($"seed {seed}, frame {number} of kind {kind}", () => cluster.Network.Run(3));
             if (!client.IsClosed)
                 answered += Math.Min(1, client.Frames - before);
             else
-                (client, closed) = (stage.ConnectGossip(), closed + 1);
+                (client, closed) = (cluster.ConnectGossip(), closed + 1);
         }
         Assert.True(closed > 50 && answered > 2_500, $"{closed} closed, {answered} answered");
         client.Connection.Abort();
-        stage.Network.Run(10);
-        Assert.Equal(0, stage.Members[0].ClientMemory.Watches);
+        cluster.Network.Run(10);
+        Assert.Equal(0, cluster.Members[0].ClientMemory.Watches);
     }
 
     [Fact]
-    public void First_frames_of_every_kind_of_connection()
+    public void Random_first_frames_of_any_kind_of_connection_do_not_harm_the_member()
     {
-        var (stage, fields) = (new FuzzStage(1), new Fields(1));
-        stage.AwaitGroups();
-        byte[][] words =
+        var (cluster, fields) = (new FuzzCluster(1), new Fields(1));
+        cluster.AwaitGroups();
+        byte[][] prefixes =
         [
             [.. TypedFrames.Magic],
             [.. GossipWire.Magic],
@@ -168,22 +172,22 @@ public class ClientFuzzTests
         ];
         for (int number = 0; number < 1_500; number++)
         {
-            var client = stage.Dial(1, words[number % 3]);
+            var client = cluster.Dial(1, prefixes[number % 3]);
             if (number % 3 == 2)
                 fields.Write(client.Connection.Output, "i");
             client.Send((byte)fields.Below(12), w => fields.Write(w, fields.OneIn(2) ? "10lllilt" : "l" + fields.AnyLayout()));
-            FuzzStage.Bounded($"connection {number}", () => stage.Network.Run(4));
+            FuzzCluster.Bounded($"connection {number}", () => cluster.Network.Run(4));
             client.Connection.Abort();
         }
-        Assert.False(stage.ConnectTyped().IsClosed);
+        Assert.False(cluster.ConnectTyped().IsClosed);
     }
 
     [Fact]
-    public void Channel_frames()
+    public void Random_channel_frames_do_not_harm_the_member()
     {
-        var (stage, fields) = (new FuzzStage(1, settings: new() { WindowBytes = 64 }), new Fields(1));
-        stage.AwaitGroups();
-        var (client, closed, opened) = (stage.Dial(1, TypedFrames.MultiplexMagic), 0, 0);
+        var (cluster, fields) = (new FuzzCluster(1, settings: new() { WindowBytes = 64 }), new Fields(1));
+        cluster.AwaitGroups();
+        var (client, closed, opened) = (cluster.Dial(1, TypedFrames.MultiplexMagic), 0, 0);
         for (int number = 0; number < 2_000; number++)
         {
             var kind = (ChannelFrame)(
@@ -206,22 +210,22 @@ public class ClientFuzzTests
             w.Int32(fields.OneIn(60) ? (int)fields.Number() : body.Length);
             w.Bytes(body.Written);
             client.Connection.Flush();
-            FuzzStage.Bounded($"frame {number} of kind {kind}", () => stage.Network.Run(3));
+            FuzzCluster.Bounded($"frame {number} of kind {kind}", () => cluster.Network.Run(3));
             if (client.IsClosed)
-                (client, closed, opened) = (stage.Dial(1, TypedFrames.MultiplexMagic), closed + 1, 0);
+                (client, closed, opened) = (cluster.Dial(1, TypedFrames.MultiplexMagic), closed + 1, 0);
         }
         Assert.InRange(closed, 30, 1_000);
         client.Connection.Abort();
-        stage.Network.Run(3);
-        Assert.Equal((0, 0), (stage.Members[0].ClientMemory.Connections, stage.Members[0].ClientMemory.Input));
-        Assert.False(stage.ConnectTyped().IsClosed);
+        cluster.Network.Run(3);
+        Assert.Equal((0, 0), (cluster.Members[0].ClientMemory.Connections, cluster.Members[0].ClientMemory.Input));
+        Assert.False(cluster.ConnectTyped().IsClosed);
     }
 
     [Fact]
-    public void Long_labels_of_a_client_are_cut_without_stalling_the_member()
+    public void Long_labels_of_a_client_are_truncated_without_stalling_the_member()
     {
-        var stage = new FuzzStage(1);
-        var client = stage.ConnectTyped();
+        var cluster = new FuzzCluster(1);
+        var client = cluster.ConnectTyped();
         client.Send((byte)ClientFrame.Ask, static w =>
         {
             w.Bytes(new byte[8 + 8 + 1]);
@@ -234,7 +238,7 @@ public class ClientFuzzTests
                 w.Text(new string('é', 200_000));
             w.Byte(0);
         });
-        FuzzStage.Bounded("long labels", () => stage.Network.Until(() => client.Frames == 2));
+        FuzzCluster.Bounded("long labels", () => cluster.Network.Until(() => client.Frames == 2));
         Assert.False(client.IsClosed);
     }
 }

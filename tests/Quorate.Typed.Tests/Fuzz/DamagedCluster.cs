@@ -10,8 +10,8 @@ using Quorate.Wire;
 namespace Quorate.Typed.Tests.Fuzz;
 
 /// <summary>
-/// Four simulated members whose frames pass through a filter, with the traffic that makes them send every kind of frame: formation,
-/// sessions that move, writes, fences, groups, snapshots for a member that was down, and a partition that is lost from memory.
+/// Simulates four members whose frames pass through a filter. Its traffic makes them send every kind of frame: bootstrap, sessions that
+/// move, writes, fences, groups, snapshots for a member that was down, and a partition that is lost from memory.
 /// </summary>
 internal sealed class DamagedCluster : IMemberWorld
 {
@@ -52,7 +52,7 @@ internal sealed class DamagedCluster : IMemberWorld
     /// Gets or sets the one member that may fail, because requests that it never made are sent in its name. It relies on the leader to
     /// order its requests as they are, just as it relies on the messages of its protocol. The members that receive them must not fail.
     /// </summary>
-    public SimMember? Misquoted { get; set; }
+    public SimMember? Impersonated { get; set; }
 
     /// <summary>Gets the number of acknowledged writes.</summary>
     public int Writes { get; private set; }
@@ -84,7 +84,7 @@ internal sealed class DamagedCluster : IMemberWorld
         RunUntil(() => Writes > 20);
     }
 
-    /// <summary>Kills each member for a second, so that sessions move, snapshots are sent and the group in memory is lost.</summary>
+    /// <summary>Stops each member for a second, so that sessions move, snapshots are sent and the in-memory group is lost.</summary>
     public void RestartEach()
     {
         foreach (var member in _members)
@@ -104,7 +104,7 @@ internal sealed class DamagedCluster : IMemberWorld
         for (long end = Schedule.NowMicros + micros; Schedule.NowMicros < end; )
         {
             long until = Schedule.NowMicros + 50_000;
-            FuzzStage.Bounded($"seed {_seed} at {until} us", () =>
+            FuzzCluster.Bounded($"seed {_seed} at {until} us", () =>
             {
                 for (bool isBusy = true; isBusy; )
                     isBusy = Step(until);
@@ -137,14 +137,14 @@ internal sealed class DamagedCluster : IMemberWorld
     /// <summary>A member stops if the log has requests of a later run than its own, because its data must then be an older copy.</summary>
     public void OnStopped(SimMember member)
     {
-        Assert.True(member == Misquoted, $"seed {_seed}: member {member.Number} stopped: {member.Member.Failed}");
+        Assert.True(member == Impersonated, $"seed {_seed}: member {member.Number} stopped: {member.Member.Failed}");
         member.Kill();
     }
 
     /// <summary>The misquoted member may also fail in a group's partition, which it then closes. It is restarted, as in the root.</summary>
     public void OnBroken(SimMember member, int partition, Exception broken)
     {
-        Assert.True(member == Misquoted, $"seed {_seed}: member {member.Number} closed partition {partition}: {broken}");
+        Assert.True(member == Impersonated, $"seed {_seed}: member {member.Number} closed partition {partition}: {broken}");
         Schedule.After(1, () =>
         {
             if (!member.Alive)
@@ -160,7 +160,7 @@ internal sealed class DamagedCluster : IMemberWorld
         {
             return Schedule.Step(until);
         }
-        catch (Exception e) when (e is not (BreachException or Xunit.Sdk.XunitException) && Misquoted is { IsWorking: true } failed)
+        catch (Exception e) when (e is not (BreachException or Xunit.Sdk.XunitException) && Impersonated is { IsWorking: true } failed)
         {
             failed.Kill();
             failed.Start();

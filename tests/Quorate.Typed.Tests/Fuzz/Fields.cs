@@ -1,6 +1,6 @@
 namespace Quorate.Typed.Tests.Fuzz;
 
-/// <summary>Draws the fields of frames from a seed: mostly plausible ones, so that decoders get far, and often extreme ones.</summary>
+/// <summary>Generates the fields of frames from a seed. Most are plausible, so that decoders get far, and many are extreme.</summary>
 internal sealed class Fields(ulong seed)
 {
     private static readonly long[] s_edges =
@@ -22,15 +22,15 @@ internal sealed class Fields(ulong seed)
     ];
 
     private static readonly int[] s_lengths = [0, 255, 256, 512, 513, 4_096, 4_097, 70_000, 240_000];
-    private Prng _chance = new(seed);
+    private Prng _random = new(seed);
 
-    public int Below(int limit) => (int)_chance.Below(limit);
+    public int Below(int limit) => (int)_random.Below(limit);
 
     public bool OneIn(int count) => Below(count) == 0;
 
     public long Number() => OneIn(3) ? s_edges[Below(s_edges.Length)] : Below(4);
 
-    /// <summary>Writes a length and so many bytes: letters, or now and then zeros or invalid UTF-8.</summary>
+    /// <summary>Writes a length-prefixed string of letters, or occasionally of zeros or invalid UTF-8.</summary>
     public void Text(ByteWriter into, bool isPlain = false)
     {
         int length = OneIn(isPlain ? 40 : 6) ? s_lengths[Below(s_lengths.Length)] : 1 + Below(2);
@@ -38,7 +38,9 @@ internal sealed class Fields(ulong seed)
         into.Take(length).Fill(OneIn(20) ? (byte)(255 * Below(2)) : (byte)('a' + Below(2)));
     }
 
-    /// <summary>Writes one field for each letter: b a byte, i an Int32, l an Int64, t a text, 0 a zero byte, 1 an Int32 of one.</summary>
+    /// <summary>
+    /// Writes one field per character: b is a byte, i an Int32, l an Int64, t a string, 0 a zero byte and 1 the Int32 value 1.
+    /// </summary>
     public void Write(ByteWriter into, string layout)
     {
         foreach (char field in layout)

@@ -7,9 +7,9 @@ using Quorate.Transport;
 namespace Quorate.Typed.Tests.Fuzz;
 
 /// <summary>
-/// Frames are damaged on their way between running members, and get a valid checksum. They carry current terms, runs and numbers, so they
-/// reach the code behind those checks. No receiver may throw, loop or allocate much. Messages of protocols that trust their peers are only
-/// decoded, and <see cref="PeerFuzzTests"/> has the frames of facts, load, gossip and messages.
+/// Damages frames between running members, and gives them a valid checksum. They carry current terms, runs and numbers, so they reach the
+/// code behind those checks. No receiver may throw, loop or allocate much. Messages of protocols that trust their peers are only decoded.
+/// <see cref="PeerFuzzTests"/> covers the frames of facts, load, gossip and messages.
 /// </summary>
 [Trait("Tier", "Slow")]
 public class LinkFuzzTests
@@ -27,14 +27,14 @@ public class LinkFuzzTests
         foreach (ulong seed in Seeds(1, 100))
         {
             var (cluster, fields) = (Started(protocol, groupProtocol, seed), new Fields(seed));
-            cluster.Misquoted = cluster.Members[(int)(seed % 4)];
+            cluster.Impersonated = cluster.Members[(int)(seed % 4)];
             cluster.Filter = frame =>
             {
                 if (frame.Type == "Partition Protocol" && groupProtocol == "primary-backup")
                     backups.Decode(fields.Damage(frame.Body[(sizeof(int) + 1)..]), chunks, default);
                 if (frame.IsOfProtocol || frame.Kind is FrameKind.Facts or FrameKind.Hello or FrameKind.Welcome)
                     return null;
-                if (frame.HasRequests ? frame.From != cluster.Misquoted || !fields.OneIn(3) : !fields.OneIn(10))
+                if (frame.HasRequests ? frame.From != cluster.Impersonated || !fields.OneIn(3) : !fields.OneIn(10))
                     return null;
                 damaged.Add(frame.Type);
                 return fields.Damage(frame.Body);
@@ -50,8 +50,8 @@ public class LinkFuzzTests
         foreach (ulong seed in Seeds(1, 50))
         {
             var (cluster, fields) = (Started("pbft", "", seed), new Fields(seed));
-            var liar = cluster.Members[(int)(seed % 4)];
-            cluster.Filter = frame => frame.From == liar && fields.OneIn(5) ? fields.Damage(frame.Body) : null;
+            var byzantine = cluster.Members[(int)(seed % 4)];
+            cluster.Filter = frame => frame.From == byzantine && fields.OneIn(5) ? fields.Damage(frame.Body) : null;
             int before = cluster.Writes;
             cluster.RunUntil(() => cluster.Writes > before + 200);
         }
@@ -63,15 +63,15 @@ public class LinkFuzzTests
     {
         const int serveMicrosAt = 1 + 3 * sizeof(long) + 1 + 5 * sizeof(long);
         var cluster = Started("pbft", "", 1);
-        var (liar, honest, client) = (cluster.Members[3], cluster.Members[0].Member.Sessions, cluster.Clients[0]);
+        var (byzantine, correct, client) = (cluster.Members[3], cluster.Members[0].Member.Sessions, cluster.Clients[0]);
         long session = client.CoreOf(0).SessionId;
-        Assert.NotNull(honest.Table.Find(session));
-        cluster.Filter = frame => frame.From == liar && frame.Type == "Pulse" ? Overwritten(frame.Body, serveMicrosAt, serveMicros) : null;
+        Assert.NotNull(correct.Table.Find(session));
+        cluster.Filter = frame => frame.From == byzantine && frame.Type == "Pulse" ? Overwritten(frame.Body, serveMicrosAt, serveMicros) : null;
         cluster.Run(1_000_000);
-        Assert.NotNull(honest.Table.Find(session));
+        Assert.NotNull(correct.Table.Find(session));
         foreach (var each in cluster.Clients)
             each.PausedUntil = long.MaxValue / 2;
-        cluster.RunUntil(() => honest.Table.Find(session) is null);
+        cluster.RunUntil(() => correct.Table.Find(session) is null);
     }
 
     /// <summary>Random damage rarely puts an extreme number exactly on a field, so this test tries every position.</summary>
@@ -85,7 +85,7 @@ public class LinkFuzzTests
         HashSet<int> lengths = [];
         cluster.Filter = frame =>
         {
-            if (frame.Type != type || (frame.HasRequests && frame.From != (cluster.Misquoted ??= frame.From)))
+            if (frame.Type != type || (frame.HasRequests && frame.From != (cluster.Impersonated ??= frame.From)))
                 return null;
             // The longest frames have all fields, but a damaged run makes the receiver ignore the shorter ones after them.
             if (frame.Body.Length < ShortestOf(type) || !lengths.Add(frame.Body.Length))
@@ -102,7 +102,7 @@ public class LinkFuzzTests
     }
 
     [Fact]
-    public void Damaged_greetings_and_formation_frames_stop_no_receiver()
+    public void Damaged_handshake_and_bootstrap_frames_stop_no_receiver()
     {
         HashSet<FrameKind> damaged = [];
         foreach (ulong seed in Seeds(20, 500))
@@ -137,7 +137,7 @@ public class LinkFuzzTests
             int decoded = 0;
             for (int round = 0; round < 50; round++)
             {
-                FuzzStage.Bounded($"{codec}, round {round}", () =>
+                FuzzCluster.Bounded($"{codec}, round {round}", () =>
                 {
                     for (int i = 0; i < 1_000; i++)
                         decoded += codec.Decode(AnyMessage(fields), chunks, default) is null ? 0 : 1;
@@ -147,7 +147,7 @@ public class LinkFuzzTests
         }
     }
 
-    /// <summary>Draws a format, a kind, sometimes a key, and fields that are zero, and damages every other message.</summary>
+    /// <summary>Generates a format, a kind, sometimes a key, and fields that are zero, and damages every other message.</summary>
     private static byte[] AnyMessage(Fields fields)
     {
         byte[] key = fields.OneIn(2) ? [1, 0, 0, 0, (byte)'k'] : [];
@@ -155,7 +155,7 @@ public class LinkFuzzTests
         return fields.OneIn(2) ? message : fields.Damage(message);
     }
 
-    /// <summary>Gets the length from which a report has a keep-alive.</summary>
+    /// <summary>Returns the minimum length of a report that contains a keep-alive.</summary>
     private static int ShortestOf(string type) =>
         type switch
         {

@@ -5,7 +5,7 @@ using Quorate.Transport;
 
 namespace Quorate.Typed.Tests.Fuzz;
 
-/// <summary>A frame on its way between two members of a <see cref="DamagedCluster"/>.</summary>
+/// <summary>Describes a frame in flight between two members of a <see cref="DamagedCluster"/>.</summary>
 internal sealed record PeerFrame(SimMember From, SimMember To, FrameKind Kind, byte[] Body)
 {
     /// <summary>Gets the kind, or the type of a session frame, such as "Bulk", "Beat" or "Partition Beat".</summary>

@@ -5,24 +5,24 @@ using Quorate.Wire;
 namespace Quorate.Typed.Tests.Fuzz;
 
 /// <summary>
-/// Damaged copies of real frames between members. Frames of the consensus protocols are only decoded: a well-formed lie may rightly stop a
-/// replica that trusts its peers. All other frames are handled by a live member.
+/// Damages copies of real frames between members. Frames of the consensus protocols are only decoded, because a well-formed false message
+/// may legitimately stop a replica that trusts its peers. A running member handles all other frames.
 /// </summary>
 [Trait("Tier", "Slow")]
 public class PeerFuzzTests
 {
     [Theory, InlineData("raft"), InlineData("multi-paxos"), InlineData("zab"), InlineData("totem")]
-    public void Frames_of_a_protocol(string protocol)
+    public void Decoding_damaged_protocol_frames_is_bounded(string protocol)
     {
-        var (stage, fields, chunks) = (new FuzzStage(3, protocol), new Fields(1), new PayloadChunks());
+        var (cluster, fields, chunks) = (new FuzzCluster(3, protocol), new Fields(1), new PayloadChunks());
         for (int member = 1; member <= 3; member++)
-            stage.ConnectTyped(member);
-        var samples = Samples(stage, static kind => kind == FrameKind.Protocol);
+            cluster.ConnectTyped(member);
+        var samples = Samples(cluster, static kind => kind == FrameKind.Protocol);
         var codec = GroupProtocol.Find(protocol, new AgreementOptions())!.MakeCodec();
         int decoded = 0;
         for (int round = 0; round < 200; round++)
         {
-            FuzzStage.Bounded($"round {round}", () =>
+            FuzzCluster.Bounded($"round {round}", () =>
             {
                 for (int i = 0; i < 100; i++)
                     if (codec.Decode(fields.Damage(Draw(samples, fields).Body), chunks, default) is not null)
@@ -33,17 +33,17 @@ public class PeerFuzzTests
     }
 
     [Theory, InlineData(1UL), InlineData(2UL)]
-    public void Frames_beside_the_protocol(ulong seed)
+    public void Other_damaged_peer_frames_do_not_harm_the_member(ulong seed)
     {
-        var (stage, fields) = (new FuzzStage(3), new Fields(seed));
-        stage.AwaitGroups();
-        MakeTraffic(stage);
-        var samples = Samples(stage, static kind => kind is >= FrameKind.Facts and not FrameKind.Partition);
+        var (cluster, fields) = (new FuzzCluster(3), new Fields(seed));
+        cluster.AwaitGroups();
+        MakeTraffic(cluster);
+        var samples = Samples(cluster, static kind => kind is >= FrameKind.Facts and not FrameKind.Partition);
         Assert.Superset(
             new HashSet<FrameKind> { FrameKind.Facts, FrameKind.Load, FrameKind.Peers, FrameKind.Convergent, FrameKind.Messages },
             samples.Select(static group => group[0].Kind).ToHashSet()
         );
-        var (sender, target) = (stage.Members[1].Member, stage.Members[0].Member);
+        var (sender, target) = (cluster.Members[1].Member, cluster.Members[0].Member);
         var from = new Sender(sender.Options.Self, sender.Store.Identity.Directory);
         int refused = 0;
         for (int number = 0; number < 10_000; number++)
@@ -52,11 +52,11 @@ public class PeerFuzzTests
             if (fields.OneIn(10))
                 kind = FrameKind.Reports + (byte)fields.Below(10); // also kinds of which there is no sample
             byte[] damaged = fields.Damage(body);
-            FuzzStage.Bounded($"seed {seed}, frame {number} of kind {kind}", () =>
+            FuzzCluster.Bounded($"seed {seed}, frame {number} of kind {kind}", () =>
             {
                 if (!target.OnFrame(from, kind, damaged))
                     refused++;
-                stage.Network.Run(1);
+                cluster.Network.Run(1);
             });
         }
         Assert.InRange(refused, 500, 9_500);
@@ -65,22 +65,22 @@ public class PeerFuzzTests
     [Fact]
     public void A_frame_of_facts_with_very_many_entries_costs_linear_work()
     {
-        var stage = new FuzzStage(3);
+        var cluster = new FuzzCluster(3);
         var body = new ByteWriter();
         for (int i = 0; i < 50_000; i++)
         {
             body.Byte(8); // a closed partition
             body.Sized(BitConverter.GetBytes(i));
         }
-        var facts = stage.Members[0].Member.Facts;
-        FuzzStage.Bounded("facts", () => Assert.True(facts.OnFrame(new Sender(new ReplicaId(2)), body.Written)));
+        var facts = cluster.Members[0].Member.Facts;
+        FuzzCluster.Bounded("facts", () => Assert.True(facts.OnFrame(new Sender(new ReplicaId(2)), body.Written)));
     }
 
     /// <summary>Makes the members exchange their load, a gossip write, a subscription and a message.</summary>
-    private static void MakeTraffic(FuzzStage stage)
+    private static void MakeTraffic(FuzzCluster cluster)
     {
-        stage.Members[1].Member.Measured(new(1, 2, 3, "m2:8080"));
-        stage
+        cluster.Members[1].Member.Measured(new(1, 2, 3, "m2:8080"));
+        cluster
             .ConnectGossip(2)
             .Send((byte)GossipFrame.Write, static w =>
             {
@@ -93,11 +93,11 @@ public class PeerFuzzTests
         Message(1, MessageOperation.Take, [1, 0, 0, 0, 0, 0, 0, 0, (byte)TopicRole.Subscriber, 1, 1, 0, 0, 0]);
         Message(2, MessageOperation.Publish, [1, 2, 3]);
         Message(2, MessageOperation.Send, new byte[12]);
-        stage.Network.Run(3_000);
+        cluster.Network.Run(3_000);
 
         void Message(int member, MessageOperation operation, byte[] rest)
         {
-            stage
+            cluster
                 .ConnectTyped(member)
                 .Send((byte)ClientFrame.Ask, w =>
                 {
@@ -108,14 +108,14 @@ public class PeerFuzzTests
                     w.Byte((byte)operation);
                     w.Bytes(rest);
                 });
-            stage.Network.Run(50);
+            cluster.Network.Run(50);
         }
     }
 
     /// <summary>Groups the received frames by kind and first byte, so that rare messages are drawn as often as heartbeats.</summary>
-    private static (FrameKind Kind, byte[] Body)[][] Samples(FuzzStage stage, Func<FrameKind, bool> isWanted) =>
+    private static (FrameKind Kind, byte[] Body)[][] Samples(FuzzCluster cluster, Func<FrameKind, bool> isWanted) =>
         [
-            .. stage
+            .. cluster
                 .Members.SelectMany(static m => m.Received)
                 .Where(frame => isWanted(frame.Kind) && frame.Body.Length > 0)
                 .GroupBy(static frame => (frame.Kind, frame.Body[0]))

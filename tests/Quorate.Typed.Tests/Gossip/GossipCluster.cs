@@ -5,7 +5,7 @@ using Quorate.Wire;
 
 namespace Quorate.Typed.Tests.Gossip;
 
-/// <summary>The gossip groups "a" and "b" at some members, whose frames arrive in order and without delay.</summary>
+/// <summary>Runs the gossip groups "a" and "b" on several members, whose frames arrive in order and without delay.</summary>
 internal sealed class GossipCluster
 {
     private readonly Queue<(byte From, byte To, byte[] Frame)> _frames = [];
@@ -25,7 +25,7 @@ internal sealed class GossipCluster
     public int LargestFrame { get; private set; }
     public int Unreadable { get; private set; }
 
-    /// <summary>Gets or sets what becomes of each frame on its way; null drops it.</summary>
+    /// <summary>Gets or sets the function that transforms each frame in flight. It returns null to drop the frame.</summary>
     public Func<GossipMessage, byte[], byte[]?> Network { get; set; } = static (_, frame) => frame;
 
     public GossipMember this[int id] => Members[id - 1];

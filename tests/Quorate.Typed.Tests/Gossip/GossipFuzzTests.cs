@@ -10,7 +10,7 @@ namespace Quorate.Typed.Tests.Gossip;
 /// </summary>
 public sealed class GossipFuzzTests
 {
-    /// <summary>Bytes of a frame before its message: the group's one-letter name, and its epoch.</summary>
+    /// <summary>The number of bytes before a frame's message: the group's one-letter name and its epoch.</summary>
     private const int Header = 9;
 
     private static readonly long[] s_edges =

@@ -4,7 +4,7 @@ using Quorate.Wire;
 
 namespace Quorate.Typed.Tests.Gossip;
 
-/// <summary>The limits of gossip requests, at each limit and just past it.</summary>
+/// <summary>Tests the limits of gossip requests, at each limit and just past it.</summary>
 public sealed class GossipLimitTests
 {
     private const int MiB = 1 << 20;

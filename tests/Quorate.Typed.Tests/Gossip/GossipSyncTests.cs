@@ -4,7 +4,7 @@ using Quorate.Wire;
 
 namespace Quorate.Typed.Tests.Gossip;
 
-/// <summary>Catching up, handing over and failing, between the gossip groups of several members.</summary>
+/// <summary>Tests catch-up, handover and failures among the gossip groups of several members.</summary>
 public sealed class GossipSyncTests
 {
     private const long Second = 1_000_000;
@@ -108,7 +108,7 @@ public sealed class GossipSyncTests
     }
 
     [Fact]
-    public void A_member_that_cannot_hand_over_says_so()
+    public void A_member_that_cannot_hand_over_logs_a_warning()
     {
         var cluster = new GossipCluster(2) { Network = static (_, _) => null };
         cluster[1].Write(Entry(1), 1);

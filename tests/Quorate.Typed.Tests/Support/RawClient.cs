@@ -1,18 +1,18 @@
 using System.Text;
 using Quorate.Wire;
 
-namespace Quorate.Typed.Tests.Ground;
+namespace Quorate.Typed.Tests.Support;
 
-/// <summary>A frame as it came: its kind, and the fields behind it.</summary>
-internal sealed record Came(MemberFrame Kind, byte[] Fields)
+/// <summary>Holds the kind and the fields of a received frame.</summary>
+internal sealed record ReceivedFrame(MemberFrame Kind, byte[] Fields)
 {
     public ByteReader Read() => new(Fields);
 
-    /// <summary>The first field of all frames but Welcome and Refused: a number, or an id.</summary>
+    /// <summary>Gets the command number or request id, which is the first field of all frames except Welcome and Refused.</summary>
     public long Id => Read().Int64();
 }
 
-/// <summary>A client that writes its frames by hand, as somebody does who has only read the description of the protocol.</summary>
+/// <summary>Encodes its frames by hand from the description of the protocol, without the product's client.</summary>
 internal sealed class RawClient : IConnectionOwner
 {
     private readonly InMemoryNetwork _network;
@@ -30,19 +30,19 @@ internal sealed class RawClient : IConnectionOwner
     internal NetworkEndpoint Endpoint { get; }
     public bool IsConnected { get; private set; }
 
-    /// <summary>How the connection ended; null while it lives.</summary>
+    /// <summary>Gets the reason for which the connection ended, or null while it is open.</summary>
     public string? Ended { get; private set; }
 
-    public List<Came> Heard { get; } = [];
+    public List<ReceivedFrame> Received { get; } = [];
 
-    /// <summary>What came, when it is not typed.</summary>
+    /// <summary>Gets the received bytes as text, for a connection that does not use the typed protocol.</summary>
     public string Text => Encoding.ASCII.GetString(_unread.Written);
     public long Session { get; private set; }
     public byte[] Password { get; private set; } = new byte[16];
     public int TimeoutMillis { get; private set; }
     public long Zxid { get; private set; }
 
-    /// <summary>From the last Welcome: the number of the last command that took effect, and the answers that were not confirmed.</summary>
+    /// <summary>Gets the number of the last command that took effect, as reported by the last Welcome.</summary>
     public long LastNumber { get; private set; }
     public Dictionary<long, byte[]> Unconfirmed { get; } = [];
     public string Reason { get; private set; } = "";
@@ -56,7 +56,7 @@ internal sealed class RawClient : IConnectionOwner
         while (IsTyped && TypedFrames.Next(_unread.Written, out bool broken) is { IsEmpty: false } frame)
         {
             Assert.False(broken);
-            Heard.Add(new Came((MemberFrame)frame[0], frame[1..].ToArray()));
+            Received.Add(new ReceivedFrame((MemberFrame)frame[0], frame[1..].ToArray()));
             _unread.Consume(4 + frame.Length);
         }
         return bytes.Length;
@@ -80,16 +80,16 @@ internal sealed class RawClient : IConnectionOwner
         _connection.Flush();
     }
 
-    /// <summary>Begins, as whoever <paramref name="was"/> was.</summary>
-    public void Hello(RawClient? was = null, int timeoutMillis = 10_000, ushort version = TypedFrames.Version, long confirmed = 0)
+    /// <summary>Opens a new session, or resumes the session of <paramref name="previous"/>.</summary>
+    public void Hello(RawClient? previous = null, int timeoutMillis = 10_000, ushort version = TypedFrames.Version, long confirmed = 0)
     {
         IsTyped = true;
         Send(TypedFrames.Magic);
         Send(ClientFrame.Hello, w =>
         {
             w.UInt16(version);
-            w.Int64(was?.Session ?? 0);
-            w.Bytes(was?.Password ?? new byte[16]);
+            w.Int64(previous?.Session ?? 0);
+            w.Bytes(previous?.Password ?? new byte[16]);
             w.Int32(timeoutMillis);
             w.Int64(confirmed);
             w.Text("test");
@@ -124,7 +124,7 @@ internal sealed class RawClient : IConnectionOwner
         return verdict;
     }
 
-    // ---- Commands, reads, watches
+    // Commands, reads and watches.
 
     public void Command(long number, long confirmed, PrimitiveKind kind, string name, byte operation, Action<ByteWriter> arguments) =>
         Send(ClientFrame.Command, w =>
@@ -185,7 +185,9 @@ internal sealed class RawClient : IConnectionOwner
             w.Text(to);
         });
 
-    /// <summary>One transaction. A value of null: the row goes; one that begins with ~ goes with the session.</summary>
+    /// <summary>
+    /// Sends changes as one transaction. A null value removes the row, and a value that starts with ~ makes the session own it.
+    /// </summary>
     public void Change(long number, string name, params (string Key, string? Value)[] changes) =>
         Command(number, number - 1, PrimitiveKind.Map, name, (byte)DataOperation.Change, w =>
         {
@@ -203,7 +205,7 @@ internal sealed class RawClient : IConnectionOwner
             }
         });
 
-    /// <summary>The same, and waits until it is done. Returns its version.</summary>
+    /// <summary>Sends changes like <see cref="Change"/>, waits for the answer, and returns their version.</summary>
     public long Changed(long number, string name, params (string Key, string? Value)[] changes)
     {
         Change(number, name, changes);
@@ -214,7 +216,7 @@ internal sealed class RawClient : IConnectionOwner
         return version;
     }
 
-    public (long Version, bool GoesOn) AwaitFollowing(long id)
+    public (long Version, bool Resumes) AwaitFollowing(long id)
     {
         var r = Await(MemberFrame.Following, id).Read();
         r.Int64();
@@ -222,7 +224,7 @@ internal sealed class RawClient : IConnectionOwner
     }
 
     /// <summary>
-    /// The next change that this follow is told: "3 a=1", or "3 a" when it is gone; with a dot behind the last of a version.
+    /// Waits for the next event of a follow. Returns "3 a=1", or "3 a" for a removal, with a period after the last event of a version.
     /// </summary>
     public string AwaitEvent(long id)
     {
@@ -241,17 +243,17 @@ internal sealed class RawClient : IConnectionOwner
 
     public void Bye() => Send(ClientFrame.Bye, _ => { });
 
-    /// <summary>Waits for the first frame of that kind, and with that id, and takes it out.</summary>
-    public Came Await(MemberFrame kind, long id = -1)
+    /// <summary>Waits for the first frame with this kind and id, and removes it from the received frames.</summary>
+    public ReceivedFrame Await(MemberFrame kind, long id = -1)
     {
-        bool Fits(Came came) => came.Kind == kind && (id < 0 || came.Id == id);
-        _network.Until(() => Heard.Exists(Fits));
-        var found = Heard.Find(Fits)!;
-        Heard.Remove(found);
+        bool Fits(ReceivedFrame frame) => frame.Kind == kind && (id < 0 || frame.Id == id);
+        _network.Until(() => Received.Exists(Fits));
+        var found = Received.Find(Fits)!;
+        Received.Remove(found);
         return found;
     }
 
-    /// <summary>The answer to a Join: its token, 0 while it waits, and its entry's key.</summary>
+    /// <summary>Waits for the answer to a Join. Returns the token, which is 0 for a waiter, and the key of the entry.</summary>
     public (long Token, byte[] Key) AwaitJoined(long number)
     {
         var r = Await(MemberFrame.Answer, number).Read();
@@ -276,7 +278,7 @@ internal sealed class RawClient : IConnectionOwner
         return ((ClientFrame)r.Byte(), r.Int64(), (AnswerCode)r.Byte(), r.Text());
     }
 
-    /// <summary>The token in a watched entry; -1: there is no such row.</summary>
+    /// <summary>Waits for the next state of a watched entry. Returns its token, or -1 if the row does not exist.</summary>
     public long AwaitToken(long watch)
     {
         var r = Await(MemberFrame.Change, watch).Read();
@@ -288,6 +290,6 @@ internal sealed class RawClient : IConnectionOwner
         return isThere ? WaiterEntry.Read(ref value).Token : -1;
     }
 
-    /// <summary>The network breaks it, and the member is told.</summary>
+    /// <summary>Breaks the connection, and notifies the member.</summary>
     public void Break() => ((InMemoryConnection)_connection).Break();
 }

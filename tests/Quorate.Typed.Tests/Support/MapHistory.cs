@@ -3,15 +3,15 @@ using Quorate.Client.Core;
 using Quorate.Primitives;
 using Quorate.Wire;
 
-namespace Quorate.Typed.Tests.Ground;
+namespace Quorate.Typed.Tests.Support;
 
-/// <summary>Writes down every change of the map M, as one member applied it.</summary>
-internal sealed class Truth : IRowWatcher
+/// <summary>Records every change of the map M as one member applies it.</summary>
+internal sealed class MapHistory : IRowWatcher
 {
     private readonly IRowWatcher _next;
     private readonly List<(long Version, string Key, string? Value)> _changes = [];
 
-    public Truth(TypedMember member)
+    public MapHistory(TypedMember member)
     {
         _next = member.Machine.Store.Watcher!;
         member.Machine.Store.Watcher = this;
@@ -27,7 +27,7 @@ internal sealed class Truth : IRowWatcher
         _changes.Add((change.Version, Encoding.UTF8.GetString(change.Key), change.Exists ? Encoding.UTF8.GetString(change.Value) : null));
     }
 
-    /// <summary>The rows between two keys at this version, as text.</summary>
+    /// <summary>Formats the rows between two keys at a version.</summary>
     public string At(long version, string from, string to)
     {
         var rows = new SortedDictionary<string, string>(StringComparer.Ordinal);
@@ -40,27 +40,27 @@ internal sealed class Truth : IRowWatcher
             else
                 rows[key] = value;
         }
-        return Shown(rows.Where(r => string.CompareOrdinal(r.Key, from) >= 0 && (to.Length == 0 || string.CompareOrdinal(r.Key, to) < 0)));
+        return Format(rows.Where(r => string.CompareOrdinal(r.Key, from) >= 0 && (to.Length == 0 || string.CompareOrdinal(r.Key, to) < 0)));
     }
 
-    public static string Shown(IEnumerable<KeyValuePair<string, string>> rows) => string.Join(' ', rows.Select(r => $"{r.Key}={r.Value}"));
+    public static string Format(IEnumerable<KeyValuePair<string, string>> rows) => string.Join(' ', rows.Select(r => $"{r.Key}={r.Value}"));
 }
 
-/// <summary>Follows a part of the map M and writes down what it is told.</summary>
-internal sealed class HeardFollow(string from, string to)
+/// <summary>Follows a range of the map M, and records what it receives.</summary>
+internal sealed class RecordingFollow(string from, string to)
     : Follow(PrimitiveKind.Map, "M"u8.ToArray(), Encoding.UTF8.GetBytes(from), Encoding.UTF8.GetBytes(to))
 {
     private readonly SortedDictionary<string, string> _rows = new(StringComparer.Ordinal);
     private readonly Dictionary<string, long> _versions = [];
     private long _last;
 
-    public (string From, string To) Part { get; } = (from, to);
+    public (string From, string To) Range { get; } = (from, to);
 
-    /// <summary>Each whole state, with its version.</summary>
-    public List<(long Version, string Rows)> Wholes { get; } = [];
+    /// <summary>Gets each consistent state, with its version.</summary>
+    public List<(long Version, string Rows)> ConsistentStates { get; } = [];
 
-    /// <summary>What was there once more, or older than what was told before.</summary>
-    public List<string> Wrong { get; } = [];
+    /// <summary>Gets descriptions of the changes that were duplicated or out of order, and of any failure.</summary>
+    public List<string> Errors { get; } = [];
     public int Changes { get; private set; }
 
     protected internal override void OnChange(ReadOnlySpan<byte> key, long version, bool isThere, ReadOnlySpan<byte> value)
@@ -68,11 +68,11 @@ internal sealed class HeardFollow(string from, string to)
         string name = Encoding.UTF8.GetString(key);
         Changes++;
         if (_versions.GetValueOrDefault(name) >= version)
-            Wrong.Add($"{name} at {version} after {_versions[name]}");
+            Errors.Add($"{name} at {version} after {_versions[name]}");
         if (HasBegun && version < _last)
-            Wrong.Add($"{name} at {version} after another at {_last}");
+            Errors.Add($"{name} at {version} after another at {_last}");
         if (!isThere && !_rows.ContainsKey(name))
-            Wrong.Add($"{name} is gone at {version}, and was not there");
+            Errors.Add($"{name} was removed at {version}, but did not exist");
         _versions[name] = _last = version;
         if (isThere)
             _rows[name] = Encoding.UTF8.GetString(value);
@@ -83,10 +83,10 @@ internal sealed class HeardFollow(string from, string to)
     protected internal override void OnConsistent(long version)
     {
         _last = version;
-        Wholes.Add((version, Truth.Shown(_rows)));
+        ConsistentStates.Add((version, MapHistory.Format(_rows)));
     }
 
-    protected internal override void OnRefused(string reason) => Wrong.Add("refused: " + reason);
+    protected internal override void OnRefused(string reason) => Errors.Add("refused: " + reason);
 
-    protected internal override void OnUnavailable(string reason) => Wrong.Add("unavailable: " + reason);
+    protected internal override void OnUnavailable(string reason) => Errors.Add("unavailable: " + reason);
 }

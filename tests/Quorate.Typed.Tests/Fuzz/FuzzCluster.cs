@@ -16,18 +16,20 @@ using Quorate.ZooKeeper;
 
 namespace Quorate.Typed.Tests.Fuzz;
 
-/// <summary>Members with all that a client or a peer can reach: primitives, groups, gossip, messages and the list of peers.</summary>
-internal sealed class FuzzStage
+/// <summary>
+/// Runs members with everything that a client or a peer can reach: primitives, groups, gossip, messages and the list of peers.
+/// </summary>
+internal sealed class FuzzCluster
 {
     public const string GossipGroup = "rumors";
 
-    /// <summary>Far above what any input needs, and far below what a length taken on trust or a quadratic loop costs.</summary>
+    /// <summary>Far above what any input needs, and far below the cost of an unchecked length or a quadratic loop.</summary>
     private const long MostAllocatedBytes = 32 * MemoryLimits.Mebibyte,
         MostProcessorMicros = 2_000_000;
 
     private readonly NetworkEndpoint _clients;
 
-    public FuzzStage(int members, string protocol = "raft", FuzzSettings? settings = null)
+    public FuzzCluster(int members, string protocol = "raft", FuzzSettings? settings = null)
     {
         Members = [.. Enumerable.Range(1, members).Select(id => new FuzzedMember(Network, (byte)id, members, protocol, settings))];
         _clients = Network.Open("clients:1");
@@ -74,25 +76,25 @@ internal sealed class FuzzStage
             w.Text("");
         });
 
-    public FuzzClient Dial(int member, ReadOnlySpan<byte> word)
+    public FuzzClient Dial(int member, ReadOnlySpan<byte> prefix)
     {
         var client = new FuzzClient();
         client.Connection = _clients.Connect($"m{member}:2181", client);
         Network.Run(2);
-        client.Connection.Output.Bytes(word);
+        client.Connection.Output.Bytes(prefix);
         return client;
     }
 
-    private FuzzClient Connect(int member, ReadOnlySpan<byte> word, byte hello, Action<ByteWriter> fields)
+    private FuzzClient Connect(int member, ReadOnlySpan<byte> prefix, byte hello, Action<ByteWriter> fields)
     {
-        var client = Dial(member, word);
+        var client = Dial(member, prefix);
         client.Send(hello, fields);
         Network.Until(() => client.Frames > 0);
         return client;
     }
 }
 
-/// <summary>The group and the client port of the members of a <see cref="FuzzStage"/>.</summary>
+/// <summary>Configures the group and the client port of the members of a <see cref="FuzzCluster"/>.</summary>
 internal sealed record FuzzSettings
 {
     public int Partitions { get; init; } = 1;
@@ -104,7 +106,7 @@ internal sealed record FuzzSettings
     public byte[] OldMembers { get; init; } = [];
 }
 
-/// <summary>Sends frames, and counts those that come back.</summary>
+/// <summary>Sends frames, and counts the frames that it receives.</summary>
 internal sealed class FuzzClient : IConnectionOwner
 {
     public Connection Connection { get; set; } = null!;
@@ -121,7 +123,7 @@ internal sealed class FuzzClient : IConnectionOwner
 
     public void OnConnected(Connection connection)
     {
-        // The stage writes first.
+        // The test writes the first bytes.
     }
 
     public int OnBytes(Connection connection, ReadOnlySpan<byte> bytes)
@@ -135,7 +137,9 @@ internal sealed class FuzzClient : IConnectionOwner
     public void OnClosed(Connection connection, string reason) => IsClosed = true;
 }
 
-/// <summary>One member of a <see cref="FuzzStage"/>. It keeps the frames of its peers, and lets no partition fail silently.</summary>
+/// <summary>
+/// Runs one member of a <see cref="FuzzCluster"/>. It records the frames of its peers, and fails the test if a partition fails.
+/// </summary>
 internal sealed class FuzzedMember : INetwork, IEventLog, IRandomSource, IFrontendFactory
 {
     private const int EntryBytes = 256 * 1024;
@@ -143,13 +147,13 @@ internal sealed class FuzzedMember : INetwork, IEventLog, IRandomSource, IFronte
         _clients;
     private readonly FuzzSettings _settings;
     private ClientResources? _shares;
-    private Prng _chance;
+    private Prng _random;
 
     public FuzzedMember(InMemoryNetwork network, byte id, int members, string protocol, FuzzSettings? settings = null)
     {
         _settings = settings ?? new();
-        _chance = new Prng(id);
-        (_peers, _clients) = (network.Open($"m{id}:1", new Beginning(this)), network.Open($"m{id}:2181", new Ending(this)));
+        _random = new Prng(id);
+        (_peers, _clients) = (network.Open($"m{id}:1", new TurnStart(this)), network.Open($"m{id}:2181", new TurnEnd(this)));
         var agreement = new AgreementOptions { MaxEntryBytes = EntryBytes };
         Member = new Member(
             new MemberOptions
@@ -175,7 +179,7 @@ internal sealed class FuzzedMember : INetwork, IEventLog, IRandomSource, IFronte
                 Groups =
                 [
                     new("shop") { Partitions = _settings.Partitions, Replicas = _settings.Replicas },
-                    new(FuzzStage.GossipGroup) { Protocol = GroupRow.Gossip },
+                    new(FuzzCluster.GossipGroup) { Protocol = GroupRow.Gossip },
                 ],
             },
             new SimDisk(id),
@@ -212,7 +216,7 @@ internal sealed class FuzzedMember : INetwork, IEventLog, IRandomSource, IFronte
     public void Fill(Span<byte> bytes)
     {
         for (int i = 0; i < bytes.Length; i++)
-            bytes[i] = (byte)_chance.Next();
+            bytes[i] = (byte)_random.Next();
     }
 
     public IStateMachine CreateMachine() => new PartitionStateMachine();
@@ -236,24 +240,24 @@ internal sealed class FuzzedMember : INetwork, IEventLog, IRandomSource, IFronte
     public IFrontend CreateFrontend(IStateMachine machine, ISessions sessions, Member member)
     {
         var both = (PartitionStateMachine)machine;
-        var face = new ZooKeeperFrontend(both.Tree, sessions, _settings.Frontend, this);
-        var typed = new TypedFrontend(both.Store, sessions, _shares = face.Shares, new ClusterView(member, this));
+        var frontend = new ZooKeeperFrontend(both.Tree, sessions, _settings.Frontend, this);
+        var typed = new TypedFrontend(both.Store, sessions, _shares = frontend.Shares, new ClusterView(member, this));
         List<(byte[], IFrontend)> others =
         [
             (TypedFrames.Magic.ToArray(), typed),
             (TypedFrames.PartitionMagic.ToArray(), new PartitionPort(member)),
-            (BackupWire.Magic.ToArray(), Backups = new BackupFrontend(member, typed.Gate, face.Shares)),
-            (GossipWire.Magic.ToArray(), new GossipFrontend(member, typed.Gate, face.Shares)),
+            (BackupWire.Magic.ToArray(), Backups = new BackupFrontend(member, typed.Gate, frontend.Shares)),
+            (GossipWire.Magic.ToArray(), new GossipFrontend(member, typed.Gate, frontend.Shares)),
         ];
         if (!_settings.OldMembers.Contains(member.Options.Self.Value))
         {
             var port = new MultiplexPort(member, typed, _shares) { WindowBytes = _settings.WindowBytes };
             others.Add(([.. TypedFrames.MultiplexMagic], port));
         }
-        return new ClientPort(face, sessions, [.. others]);
+        return new ClientPort(frontend, sessions, [.. others]);
     }
 
-    private sealed class Beginning(FuzzedMember member) : ITurnHandler
+    private sealed class TurnStart(FuzzedMember member) : ITurnHandler
     {
         public void BeginTurn(Instant now) => member.Member.BeginTurn(now);
 
@@ -263,7 +267,7 @@ internal sealed class FuzzedMember : INetwork, IEventLog, IRandomSource, IFronte
         }
     }
 
-    private sealed class Ending(FuzzedMember member) : ITurnHandler
+    private sealed class TurnEnd(FuzzedMember member) : ITurnHandler
     {
         public void BeginTurn(Instant now)
         {

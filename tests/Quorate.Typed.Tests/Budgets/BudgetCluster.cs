@@ -1,30 +1,30 @@
 using Quorate.Runtime.Frontends;
 using Quorate.Runtime.Memory;
-using Quorate.Typed.Tests.Ground;
+using Quorate.Typed.Tests.Support;
 using Quorate.Wire;
 
 namespace Quorate.Typed.Tests.Budgets;
 
-/// <summary>One member with small memory budgets and the real primitives.</summary>
-internal sealed class BudgetStage(long data = MemoryLimits.Max, long clients = MemoryLimits.Max)
+/// <summary>Runs one member with small memory budgets and the real primitives.</summary>
+internal sealed class BudgetCluster(long data = MemoryLimits.Max, long clients = MemoryLimits.Max)
 {
     private int _port;
 
-    public TypedStage Stage { get; } = new(limits: new ServingLimits { Memory = new MemoryLimits(data, clients) }, gate: new AccessGate());
+    public TypedCluster Cluster { get; } = new(limits: new ServingLimits { Memory = new MemoryLimits(data, clients) }, gate: new AccessGate());
 
-    public ClientMemory Clients => Stage[1].ZooKeeper.Shares.Memory;
+    public ClientMemory Clients => Cluster[1].ZooKeeper.Shares.Memory;
 
     /// <summary>Gets the number of the last command. All sessions share the sequence.</summary>
     public long Number { get; private set; }
 
-    public RawClient Connect() => Stage.Connect(timeoutMillis: 40_000);
+    public RawClient Connect() => Cluster.Connect(timeoutMillis: 40_000);
 
-    public RawClient Dial(string host) => new(Stage.Network, Stage.Network.Open($"{host}:{++_port}"), Stage[1]);
+    public RawClient Dial(string host) => new(Cluster.Network, Cluster.Network.Open($"{host}:{++_port}"), Cluster[1]);
 
-    public RawClient Resume(RawClient was)
+    public RawClient Resume(RawClient previous)
     {
         var client = Dial("moved");
-        client.Hello(was);
+        client.Hello(previous);
         Assert.Equal(HandshakeResult.Welcome, client.AwaitWelcome());
         return client;
     }
@@ -49,7 +49,7 @@ internal sealed class BudgetStage(long data = MemoryLimits.Max, long clients = M
     public void Send(RawClient client, Action<ByteWriter> change, long? confirmed = null) =>
         client.Command(++Number, confirmed ?? Number - 1, PrimitiveKind.Map, "M", (byte)DataOperation.Change, change);
 
-    public (AnswerCode Code, string Reason) Do(RawClient client, Action<ByteWriter> change, long? confirmed = null)
+    public (AnswerCode Code, string Reason) Execute(RawClient client, Action<ByteWriter> change, long? confirmed = null)
     {
         Send(client, change, confirmed);
         return Outcome(client);
@@ -67,15 +67,15 @@ internal sealed class BudgetStage(long data = MemoryLimits.Max, long clients = M
         var client = Connect();
         do client.Join(++Number, new string('l', 490) + Number, confirmed: Number - 1);
         while (Outcome(client).Code == AnswerCode.Done);
-        Assert.Equal(MemoryLevel.Exhausted, Stage[1].Member.Memory.Level);
+        Assert.Equal(MemoryLevel.Exhausted, Cluster[1].Member.Memory.Level);
         return client;
     }
 
     /// <summary>Waits for the answer to the last command, or its refusal.</summary>
     public (AnswerCode Code, string Reason) Outcome(RawClient client)
     {
-        Stage.Network.Until(() => client.Heard.Exists(static came => came.Kind is MemberFrame.Answer or MemberFrame.Refused));
-        if (client.Heard.Exists(static came => came.Kind == MemberFrame.Answer))
+        Cluster.Network.Until(() => client.Received.Exists(static frame => frame.Kind is MemberFrame.Answer or MemberFrame.Refused));
+        if (client.Received.Exists(static frame => frame.Kind == MemberFrame.Answer))
             return (client.AwaitAnswer(Number), "");
         var refused = client.AwaitRefused();
         return (refused.Code, refused.Reason);

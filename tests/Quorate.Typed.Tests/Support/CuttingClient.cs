@@ -1,25 +1,25 @@
 using Quorate.Client.Core;
 using Quorate.Wire;
 
-namespace Quorate.Typed.Tests.Ground;
+namespace Quorate.Typed.Tests.Support;
 
 /// <summary>The very core of the client on the in-memory network, and a network that cuts its connections between any two frames.</summary>
-internal sealed class CutClient : ITurnHandler, INetwork, IEventLog
+internal sealed class CuttingClient : ITurnHandler, INetwork, IEventLog
 {
     private readonly NetworkEndpoint _endpoint;
-    private Prng _chance;
+    private Prng _random;
 
-    public CutClient(TypedStage stage, ulong seed)
+    public CuttingClient(TypedCluster cluster, ulong seed)
     {
-        _chance = new Prng(seed);
-        _endpoint = stage.Network.Open("core:1", this);
-        Core = new ClientCore(this, new ClientSettings { Servers = [.. stage.Members.Select(m => m.Address)], Seed = seed }, this);
+        _random = new Prng(seed);
+        _endpoint = cluster.Network.Open("core:1", this);
+        Core = new ClientCore(this, new ClientSettings { Servers = [.. cluster.Members.Select(m => m.Address)], Seed = seed }, this);
     }
 
     public ClientCore Core { get; }
 
-    /// <summary>How likely the connection is cut behind a frame.</summary>
-    public double Cuts { get; set; }
+    /// <summary>Gets or sets the probability that the connection is cut after a frame.</summary>
+    public double CutProbability { get; set; }
     public int CutCount { get; private set; }
 
     public void BeginTurn(Instant now) => Core.BeginTurn(now);
@@ -33,10 +33,10 @@ internal sealed class CutClient : ITurnHandler, INetwork, IEventLog
 
     public void Log(LogEvent kind, int level, string text)
     {
-        // Its connections come and go all the time.
+        // Frequent disconnects are expected.
     }
 
-    private sealed class Cutter(CutClient client, IConnectionOwner owner) : IConnectionOwner
+    private sealed class Cutter(CuttingClient client, IConnectionOwner owner) : IConnectionOwner
     {
         public void OnConnected(Connection connection) => owner.OnConnected(connection);
 
@@ -48,7 +48,7 @@ internal sealed class CutClient : ITurnHandler, INetwork, IEventLog
                 int length = 4 + frame.Length;
                 owner.OnBytes(connection, bytes.Slice(used, length));
                 used += length;
-                if (!client._chance.Chance(client.Cuts))
+                if (!client._random.Chance(client.CutProbability))
                     continue;
                 client.CutCount++;
                 connection.Abort();

@@ -1,9 +1,9 @@
 using System.Text;
 using Quorate.Runtime.Frontends;
 
-namespace Quorate.Typed.Tests.Ground;
+namespace Quorate.Typed.Tests.Support;
 
-/// <summary>Users in memory. A user's secret is its password, and passwords are verified when the test says so.</summary>
+/// <summary>Keeps users in memory. A user's secret is its password, and the test decides when passwords are verified.</summary>
 internal sealed class TestUsers : IUsers
 {
     public const string Password = "right";

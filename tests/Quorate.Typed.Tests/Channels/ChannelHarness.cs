@@ -5,18 +5,20 @@ using Quorate.Wire;
 
 namespace Quorate.Typed.Tests.Channels;
 
-/// <summary>Both ends of the multiplexer over sockets that take random parts of the output. The member's frontend echoes.</summary>
-internal sealed class ChannelBench : INetwork, IFrontend, IEventLog
+/// <summary>
+/// Runs both ends of the multiplexer over sockets that transfer random parts of the output. The member's frontend echoes its input.
+/// </summary>
+internal sealed class ChannelHarness : INetwork, IFrontend, IEventLog
 {
-    private readonly List<BenchSocket> _sockets = [];
-    private Prng _chance;
+    private readonly List<FakeSocket> _sockets = [];
+    private Prng _random;
     private long _micros = 1_000_000;
 
-    public ChannelBench(ulong seed = 1, int window = Limits.ChannelWindowBytes, ServingLimits? limits = null)
+    public ChannelHarness(ulong seed = 1, int window = Limits.ChannelWindowBytes, ServingLimits? limits = null)
     {
-        _chance = new Prng(seed);
+        _random = new Prng(seed);
         Shares = new ClientResources(limits ?? new ServingLimits(), this);
-        Port = new MultiplexPort(new FuzzStage(1).Members[0].Member, this, Shares) { WindowBytes = window };
+        Port = new MultiplexPort(new FuzzCluster(1).Members[0].Member, this, Shares) { WindowBytes = window };
         Client = new SharedConnections(this, 0);
         Client.Share();
     }
@@ -37,13 +39,13 @@ internal sealed class ChannelBench : INetwork, IFrontend, IEventLog
     public bool OpensSessions { get; set; } = true;
 
     /// <summary>Gets the client's end of the newest connection.</summary>
-    public BenchSocket Socket => _sockets[^2];
+    public FakeSocket Socket => _sockets[^2];
 
     public long NextWake => Instant.Never;
 
     private Instant Now => new(_micros, 0);
 
-    public int Below(int bound) => (int)_chance.Below(bound);
+    public int Below(int bound) => (int)_random.Below(bound);
 
     public Caller Open(int bytes) => new(this, bytes);
 
@@ -82,7 +84,7 @@ internal sealed class ChannelBench : INetwork, IFrontend, IEventLog
 
     public Connection Connect(string address, IConnectionOwner owner)
     {
-        var (mine, theirs) = (new BenchSocket { Owner = owner, IsDialing = true }, new BenchSocket { RemoteAddress = "client:1" });
+        var (mine, theirs) = (new FakeSocket { Owner = owner, IsDialing = true }, new FakeSocket { RemoteAddress = "client:1" });
         (mine.Other, theirs.Other) = (theirs, mine);
         _sockets.AddRange([mine, theirs]);
         theirs.Owner = Port.Accept(theirs);
@@ -109,16 +111,16 @@ internal sealed class ChannelBench : INetwork, IFrontend, IEventLog
     public void WindowOpened() => throw new NotSupportedException();
 }
 
-/// <summary>The member's owner of a channel. It returns what it consumes, and may pause or leave input like a real frontend.</summary>
-internal sealed class Echo(ChannelBench bench, Connection channel) : IConnectionOwner, IAdmittedClient
+/// <summary>Owns a channel at the member. It echoes what it consumes, and may pause or leave input unread like a real frontend.</summary>
+internal sealed class Echo(ChannelHarness harness, Connection channel) : IConnectionOwner, IAdmittedClient
 {
     public string Address => "client";
     public bool IsSecure => false;
-    public bool IsFresh { get; set; } = !bench.OpensSessions;
+    public bool IsFresh { get; set; } = !harness.OpensSessions;
     public Connection Connection => channel;
     public int Consumed { get; private set; }
 
-    /// <summary>Gets the most input that it was given at once.</summary>
+    /// <summary>Gets the largest input that was delivered at once.</summary>
     public int MostInput { get; private set; }
 
     public void OnConnected(Connection connection) => throw new NotSupportedException();
@@ -127,25 +129,25 @@ internal sealed class Echo(ChannelBench bench, Connection channel) : IConnection
     {
         int used =
             !channel.Reading ? 0
-            : bench.IsErratic ? bench.Below(bytes.Length + 1)
+            : harness.IsErratic ? harness.Below(bytes.Length + 1)
             : bytes.Length;
         (Consumed, MostInput) = (Consumed + used, Math.Max(MostInput, bytes.Length));
         channel.Output.Bytes(bytes[..used]);
         channel.Flush();
-        if (used < bytes.Length && channel.Reading && bench.Below(2) == 0)
+        if (used < bytes.Length && channel.Reading && harness.Below(2) == 0)
             channel.Again();
         else if (used < bytes.Length)
             channel.Reading = false;
         return used;
     }
 
-    public void OnClosed(Connection connection, string reason) => Assert.True(bench.Echoes.Remove(this));
+    public void OnClosed(Connection connection, string reason) => Assert.True(harness.Echoes.Remove(this));
 
     public void EndHandshake() => throw new NotSupportedException();
 
     public void End(bool isOrderly)
     {
-        bench.Echoes.Remove(this);
+        harness.Echoes.Remove(this);
         if (isOrderly)
             channel.Close();
         else
@@ -153,18 +155,18 @@ internal sealed class Echo(ChannelBench bench, Connection channel) : IConnection
     }
 }
 
-/// <summary>The client's owner of a channel. It sends a pattern of its own, and checks that exactly that comes back.</summary>
+/// <summary>Owns a channel at the client. It sends its own byte pattern, and checks that exactly that pattern is echoed.</summary>
 internal sealed class Caller : IConnectionOwner
 {
     private readonly byte[] _pattern;
 
-    public Caller(ChannelBench bench, int bytes)
+    public Caller(ChannelHarness harness, int bytes)
     {
-        int salt = bench.Below(251);
+        int salt = harness.Below(251);
         _pattern = new byte[bytes];
         for (int i = 0; i < bytes; i++)
             _pattern[i] = (byte)((salt + i) % 251);
-        Connection = bench.Client.Connect("member:1", this);
+        Connection = harness.Client.Connect("member:1", this);
     }
 
     public Connection Connection { get; }
@@ -193,15 +195,15 @@ internal sealed class Caller : IConnectionOwner
     }
 }
 
-/// <summary>One end of a connection without kernel buffers: what the other end has not read stays unsent.</summary>
-internal sealed class BenchSocket : Connection
+/// <summary>Simulates one end of a connection without kernel buffers, so bytes stay unsent until the other end reads them.</summary>
+internal sealed class FakeSocket : Connection
 {
     private readonly ByteWriter _unread = new();
     private bool _isClosing,
         _hasEnded,
         _isDue;
 
-    public BenchSocket Other { get; set; } = null!;
+    public FakeSocket Other { get; set; } = null!;
     public bool IsDialing { get; set; }
 
     /// <summary>Gets or sets the bytes of the prefix that are still to come, which the client port would consume.</summary>

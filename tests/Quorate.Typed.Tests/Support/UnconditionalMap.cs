@@ -1,10 +1,10 @@
 using Quorate.Primitives;
 using Quorate.Wire;
 
-namespace Quorate.Typed.Tests.Ground;
+namespace Quorate.Typed.Tests.Support;
 
-/// <summary>Rows that are changed without conditions: what follows need of a primitive, and nothing else.</summary>
-internal sealed class PlainRows : IPrimitive
+/// <summary>Stores rows without conditions, which is all that the tests of follows need from a primitive.</summary>
+internal sealed class UnconditionalMap : IPrimitive
 {
     public AnswerCode Command(byte operation, ref ByteReader arguments, Rows rows, ByteWriter answer)
     {
@@ -21,7 +21,7 @@ internal sealed class PlainRows : IPrimitive
         return AnswerCode.Done;
     }
 
-    /// <summary><see cref="DataOperation.Read"/>, in pages of so few rows that there are many of them.</summary>
+    /// <summary>Implements <see cref="DataOperation.Read"/> with very small pages, so that a listing needs many.</summary>
     public AnswerCode Read(byte operation, ref ByteReader arguments, Rows rows, ByteWriter answer)
     {
         FenceMark.Read(ref arguments);

@@ -13,9 +13,12 @@ using Quorate.Typed.Gossip;
 using Quorate.Wire;
 using Quorate.ZooKeeper;
 
-namespace Quorate.Typed.Tests.Ground;
+namespace Quorate.Typed.Tests.Support;
 
-/// <summary>A whole member with its client port, turned by hand: what came from peers and clients is told, then it is pumped.</summary>
+/// <summary>
+/// Runs a complete member with its client port on the in-memory network. Each turn delivers the input from peers and clients, and then
+/// polls the member.
+/// </summary>
 internal sealed class TypedMember : ITurnHandler, INetwork, IEventLog, IRandomSource, IFrontendFactory
 {
     private const int EntryBytes = 256 * 1024;
@@ -24,11 +27,11 @@ internal sealed class TypedMember : ITurnHandler, INetwork, IEventLog, IRandomSo
     private readonly bool _knowsTyped;
     private readonly AccessGate _gate;
 
-    /// <summary>Tests of the gate get the real maps and gossip groups.</summary>
-    private readonly bool _isWhole;
-    private Prng _chance;
+    /// <summary>Whether the member has the real maps and gossip groups, which the tests of the gate need.</summary>
+    private readonly bool _hasRealPrimitives;
+    private Prng _random;
 
-    // Only a member that names its release passes messages on.
+    // Only a member that names its release forwards messages.
     public TypedMember(
         InMemoryNetwork network,
         byte id,
@@ -41,14 +44,14 @@ internal sealed class TypedMember : ITurnHandler, INetwork, IEventLog, IRandomSo
     )
     {
         _gate = gate ?? new AccessGate();
-        _isWhole = gate is not null;
-        Machine = new(new DataTree(), new RowStore(_isWhole ? PrimitiveKinds.All() : Primitives()));
+        _hasRealPrimitives = gate is not null;
+        Machine = new(new DataTree(), new RowStore(_hasRealPrimitives ? PrimitiveKinds.All() : Primitives()));
         Id = id;
         Limits = limits;
         _knowsTyped = knowsTyped;
         Recent = new RecentChanges(recentBytes, recentBytes / 16);
-        _chance = new Prng(id);
-        _peers = network.Open($"m{id}:1", new Beginning(this));
+        _random = new Prng(id);
+        _peers = network.Open($"m{id}:1", new TurnStart(this));
         _clients = network.Open($"m{id}:2181", this);
         Member = new Member(
             new MemberOptions
@@ -87,22 +90,22 @@ internal sealed class TypedMember : ITurnHandler, INetwork, IEventLog, IRandomSo
     public ServingLimits Limits { get; }
     public PartitionStateMachine Machine { get; }
     public ZooKeeperFrontend ZooKeeper { get; private set; } = null!;
-    public TypedFrontend Face { get; private set; } = null!;
+    public TypedFrontend Frontend { get; private set; } = null!;
     public string Address => _clients.Address;
     public bool Alive => _clients.Alive;
 
-    /// <summary>So little that tests get to its end.</summary>
+    /// <summary>Gets the buffer of recent changes, which is small enough for tests to overflow.</summary>
     internal RecentChanges Recent { get; }
 
-    /// <summary>Level and text of each line.</summary>
+    /// <summary>Gets the level and the text of each log line.</summary>
     public List<string> Lines { get; } = [];
 
-    public IEnumerable<string> Closings => Lines.Where(l => l.Contains("disconnected", StringComparison.Ordinal));
+    public IEnumerable<string> DisconnectLines => Lines.Where(l => l.Contains("disconnected", StringComparison.Ordinal));
 
     internal NetworkEndpoint Peers => _peers;
     internal NetworkEndpoint Clients => _clients;
 
-    /// <summary>SIGKILL.</summary>
+    /// <summary>Kills the member, like SIGKILL.</summary>
     public void Kill()
     {
         _peers.Kill();
@@ -126,13 +129,13 @@ internal sealed class TypedMember : ITurnHandler, INetwork, IEventLog, IRandomSo
     public void Fill(Span<byte> bytes)
     {
         for (int i = 0; i < bytes.Length; i++)
-            bytes[i] = (byte)_chance.Next();
+            bytes[i] = (byte)_random.Next();
     }
 
     private static Dictionary<PrimitiveKind, IPrimitive> Primitives()
     {
         var all = PrimitiveKinds.All();
-        all[PrimitiveKind.Map] = new PlainRows();
+        all[PrimitiveKind.Map] = new UnconditionalMap();
         return all;
     }
 
@@ -140,7 +143,7 @@ internal sealed class TypedMember : ITurnHandler, INetwork, IEventLog, IRandomSo
 
     public ulong Features => _knowsTyped ? MemberFeatures.Typed | MemberFeatures.AllRules : 0;
 
-    public ICatalog? CatalogOf(IStateMachine machine) => _isWhole ? new CatalogView(Machine.Store) : null;
+    public ICatalog? CatalogOf(IStateMachine machine) => _hasRealPrimitives ? new CatalogView(Machine.Store) : null;
 
     public IGossipGroups? GossipOf(Member member, ICatalog catalog) => new GossipGroups(member, catalog);
 
@@ -158,7 +161,7 @@ internal sealed class TypedMember : ITurnHandler, INetwork, IEventLog, IRandomSo
             },
             this
         );
-        Face = new TypedFrontend(Machine.Store, sessions, ZooKeeper.Shares, new ClusterView(member, this))
+        Frontend = new TypedFrontend(Machine.Store, sessions, ZooKeeper.Shares, new ClusterView(member, this))
         {
             Recent = Recent,
             Gate = _gate,
@@ -166,28 +169,28 @@ internal sealed class TypedMember : ITurnHandler, INetwork, IEventLog, IRandomSo
         return new ClientPort(
             ZooKeeper,
             sessions,
-            (TypedFrames.Magic.ToArray(), Face),
+            (TypedFrames.Magic.ToArray(), Frontend),
             (TypedFrames.PartitionMagic.ToArray(), new PartitionPort(member)),
             (BackupWire.Magic.ToArray(), new BackupFrontend(member, _gate, ZooKeeper.Shares)),
             (GossipWire.Magic.ToArray(), new GossipFrontend(member, _gate, ZooKeeper.Shares))
         );
     }
 
-    private sealed class Beginning(TypedMember member) : ITurnHandler
+    private sealed class TurnStart(TypedMember member) : ITurnHandler
     {
         public void BeginTurn(Instant now) => member.Member.BeginTurn(now);
 
         public void Poll(Instant now)
         {
-            // What came from clients is told first.
+            // The member is polled after the input from clients is delivered.
         }
     }
 }
 
 /// <summary>A cluster on one in-memory network.</summary>
-internal sealed class TypedStage
+internal sealed class TypedCluster
 {
-    public TypedStage(
+    public TypedCluster(
         int members = 1,
         ServingLimits? limits = null,
         byte old = 0,
@@ -213,7 +216,7 @@ internal sealed class TypedStage
 
     public RawClient Dial(TypedMember at) => new(Network, Network.Open($"c{++_endpoints}:1"), at);
 
-    /// <summary>A client with a new session.</summary>
+    /// <summary>Connects a client with a new session.</summary>
     public RawClient Connect(TypedMember? at = null, int timeoutMillis = 10_000)
     {
         var client = Dial(at ?? this[1]);
