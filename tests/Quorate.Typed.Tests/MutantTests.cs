@@ -1,6 +1,5 @@
 #if MUTANTS
 using Quorate.Typed.Tests.Access;
-using Xunit.Sdk;
 
 namespace Quorate.Typed.Tests;
 
@@ -52,25 +51,6 @@ public class MutantTests
 
     [Theory]
     [MemberData(nameof(Planted))]
-    public void A_planted_bug_fails_its_test(Mutant mutant)
-    {
-        var story = s_tests[mutant];
-        Mutants.Planted = Mutant.None;
-        story();
-        Mutants.Planted = mutant;
-        try
-        {
-            story();
-        }
-        catch (Exception caught) when (caught is XunitException or InvariantException)
-        {
-            return;
-        }
-        finally
-        {
-            Mutants.Planted = Mutant.None;
-        }
-        Assert.Fail($"{mutant} was not caught");
-    }
+    public void A_planted_bug_fails_its_test(Mutant mutant) => PlantedBug.AssertCaught(mutant, s_tests[mutant]);
 }
 #endif

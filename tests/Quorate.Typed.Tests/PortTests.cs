@@ -72,7 +72,7 @@ public class PortTests
     public void The_connection_limit_of_an_address_covers_all_protocols()
     {
         var cluster = new TypedCluster(limits: new ServingLimits { MaxClientCnxns = 2 });
-        // Every endpoint of this network is an address of its own, so one endpoint dials three times.
+        // Each endpoint has its own address, so all connections use the same endpoint.
         var first = cluster.Connect();
         var second = new RawClient(cluster.Network, first.Endpoint, cluster[1]);
         second.Send(ConnectFrame());

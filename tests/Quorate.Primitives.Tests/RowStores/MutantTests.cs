@@ -2,7 +2,6 @@
 using Quorate.Primitives.Tests.RowStores.Groups;
 using Quorate.Primitives.Tests.RowStores.Queues;
 using Quorate.Wire;
-using Xunit.Sdk;
 
 namespace Quorate.Primitives.Tests.RowStores;
 
@@ -132,25 +131,6 @@ public class MutantTests
 
     [Theory]
     [MemberData(nameof(Planted))]
-    public void A_planted_bug_fails_its_test(Mutant mutant)
-    {
-        var story = s_tests[mutant];
-        Mutants.Planted = Mutant.None;
-        story();
-        Mutants.Planted = mutant;
-        try
-        {
-            story();
-        }
-        catch (Exception caught) when (caught is XunitException or InvariantException)
-        {
-            return;
-        }
-        finally
-        {
-            Mutants.Planted = Mutant.None;
-        }
-        Assert.Fail($"{mutant} was not caught");
-    }
+    public void A_planted_bug_fails_its_test(Mutant mutant) => PlantedBug.AssertCaught(mutant, s_tests[mutant]);
 }
 #endif

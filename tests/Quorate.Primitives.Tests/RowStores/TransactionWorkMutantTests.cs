@@ -7,19 +7,6 @@ namespace Quorate.Primitives.Tests.RowStores;
 public class TransactionWorkMutantTests
 {
     [Fact]
-    public void A_test_finds_unbounded_work_on_released_locks()
-    {
-        Mutants.Planted = Mutant.ReleasedLocksUncounted;
-        try
-        {
-            Assert.Throws<InRangeException>(
-                new TransactionWorkTests().Clearing_a_map_right_after_a_transaction_is_bounded_and_makes_progress
-            );
-        }
-        finally
-        {
-            Mutants.Planted = Mutant.None;
-        }
-    }
+    public void A_test_finds_unbounded_work_on_released_locks() => PlantedBug.AssertCaught<InRangeException>(Mutant.ReleasedLocksUncounted, static () => new TransactionWorkTests().Clearing_a_map_right_after_a_transaction_is_bounded_and_makes_progress());
 }
 #endif

@@ -27,21 +27,17 @@ public class CommitSimulationTests(ITestOutputHelper output)
             faults = 0;
         for (ulong seed = 0; seed < seeds; seed++)
         {
-            var outcome = SimRun.Run(seed, Options(protocol));
-            Assert.True(
-                outcome.Broken is null,
-                $"{outcome.Broken} is broken; to see it again: ./quorate sim --protocol {protocol} --seed {seed}\n{outcome.Detail}"
-            );
+            var outcome = SeededRun.AssertPasses(seed, Options(protocol));
             operations += outcome.Operations;
             faults += outcome.Faults;
         }
         output.WriteLine($"{operations} operations, {faults} faults");
-        Assert.True(operations > 20 * (long)seeds && faults > 2 * (long)seeds, $"{operations} operations, {faults} faults: too tame");
+        Assert.True(operations > 20 * (long)seeds && faults > 2 * (long)seeds, $"{operations} operations, {faults} faults: the seeds exercise too little");
     }
 
     /// <summary>In this seed, a list of prepared transactions waits for a pause that a second pause shortens.</summary>
     [Fact]
-    public void Overlapping_pauses_keep_the_replies_of_a_resource_in_order() => Assert.Null(SimRun.Run(1555, Options("2pc")).Broken);
+    public void Overlapping_pauses_keep_the_replies_of_a_resource_in_order() => SeededRun.AssertPasses(1555, Options("2pc"));
 
     /// <summary>This failure is expected (atomic-commit.md §4.4). It shows that the simulation can detect a disagreement.</summary>
     [Fact]

@@ -11,11 +11,7 @@ public class BroadcastSimulationTests
     public void All_invariants_hold()
     {
         for (ulong seed = 1; seed <= Amounts.Of(20, 1_000); seed++)
-        {
-            var outcome = SimRun.Run(seed, s_options);
-            string again = $"./quorate sim --world tree --fault-seconds 2 --seed {seed}";
-            Assert.True(outcome.Broken is null, $"{outcome.Broken} is broken: {outcome.Detail}\nto see it again: {again}");
-        }
+            SeededRun.AssertPasses(seed, s_options);
     }
 
     [Fact]

@@ -4,35 +4,20 @@ using Quorate.Simulation.Checkers;
 namespace Quorate.Simulation.Tests.Cas;
 
 /// <summary>Runs the simulation of CASPaxos registers.</summary>
-internal static class CasSeeds
-{
-    public static SimOptions Options { get; } = new() { World = WorldKind.Cas, FaultMicros = 2_000_000 };
-
-    /// <summary>Gets the number of seeds for each of the two test classes.</summary>
-    public static ulong Half => Amounts.Of(40, 1_000);
-
-    public static void Seeds(ulong from, ulong to)
-    {
-        for (ulong seed = from; seed < to; seed++)
-        {
-            var outcome = SimRun.Run(seed, Options);
-            Assert.True(
-                outcome.Broken is null,
-                $"{outcome.Broken} is broken; to see it again: ./quorate sim --protocol caspaxos --seeds {seed} --fault-seconds 2 --trace\n{outcome.Detail}"
-            );
-        }
-    }
-}
-
 public class CasSimulationTests
 {
+    private static readonly SimOptions s_options = new() { World = WorldKind.Cas, FaultMicros = 2_000_000 };
+
+    [Fact]
+    public void All_invariants_hold() => SeededRun.AssertAllPass(1, Amounts.Of(80, 2_000), s_options);
+
     [Fact]
     public void The_same_seed_produces_the_same_run()
     {
         for (ulong seed = 1; seed <= 20; seed++)
         {
-            var first = SimRun.Run(seed, CasSeeds.Options);
-            var again = SimRun.Run(seed, CasSeeds.Options with { Line = _ => { } });
+            var first = SimRun.Run(seed, s_options);
+            var again = SimRun.Run(seed, s_options with { Line = _ => { } });
             Assert.Equal(first, again);
         }
     }
@@ -54,7 +39,7 @@ public class CasSimulationTests
         for (ulong seed = 1; seed <= 60; seed++)
             _ = SimRun.Run(
                 seed,
-                CasSeeds.Options with
+                s_options with
                 {
                     Line = line =>
                     {
@@ -92,7 +77,7 @@ public class CasSimulationTests
                 && changed > 10
                 && refused > 50
                 && done > 1_000,
-            $"conflicts {conflicts}, collected {collected}, erased {erased}, unknown {unknown}, aside {aside}, joined {joined}, rescans {rescans}, changed {changed}, refused {refused}, done {done}: too tame"
+            $"conflicts {conflicts}, collected {collected}, erased {erased}, unknown {unknown}, aside {aside}, joined {joined}, rescans {rescans}, changed {changed}, refused {refused}, done {done}: the seeds exercise too little"
         );
     }
 
@@ -129,16 +114,4 @@ public class CasSimulationTests
         good[5].Output = RegisterVersionModel.Saw(8);
         Assert.Equal(LinearizabilityResult.Broken, Linearizability.Check(new RegisterVersionModel(), good, out _));
     }
-}
-
-public class CasSeedsFirstHalf
-{
-    [Fact]
-    public void All_invariants_hold() => CasSeeds.Seeds(1, 1 + CasSeeds.Half);
-}
-
-public class CasSeedsSecondHalf
-{
-    [Fact]
-    public void All_invariants_hold_with_more_seeds() => CasSeeds.Seeds(1 + CasSeeds.Half, 1 + 2 * CasSeeds.Half);
 }

@@ -9,13 +9,7 @@ public class ConvergentSimulationTests
     public void All_invariants_hold()
     {
         for (ulong seed = 1; seed <= Amounts.Of(60, 20_000); seed++)
-        {
-            var outcome = SimRun.Run(seed, s_options);
-            Assert.True(
-                outcome.Broken is null,
-                $"{outcome.Broken} is broken; to see it again: ./quorate sim --protocol gossip --seed {seed}\n{outcome.Detail}"
-            );
-        }
+            SeededRun.AssertPasses(seed, s_options);
     }
 
     [Fact]

@@ -7,7 +7,7 @@ public class LongSimulationTests
     [InlineData(3), InlineData(5)]
     public void A_calm_simulation_keeps_all_invariants_at_about_100_operations_per_second(int members)
     {
-        var outcome = SimRun.Run(
+        var outcome = SeededRun.AssertPasses(
             (ulong)members,
             new SimOptions
             {
@@ -16,7 +16,6 @@ public class LongSimulationTests
                 FaultMicros = 60_000_000,
             }
         );
-        Assert.True(outcome.Broken is null, $"{outcome.Broken}: {outcome.Detail}");
         Assert.InRange(outcome.Operations / (outcome.SimulatedMicros / 1e6), 60, 130);
     }
 
@@ -24,7 +23,7 @@ public class LongSimulationTests
     [InlineData(3), InlineData(5)]
     public void A_busy_simulation_keeps_all_invariants(int members)
     {
-        var outcome = SimRun.Run(
+        var outcome = SeededRun.AssertPasses(
             (ulong)members,
             new SimOptions
             {
@@ -33,7 +32,6 @@ public class LongSimulationTests
                 FaultMicros = 400_000,
             }
         );
-        Assert.True(outcome.Broken is null, $"{outcome.Broken}: {outcome.Detail}");
         Assert.True(outcome.Operations > 10_000, $"only {outcome.Operations} operations were executed");
     }
 }

@@ -197,8 +197,7 @@ public class ExplorerMutantTests(ITestOutputHelper output)
         }
 
         // Replaying the path from its file reproduces the violation.
-        Kernel.Mutants.Planted = mutant;
-        var replayed = ExploredPath.Replay(ExploredPath.Write(bounds, found.Trace));
+        var replayed = PlantedBug.With(mutant, () => ExploredPath.Replay(ExploredPath.Write(bounds, found.Trace)));
         Assert.Equal(invariant, replayed.Broken);
 
         var withoutBug = new Explorer(bounds with { Depth = found.Reached.Depth }).Run();

@@ -9,8 +9,8 @@ public class FaultTallyTests
     [Fact]
     public void A_total_is_the_sum_of_the_kinds_that_count()
     {
-        var one = SimRun.Run(7, CoreSeeds.Options);
-        var other = SimRun.Run(7, ServedSeeds.Options);
+        var one = SimRun.Run(7, CoreSimulationTests.Options);
+        var other = SimRun.Run(7, ServedSimulationTests.Options);
         var both = new FaultTally();
         both.Add(one.FaultsByKind);
         both.Add(other.FaultsByKind);
@@ -25,7 +25,7 @@ public class FaultTallyTests
     {
         var tally = new FaultTally();
         for (ulong seed = 1; seed <= 10; seed++)
-            tally.Add(SimRun.Run(seed, CoreSeeds.Options).FaultsByKind);
+            tally.Add(SimRun.Run(seed, CoreSimulationTests.Options).FaultsByKind);
         foreach (var kind in FaultTally.Kinds)
         {
             var phases = Enum.GetValues<FaultPhase>().Select(p => tally.Of(kind, p)).ToList();

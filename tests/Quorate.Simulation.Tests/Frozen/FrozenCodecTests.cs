@@ -85,7 +85,7 @@ public class FrozenCodecTests
     {
         var tally = new FaultTally();
         for (ulong seed = 1; seed <= 40; seed++)
-            tally.Add(SimRun.Run(seed, CoreSeeds.Options).FaultsByKind);
-        Assert.True(tally[FaultKind.Upgrade] >= 5, $"{tally[FaultKind.Upgrade]} upgrades in 40 worlds: too tame");
+            tally.Add(SimRun.Run(seed, CoreSimulationTests.Options).FaultsByKind);
+        Assert.True(tally[FaultKind.Upgrade] >= 5, $"{tally[FaultKind.Upgrade]} upgrades in 40 worlds: the seeds exercise too little");
     }
 }

@@ -50,22 +50,6 @@ public class MutantTests
 
     [Theory]
     [MemberData(nameof(Planted))]
-    public void A_planted_bug_fails_its_test(Mutant mutant)
-    {
-        Mutants.Planted = mutant;
-        try
-        {
-            s_tests[mutant]();
-        }
-        catch (Exception caught) when (caught is XunitException or BreachException)
-        {
-            return;
-        }
-        finally
-        {
-            Mutants.Planted = Mutant.None;
-        }
-        Assert.Fail($"{mutant} was not caught");
-    }
+    public void A_planted_bug_fails_its_test(Mutant mutant) => PlantedBug.AssertFails(mutant, s_tests[mutant], static e => e is XunitException or BreachException);
 }
 #endif

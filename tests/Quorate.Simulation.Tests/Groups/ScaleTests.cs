@@ -16,7 +16,7 @@ public class ScaleTests
 
         static void Check(int members, int partitions)
         {
-            var outcome = SimRun.Run(
+            var outcome = SeededRun.AssertPasses(
                 1,
                 new SimOptions
                 {
@@ -25,7 +25,6 @@ public class ScaleTests
                     Partitions = partitions,
                 }
             );
-            Assert.True(outcome.Broken is null, outcome.Detail);
             Assert.True(outcome.Faults > 0 && outcome.Operations > 3 * partitions);
         }
     }

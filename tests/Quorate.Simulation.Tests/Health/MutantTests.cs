@@ -20,18 +20,6 @@ public class MutantTests
 
     [Theory]
     [MemberData(nameof(Planted))]
-    public void A_planted_bug_fails_its_test(Mutant mutant)
-    {
-        Mutants.Planted = mutant;
-        try
-        {
-            var caught = Record.Exception(s_tests[mutant]);
-            Assert.True(caught is XunitException or BreachException, $"{mutant} was not caught: {caught}");
-        }
-        finally
-        {
-            Mutants.Planted = Mutant.None;
-        }
-    }
+    public void A_planted_bug_fails_its_test(Mutant mutant) => PlantedBug.AssertFails(mutant, s_tests[mutant], static e => e is XunitException or BreachException);
 }
 #endif

@@ -21,9 +21,7 @@ public class KeyedSimulationTests(ITestOutputHelper output)
         List<KeyStats> seen = [];
         SeedRange.Run(3, usual: 5, full: 300, seed =>
         {
-            var outcome = SimRun.Run(seed, s_options);
-            if (outcome.Broken is not null)
-                throw new BreachException(outcome.Broken, $"./quorate sim --world keys --seed {seed} --fault-seconds 6\n{outcome.Detail}");
+            var outcome = SeededRun.AssertPasses(seed, s_options);
             output.WriteLine($"seed {seed}: {outcome.Keys}");
             seen.Add(outcome.Keys!);
         });

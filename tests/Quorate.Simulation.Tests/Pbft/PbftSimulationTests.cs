@@ -31,8 +31,7 @@ public class PbftSimulationTests(ITestOutputHelper output)
     [InlineData(501650)]
     public void Earlier_failures_stay_fixed(ulong seed)
     {
-        var outcome = SimRun.Run(seed, Options);
-        Assert.True(outcome.Broken is null, $"{outcome.Broken} is broken\n{outcome.Detail}");
+        SeededRun.AssertPasses(seed, Options);
     }
 
     [Fact]
@@ -43,16 +42,12 @@ public class PbftSimulationTests(ITestOutputHelper output)
             faults = 0;
         for (ulong seed = 0; seed < seeds; seed++)
         {
-            var outcome = SimRun.Run(seed, Options);
-            Assert.True(
-                outcome.Broken is null,
-                $"{outcome.Broken} is broken; to see it again: ./quorate sim --protocol pbft --seed {seed}\n{outcome.Detail}"
-            );
+            var outcome = SeededRun.AssertPasses(seed, Options);
             operations += outcome.Operations;
             faults += outcome.Faults;
         }
         // A run in which nothing was decided proves nothing (pbft.md §9).
         output.WriteLine($"{operations} operations, {faults} faults");
-        Assert.True(operations > 20 * (long)seeds && faults > 2 * (long)seeds, $"{operations} operations, {faults} faults: too tame");
+        Assert.True(operations > 20 * (long)seeds && faults > 2 * (long)seeds, $"{operations} operations, {faults} faults: the seeds exercise too little");
     }
 }

@@ -25,14 +25,14 @@ public class ScriptTests
             );
             faults += record.Faults.Count;
         }
-        Assert.True(faults > seeds * 3, $"{faults} faults in {seeds} worlds: too tame");
+        Assert.True(faults > seeds * 3, $"{faults} faults in {seeds} worlds: the seeds exercise too little");
     }
 
     internal static SimOptions OptionsOf(WorldKind kind) =>
         kind switch
         {
-            WorldKind.Core => CoreSeeds.Options,
-            WorldKind.Served => ServedSeeds.Options,
+            WorldKind.Core => CoreSimulationTests.Options,
+            WorldKind.Served => ServedSimulationTests.Options,
             _ => new SimOptions { World = kind, FaultMicros = 2_000_000 },
         };
 
@@ -42,7 +42,7 @@ public class ScriptTests
         var record = new WorldRecord();
         ulong seed = 1;
         while (!record.Faults.Exists(f => f.Name == "power-cut" && f.On.Count > 0))
-            SimRun.Run(seed++, CoreSeeds.Options with { Record = record = new WorldRecord() });
+            SimRun.Run(seed++, CoreSimulationTests.Options with { Record = record = new WorldRecord() });
         seed--;
         var crash = record.Faults.Find(f => f.Name == "power-cut")!;
         foreach (string member in (string[])["n1", "n2"])
@@ -51,7 +51,7 @@ public class ScriptTests
             var lost = new List<string>();
             _ = SimRun.Run(
                 seed,
-                CoreSeeds.Options with
+                CoreSimulationTests.Options with
                 {
                     Script = record.Script() with { Faults = [crash with { On = [member] }] },
                     Record = again,
@@ -70,7 +70,7 @@ public class ScriptTests
     [Fact]
     public void A_script_with_one_client_and_no_faults_keeps_all_invariants()
     {
-        foreach (var options in (SimOptions[])[CoreSeeds.Options, ServedSeeds.Options, OptionsOf(WorldKind.Cas)])
+        foreach (var options in (SimOptions[])[CoreSimulationTests.Options, ServedSimulationTests.Options, OptionsOf(WorldKind.Cas)])
         {
             var outcome = SimRun.Run(
                 7,

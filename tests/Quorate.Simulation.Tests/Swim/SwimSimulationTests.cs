@@ -10,13 +10,7 @@ public class SwimSimulationTests
     public void All_invariants_hold()
     {
         for (ulong seed = 1; seed <= Amounts.Of(40, 1_000); seed++)
-        {
-            var outcome = SimRun.Run(seed, s_options);
-            Assert.True(
-                outcome.Broken is null,
-                $"{outcome.Broken} is broken; to see it again: ./quorate sim --protocol swim --seed {seed}\n{outcome.Detail}"
-            );
-        }
+            SeededRun.AssertPasses(seed, s_options);
     }
 
     [Fact]

@@ -13,7 +13,7 @@ public class GroupMoveTests(ITestOutputHelper output)
     {
         int moved = 0,
             explained = 0;
-        var outcome = SimRun.Run(
+        SeededRun.AssertPasses(
             seed,
             new SimOptions
             {
@@ -26,7 +26,6 @@ public class GroupMoveTests(ITestOutputHelper output)
                 },
             }
         );
-        Assert.True(outcome.Broken is null, $"{outcome.Broken} is broken: {outcome.Detail}");
         output.WriteLine($"{moved} replicas moved");
         Assert.True(moved >= 2, $"{moved} replicas moved");
         Assert.True(explained > 0, "no member logged why its replica stopped serving");

@@ -25,9 +25,7 @@ public class GroupSimulationTests(ITestOutputHelper output)
         var data = new DataStats();
         for (ulong seed = 1; seed <= (ulong)seeds; seed++)
         {
-            var outcome = SimRun.Run(seed, s_options with { Protocol = protocol });
-            string again = $"./quorate sim --protocol {protocol} --world groups --seed {seed} --fault-seconds 6";
-            Assert.True(outcome.Broken is null, $"{outcome.Broken} is broken; to see it again: {again}\n{outcome.Detail}");
+            var outcome = SeededRun.AssertPasses(seed, s_options with { Protocol = protocol });
             seen.Add(outcome.Locks!);
             data.Add(outcome.Data!);
         }
@@ -38,21 +36,18 @@ public class GroupSimulationTests(ITestOutputHelper output)
     [Fact]
     public void A_move_completes_without_a_trailing_log_once_the_writes_pause()
     {
-        var outcome = SimRun.Run(53, s_options with { Protocol = "raft" });
-        Assert.True(outcome.Broken is null, $"{outcome.Broken}: {outcome.Detail}");
+        SeededRun.AssertPasses(53, s_options with { Protocol = "raft" });
     }
 
     [Fact]
     public void A_group_whose_only_replica_lost_its_disk_is_deleted_by_force()
     {
-        var outcome = SimRun.Run(171, s_options with { Protocol = "zab" });
-        Assert.True(outcome.Broken is null, $"{outcome.Broken}: {outcome.Detail}");
+        SeededRun.AssertPasses(171, s_options with { Protocol = "zab" });
     }
 
     [Fact]
     public void An_older_copy_never_replaces_the_last_replica_that_is_in_sync()
     {
-        var outcome = SimRun.Run(301, s_options with { Protocol = "zab" });
-        Assert.True(outcome.Broken is null, $"{outcome.Broken}: {outcome.Detail}");
+        SeededRun.AssertPasses(301, s_options with { Protocol = "zab" });
     }
 }

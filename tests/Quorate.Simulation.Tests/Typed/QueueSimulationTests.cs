@@ -14,8 +14,7 @@ public class QueueSimulationTests(ITestOutputHelper output)
     public void Without_faults_no_session_is_lost()
     {
         var calm = new WorldScript { Faults = [], CalmNetwork = true };
-        var outcome = SimRun.Run(5, s_options with { Script = calm });
-        Assert.True(outcome.Broken is null, outcome.Detail);
+        var outcome = SeededRun.AssertPasses(5, s_options with { Script = calm });
         var seen = outcome.Work!;
         output.WriteLine(seen.ToString());
         Assert.Equal((0, 0), (outcome.Locks!.Losses, outcome.Locks.Unavailable));
@@ -31,9 +30,7 @@ public class QueueSimulationTests(ITestOutputHelper output)
         var locks = new LockStats();
         for (ulong seed = 1; seed <= (ulong)seeds; seed++)
         {
-            var outcome = SimRun.Run(seed, s_options with { Protocol = protocol });
-            string again = $"./quorate sim --protocol {protocol} --world queues --seed {seed} --fault-seconds 6";
-            Assert.True(outcome.Broken is null, $"{outcome.Broken} is broken; to see it again: {again}\n{outcome.Detail}");
+            var outcome = SeededRun.AssertPasses(seed, s_options with { Protocol = protocol });
             seen.Add(outcome.Work!);
             locks.Add(outcome.Locks!);
         }

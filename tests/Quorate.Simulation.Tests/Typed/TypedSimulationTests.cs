@@ -21,8 +21,7 @@ public class TypedSimulationTests(ITestOutputHelper output)
     public void Without_faults_no_lock_and_no_connection_is_lost(string protocol)
     {
         var calm = new WorldScript { Faults = [], CalmNetwork = true };
-        var outcome = SimRun.Run(5, Options with { Protocol = protocol, Script = calm, FaultMicros = 8_000_000 });
-        Assert.True(outcome.Broken is null, outcome.Detail);
+        var outcome = SeededRun.AssertPasses(5, Options with { Protocol = protocol, Script = calm, FaultMicros = 8_000_000 });
         var seen = outcome.Locks!;
         Assert.Equal((0, 0, 0, 0), (seen.Losses, seen.LocksLost, seen.Unavailable, seen.Moves));
         Assert.True(seen is { Grants: > 30, HandOvers: > 20, Looks: > 5, Reads: > 10, Writes: > 10, Downgrades: > 10 }, seen.ToString());
@@ -39,8 +38,7 @@ public class TypedSimulationTests(ITestOutputHelper output)
     [Theory, InlineData("raft", 439), InlineData("pbft", 493), InlineData("totem", 609), InlineData("pbft", 557)]
     public void Earlier_failures_stay_fixed(string protocol, ulong seed)
     {
-        var outcome = SimRun.Run(seed, Options with { Protocol = protocol });
-        Assert.True(outcome.Broken is null, $"{outcome.Broken}: {outcome.Detail}");
+        SeededRun.AssertPasses(seed, Options with { Protocol = protocol });
     }
 
     [Theory, InlineData("raft"), InlineData("multi-paxos"), InlineData("zab"), InlineData("totem"), InlineData("pbft")]
@@ -49,9 +47,7 @@ public class TypedSimulationTests(ITestOutputHelper output)
         long revocations = 0;
         for (ulong seed = 1; seed <= (ulong)Amounts.Of(3, 300); seed++)
         {
-            var outcome = SimRun.Run(seed, Options with { World = WorldKind.Revocations, Protocol = protocol });
-            string again = $"./quorate sim --protocol {protocol} --world revocations --seed {seed} --fault-seconds 8";
-            Assert.True(outcome.Broken is null, $"{outcome.Broken} is broken; to see it again: {again}\n{outcome.Detail}");
+            var outcome = SeededRun.AssertPasses(seed, Options with { World = WorldKind.Revocations, Protocol = protocol });
             revocations += outcome.Locks!.Revocations;
         }
         Assert.True(revocations > 0, "no session was revoked");
@@ -62,11 +58,7 @@ public class TypedSimulationTests(ITestOutputHelper output)
     public void False_membership_gossip_violates_no_other_invariant()
     {
         for (ulong seed = 1; seed <= (ulong)Amounts.Of(3, 300); seed++)
-        {
-            var outcome = SimRun.Run(seed, Options with { World = WorldKind.Rumours });
-            string again = $"./quorate sim --world rumours --seed {seed} --fault-seconds 8";
-            Assert.True(outcome.Broken is null, $"{outcome.Broken} is broken; to see it again: {again}\n{outcome.Detail}");
-        }
+            SeededRun.AssertPasses(seed, Options with { World = WorldKind.Rumours });
     }
 
     [Theory, InlineData("raft", 12), InlineData("multi-paxos", 6), InlineData("zab", 6), InlineData("totem", 6), InlineData("pbft", 4)]
@@ -78,9 +70,7 @@ public class TypedSimulationTests(ITestOutputHelper output)
         var data = new DataStats();
         for (ulong seed = 1; seed <= (ulong)seeds; seed++)
         {
-            var outcome = SimRun.Run(seed, Options with { Protocol = protocol });
-            string again = $"./quorate sim --protocol {protocol} --world typed --seed {seed} --fault-seconds 8";
-            Assert.True(outcome.Broken is null, $"{outcome.Broken} is broken; to see it again: {again}\n{outcome.Detail}");
+            var outcome = SeededRun.AssertPasses(seed, Options with { Protocol = protocol });
             seen.Add(outcome.Locks!);
             data.Add(outcome.Data!);
         }

@@ -3,7 +3,7 @@ using Quorate.Wire;
 
 namespace Quorate.Typed.Tests.Support;
 
-/// <summary>The very core of the client on the in-memory network, and a network that cuts its connections between any two frames.</summary>
+/// <summary>Runs the real client core on the in-memory network, and cuts its connections between frames at random.</summary>
 internal sealed class CuttingClient : ITurnHandler, INetwork, IEventLog
 {
     private readonly NetworkEndpoint _endpoint;

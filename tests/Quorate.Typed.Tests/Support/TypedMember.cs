@@ -114,7 +114,7 @@ internal sealed class TypedMember : ITurnHandler, INetwork, IEventLog, IRandomSo
 
     public void BeginTurn(Instant now)
     {
-        // Its peers' endpoint begins the turn, and this one ends it.
+        // The peer endpoint begins the turn, and the client endpoint ends it.
     }
 
     public void Poll(Instant now) => Member.Poll(now);
@@ -184,44 +184,5 @@ internal sealed class TypedMember : ITurnHandler, INetwork, IEventLog, IRandomSo
         {
             // The member is polled after the input from clients is delivered.
         }
-    }
-}
-
-/// <summary>A cluster on one in-memory network.</summary>
-internal sealed class TypedCluster
-{
-    public TypedCluster(
-        int members = 1,
-        ServingLimits? limits = null,
-        byte old = 0,
-        int recentBytes = 64 * 1024,
-        AccessGate? gate = null,
-        string release = ""
-    )
-    {
-        for (byte id = 1; id <= members; id++)
-            Members.Add(new TypedMember(Network, id, members, limits ?? new ServingLimits(), id != old, recentBytes, gate, release));
-        Network.Until(() => Members.TrueForAll(m => m.Member.Formed && m.Member.Sessions.Serving));
-    }
-
-    public InMemoryNetwork Network { get; } = new();
-    public List<TypedMember> Members { get; } = [];
-    public TypedMember this[int id] => Members[id - 1];
-
-    public TypedMember Leader => Members.Find(m => m.Alive && m.Member.Sessions.Leading)!;
-
-    public TypedMember Follower => Members.Find(m => m.Alive && !m.Member.Sessions.Leading)!;
-
-    private int _endpoints;
-
-    public RawClient Dial(TypedMember at) => new(Network, Network.Open($"c{++_endpoints}:1"), at);
-
-    /// <summary>Connects a client with a new session.</summary>
-    public RawClient Connect(TypedMember? at = null, int timeoutMillis = 10_000)
-    {
-        var client = Dial(at ?? this[1]);
-        client.Hello(timeoutMillis: timeoutMillis);
-        Assert.Equal(HandshakeResult.Welcome, client.AwaitWelcome());
-        return client;
     }
 }

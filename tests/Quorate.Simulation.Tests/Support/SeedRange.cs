@@ -1,4 +1,4 @@
-namespace Quorate.Simulation.Tests;
+namespace Quorate.Simulation.Tests.Support;
 
 /// <summary>Runs a simulation with consecutive seeds, and reports each seed that violates an invariant.</summary>
 internal static class SeedRange
