@@ -53,7 +53,7 @@ public sealed class ConvergentTests
             }
             foreach (var replica in replicas)
             {
-                var order = changes.Concat(changes.Merge(10)).OrderBy(_ => prng.Next()).ToList();
+                var order = changes.Concat(changes.Take(10)).OrderBy(_ => prng.Next()).ToList();
                 foreach (byte[] change in order)
                     Assert.True(Merge(replica, change));
                 Assert.Equal(replicas[0].Tree.Sum, replica.Tree.Sum);

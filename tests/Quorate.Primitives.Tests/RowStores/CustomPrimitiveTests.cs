@@ -13,7 +13,7 @@ public sealed class CustomPrimitiveTests
             1,
             PrimitiveKind.Own,
             name,
-            (byte)CustomOperation.Call,
+            (byte)CustomOperation.Ask,
             w =>
             {
                 default(FenceMark).Write(w);

@@ -201,7 +201,7 @@ public sealed class TimeToLiveTests
     {
         public AnswerCode Command(byte operation, ref ByteReader arguments, Rows rows, ByteWriter answer)
         {
-            rows.Put([operation], [9], rows.Session, tellsEnd: true, ttlMillis: arguments.Int64());
+            rows.Put([operation], [9], rows.Session, tellsEnd: true, lifeMillis: arguments.Int64());
             return AnswerCode.Done;
         }
 

@@ -17,7 +17,7 @@ public class BroadcastSimulationTests
     [Fact]
     public void The_same_seed_produces_the_same_run()
     {
-        for (ulong seed = 1; seed <= 4; seed++)
+        for (ulong seed = 1; seed <= Amounts.Of(2, 4); seed++)
             Assert.Equal(SimRun.Run(seed, s_options).Hash, SimRun.Run(seed, s_options with { Line = _ => { } }).Hash);
     }
 

@@ -14,7 +14,7 @@ public class CasSimulationTests
     [Fact]
     public void The_same_seed_produces_the_same_run()
     {
-        for (ulong seed = 1; seed <= 20; seed++)
+        for (ulong seed = 1; seed <= Amounts.Of(5, 20); seed++)
         {
             var first = SimRun.Run(seed, s_options);
             var again = SimRun.Run(seed, s_options with { Line = _ => { } });

@@ -28,7 +28,7 @@ public class CoreSimulationTests
     [Fact]
     public void The_same_seed_produces_the_same_run()
     {
-        for (ulong seed = 1; seed <= 20; seed++)
+        for (ulong seed = 1; seed <= Amounts.Of(5, 20); seed++)
         {
             var first = SimRun.Run(seed, Options);
             var again = SimRun.Run(seed, Options with { Line = _ => { } });

@@ -412,10 +412,11 @@ public class ExplorerTests
     [MemberData(nameof(Cases))]
     public void No_invariant_is_violated_within_the_bounds(string what, ExploreBounds bounds)
     {
-        int limit = Amounts.Full ? 1_500_000 : 75_000;
+        bool isExhaustive = s_exhausted.Contains(what);
+        long limit = (long)Amounts.Of(isExhaustive ? 75_000u : 15_000u, 1_500_000);
         var found = new Explorer(bounds with { States = limit }).Run();
         Assert.True(found.Detail is null, $"{what}: {found.Detail}\n{string.Join('\n', found.Trace)}");
-        if (s_exhausted.Contains(what))
+        if (isExhaustive)
             Assert.True(found.Whole, $"{what}: the search no longer ends within {limit} states");
         else
             Assert.True(found.Reached.States >= (found.Whole ? 75_000 : limit), $"{what}: only {found.Reached.States} states");
@@ -455,10 +456,11 @@ public class ExplorerTests
             Proposals = 1,
             Timeouts = 0,
         };
-        var found = new Explorer(bounds with { States = Amounts.Full ? 1_500_000 : 150_000 }).Run();
+        long limit = (long)Amounts.Of(30_000, 1_500_000);
+        var found = new Explorer(bounds with { States = limit }).Run();
         Assert.True(found.Detail is null, $"{found.Detail}\n{string.Join('\n', found.Trace)}");
         Assert.Equal(Amounts.Full, found.Whole);
-        Assert.InRange(found.Reached.States, 150_000, 1_000_000);
+        Assert.InRange(found.Reached.States, Math.Min(limit, 150_000), 1_000_000);
     }
 
     [Fact]

@@ -11,7 +11,7 @@ namespace Quorate.Simulation.Tests.Faults;
 [Trait("Tier", "Slow")]
 public class FlippedBitTests
 {
-    private static readonly int s_flips = Amounts.Full ? 2_000 : 200;
+    private static readonly int s_flips = (int)Amounts.Of(60, 2_000);
 
     [Fact]
     public void One_of_three_members_recovers_from_a_flipped_bit_in_its_newest_snapshot()

@@ -11,7 +11,7 @@ public class PbftSimulationTests(ITestOutputHelper output)
     [Fact]
     public void The_same_seed_produces_the_same_run()
     {
-        for (ulong seed = 1; seed <= 6; seed++)
+        for (ulong seed = 1; seed <= Amounts.Of(2, 6); seed++)
             Assert.Equal(SimRun.Run(seed, Options), SimRun.Run(seed, Options with { Line = _ => { } }));
     }
 

@@ -26,7 +26,7 @@ public class ServedSimulationTests
     [Fact]
     public void The_same_seed_produces_the_same_run()
     {
-        for (ulong seed = 1; seed <= 8; seed++)
+        for (ulong seed = 1; seed <= Amounts.Of(2, 8); seed++)
             Assert.Equal(SimRun.Run(seed, Options), SimRun.Run(seed, Options with { Line = _ => { } }));
     }
 }

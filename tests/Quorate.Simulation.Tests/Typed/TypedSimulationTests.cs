@@ -13,7 +13,7 @@ public class TypedSimulationTests(ITestOutputHelper output)
     [Fact]
     public void The_same_seed_produces_the_same_run()
     {
-        for (ulong seed = 1; seed <= 3; seed++)
+        for (ulong seed = 1; seed <= Amounts.Of(1, 3); seed++)
             Assert.Equal(SimRun.Run(seed, Options), SimRun.Run(seed, Options with { Line = _ => { } }));
     }
 
