@@ -47,7 +47,8 @@ public class MemoryTests
     }
 
     /// <summary>Decides a transaction that removes one entry of the root.</summary>
-    private string? Decide(TypedCluster cluster, RawClient client, bool hasId) => Transact(cluster, client, TransactionOperation.Decide, w =>
+    private string? Decide(TypedCluster cluster, RawClient client, bool hasId) =>
+        Transact(cluster, client, TransactionOperation.Decide, w =>
         {
             new TransactionId(client.Session, _number).Write(w);
             w.Bool(hasId);

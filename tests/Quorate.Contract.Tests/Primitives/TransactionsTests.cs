@@ -4,7 +4,7 @@ namespace Quorate.Contract.Tests.Primitives;
 /// docs/primitives/transactions.md. In the partitioned group, the two maps of each test are in different partitions. Killed clients are in
 /// Interop's PaymentsTests, and fairness and the count of a queue in its TransactionTests. Custom primitives run only in embedded members:
 /// see Client.Tests' CustomPrimitiveTests and Primitives.Tests' OwnTests. Primitives.Tests also covers the ten minutes of an outcome
-/// (SpreadTransactionTests) and the 4,096 partitions (TransactionLimitTests).
+/// (CrossPartitionTransactionTests) and the 4,096 partitions (TransactionLimitTests).
 /// </summary>
 public sealed class TransactionsTests(SharedCluster shared) : SharedClusterTest(shared)
 {

@@ -140,23 +140,13 @@ public sealed class CrossPartitionTransactionTests
         Assert.Equal(AnswerCode.Locked, Mark(partition, 30));
         Finish(partition, Ada, s_id, commits: true);
         Assert.Equal(AnswerCode.Done, Mark(partition, 30));
-        Assert.Equal(
-            (AnswerCode.No, AnswerCode.Fenced),
-            TryPrepare(partition, Ada, new(Ada, 2), [Set("a", 2)], new TestMark("night", 20))
-        );
+        Assert.Equal((AnswerCode.No, AnswerCode.Fenced), TryPrepare(partition, Ada, new(Ada, 2), [Set("a", 2)], new TestMark("night", 20)));
         Assert.Equal(1, ValueOf(partition, "a"));
 
         AnswerCode Mark(Partition at, long token)
         {
             var code = AnswerCode.Invalid;
-            at.Send(
-                Bob,
-                PrimitiveKind.Map,
-                "m",
-                (byte)DataOperation.Mark,
-                w => TestMark.Write(new("night", token), w),
-                a => code = a.Code
-            );
+            at.Send(Bob, PrimitiveKind.Map, "m", (byte)DataOperation.Mark, w => TestMark.Write(new("night", token), w), a => code = a.Code);
             at.Settle();
             return code;
         }

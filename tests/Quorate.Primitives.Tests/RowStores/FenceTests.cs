@@ -327,7 +327,8 @@ public sealed class FenceTests
     }
 
     private long Acquire(string name, PrimitiveKind kind = PrimitiveKind.Lock) =>
-        Run(then => _partition.Send(Holder, kind, name, (byte)WaitQueueOperation.Join, static w => WaitQueueArguments.Join(w), then)).Fields.Int64();
+        Run(then => _partition.Send(Holder, kind, name, (byte)WaitQueueOperation.Join, static w => WaitQueueArguments.Join(w), then))
+            .Fields.Int64();
 
     private AnswerCode Mark(string name, long token, PrimitiveKind kind = PrimitiveKind.Lock) =>
         Command(PrimitiveKind.Map, "stock", (byte)DataOperation.Mark, w => FenceOf(name, token, kind).Write(w));
@@ -340,7 +341,8 @@ public sealed class FenceTests
         DataCondition condition = DataCondition.Always
     ) => Command(PrimitiveKind.Map, map, (byte)DataOperation.Change, w => WriteSet(w, FenceOf(name, token, kind), condition));
 
-    private AnswerCode Get(string name, long token) => (AnswerCode)_partition.Query(PrimitiveKind.Map, "stock", (byte)DataOperation.Get, w =>
+    private AnswerCode Get(string name, long token) =>
+        (AnswerCode)_partition.Query(PrimitiveKind.Map, "stock", (byte)DataOperation.Get, w =>
             {
                 FenceOf(name, token).Write(w);
                 w.Sized([1]);

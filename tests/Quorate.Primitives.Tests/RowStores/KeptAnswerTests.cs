@@ -10,7 +10,16 @@ public sealed class KeptAnswerTests
     private readonly Partition _partition = new();
 
     private long Join(long session, long confirmed = 0, long number = 0, Action<Answer>? then = null) =>
-        _partition.Send(session, PrimitiveKind.Lock, "a", (byte)WaitQueueOperation.Join, w => WaitQueueArguments.Join(w), then, confirmed, number);
+        _partition.Send(
+            session,
+            PrimitiveKind.Lock,
+            "a",
+            (byte)WaitQueueOperation.Join,
+            w => WaitQueueArguments.Join(w),
+            then,
+            confirmed,
+            number
+        );
 
     private List<long> Kept(long session)
     {

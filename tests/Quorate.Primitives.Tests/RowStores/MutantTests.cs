@@ -50,7 +50,8 @@ public class MutantTests
         [Mutant.OwnRunsEverywhere] = () => new CustomPrimitiveTests().Without_a_leader_no_custom_function_runs(),
         [Mutant.LeaseEndUntold] = () => new WaitQueueTests().A_leased_lock_outlives_its_session_and_expires_with_its_lease(),
         [Mutant.CountdownPassesZero] = () => new CountdownModelTests().A_countdown_stops_at_zero_and_records_when_it_last_reached_it(false),
-        [Mutant.CountdownForgetsZero] = () => new CountdownModelTests().A_countdown_stops_at_zero_and_records_when_it_last_reached_it(false),
+        [Mutant.CountdownForgetsZero] = () =>
+            new CountdownModelTests().A_countdown_stops_at_zero_and_records_when_it_last_reached_it(false),
         [Mutant.QueueSkipsClaimedItem] = () => new DequeueModelTests().Items_leave_in_order_and_once(false),
         [Mutant.QueueAdderPassesWhoWaits] = () => new WorkQueueModelTests().A_work_queue_matches_two_lists(false),
         [Mutant.QueueTakerPassesWhoWaits] = () => new WorkQueueModelTests().A_work_queue_matches_two_lists(false),
@@ -75,29 +76,37 @@ public class MutantTests
         [Mutant.AbandonedWithoutForce] = () => new CatalogRecoveryTests().Only_a_group_that_was_deleted_by_force_ends_without_its_members(),
         [Mutant.MoveTakesFormerDirectory] = () => new CatalogMoveTests().A_directory_that_gave_a_partition_up_never_gets_it_again(),
         [Mutant.MovedOfAnotherMove] = () => new CatalogMoveTests().A_canceled_move_ends_before_the_next_one_begins(),
-        [Mutant.StrayBelievesItself] = () =>
-            new CatalogMoveTests().An_unlisted_replica_is_removed_only_when_the_catalog_does_not_need_it(),
-        [Mutant.DecidedAfterNever] = () => new CrossPartitionTransactionTests().A_transaction_that_was_reported_as_aborted_is_never_committed(),
-        [Mutant.DecidedByAnybody] = () => new CrossPartitionTransactionTests().A_transaction_that_was_reported_as_aborted_is_never_committed(),
+        [Mutant.StrayBelievesItself] = () => new CatalogMoveTests().An_unlisted_replica_is_removed_only_when_the_catalog_does_not_need_it(),
+        [Mutant.DecidedAfterNever] = () =>
+            new CrossPartitionTransactionTests().A_transaction_that_was_reported_as_aborted_is_never_committed(),
+        [Mutant.DecidedByAnybody] = () =>
+            new CrossPartitionTransactionTests().A_transaction_that_was_reported_as_aborted_is_never_committed(),
         [Mutant.NeverSaidUnwritten] = () => new TransactionOrderTests().A_transaction_has_one_outcome_in_every_order_of_steps(),
-        [Mutant.DecisionForgotten] = () => new CrossPartitionTransactionTests().A_transaction_that_was_reported_as_aborted_is_never_committed(),
+        [Mutant.DecisionForgotten] = () =>
+            new CrossPartitionTransactionTests().A_transaction_that_was_reported_as_aborted_is_never_committed(),
         [Mutant.ReadRowsUnlocked] = () => new CrossPartitionTransactionTests().Transactions_share_a_row_for_reading_but_not_for_writing(),
-        [Mutant.LockedRowRead] = () => new CrossPartitionTransactionTests().A_prepared_change_takes_effect_when_it_is_committed_and_not_before(),
-        [Mutant.LockedRowChanged] = () => new CrossPartitionTransactionTests().A_write_to_a_row_that_a_transaction_has_read_waits_and_keeps_its_number(),
+        [Mutant.LockedRowRead] = () =>
+            new CrossPartitionTransactionTests().A_prepared_change_takes_effect_when_it_is_committed_and_not_before(),
+        [Mutant.LockedRowChanged] = () =>
+            new CrossPartitionTransactionTests().A_write_to_a_row_that_a_transaction_has_read_waits_and_keeps_its_number(),
         [Mutant.LockedRowEnds] = () => new CrossPartitionTransactionTests().An_entry_whose_session_ends_waits_for_the_decision(),
         [Mutant.LockedLifeEnds] = () => new CrossPartitionTransactionTests().A_time_to_live_waits_for_the_decision(),
         [Mutant.FenceMarkStarved] = () => new FenceTests().Overlapping_transactions_do_not_starve_the_next_holder("east@night"),
         [Mutant.FenceUnlocked] = () => new CrossPartitionTransactionTests().The_mark_of_the_next_holder_waits_for_a_prepared_transaction(),
-        [Mutant.FinishedByAnybody] = () => new CrossPartitionTransactionTests().Only_the_preparing_session_and_the_members_can_finish_a_transaction(),
+        [Mutant.FinishedByAnybody] = () =>
+            new CrossPartitionTransactionTests().Only_the_preparing_session_and_the_members_can_finish_a_transaction(),
         [Mutant.LocksUncountedAfterRestart] = () => new CrossPartitionTransactionTests().A_restored_replica_respects_the_locks(),
         [Mutant.FinishedTwice] = () => new CrossPartitionTransactionTests().A_restored_replica_respects_the_locks(),
-        [Mutant.DecisionNamesFirstOnly] = () => new CrossPartitionTransactionTests().A_decision_is_known_until_each_partition_has_finished_it(),
-        [Mutant.DecisionEndsWithSession] = () => new CrossPartitionTransactionTests().A_decision_is_known_until_each_partition_has_finished_it(),
+        [Mutant.DecisionNamesFirstOnly] = () =>
+            new CrossPartitionTransactionTests().A_decision_is_known_until_each_partition_has_finished_it(),
+        [Mutant.DecisionEndsWithSession] = () =>
+            new CrossPartitionTransactionTests().A_decision_is_known_until_each_partition_has_finished_it(),
         [Mutant.DecisionForgottenUnfinished] = () =>
             new CrossPartitionTransactionTests().A_decision_is_known_until_each_partition_has_finished_it(),
         [Mutant.AskedOutcomeDropped] = () =>
             new CrossPartitionTransactionTests().An_outcome_that_a_client_may_query_is_kept_for_ten_minutes_and_then_forgotten(),
-        [Mutant.OutcomeForgottenLate] = () => new CrossPartitionTransactionTests().An_outcome_that_has_just_expired_is_forgotten_and_not_aborted(),
+        [Mutant.OutcomeForgottenLate] = () =>
+            new CrossPartitionTransactionTests().An_outcome_that_has_just_expired_is_forgotten_and_not_aborted(),
         [Mutant.ForgottenIsNever] = () =>
             new CrossPartitionTransactionTests().An_outcome_that_a_client_may_query_is_kept_for_ten_minutes_and_then_forgotten(),
         [Mutant.FinishBudgeted] = () => new TransactionLimitTests().The_largest_transaction_that_can_be_prepared_can_be_finished(),
@@ -107,22 +116,25 @@ public class MutantTests
         [Mutant.QueueItemUnlocked] = () => new LockedReadTests().A_count_waits_for_a_prepared_item(),
         [Mutant.ReservationIgnored] = () => new ReservationTests().Transactions_take_turns_in_the_order_of_their_tickets(),
         [Mutant.GapCountsAsSeen] = () => new Convergent.ConvergentTests().A_lost_change_does_not_count_as_seen(),
-        [Mutant.SeenChangeTakenAgain] = () => new Convergent.ConvergentTests().A_removed_entry_is_not_brought_back_by_a_replica_that_missed_the_removal(),
-        [Mutant.WriteReplacesUnseen] = () => new Convergent.ConvergentTests().A_removal_or_a_write_does_not_affect_values_that_its_replica_has_not_seen(),
-        [Mutant.RemovalTakesUnseen] = () => new Convergent.ConvergentTests().A_removal_or_a_write_does_not_affect_values_that_its_replica_has_not_seen(),
+        [Mutant.SeenChangeTakenAgain] = () =>
+            new Convergent.ConvergentTests().A_removed_entry_is_not_brought_back_by_a_replica_that_missed_the_removal(),
+        [Mutant.WriteReplacesUnseen] = () =>
+            new Convergent.ConvergentTests().A_removal_or_a_write_does_not_affect_values_that_its_replica_has_not_seen(),
+        [Mutant.RemovalTakesUnseen] = () =>
+            new Convergent.ConvergentTests().A_removal_or_a_write_does_not_affect_values_that_its_replica_has_not_seen(),
         [Mutant.SiblingsWithoutEnd] = () =>
             new Convergent.ConvergentTests().Writes_with_an_outdated_context_are_refused_at_the_sibling_limit(),
         [Mutant.StampByClockAlone] = () =>
             new Convergent.ConvergentTests().Concurrent_writes_stay_siblings_until_a_writer_that_has_seen_both_replaces_them(),
         [Mutant.SiblingsAsTheyCame] = () =>
             new Convergent.ConvergentTests().Concurrent_writes_stay_siblings_until_a_writer_that_has_seen_both_replaces_them(),
-        [Mutant.PrintOfKeyAlone] = () =>
-            new Convergent.ConvergentTests().Differences_that_exceed_one_message_are_repaired_in_several(),
-        [Mutant.TreeForgetsRemovals] = () => new Convergent.ConvergentTests().A_removed_entry_is_not_brought_back_by_a_replica_that_missed_the_removal(),
+        [Mutant.PrintOfKeyAlone] = () => new Convergent.ConvergentTests().Differences_that_exceed_one_message_are_repaired_in_several(),
+        [Mutant.TreeForgetsRemovals] = () =>
+            new Convergent.ConvergentTests().A_removed_entry_is_not_brought_back_by_a_replica_that_missed_the_removal(),
         [Mutant.CounterTakesAll] = () => new Convergent.ConvergentTests().A_counter_counts_each_addition_once(),
-        [Mutant.DotsCountedByEntry] = () => new Convergent.ConvergentTests().An_entry_that_is_written_again_after_its_removal_exists_everywhere(),
-        [Mutant.CutOffIsAbsent] = () =>
-            new Convergent.ConvergentTests().Differences_that_exceed_one_message_are_repaired_in_several(),
+        [Mutant.DotsCountedByEntry] = () =>
+            new Convergent.ConvergentTests().An_entry_that_is_written_again_after_its_removal_exists_everywhere(),
+        [Mutant.CutOffIsAbsent] = () => new Convergent.ConvergentTests().Differences_that_exceed_one_message_are_repaired_in_several(),
         [Mutant.LateWatcherMisses] = () => new Convergent.ConvergentTests().A_watcher_receives_the_keys_that_change_after_it_starts(),
         [Mutant.RemovalUnseen] = () => new Convergent.ConvergentTests().Replicas_converge_whatever_the_order_and_repetition_of_changes(),
     };

@@ -93,7 +93,7 @@ public sealed class TransactionLimitTests
             AssertNothingOrAll(mayWait: true);
             partition.Restore(100_000);
             partition.ChangeLeader();
-        // The first outcome stays in effect.
+            // The first outcome stays in effect.
         } while (Finish(partition, Member, s_id, !commits, TransactionOperation.Resolve) == AnswerCode.No);
         Assert.False(partition.Leader.IsPrepared(s_id));
         AssertNothingOrAll(mayWait: false);

@@ -57,7 +57,10 @@ public sealed class TreeAndRowStoreTests : IApplySink
             Assert.Equal(treeBytes.Written.ToArray(), combinedBytes.Written.ToArray());
             Assert.Equal(tree.Digest, combined.Digest);
         }
-        Assert.Equal((tree.RowCount, tree.EncodedBytes, tree.BucketBytes), (combined.RowCount, combined.EncodedBytes, combined.BucketBytes));
+        Assert.Equal(
+            (tree.RowCount, tree.EncodedBytes, tree.BucketBytes),
+            (combined.RowCount, combined.EncodedBytes, combined.BucketBytes)
+        );
         Assert.Equal(tree.Settings, combined.Settings);
         var slices = Snapshot(tree, 500);
         Assert.Equal(slices, Snapshot(combined, 500));

@@ -332,7 +332,11 @@ public sealed class TreeStressTests(ITestOutputHelper output)
         var watch = Stopwatch.StartNew();
         t.Tree.PrepareSessionEnd(t.Zxid + 1, TreeDriver.Session);
         long prepared = watch.ElapsedMilliseconds;
-        t.Tree.ApplySessionEnd(new ApplyContext(t.Zxid + 1, t.Zxid + 1, 2000, TreeDriver.Session, false), TreeDriver.Session, new NoEvents());
+        t.Tree.ApplySessionEnd(
+            new ApplyContext(t.Zxid + 1, t.Zxid + 1, 2000, TreeDriver.Session, false),
+            TreeDriver.Session,
+            new NoEvents()
+        );
         t.Tree.ReleasePending(t.Zxid + 1);
         output.WriteLine($"40,000 ephemerals gone: prepare {prepared} ms, apply {watch.ElapsedMilliseconds - prepared} ms");
         Assert.Equal((4, 0L, 0), (t.Tree.NodeCount, t.Tree.EphemeralCount, t.Tree.PendingCount));

@@ -20,6 +20,7 @@ public class CommitSimulationTests(ITestOutputHelper output)
 
     /// <summary>Two-phase commit runs under every fault. Three-phase commit runs only under crashes.</summary>
     [Theory, InlineData("2pc"), InlineData("3pc")]
+    [Trait("Tier", "Slow")]
     public void All_participants_reach_the_same_decision(string protocol)
     {
         ulong seeds = Amounts.Of(35, 3_000);
@@ -32,7 +33,10 @@ public class CommitSimulationTests(ITestOutputHelper output)
             faults += outcome.Faults;
         }
         output.WriteLine($"{operations} operations, {faults} faults");
-        Assert.True(operations > 20 * (long)seeds && faults > 2 * (long)seeds, $"{operations} operations, {faults} faults: the seeds exercise too little");
+        Assert.True(
+            operations > 20 * (long)seeds && faults > 2 * (long)seeds,
+            $"{operations} operations, {faults} faults: the seeds exercise too little"
+        );
     }
 
     /// <summary>In this seed, a list of prepared transactions waits for a pause that a second pause shortens.</summary>
@@ -40,10 +44,11 @@ public class CommitSimulationTests(ITestOutputHelper output)
     public void Overlapping_pauses_keep_the_replies_of_a_resource_in_order() => SeededRun.AssertPasses(1555, Options("2pc"));
 
     /// <summary>This failure is expected (atomic-commit.md §4.4). It shows that the simulation can detect a disagreement.</summary>
-    [Fact]
+    [Fact, Trait("Tier", "Slow")]
     public void Three_phase_commit_violates_agreement_under_network_partitions()
     {
-        for (ulong seed = 0; seed < 200; seed++)
+        const ulong RecordedSeed = 54;
+        for (ulong seed = RecordedSeed; seed < RecordedSeed + 200; seed++)
             if (SimRun.Run(seed, Options("3pc-cut")).Broken is "Agreement")
                 return;
         Assert.Fail("All participants agreed in 200 seeds with partitions, pauses and lost messages.");

@@ -3,6 +3,7 @@ using Quorate.Simulation.Broadcast;
 namespace Quorate.Simulation.Tests.Broadcast;
 
 /// <summary>Runs the simulation of members that broadcast to each other.</summary>
+[Trait("Tier", "Slow")]
 public class BroadcastSimulationTests
 {
     private static readonly SimOptions s_options = new() { World = WorldKind.Tree, FaultMicros = 2_000_000 };

@@ -8,7 +8,7 @@ public class CasSimulationTests
 {
     private static readonly SimOptions s_options = new() { World = WorldKind.Cas, FaultMicros = 2_000_000 };
 
-    [Fact]
+    [Fact, Trait("Tier", "Slow")]
     public void All_invariants_hold() => SeededRun.AssertAllPass(1, Amounts.Of(80, 2_000), s_options);
 
     [Fact]
@@ -23,7 +23,7 @@ public class CasSimulationTests
     }
 
     // The seeds prove nothing unless these events occur in them.
-    [Fact]
+    [Fact, Trait("Tier", "Slow")]
     public void The_seeds_cause_conflicts_and_garbage_collection_and_data_loss()
     {
         int conflicts = 0,

@@ -7,7 +7,8 @@ namespace Quorate.Simulation.Tests.Checkers;
 /// <summary>Verifies that each client-side checker detects a violation.</summary>
 public class ClientCheckersTests
 {
-    private static void AssertViolates(string invariant, Action act) => Assert.Equal(invariant, Assert.Throws<BreachException>(act).Promise);
+    private static void AssertViolates(string invariant, Action act) =>
+        Assert.Equal(invariant, Assert.Throws<BreachException>(act).Promise);
 
     [Fact]
     public void A_lock_has_one_owner()

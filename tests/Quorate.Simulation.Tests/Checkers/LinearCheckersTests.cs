@@ -77,7 +77,8 @@ public class LinearCheckersTests
     public void A_stale_read_is_rejected() => Assert.False(IsLinearizable(Write(1, 2, 7, 1), Read(3, 4, 0, 0)));
 
     [Fact]
-    public void Reading_a_new_value_and_then_an_old_one_is_rejected() => Assert.False(IsLinearizable(Write(1, 20, 7, 1), Read(2, 3, 7, 1), Read(4, 5, 0, 0)));
+    public void Reading_a_new_value_and_then_an_old_one_is_rejected() =>
+        Assert.False(IsLinearizable(Write(1, 20, 7, 1), Read(2, 3, 7, 1), Read(4, 5, 0, 0)));
 
     [Fact]
     public void A_write_that_was_applied_twice_is_rejected() => Assert.False(IsLinearizable(Write(1, 2, 7, 1), Write(3, 4, 8, 3)));
@@ -93,10 +94,12 @@ public class LinearCheckersTests
         Assert.False(IsLinearizable(Write(1, 2, 7, 2), Write(3, long.MaxValue, 8, 0)));
 
     [Fact]
-    public void A_successful_write_whose_condition_was_false_is_rejected() => Assert.False(IsLinearizable(Write(1, 2, 7, 1), Write(3, 4, 8, 2, expected: 0)));
+    public void A_successful_write_whose_condition_was_false_is_rejected() =>
+        Assert.False(IsLinearizable(Write(1, 2, 7, 1), Write(3, 4, 8, 2, expected: 0)));
 
     [Fact]
-    public void A_refused_write_whose_condition_was_true_is_rejected() => Assert.False(IsLinearizable(Write(1, 2, 7, 1), Write(3, 4, 8, 1, expected: 1, done: false)));
+    public void A_refused_write_whose_condition_was_true_is_rejected() =>
+        Assert.False(IsLinearizable(Write(1, 2, 7, 1), Write(3, 4, 8, 1, expected: 1, done: false)));
 
     /// <summary>The refused write can only have seen version 1, which is the version that it expected.</summary>
     [Fact]
@@ -163,7 +166,12 @@ public class LinearCheckersTests
 
     private delegate List<Operation> HistoryGenerator(ref Prng prng);
 
-    private static void AssertAgreesWithSearch(ulong seed, HistoryGenerator generate, ISequentialModel model, Func<List<Operation>, bool> linear)
+    private static void AssertAgreesWithSearch(
+        ulong seed,
+        HistoryGenerator generate,
+        ISequentialModel model,
+        Func<List<Operation>, bool> linear
+    )
     {
         var prng = new Prng(seed);
         int valid = 0,

@@ -58,14 +58,16 @@ public class LinearizabilityTests
     public void A_stale_read_is_rejected() => Assert.Equal(LinearizabilityResult.Broken, Check(Write(1, 2, 7), Read(3, 4, 0)));
 
     [Fact]
-    public void A_value_that_was_never_written_is_rejected() => Assert.Equal(LinearizabilityResult.Broken, Check(Write(1, 2, 7), Read(3, 4, 8)));
+    public void A_value_that_was_never_written_is_rejected() =>
+        Assert.Equal(LinearizabilityResult.Broken, Check(Write(1, 2, 7), Read(3, 4, 8)));
 
     [Fact]
     public void Reading_a_new_value_and_then_an_old_one_is_rejected() =>
         Assert.Equal(LinearizabilityResult.Broken, Check(Write(1, 20, 7), Read(2, 3, 7), Read(4, 5, 0, client: 4)));
 
     [Fact]
-    public void A_lost_write_is_rejected() => Assert.Equal(LinearizabilityResult.Broken, Check(Write(1, 2, 7), Write(3, 4, 8), Read(5, 6, 7)));
+    public void A_lost_write_is_rejected() =>
+        Assert.Equal(LinearizabilityResult.Broken, Check(Write(1, 2, 7), Write(3, 4, 8), Read(5, 6, 7)));
 
     [Fact]
     public void Two_successful_swaps_of_one_value_are_rejected() =>

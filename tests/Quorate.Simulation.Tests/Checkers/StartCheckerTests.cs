@@ -10,7 +10,8 @@ public class StartCheckerTests
     private static readonly IReadOnlyList<StorageDamage> None = [],
         One = [new StorageDamage("0000000000000001.segment", 4096, 0, 7, 7, "entries 7 to 7 of term 1 are damaged")];
 
-    private static void AssertViolates(string invariant, Action act) => Assert.Equal(invariant, Assert.Throws<BreachException>(act).Promise);
+    private static void AssertViolates(string invariant, Action act) =>
+        Assert.Equal(invariant, Assert.Throws<BreachException>(act).Promise);
 
     [Theory]
     [InlineData(Harm.None, true)]

@@ -1,6 +1,7 @@
 namespace Quorate.Simulation.Tests.Convergent;
 
 /// <summary>Runs the simulation of convergent data that all members change concurrently.</summary>
+[Trait("Tier", "Slow")]
 public class ConvergentSimulationTests
 {
     private static readonly SimOptions s_options = new() { World = WorldKind.Convergent };

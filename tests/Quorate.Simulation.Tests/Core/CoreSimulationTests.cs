@@ -5,7 +5,7 @@ public class CoreSimulationTests
 {
     internal static SimOptions Options { get; } = new() { World = WorldKind.Core, FaultMicros = 2_000_000 };
 
-    [Theory]
+    [Theory, Trait("Tier", "Slow")]
     [InlineData("raft", 800), InlineData("multi-paxos", 300), InlineData("zab", 300), InlineData("totem", 300)]
     [InlineData("primary-backup", 400)]
     public void All_invariants_hold(string protocol, ulong fullSeeds) =>
@@ -36,7 +36,7 @@ public class CoreSimulationTests
         }
     }
 
-    [Fact]
+    [Fact, Trait("Tier", "Slow")]
     public void The_seeds_damage_entries_that_are_then_queried_and_repaired()
     {
         int marked = 0,
@@ -58,17 +58,19 @@ public class CoreSimulationTests
                     },
                 }
             );
-        Assert.True(marked > 20 && asked > 20 && repaired > 2, $"{marked} damaged, {asked} queried, {repaired} repaired: the seeds exercise too little");
+        Assert.True(
+            marked > 20 && asked > 20 && repaired > 2,
+            $"{marked} damaged, {asked} queried, {repaired} repaired: the seeds exercise too little"
+        );
     }
 
     [Fact]
     public void A_removed_member_with_unapplied_entries_does_not_repeat_its_snapshot() => SeededRun.AssertPasses(123, Options);
 
     [Fact]
-    public void Different_seeds_produce_different_runs() =>
-        Assert.NotEqual(SimRun.Run(1, Options).Hash, SimRun.Run(2, Options).Hash);
+    public void Different_seeds_produce_different_runs() => Assert.NotEqual(SimRun.Run(1, Options).Hash, SimRun.Run(2, Options).Hash);
 
-    [Fact]
+    [Fact, Trait("Tier", "Slow")]
     public void With_primary_backup_the_last_member_continues_after_all_others_have_died()
     {
         int seedsWithOneSurvivor = 0;

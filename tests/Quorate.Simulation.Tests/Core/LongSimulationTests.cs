@@ -1,6 +1,7 @@
 namespace Quorate.Simulation.Tests.Core;
 
 /// <summary>Checks that the long-running calm and busy simulations keep all invariants and have the load that their names imply.</summary>
+[Trait("Tier", "Slow")]
 public class LongSimulationTests
 {
     [Theory]

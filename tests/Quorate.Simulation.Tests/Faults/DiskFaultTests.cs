@@ -329,12 +329,17 @@ public class DiskFaultTests
     public void Members_that_all_lost_their_disks_form_a_new_cluster()
     {
         var (_, broken) = Scenario.Run(
-            ScenarioScripts.ThreeMembers() + "kill n1 n2 n3\nwipe n1\nwipe n2\nwipe n3\nstart n1\nstart n2\nstart n3\nrun 5s\nexpect n1 serves\n"
+            ScenarioScripts.ThreeMembers()
+                + "kill n1 n2 n3\nwipe n1\nwipe n2\nwipe n3\nstart n1\nstart n2\nstart n3\nrun 5s\nexpect n1 serves\n"
         );
         Assert.StartsWith("ElectionSafety", broken, StringComparison.Ordinal);
     }
 
     [Fact]
     public void Lost_disks_at_a_majority_stop_the_service() =>
-        ScenarioScripts.AssertPasses(ScenarioScripts.ThreeMembers(), "kill n2 n3\nwipe n2\nwipe n3\nstart n2\nstart n3\nrun 20s\n", "expect nobody serves\n");
+        ScenarioScripts.AssertPasses(
+            ScenarioScripts.ThreeMembers(),
+            "kill n2 n3\nwipe n2\nwipe n3\nstart n2\nstart n3\nrun 20s\n",
+            "expect nobody serves\n"
+        );
 }

@@ -6,7 +6,7 @@ namespace Quorate.Simulation.Tests.Faults;
 
 public class FaultTallyTests
 {
-    [Fact]
+    [Fact, Trait("Tier", "Slow")]
     public void A_total_is_the_sum_of_the_kinds_that_count()
     {
         var one = SimRun.Run(7, CoreSimulationTests.Options);
@@ -20,7 +20,7 @@ public class FaultTallyTests
     }
 
     /// <summary>Each fault is counted in at least one phase, and no phase has more than the total.</summary>
-    [Fact]
+    [Fact, Trait("Tier", "Slow")]
     public void Each_fault_is_counted_in_a_phase()
     {
         var tally = new FaultTally();

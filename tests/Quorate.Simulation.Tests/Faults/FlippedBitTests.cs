@@ -41,7 +41,8 @@ public class FlippedBitTests
         int refused = 0;
         for (int i = 1; i <= s_flips; i++)
         {
-            string begin = ScenarioScripts.SingleMember() + Invariant($"X set /b b{i}\nrun 300ms\nkill n1\ndisk n1 flip any log {i}\nstart n1\n");
+            string begin =
+                ScenarioScripts.SingleMember() + Invariant($"X set /b b{i}\nrun 300ms\nkill n1\ndisk n1 flip any log {i}\nstart n1\n");
             string whole = Invariant($"until n1 serves\nexpect node /a data first\nexpect node /b data b{i}\nexpect node /c data third\n");
             if (Scenario.Run(begin + "expect n1 up\n").Broken is null)
                 ScenarioScripts.AssertPasses(begin, whole);

@@ -28,16 +28,14 @@ public class MutantTests(Xunit.Abstractions.ITestOutputHelper output)
 
     [Fact]
     public void A_test_finds_an_unreachable_lock_that_is_reported_as_lost() =>
-        PlantedBug.AssertCaught<XunitException>(
-            Mutant.FenceUnreachableIsLost,
-            static () => new RemoteLockTests().An_unreachable_lock_makes_only_unconfirmed_fences_unavailable()
+        PlantedBug.AssertCaught<XunitException>(Mutant.FenceUnreachableIsLost, static () =>
+            new RemoteLockTests().An_unreachable_lock_makes_only_unconfirmed_fences_unavailable()
         );
 
     [Fact]
     public void A_test_finds_a_bare_name_that_means_only_the_default_group() =>
-        PlantedBug.AssertCaught<XunitException>(
-            Mutant.BareFenceIsDefault,
-            static () => new RemoteLockTests().A_name_without_its_group_has_the_same_mark_whichever_partition_is_ahead(0)
+        PlantedBug.AssertCaught<XunitException>(Mutant.BareFenceIsDefault, static () =>
+            new RemoteLockTests().A_name_without_its_group_has_the_same_mark_whichever_partition_is_ahead(0)
         );
 }
 #endif

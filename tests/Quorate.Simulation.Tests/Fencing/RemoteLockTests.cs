@@ -90,7 +90,10 @@ public class RemoteLockTests
             Assert.Contains("the partition of election \"night\" in group \"Shop\" did not respond", _reason, StringComparison.Ordinal);
         }
         home.Start();
-        _cluster.RunUntil(() => home.Member.Groups!.Find(_cluster.PartitionOf(s_night))?.Sessions.Serving == true, "the lock's partition serves again");
+        _cluster.RunUntil(
+            () => home.Member.Groups!.Find(_cluster.PartitionOf(s_night))?.Sessions.Serving == true,
+            "the lock's partition serves again"
+        );
         Assert.Equal(AnswerCode.Done, Send(Root, FenceUse.Write, other, unmarked.Token));
     }
 

@@ -80,7 +80,7 @@ public class FrozenCodecTests
         }
     }
 
-    [Fact]
+    [Fact, Trait("Tier", "Slow")]
     public void The_seeds_upgrade_v010_members_that_run_beside_current_ones()
     {
         var tally = new FaultTally();

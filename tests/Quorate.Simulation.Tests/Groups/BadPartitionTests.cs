@@ -170,7 +170,9 @@ public class BadPartitionTests(ITestOutputHelper? output = null)
         foreach (var client in cluster.Clients)
             client.LongestMicros = 0;
         cluster.AwaitWrites(Writes, slow.Partition);
-        output?.WriteLine($"{slow.LongestMicros} us in the overloaded partition, {cluster.Clients.Skip(1).Max(static c => c.LongestMicros)} us elsewhere");
+        output?.WriteLine(
+            $"{slow.LongestMicros} us in the overloaded partition, {cluster.Clients.Skip(1).Max(static c => c.LongestMicros)} us elsewhere"
+        );
         Assert.All(cluster.Clients.Skip(1), c => Assert.InRange(c.LongestMicros, 1, MaxHealthyLatencyMicros));
         cluster.Until(() => slow.LongestMicros > MaxHealthyLatencyMicros, "the overloaded partition is slow");
     }

@@ -8,6 +8,7 @@ namespace Quorate.Simulation.Tests.Groups;
 /// Tests how the other members share the partitions that a failed member led, and in which order that member catches up after it returns
 /// (partitions.md §5, §6).
 /// </summary>
+[Trait("Tier", "Slow")]
 public class FailoverTests
 {
     private const long UnlimitedBytes = 64 * 1024 * 1024;
@@ -59,7 +60,11 @@ public class FailoverTests
         );
         away.PausedUntil = cluster.Schedule.NowMicros + 100_000;
         long before = idle.Sum(p => Received(away, p));
-        cluster.Until(() => Received(away, used) >= Applied(leader, used), "the member has caught up in the partition with a client", stepMicros: 100);
+        cluster.Until(
+            () => Received(away, used) >= Applied(leader, used),
+            "the member has caught up in the partition with a client",
+            stepMicros: 100
+        );
         Assert.InRange(idle.Sum(p => Received(away, p)) - before, Writes / 10, Writes); // the idle partitions get a fifth of the link
         cluster.Until(() => partitions.All(p => Applied(away, p) >= Applied(leader, p)), "the member has caught up in all partitions");
     }

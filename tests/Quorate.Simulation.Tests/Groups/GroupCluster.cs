@@ -261,7 +261,10 @@ internal sealed class GroupCluster : IMemberWorld
     {
         var others = _clients.FindAll(c => !except.Contains(c.Partition));
         var from = others.ConvertAll(static c => c.Written);
-        Until(() => !others.Where((c, i) => c.Written < from[i] + writes).Any(), $"all partitions except {string.Join(", ", except)} accept writes");
+        Until(
+            () => !others.Where((c, i) => c.Written < from[i] + writes).Any(),
+            $"all partitions except {string.Join(", ", except)} accept writes"
+        );
     }
 
     public IReadOnlyList<(ReplicaId Id, string Address)> ListedFor(SimMember member) => _listed;

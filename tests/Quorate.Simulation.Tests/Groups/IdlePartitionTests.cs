@@ -6,7 +6,7 @@ namespace Quorate.Simulation.Tests.Groups;
 /// <summary>Checks what idle partitions cost the rest of a member (partitions.md §2).</summary>
 public sealed class IdlePartitionTests
 {
-    [Fact]
+    [Fact, Trait("Tier", "Slow")]
     public void The_turns_of_a_busy_partition_do_not_visit_the_idle_ones()
     {
         var cluster = new GroupCluster(3);
@@ -44,7 +44,13 @@ public sealed class IdlePartitionTests
         var replica = follower.Member.Groups!.All[0];
         cluster.Until(() => replica.Sessions.SessionCount == 0, "the writer's session is closed");
         for (int i = 0; i < readers; i++)
-            _ = new PartitionWriter(cluster.Fabric, [follower.ClientAddress], new SimClock(i, 0, 1_700_000_000_000), partition, $"reader{i}");
+            _ = new PartitionWriter(
+                cluster.Fabric,
+                [follower.ClientAddress],
+                new SimClock(i, 0, 1_700_000_000_000),
+                partition,
+                $"reader{i}"
+            );
         cluster.Until(() => replica.Sessions.SessionCount == readers, "all readers have a session");
         int proofs = Enumerable
             .Range(0, 400)

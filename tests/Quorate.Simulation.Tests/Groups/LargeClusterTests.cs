@@ -94,14 +94,19 @@ public class LargeClusterTests
         while (cluster.Members.Count < members)
             cluster.AddLearner();
         cluster.Until(() => cluster.Members.All(static m => m.Member.Serving), "all members serve");
-        Assert.All(cluster.Members.Skip(1), m => Assert.True(cluster.Members[0].Member.Facts.Has(m.Member.Options.Self, MemberFeatures.Typed)));
+        Assert.All(cluster.Members.Skip(1), m =>
+            Assert.True(cluster.Members[0].Member.Facts.Has(m.Member.Options.Self, MemberFeatures.Typed))
+        );
         return cluster;
     }
 
     private static (int Number, List<SimMember> Replicas) PartitionOfLearners(GroupCluster cluster)
     {
         cluster.Operator.Create("shop", "raft", 2, 3);
-        cluster.Until(() => cluster.Members.All(static m => m.Member.Groups!.Catalog.Groups is [{ State: GroupState.Listed }]), "the group is listed");
+        cluster.Until(
+            () => cluster.Members.All(static m => m.Member.Groups!.Catalog.Groups is [{ State: GroupState.Listed }]),
+            "the group is listed"
+        );
         cluster.Run(1_000_000);
         var row = cluster.Group!.Partitions.First(static p => p.Present.Find(new ReplicaId(1)) is null);
         return (row.Number, [.. row.Present.Members.Select(m => cluster.Members[m.Id.Value - 1])]);

@@ -62,7 +62,10 @@ public class LogMemoryTests
         var member = cluster.Members[0];
         member.Kill();
         member.Start();
-        cluster.Until(() => member.Member.Groups is { All.Count: 4 } groups && groups.All.All(static p => p.Sessions.Serving), "the restarted member serves");
+        cluster.Until(
+            () => member.Member.Groups is { All.Count: 4 } groups && groups.All.All(static p => p.Sessions.Serving),
+            "the restarted member serves"
+        );
         Assert.InRange(member.Member.Groups!.All.Sum(static p => p.Host!.Peak.Bytes), 1, Budget);
         Assert.Contains(cluster.LogLines, static note => note.Contains("snapshot at index", StringComparison.Ordinal));
     }

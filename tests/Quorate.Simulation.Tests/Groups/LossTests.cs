@@ -20,10 +20,16 @@ public class LossTests
         gone.Kill();
         restarts.Kill();
         restarts.Start();
-        cluster.Until(() => cluster.Group!.Trouble.Contains($"member {gone.Number}", StringComparison.Ordinal), "the group reports the missing member");
+        cluster.Until(
+            () => cluster.Group!.Trouble.Contains($"member {gone.Number}", StringComparison.Ordinal),
+            "the group reports the missing member"
+        );
         Assert.Equal(former.Number, cluster.Group!.Partitions[0].Number);
         cluster.Remove(gone);
-        cluster.Until(() => cluster.Group is { Partitions: [{ State: GroupState.Listed } next] } && next.Number > former.Number, "a new partition is listed");
+        cluster.Until(
+            () => cluster.Group is { Partitions: [{ State: GroupState.Listed } next] } && next.Number > former.Number,
+            "a new partition is listed"
+        );
         cluster.Until(
             () => cluster.Members.Count(static m => m.Alive && m.Member.Groups!.All is [{ Sessions.Serving: true }]) == 2,
             "the new partition serves"
@@ -35,6 +41,7 @@ public class LossTests
     /// the two previous voters can no longer decide. 4. The dead member returns empty.
     /// </summary>
     [Theory, InlineData("raft"), InlineData("multi-paxos"), InlineData("zab")]
+    [Trait("Tier", "Slow")]
     public void A_partition_in_memory_serves_again_when_it_loses_a_voter_during_a_promotion(string protocol)
     {
         int undecided = 0;
@@ -53,7 +60,10 @@ public class LossTests
             if (cluster.LogLines.Exists(static note => note.Contains("configuration change did not complete", StringComparison.Ordinal)))
                 undecided++;
             followers[1].Start();
-            cluster.Until(() => cluster.Members.All(static m => m.Member.Groups?.All is [{ Sessions.Serving: true }]), "a partition serves");
+            cluster.Until(
+                () => cluster.Members.All(static m => m.Member.Groups?.All is [{ Sessions.Serving: true }]),
+                "a partition serves"
+            );
         }
         Assert.Equal(protocol != "raft", undecided > 0); // with Raft, the promoted member's vote already counts
     }

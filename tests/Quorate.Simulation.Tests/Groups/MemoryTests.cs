@@ -43,7 +43,10 @@ public class MemoryTests
 
         void AssertWritesStop()
         {
-            cluster.Until(() => cluster.Members.Any(static m => m is { Alive: true, Member.Memory.Level: MemoryLevel.Full }), "a member is full");
+            cluster.Until(
+                () => cluster.Members.Any(static m => m is { Alive: true, Member.Memory.Level: MemoryLevel.Full }),
+                "a member is full"
+            );
             cluster.Run(1_000_000);
             long written = Written();
             cluster.Run(1_000_000);

@@ -15,7 +15,10 @@ public class PartitionServingTests
         cluster.Form(3);
         foreach (var client in cluster.Clients)
             client.Concurrency = 0;
-        cluster.Until(() => cluster.Members.All(static m => m.Member.Groups!.All.All(static p => p.Sessions.Serving)), "all replicas serve");
+        cluster.Until(
+            () => cluster.Members.All(static m => m.Member.Groups!.All.All(static p => p.Sessions.Serving)),
+            "all replicas serve"
+        );
         for (int i = 0; i < 60; i++)
         {
             cluster.Run(50_000);

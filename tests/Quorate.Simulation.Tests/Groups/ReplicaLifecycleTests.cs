@@ -91,7 +91,10 @@ public class ReplicaLifecycleTests
         var former = cluster.Members.First(m => m.Member.Groups!.Find(partition) is not null);
         former.Member.Groups!.Drains.Drain(new ReplicaId((byte)former.Number), true);
         former.WakeAfter(1);
-        cluster.Until(() => cluster.Group!.Partitions[0] is { IsMoving: false } p && !p.Names(new ReplicaId((byte)former.Number)), "the partition has moved");
+        cluster.Until(
+            () => cluster.Group!.Partitions[0] is { IsMoving: false } p && !p.Names(new ReplicaId((byte)former.Number)),
+            "the partition has moved"
+        );
         cluster.Until(() => former.Member.Groups!.Find(partition) is null, "the old replica is removed");
         foreach (var member in cluster.Members)
         {

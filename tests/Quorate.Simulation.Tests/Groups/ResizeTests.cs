@@ -43,7 +43,10 @@ public class ResizeTests
     {
         var cluster = Formed(3, 1, replicas: 1);
         cluster.Run(3_000_000);
-        Assert.Equal((1, 0, ""), (cluster.Group!.Partitions[0].Present.Members.Length, cluster.Group.Partitions[0].Moves, cluster.Group.Trouble));
+        Assert.Equal(
+            (1, 0, ""),
+            (cluster.Group!.Partitions[0].Present.Members.Length, cluster.Group.Partitions[0].Moves, cluster.Group.Trouble)
+        );
     }
 
     /// <summary>
@@ -163,7 +166,10 @@ public class ResizeTests
         var cluster = Formed(3, 1);
         cluster.Members[2].Kill();
         cluster.Operator.Create("bank", "raft", 2, replicas: 3);
-        cluster.Until(() => cluster.Group is { Name: "bank", State: GroupState.Listed, Trouble.Length: > 0 }, "the group reports the missing member");
+        cluster.Until(
+            () => cluster.Group is { Name: "bank", State: GroupState.Listed, Trouble.Length: > 0 },
+            "the group reports the missing member"
+        );
         Assert.EndsWith("start member 3", cluster.Group!.Trouble, StringComparison.Ordinal);
         cluster.Members[2].Start();
         AwaitReplicas(cluster, 3);

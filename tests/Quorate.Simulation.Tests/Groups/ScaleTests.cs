@@ -41,7 +41,10 @@ public class ScaleTests
             cluster.Operator.Create($"g{round}", "raft", 25, storage: storage);
             cluster.Until(() => member.Member.Groups!.All.Count(static p => p.Sessions.Serving) == 25, "all partitions serve");
             cluster.Operator.Delete($"g{round}");
-            cluster.Until(() => member.Member.Groups!.All.Count == 0 && member.Store!.Journal.PartitionNumbers.Count() == 1, "all partitions are removed");
+            cluster.Until(
+                () => member.Member.Groups!.All.Count == 0 && member.Store!.Journal.PartitionNumbers.Count() == 1,
+                "all partitions are removed"
+            );
         }
         member.LosePower();
         member.Start();
@@ -59,7 +62,10 @@ public class ScaleTests
         cluster.Members[2].Kill();
         long start = cluster.Schedule.NowMicros;
         cluster.Operator.ForceDelete("shop");
-        cluster.Until(() => cluster.Group is { State: GroupState.Leaving } g && g.Partitions.All(static p => p.HasEnded), "all partitions have ended");
+        cluster.Until(
+            () => cluster.Group is { State: GroupState.Leaving } g && g.Partitions.All(static p => p.HasEnded),
+            "all partitions have ended"
+        );
         Assert.InRange(cluster.Schedule.NowMicros - start, 2_000_000, 6_000_000); // simulated time
     }
 

@@ -20,6 +20,7 @@ public class MutantTests
 
     [Theory]
     [MemberData(nameof(Planted))]
-    public void A_planted_bug_fails_its_test(Mutant mutant) => PlantedBug.AssertFails(mutant, s_tests[mutant], static e => e is XunitException or BreachException);
+    public void A_planted_bug_fails_its_test(Mutant mutant) =>
+        PlantedBug.AssertFails(mutant, s_tests[mutant], static e => e is XunitException or BreachException);
 }
 #endif

@@ -13,10 +13,16 @@ public class RedundancyTests
     [Theory]
     [InlineData("raft", 1, 0), InlineData("raft", 2, 0), InlineData("raft", 3, 1), InlineData("raft", 5, 2)]
     [InlineData(GroupRow.PrimaryBackup, 1, 0), InlineData(GroupRow.PrimaryBackup, 2, 1)]
-    public void The_weakest_partition_determines_how_many_members_may_fail_and_which_are_safe_to_stop(string protocol, int replicas, int mayFail)
+    public void The_weakest_partition_determines_how_many_members_may_fail_and_which_are_safe_to_stop(
+        string protocol,
+        int replicas,
+        int mayFail
+    )
     {
         var cluster = Formed(5, protocol, GroupRow.Disk, replicas);
-        Assert.All(cluster.Members, m => Assert.Equal((mayFail, mayFail > 0 || !Holds(m)), (HealthAt(m).MayFail, HealthAt(m).IsSafeToStop)));
+        Assert.All(cluster.Members, m =>
+            Assert.Equal((mayFail, mayFail > 0 || !Holds(m)), (HealthAt(m).MayFail, HealthAt(m).IsSafeToStop))
+        );
     }
 
     [Theory, InlineData(1, "partition 1 has a single copy"), InlineData(2, "partition 1 has fewer than 3 replicas")]
@@ -80,7 +86,10 @@ public class RedundancyTests
             member.Kill();
         foreach (var member in cluster.Members)
             member.Start();
-        cluster.Until(() => cluster.Members.All(static m => m.Member.Groups!.All is [{ Number: > 1, Sessions.Serving: true }]), "the new partition serves");
+        cluster.Until(
+            () => cluster.Members.All(static m => m.Member.Groups!.All is [{ Number: > 1, Sessions.Serving: true }]),
+            "the new partition serves"
+        );
         cluster.Run(1_000_000);
         Assert.All(cluster.Members, static m =>
             Assert.Equal((1, "partition 1 was emptied, because too many members restarted"), (m.Member.Health.Emptied.Count, TroubleAt(m)))

@@ -28,7 +28,10 @@ public class StaleBackupTests
         );
 
         _dropsFrames = false;
-        cluster.Until(() => cluster.Members.All(m => GroupAt(m).Trouble.Length == 0 && GroupAt(m).MayFail == replicas - 1), "the backup is in sync");
+        cluster.Until(
+            () => cluster.Members.All(m => GroupAt(m).Trouble.Length == 0 && GroupAt(m).MayFail == replicas - 1),
+            "the backup is in sync"
+        );
     }
 
     [Fact]

@@ -48,6 +48,9 @@ public class PbftSimulationTests(ITestOutputHelper output)
         }
         // A run in which nothing was decided proves nothing (pbft.md §9).
         output.WriteLine($"{operations} operations, {faults} faults");
-        Assert.True(operations > 20 * (long)seeds && faults > 2 * (long)seeds, $"{operations} operations, {faults} faults: the seeds exercise too little");
+        Assert.True(
+            operations > 20 * (long)seeds && faults > 2 * (long)seeds,
+            $"{operations} operations, {faults} faults: the seeds exercise too little"
+        );
     }
 }

@@ -4,6 +4,7 @@ namespace Quorate.Simulation.Tests.Served;
 /// Runs complete members with ZooKeeper clients under all faults. The seed chooses among ZAB's election algorithms, and no PBFT member is
 /// Byzantine.
 /// </summary>
+[Trait("Tier", "Slow")]
 public class ServedSimulationTests
 {
     internal static SimOptions Options { get; } = new() { World = WorldKind.Served, FaultMicros = 4_000_000 };
@@ -21,7 +22,8 @@ public class ServedSimulationTests
     [InlineData("raft", 11_095)]
     // For each refused part of a snapshot, a lagging member waited half of a timeout that had doubled to 25 s.
     [InlineData("pbft", 128)]
-    public void Earlier_failures_stay_fixed(string protocol, ulong seed) => SeededRun.AssertPasses(seed, Options with { Protocol = protocol });
+    public void Earlier_failures_stay_fixed(string protocol, ulong seed) =>
+        SeededRun.AssertPasses(seed, Options with { Protocol = protocol });
 
     [Fact]
     public void The_same_seed_produces_the_same_run()

@@ -190,5 +190,6 @@ public class DataCheckerTests
 
     private void Apply(int row, long version, long value, long micros = 0) => _data.Applied(row, version, value, micros);
 
-    private static void AssertViolates(string invariant, Action act) => Assert.Equal(invariant, Assert.Throws<BreachException>(act).Promise);
+    private static void AssertViolates(string invariant, Action act) =>
+        Assert.Equal(invariant, Assert.Throws<BreachException>(act).Promise);
 }

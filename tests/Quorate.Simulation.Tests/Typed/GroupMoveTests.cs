@@ -6,6 +6,7 @@ namespace Quorate.Simulation.Tests.Typed;
 /// Operators drain and balance five members under all faults, with three replicas per partition. The simulation checks that no acknowledged
 /// write is lost and that every move completes.
 /// </summary>
+[Trait("Tier", "Slow")]
 public class GroupMoveTests(ITestOutputHelper output)
 {
     [Theory, InlineData(124)]

@@ -30,7 +30,10 @@ public class GroupSimulationTests(ITestOutputHelper output)
             data.Add(outcome.Data!);
         }
         output.WriteLine($"{protocol}, {seeds} seeds: {seen}, {data}");
-        Assert.True(seen.Grants > 8 * seeds && seen.Losses > 0 && data.Writes > 20 * seeds, $"the seeds exercise too little: {seen}, {data}");
+        Assert.True(
+            seen.Grants > 8 * seeds && seen.Losses > 0 && data.Writes > 20 * seeds,
+            $"the seeds exercise too little: {seen}, {data}"
+        );
     }
 
     [Fact]

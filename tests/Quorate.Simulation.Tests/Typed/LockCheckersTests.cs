@@ -129,5 +129,6 @@ public class LockCheckersTests
             entries.Length > 0 ? [0] : []
         );
 
-    private static void AssertViolates(string invariant, Action act) => Assert.Equal(invariant, Assert.Throws<BreachException>(act).Promise);
+    private static void AssertViolates(string invariant, Action act) =>
+        Assert.Equal(invariant, Assert.Throws<BreachException>(act).Promise);
 }

@@ -6,6 +6,7 @@ using Xunit.Abstractions;
 namespace Quorate.Simulation.Tests.Typed;
 
 /// <summary>Runs the core of Quorate.Client with queues, logs, topics, barriers, countdowns and transactions under all faults.</summary>
+[Trait("Tier", "Slow")]
 public class QueueSimulationTests(ITestOutputHelper output)
 {
     private static readonly SimOptions s_options = new() { World = WorldKind.Queues, FaultMicros = 6_000_000 };
@@ -35,6 +36,9 @@ public class QueueSimulationTests(ITestOutputHelper output)
             locks.Add(outcome.Locks!);
         }
         output.WriteLine($"{protocol}, {seeds} seeds: {seen}, {locks}");
-        Assert.True(seen.Completed > 10 * seeds && seen.Records > 10 * seeds && seen.Moves > 5 * seeds, $"the seeds exercise too little: {seen}");
+        Assert.True(
+            seen.Completed > 10 * seeds && seen.Records > 10 * seeds && seen.Moves > 5 * seeds,
+            $"the seeds exercise too little: {seen}"
+        );
     }
 }

@@ -130,5 +130,6 @@ public class SharedLockCheckerTests
         return key;
     }
 
-    private static void AssertViolates(string invariant, Action act) => Assert.Equal(invariant, Assert.Throws<BreachException>(act).Promise);
+    private static void AssertViolates(string invariant, Action act) =>
+        Assert.Equal(invariant, Assert.Throws<BreachException>(act).Promise);
 }

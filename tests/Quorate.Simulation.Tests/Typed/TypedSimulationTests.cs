@@ -76,7 +76,10 @@ public class TypedSimulationTests(ITestOutputHelper output)
         }
         output.WriteLine($"{protocol}, {seeds} seeds: {seen}, {data}");
         Assert.True(seen.Grants > 15 * seeds && seen.HandOvers > 5 * seeds, $"the seeds exercise too little: {seen}");
-        Assert.True(seen.Losses > seeds / 4 && seen.LocksLost > seeds / 8 && seen.Moves > seeds, $"the seeds cause too few failures: {seen}");
+        Assert.True(
+            seen.Losses > seeds / 4 && seen.LocksLost > seeds / 8 && seen.Moves > seeds,
+            $"the seeds cause too few failures: {seen}"
+        );
         Assert.True(seen.Downgrades > 3 * seeds && seen.Reads > seeds, $"too few downgrades and shared reads: {seen}");
         Assert.True(
             data is { Unknown: > 0, Fenced: > 0, Ends: > 0, Undecided: 0 } && data.Writes > 40 * seeds,

@@ -10,7 +10,8 @@ internal sealed class BudgetCluster(long data = MemoryLimits.Max, long clients =
 {
     private int _port;
 
-    public TypedCluster Cluster { get; } = new(limits: new ServingLimits { Memory = new MemoryLimits(data, clients) }, gate: new AccessGate());
+    public TypedCluster Cluster { get; } =
+        new(limits: new ServingLimits { Memory = new MemoryLimits(data, clients) }, gate: new AccessGate());
 
     public ClientMemory Clients => Cluster[1].ZooKeeper.Shares.Memory;
 

@@ -163,7 +163,9 @@ public sealed class ConnectionBudgetTests
         var cluster = new BudgetCluster(clients: 2 * Fitting * ClientMemory.ConnectionBytes);
         var clients = Enumerable.Range(0, Fitting).Select(_ => cluster.Connect()).ToList();
         Assert.False(IsAccepted("app"));
-        Assert.Contains(cluster.Cluster[1].DisconnectLines, static line => line.Contains(ClientMemory.ConnectionsFull, StringComparison.Ordinal));
+        Assert.Contains(cluster.Cluster[1].DisconnectLines, static line =>
+            line.Contains(ClientMemory.ConnectionsFull, StringComparison.Ordinal)
+        );
         clients[0].Break();
         cluster.Resume(clients[0]);
         for (int i = 0; i < ClientMemory.LocalConnections; i++)

@@ -102,7 +102,16 @@ public sealed class SharedConnectionTests
     public void Several_addresses_of_one_member_share_its_connection()
     {
         var cluster = SharingClient.Start(3, new() { Partitions = 16, Replicas = 1 });
-        var client = new SharingClient(cluster, 1, "alias1:2181", "other1:2181", "alias2:2181", "other2:2181", "alias3:2181", "other3:2181");
+        var client = new SharingClient(
+            cluster,
+            1,
+            "alias1:2181",
+            "other1:2181",
+            "alias2:2181",
+            "other2:2181",
+            "alias3:2181",
+            "other3:2181"
+        );
         int dials = 0;
         client.Resolve = address =>
         {

@@ -45,7 +45,9 @@ internal sealed class SharingClient : ITurnHandler, INetwork, IEventLog
     {
         var cluster = new FuzzCluster(members, settings: settings);
         int replicas = settings.Partitions * (settings.Replicas ?? members);
-        cluster.Network.Until(() => cluster.Members.Sum(static m => m.Member.Groups!.All.Count(static p => p.Sessions.Serving)) == replicas);
+        cluster.Network.Until(() =>
+            cluster.Members.Sum(static m => m.Member.Groups!.All.Count(static p => p.Sessions.Serving)) == replicas
+        );
         return cluster;
     }
 

@@ -66,7 +66,8 @@ public class LinkFuzzTests
         var (byzantine, correct, client) = (cluster.Members[3], cluster.Members[0].Member.Sessions, cluster.Clients[0]);
         long session = client.CoreOf(0).SessionId;
         Assert.NotNull(correct.Table.Find(session));
-        cluster.Filter = frame => frame.From == byzantine && frame.Type == "Pulse" ? Overwritten(frame.Body, serveMicrosAt, serveMicros) : null;
+        cluster.Filter = frame =>
+            frame.From == byzantine && frame.Type == "Pulse" ? Overwritten(frame.Body, serveMicrosAt, serveMicros) : null;
         cluster.Run(1_000_000);
         Assert.NotNull(correct.Table.Find(session));
         foreach (var each in cluster.Clients)

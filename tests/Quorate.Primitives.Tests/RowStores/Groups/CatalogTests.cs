@@ -179,7 +179,10 @@ public sealed class CatalogTests
         _catalog.Offer("orders", 2);
         Assert.Equal(AnswerCode.Done, _catalog.Delete("orders").Code);
         Assert.Empty(_catalog.All);
-        Assert.Equal((true, true, false, 0), (_catalog.Head.IsGone(1), _catalog.Head.IsGone(2), _catalog.Head.IsGone(3), _catalog.Head.Groups));
+        Assert.Equal(
+            (true, true, false, 0),
+            (_catalog.Head.IsGone(1), _catalog.Head.IsGone(2), _catalog.Head.IsGone(3), _catalog.Head.Groups)
+        );
         Assert.Contains("cannot be deleted", _catalog.Delete("default").Reason, StringComparison.Ordinal);
     }
 

@@ -463,7 +463,10 @@ public sealed class WorkQueueModelTests
             {
                 if (HasRow(TakerKey(taker)))
                     continue;
-                Assert.True(taker.Until <= _queue.Clock, $"a taker expired after only {_queue.Clock - taker.Until + taker.Terms.TtlMillis} ms");
+                Assert.True(
+                    taker.Until <= _queue.Clock,
+                    $"a taker expired after only {_queue.Clock - taker.Until + taker.Terms.TtlMillis} ms"
+                );
                 _queue.End(taker);
                 Saw("expired");
             }
