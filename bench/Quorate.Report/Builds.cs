@@ -14,9 +14,9 @@ internal static class Builds
     {
         if (given is null)
             Console.Error.WriteLine("building release 0.1.1, unless it is cached");
-        string script = Path.GetFullPath("tests/build-release", repository),
-            kind = IsReadyToRun(measured) ? "--ready-to-run" : "--client";
-        string baseline = Path.GetFullPath(given ?? await Shell.OutputAsync([script, "a2f511f", kind], cancelled) + "/Quorate.Cli");
+        string script = Path.GetFullPath("tests/build-release", repository);
+        string[] kind = IsReadyToRun(measured) ? ["--ready-to-run"] : [];
+        string baseline = Path.GetFullPath(given ?? await Shell.OutputAsync([script, "0.1.1", .. kind], cancelled) + "/Quorate.Cli");
         return IsReadyToRun(baseline) == IsReadyToRun(measured)
             ? baseline
             : throw new CommandException($"only equal builds have comparable restart times; pass a --baseline built {KindOf(measured)}");
