@@ -1,171 +1,82 @@
-using System.Buffers.Binary;
 using System.Net;
-using System.Net.Sockets;
 using System.Security.Cryptography;
+using Quorate.TestKit.Jute;
 
 namespace Quorate.Release.Tests.Data;
 
-/// <summary>A session with a member over its port for ZooKeeper's clients, one request at a time.</summary>
-internal sealed class TreeClient : IDisposable
+/// <summary>Reads the ZooKeeper tree of one member, without using any code of the product.</summary>
+internal sealed class TreeClient(string address) : IDisposable
 {
     public const int NoAuth = -102;
-    private const int Create = 1,
-        GetData = 4,
-        GetAccessList = 6,
-        Sync = 9,
-        GetChildren = 12,
-        Auth = 100,
-        Close = -11;
-    private const int AuthXid = -4,
-        PersistentSequential = 2,
-        All = 31;
-    private readonly Socket _socket = new(SocketType.Stream, ProtocolType.Tcp) { NoDelay = true, ReceiveTimeout = 60_000 };
-    private int _xid;
+    private const int AuthXid = -4;
+    private const int PersistentSequential = 2;
 
-    private TreeClient() { }
+    private readonly RawSession _session = new(IPEndPoint.Parse(address).Port, timeOut: 30_000, seconds: Wait.Seconds);
 
-    public long Session { get; private set; }
-
-    public static TreeClient Open(string address)
-    {
-        var client = new TreeClient();
-        try
-        {
-            client._socket.Connect(IPEndPoint.Parse(address));
-            var hello = new JuteWriter().Int(0).Long(0).Int(30_000).Long(0).Buffer(new byte[16]).Bool(false);
-            var reply = client.Exchange(hello);
-            Assert.Equal(0, reply.Int());
-            Assert.True(reply.Int() > 0, "no session was given");
-            client.Session = reply.Long();
-            return client;
-        }
-        catch
-        {
-            client.Dispose();
-            throw;
-        }
-    }
+    /// <summary>Gets the session ID without its highest byte, which identifies the member that issued it.</summary>
+    public long SessionNumber => _session.Welcome.SessionId & 0xff_ffff_ffff_ffff;
 
     public void AddDigest(string identity)
     {
-        var reply = Exchange(new JuteWriter().Int(AuthXid).Int(Auth).Int(0).Text("digest").Text(identity));
-        Assert.Equal((AuthXid, 0L, 0), (reply.Int(), Math.Min(reply.Long(), 0), reply.Int()));
+        _session.Connection.Send(RawConnection.Request(AuthXid, Op.Auth, Op.AuthBody("digest", identity)));
+        var reply = _session.Read(AuthXid, Wait.Seconds);
+        Assert.Equal((0L, 0), (Math.Min(reply.Zxid, 0), reply.Err));
     }
 
-    /// <summary>The error of reading it, 0 for none.</summary>
-    public int TryRead(string path) => Ask(GetData, w => w.Text(path).Bool(false)).Error;
+    /// <summary>Reads a znode, and returns the error code, which is 0 on success.</summary>
+    public int TryRead(string path) => _session.Call(Op.GetData, Op.PathWatch(path, false), Wait.Seconds).Err;
 
-    /// <summary>The name that a new sequential node gets, and the transaction that made it.</summary>
-    public (string Path, long Zxid) CreateSequential(string prefix)
+    /// <summary>Creates a sequential znode, and returns its path and the zxid of its creation.</summary>
+    public (string? Path, long Zxid) CreateSequential(string prefix)
     {
-        var (error, zxid, reply) = Ask(Create, w =>
-            w.Text(prefix).Buffer([]).Int(1).Int(All).Text("world").Text("anyone").Int(PersistentSequential)
-        );
-        Assert.Equal(0, error);
-        return (reply.Text(), zxid);
+        var reply = _session.Must(Op.Create, Op.CreateBody(prefix, [], Acl.Open, PersistentSequential), Wait.Seconds);
+        return (new JuteReader(reply.Body).String(), reply.Zxid);
     }
 
-    /// <summary>The whole tree by path, as far as it holds what clients wrote.</summary>
-    public SortedDictionary<string, Node> ReadTree()
+    /// <summary>Returns all znodes by their path, except for those below /zookeeper.</summary>
+    public Dictionary<string, Znode> ReadTree()
     {
-        Assert.Equal(0, Ask(Sync, w => w.Text("/")).Error);
-        var tree = new SortedDictionary<string, Node>(StringComparer.Ordinal);
-        var todo = new Stack<string>(["/"]);
-        while (todo.TryPop(out string? path))
+        Call(Op.Sync, Op.JustPath("/"));
+        var tree = new Dictionary<string, Znode>();
+        var unread = new Stack<string>(["/"]);
+        while (unread.TryPop(out string? path))
         {
             tree.Add(path, Read(path));
-            var (error, _, reply) = Ask(GetChildren, w => w.Text(path).Bool(false));
-            Assert.Equal(0, error);
-            for (int i = reply.Int(); i > 0; i--)
-            {
-                string child = (path == "/" ? "" : path) + "/" + reply.Text();
-                if (child != "/zookeeper")
-                    todo.Push(child);
-            }
+            var children = Call(Op.GetChildren2, Op.PathWatch(path, false)).Strings().Select(name => $"{path.TrimEnd('/')}/{name}");
+            foreach (string child in children.Where(static child => child != "/zookeeper"))
+                unread.Push(child);
         }
         return tree;
     }
 
-    /// <summary>Ends the session, so that nothing of it waits for its time-out.</summary>
     public void Dispose()
     {
-        try
-        {
-            if (Session != 0)
-                Ask(Close, _ => { });
-        }
-        catch (Exception gone) when (gone is SocketException or IOException)
-        {
-            Session = 0; // the member went first
-        }
-        _socket.Dispose();
+        using (_session)
+            Call(Op.CloseSession, []);
     }
 
-    private Node Read(string path)
+    private Znode Read(string path)
     {
-        var (error, _, reply) = Ask(GetData, w => w.Text(path).Bool(false));
-        Assert.True(error == 0, $"{path} cannot be read: {error}");
-        byte[] data = reply.Buffer();
-        var access = Ask(GetAccessList, w => w.Text(path));
-        Assert.Equal(0, access.Error);
-        object[][] list = new object[access.Reply.Int()][];
-        for (int i = 0; i < list.Length; i++)
-            list[i] = [access.Reply.Int(), access.Reply.Text(), access.Reply.Text()];
-        var node = new Node
+        var reply = Call(Op.GetData, Op.PathWatch(path, false));
+        byte[] data = reply.Buffer() ?? [];
+        var stat = reply.Stat();
+        Assert.Equal(data.Length, stat.DataLength);
+        return new Znode
         {
             DataHash = Convert.ToHexStringLower(SHA256.HashData(data))[..16],
-            AccessList = list,
-            Czxid = reply.Long(),
-            Mzxid = reply.Long(),
-            Ctime = reply.Long(),
-            Mtime = reply.Long(),
-            Version = reply.Int(),
-            Cversion = reply.Int(),
-            Aversion = reply.Int(),
-            EphemeralOwner = reply.Long(),
-            DataLength = reply.Int(),
-            Pzxid = SkipChildren(reply),
+            DataLength = stat.DataLength,
+            AccessList = [.. Call(Op.GetAcl, Op.JustPath(path)).Acls().Select(static acl => new object[] { acl.Perms, acl.Scheme!, acl.Id! })],
+            Czxid = stat.Czxid,
+            Mzxid = stat.Mzxid,
+            Pzxid = stat.Pzxid,
+            Ctime = stat.Ctime,
+            Mtime = stat.Mtime,
+            Version = stat.Version,
+            Cversion = stat.Cversion,
+            Aversion = stat.Aversion,
+            EphemeralOwner = stat.EphemeralOwner,
         };
-        Assert.Equal(data.Length, node.DataLength);
-        return node;
     }
 
-    private static long SkipChildren(JuteReader reply)
-    {
-        reply.Int();
-        return reply.Long();
-    }
-
-    private (int Error, long Zxid, JuteReader Reply) Ask(int operation, Action<JuteWriter> body)
-    {
-        var request = new JuteWriter().Int(++_xid).Int(operation);
-        body(request);
-        var reply = Exchange(request);
-        Assert.Equal(_xid, reply.Int());
-        long zxid = reply.Long();
-        return (reply.Int(), zxid, reply);
-    }
-
-    private JuteReader Exchange(JuteWriter request)
-    {
-        byte[] frame = request.Framed(),
-            length = new byte[4];
-        for (int sent = 0; sent < frame.Length; )
-            sent += _socket.Send(frame.AsSpan(sent));
-        Fill(length);
-        byte[] body = new byte[BinaryPrimitives.ReadInt32BigEndian(length)];
-        Fill(body);
-        return new JuteReader(body);
-    }
-
-    private void Fill(Span<byte> bytes)
-    {
-        while (!bytes.IsEmpty)
-        {
-            int read = _socket.Receive(bytes);
-            if (read == 0)
-                throw new IOException("the member closed the connection");
-            bytes = bytes[read..];
-        }
-    }
+    private JuteReader Call(int operation, byte[] body) => new(_session.Must(operation, body, Wait.Seconds).Body);
 }

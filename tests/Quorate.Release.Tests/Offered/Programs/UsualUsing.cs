@@ -1,9 +1,0 @@
-using Microsoft.Extensions.DependencyInjection;
-
-namespace Quorate.Release.Tests.Offered.Programs;
-
-/// <summary>AddQuorate is found where every .NET developer looks: in the namespace of the services.</summary>
-internal static class UsualUsing
-{
-    public static IServiceCollection Add(IServiceCollection services) => services.AddQuorate(o => o.Id = 7);
-}
