@@ -3,8 +3,8 @@ using System.Runtime.InteropServices;
 namespace Quorate.Packages.Tests;
 
 /// <summary>Builds the release archive for this machine, and runs a member from it.</summary>
-[Collection(nameof(Outside))]
-public class ReleaseArchiveTests(Outside outside)
+[Collection(nameof(PackageFeed))]
+public class ReleaseArchiveTests(PackageFeed feed)
 {
     private const string Install = """
         set -e
@@ -22,13 +22,13 @@ public class ReleaseArchiveTests(Outside outside)
         """;
 
     [Fact]
-    public async Task The_archive_runs_without_dotnet()
+    public void The_archive_runs_without_dotnet()
     {
-        string folder = outside.PathOf("release");
+        string folder = feed.PathOf("release");
         string runtime = RuntimeInformation.OSArchitecture == Architecture.Arm64 ? "linux-arm64" : "linux-x64";
-        await outside.RunAsync(Outside.Checkout, Path.Combine(Outside.Checkout, "deploy", "build-release"), "--output", folder, runtime);
+        PackageFeed.RunInCheckout([Checkout.PathOf("deploy/build-release"), "--output", folder, runtime]).AssertSuccess();
 
-        string printed = await outside.RunAsync(folder, "bash", "-c", Install);
+        string printed = feed.Run(folder, "bash", "-c", Install);
         Assert.Contains(Path.Combine(folder, "app", "libcoreclr.so"), printed, StringComparison.Ordinal);
         Assert.Contains("azure", printed, StringComparison.Ordinal);
     }

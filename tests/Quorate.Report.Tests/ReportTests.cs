@@ -8,21 +8,17 @@ public sealed class ReportTests : IDisposable
 {
     private const string Published = "docs/benchmarks.md",
         OldPage = "old page";
-    private readonly string _root = Directory.CreateTempSubdirectory("quorate-report-test-").FullName;
-    private readonly string _readme;
+    private readonly TemporaryDirectory _root = new();
+    private readonly string _readme = File.ReadAllText(Checkout.PathOf("README.md"));
 
     public ReportTests()
     {
-        string checkout = AppContext.BaseDirectory;
-        while (!File.Exists(Path.Combine(checkout, "Quorate.slnx")))
-            checkout = Path.GetDirectoryName(checkout)!;
-        _readme = File.ReadAllText(Path.Combine(checkout, "README.md"));
         Directory.CreateDirectory(PathOf("docs"));
         File.WriteAllText(PathOf("README.md"), _readme);
         File.WriteAllText(PathOf(Published), OldPage);
     }
 
-    public void Dispose() => Directory.Delete(_root, recursive: true);
+    public void Dispose() => _root.Dispose();
 
     [Fact]
     public void A_cell_shows_the_median_and_the_range() => Assert.Equal("12.3 (0.50–12,346)", Page.Spread([12345.6, 0.5, 12.34]));
@@ -85,15 +81,14 @@ public sealed class ReportTests : IDisposable
         Assert.Equal(OldPage, Read(Published));
     }
 
-    [Fact]
+    [Fact, Trait("Tier", "Slow")]
     public async Task Real_members_are_measured_after_an_earlier_section_failed()
     {
         using var occupied = new TcpListener(IPAddress.Loopback, 0);
         occupied.Start();
         int port = ((IPEndPoint)occupied.LocalEndpoint).Port;
-        string command = Environment.GetEnvironmentVariable("TESTED_COMMAND") ?? Path.Combine(AppContext.BaseDirectory, "Quorate.Cli");
 
-        string failure = await FailureOfAsync("--smoke", "--only", "stores,memory", "--port", $"{port}", "--command", command);
+        string failure = await FailureOfAsync("--smoke", "--only", "stores,memory", "--port", $"{port}", "--command", TestedCommand.Path);
 
         Assert.Matches("(?s)code 1: .*failed sections: stores;", failure);
         Assert.Contains($"port {port} is in use", Read("artifacts/benchmarks.md"));
@@ -102,7 +97,7 @@ public sealed class ReportTests : IDisposable
 
     private async Task<Destination> CompleteRunAsync()
     {
-        var destination = await Destination.ChooseAsync(_root, null, isComplete: true, CancellationToken.None);
+        var destination = await Destination.ChooseAsync(_root.Path, null, isComplete: true, CancellationToken.None);
         destination.Page.Image("plot", "A plot", "<svg/>");
         destination.Page.Headline("writes", [100, 200, 900], [2000]);
         return destination;
@@ -110,11 +105,11 @@ public sealed class ReportTests : IDisposable
 
     private async Task<string> FailureOfAsync(params string[] arguments)
     {
-        string[] command = [Path.Combine(AppContext.BaseDirectory, "Quorate.Report"), "--repository", _root, .. arguments];
+        string[] command = [Path.Combine(AppContext.BaseDirectory, "Quorate.Report"), "--repository", _root.Path, .. arguments];
         return (await Assert.ThrowsAsync<IOException>(() => Shell.OutputAsync(command, CancellationToken.None))).Message;
     }
 
-    private string PathOf(string name) => Path.Combine(_root, name);
+    private string PathOf(string name) => _root.PathOf(name);
 
     private string Read(string name) => File.ReadAllText(PathOf(name));
 }

@@ -1,4 +1,4 @@
-// What a program outside the checkout does with Quorate. `AddQuorate` is found without a using of ours.
+// A program outside the checkout that embeds members. It finds AddQuorate without importing a Quorate namespace.
 var builder = WebApplication.CreateBuilder(args);
 builder.WebHost.UseUrls("http://127.0.0.1:0");
 builder.Services.AddQuorate(o =>
@@ -24,7 +24,7 @@ await using (var quorate = Quorate.QuorateClient.Create(inMemory.ZooKeeper))
 await using (var grant = await quorate.GetLock("report").AcquireAsync())
     Console.WriteLine($"locked: {grant.IsHeld}");
 
-// Another program at the same member.
+// Runs another program, if one is given, against the same member.
 if (args.Length < 2)
     return;
 using var client = System.Diagnostics.Process.Start(

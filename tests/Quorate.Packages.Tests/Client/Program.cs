@@ -1,4 +1,4 @@
-// What a small program does with Quorate.Client, compiled ahead of time.
+// A program that uses only Quorate.Client, and is compiled ahead of time.
 using System.Text.Json.Serialization;
 using Quorate;
 

@@ -1,0 +1,76 @@
+namespace Quorate.Packages.Tests;
+
+/// <summary>Runs the tests that pack projects one after the other, because packing writes to the projects' obj folders.</summary>
+[CollectionDefinition(nameof(PackageFeed))]
+public sealed class PackingTests : ICollectionFixture<PackageFeed>;
+
+/// <summary>Packs the built projects once into a directory outside the checkout, and runs programs as a user of those packages.</summary>
+public sealed class PackageFeed : IDisposable
+{
+    private const int CommandSeconds = 900;
+
+    private static readonly string s_configuration =
+        AppContext.BaseDirectory.Split(Path.DirectorySeparatorChar).Contains("Debug") ? "Debug" : "Release";
+
+    private static readonly (string, string)[] s_buildVariables =
+    [
+        ("DOTNET_CLI_TELEMETRY_OPTOUT", "1"),
+        ("DOTNET_NOLOGO", "1"),
+        ("RunAnalyzers", "false"), // The build of the checkout has analyzed these sources.
+        ("DOTNET_TieredPGO", "0"), // Profiling doubles the compiler's CPU time in a short build.
+        ("MSBUILDDISABLENODEREUSE", "1"), // A remaining build node would keep files in the directory open.
+    ];
+
+    private readonly TemporaryDirectory _directory = new();
+
+    public PackageFeed()
+    {
+        PackOutput = Pack(Folder, "-v:minimal").AssertSuccess();
+        string sources = $"<packageSources><clear /><add key=\"here\" value=\"{Folder}\" /></packageSources>";
+        File.WriteAllText(PathOf("nuget.config"), $"<configuration>{sources}</configuration>");
+    }
+
+    /// <summary>Gets the directory that contains the packages.</summary>
+    public string Folder => PathOf("feed");
+
+    public string PackOutput { get; }
+
+    /// <summary>Runs Pack.proj with additional MSBuild arguments.</summary>
+    public static ProcessResult Pack(string output, params string[] arguments)
+    {
+        string project = Checkout.PathOf("tests/Quorate.Packages.Tests/Pack.proj");
+        return RunInCheckout(["dotnet", "msbuild", project, $"-p:Configuration={s_configuration}", $"-p:PackageOutputPath={output}", .. arguments]);
+    }
+
+    public static ProcessResult RunInCheckout(string[] command) =>
+        ChildProcess.Run(command, CommandSeconds, new ChildOptions { WorkingDirectory = Checkout.Root, Environment = s_buildVariables });
+
+    public string PathOf(string name) => _directory.PathOf(name);
+
+    /// <summary>Runs a command that must succeed, and returns its output.</summary>
+    /// <remarks>It restores into a private folder, because a package in the user's cache would hide later builds of the same version.</remarks>
+    public string Run(string workingDirectory, params string[] command)
+    {
+        var options = new ChildOptions { WorkingDirectory = workingDirectory, Environment = [.. s_buildVariables, ("NUGET_PACKAGES", PathOf("restored"))] };
+        return ChildProcess.Run(command, CommandSeconds, options).AssertSuccess();
+    }
+
+    /// <summary>Copies the program App or Client into a new directory, adds a reference to its project, and returns that directory.</summary>
+    public string CreateProgram(string parent, string program, string reference)
+    {
+        string folder = Directory.CreateDirectory(PathOf($"{parent}/{program}")).FullName;
+        string source = Checkout.PathOf($"tests/Quorate.Packages.Tests/{program}");
+        File.Copy(Path.Join(source, "Program.cs"), Path.Join(folder, "Program.cs"));
+        string project = File.ReadAllText(Path.Join(source, program + ".csproj"));
+        File.WriteAllText(Path.Join(folder, program + ".csproj"), project.Replace("<!-- reference -->", reference));
+        return folder;
+    }
+
+    /// <summary>Returns the path of ID.VERSION.nupkg.</summary>
+    public string FileOf(string id) =>
+        Assert.Single(Directory.GetFiles(Folder, id + ".*"), file => char.IsAsciiDigit(Path.GetFileName(file)[id.Length + 1]));
+
+    public string VersionOf(string id) => Path.GetFileNameWithoutExtension(FileOf(id))[(id.Length + 1)..];
+
+    public void Dispose() => _directory.Dispose();
+}
