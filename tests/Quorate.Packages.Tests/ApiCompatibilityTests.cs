@@ -21,8 +21,14 @@ public class ApiCompatibilityTests(PackageFeed feed)
     }
 
     private void AssertCompatible(string release) =>
-        Assert.Equal(Libraries, Validate(release).AssertSuccess().Split('\n').Count(static line => line.Contains("APICompat ran successfully")));
+        Assert.Equal(
+            Libraries,
+            Validate(release).AssertSuccess().Split('\n').Count(static line => line.Contains("APICompat ran successfully"))
+        );
 
     private ProcessResult Validate(string release, params string[] arguments) =>
-        PackageFeed.Pack(feed.PathOf("validated"), ["-v:normal", $"-p:BaselineFolder={EarlierRelease.Named(release).Packages}", .. arguments]);
+        PackageFeed.Pack(
+            feed.PathOf("validated"),
+            ["-v:normal", $"-p:BaselineFolder={EarlierRelease.Named(release).Packages}", .. arguments]
+        );
 }

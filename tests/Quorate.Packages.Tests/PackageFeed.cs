@@ -9,8 +9,9 @@ public sealed class PackageFeed : IDisposable
 {
     private const int CommandSeconds = 900;
 
-    private static readonly string s_configuration =
-        AppContext.BaseDirectory.Split(Path.DirectorySeparatorChar).Contains("Debug") ? "Debug" : "Release";
+    private static readonly string s_configuration = AppContext.BaseDirectory.Split(Path.DirectorySeparatorChar).Contains("Debug")
+        ? "Debug"
+        : "Release";
 
     private static readonly (string, string)[] s_buildVariables =
     [
@@ -39,7 +40,14 @@ public sealed class PackageFeed : IDisposable
     public static ProcessResult Pack(string output, params string[] arguments)
     {
         string project = Checkout.PathOf("tests/Quorate.Packages.Tests/Pack.proj");
-        return RunInCheckout(["dotnet", "msbuild", project, $"-p:Configuration={s_configuration}", $"-p:PackageOutputPath={output}", .. arguments]);
+        return RunInCheckout([
+            "dotnet",
+            "msbuild",
+            project,
+            $"-p:Configuration={s_configuration}",
+            $"-p:PackageOutputPath={output}",
+            .. arguments,
+        ]);
     }
 
     public static ProcessResult RunInCheckout(string[] command) =>
@@ -51,7 +59,11 @@ public sealed class PackageFeed : IDisposable
     /// <remarks>It restores into a private folder, because a package in the user's cache would hide later builds of the same version.</remarks>
     public string Run(string workingDirectory, params string[] command)
     {
-        var options = new ChildOptions { WorkingDirectory = workingDirectory, Environment = [.. s_buildVariables, ("NUGET_PACKAGES", PathOf("restored"))] };
+        var options = new ChildOptions
+        {
+            WorkingDirectory = workingDirectory,
+            Environment = [.. s_buildVariables, ("NUGET_PACKAGES", PathOf("restored"))],
+        };
         return ChildProcess.Run(command, CommandSeconds, options).AssertSuccess();
     }
 

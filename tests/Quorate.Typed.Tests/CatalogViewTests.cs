@@ -80,6 +80,16 @@ public class CatalogViewTests
         Assert.Equal(AnswerCode.Done, client.AwaitAnswer(9));
     }
 
+    /// <summary>The members of these tests announce typed primitives, but not groups.</summary>
+    [Fact]
+    public void A_group_is_refused_while_a_member_runs_a_release_without_groups()
+    {
+        var stage = new TypedStage(3, gate: new AccessGate());
+        var client = stage.Connect();
+        Say(client, 1, GroupOperation.Create, "orders");
+        Assert.Matches(@"^member \d runs a release without partition groups: upgrade it$", Refusal(client, 1));
+    }
+
     [Fact]
     public void With_users_changing_a_group_needs_the_permission_to_manage_its_name()
     {

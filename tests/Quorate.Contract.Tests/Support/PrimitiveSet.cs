@@ -1,6 +1,6 @@
 namespace Quorate.Contract.Tests.Support;
 
-/// <summary>One primitive of each kind that has gained operations since commit a2f511f.</summary>
+/// <summary>One primitive of each kind that has gained operations since release 0.1.1.</summary>
 internal sealed class PrimitiveSet(QuorateGroup group)
 {
     public QuorateList<int> List { get; } = group.GetList<int>("p");

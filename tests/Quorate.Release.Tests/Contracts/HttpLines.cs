@@ -10,14 +10,22 @@ internal static class HttpLines
     {
         var lines = await Task.WhenAll(
             DescribeAsync("raft", ["--members", EmbeddedCluster.MemberList(1)], DescribeMembershipAsync),
-            DescribeAsync("caspaxos", ["--protocol", "caspaxos"], (_, probe) => probe.DescribeAsync([.. Requests.EveryMember, .. Requests.Registers])),
-            DescribeAsync("totem", ["--protocol", "totem", "--totem", "agreed"], (_, probe) => probe.DescribeAsync([.. Requests.EveryMember, .. Requests.Ring])),
+            DescribeAsync("caspaxos", ["--protocol", "caspaxos"], (_, probe) =>
+                probe.DescribeAsync([.. Requests.EveryMember, .. Requests.Registers])
+            ),
+            DescribeAsync("totem", ["--protocol", "totem", "--totem", "agreed"], (_, probe) =>
+                probe.DescribeAsync([.. Requests.EveryMember, .. Requests.Ring])
+            ),
             DescribeAsync("groups", [], DescribeDataAsync)
         );
         return [.. lines.SelectMany(static part => part)];
     }
 
-    private static async Task<IEnumerable<string>> DescribeAsync(string label, string[] flags, Func<ProcessCluster, HttpProbe, Task<List<string>>> describe)
+    private static async Task<IEnumerable<string>> DescribeAsync(
+        string label,
+        string[] flags,
+        Func<ProcessCluster, HttpProbe, Task<List<string>>> describe
+    )
     {
         var options = new ClusterOptions { Arguments = ["--storage", "memory", .. flags], ElectionTimeoutMs = null };
         await using var cluster = ProcessCluster.Create(1, options);

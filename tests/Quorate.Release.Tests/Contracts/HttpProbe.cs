@@ -45,7 +45,9 @@ internal sealed partial class HttpProbe(ClusterMember member) : IDisposable
         return lines;
 
         IEnumerable<string?> ParametersOf(JsonElement owner) =>
-            owner.TryGetProperty("parameters", out var list) ? list.EnumerateArray().Select(p => Resolve(p).GetProperty("name").GetString()) : [];
+            owner.TryGetProperty("parameters", out var list)
+                ? list.EnumerateArray().Select(p => Resolve(p).GetProperty("name").GetString())
+                : [];
 
         JsonElement Resolve(JsonElement element) =>
             element.TryGetProperty("$ref", out var reference)

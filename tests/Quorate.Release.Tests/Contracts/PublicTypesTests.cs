@@ -14,6 +14,9 @@ public class PublicTypesTests
         string added = string.Join(", ", found.Except(listed)),
             removed = string.Join(", ", listed.Except(found));
         bool same = found.SequenceEqual(listed);
-        Assert.True(same, $"Make these types internal, or list them if users need them: {added}. These listed types are missing: {removed}");
+        Assert.True(
+            same,
+            $"Make these types internal, or list them if users need them: {added}. These listed types are missing: {removed}"
+        );
     }
 }

@@ -3,7 +3,8 @@ namespace Quorate.Release.Tests.Contracts;
 /// <summary>An HTTP request. A <c>{name}</c> in its path or body is replaced from <see cref="HttpProbe.Values"/>.</summary>
 internal sealed record Request(string Method, string Path, string? Body = null, string? IfMatch = null)
 {
-    public override string ToString() => $"{Method} {Path}{(Body is null ? "" : " " + Body)}{(IfMatch is null ? "" : " If-Match: " + IfMatch)}";
+    public override string ToString() =>
+        $"{Method} {Path}{(Body is null ? "" : " " + Body)}{(IfMatch is null ? "" : " If-Match: " + IfMatch)}";
 }
 
 /// <summary>The requests whose responses http.txt records. Each list is sent in order, so add new requests at its end.</summary>

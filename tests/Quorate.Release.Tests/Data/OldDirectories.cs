@@ -18,7 +18,14 @@ internal static class OldDirectories
 
         QuorateOptions OptionsOf(int id)
         {
-            var options = new QuorateOptions { Id = id, Data = cluster.PathOf($"d{id}"), ZooKeeper = "127.0.0.1:0", Members = members, Keys = keys };
+            var options = new QuorateOptions
+            {
+                Id = id,
+                Data = cluster.PathOf($"d{id}"),
+                ZooKeeper = "127.0.0.1:0",
+                Members = members,
+                Keys = keys,
+            };
             Apply(arguments, options);
             if (count > 1 && options.Protocol is "raft" or "multi-paxos" or "zab")
                 options.ElectionTimeoutMs = ElectionTimeoutMs;

@@ -65,7 +65,10 @@ internal sealed class TreeClient(string address) : IDisposable
         {
             DataHash = Convert.ToHexStringLower(SHA256.HashData(data))[..16],
             DataLength = stat.DataLength,
-            AccessList = [.. Call(Op.GetAcl, Op.JustPath(path)).Acls().Select(static acl => new object[] { acl.Perms, acl.Scheme!, acl.Id! })],
+            AccessList =
+            [
+                .. Call(Op.GetAcl, Op.JustPath(path)).Acls().Select(static acl => new object[] { acl.Perms, acl.Scheme!, acl.Id! }),
+            ],
             Czxid = stat.Czxid,
             Mzxid = stat.Mzxid,
             Pzxid = stat.Pzxid,

@@ -54,12 +54,41 @@ public partial class TreeDataTests
     {
         var node = new Znode
         {
-            DataHash = "ab", DataLength = 1, Czxid = 1, Mzxid = 1, Pzxid = 1, Ctime = 1, Mtime = 1, Version = 1, Cversion = 1, Aversion = 1, EphemeralOwner = 0,
-            AccessList = [[31, "world", "anyone"]],
+            DataHash = "ab",
+            DataLength = 1,
+            Czxid = 1,
+            Mzxid = 1,
+            Pzxid = 1,
+            Ctime = 1,
+            Mtime = 1,
+            Version = 1,
+            Cversion = 1,
+            Aversion = 1,
+            EphemeralOwner = 0,
+            AccessList =
+            [
+                [31, "world", "anyone"],
+            ],
         };
-        var changed = node with { AccessList = [[1, "world", "anyone"]] };
-        var recorded = new Dictionary<string, Znode> { ["/lost"] = node, ["/same"] = node, ["/changed"] = node };
-        var found = new Dictionary<string, Znode> { ["/same"] = node with { }, ["/changed"] = changed, ["/new"] = node };
+        var changed = node with
+        {
+            AccessList =
+            [
+                [1, "world", "anyone"],
+            ],
+        };
+        var recorded = new Dictionary<string, Znode>
+        {
+            ["/lost"] = node,
+            ["/same"] = node,
+            ["/changed"] = node,
+        };
+        var found = new Dictionary<string, Znode>
+        {
+            ["/same"] = node with { },
+            ["/changed"] = changed,
+            ["/new"] = node,
+        };
 
         string[] lines = Difference(recorded, found).Split('\n');
 

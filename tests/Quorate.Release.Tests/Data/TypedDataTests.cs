@@ -18,7 +18,9 @@ public class TypedDataTests
     {
         var recorded = RecordedCluster.Read(release, name);
         await using var cluster = new EmbeddedCluster();
-        await cluster.StartMembersAsync(cluster.Unpack(Recorded.PathOf(release, $"typed/{name}.tar.xz"), recorded.Members, recorded.Arguments));
+        await cluster.StartMembersAsync(
+            cluster.Unpack(Recorded.PathOf(release, $"typed/{name}.tar.xz"), recorded.Members, recorded.Arguments)
+        );
 
         Assert.Equal(recorded.Lines, RunStored(release, "show", cluster, recorded.Groups));
     }
@@ -32,7 +34,18 @@ public class TypedDataTests
         var options = cluster.Options("restored");
         options.MaxSessionTimeout = 4000; // A restored cluster refuses clients for this long.
 
-        TestedCommand.Run("restore", backup, "--data", options.Data, "--set", $"segmentBytes={options.SegmentBytes}", "--set", "maxSessionTimeout=4000").AssertSuccess();
+        TestedCommand
+            .Run(
+                "restore",
+                backup,
+                "--data",
+                options.Data,
+                "--set",
+                $"segmentBytes={options.SegmentBytes}",
+                "--set",
+                "maxSessionTimeout=4000"
+            )
+            .AssertSuccess();
         await cluster.StartMembersAsync([options]);
 
         Assert.Equal(recorded.Lines, RunStored(release, "show", cluster, recorded.Groups));

@@ -28,7 +28,9 @@ public class UnfinishedUpgradeTests
             () => jobs.RetryDeadLetterAsync(item.Id),
             () => item.ReportErrorAsync("failed"),
         ];
-        await Assert.AllAsync(newer, async call => Assert.Matches("[Uu]pgrad", (await Assert.ThrowsAsync<InvalidOperationException>(call)).Message));
+        await Assert.AllAsync(newer, async call =>
+            Assert.Matches("[Uu]pgrad", (await Assert.ThrowsAsync<InvalidOperationException>(call)).Message)
+        );
 
         await item.CompleteAsync();
         Assert.True(leadership.IsHeld);

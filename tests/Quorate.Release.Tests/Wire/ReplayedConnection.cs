@@ -51,7 +51,8 @@ internal sealed class ReplayedConnection : IDisposable
     private void ReceiveFrame()
     {
         byte[] prefix = Read(sizeof(int));
-        int length = _protocol == "zookeeper" ? BinaryPrimitives.ReadInt32BigEndian(prefix) : BinaryPrimitives.ReadInt32LittleEndian(prefix);
+        int length =
+            _protocol == "zookeeper" ? BinaryPrimitives.ReadInt32BigEndian(prefix) : BinaryPrimitives.ReadInt32LittleEndian(prefix);
         Pending.Add((0, Read(length)));
         _hasChannels = _protocol == "multiplexed";
     }
@@ -66,7 +67,9 @@ internal sealed class ReplayedConnection : IDisposable
         _partial.TryAdd(channel, []);
         var bytes = _partial[channel];
         bytes.AddRange(Read(BinaryPrimitives.ReadInt32LittleEndian(header.AsSpan(5))));
-        while (BinaryPrimitives.TryReadInt32LittleEndian([.. bytes.Take(sizeof(int))], out int length) && bytes.Count >= sizeof(int) + length)
+        while (
+            BinaryPrimitives.TryReadInt32LittleEndian([.. bytes.Take(sizeof(int))], out int length) && bytes.Count >= sizeof(int) + length
+        )
         {
             Pending.Add((channel, [.. bytes.GetRange(sizeof(int), length)]));
             bytes.RemoveRange(0, sizeof(int) + length);

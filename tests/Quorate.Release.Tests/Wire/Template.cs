@@ -23,7 +23,10 @@ internal sealed class Template(string[] tokens, Dictionary<string, byte[]> varia
     }
 
     public override string ToString() =>
-        string.Join(' ', tokens.Select(token => variables.TryGetValue(token, out var value) ? $"{token}={Convert.ToHexStringLower(value)}" : token));
+        string.Join(
+            ' ',
+            tokens.Select(token => variables.TryGetValue(token, out var value) ? $"{token}={Convert.ToHexStringLower(value)}" : token)
+        );
 
     /// <summary>Matches the tokens up to the end or to the next closing parenthesis against all of the bytes.</summary>
     private bool Matches(Queue<string> rest, ReadOnlySpan<byte> bytes, Dictionary<string, byte[]> bound)

@@ -12,7 +12,9 @@ public class WireTests
         string path = Recorded.PathOf(release, $"wire/{name}.wire");
         await using var cluster = await EmbeddedCluster.StartAsync();
         foreach (string group in File.ReadLines(path).Where(static line => line.StartsWith(groupHeader)))
-            TestedCommand.Run(["groups", "create", .. group[groupHeader.Length..].Split(' '), "--servers", cluster.ConnectionString]).AssertSuccess();
+            TestedCommand
+                .Run(["groups", "create", .. group[groupHeader.Length..].Split(' '), "--servers", cluster.ConnectionString])
+                .AssertSuccess();
 
         using var replay = new Replay(cluster.ConnectionString);
         replay.Run(path);

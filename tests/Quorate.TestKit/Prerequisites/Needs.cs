@@ -26,12 +26,6 @@ public enum Needs
 
     /// <summary>libfaketime, which gives a process its own wall clock.</summary>
     FakeTime = 1 << 8,
-
-    /// <summary><see cref="OldReleases.Before"/>.</summary>
-    Before = 1 << 9,
-
-    /// <summary><see cref="OldReleases.Release"/>.</summary>
-    Release = 1 << 10,
     Promtool = 1 << 11,
     Helm = 1 << 12,
     Compose = 1 << 13,

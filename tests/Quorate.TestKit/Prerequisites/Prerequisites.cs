@@ -23,8 +23,6 @@ public static class Prerequisites
         (Needs.FakeTime, () => FakeTime is not null, "libfaketime (Debian package faketime)"),
         (Needs.Strace, () => File.Exists("/usr/bin/strace"), "strace (Debian package strace)"),
         (Needs.ManyFiles, () => HardFileLimit() >= 15_000, "a hard limit of 15,000 open files (ulimit -Hn)"),
-        (Needs.Before, () => File.Exists(OldReleases.Before), "a build of the last release without groups (./test --all creates it)"),
-        (Needs.Release, () => Directory.Exists(OldReleases.Release), "a build of a2f511f (./test --all creates it)"),
         (Needs.SparkAndFlink, () => Directory.Exists(Java.SparkHome), "Spark (tests/find-spark-and-flink)"),
         (Needs.SparkAndFlink, () => Directory.Exists(Java.FlinkHome), "Flink (tests/find-spark-and-flink)"),
         (Needs.Root, () => Environment.IsPrivilegedProcess, "root"),
@@ -58,12 +56,8 @@ public static class Prerequisites
             throw new InvalidOperationException($"This test {missing}.");
     }
 
-    /// <summary>Returns why a test is skipped, or null. CI skips only for old releases, which a shallow clone cannot build.</summary>
-    internal static string? SkipReason(Needs needs)
-    {
-        bool mustRun = Environment.GetEnvironmentVariable("CI") == "true" && (needs & (Needs.Before | Needs.Release)) == 0;
-        return mustRun ? null : FindMissing(needs);
-    }
+    /// <summary>Returns why a test is skipped, or null. In CI, no test is skipped.</summary>
+    internal static string? SkipReason(Needs needs) => Environment.GetEnvironmentVariable("CI") == "true" ? null : FindMissing(needs);
 
     private static bool IsOnPath(string program) =>
         (Environment.GetEnvironmentVariable("PATH") ?? "").Split(':').Any(directory => File.Exists(Path.Join(directory, program)));

@@ -15,7 +15,9 @@ public sealed partial record RecordedCluster(int Members, string[] Arguments, st
     public static IEnumerable<string> LinesWithoutVersions(string release, params string[] groups)
     {
         const string prefix = "default ";
-        var lines = ReadFile(Directory.GetFiles(FolderOf(release), "*.typed").Min(StringComparer.Ordinal)!).Lines.Select(WithoutVersion).ToList();
+        var lines = ReadFile(Directory.GetFiles(FolderOf(release), "*.typed").Min(StringComparer.Ordinal)!)
+            .Lines.Select(WithoutVersion)
+            .ToList();
         var ofOneGroup = lines.Where(static line => line.StartsWith(prefix)).Select(static line => line[prefix.Length..]);
         return groups.SelectMany(group => ofOneGroup.Select(line => $"{group} {line}")).Append(lines[^1]); // The last line is the cookie.
     }
@@ -25,7 +27,8 @@ public sealed partial record RecordedCluster(int Members, string[] Arguments, st
 
     private static string FolderOf(string release) => Checkout.PathOf($"tests/Quorate.Release.Tests/Released/{release}/typed");
 
-    private static RecordedCluster ReadFile(string path) => JsonSerializer.Deserialize<RecordedCluster>(File.ReadAllText(path), s_camelCase)!;
+    private static RecordedCluster ReadFile(string path) =>
+        JsonSerializer.Deserialize<RecordedCluster>(File.ReadAllText(path), s_camelCase)!;
 
     [GeneratedRegex(@"\]@\d+")]
     private static partial Regex Version();

@@ -15,7 +15,8 @@ public abstract class ReleaseDataAttribute : DataAttribute
             Skip = $"needs a build of {missing.Name} (tests/build-release {missing.Name})";
     }
 
-    public override IEnumerable<object[]> GetData(MethodInfo testMethod) => _releases.Select(static release => new object[] { release.Name });
+    public override IEnumerable<object[]> GetData(MethodInfo testMethod) =>
+        _releases.Select(static release => new object[] { release.Name });
 }
 
 /// <summary>Passes the newest release, which is the only one that <c>./test --all</c> builds.</summary>
@@ -24,7 +25,8 @@ public sealed class NewestReleaseAttribute() : ReleaseDataAttribute([EarlierRele
 
 /// <summary>Passes each release that has a client, except for the newest. The theory needs the trait <c>Tier=Full</c>.</summary>
 [AttributeUsage(AttributeTargets.Method)]
-public sealed class OlderReleasesAttribute() : ReleaseDataAttribute(EarlierRelease.All.SkipLast(1).Where(static release => release.HasClient));
+public sealed class OlderReleasesAttribute()
+    : ReleaseDataAttribute(EarlierRelease.All.SkipLast(1).Where(static release => release.HasClient));
 
 /// <summary>Passes one specific release. The theory needs the trait <c>Tier=Full</c>.</summary>
 [AttributeUsage(AttributeTargets.Method)]

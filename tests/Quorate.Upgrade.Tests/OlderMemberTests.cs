@@ -1,14 +1,16 @@
-namespace Quorate.Contract.Tests.Primitives;
+using Quorate.Contract.Tests.Support;
 
-/// <summary>Runs the current client against a member of commit a2f511f.</summary>
+namespace Quorate.Upgrade.Tests;
+
+/// <summary>Runs the current client against a member that lacks its newer operations.</summary>
 public sealed class OlderMemberTests
 {
-    [NeedsFact(Needs.Release)]
-    public async Task Newer_operations_work_or_ask_for_an_upgrade_and_the_session_continues()
+    [Theory, NamedRelease("0.1.1"), Trait("Tier", "Full")]
+    public async Task Newer_operations_work_or_ask_for_an_upgrade_and_the_session_continues(string release)
     {
         using var cluster = ProcessCluster.Start(
             1,
-            new ClusterOptions { Program = Path.Combine(OldReleases.Release, "Quorate.Cli"), Settings = ["maxSessionTimeout=2min"] }
+            new ClusterOptions { Program = EarlierRelease.Named(release).Command, Settings = ["maxSessionTimeout=2min"] }
         );
         await using var client = cluster.Connect();
         var p = new PrimitiveSet(client);
