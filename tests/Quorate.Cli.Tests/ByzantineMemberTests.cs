@@ -70,7 +70,7 @@ public sealed class ByzantineMemberTests
     {
         var clients = servers.Select(s => BenchConnection.Open(s)).ToArray();
         Assert.Equal(0, clients[0].Create("/truth", []).Error);
-        for (int i = 0; i < 300; i++)
+        for (int i = 0; i < (int)Amounts.Of(100, 300); i++)
         {
             string value = "value " + i.ToString(CultureInfo.InvariantCulture);
             Assert.Equal(0, clients[i % clients.Length].Set("/truth"u8, Encoding.UTF8.GetBytes(value)).Error);

@@ -14,7 +14,7 @@ public class DisconnectionTests(MemberFixture member) : IClassFixture<MemberFixt
     public async Task Each_addition_counts_once_while_the_connection_is_cut_again_and_again()
     {
         const int Callers = 500;
-        int each = (int)Amounts.Of(200, 2000);
+        int each = (int)Amounts.Of(50, 2000);
         await using var proxy = new FaultyProxy(member.Address);
         await using var client = Connect(proxy);
         var counter = client.GetCounter("cut");
