@@ -84,9 +84,9 @@ public class CatalogViewTests
     [Fact]
     public void A_group_is_refused_while_a_member_runs_a_release_without_groups()
     {
-        var stage = new TypedStage(3, gate: new AccessGate());
-        var client = stage.Connect();
-        Say(client, 1, GroupOperation.Create, "orders");
+        var cluster = new TypedCluster(3, gate: new AccessGate());
+        var client = cluster.Connect();
+        Send(client, 1, GroupOperation.Create, "orders");
         Assert.Matches(@"^member \d runs a release without partition groups: upgrade it$", Refusal(client, 1));
     }
 

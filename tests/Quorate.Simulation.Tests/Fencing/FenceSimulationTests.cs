@@ -14,7 +14,7 @@ public class FenceSimulationTests
         int passed = 0,
             refused = 0,
             neverIssued = 0;
-        for (ulong seed = firstSeed; seed < firstSeed + (Amounts.Full ? 30u : 2u); seed++)
+        for (ulong seed = firstSeed; seed < firstSeed + Amounts.Seeds(1, 30); seed++)
         {
             var simulation = new FenceSimulation(protocol, seed);
             try

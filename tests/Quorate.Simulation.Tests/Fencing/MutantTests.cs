@@ -11,8 +11,8 @@ public class MutantTests(Xunit.Abstractions.ITestOutputHelper output)
     [Theory]
     [InlineData(Mutant.FenceJudgedByOtherLog, "RightfulHolderPasses", 1)]
     [InlineData(Mutant.FenceTokenTrusted, "RightfulHolderPasses", 1)]
-    [InlineData(Mutant.FenceFloorUnsynced, "RightfulHolderPasses", 1)]
-    [InlineData(Mutant.FenceDroppedUnheard, "StaleHolderRefused", 1)]
+    [InlineData(Mutant.FenceFloorUnsynced, "RightfulHolderPasses", 5)]
+    [InlineData(Mutant.FenceDroppedUnheard, "StaleHolderRefused", 2)]
     public void The_simulation_finds_a_planted_bug(Mutant mutant, string invariant, ulong recordedSeed)
     {
         var (seed, violation) = PlantedBug.AssertCaughtFromSeed(

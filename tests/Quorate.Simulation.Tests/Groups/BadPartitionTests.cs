@@ -15,7 +15,7 @@ public class BadPartitionTests(ITestOutputHelper? output = null)
     [Fact]
     public void An_invariant_violation_closes_its_partition_at_one_member_only()
     {
-        var cluster = new GroupCluster(3);
+        var cluster = new GroupCluster(3) { TimeoutMicros = 5_000_000 };
         cluster.Form(4);
         int bad = cluster.Clients[0].Partition;
         var member = cluster.LeaderOf(bad);
@@ -139,7 +139,7 @@ public class BadPartitionTests(ITestOutputHelper? output = null)
     [Fact]
     public void A_partition_with_a_full_window_blocks_no_other_partition()
     {
-        var cluster = new GroupCluster(3);
+        var cluster = new GroupCluster(3) { TimeoutMicros = 5_000_000 };
         cluster.Form(4);
         var client = cluster.Clients[0];
         var last = cluster.MemberOf(client);

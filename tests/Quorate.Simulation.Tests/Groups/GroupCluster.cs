@@ -19,7 +19,6 @@ internal sealed class GroupCluster : IMemberWorld
     public const string Planted = "PlantedHere";
 
     private const string Name = "shop";
-    private const long Timeout = 60_000_000;
     private readonly List<SimMember> _members = [];
     private readonly List<PartitionWriter> _clients = [];
     private readonly MemberChecker _checker;
@@ -47,6 +46,9 @@ internal sealed class GroupCluster : IMemberWorld
     public long SnapshotBytes { get; init; } = 64 * 1024;
     public long TrailingBytes { get; init; } = 32 * 1024;
     public long RecentBytes { get; init; } = 128 * 1024;
+
+    /// <summary>Gets the simulated time after which <see cref="Until"/> fails. A planted bug that blocks progress uses all of it.</summary>
+    public long TimeoutMicros { get; init; } = 60_000_000;
 
     public IReadOnlyList<SimMember> Members => _members;
 
@@ -247,7 +249,7 @@ internal sealed class GroupCluster : IMemberWorld
 
     public void Until(Func<bool> isReached, string what, long stepMicros = 5_000)
     {
-        long deadline = Schedule.NowMicros + Timeout;
+        long deadline = Schedule.NowMicros + TimeoutMicros;
         while (!isReached())
         {
             if (Schedule.NowMicros >= deadline)

@@ -11,12 +11,7 @@ namespace Quorate.Simulation.Tests.Planted;
 [Trait("Category", "Mutants")]
 public class CatalogMutantTests(ITestOutputHelper output)
 {
-    /// <summary>Its hunt takes 20 seconds.</summary>
-    private const string Slow = "PbftDecisionUnchecked";
-
-    /// <summary>All but the slowest, which needs ./test --full.</summary>
-    public static TheoryData<string> Planted =>
-        [.. PlantedBugCatalog.All.Where(b => b.Simulated).Where(b => Amounts.Full || b.Name != Slow).Select(b => b.Name)];
+    public static TheoryData<string> Planted => [.. PlantedBugCatalog.All.Where(b => b.Simulated).Select(b => b.Name)];
 
     [Theory, MemberData(nameof(Planted))]
     public void The_simulator_catches_a_planted_bug(string name)

@@ -23,9 +23,9 @@ public class CombinedMutantTests(ITestOutputHelper output)
         [Mutant.MemoryHasNoReserve] = ("ReserveServesLocks", s_limits, 0),
         [Mutant.ForgottenIsNever] = ("OneOutcome", s_limits, 0),
         [Mutant.ReservationIgnored] = ("Progress", s_contention, 0),
-        [Mutant.NewClusterWithoutTail] = ("RecoveryKeepsCopy", s_recovery, 0),
-        [Mutant.ReadyWithoutGossip] = ("CaughtUpHasAll", MaintenanceTests.RestartWithGossip, 0),
-        [Mutant.GossipStopsWithoutHandOver] = ("CaughtUpHasAll", MaintenanceTests.RestartWithGossip, 0),
+        [Mutant.NewClusterWithoutTail] = ("RecoveryKeepsCopy", s_recovery, 4),
+        [Mutant.ReadyWithoutGossip] = ("CaughtUpHasAll", MaintenanceTests.RestartWithGossip, 5),
+        [Mutant.GossipStopsWithoutHandOver] = ("CaughtUpHasAll", MaintenanceTests.RestartWithGossip, 1),
     };
 
     public static TheoryData<Mutant> Planted => [.. s_searches.Keys];
