@@ -2,6 +2,7 @@
 # The part of ./test that selects the projects and divides their tests into jobs.
 #
 # A job has one of two lanes. A "timed" job uses processes, sockets or real clocks, so it must get a processor when it needs one.
+# Timed jobs run one after another, and each runs a few test classes at once. Tests with the trait Category=Exclusive run one at a time.
 # A "cpu" job only computes, and gets the processor time that the timed jobs leave idle.
 
 # The projects whose tests only compute. All others are timed, except for their tests with the trait Category=Simulated.
@@ -62,32 +63,38 @@ plan_classes() {
 
 # Prints one line per job: LANE JOB STEP DLL [FILTER]. STEP is the build that the job needs, or "-".
 plan_project() {
-    local project=$1 name lane=timed step=- dll filter
+    local project=$1 name lane=timed step=- dll filter rest
     name=$(name_of "$project")
     dll=$project/bin/Release/net10.0/${project##*/}.dll
     [ "$name" != Net8 ] || dll=${dll/net10.0/net8.0}
     [[ $cpu_projects != *" $name "* ]] || lane=cpu
     [[ $release_projects != *" $name "* ]] || step=releases
     case $tier in
-        quick) filter='Tier!=Slow&Tier!=Full' ;;
-        all) filter='Tier!=Full' ;;
+        quick) filter='Tier!=Slow&Tier!=Full&' ;;
+        all) filter='Tier!=Full&' ;;
         full) filter= ;;
     esac
+    rest=$filter
     if [ "$tier" = full ] && [[ $divided_projects == *" $name "* ]]; then
         plan_classes $lane "$name" $step "$dll"
-    elif [ "$tier" != quick ] && uses_trait "$project" Category Simulated; then
-        echo "$lane $name $step $dll ${filter:+$filter&}Category!=Simulated"
-        echo "cpu $name.Simulated $step $dll ${filter:+$filter&}Category=Simulated"
     else
-        echo "$lane $name $step $dll $filter"
+        if uses_trait "$project" Category Simulated; then
+            echo "cpu $name.Simulated $step $dll ${rest}Category=Simulated"
+            rest+='Category!=Simulated&'
+        fi
+        if uses_trait "$project" Category Exclusive; then
+            echo "timed $name.Exclusive $step $dll ${rest}Category=Exclusive"
+            rest+='Category!=Exclusive&'
+        fi
+        echo "$lane $name $step $dll ${rest%&}"
     fi
     if [ "$tier" != quick ] && uses_trait "$project" Category Mutants; then
         [ "$name" = Cli ] || lane=cpu
-        echo "$lane $name.Mutants mutants ${dll/bin/bin/mutants} ${filter:+$filter&}Category=Mutants"
+        echo "$lane $name.Mutants mutants ${dll/bin/bin/mutants} ${filter}Category=Mutants"
     fi
 }
 
-# Writes the jobs of this run to $results/plan. Jobs that need a further build come after the others.
+# Writes the jobs of this run to $results/plan.
 plan_jobs() {
     local project
     {

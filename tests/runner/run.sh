@@ -10,27 +10,30 @@ check_Workflow() {
 
 # execute JOB DLL FILTER: runs a job within the time limit, and prints its log. A .trx file gets the time of each test.
 execute() {
-    local job=$1 dll=$2 filter=$3 host=() seconds=2400 dotnet8=$results/programs/dotnet8
+    local job=$1 dll=$2 filter=$3 settings=() seconds=2400 dotnet8=$results/programs/dotnet8
     [ "$dll" != - ] || { "check_$job"; return; }
     [ "$tier" != full ] || seconds=48000
     if [[ $dll == */net8.0/* ]]; then
         [ -s "$dotnet8" ] || { echo "[SKIP] needs the ASP.NET Core 8 runtime, or micromamba to install it"; return 77; }
-        host=(-- "RunConfiguration.DotNetHostPath=$(<"$dotnet8")")
+        settings+=("RunConfiguration.DotNetHostPath=$(<"$dotnet8")")
     fi
+    [[ $job != *.Exclusive ]] || settings+=(xUnit.ParallelizeTestCollections=false)
     timeout -k 10 $seconds dotnet test "$dll" ${filter:+--filter "$filter"} --results-directory "$results" \
-        --logger "console;verbosity=minimal" --logger "trx;LogFileName=$job.trx" "${host[@]}"
+        --logger "console;verbosity=minimal" --logger "trx;LogFileName=$job.trx" -- "${settings[@]}"
 }
 
 # count JOB DLL CODE: prints "PASSED FAILED SKIPPED". A job that is aborted or runs no test counts as one failure.
 count() {
-    local job=$1 dll=$2 code=$3 log=$results/$1.log passed failed skipped
+    local job=$1 dll=$2 code=$3 log=$results/$1.log passed failed skipped minimum=1
     [ "$code" -ne 77 ] || { echo 0 0 1; return; }
     [ "$code" -ne 0 ] || [ "$dll" != - ] || { echo 1 0 0; return; }
     read -r passed failed skipped < <(
         sed -nE 's/^(Passed|Failed|Skipped)! +- Failed: *([0-9]+), Passed: *([0-9]+), Skipped: *([0-9]+).*/\3 \2 \4/p' "$log"
         echo 0 0 0
     )
-    if [ "$failed" -eq 0 ] && { [ "$code" -ne 0 ] || [ $((passed + skipped)) -eq 0 ]; }; then
+    # All of a project's exclusive or simulated tests can belong to a higher tier.
+    [[ $job != *.Exclusive && $job != *.Simulated ]] || minimum=0
+    if [ "$failed" -eq 0 ] && { [ "$code" -ne 0 ] || [ $((passed + skipped)) -lt $minimum ]; }; then
         failed=1
         case $code in
             0) echo "  Failed $job: it ran no test" ;;
@@ -80,6 +83,7 @@ build_steps() {
     done
 }
 
+# Jobs that need a further build come last.
 fill_queues() {
     local lane job rest
     : >"$results/timed.queue"
