@@ -103,7 +103,7 @@ public class OrderedSessionTests
         cluster[3].Follows = cluster[4].Follows = false; // these two cannot propose
         cluster.Network.Run(4_000);
         Assert.Equal(1, cluster[1].Sessions.SessionCount);
-        Assert.Equal(2, cluster[1].Sessions.Table.VotesOn(client.Session).Count);
+        Assert.Equal(2, cluster[1].Sessions.Table.Votes.On(client.Session).Count);
         cluster[3].Follows = true;
         cluster.Network.Until(() => cluster[1].Sessions.SessionCount == 0, 3_000);
     }
@@ -121,7 +121,7 @@ public class OrderedSessionTests
         var client = cluster.OpenSession(cluster[3], 1000);
         cluster[3].Endpoint.Kill();
         cluster.Network.Run(5_000);
-        Assert.Empty(cluster[1].Sessions.Table.VotesOn(client.Session));
+        Assert.Empty(cluster[1].Sessions.Table.Votes.On(client.Session));
         Assert.Equal(1, cluster[1].Sessions.SessionCount);
         cluster.Network.Until(() => cluster[1].Sessions.SessionCount == 0, 5_000);
     }
@@ -132,19 +132,19 @@ public class OrderedSessionTests
         var cluster = Begin();
         var client = cluster.OpenSession(cluster[3], 2000);
         cluster.Network.Hold(cluster[1].Endpoint, cluster[3].Endpoint); // only member 1 misses the keep-alives
-        for (int i = 0; i < 40 && cluster[2].Sessions.Table.VotesOn(client.Session).Count == 0; i++)
+        for (int i = 0; i < 40 && cluster[2].Sessions.Table.Votes.On(client.Session).Count == 0; i++)
         {
             client.Touch();
             cluster.Network.Run(200);
         }
-        Assert.Equal(1, Assert.Single(cluster[2].Sessions.Table.VotesOn(client.Session)).Member);
+        Assert.Equal(1, Assert.Single(cluster[2].Sessions.Table.Votes.On(client.Session)).Member);
         cluster.Network.Release(cluster[1].Endpoint, cluster[3].Endpoint);
         for (int i = 0; i < 30; i++)
         {
             client.Touch();
             cluster.Network.Run(100);
         }
-        Assert.Empty(cluster[2].Sessions.Table.VotesOn(client.Session));
+        Assert.Empty(cluster[2].Sessions.Table.Votes.On(client.Session));
         Assert.Null(client.DisconnectReason);
     }
 
@@ -193,9 +193,9 @@ public class OrderedSessionTests
         vote.UInt64(0); // the previous run
         cluster.Append(EntryKind.Command, vote.Written.ToArray());
         cluster.AllApplied();
-        Assert.Single(cluster[2].Sessions.Table.VotesOn(client.Session));
+        Assert.Single(cluster[2].Sessions.Table.Votes.On(client.Session));
         cluster.Network.Run(500);
-        Assert.Empty(cluster[2].Sessions.Table.VotesOn(client.Session));
+        Assert.Empty(cluster[2].Sessions.Table.Votes.On(client.Session));
     }
 
     [Fact]

@@ -60,7 +60,7 @@ public class VouchingTests
         }
         cluster.Network.Run(500);
         Assert.Equal(2, cluster[1].Sessions.Table.Find(client.Session)!.Attached.Member);
-        Assert.Equal(new Attachment(Faulty, 1, 9), cluster[1].Sessions.Table.ClaimOn(client.Session)!.For); // its key was valid
+        Assert.Equal(new Attachment(Faulty, 1, 9), cluster[1].Sessions.Table.Claims.On(client.Session)!.For); // its key was valid
         client.Write("still mine");
         cluster.Network.Until(() => client.Received.Contains("applied still mine"));
     }
@@ -79,7 +79,7 @@ public class VouchingTests
         cluster[Faulty].Endpoint.Kill();
         cluster[3].Follows = false;
         cluster.Network.Run(4_000);
-        Assert.Equal(2, cluster[1].Sessions.Table.VotesOn(client.Session).Count);
+        Assert.Equal(2, cluster[1].Sessions.Table.Votes.On(client.Session).Count);
         Assert.Equal(1, cluster[1].Sessions.SessionCount);
         cluster[3].Follows = true;
         cluster.Network.Until(() => cluster[1].Sessions.SessionCount == 0, 3_000);

@@ -99,10 +99,6 @@ internal sealed class SessionTable
     public SilenceVotes Votes { get; } = new();
     public SessionClaims Claims { get; } = new();
 
-    public IReadOnlyList<SilenceVote> VotesOn(long session) => Votes.On(session);
-
-    public SessionClaim? ClaimOn(long session) => Claims.On(session);
-
     /// <summary>Replaces the settings, including the counter at which a new epoch starts automatically.</summary>
     public void SetSettings(byte[] settings, uint counterLimit)
     {
