@@ -255,7 +255,7 @@ public sealed class ConvergentTests
     }
 
     /// <summary>Synchronizes two replicas of 100,000 entries (a million in the full tier) that differ in 100.</summary>
-    [Fact]
+    [Fact, Trait("Tier", "Slow")]
     public void Few_differences_cost_few_bytes()
     {
         var (one, two) = (

@@ -13,7 +13,7 @@ public sealed class BoundedMapTests
     private Partition _partition = new();
     private AnswerCode _last;
 
-    [Theory]
+    [Theory, Trait("Tier", "Slow")]
     [InlineData(false)]
     [InlineData(true)]
     public void The_limit_holds_at_every_version_however_many_writes_are_pending(bool isLeaderless)
@@ -82,7 +82,7 @@ public sealed class BoundedMapTests
         Assert.Equal("acd", Keys());
     }
 
-    [Fact]
+    [Fact, Trait("Tier", "Slow")]
     public void A_map_far_above_its_limit_shrinks_in_steps_and_keeps_its_newest_entries()
     {
         for (int i = 1_000; i < 6_000; i++)

@@ -64,7 +64,7 @@ public sealed class CostTests(ITestOutputHelper output) : IApplySink
         }
     }
 
-    [Fact]
+    [Fact, Trait("Tier", "Slow")]
     public void Locks_allocate_nothing_once_warm()
     {
         AcquireAndRelease(2_000);
@@ -144,7 +144,7 @@ public sealed class CostTests(ITestOutputHelper output) : IApplySink
     }
 
     /// <summary>The number of waiters equals a command's row budget, so a command that scanned the queue would be refused.</summary>
-    [Fact]
+    [Fact, Trait("Tier", "Slow")]
     public void Each_command_reads_only_a_few_rows_of_a_queue_of_100000_waiters()
     {
         const int Waiters = 100_000;

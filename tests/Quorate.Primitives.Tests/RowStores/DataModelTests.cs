@@ -6,6 +6,7 @@ namespace Quorate.Primitives.Tests.RowStores;
 /// Compares random data operations with <see cref="DataModel"/>, while sessions end, leaders lose their pending changes, clocks jump and
 /// snapshots are restored. Commands are either prepared ahead or evaluated when they are applied.
 /// </summary>
+[Trait("Tier", "Slow")]
 public sealed class DataModelTests
 {
     private const string Name = "stock";

@@ -102,7 +102,7 @@ public sealed class DataTests
         Assert.All(ReadAll(_partition, PrimitiveKind.Map, "stock", [], [], false, values: false), r => Assert.Empty(r.Value));
     }
 
-    [Fact]
+    [Fact, Trait("Tier", "Slow")]
     public void A_large_range_is_removed_in_several_commands_and_counted_in_several_reads()
     {
         const int Rows = 120_000;

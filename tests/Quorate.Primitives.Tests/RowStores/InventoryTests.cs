@@ -9,6 +9,7 @@ namespace Quorate.Primitives.Tests.RowStores;
 public sealed class InventoryTests
 {
     [Theory, InlineData(1), InlineData(2)]
+    [Trait("Tier", "Slow")]
     public void Sizes_equal_a_scan_after_random_operations_expiry_transactions_and_restores(int seed)
     {
         var (partition, chance) = (new Partition(), new Random(seed));
@@ -35,6 +36,7 @@ public sealed class InventoryTests
     }
 
     [Theory, InlineData(1), InlineData(-1), InlineData(7_919)]
+    [Trait("Tier", "Slow")]
     public void A_large_primitive_is_never_scanned_and_small_ones_have_no_record(int step)
     {
         var table = new RowTable(findsEnds: false, tracksSizes: true);

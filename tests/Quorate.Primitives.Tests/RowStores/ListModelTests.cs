@@ -30,7 +30,7 @@ public sealed class ListModelTests
         Assert.Empty(_partition.Watched);
     }
 
-    [Fact]
+    [Fact, Trait("Tier", "Slow")]
     public void The_work_of_a_command_is_bounded_in_a_long_list_and_clearing_it_leaves_no_row()
     {
         for (int i = 0; i < 20_000; i++)

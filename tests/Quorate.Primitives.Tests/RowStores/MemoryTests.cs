@@ -9,6 +9,7 @@ public class MemoryTests
     private static byte[] KeyOf(int number) => [5, .. BitConverter.GetBytes(number)];
 
     [Theory, InlineData(1UL), InlineData(2UL), InlineData(3UL)]
+    [Trait("Tier", "Slow")]
     public void Compaction_keeps_every_row_while_rows_change_between_its_steps(ulong seed)
     {
         var (table, model, random) = (new RowTable(findsEnds: true), new SortedDictionary<int, byte[]>(), new Prng(seed));
@@ -54,6 +55,7 @@ public class MemoryTests
     }
 
     [Theory, InlineData(1UL, 2), InlineData(2UL, 10), InlineData(3UL, 1_000)]
+    [Trait("Tier", "Slow")]
     public void Shrinking_keeps_every_row_in_every_order_while_rows_change_between_its_steps(ulong seed, int oneKeptIn)
     {
         const int Rows = 30_000;

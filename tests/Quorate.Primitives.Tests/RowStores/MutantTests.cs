@@ -25,16 +25,9 @@ public class MutantTests
         [Mutant.SpaceRefusedKeepsChanges] = () => new ViewTests().Functions_see_the_rows_with_all_pending_changes(2),
         [Mutant.SpaceAnswerNotKept] = () => new KeptAnswerTests().Answers_are_kept_until_they_are_confirmed(),
         [Mutant.SpaceNumberTwice] = () => new KeptAnswerTests().A_repeated_command_number_has_no_effect(),
-        [Mutant.SpaceRowEncodedLate] = () => new WaitQueueModelTests().A_wait_queue_matches_a_list(PrimitiveKind.Lock, false),
-        [Mutant.SpaceBornRowEncoded] = () => new WaitQueueModelTests().A_wait_queue_matches_a_list(PrimitiveKind.Lock, false),
-        [Mutant.LineTryPassesWhoWaits] = () => new WaitQueueModelTests().A_wait_queue_matches_a_list(PrimitiveKind.Semaphore, false),
         [Mutant.LineHeavyWaitsForever] = () => new WaitQueueTests().A_waiter_that_can_never_fit_is_removed_and_blocks_no_other(),
         [Mutant.LineTokenOfRequest] = () => new WaitQueueTests().A_token_is_the_version_of_the_grant(),
         [Mutant.LineGivesUpUnheard] = () => new WaitQueueTests().A_canceled_waiter_unblocks_the_waiters_behind_it(),
-        [Mutant.LineFreeWhileSharing] = () => new WaitQueueModelTests().A_wait_queue_matches_a_list(PrimitiveKind.ReaderWriterLock, false),
-        [Mutant.LineSharedForOneOnly] = () => new WaitQueueModelTests().A_wait_queue_matches_a_list(PrimitiveKind.ReaderWriterLock, false),
-        [Mutant.DataConditionOfApplied] = () => new DataModelTests().Data_operations_match_a_dictionary(false),
-        [Mutant.DataOwnerKept] = () => new DataModelTests().Data_operations_match_a_dictionary(false),
         [Mutant.LifeByWallClock] = () => new TimeToLiveTests().A_row_expires_after_its_time_to_live_whatever_the_wall_clock_shows(),
         [Mutant.LifeSetBackByLeader] = () => new TimeToLiveTests().A_leader_change_and_a_restart_lose_less_than_a_minute(),
         [Mutant.LifeEndedByOneThatLies] = () =>
@@ -44,7 +37,6 @@ public class MutantTests
         [Mutant.FenceFloorOutdated] = () => new FenceTests().A_floor_from_before_an_evicted_mark_is_not_used(),
         [Mutant.FenceSpellingKept] = () => new FenceTests().A_token_of_another_partition_is_never_compared_with_this_partitions_version(),
         [Mutant.FenceSpellingsUnmerged] = () => new FenceTests().Old_spellings_are_merged_by_their_maximum(),
-        [Mutant.BarrierCountsWhoLeft] = () => new BarrierModelTests().A_barrier_releases_exactly_its_number_of_participants_together(false),
         [Mutant.DataCheckPassed] = () => new TransactionModelTests().A_transaction_takes_effect_completely_or_not_at_all(false),
         [Mutant.TransactionKeepsPart] = () => new TransactionModelTests().A_transaction_takes_effect_completely_or_not_at_all(false),
         [Mutant.OwnRunsEverywhere] = () => new CustomPrimitiveTests().Without_a_leader_no_custom_function_runs(),
@@ -53,12 +45,8 @@ public class MutantTests
         [Mutant.CountdownForgetsZero] = () =>
             new CountdownModelTests().A_countdown_stops_at_zero_and_records_when_it_last_reached_it(false),
         [Mutant.QueueSkipsClaimedItem] = () => new DequeueModelTests().Items_leave_in_order_and_once(false),
-        [Mutant.QueueAdderPassesWhoWaits] = () => new WorkQueueModelTests().A_work_queue_matches_two_lists(false),
-        [Mutant.QueueTakerPassesWhoWaits] = () => new WorkQueueModelTests().A_work_queue_matches_two_lists(false),
         [Mutant.QueueWaiterUnfenced] = () => new FencedWaiterTests().A_waiting_take_of_an_earlier_holder_gets_no_item(false),
-        [Mutant.QueueGivingUpCounts] = () => new WorkQueueModelTests().A_work_queue_matches_two_lists(false),
         [Mutant.QueueRetriesInStep] = () => new RetryDelayTests().The_delay_doubles_with_each_failure_up_to_a_day(),
-        [Mutant.QueueCompletedByAnybody] = () => new WorkQueueModelTests().A_work_queue_matches_two_lists(false),
         [Mutant.CatalogueNumberTwice] = () => new CatalogTests().A_stuck_offer_is_replaced_under_new_numbers_and_the_old_ones_are_gone(),
         [Mutant.CatalogueListedEarly] = () => new CatalogTests().A_group_is_wanted_then_offered_and_serves_when_all_members_are_ready(),
         [Mutant.CatalogueAnyDirectory] = () => new CatalogTests().Only_the_chosen_directory_can_report_Ready_or_Over(),
@@ -81,7 +69,6 @@ public class MutantTests
             new CrossPartitionTransactionTests().A_transaction_that_was_reported_as_aborted_is_never_committed(),
         [Mutant.DecidedByAnybody] = () =>
             new CrossPartitionTransactionTests().A_transaction_that_was_reported_as_aborted_is_never_committed(),
-        [Mutant.NeverSaidUnwritten] = () => new TransactionOrderTests().A_transaction_has_one_outcome_in_every_order_of_steps(),
         [Mutant.DecisionForgotten] = () =>
             new CrossPartitionTransactionTests().A_transaction_that_was_reported_as_aborted_is_never_committed(),
         [Mutant.ReadRowsUnlocked] = () => new CrossPartitionTransactionTests().Transactions_share_a_row_for_reading_but_not_for_writing(),
@@ -139,10 +126,34 @@ public class MutantTests
         [Mutant.RemovalUnseen] = () => new Convergent.ConvergentTests().Replicas_converge_whatever_the_order_and_repetition_of_changes(),
     };
 
+    /// <summary>These tests are slow and already run without a bug in their own classes, so that run is not repeated here.</summary>
+    private static readonly Dictionary<Mutant, Action> s_modelTests = new()
+    {
+        [Mutant.SpaceRowEncodedLate] = () => new WaitQueueModelTests().A_wait_queue_matches_a_list(PrimitiveKind.Lock, false),
+        [Mutant.SpaceBornRowEncoded] = () => new WaitQueueModelTests().A_wait_queue_matches_a_list(PrimitiveKind.Lock, false),
+        [Mutant.LineTryPassesWhoWaits] = () => new WaitQueueModelTests().A_wait_queue_matches_a_list(PrimitiveKind.Semaphore, false),
+        [Mutant.LineFreeWhileSharing] = () => new WaitQueueModelTests().A_wait_queue_matches_a_list(PrimitiveKind.ReaderWriterLock, false),
+        [Mutant.LineSharedForOneOnly] = () => new WaitQueueModelTests().A_wait_queue_matches_a_list(PrimitiveKind.ReaderWriterLock, false),
+        [Mutant.DataConditionOfApplied] = () => new DataModelTests().Data_operations_match_a_dictionary(false),
+        [Mutant.DataOwnerKept] = () => new DataModelTests().Data_operations_match_a_dictionary(false),
+        [Mutant.BarrierCountsWhoLeft] = () => new BarrierModelTests().A_barrier_releases_exactly_its_number_of_participants_together(false),
+        [Mutant.QueueAdderPassesWhoWaits] = () => new WorkQueueModelTests().A_work_queue_matches_two_lists(false),
+        [Mutant.QueueTakerPassesWhoWaits] = () => new WorkQueueModelTests().A_work_queue_matches_two_lists(false),
+        [Mutant.QueueGivingUpCounts] = () => new WorkQueueModelTests().A_work_queue_matches_two_lists(false),
+        [Mutant.QueueCompletedByAnybody] = () => new WorkQueueModelTests().A_work_queue_matches_two_lists(false),
+        [Mutant.NeverSaidUnwritten] = () => new TransactionOrderTests().A_transaction_has_one_outcome_in_every_order_of_steps(),
+    };
+
+    public static TheoryData<Mutant> PlantedInModelTests => [.. s_modelTests.Keys];
+
     public static TheoryData<Mutant> Planted => [.. s_tests.Keys];
 
     [Theory]
     [MemberData(nameof(Planted))]
     public void A_planted_bug_fails_its_test(Mutant mutant) => PlantedBug.AssertCaught(mutant, s_tests[mutant]);
+
+    [Theory]
+    [MemberData(nameof(PlantedInModelTests))]
+    public void A_planted_bug_fails_its_model_test(Mutant mutant) => PlantedBug.AssertFails(mutant, s_modelTests[mutant]);
 }
 #endif

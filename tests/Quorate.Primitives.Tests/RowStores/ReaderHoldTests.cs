@@ -80,7 +80,7 @@ public sealed class ReaderHoldTests
             Assert.False(Prepare(2)); // as a client that never reserves
     }
 
-    [Fact]
+    [Fact, Trait("Tier", "Slow")]
     public void The_prepared_transactions_of_readers_are_bounded()
     {
         const int most = ReaderHolds.MaxBytes / ReaderHolds.MinBytes;
@@ -91,7 +91,7 @@ public sealed class ReaderHoldTests
         Assert.True(Prepare(most));
     }
 
-    [Fact]
+    [Fact, Trait("Tier", "Slow")]
     public void The_decisions_of_readers_are_bounded_and_settling_frees_their_slot()
     {
         const int most = ReaderHolds.MaxBytes / ReaderHolds.MinBytes;

@@ -7,6 +7,7 @@ namespace Quorate.Primitives.Tests.RowStores;
 /// Explores every order in which the steps of a transaction over two partitions can run: those of its client, and those of the members that
 /// finish it (transactions.md §2, §4). The client may die at any point, so from every state the members alone must reach a single outcome.
 /// </summary>
+[Trait("Tier", "Slow")]
 public sealed class TransactionOrderTests
 {
     private const long Client = 7,

@@ -7,6 +7,7 @@ namespace Quorate.Primitives.Tests.RowStores;
 /// Compares random commands with <see cref="WaitQueueModel"/>, while sessions end, leaders lose their pending changes and snapshots are
 /// restored. Commands are either prepared ahead or evaluated when they are applied.
 /// </summary>
+[Trait("Tier", "Slow")]
 public sealed class WaitQueueModelTests
 {
     private const string Name = "orders";

@@ -39,7 +39,7 @@ public sealed class BucketTests
         }
     }
 
-    [Fact]
+    [Fact, Trait("Tier", "Slow")]
     public void Restoring_from_buckets_produces_the_same_tree_and_the_same_buckets()
     {
         for (ulong seed = 0; seed < Amounts.Of(8, 40); seed++)

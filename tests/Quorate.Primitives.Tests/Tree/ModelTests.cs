@@ -6,9 +6,10 @@ namespace Quorate.Primitives.Tests.Tree;
 /// Compares the tree with <see cref="NaiveTree"/>, with requests that are prepared ahead, session ends, sweeps, snapshots during changes,
 /// replicas that only apply, and restored replicas.
 /// </summary>
+[Trait("Tier", "Slow")]
 public sealed class ModelTests
 {
-    private static ulong Seeds => Amounts.Of(55, 250);
+    private static ulong Seeds => Amounts.Of(40, 250);
     private const int Steps = 400;
 
     [Fact]

@@ -95,7 +95,7 @@ public sealed class PendingChangeTests
         Assert.Equal("SetData -102", Last());
     }
 
-    [Fact]
+    [Fact, Trait("Tier", "Slow")]
     public void Nodes_are_found_while_the_index_grows()
     {
         for (int i = 0; i < 3000; i++)

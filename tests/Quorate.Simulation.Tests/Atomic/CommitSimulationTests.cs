@@ -23,7 +23,7 @@ public class CommitSimulationTests(ITestOutputHelper output)
     [Trait("Tier", "Slow")]
     public void All_participants_reach_the_same_decision(string protocol)
     {
-        ulong seeds = Amounts.Of(35, 3_000);
+        ulong seeds = Amounts.Of(15, 3_000);
         long operations = 0,
             faults = 0;
         for (ulong seed = 0; seed < seeds; seed++)

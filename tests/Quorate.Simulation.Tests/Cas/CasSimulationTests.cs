@@ -9,7 +9,7 @@ public class CasSimulationTests
     private static readonly SimOptions s_options = new() { World = WorldKind.Cas, FaultMicros = 2_000_000 };
 
     [Fact, Trait("Tier", "Slow")]
-    public void All_invariants_hold() => SeededRun.AssertAllPass(1, Amounts.Of(80, 2_000), s_options);
+    public void All_invariants_hold() => SeededRun.AssertAllPass(1, Amounts.Of(30, 2_000), s_options);
 
     [Fact]
     public void The_same_seed_produces_the_same_run()

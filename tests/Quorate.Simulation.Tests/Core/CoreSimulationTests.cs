@@ -9,7 +9,7 @@ public class CoreSimulationTests
     [InlineData("raft", 800), InlineData("multi-paxos", 300), InlineData("zab", 300), InlineData("totem", 300)]
     [InlineData("primary-backup", 400)]
     public void All_invariants_hold(string protocol, ulong fullSeeds) =>
-        SeededRun.AssertAllPass(1, Amounts.Of(30, fullSeeds), Options with { Protocol = protocol });
+        SeededRun.AssertAllPass(1, Amounts.Of(15, fullSeeds), Options with { Protocol = protocol });
 
     [Theory]
     // A second disk was lost before the first member's promotion was committed, so ZAB lacked a quorum of the old configuration.

@@ -58,7 +58,9 @@ public class MaintenanceTests
     private static void Run(string protocol, string storage, MaintenanceGate gate, bool replacesDisks)
     {
         int first = 100 * Array.IndexOf(s_protocols, protocol) + 1000 * (int)gate;
-        for (int seed = first; seed < first + (Amounts.Full ? 20 : 2); seed++)
+        // The tests of planted bugs need both of Raft's seeds.
+        int count = (int)Amounts.Of(protocol == "raft" ? 2u : 1u, 20);
+        for (int seed = first; seed < first + count; seed++)
         {
             try
             {

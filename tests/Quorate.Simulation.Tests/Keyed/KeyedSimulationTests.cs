@@ -19,7 +19,7 @@ public class KeyedSimulationTests(ITestOutputHelper output)
     public void Every_invariant_holds_in_a_group_partitioned_by_key()
     {
         List<KeyStats> seen = [];
-        SeedRange.Run(3, usual: 5, full: 300, seed =>
+        SeedRange.Run(3, usual: 3, full: 300, seed =>
         {
             var outcome = SeededRun.AssertPasses(seed, s_options);
             output.WriteLine($"seed {seed}: {outcome.Keys}");

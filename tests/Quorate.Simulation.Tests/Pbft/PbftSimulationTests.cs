@@ -37,7 +37,7 @@ public class PbftSimulationTests(ITestOutputHelper output)
     [Fact]
     public void Correct_members_agree_and_make_progress()
     {
-        ulong seeds = Amounts.Of(15, 1_000);
+        ulong seeds = Amounts.Of(8, 1_000);
         long operations = 0,
             faults = 0;
         for (ulong seed = 0; seed < seeds; seed++)

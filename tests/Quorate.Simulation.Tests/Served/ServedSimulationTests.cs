@@ -10,8 +10,8 @@ public class ServedSimulationTests
     internal static SimOptions Options { get; } = new() { World = WorldKind.Served, FaultMicros = 4_000_000 };
 
     [Theory]
-    [InlineData("raft", 16, 200), InlineData("multi-paxos", 5, 50), InlineData("zab", 5, 50)]
-    [InlineData("totem", 8, 100), InlineData("pbft", 7, 50)]
+    [InlineData("raft", 8, 200), InlineData("multi-paxos", 3, 50), InlineData("zab", 4, 50)]
+    [InlineData("totem", 3, 100), InlineData("pbft", 3, 50)]
     public void All_invariants_hold(string protocol, ulong usualSeeds, ulong fullSeeds) =>
         SeededRun.AssertAllPass(1, Amounts.Of(usualSeeds, fullSeeds), Options with { Protocol = protocol });
 

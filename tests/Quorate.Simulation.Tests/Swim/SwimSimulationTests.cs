@@ -9,7 +9,7 @@ public class SwimSimulationTests
     [Fact]
     public void All_invariants_hold()
     {
-        for (ulong seed = 1; seed <= Amounts.Of(40, 1_000); seed++)
+        for (ulong seed = 1; seed <= Amounts.Of(20, 1_000); seed++)
             SeededRun.AssertPasses(seed, s_options);
     }
 

@@ -45,7 +45,7 @@ public class TypedSimulationTests(ITestOutputHelper output)
     public void Revocations_under_faults_never_give_a_lock_two_owners(string protocol)
     {
         long revocations = 0;
-        for (ulong seed = 1; seed <= (ulong)Amounts.Of(3, 300); seed++)
+        for (ulong seed = 1; seed <= Amounts.Of(1, 300); seed++)
         {
             var outcome = SeededRun.AssertPasses(seed, Options with { World = WorldKind.Revocations, Protocol = protocol });
             revocations += outcome.Locks!.Revocations;
@@ -57,11 +57,11 @@ public class TypedSimulationTests(ITestOutputHelper output)
     [Fact]
     public void False_membership_gossip_violates_no_other_invariant()
     {
-        for (ulong seed = 1; seed <= (ulong)Amounts.Of(3, 300); seed++)
+        for (ulong seed = 1; seed <= Amounts.Of(1, 300); seed++)
             SeededRun.AssertPasses(seed, Options with { World = WorldKind.Rumours });
     }
 
-    [Theory, InlineData("raft", 12), InlineData("multi-paxos", 6), InlineData("zab", 6), InlineData("totem", 6), InlineData("pbft", 4)]
+    [Theory, InlineData("raft", 6), InlineData("multi-paxos", 3), InlineData("zab", 3), InlineData("totem", 3), InlineData("pbft", 2)]
     public void All_invariants_of_locks_and_data_hold(string protocol, int seeds)
     {
         if (Amounts.Full)

@@ -3,6 +3,7 @@ using Quorate.Wire;
 namespace Quorate.Primitives.Tests.RowStores.Queues;
 
 /// <summary>Compares random arrivals at a barrier with a list, while participants cancel, sessions end and leaders change.</summary>
+[Trait("Tier", "Slow")]
 public sealed class BarrierModelTests
 {
     private sealed class Arrival

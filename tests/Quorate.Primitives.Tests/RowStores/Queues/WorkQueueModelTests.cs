@@ -7,6 +7,7 @@ namespace Quorate.Primitives.Tests.RowStores.Queues;
 /// Compares random commands with <see cref="WorkQueueModel"/>, while sessions end, timers expire, leaders lose their pending changes and
 /// snapshots are restored. Commands are either prepared ahead or evaluated when they are applied.
 /// </summary>
+[Trait("Tier", "Slow")]
 public sealed class WorkQueueModelTests
 {
     [Theory]

@@ -39,7 +39,7 @@ public sealed class WorkQueueTests
     }
 
     /// <summary>The takes are so many that a command that scanned all taken items would exceed its row budget.</summary>
-    [Fact]
+    [Fact, Trait("Tier", "Slow")]
     public void A_take_does_not_scan_the_items_that_were_taken_before()
     {
         const int Many = 30_000;
