@@ -18,7 +18,8 @@ public class IdleTests
 
         cluster.Network.Run(3000);
 
-        Assert.InRange(follower.Member.Mesh.FramesReceived - before, 3 * 2 * 18, 3 * 2 * 26); // heartbeats of the core and of the sessions, and pings
+        // The frames are heartbeats of the core and of the sessions, and pings.
+        Assert.InRange(follower.Member.Mesh.FramesReceived - before, 3 * 2 * 18, 3 * 2 * 26);
         Assert.Equal(term, leader.Member.Status.Term);
         Assert.All(cluster.Nodes, r => Assert.True(r.Member.Sessions.Serving));
     }

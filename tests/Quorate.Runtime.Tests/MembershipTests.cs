@@ -126,7 +126,8 @@ public class MembershipTests
         var cluster = new MemberCluster(17) { Protocol = Totem };
         var refusal = Assert.Throws<StorageRefusal>(() => cluster.Start(1));
         Assert.Equal(
-            "segmentBytes is 8388608; with 17 members it must be at least 8912896: their windows of 262144 bytes each must fit into half a segment",
+            "segmentBytes is 8388608; with 17 members it must be at least 8912896: "
+                + "their windows of 262144 bytes each must fit into half a segment",
             refusal.Message
         );
     }

@@ -85,7 +85,8 @@ public sealed class ClientTests : IClientListener
         client.Exists("/later"u8, watch: true, tag: 4);
         client.AddWatch("/n"u8, 1, tag: 5);
         Run(client);
-        Assert.Equal("Disconnected Connected 1:0 2:-114 3:0=0 4:-101 5:0", TakeSummary().Replace("2:0", "2:-114")); // it does not matter here whether the auth is still held
+        // It does not matter here whether the auth is still held.
+        Assert.Equal("Disconnected Connected 1:0 2:-114 3:0=0 4:-101 5:0", TakeSummary().Replace("2:0", "2:-114"));
         long session = client.Session;
         _network.Kill("a:1");
         var writer = _server.Connect();

@@ -139,7 +139,8 @@ public sealed class FourLetterTests
         client.Create("/a", "x");
         string srvr = Ask(server, "srvr");
         Assert.Matches(
-            @"^Zookeeper version: 3\.9\.5[^\n]*\nLatency min/avg/max: \d+/[\d.]+/\d+\nReceived: 2\nSent: 2\nConnections: 2\nOutstanding: 0\nZxid: 0x2\nMode: standalone\nNode count: 6\n$",
+            @"^Zookeeper version: 3\.9\.5[^\n]*\nLatency min/avg/max: \d+/[\d.]+/\d+\nReceived: 2\nSent: 2\n"
+                + @"Connections: 2\nOutstanding: 0\nZxid: 0x2\nMode: standalone\nNode count: 6\n$",
             srvr
         );
         string stat = Ask(server, "stat");
@@ -155,7 +156,8 @@ public sealed class FourLetterTests
         var client = server.Connect("10.0.0.9:1234");
         client.Exists("/", watch: true);
         Assert.Matches(
-            $@"^ /10\.0\.0\.9:1234\[1\]\(queued=0,recved=2,sent=2,sid=0x{client.Session:x},lop=EXIS,est=\d+,to=10000,lcxid=0x1,lzxid=0x1,lresp=\d+,llat=0,minlat=0,avglat=0,maxlat=0\)\n",
+            $@"^ /10\.0\.0\.9:1234\[1\]\(queued=0,recved=2,sent=2,sid=0x{client.Session:x},lop=EXIS,est=\d+,to=10000,"
+                + @"lcxid=0x1,lzxid=0x1,lresp=\d+,llat=0,minlat=0,avglat=0,maxlat=0\)\n",
             Ask(server, "cons")
         );
         Assert.Equal("Connection stats reset.\n", Ask(server, "crst"));

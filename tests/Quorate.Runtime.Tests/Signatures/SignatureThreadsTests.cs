@@ -60,7 +60,8 @@ public sealed class SignatureThreadsTests : IDisposable
         var signature = Ask(keys => keys.Sign(DigestOf("a")));
         Assert.Equal(64, signature.Length);
         Assert.True(Ask(keys => keys.Verify(new SignatureClaim(s_one, DigestOf("a"), signature))));
-        Assert.True(Ask(keys => keys.Verify(new SignatureClaim(new Signer(default, 11), DigestOf("a"), signature)))); // an envelope names only the directory
+        // An envelope names only the directory.
+        Assert.True(Ask(keys => keys.Verify(new SignatureClaim(new Signer(default, 11), DigestOf("a"), signature))));
         foreach (var by in new[] { s_two, new Signer(s_two.Id, 11), new Signer(s_one.Id, 12) })
             Assert.False(Ask(keys => keys.Verify(new SignatureClaim(by, DigestOf("a"), signature))));
         Assert.False(Ask(keys => keys.Verify(new SignatureClaim(s_one, DigestOf("b"), signature))));
