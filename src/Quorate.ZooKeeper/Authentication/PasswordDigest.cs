@@ -6,6 +6,9 @@ namespace Quorate.ZooKeeper;
 /// <summary>Computes the identities of the <c>digest</c> scheme (zookeeper.md §2.5).</summary>
 internal static class PasswordDigest
 {
+    /// <summary>Returns the digest identity of user:password with the default algorithm.</summary>
+    public static string Of(string userAndPassword) => Of(userAndPassword, HashAlgorithmName.SHA1);
+
     /// <summary>Returns user:BASE64(HASH(user:password)), the form that access lists hold.</summary>
     public static string Of(string userAndPassword, HashAlgorithmName algorithm)
     {

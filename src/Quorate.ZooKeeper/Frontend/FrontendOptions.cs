@@ -41,7 +41,7 @@ internal sealed class FrontendOptions : ServingLimits
     /// Gets the function that turns user:password into user:BASE64. A flight recorder supplies the result as recorded input, so no password
     /// is recorded.
     /// </summary>
-    public Func<string, string> Digest { get; init; } = ZooKeeperConnection.DigestOf;
+    public Func<string, string> Digest { get; init; } = PasswordDigest.Of;
 }
 
 /// <summary>The member's metrics that four-letter words report.</summary>

@@ -1,6 +1,5 @@
 using System.Buffers.Binary;
 using System.Globalization;
-using System.Security.Cryptography;
 using System.Text;
 using Quorate.Primitives.Tree;
 using Quorate.Runtime.Frontends;
@@ -49,9 +48,6 @@ internal sealed class ZooKeeperConnection : ReplyingConnection
     private protected override int ParkedBytes => (_queue?.WaitingBytes ?? 0) + _identities.Encoded.Length;
 
     private bool HasQueued => _queue is { Count: > 0 };
-
-    /// <summary>Returns the digest identity of user:password with the default algorithm.</summary>
-    public static string DigestOf(string userAndPassword) => PasswordDigest.Of(userAndPassword, HashAlgorithmName.SHA1);
 
     /// <summary>Appends the connection's line in <c>stat</c> or, if <paramref name="whole"/> is set, in <c>cons</c>.</summary>
     internal void Describe(StringBuilder text, bool whole)

@@ -19,7 +19,7 @@ internal sealed class ZnodeClient(HttpClient http, string url, params (string Na
 
     public static object AclOf(params Acl[] acl) => new { acl };
 
-    public static string DigestOf(string userAndPassword) => ZooKeeper.ZooKeeperConnection.DigestOf(userAndPassword);
+    public static string DigestOf(string userAndPassword) => ZooKeeper.PasswordDigest.Of(userAndPassword);
 
     public Task<JsonNode> GetAsync(string target) => SendAsync(200, "GET", target);
 

@@ -51,7 +51,7 @@ internal sealed class ServerLineCluster(Action<QuorateOptions>? configure = null
             Data = _cluster.PathOf($"{id}"),
             SegmentBytes = 32 * 1024 * 1024,
             ZooKeeper = $"127.0.0.1:{PortOf(id)}",
-            SuperDigest = Quorate.ZooKeeper.ZooKeeperConnection.DigestOf("super:test"),
+            SuperDigest = Quorate.ZooKeeper.PasswordDigest.Of("super:test"),
             Compatibility =
             {
                 Servers = [.. lines.Select(line => ServerLine.Parse(line, out _)!)],

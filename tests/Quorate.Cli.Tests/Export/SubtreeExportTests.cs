@@ -69,7 +69,7 @@ public sealed class SubtreeExportTests
     {
         await using var client = QuorateInMemory.Start();
         string acl = $$"""
-            "acl":[{"scheme":"world","id":"anyone","perms":1},{"scheme":"digest","id":"{{ZooKeeperConnection.DigestOf("u:p")}}","perms":31}]
+            "acl":[{"scheme":"world","id":"anyone","perms":1},{"scheme":"digest","id":"{{PasswordDigest.Of("u:p")}}","perms":31}]
             """;
         string[] body =
         [

@@ -27,7 +27,7 @@ internal sealed class SubtreeLoad(ZnodeSession session, ExportReader file, strin
             _hasNodes = true;
         string identity = "quorate-load:" + file.ReadSecret();
         session.AddIdentity(identity);
-        _loader = new(ZnodeAcl.All, "digest", ZooKeeperConnection.DigestOf(identity));
+        _loader = new(ZnodeAcl.All, "digest", PasswordDigest.Of(identity));
         var target = await session.SendAsync(ZnodeRequest.Read(OpCode.Exists, root));
         if (target.Error == ErrorCode.NoNode)
             return;
