@@ -77,9 +77,10 @@ public class LogMapTests
         Assert.Equal(model.Count == 0 ? beginTerm : model[^1].Term, map.LastTerm);
         for (int i = 0; i < model.Count; i++)
         {
-            Assert.True(map.TryTermOf(begin + 1 + i, out ulong term));
-            Assert.Equal(model[i].Term, term);
-            Assert.Equal(model[i].Bytes, map.BytesOf(begin + 1 + i, begin + 1 + i));
+            // This runs millions of times, and Assert.Equal is slow.
+            long index = begin + 1 + i;
+            if (!map.TryTermOf(index, out ulong term) || term != model[i].Term || map.BytesOf(index, index) != model[i].Bytes)
+                Assert.Fail($"Entry {index} has term {term} and {map.BytesOf(index, index)} bytes, but the list has {model[i]}.");
         }
         Assert.True(map.TryTermOf(begin, out ulong boundary));
         Assert.Equal(beginTerm, boundary);

@@ -4,6 +4,7 @@ namespace Quorate.Storage.Tests;
 public class AllocationTests
 {
     [Fact]
+    [Trait("Tier", "Slow")]
     public void Gathering_sealing_and_completing_allocate_nothing_per_entry()
     {
         using var member = new TestMember(

@@ -112,11 +112,11 @@ public class FileDiskTests
                         continue; // written together with the next bytes
                     file.Write();
                     byte[] now = ReadWhileOpen(path);
-                    Assert.Equal(expected, now.Take(expected.Count));
-                    Assert.All(now.Skip(expected.Count), b => Assert.Equal(0, b));
+                    Assert.Equal(expected.Count, now.AsSpan().CommonPrefixLength(expected.ToArray()));
+                    Assert.Equal(-1, now.AsSpan(expected.Count).IndexOfAnyExcept((byte)0));
                 }
             }
-            Assert.Equal(expected, File.ReadAllBytes(path));
+            Assert.Equal(expected.ToArray(), File.ReadAllBytes(path));
         }
         finally
         {

@@ -19,6 +19,7 @@ public class MeshPaceTests
     [Theory]
     [InlineData(12_500, 20_000_000)] // 100 Mbit/s
     [InlineData(125_000, 200_000_000)] // 1 Gbit/s
+    [Trait("Tier", "Slow")]
     public void Heartbeats_overtake_large_messages_while_the_bandwidth_is_used(int bytesPerMillisecond, long toSend)
     {
         var (network, members) = SimulatedNetwork.CreateWithThreeMembers(3);
@@ -37,6 +38,7 @@ public class MeshPaceTests
                 Assert.True(members[0].Send(2, "heartbeat"));
             }
             network.Run(1_000);
+            members[1].Frames.RemoveAll(static f => f.Body.Length == Large); // keeping them would take 200 MB
             Assert.True(network.Now - began < 10 * Second, $"only {sent} bytes were sent");
         }
         network.Run(Second / 2);

@@ -16,6 +16,7 @@ public class ModelTests
     }
 
     [Fact]
+    [Trait("Tier", "Slow")]
     public void Recovery_keeps_all_durable_writes_and_reports_exactly_the_injected_damage()
     {
         var runs = Run(Amounts.Of(60, 300), records: false);

@@ -72,6 +72,7 @@ public class FullDiskTests
     }
 
     [TmpfsFact]
+    [Trait("Tier", "Slow")]
     public void A_full_tmpfs_is_reported_delays_ordinary_writes_and_recovers_automatically()
     {
         Assert.True(Tmpfs.TryMount(out var tmpfs, out string why), why);

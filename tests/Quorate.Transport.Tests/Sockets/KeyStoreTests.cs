@@ -6,6 +6,7 @@ namespace Quorate.Transport.Tests.Sockets;
 
 /// <summary>Uses the stores that keytool wrote (tests/KeyStores/generate), and ZooKeeper's TLS rules, in real handshakes.</summary>
 [Trait("Platform", "Linux")]
+[Trait("Tier", "Slow")]
 public sealed class KeyStoreTests : IDisposable
 {
     private const string Password = "secret",
