@@ -1,4 +1,3 @@
-using Quorate.Protocols.Tests.Support;
 using Quorate.Simulation;
 using Xunit.Abstractions;
 
@@ -41,15 +40,7 @@ public class VariedSimulationTests(ITestOutputHelper output)
 
     private static SimOutcome Run(string protocol, ulong seed, Action<string>? trace = null)
     {
-        var outcome = SimRun.Run(
-            seed,
-            new SimOptions
-            {
-                Varied = true,
-                Protocol = protocol,
-                Line = trace,
-            }
-        );
+        var outcome = SimRun.Run(seed, new SimOptions { Varied = true, Protocol = protocol, Line = trace });
         Assert.True(outcome.Broken is null, outcome.Detail);
         return outcome;
     }

@@ -19,6 +19,7 @@ internal sealed partial class CoreNode : PacketNode
     private CoreContractChecker? _contract; // only in varied runs
     private DelayedSends? _delayed;
     private long _appliedReported;
+    private ulong _run;
     private Role _lastRole;
     private long _operated,
         _lastTurn,
@@ -41,6 +42,12 @@ internal sealed partial class CoreNode : PacketNode
 
     /// <summary>The directory that <see cref="Shadow"/> models. It stays valid while the process is down.</summary>
     public ulong ShadowOf { get; private set; }
+    /// <summary>
+    /// The number of the run. In a varied simulation it keeps increasing when the directory is replaced. ZAB identifies a stream by this
+    /// number alone, and this network, unlike a connection, can deliver a message that was meant for the same run of the lost directory.
+    /// </summary>
+    public override ulong Run => _world.Plan.Variant is null ? base.Run : _run;
+
     public override IProtocolCore Core => _core!;
     protected override IProtocolCore? RunningCore => _core;
 
@@ -88,7 +95,8 @@ internal sealed partial class CoreNode : PacketNode
         Applied = _deliverTo = _appliedReported = 0;
         if (!recovered.Snapshot.IsNone)
             Restore(_store.Snapshots.Newest(0), recovered.Snapshot);
-        recovered = WithBootstrap(recovered);
+        _run++;
+        recovered = WithBootstrap(recovered) with { Run = Run };
         if (ShadowOf != Directory)
             Shadow = new CoreShadow { EntriesAreVotes = _world.Protocol.EntriesAreVotes };
         ShadowOf = Directory;

@@ -23,7 +23,7 @@ internal abstract class StoredNode : SimMachine
     public override bool Alive => _alive;
     public override MemberStore? Store => _store;
     public long Applied { get; protected set; }
-    public ulong Run => _store!.Identity.Run;
+    public virtual ulong Run => _store!.Identity.Run;
 
     protected override Picture.RunTimeline? Timeline => _trace.Timeline;
 

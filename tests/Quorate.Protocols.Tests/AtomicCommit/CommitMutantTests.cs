@@ -1,34 +1,22 @@
 #if MUTANTS
-using Xunit.Sdk;
+using Quorate.TestKit;
 
 namespace Quorate.Protocols.Tests.AtomicCommit;
 
-/// <summary>Planted bugs that need a schedule too rare for seeds (atomic-commit.md §15). The true cores pass the same ones.</summary>
+/// <summary>Checks that fixed schedules detect the planted bugs of atomic-commit.md §15. The simulator detects the others.</summary>
 [Trait("Category", "Mutants")]
 public class CommitMutantTests
 {
-    [Theory]
-    [InlineData(Mutant.CommitTakesLateAbort)]
-    [InlineData(Mutant.ThreePhaseHearsTheDead)]
-    [InlineData(Mutant.ThreePhaseRestartedTakesPart)]
-    public void Is_caught_by_its_schedule(Mutant mutant)
+    private static readonly Dictionary<Mutant, Action> s_tests = new()
     {
-        Action schedule = mutant switch
-        {
-            Mutant.CommitTakesLateAbort => new TwoPhaseTests().Who_has_committed_takes_no_abort,
-            Mutant.ThreePhaseHearsTheDead => new ThreePhaseTests().Whoever_led_before_is_not_heard_any_more,
-            _ => new ThreePhaseTests().Who_was_restarted_takes_no_part_in_ending_it,
-        };
-        schedule();
-        Mutants.Planted = mutant;
-        try
-        {
-            Assert.ThrowsAny<XunitException>(schedule);
-        }
-        finally
-        {
-            Mutants.Planted = Mutant.None;
-        }
-    }
+        [Mutant.CommitTakesLateAbort] = () => new TwoPhaseTests().A_committed_participant_ignores_a_late_abort(),
+        [Mutant.ThreePhaseHearsTheDead] = () => new ThreePhaseTests().Messages_of_a_former_leader_are_ignored(),
+        [Mutant.ThreePhaseRestartedTakesPart] = () => new ThreePhaseTests().A_restarted_participant_takes_no_part_in_termination(),
+    };
+
+    public static TheoryData<Mutant> BugsWithTests => [.. s_tests.Keys];
+
+    [Theory, MemberData(nameof(BugsWithTests))]
+    public void A_planted_bug_fails_its_test(Mutant bug) => PlantedBug.AssertCaught(bug, s_tests[bug]);
 }
 #endif

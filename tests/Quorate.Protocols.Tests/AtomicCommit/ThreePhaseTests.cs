@@ -2,168 +2,168 @@ using Quorate.Protocols.AtomicCommit;
 
 namespace Quorate.Protocols.Tests.AtomicCommit;
 
-/// <summary>Three-phase commit, schedule by schedule (atomic-commit.md §4).</summary>
+/// <summary>Tests three-phase commit with fixed schedules (atomic-commit.md §4).</summary>
 public class ThreePhaseTests
 {
     private static readonly ThreePhaseOptions s_options = new();
 
-    private static CommitBench Bench(int members) => new(members, () => new ThreePhaseCore(s_options));
+    private static CommitCluster NewCluster(int members) => new(members, () => new ThreePhaseCore(s_options));
 
-    private static SiteState? StateOf(CommitBench bench, int node, TransactionId id) =>
-        ((ThreePhaseCore)bench.Bench.Core(node)).State.Sites.TryGetValue(id, out var t) ? t.State : null;
+    private static SiteState? StateOf(CommitCluster cluster, int node, TransactionId id) =>
+        ((ThreePhaseCore)cluster.Cores.Core(node)).State.Sites.TryGetValue(id, out var t) ? t.State : null;
 
-    /// <summary>Everybody voted Yes, and the coordinator has heard so; what it says now lies on the table.</summary>
-    private static TransactionId AllVoted(CommitBench bench, params int[] members)
+    /// <summary>Runs until the coordinator has received every Yes vote. Its next messages stay in flight.</summary>
+    private static TransactionId AllVoted(CommitCluster cluster, params int[] members)
     {
-        var id = bench.Ask(members);
-        bench.Settle(1);
+        var id = cluster.Ask(members);
+        cluster.Settle(1);
         for (int i = 2; i <= members.Length; i++)
         {
-            TwoPhaseTests.Arrive<Prepare>(bench, 1, i);
-            bench.Settle(i);
-            TwoPhaseTests.Arrive<Voted>(bench, i, 1);
+            TwoPhaseTests.Arrive<Prepare>(cluster, 1, i);
+            cluster.Settle(i);
+            TwoPhaseTests.Arrive<Voted>(cluster, i, 1);
         }
         return id;
     }
 
     [Fact]
-    public void What_all_can_commit_is_committed_and_forgotten()
+    public void A_unanimous_transaction_is_committed_and_forgotten()
     {
-        var bench = Bench(3);
-        var id = bench.Ask(1, 2, 3);
-        bench.Settle();
-        Assert.Equal("committed committed committed", string.Join(" ", bench.Ended.Values));
-        bench.Pass(s_options.RepeatMicros); // everybody hears from everybody that it knows
+        var cluster = NewCluster(3);
+        var id = cluster.Ask(1, 2, 3);
+        cluster.Settle();
+        Assert.Equal("committed committed committed", string.Join(" ", cluster.Ended.Values));
+        cluster.Pass(s_options.RepeatMicros); // each member learns that all others know the outcome
         for (int i = 1; i <= 3; i++)
-            Assert.Null(StateOf(bench, i, id));
+            Assert.Null(StateOf(cluster, i, id));
     }
 
     [Fact]
-    public void One_that_cannot_undoes_it_for_all()
+    public void One_No_vote_aborts_the_transaction_everywhere()
     {
-        var bench = Bench(3);
-        bench.Votes[2] = ResourceReply.No;
-        bench.Ask(1, 2, 3);
-        bench.Settle();
-        Assert.Equal("undone undone undone", string.Join(" ", bench.Ended.Values));
-        Assert.Equal(AnswerKind.Refused, Assert.Single(bench.Bench.Answers).Kind);
+        var cluster = NewCluster(3);
+        cluster.Votes[2] = ResourceReply.No;
+        cluster.Ask(1, 2, 3);
+        cluster.Settle();
+        Assert.Equal("undone undone undone", string.Join(" ", cluster.Ended.Values));
+        Assert.Equal(AnswerKind.Refused, Assert.Single(cluster.Cores.Answers).Kind);
     }
 
-    /// <summary>The schedule in which two-phase commit waits for ever: here the others end it (TR3).</summary>
+    /// <summary>Two-phase commit blocks in this schedule, but here the participants finish the transaction (TR3).</summary>
     [Fact]
-    public void Without_its_coordinator_who_voted_Yes_ends_it()
+    public void Prepared_participants_abort_without_their_coordinator()
     {
-        var bench = Bench(3);
-        AllVoted(bench, 1, 2, 3);
-        bench.Crash(1);
-        bench.Bench.Drop(f => f.From == 1);
+        var cluster = NewCluster(3);
+        AllVoted(cluster, 1, 2, 3);
+        cluster.Crash(1);
+        cluster.Cores.Drop(f => f.From == 1);
         for (int i = 0; i < 10; i++)
-            bench.Pass(s_options.TurnMicros, 2, 3);
-        Assert.Equal("undone", bench.Ended[2]);
-        Assert.Equal("undone", bench.Ended[3]);
+            cluster.Pass(s_options.TurnMicros, 2, 3);
+        Assert.Equal("undone", cluster.Ended[2]);
+        Assert.Equal("undone", cluster.Ended[3]);
 
-        bench.Restart(1);
+        cluster.Restart(1);
         for (int i = 0; i < 10; i++)
-            bench.Pass(s_options.RepeatMicros);
-        Assert.Equal("undone", bench.Ended[1]);
+            cluster.Pass(s_options.RepeatMicros);
+        Assert.Equal("undone", cluster.Ended[1]);
     }
 
     [Fact]
-    public void When_one_knows_that_all_voted_Yes_the_others_commit_with_it()
+    public void One_precommitted_participant_makes_the_others_commit()
     {
-        var bench = Bench(3);
-        AllVoted(bench, 1, 2, 3);
-        TwoPhaseTests.Arrive<PreCommit>(bench, 1, 3);
-        bench.Settle(3);
-        bench.Crash(1);
-        bench.Bench.Drop(f => f.From == 1);
+        var cluster = NewCluster(3);
+        AllVoted(cluster, 1, 2, 3);
+        TwoPhaseTests.Arrive<PreCommit>(cluster, 1, 3);
+        cluster.Settle(3);
+        cluster.Crash(1);
+        cluster.Cores.Drop(f => f.From == 1);
         for (int i = 0; i < 10; i++)
-            bench.Pass(s_options.TurnMicros, 2, 3);
-        Assert.Equal("committed", bench.Ended[2]);
-        Assert.Equal("committed", bench.Ended[3]);
+            cluster.Pass(s_options.TurnMicros, 2, 3);
+        Assert.Equal("committed", cluster.Ended[2]);
+        Assert.Equal("committed", cluster.Ended[3]);
     }
 
-    /// <summary>§4.4: why it must not be used where a network can be cut. This failure is expected.</summary>
+    /// <summary>Shows why three-phase commit must not be used where the network can partition (§4.4). This failure is expected.</summary>
     [Fact]
-    public void A_cut_network_commits_on_one_side_and_aborts_on_the_other()
+    public void A_partitioned_network_commits_on_one_side_and_aborts_on_the_other()
     {
-        var bench = Bench(4);
-        AllVoted(bench, 1, 2, 3, 4);
-        TwoPhaseTests.Arrive<PreCommit>(bench, 1, 2);
-        bench.Bench.Drop(f => f.To > 2); // 1 and 2 hear each other, 3 and 4 do, and that is all
+        var cluster = NewCluster(4);
+        AllVoted(cluster, 1, 2, 3, 4);
+        TwoPhaseTests.Arrive<PreCommit>(cluster, 1, 2);
+        cluster.Cores.Drop(f => f.To > 2); // partitions {1, 2} from {3, 4}
         for (int i = 0; i < 12; i++)
         {
-            bench.Pass(s_options.AnswerMicros, 1, 2);
-            bench.Pass(0, 3, 4);
-            bench.Bench.Drop(f => f.From > 2 != f.To > 2);
+            cluster.Pass(s_options.AnswerMicros, 1, 2);
+            cluster.Pass(0, 3, 4);
+            cluster.Cores.Drop(f => f.From > 2 != f.To > 2);
         }
-        Assert.Equal("committed committed undone undone", string.Join(" ", bench.Ended.Values));
+        Assert.Equal("committed committed undone undone", string.Join(" ", cluster.Ended.Values));
     }
 
-    /// <summary>The first that is left finds the other one uncertain, aborts, and dies before anybody hears so.</summary>
-    private static void AbortAndDie(CommitBench bench, int first, int other)
+    /// <summary>The first surviving member finds the other one uncertain, aborts, and crashes before it sends the decision.</summary>
+    private static void AbortAndDie(CommitCluster cluster, int first, int other)
     {
-        bench.Pass(s_options.SilenceMicros + s_options.TurnMicros, first);
-        TwoPhaseTests.Arrive<StateRequest>(bench, first, other);
-        bench.Settle(other);
-        TwoPhaseTests.Arrive<StateReport>(bench, other, first);
-        bench.Pass(s_options.AnswerMicros, first);
-        Assert.Equal("undone", bench.Ended[first]);
-        bench.Crash(first);
-        bench.Bench.Drop(f => f.From == first);
+        cluster.Pass(s_options.SilenceMicros + s_options.TurnMicros, first);
+        TwoPhaseTests.Arrive<StateRequest>(cluster, first, other);
+        cluster.Settle(other);
+        TwoPhaseTests.Arrive<StateReport>(cluster, other, first);
+        cluster.Pass(s_options.AnswerMicros, first);
+        Assert.Equal("undone", cluster.Ended[first]);
+        cluster.Crash(first);
+        cluster.Cores.Drop(f => f.From == first);
     }
 
-    /// <summary>Its late word would make one committable that the second leader knew as uncertain.</summary>
+    /// <summary>A late PreCommit would make a member committable that the second leader saw as uncertain.</summary>
     [Fact]
-    public void Whoever_led_before_is_not_heard_any_more()
+    public void Messages_of_a_former_leader_are_ignored()
     {
-        var bench = Bench(3);
-        AllVoted(bench, 1, 2, 3);
-        var late = bench.Bench.Flying.First(f => f is { To: 3, Message: PreCommit });
-        bench.Crash(1);
-        bench.Bench.Drop(f => f.From == 1);
-        AbortAndDie(bench, 2, 3);
-        bench.Bench.Arrive(late);
+        var cluster = NewCluster(3);
+        AllVoted(cluster, 1, 2, 3);
+        var late = cluster.Cores.InFlight.First(f => f is { To: 3, Message: PreCommit });
+        cluster.Crash(1);
+        cluster.Cores.Drop(f => f.From == 1);
+        AbortAndDie(cluster, 2, 3);
+        cluster.Cores.Arrive(late);
         for (int i = 0; i < 10; i++)
-            bench.Pass(s_options.TurnMicros, 3);
-        Assert.Equal("undone", bench.Ended[3]);
+            cluster.Pass(s_options.TurnMicros, 3);
+        Assert.Equal("undone", cluster.Ended[3]);
     }
 
-    /// <summary>It knows that all had voted Yes, and not what was decided while it was away.</summary>
+    /// <summary>The restarted member knows that all voted Yes, but not what was decided while it was down.</summary>
     [Fact]
-    public void Who_was_restarted_takes_no_part_in_ending_it()
+    public void A_restarted_participant_takes_no_part_in_termination()
     {
-        var bench = Bench(4);
-        AllVoted(bench, 1, 2, 3, 4);
-        TwoPhaseTests.Arrive<PreCommit>(bench, 1, 4);
-        bench.Settle(4);
-        bench.Crash(1);
-        bench.Crash(4);
-        bench.Bench.Drop(f => f.From is 1 or 4);
-        AbortAndDie(bench, 2, 3);
-        bench.Restart(4);
+        var cluster = NewCluster(4);
+        AllVoted(cluster, 1, 2, 3, 4);
+        TwoPhaseTests.Arrive<PreCommit>(cluster, 1, 4);
+        cluster.Settle(4);
+        cluster.Crash(1);
+        cluster.Crash(4);
+        cluster.Cores.Drop(f => f.From is 1 or 4);
+        AbortAndDie(cluster, 2, 3);
+        cluster.Restart(4);
         for (int i = 0; i < 10; i++)
-            bench.Pass(s_options.TurnMicros, 3, 4);
-        Assert.Equal("undone undone", $"{bench.Ended[3]} {bench.Ended[4]}");
+            cluster.Pass(s_options.TurnMicros, 3, 4);
+        Assert.Equal("undone undone", $"{cluster.Ended[3]} {cluster.Ended[4]}");
     }
 
     [Fact]
-    public void When_all_failed_they_end_it_once_all_are_back()
+    public void After_a_total_failure_the_transaction_ends_once_all_members_are_back()
     {
-        var bench = Bench(3);
-        AllVoted(bench, 1, 2, 3);
+        var cluster = NewCluster(3);
+        AllVoted(cluster, 1, 2, 3);
         for (int i = 1; i <= 3; i++)
-            bench.Crash(i);
-        bench.Bench.Drop(_ => true);
-        bench.Restart(1);
-        bench.Restart(2);
+            cluster.Crash(i);
+        cluster.Cores.Drop(_ => true);
+        cluster.Restart(1);
+        cluster.Restart(2);
         for (int i = 0; i < 20; i++)
-            bench.Pass(s_options.TurnMicros, 1, 2);
-        Assert.Empty(bench.Ended); // 3 may have known more
+            cluster.Pass(s_options.TurnMicros, 1, 2);
+        Assert.Empty(cluster.Ended); // member 3 may have known more
 
-        bench.Restart(3);
+        cluster.Restart(3);
         for (int i = 0; i < 10; i++)
-            bench.Pass(s_options.RepeatMicros);
-        Assert.Equal("undone undone undone", string.Join(" ", bench.Ended.Values));
+            cluster.Pass(s_options.RepeatMicros);
+        Assert.Equal("undone undone undone", string.Join(" ", cluster.Ended.Values));
     }
 }

@@ -2,163 +2,169 @@ using Quorate.Protocols.AtomicCommit;
 
 namespace Quorate.Protocols.Tests.AtomicCommit;
 
-/// <summary>Two-phase commit, schedule by schedule (atomic-commit.md §2, §15).</summary>
+/// <summary>Tests two-phase commit with fixed schedules (atomic-commit.md §2, §15).</summary>
 public class TwoPhaseTests
 {
-    private const long Patience = 300_000;
+    private const long TimeoutMicros = 300_000;
 
-    private static CommitBench Bench(int members, TwoPhaseOptions? options = null) =>
+    private static CommitCluster NewCluster(int members, TwoPhaseOptions? options = null) =>
         new(members, () => new TwoPhaseCore(options ?? new TwoPhaseOptions()));
 
-    private static TwoPhaseState State(CommitBench bench, int node) => ((TwoPhaseCore)bench.Bench.Core(node)).State;
+    private static TwoPhaseState State(CommitCluster cluster, int node) => ((TwoPhaseCore)cluster.Cores.Core(node)).State;
 
     [Fact]
-    public void What_all_can_commit_is_committed_and_forgotten()
+    public void A_unanimous_transaction_is_committed_and_forgotten()
     {
-        var bench = Bench(3);
-        bench.Ask(1, 2, 3);
-        bench.Settle();
-        Assert.Equal("committed committed committed", string.Join(" ", bench.Ended.Values));
-        Assert.Equal(AnswerKind.Done, Assert.Single(bench.Bench.Answers).Kind);
+        var cluster = NewCluster(3);
+        cluster.Ask(1, 2, 3);
+        cluster.Settle();
+        Assert.Equal("committed committed committed", string.Join(" ", cluster.Ended.Values));
+        Assert.Equal(AnswerKind.Done, Assert.Single(cluster.Cores.Answers).Kind);
         for (int i = 1; i <= 3; i++)
-            Assert.Equal((0, 0), (State(bench, i).Coordinated.Count, State(bench, i).Joined.Count));
+            Assert.Equal((0, 0), (State(cluster, i).Coordinated.Count, State(cluster, i).Joined.Count));
     }
 
     [Fact]
-    public void One_that_cannot_undoes_it_for_all()
+    public void One_No_vote_aborts_the_transaction_everywhere()
     {
-        var bench = Bench(3);
-        bench.Votes[3] = ResourceReply.No;
-        bench.Ask(1, 2, 3);
-        bench.Settle();
-        Assert.Equal("undone undone undone", string.Join(" ", bench.Ended.Values));
-        Assert.Equal(AnswerKind.Refused, Assert.Single(bench.Bench.Answers).Kind);
+        var cluster = NewCluster(3);
+        cluster.Votes[3] = ResourceReply.No;
+        cluster.Ask(1, 2, 3);
+        cluster.Settle();
+        Assert.Equal("undone undone undone", string.Join(" ", cluster.Ended.Values));
+        Assert.Equal(AnswerKind.Refused, Assert.Single(cluster.Cores.Answers).Kind);
     }
 
     [Fact]
-    public void Where_all_only_read_nothing_is_written()
+    public void A_read_only_transaction_writes_nothing()
     {
-        var bench = Bench(3);
+        var cluster = NewCluster(3);
         for (int i = 1; i <= 3; i++)
-            bench.Votes[i] = ResourceReply.ReadOnly;
-        bench.Ask(1, 2, 3);
-        bench.Settle();
-        Assert.Equal(AnswerKind.Done, Assert.Single(bench.Bench.Answers).Kind);
+            cluster.Votes[i] = ResourceReply.ReadOnly;
+        cluster.Ask(1, 2, 3);
+        cluster.Settle();
+        Assert.Equal(AnswerKind.Done, Assert.Single(cluster.Cores.Answers).Kind);
         for (int i = 1; i <= 3; i++)
-            Assert.Empty(bench.Bench.RecordsOf(i));
+            Assert.Empty(cluster.Cores.RecordsOf(i));
     }
 
     [Fact]
-    public void A_silent_participant_is_waited_for_so_long_and_no_longer()
+    public void The_coordinator_aborts_when_a_vote_times_out()
     {
-        var bench = Bench(3);
-        bench.Crash(3);
-        bench.Ask(1, 2, 3);
-        bench.Settle();
-        Assert.Empty(bench.Bench.Answers);
-        bench.Pass(new TwoPhaseOptions().VoteMicros);
-        Assert.Equal(AnswerKind.Refused, Assert.Single(bench.Bench.Answers).Kind);
-        Assert.Equal("undone", bench.Ended[2]);
+        var cluster = NewCluster(3);
+        cluster.Crash(3);
+        cluster.Ask(1, 2, 3);
+        cluster.Settle();
+        Assert.Empty(cluster.Cores.Answers);
+        cluster.Pass(new TwoPhaseOptions().VoteMicros);
+        Assert.Equal(AnswerKind.Refused, Assert.Single(cluster.Cores.Answers).Kind);
+        Assert.Equal("undone", cluster.Ended[2]);
     }
 
-    /// <summary>Where two-phase commit blocks: whoever voted Yes can neither commit nor undo while the coordinator is away.</summary>
+    /// <summary>
+    /// Shows where two-phase commit blocks: a participant that voted Yes can neither commit nor abort while the coordinator is down.
+    /// </summary>
     [Fact]
-    public void Without_its_coordinator_who_voted_Yes_waits_however_long()
+    public void Prepared_participants_wait_indefinitely_for_their_coordinator()
     {
-        var bench = Bench(3);
-        var id = bench.Ask(1, 2, 3);
-        bench.Settle(2, 3);
-        Arrive<Prepare>(bench, 1, 2);
-        Arrive<Prepare>(bench, 1, 3);
-        bench.Settle(2, 3);
-        bench.Crash(1);
+        var cluster = NewCluster(3);
+        var id = cluster.Ask(1, 2, 3);
+        cluster.Settle(2, 3);
+        Arrive<Prepare>(cluster, 1, 2);
+        Arrive<Prepare>(cluster, 1, 3);
+        cluster.Settle(2, 3);
+        cluster.Crash(1);
         for (int i = 0; i < 100; i++)
-            bench.Pass(Patience, 2, 3);
-        Assert.Empty(bench.Ended);
-        Assert.True(bench.IsPrepared(2, id) && bench.IsPrepared(3, id));
+            cluster.Pass(TimeoutMicros, 2, 3);
+        Assert.Empty(cluster.Ended);
+        Assert.True(cluster.IsPrepared(2, id) && cluster.IsPrepared(3, id));
 
-        bench.Restart(1); // it has no record, so it had not committed
-        bench.Pass(Patience);
-        Assert.Equal("undone undone undone", string.Join(" ", bench.Ended.Values));
+        cluster.Restart(1); // it has no record, so it had not committed
+        cluster.Pass(TimeoutMicros);
+        Assert.Equal("undone undone undone", string.Join(" ", cluster.Ended.Values));
     }
 
     [Fact]
-    public void Who_has_not_voted_ends_it_for_who_has()
+    public void A_participant_that_has_not_voted_lets_the_prepared_ones_abort()
     {
-        var bench = Bench(3);
-        bench.Ask(1, 2, 3);
-        Arrive<Prepare>(bench, 1, 2);
-        bench.Settle(2);
-        bench.Crash(1); // 3 never heard of it
-        bench.Bench.Drop(f => f.From == 1);
+        var cluster = NewCluster(3);
+        cluster.Ask(1, 2, 3);
+        Arrive<Prepare>(cluster, 1, 2);
+        cluster.Settle(2);
+        cluster.Crash(1); // member 3 never received the Prepare
+        cluster.Cores.Drop(f => f.From == 1);
         for (int i = 0; i < 6; i++)
-            bench.Pass(Patience, 2, 3);
-        Assert.Equal("undone", bench.Ended[2]);
-        Assert.Equal("undone", bench.Ended[3]);
+            cluster.Pass(TimeoutMicros, 2, 3);
+        Assert.Equal("undone", cluster.Ended[2]);
+        Assert.Equal("undone", cluster.Ended[3]);
     }
 
     [Fact]
-    public void Who_knows_the_outcome_tells_who_is_in_doubt()
+    public void A_participant_that_knows_the_outcome_informs_one_in_doubt()
     {
-        var bench = Bench(3);
-        bench.Ask(1, 2, 3);
-        while (bench.Bench.Flying.TrueForAll(f => f.Message is not Decision { Commits: true }))
+        var cluster = NewCluster(3);
+        cluster.Ask(1, 2, 3);
+        while (cluster.Cores.InFlight.TrueForAll(f => f.Message is not Decision { Commits: true }))
         {
-            bench.Settle(1);
-            if (bench.Bench.Flying.Find(f => f.Message is Prepare or Voted) is { } next)
-                bench.Bench.Arrive(next);
-            bench.Settle(2);
-            bench.Settle(3);
+            cluster.Settle(1);
+            if (cluster.Cores.InFlight.Find(f => f.Message is Prepare or Voted) is { } next)
+                cluster.Cores.Arrive(next);
+            cluster.Settle(2);
+            cluster.Settle(3);
         }
-        Arrive<Decision>(bench, 1, 2);
-        bench.Settle(2);
-        bench.Crash(1);
-        bench.Bench.Drop(f => f.From == 1);
+        Arrive<Decision>(cluster, 1, 2);
+        cluster.Settle(2);
+        cluster.Crash(1);
+        cluster.Cores.Drop(f => f.From == 1);
         for (int i = 0; i < 6; i++)
-            bench.Pass(Patience, 2, 3);
-        Assert.Equal("committed", bench.Ended[2]);
-        Assert.Equal("committed", bench.Ended[3]);
+            cluster.Pass(TimeoutMicros, 2, 3);
+        Assert.Equal("committed", cluster.Ended[2]);
+        Assert.Equal("committed", cluster.Ended[3]);
     }
 
-    /// <summary>Its question was long on its way. Who coordinates has forgotten the commit by then, and says what it presumes.</summary>
+    /// <summary>
+    /// The participant's inquiry is delayed until the coordinator has forgotten the commit, so the coordinator presumes an abort.
+    /// </summary>
     [Fact]
-    public void Who_has_committed_takes_no_abort()
+    public void A_committed_participant_ignores_a_late_abort()
     {
-        var bench = Bench(2);
-        var id = bench.Ask(1, 2);
-        Arrive<Prepare>(bench, 1, 2);
-        bench.Settle(2);
-        bench.Bench.NowMicros += Patience;
-        bench.Bench.Wake(2);
-        var late = bench.Bench.Flying.First(f => f.Message is Inquiry);
-        bench.Bench.Drop(f => f == late);
-        bench.Settle(1);
-        bench.Bench.Settle(); // all but the resources, which take their time to commit
-        Assert.Empty(State(bench, 1).Coordinated);
-        bench.Bench.Arrive(late);
-        bench.Settle();
-        Assert.Equal(Outcome.Committed, State(bench, 2).Outcomes[id]);
+        var cluster = NewCluster(2);
+        var id = cluster.Ask(1, 2);
+        Arrive<Prepare>(cluster, 1, 2);
+        cluster.Settle(2);
+        cluster.Cores.NowMicros += TimeoutMicros;
+        cluster.Cores.Wake(2);
+        var late = cluster.Cores.InFlight.First(f => f.Message is Inquiry);
+        cluster.Cores.Drop(f => f == late);
+        cluster.Settle(1);
+        cluster.Cores.Settle(); // the resources have not committed yet
+        Assert.Empty(State(cluster, 1).Coordinated);
+        cluster.Cores.Arrive(late);
+        cluster.Settle();
+        Assert.Equal(Outcome.Committed, State(cluster, 2).Outcomes[id]);
     }
 
-    /// <summary>It voted, forgot, and was asked again by a late copy: "nothing here" is no proof that the transaction aborted.</summary>
+    /// <summary>
+    /// A participant votes, forgets the transaction and receives a late duplicate. An unknown transaction need not have aborted.
+    /// </summary>
     [Fact]
-    public void Who_only_read_and_forgot_says_nothing_of_the_outcome()
+    public void A_read_only_participant_infers_no_outcome_from_a_late_Prepare()
     {
-        var bench = Bench(3);
-        bench.Votes[3] = ResourceReply.ReadOnly;
-        var id = bench.Ask(1, 2, 3);
-        var copy = bench.Bench.Flying.First(f => f.To == 3);
-        bench.Bench.Arrive(copy, keep: true);
-        bench.Settle(3);
-        bench.Crash(3);
-        bench.Restart(3);
-        bench.Bench.Arrive(copy);
-        bench.Settle(3);
-        Assert.False(State(bench, 3).Outcomes.ContainsKey(id));
+        var cluster = NewCluster(3);
+        cluster.Votes[3] = ResourceReply.ReadOnly;
+        var id = cluster.Ask(1, 2, 3);
+        var copy = cluster.Cores.InFlight.First(f => f.To == 3);
+        cluster.Cores.Arrive(copy, keep: true);
+        cluster.Settle(3);
+        cluster.Crash(3);
+        cluster.Restart(3);
+        cluster.Cores.Arrive(copy);
+        cluster.Settle(3);
+        Assert.False(State(cluster, 3).Outcomes.ContainsKey(id));
     }
 
     [Fact]
-    public void Who_lost_its_records_presumes_nothing_of_earlier_lives()
+    public void A_coordinator_that_lost_its_records_presumes_nothing_about_earlier_runs()
     {
         var core = new TwoPhaseCore(new TwoPhaseOptions());
         var outbox = new Outbox();
@@ -178,20 +184,20 @@ public class TwoPhaseTests
     }
 
     [Fact]
-    public void Records_that_nobody_needs_are_let_go()
+    public void Unneeded_records_are_released()
     {
-        var shelf = new RecordTracker();
+        var tracker = new RecordTracker();
         var old = new RecordOwner(false, new TransactionId(new ReplicaId(1), 1, 1));
-        long number = shelf.Put(old, 0);
-        for (ulong i = 2; shelf.FindStale(8) is null; i++)
-            shelf.Close(shelf.Put(new RecordOwner(false, new TransactionId(new ReplicaId(1), 1, i)), 0));
-        Assert.Equal(0, shelf.Truncate(8)); // the oldest is needed
-        Assert.Equal(old, shelf.FindStale(8));
-        long moved = shelf.Put(old, number);
-        Assert.Equal(moved, shelf.Truncate(8));
-        Assert.Equal(1, shelf.Needed);
+        long number = tracker.Put(old, 0);
+        for (ulong i = 2; tracker.FindStale(8) is null; i++)
+            tracker.Close(tracker.Put(new RecordOwner(false, new TransactionId(new ReplicaId(1), 1, i)), 0));
+        Assert.Equal(0, tracker.Truncate(8)); // the oldest is needed
+        Assert.Equal(old, tracker.FindStale(8));
+        long moved = tracker.Put(old, number);
+        Assert.Equal(moved, tracker.Truncate(8));
+        Assert.Equal(1, tracker.Needed);
     }
 
-    internal static void Arrive<T>(CommitBench bench, int from, int to)
-        where T : ProtocolMessage => bench.Bench.Arrive(bench.Bench.Flying.First(f => f.From == from && f.To == to && f.Message is T));
+    internal static void Arrive<T>(CommitCluster cluster, int from, int to)
+        where T : ProtocolMessage => cluster.Cores.Arrive(cluster.Cores.InFlight.First(f => f.From == from && f.To == to && f.Message is T));
 }

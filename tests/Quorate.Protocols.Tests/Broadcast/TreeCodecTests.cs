@@ -27,7 +27,7 @@ public class TreeCodecTests
     }
 
     [Fact]
-    public void Every_message_comes_back_as_it_was()
+    public void Every_message_survives_a_round_trip()
     {
         foreach (var message in s_messages)
         {
@@ -43,7 +43,7 @@ public class TreeCodecTests
     }
 
     [Fact]
-    public void A_part_of_a_message_is_none()
+    public void A_truncated_message_is_rejected()
     {
         foreach (var message in s_messages)
         {
@@ -55,7 +55,7 @@ public class TreeCodecTests
     }
 
     [Fact]
-    public void Numbers_that_nobody_reaches_are_refused()
+    public void Impossible_numbers_are_rejected()
     {
         Assert.Null(TreeCodec.Decode(BytesOf(new TreeGossip(s_a, 1, long.MaxValue, default, default))));
         Assert.Null(TreeCodec.Decode(BytesOf(new TreeGossip(s_a, 1, 0, default, default))));

@@ -3,186 +3,192 @@ using Quorate.Protocols.CasPaxos;
 namespace Quorate.Protocols.Tests.CasPaxos;
 
 /// <summary>
-/// The schedules that lose or bring back a state when a rule of README 11 to 14 is left out, step by step. Each returns what a reader sees at the end; the ghost judges every step.
-/// GroupTests play them with the true code, GroupMutantTests with the rule's planted bug.
+/// Contains the schedules that lose or resurrect a state when one of the rules 11 to 14 of the CASPaxos README is left out. Each returns
+/// what a reader sees at the end. The global invariants are checked at every step.
 /// </summary>
 public static class GroupSchedules
 {
-    private static string? Answered(RegisterBench w, long proposal, params int[] among)
+    private static string? Answered(RegisterCluster cluster, long proposal, params int[] among)
     {
-        w.Pass(1_500_000, among);
-        return w.AnswerOf(proposal);
+        cluster.Pass(1_500_000, among);
+        return cluster.AnswerOf(proposal);
     }
 
-    private static void Grow(RegisterBench w, int newcomer, params int[] among)
+    private static void Grow(RegisterCluster cluster, int newcomer, params int[] among)
     {
-        Assert.Equal("Done", Answered(w, w.Add(among[0], newcomer), among));
-        w.Pass(2_000_000, among);
+        Assert.Equal("Done", Answered(cluster, cluster.Add(among[0], newcomer), among));
+        cluster.Pass(2_000_000, among);
     }
 
-    // paxos.md, bug 16: v is with 1 and 2 only; the group grows twice; 3, 4 and 5 are a majority of the third one.
-    public static string? Twice_grown()
+    // paxos.md, bug 16: only members 1 and 2 hold v. The group grows twice, and 3, 4 and 5 are then a majority.
+    public static string? A_value_survives_two_added_members()
     {
-        var w = new RegisterBench(3, standBy: 2);
-        long write = w.Write(1, "v");
-        while (w.AnswerOf(write) is null)
+        var cluster = new RegisterCluster(3, standBy: 2);
+        long write = cluster.Write(1, "v");
+        while (cluster.AnswerOf(write) is null)
         {
             for (int i = 1; i <= 3; i++)
-                w.Bench.Complete(i);
-            w.Bench.Drop(f => f.Message is RegisterAccept && f.To == 3);
-            if (w.Bench.Flying.Count > 0)
-                w.Bench.Arrive(w.Bench.Flying[0]);
+                cluster.Cores.Complete(i);
+            cluster.Cores.Drop(f => f.Message is RegisterAccept && f.To == 3);
+            if (cluster.Cores.InFlight.Count > 0)
+                cluster.Cores.Arrive(cluster.Cores.InFlight[0]);
         }
-        Grow(w, 4, 1, 2, 3, 4, 5);
-        Grow(w, 5, 1, 2, 3, 4, 5);
-        Assert.Equal(5, w.State(3).Voters);
-        w.Bench.Crash(1);
-        w.Bench.Crash(2);
-        return Answered(w, w.Read(4), 3, 4, 5);
+        Grow(cluster, 4, 1, 2, 3, 4, 5);
+        Grow(cluster, 5, 1, 2, 3, 4, 5);
+        Assert.Equal(5, cluster.State(3).Voters);
+        cluster.Cores.Crash(1);
+        cluster.Cores.Crash(2);
+        return Answered(cluster, cluster.Read(4), 3, 4, 5);
     }
 
-    // Bug 16, second form: 1 hears nothing while the group grows from three to five, and then meets 3 alone, who missed the last write. To 1 the two of them are a majority.
-    public static string? A_proposer_that_is_behind()
+    // Bug 16, second form: member 1 is isolated while the group grows from three to five. It then reaches only member 3, which missed the
+    // last write. In the configuration of member 1, the two are a majority.
+    public static string? A_proposer_with_an_old_epoch_decides_nothing()
     {
-        var w = new RegisterBench(3, standBy: 2);
-        w.Write(1, "old");
-        w.Bench.Settle();
-        Grow(w, 4, 2, 3, 4, 5);
-        Grow(w, 5, 2, 3, 4, 5);
-        Assert.Equal(5, w.State(2).Voters);
-        Assert.Equal(0, w.State(1).Epoch.Number);
-        Assert.Equal("Done", Answered(w, w.Write(2, "new"), 2, 4, 5));
-        w.Bench.Flying.Clear();
-        Answered(w, w.Write(1, "lost"), 1, 3);
-        w.Bench.Flying.Clear();
-        w.Pass(200_000, 2, 4, 5);
-        return Answered(w, w.Read(2), 2, 4, 5);
+        var cluster = new RegisterCluster(3, standBy: 2);
+        cluster.Write(1, "old");
+        cluster.Cores.Settle();
+        Grow(cluster, 4, 2, 3, 4, 5);
+        Grow(cluster, 5, 2, 3, 4, 5);
+        Assert.Equal(5, cluster.State(2).Voters);
+        Assert.Equal(0, cluster.State(1).Epoch.Number);
+        Assert.Equal("Done", Answered(cluster, cluster.Write(2, "new"), 2, 4, 5));
+        cluster.Cores.InFlight.Clear();
+        Answered(cluster, cluster.Write(1, "lost"), 1, 3);
+        cluster.Cores.InFlight.Clear();
+        cluster.Pass(200_000, 2, 4, 5);
+        return Answered(cluster, cluster.Read(2), 2, 4, 5);
     }
 
-    // Bug 15: v is with 1 and 2; 2 loses its disk, 1 is not heard; 2 and 3 know nothing.
-    public static string? A_lost_disk_under_its_old_name()
+    // Bug 15: only members 1 and 2 hold v. Member 2 loses its disk and member 1 is unreachable, so 2 and 3 know nothing of v.
+    public static string? A_member_with_a_new_disk_does_not_vote_as_the_old_one()
     {
-        var w = new RegisterBench(3);
-        long write = w.Write(1, "v");
-        while (w.AnswerOf(write) is null)
+        var cluster = new RegisterCluster(3);
+        long write = cluster.Write(1, "v");
+        while (cluster.AnswerOf(write) is null)
         {
             for (int i = 1; i <= 3; i++)
-                w.Bench.Complete(i);
-            w.Bench.Drop(f => f.Message is RegisterAccept && f.To == 3);
-            if (w.Bench.Flying.Count > 0)
-                w.Bench.Arrive(w.Bench.Flying[0]);
+                cluster.Cores.Complete(i);
+            cluster.Cores.Drop(f => f.Message is RegisterAccept && f.To == 3);
+            if (cluster.Cores.InFlight.Count > 0)
+                cluster.Cores.Arrive(cluster.Cores.InFlight[0]);
         }
-        w.Bench.Flying.Clear();
-        w.Bench.Wipe(2, 0xE2);
-        w.Start(2);
-        w.Write(3, "w");
-        w.Pass(1_500_000, 2, 3);
-        w.Pass(3_000_000);
-        return Answered(w, w.Read(3));
+        cluster.Cores.InFlight.Clear();
+        cluster.Cores.Wipe(2, 0xE2);
+        cluster.Start(2);
+        cluster.Write(3, "w");
+        cluster.Pass(1_500_000, 2, 3);
+        cluster.Pass(3_000_000);
+        return Answered(cluster, cluster.Read(3));
     }
 
-    // storage.md §6.3: 3 starts without its disk; 1 takes the new one in, and 2, which voted for that, never hears that it was decided; then the old disk is put back, and 3 meets 2 alone.
-    public static string? A_disk_that_comes_back()
+    // storage.md §6.3: member 3 starts with an empty disk, and member 1 adds the new directory. Member 2 votes for that but never learns
+    // the decision. The old disk is then restored, and member 3 reaches only member 2.
+    public static string? A_restored_old_disk_loses_no_value()
     {
-        var w = new RegisterBench(3);
-        w.Write(1, "v");
-        w.Bench.Settle();
-        var disk = w.Bench.Wipe(3, 0xE3);
-        w.Start(3);
-        for (int rounds = 0; rounds < 4_000 && w.State(1).Epoch.Number == 0; rounds++)
+        var cluster = new RegisterCluster(3);
+        cluster.Write(1, "v");
+        cluster.Cores.Settle();
+        var disk = cluster.Cores.Wipe(3, 0xE3);
+        cluster.Start(3);
+        for (int rounds = 0; rounds < 4_000 && cluster.State(1).Epoch.Number == 0; rounds++)
         {
-            w.Bench.NowMicros += 500;
-            w.Bench.Wake(1);
-            w.Bench.Complete(1);
-            w.Bench.Complete(2);
-            w.Bench.Drop(f => f.Message is EpochTold);
-            if (w.Bench.Flying.Find(f => f.To != 3) is { } next)
-                w.Bench.Arrive(next);
+            cluster.Cores.NowMicros += 500;
+            cluster.Cores.Wake(1);
+            cluster.Cores.Complete(1);
+            cluster.Cores.Complete(2);
+            cluster.Cores.Drop(f => f.Message is EpochTold);
+            if (cluster.Cores.InFlight.Find(f => f.To != 3) is { } next)
+                cluster.Cores.Arrive(next);
         }
-        Assert.Equal((1, 0), (w.State(1).Epoch.Number, w.State(2).Epoch.Number));
-        w.Bench.Flying.Clear();
-        w.Write(1, "w");
-        w.Pass(400_000, 1, 3);
-        w.Bench.Flying.Clear();
-        w.Bench.PutBack(3, disk);
-        w.Bench.Start(3);
-        Answered(w, w.Write(3, "x"), 2, 3);
-        w.Bench.Flying.Clear();
-        w.Link(3);
-        w.Pass(4_000_000);
-        return Answered(w, w.Read(1)) is { } seen && seen.StartsWith("Done ", StringComparison.Ordinal) ? "Done" : "lost";
+        Assert.Equal((1, 0), (cluster.State(1).Epoch.Number, cluster.State(2).Epoch.Number));
+        cluster.Cores.InFlight.Clear();
+        cluster.Write(1, "w");
+        cluster.Pass(400_000, 1, 3);
+        cluster.Cores.InFlight.Clear();
+        cluster.Cores.PutBack(3, disk);
+        cluster.Cores.Start(3);
+        Answered(cluster, cluster.Write(3, "x"), 2, 3);
+        cluster.Cores.InFlight.Clear();
+        cluster.Link(3);
+        cluster.Pass(4_000_000);
+        return Answered(cluster, cluster.Read(1)) is { } seen && seen.StartsWith("Done ", StringComparison.Ordinal) ? "Done" : "lost";
     }
 
-    // Whoever names its registers for a rescan has the epoch on its disk. 5 leaves {1 2 3 4 5}, then 4; 3 answers the rescan between, loses its power and with it the epoch, and decides x with 4 and 5, who never heard of any change. 1 and 2 are a majority at the end.
-    public static string? A_fence_that_a_crash_takes_away()
+    // A member must have the epoch on disk before it lists its registers for a rescan. Members 5 and then 4 leave a group of five. In
+    // between, member 3 answers the rescan, loses power and the epoch, and decides x with 4 and 5, which know of no change. At the end, 1
+    // and 2 are a majority.
+    public static string? A_rescan_reply_waits_until_the_epoch_is_durable()
     {
-        var w = new RegisterBench(5);
-        w.Write(1, "v");
-        w.Bench.Settle();
-        long first = w.Remove(1, 5);
-        while (w.AnswerOf(first) is null)
+        var cluster = new RegisterCluster(5);
+        cluster.Write(1, "v");
+        cluster.Cores.Settle();
+        long first = cluster.Remove(1, 5);
+        while (cluster.AnswerOf(first) is null)
         {
             for (int i = 1; i <= 5; i++)
-                w.Bench.Complete(i);
-            w.Bench.Drop(f => f.Message is EpochTold && f.To >= 4);
-            if (w.Bench.Flying.Find(f => f.Message is not EpochTold) is { } next)
-                w.Bench.Arrive(next);
+                cluster.Cores.Complete(i);
+            cluster.Cores.Drop(f => f.Message is EpochTold && f.To >= 4);
+            if (cluster.Cores.InFlight.Find(f => f.Message is not EpochTold) is { } next)
+                cluster.Cores.Arrive(next);
         }
-        w.Bench.Drop(f => f.Message is EpochTold && f.To >= 4);
-        w.Bench.Drop(f => f.Message is not EpochTold);
-        foreach (var told in w.Bench.Flying.Where(f => f.From == 1 && f.To <= 3).ToList())
-            w.Bench.Arrive(told);
-        w.Bench.Flying.Clear();
-        w.Bench.Complete(1);
-        w.Bench.Complete(2);
-        Assert.Equal([1L, 1, 1, 0, 0], Enumerable.Range(1, 5).Select(i => w.State(i).Epoch.Number)); // 3 has it in memory only
-        long second = w.Remove(1, 4);
-        w.Bench.Arrive(w.Find<RescanRequest>(1, 3));
-        w.Bench.Arrive(w.Find<RescanRequest>(1, 2));
-        w.Bench.Crash(3);
-        w.Bench.Start(3);
-        var rescan = w.Bench.Flying.Where(f => f.Message is RescanReply).ToList();
-        w.Bench.Flying.Clear();
-        Assert.Equal("Done", Answered(w, w.Write(4, "x"), 3, 4, 5));
-        w.Bench.Flying.Clear();
+        cluster.Cores.Drop(f => f.Message is EpochTold && f.To >= 4);
+        cluster.Cores.Drop(f => f.Message is not EpochTold);
+        foreach (var told in cluster.Cores.InFlight.Where(f => f.From == 1 && f.To <= 3).ToList())
+            cluster.Cores.Arrive(told);
+        cluster.Cores.InFlight.Clear();
+        cluster.Cores.Complete(1);
+        cluster.Cores.Complete(2);
+        Assert.Equal([1L, 1, 1, 0, 0], Enumerable.Range(1, 5).Select(i => cluster.State(i).Epoch.Number)); // member 3 has the epoch only in memory
+        long second = cluster.Remove(1, 4);
+        cluster.Cores.Arrive(cluster.Find<RescanRequest>(1, 3));
+        cluster.Cores.Arrive(cluster.Find<RescanRequest>(1, 2));
+        cluster.Cores.Crash(3);
+        cluster.Cores.Start(3);
+        var rescan = cluster.Cores.InFlight.Where(f => f.Message is RescanReply).ToList();
+        cluster.Cores.InFlight.Clear();
+        Assert.Equal("Done", Answered(cluster, cluster.Write(4, "x"), 3, 4, 5));
+        cluster.Cores.InFlight.Clear();
         foreach (var reply in rescan)
-            w.Bench.Arrive(reply);
-        w.Pass(3_000_000, 1, 2, 3);
-        Assert.Equal("Done", w.AnswerOf(second));
-        return Answered(w, w.Read(1), 1, 2);
+            cluster.Cores.Arrive(reply);
+        cluster.Pass(3_000_000, 1, 2, 3);
+        Assert.Equal("Done", cluster.AnswerOf(second));
+        return Answered(cluster, cluster.Read(1), 1, 2);
     }
 
-    // Bug 18, by a member that was away: 3 leaves with a value; the register is deleted and collected without it; 3 is added again with its old disk.
-    public static string? A_member_that_was_away()
+    // Bug 18, caused by a former member: member 3 leaves with a value, the register is deleted and collected without it, and member 3 is
+    // added again with its old disk.
+    public static string? A_former_member_does_not_resurrect_a_register()
     {
-        var w = new RegisterBench(3, new CasPaxosOptions { CollectAfterMicros = 20_000 });
-        w.Write(1, "a");
-        w.Bench.Settle();
-        Assert.Equal("Done", Answered(w, w.Remove(1, 3)));
-        w.Bench.Crash(3);
-        w.Delete(1);
-        w.Pass(2_000_000, 1, 2);
-        Assert.All([1, 2], i => Assert.False(w.State(i).Registers.ContainsKey("k")));
-        Assert.Equal("Done", Answered(w, w.Add(1, 3), 1, 2));
-        w.Start(3);
-        w.Pass(3_000_000);
-        Assert.True(w.State(3).Votes);
-        w.Bench.Crash(2);
-        return Answered(w, w.Read(1), 1, 3);
+        var cluster = new RegisterCluster(3, new CasPaxosOptions { CollectAfterMicros = 20_000 });
+        cluster.Write(1, "a");
+        cluster.Cores.Settle();
+        Assert.Equal("Done", Answered(cluster, cluster.Remove(1, 3)));
+        cluster.Cores.Crash(3);
+        cluster.Delete(1);
+        cluster.Pass(2_000_000, 1, 2);
+        Assert.All([1, 2], i => Assert.False(cluster.State(i).Registers.ContainsKey("k")));
+        Assert.Equal("Done", Answered(cluster, cluster.Add(1, 3), 1, 2));
+        cluster.Start(3);
+        cluster.Pass(3_000_000);
+        Assert.True(cluster.State(3).Votes);
+        cluster.Cores.Crash(2);
+        return Answered(cluster, cluster.Read(1), 1, 3);
     }
 
-    // Bug 9, from its other side: a client asks 1, then 2, where its condition does not hold. The condition holds again when 1 comes to it.
-    public static string? A_refusal_that_somebody_does_not_know()
+    // Bug 9, for a refusal: a client sends a change to member 1 and retries at member 2, where its condition is false. The condition is
+    // true again when member 1 processes the first request.
+    public static string? A_refused_change_is_not_applied_by_another_member()
     {
-        var w = new RegisterBench(3);
-        w.Write(3, "a");
-        w.Bench.Settle();
-        w.Write(1, "late", ifVersion: 0, client: 7, sequence: 1);
-        w.Bench.Flying.Clear();
-        long again = w.Write(2, "late", ifVersion: 0, client: 7, sequence: 1);
-        Assert.Equal("Refused a", Answered(w, again, 2, 3));
-        Assert.Equal("Done", Answered(w, w.Delete(3), 2, 3));
-        w.Pass(1_000_000);
-        return Answered(w, w.Read(3));
+        var cluster = new RegisterCluster(3);
+        cluster.Write(3, "a");
+        cluster.Cores.Settle();
+        cluster.Write(1, "late", ifVersion: 0, client: 7, sequence: 1);
+        cluster.Cores.InFlight.Clear();
+        long again = cluster.Write(2, "late", ifVersion: 0, client: 7, sequence: 1);
+        Assert.Equal("Refused a", Answered(cluster, again, 2, 3));
+        Assert.Equal("Done", Answered(cluster, cluster.Delete(3), 2, 3));
+        cluster.Pass(1_000_000);
+        return Answered(cluster, cluster.Read(3));
     }
 }

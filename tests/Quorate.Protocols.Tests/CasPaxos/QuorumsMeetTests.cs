@@ -5,8 +5,10 @@ using Quorate.Protocols.Quorums;
 namespace Quorate.Protocols.Tests.CasPaxos;
 
 /// <summary>
-/// QuorumsMeet over every interleaving (paxos.md §8.6): one register, five members, every sequence of three changes of the group that <see cref="Epoch.ValidateSuccessor"/> allows, and within each every order in which members enter epochs, proposers of any epoch decide something with any quorum that they may use, and the next epoch is decided.
-/// Nothing of messages and ballots is in it: what is asked is whether some majority that could still promise has nobody who knows what was chosen last. Without any one of the rules there is one.
+/// Checks QuorumsMeet exhaustively (paxos.md §8.6) for one register, five members and every sequence of three changes that
+/// <see cref="Epoch.ValidateSuccessor"/> allows. It covers every order in which members enter epochs, proposers decide with any permitted
+/// quorum, and the next epoch is decided. The model has no messages or ballots. It searches for a majority that could still promise
+/// although none of its members knows the last chosen value, and must find one if any rule is left out.
 /// </summary>
 public class QuorumsMeetTests
 {
@@ -15,7 +17,7 @@ public class QuorumsMeetTests
 
     private sealed record Rules(bool Fence = true, bool Rescan = true, bool OneVoter = true);
 
-    /// <summary>Who has entered which epoch, who holds what was chosen last, and how many epochs were decided.</summary>
+    /// <summary>The epoch of each member, the members that hold the last chosen value, and the number of decided epochs.</summary>
     private readonly record struct State(int Epochs, int Holders, int Newest)
     {
         public int EpochOf(int member) => (Epochs >> (member * 3)) & 7;
@@ -33,13 +35,13 @@ public class QuorumsMeetTests
     }
 
     [Fact]
-    public void Without_the_fence_one_is_missed() => Breaks(new Rules(Fence: false));
+    public void Without_the_fence_a_chosen_value_is_missed() => Breaks(new Rules(Fence: false));
 
     [Fact]
-    public void Without_the_rescan_one_is_missed() => Breaks(new Rules(Rescan: false));
+    public void Without_the_rescan_a_chosen_value_is_missed() => Breaks(new Rules(Rescan: false));
 
     [Fact]
-    public void With_two_voters_at_a_time_one_is_missed() => Breaks(new Rules(OneVoter: false));
+    public void With_two_voters_per_change_a_chosen_value_is_missed() => Breaks(new Rules(OneVoter: false));
 
     private static void Breaks(Rules rules)
     {
@@ -47,7 +49,7 @@ public class QuorumsMeetTests
         Assert.Contains(Sequences(rules), s => Missed(s, rules, ref states) is not null);
     }
 
-    /// <summary>The voters of each epoch as bits. New members come in the order of their numbers: they are all alike.</summary>
+    /// <summary>Returns the voters of each epoch as bit masks. New members are symmetric, so they join in numerical order.</summary>
     private static IEnumerable<int[]> Sequences(Rules rules)
     {
         var all = new List<int[]> { new[] { 0b00111 } };
@@ -88,7 +90,7 @@ public class QuorumsMeetTests
                 .Select(i => new ConfiguredMember(new ReplicaId((byte)(i + 1)), (ulong)i + 1, true, "n" + i))
         );
 
-    /// <summary>A state in which a majority promises that knows nothing of what was chosen; null when there is none.</summary>
+    /// <summary>Returns a state in which a majority can promise without knowing the chosen value, or null if there is none.</summary>
     private static State? Missed(int[] epochs, Rules rules, ref long states)
     {
         var known = new HashSet<State>();
@@ -114,7 +116,7 @@ public class QuorumsMeetTests
                     if ((quorum & state.Holders) == 0)
                         return state;
                     Reach(state with { Holders = quorum }); // something new is chosen
-                    // Who decides the next epoch has seen every register confirmed by a majority of this one.
+                    // The member that decides the next epoch has seen every register confirmed by a majority of this one.
                     if (epoch == state.Newest && epoch + 1 < epochs.Length)
                         Reach(state with { Newest = epoch + 1, Holders = rules.Rescan ? state.Holders | quorum : state.Holders });
                 }
@@ -122,7 +124,7 @@ public class QuorumsMeetTests
             for (int i = 0; i < Members; i++)
             for (int epoch = state.EpochOf(i) + 1; epoch <= state.Newest; epoch++)
             {
-                // Who was out of the group meanwhile, or comes back with another directory, begins empty.
+                // A member that left the group in between, or returns with another directory, starts empty.
                 bool stayed = Enumerable.Range(state.EpochOf(i), epoch - state.EpochOf(i) + 1).All(e => (epochs[e] >> i & 1) != 0);
                 Reach(state.Enter(i, epoch) with { Holders = stayed ? state.Holders : state.Holders & ~(1 << i) });
             }
@@ -131,7 +133,7 @@ public class QuorumsMeetTests
         return null;
     }
 
-    /// <summary>The smallest majorities of these voters among who is here.</summary>
+    /// <summary>Returns the smallest majorities of these voters that consist of present members.</summary>
     private static IEnumerable<int> QuorumsOf(int voters, int here)
     {
         int size = Majorities.Of(BitOperations.PopCount((uint)voters));

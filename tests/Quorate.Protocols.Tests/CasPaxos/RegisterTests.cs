@@ -3,140 +3,140 @@ using Quorate.Protocols.Paxos;
 
 namespace Quorate.Protocols.Tests.CasPaxos;
 
-/// <summary>Registers step by step: what a user sees, and the schedules of paxos.md §15 that are theirs.</summary>
+/// <summary>Tests registers step by step, including their schedules in paxos.md §15.</summary>
 public class RegisterTests
 {
     [Fact]
     public void A_register_is_written_read_changed_on_condition_and_deleted()
     {
-        var w = new RegisterBench(3);
-        long created = w.Write(1, "a", ifVersion: 0);
-        w.Bench.Settle();
-        Assert.Equal("Done", w.AnswerOf(created));
-        long read = w.Read(2);
-        w.Bench.Settle();
-        Assert.Equal("Done a", w.AnswerOf(read));
-        long version = w.VersionOf(read);
-        Assert.Equal(w.VersionOf(created), version);
-        long wrong = w.Write(3, "b", ifVersion: version + 1),
-            again = w.Write(2, "b", ifVersion: 0);
-        w.Pass(300_000);
-        Assert.Equal("Refused a", w.AnswerOf(wrong));
-        Assert.Equal("Refused a", w.AnswerOf(again));
-        long right = w.Write(3, "b", ifVersion: version);
-        w.Bench.Settle();
-        Assert.Equal("Done", w.AnswerOf(right));
-        Assert.True(w.VersionOf(right) > version);
-        long deleted = w.Delete(1);
-        w.Bench.Settle();
-        long gone = w.Read(3),
-            twice = w.Delete(2);
-        w.Bench.Settle();
-        Assert.Equal(["Done", "NotFound", "NotFound"], new[] { deleted, gone, twice }.Select(w.AnswerOf));
-        long anew = w.Write(2, "c", ifVersion: 0);
-        w.Bench.Settle();
-        Assert.Equal("Done", w.AnswerOf(anew));
-        Assert.True(w.VersionOf(anew) > w.VersionOf(deleted));
+        var cluster = new RegisterCluster(3);
+        long created = cluster.Write(1, "a", ifVersion: 0);
+        cluster.Cores.Settle();
+        Assert.Equal("Done", cluster.AnswerOf(created));
+        long read = cluster.Read(2);
+        cluster.Cores.Settle();
+        Assert.Equal("Done a", cluster.AnswerOf(read));
+        long version = cluster.VersionOf(read);
+        Assert.Equal(cluster.VersionOf(created), version);
+        long wrong = cluster.Write(3, "b", ifVersion: version + 1),
+            again = cluster.Write(2, "b", ifVersion: 0);
+        cluster.Pass(300_000);
+        Assert.Equal("Refused a", cluster.AnswerOf(wrong));
+        Assert.Equal("Refused a", cluster.AnswerOf(again));
+        long right = cluster.Write(3, "b", ifVersion: version);
+        cluster.Cores.Settle();
+        Assert.Equal("Done", cluster.AnswerOf(right));
+        Assert.True(cluster.VersionOf(right) > version);
+        long deleted = cluster.Delete(1);
+        cluster.Cores.Settle();
+        long gone = cluster.Read(3),
+            twice = cluster.Delete(2);
+        cluster.Cores.Settle();
+        Assert.Equal(["Done", "NotFound", "NotFound"], new[] { deleted, gone, twice }.Select(cluster.AnswerOf));
+        long anew = cluster.Write(2, "c", ifVersion: 0);
+        cluster.Cores.Settle();
+        Assert.Equal("Done", cluster.AnswerOf(anew));
+        Assert.True(cluster.VersionOf(anew) > cluster.VersionOf(deleted));
     }
 
     [Fact]
     public void A_read_on_which_a_quorum_agrees_takes_one_round_trip_and_writes_nothing()
     {
-        var w = new RegisterBench(3);
-        w.Write(1, "a");
-        w.Bench.Settle();
-        int records = Enumerable.Range(1, 3).Sum(i => w.Bench.RecordsOf(i).Count());
-        long read = w.Read(2);
-        Assert.Equal(2, w.Bench.Flying.Count);
-        w.Arrive<RegisterQuery>(2, 3);
-        w.Arrive<RegisterReport>(3, 2);
-        Assert.Equal("Done a", w.AnswerOf(read));
-        w.Bench.Settle();
-        Assert.Equal(records, Enumerable.Range(1, 3).Sum(i => w.Bench.RecordsOf(i).Count()));
-        Assert.Equal("NotFound", Answered(w, w.Ask(2, new RegisterChange(ChangeKind.Read, "other"))));
-        Assert.All(Enumerable.Range(1, 3), i => Assert.False(w.State(i).Registers.ContainsKey("other"))); // asking for what is not there leaves nothing behind
+        var cluster = new RegisterCluster(3);
+        cluster.Write(1, "a");
+        cluster.Cores.Settle();
+        int records = Enumerable.Range(1, 3).Sum(i => cluster.Cores.RecordsOf(i).Count());
+        long read = cluster.Read(2);
+        Assert.Equal(2, cluster.Cores.InFlight.Count);
+        cluster.Arrive<RegisterQuery>(2, 3);
+        cluster.Arrive<RegisterReport>(3, 2);
+        Assert.Equal("Done a", cluster.AnswerOf(read));
+        cluster.Cores.Settle();
+        Assert.Equal(records, Enumerable.Range(1, 3).Sum(i => cluster.Cores.RecordsOf(i).Count()));
+        Assert.Equal("NotFound", Answered(cluster, cluster.Ask(2, new RegisterChange(ChangeKind.Read, "other"))));
+        Assert.All(Enumerable.Range(1, 3), i => Assert.False(cluster.State(i).Registers.ContainsKey("other"))); // reading a missing register does not create it
     }
 
-    private static string? Answered(RegisterBench w, long proposal)
+    private static string? Answered(RegisterCluster cluster, long proposal)
     {
-        w.Bench.Settle();
-        return w.AnswerOf(proposal);
+        cluster.Cores.Settle();
+        return cluster.AnswerOf(proposal);
     }
 
     [Fact]
     public void The_next_change_of_a_steady_proposer_takes_one_round_trip()
     {
-        var w = new RegisterBench(3, new CasPaxosOptions());
-        w.Write(1, "a");
-        w.Bench.Settle();
-        long second = w.Write(1, "b");
-        Assert.All(w.Bench.Flying, f => Assert.IsType<RegisterAccept>(f.Message));
-        Assert.Equal(2, w.Bench.Flying.Count);
-        w.Bench.Settle();
-        Assert.Equal("Done", w.AnswerOf(second));
-        Assert.Equal("Done", Answered(w, w.Write(2, "c"))); // another proposer goes above
-        Assert.Equal("Done", Answered(w, w.Write(1, "d"))); // whose next ballot is worth nothing now
-        Assert.Equal("Done d", Answered(w, w.Read(3)));
+        var cluster = new RegisterCluster(3, new CasPaxosOptions());
+        cluster.Write(1, "a");
+        cluster.Cores.Settle();
+        long second = cluster.Write(1, "b");
+        Assert.All(cluster.Cores.InFlight, f => Assert.IsType<RegisterAccept>(f.Message));
+        Assert.Equal(2, cluster.Cores.InFlight.Count);
+        cluster.Cores.Settle();
+        Assert.Equal("Done", cluster.AnswerOf(second));
+        Assert.Equal("Done", Answered(cluster, cluster.Write(2, "c"))); // another proposer uses a higher ballot
+        Assert.Equal("Done", Answered(cluster, cluster.Write(1, "d"))); // the cached ballot of member 1 is now obsolete
+        Assert.Equal("Done d", Answered(cluster, cluster.Read(3)));
     }
 
     // paxos.md §15, cache-reuse (bug 2): an Accept reaches one acceptor, its change fails, and the ballot must not be used for the next.
     [Fact]
-    public void Cache_reuse()
+    public void The_cached_ballot_of_a_failed_change_is_not_reused()
     {
-        var w = new RegisterBench(3, new CasPaxosOptions());
-        w.Write(1, "a");
-        w.Bench.Settle();
-        long first = w.Write(1, "x1");
-        w.Bench.Drop(f => f.Message is RegisterAccept && f.To != 1);
-        w.Bench.Complete(1);
-        w.Pass(7_000_000, 1);
-        Assert.Equal("Unknown", w.AnswerOf(first));
-        w.Bench.Flying.Clear();
-        long second = w.Write(1, "x2");
-        w.Pass(500_000);
-        Assert.Equal("Done", w.AnswerOf(second));
-        w.Bench.Crash(3);
-        Assert.Equal("Done x2", Answered(w, w.Read(2)));
+        var cluster = new RegisterCluster(3, new CasPaxosOptions());
+        cluster.Write(1, "a");
+        cluster.Cores.Settle();
+        long first = cluster.Write(1, "x1");
+        cluster.Cores.Drop(f => f.Message is RegisterAccept && f.To != 1);
+        cluster.Cores.Complete(1);
+        cluster.Pass(7_000_000, 1);
+        Assert.Equal("Unknown", cluster.AnswerOf(first));
+        cluster.Cores.InFlight.Clear();
+        long second = cluster.Write(1, "x2");
+        cluster.Pass(500_000);
+        Assert.Equal("Done", cluster.AnswerOf(second));
+        cluster.Cores.Crash(3);
+        Assert.Equal("Done x2", Answered(cluster, cluster.Read(2)));
     }
 
-    // The vote that promised the next ballot was not durable at its own proposer: a restart must not use that ballot again.
+    // The vote that promised the next ballot is not yet durable at the proposer, which could therefore reuse that ballot after a restart.
     [Fact]
-    public void The_next_ballot_waits_for_the_own_disk()
+    public void The_next_ballot_waits_for_the_disk_of_its_proposer()
     {
-        var w = new RegisterBench(3, new CasPaxosOptions());
-        w.Write(1, "a");
-        w.Bench.Complete(1);
-        w.Bench.Arrive(w.Find<RegisterPrepare>(1, 2));
-        w.Bench.Arrive(w.Find<RegisterPrepare>(1, 3));
-        w.Bench.Complete(2);
-        w.Bench.Complete(3);
-        w.Arrive<RegisterPromise>(2, 1); // proposes; its own vote is not durable
-        w.Arrive<RegisterAccept>(1, 2);
-        w.Arrive<RegisterAccept>(1, 3);
-        w.Bench.Complete(2);
-        w.Bench.Complete(3);
-        w.Arrive<RegisterVote>(2, 1);
-        w.Arrive<RegisterVote>(3, 1);
-        Assert.True(w.Bench.HasPending(1));
-        long second = w.Write(1, "b");
-        Assert.DoesNotContain(w.Bench.Flying, f => f.Message is RegisterAccept { Ballot.Round: > 1 });
-        w.Bench.Settle();
-        Assert.Equal("Done", w.AnswerOf(second));
+        var cluster = new RegisterCluster(3, new CasPaxosOptions());
+        cluster.Write(1, "a");
+        cluster.Cores.Complete(1);
+        cluster.Cores.Arrive(cluster.Find<RegisterPrepare>(1, 2));
+        cluster.Cores.Arrive(cluster.Find<RegisterPrepare>(1, 3));
+        cluster.Cores.Complete(2);
+        cluster.Cores.Complete(3);
+        cluster.Arrive<RegisterPromise>(2, 1); // proposes; its own vote is not durable
+        cluster.Arrive<RegisterAccept>(1, 2);
+        cluster.Arrive<RegisterAccept>(1, 3);
+        cluster.Cores.Complete(2);
+        cluster.Cores.Complete(3);
+        cluster.Arrive<RegisterVote>(2, 1);
+        cluster.Arrive<RegisterVote>(3, 1);
+        Assert.True(cluster.Cores.HasPending(1));
+        long second = cluster.Write(1, "b");
+        Assert.DoesNotContain(cluster.Cores.InFlight, f => f.Message is RegisterAccept { Ballot.Round: > 1 });
+        cluster.Cores.Settle();
+        Assert.Equal("Done", cluster.AnswerOf(second));
     }
 
-    // paxos.md §15, phase-1-read (bug 8): the writer dies after one acceptor has voted; readers must not see it come and go.
+    // paxos.md §15, phase-1-read (bug 8): the writer stops after one acceptor has voted. A value that was read must not disappear.
     [Fact]
-    public void Phase_1_read()
+    public void A_value_that_was_read_does_not_disappear()
     {
-        var w = new RegisterBench(3);
-        long write = w.Write(1, "v");
-        w.Bench.Complete(1);
-        w.Arrive<RegisterPrepare>(1, 2);
-        w.Bench.Complete(2);
-        w.Arrive<RegisterPromise>(2, 1);
-        w.Bench.Complete(1); // n1 alone has voted
-        Assert.Null(w.AnswerOf(write));
-        w.Bench.Flying.Clear();
+        var cluster = new RegisterCluster(3);
+        long write = cluster.Write(1, "v");
+        cluster.Cores.Complete(1);
+        cluster.Arrive<RegisterPrepare>(1, 2);
+        cluster.Cores.Complete(2);
+        cluster.Arrive<RegisterPromise>(2, 1);
+        cluster.Cores.Complete(1); // n1 alone has voted
+        Assert.Null(cluster.AnswerOf(write));
+        cluster.Cores.InFlight.Clear();
         var seen = new List<string?>();
         foreach (
             int[] quorum in (int[][])
@@ -147,130 +147,130 @@ public class RegisterTests
                 ]
         )
         {
-            long read = w.Read(2);
-            w.Pass(200_000, quorum);
-            w.Bench.Flying.Clear();
-            seen.Add(w.AnswerOf(read));
+            long read = cluster.Read(2);
+            cluster.Pass(200_000, quorum);
+            cluster.Cores.InFlight.Clear();
+            seen.Add(cluster.AnswerOf(read));
         }
         Assert.Equal(["NotFound", "Done v", "Done v"], seen);
     }
 
-    // paxos.md, bug 9: the first try was accepted by one; the proposer tries again and finds its own change.
+    // paxos.md, bug 9: one acceptor accepted the first attempt. The proposer retries and finds its own change.
     [Fact]
     public void A_retry_finds_its_own_change()
     {
-        var w = new RegisterBench(3);
-        w.Write(1, "a");
-        w.Bench.Settle();
-        long write = w.Write(1, "b");
-        w.Bench.Complete(1);
-        w.Arrive<RegisterPrepare>(1, 2);
-        w.Bench.Complete(2);
-        w.Arrive<RegisterPromise>(2, 1);
-        w.Bench.Complete(1);
-        long first = w.State(1).Registers["k"].Acceptor.Accepted.Number;
-        w.Bench.Flying.Clear();
-        w.Pass(600_000); // time-out, wait, a new ballot
-        Assert.Equal("Done", w.AnswerOf(write));
-        Assert.Equal(first, w.VersionOf(write)); // not made a second time
+        var cluster = new RegisterCluster(3);
+        cluster.Write(1, "a");
+        cluster.Cores.Settle();
+        long write = cluster.Write(1, "b");
+        cluster.Cores.Complete(1);
+        cluster.Arrive<RegisterPrepare>(1, 2);
+        cluster.Cores.Complete(2);
+        cluster.Arrive<RegisterPromise>(2, 1);
+        cluster.Cores.Complete(1);
+        long first = cluster.State(1).Registers["k"].Acceptor.Accepted.Number;
+        cluster.Cores.InFlight.Clear();
+        cluster.Pass(600_000); // timeout, backoff and a new ballot
+        Assert.Equal("Done", cluster.AnswerOf(write));
+        Assert.Equal(first, cluster.VersionOf(write)); // not applied a second time
     }
 
-    // Seed 64 of the first hunt: the register remembers one client here, and what it forgot last is the very change that is tried again.
+    // The register remembers only one client here, and has forgotten exactly the change that is retried.
     [Fact]
     public void A_retry_that_was_forgotten_is_unknown()
     {
-        var w = new RegisterBench(3, new CasPaxosOptions { OneRoundTrip = false, MaxClients = 1 });
-        long write = w.Write(1, "b");
-        w.Bench.Complete(1);
-        w.Arrive<RegisterPrepare>(1, 2);
-        w.Bench.Complete(2);
-        w.Arrive<RegisterPromise>(2, 1);
-        w.Bench.Complete(1); // n1 alone has voted
-        w.Bench.Flying.Clear();
-        long over = w.Write(2, "c");
-        w.Bench.Settle(1, 2);
-        w.Pass(50_000, 1, 2);
-        Assert.Equal("Done", w.AnswerOf(over)); // made on top of b, which is n1's
-        Assert.Null(w.AnswerOf(write));
-        w.Pass(600_000);
-        Assert.Equal("Unknown", w.AnswerOf(write));
-        Assert.Equal("Done c", Answered(w, w.Read(3)));
+        var cluster = new RegisterCluster(3, new CasPaxosOptions { OneRoundTrip = false, MaxClients = 1 });
+        long write = cluster.Write(1, "b");
+        cluster.Cores.Complete(1);
+        cluster.Arrive<RegisterPrepare>(1, 2);
+        cluster.Cores.Complete(2);
+        cluster.Arrive<RegisterPromise>(2, 1);
+        cluster.Cores.Complete(1); // n1 alone has voted
+        cluster.Cores.InFlight.Clear();
+        long over = cluster.Write(2, "c");
+        cluster.Cores.Settle(1, 2);
+        cluster.Pass(50_000, 1, 2);
+        Assert.Equal("Done", cluster.AnswerOf(over)); // applied on top of the write of n1
+        Assert.Null(cluster.AnswerOf(write));
+        cluster.Pass(600_000);
+        Assert.Equal("Unknown", cluster.AnswerOf(write));
+        Assert.Equal("Done c", Answered(cluster, cluster.Read(3)));
     }
 
     [Fact]
-    public void A_client_that_asks_again_elsewhere_is_answered_with_what_happened()
+    public void A_retry_at_another_member_returns_the_original_result()
     {
-        var w = new RegisterBench(3);
-        long first = w.Write(1, "a", client: 7, sequence: 1);
-        w.Bench.Settle();
-        w.Write(2, "b");
-        w.Bench.Settle();
-        long again = w.Write(3, "a", client: 7, sequence: 1);
-        w.Bench.Settle();
-        Assert.Equal(w.VersionOf(first), w.VersionOf(again));
-        Assert.Equal("Done b", Answered(w, w.Read(1)));
+        var cluster = new RegisterCluster(3);
+        long first = cluster.Write(1, "a", client: 7, sequence: 1);
+        cluster.Cores.Settle();
+        cluster.Write(2, "b");
+        cluster.Cores.Settle();
+        long again = cluster.Write(3, "a", client: 7, sequence: 1);
+        cluster.Cores.Settle();
+        Assert.Equal(cluster.VersionOf(first), cluster.VersionOf(again));
+        Assert.Equal("Done b", Answered(cluster, cluster.Read(1)));
     }
 
     [Fact]
-    public void Who_proposed_and_reached_nobody_says_unknown_and_who_did_not_propose_says_busy()
+    public void An_isolated_member_that_proposed_no_value_answers_Busy()
     {
-        var w = new RegisterBench(3);
-        long alone = w.Write(1, "a");
-        w.Pass(6_000_000, 1);
-        Assert.Equal("Busy", w.AnswerOf(alone));
-        long read = w.Read(1);
-        w.Pass(6_000_000, 1);
-        Assert.Equal("Busy", w.AnswerOf(read));
+        var cluster = new RegisterCluster(3);
+        long alone = cluster.Write(1, "a");
+        cluster.Pass(6_000_000, 1);
+        Assert.Equal("Busy", cluster.AnswerOf(alone));
+        long read = cluster.Read(1);
+        cluster.Pass(6_000_000, 1);
+        Assert.Equal("Busy", cluster.AnswerOf(read));
     }
 
     [Fact]
-    public void A_deleted_register_is_collected_when_everybody_is_there()
+    public void A_deleted_register_is_collected_when_all_members_are_up()
     {
-        var w = new RegisterBench(3, new CasPaxosOptions { CollectAfterMicros = 20_000 });
-        w.Write(1, "a");
-        w.Bench.Settle();
-        long deleted = w.Delete(1);
-        w.Bench.Settle();
-        w.Bench.Crash(3);
-        w.Pass(400_000, 1, 2);
-        Assert.All([1, 2], i => Assert.True(w.State(i).Registers.ContainsKey("k"))); // somebody is away
-        w.Bench.Flying.Clear();
-        w.Bench.Start(3);
-        w.Pass(4_000_000);
-        Assert.All([1, 2, 3], i => Assert.Empty(w.State(i).Registers));
-        Assert.All([1, 2, 3], i => Assert.Equal(Instant.Never, w.Bench.Core(i).NextWake));
-        Assert.True(w.State(2).Ages.Age > 0);
-        long anew = w.Write(2, "b", ifVersion: 0);
-        w.Bench.Settle();
-        Assert.True(w.VersionOf(anew) > w.VersionOf(deleted)); // versions go on above what was collected
+        var cluster = new RegisterCluster(3, new CasPaxosOptions { CollectAfterMicros = 20_000 });
+        cluster.Write(1, "a");
+        cluster.Cores.Settle();
+        long deleted = cluster.Delete(1);
+        cluster.Cores.Settle();
+        cluster.Cores.Crash(3);
+        cluster.Pass(400_000, 1, 2);
+        Assert.All([1, 2], i => Assert.True(cluster.State(i).Registers.ContainsKey("k"))); // member 3 is down
+        cluster.Cores.InFlight.Clear();
+        cluster.Cores.Start(3);
+        cluster.Pass(4_000_000);
+        Assert.All([1, 2, 3], i => Assert.Empty(cluster.State(i).Registers));
+        Assert.All([1, 2, 3], i => Assert.Equal(Instant.Never, cluster.Cores.Core(i).NextWake));
+        Assert.True(cluster.State(2).Ages.Age > 0);
+        long anew = cluster.Write(2, "b", ifVersion: 0);
+        cluster.Cores.Settle();
+        Assert.True(cluster.VersionOf(anew) > cluster.VersionOf(deleted)); // versions continue above those of the collected register
     }
 
-    // paxos.md §15, resurrect (bug 18): an Accept from before the deletion comes after the register was erased everywhere.
+    // paxos.md §15, resurrect (bug 18): an Accept from before the deletion arrives after the register was erased everywhere.
     [Fact]
-    public void Resurrect()
+    public void A_late_Accept_does_not_resurrect_a_collected_register()
     {
-        var w = new RegisterBench(3, new CasPaxosOptions { CollectAfterMicros = 20_000 });
-        w.Write(1, "a");
-        w.Bench.Settle();
-        w.Write(1, "late"); // with the next ballot in hand
-        var late = w.Bench.Flying.Where(f => f.Message is RegisterAccept).ToList();
+        var cluster = new RegisterCluster(3, new CasPaxosOptions { CollectAfterMicros = 20_000 });
+        cluster.Write(1, "a");
+        cluster.Cores.Settle();
+        cluster.Write(1, "late"); // uses the cached ballot
+        var late = cluster.Cores.InFlight.Where(f => f.Message is RegisterAccept).ToList();
         Assert.Equal(2, late.Count);
-        w.Bench.Crash(1);
-        w.Bench.Flying.Clear();
-        w.Bench.Start(1);
-        w.Delete(2);
-        w.Pass(4_000_000);
-        Assert.All([1, 2, 3], i => Assert.Empty(w.State(i).Registers));
+        cluster.Cores.Crash(1);
+        cluster.Cores.InFlight.Clear();
+        cluster.Cores.Start(1);
+        cluster.Delete(2);
+        cluster.Pass(4_000_000);
+        Assert.All([1, 2, 3], i => Assert.Empty(cluster.State(i).Registers));
         foreach (var f in late)
-            w.Bench.Arrive(f);
-        w.Bench.Complete(2);
-        w.Bench.Complete(3);
-        Assert.Equal(2, w.Bench.Flying.Count(f => f.Message is RegisterConflict));
-        Assert.Equal("NotFound", Answered(w, w.Read(3)));
+            cluster.Cores.Arrive(f);
+        cluster.Cores.Complete(2);
+        cluster.Cores.Complete(3);
+        Assert.Equal(2, cluster.Cores.InFlight.Count(f => f.Message is RegisterConflict));
+        Assert.Equal("NotFound", Answered(cluster, cluster.Read(3)));
     }
 
     [Fact]
-    public void A_member_with_another_directory_stands_aside()
+    public void A_member_with_another_directory_does_not_participate()
     {
         var core = new CasPaxosCore(new CasPaxosOptions());
         var outbox = new Outbox();
@@ -294,7 +294,7 @@ public class RegisterTests
     }
 
     [Fact]
-    public void Bytes_that_are_no_change_no_result_and_no_message_are_none()
+    public void Invalid_changes_results_and_messages_are_rejected()
     {
         var change = new RegisterChange(ChangeKind.WriteIf, "k", Payload.Of([1, 2]), 5, 6, 7);
         byte[] bytes = change.Encode().Span.ToArray();
@@ -307,29 +307,28 @@ public class RegisterTests
         );
         Assert.Null(RegisterResult.Decode([1]));
         var codec = new CasPaxosCodec();
-        var w = new ByteWriter();
+        var writer = new ByteWriter();
         codec.Encode(
             new RegisterAccept("k", new Ballot(1, new ReplicaId(1)), Payload.Of([1]), new Ballot(2, new ReplicaId(1)), 3),
-            null!,
-            w
+            null!, writer
         );
-        byte[] whole = w.Written.ToArray();
+        byte[] whole = writer.Written.ToArray();
         for (int i = 0; i < whole.Length; i++)
             Assert.Null(codec.Decode(whole.AsSpan(0, i), new PayloadChunks(), default));
         Assert.IsType<RegisterAccept>(codec.Decode(whole, new PayloadChunks(), default));
     }
 
     [Fact]
-    public void A_fork_goes_its_own_way()
+    public void A_fork_is_independent_of_its_original()
     {
-        var w = new RegisterBench(3, new CasPaxosOptions());
-        w.Write(1, "a");
-        w.Bench.Settle();
-        w.Write(1, "b");
-        var fork = w.Bench.Core(1).Fork();
-        Assert.Equal(Print(w.Bench.Core(1)), Print(fork));
-        w.Bench.Settle();
-        Assert.NotEqual(Print(w.Bench.Core(1)), Print(fork));
+        var cluster = new RegisterCluster(3, new CasPaxosOptions());
+        cluster.Write(1, "a");
+        cluster.Cores.Settle();
+        cluster.Write(1, "b");
+        var fork = cluster.Cores.Core(1).Fork();
+        Assert.Equal(Print(cluster.Cores.Core(1)), Print(fork));
+        cluster.Cores.Settle();
+        Assert.NotEqual(Print(cluster.Cores.Core(1)), Print(fork));
         Assert.NotNull(((CasPaxosCore)fork).State.Proposers["k"].Attempt);
     }
 

@@ -7,7 +7,7 @@ public class SwimCodecTests
     private static readonly PeerId s_a = new(1),
         s_b = new(ulong.MaxValue);
 
-    private static readonly Rumor[] s_rumours =
+    private static readonly Rumor[] s_rumors =
     [
         new(s_a, PeerState.Alive, new Incarnation(3, 4), s_a, new PeerProperties(PeerKind.Client, "n2", "1.2", "zürich", 200)),
         new(s_b, PeerState.Left, new Incarnation(uint.MaxValue, 0), s_b),
@@ -15,14 +15,14 @@ public class SwimCodecTests
 
     private static readonly SwimMessage[] s_messages =
     [
-        new Ping(s_a, s_b, 7) { Rumors = s_rumours },
+        new Ping(s_a, s_b, 7) { Rumors = s_rumors },
         new PingRequest(s_a, s_b, 8, s_a),
         new Ack(s_a, s_b, 9, true),
         new Ack(s_a, s_b, 9, false),
-        new GossipMessage(s_a, s_b) { Rumors = s_rumours },
+        new GossipMessage(s_a, s_b) { Rumors = s_rumors },
         new SyncAsk(s_a, s_b, ulong.MaxValue),
         new SyncDigest(s_a, s_b, [new(s_a, PeerState.Alive, new Incarnation(1, 2)), new(s_b, PeerState.Dead, new Incarnation(3, 4))]),
-        new SyncRows(s_a, s_b, s_rumours, [s_a, s_b]),
+        new SyncRows(s_a, s_b, s_rumors, [s_a, s_b]),
     ];
 
     private static byte[] BytesOf(SwimMessage message)
@@ -33,7 +33,7 @@ public class SwimCodecTests
     }
 
     [Fact]
-    public void Every_message_comes_back_as_it_was()
+    public void Every_message_survives_a_round_trip()
     {
         foreach (var message in s_messages)
         {
@@ -46,7 +46,7 @@ public class SwimCodecTests
     }
 
     [Fact]
-    public void A_part_of_a_message_is_none()
+    public void A_truncated_message_is_rejected()
     {
         foreach (var message in s_messages)
         {
@@ -57,22 +57,22 @@ public class SwimCodecTests
     }
 
     [Fact]
-    public void A_digest_out_of_order_is_none()
+    public void An_unordered_digest_is_rejected()
     {
         var holding = new PeerSummary(s_b, PeerState.Alive, new Incarnation(1, 2));
         Assert.Null(SwimCodec.Decode(BytesOf(new SyncDigest(s_a, s_b, [holding, holding]))));
     }
 
     [Fact]
-    public void The_size_of_a_rumour_is_what_it_takes()
+    public void The_computed_size_of_a_rumor_equals_its_encoded_size()
     {
         int empty = BytesOf(new GossipMessage(s_a, s_b)).Length;
-        foreach (var rumour in s_rumours)
-            Assert.Equal(SwimCodec.SizeOf(rumour), BytesOf(new GossipMessage(s_a, s_b) { Rumors = [rumour] }).Length - empty);
+        foreach (var rumor in s_rumors)
+            Assert.Equal(SwimCodec.SizeOf(rumor), BytesOf(new GossipMessage(s_a, s_b) { Rumors = [rumor] }).Length - empty);
     }
 
     [Fact]
-    public void Logarithms_never_fall_and_are_near_the_true_ones()
+    public void Logarithms_are_monotonic_and_nearly_exact()
     {
         for (int n = 2; n < 20_000; n++)
         {

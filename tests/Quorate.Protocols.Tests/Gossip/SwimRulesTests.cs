@@ -1,9 +1,9 @@
 using Quorate.Protocols.Gossip;
-using static Quorate.Protocols.Tests.Gossip.SwimStage;
+using static Quorate.Scripting.SwimDriver;
 
 namespace Quorate.Protocols.Tests.Gossip;
 
-/// <summary>The rules of src/Quorate.Protocols/Gossip/README.md, one peer at a time.</summary>
+/// <summary>Tests the rules of src/Quorate.Protocols/Gossip/README.md on a single peer.</summary>
 public class SwimRulesTests
 {
     private const long Second = 1_000_000;
@@ -11,93 +11,93 @@ public class SwimRulesTests
     [Theory]
     [InlineData(5, 0, 5, 1)]
     [InlineData(5, 7, 5, 8)]
-    [InlineData(9, 3, 9, 4)] // a life that its restored disk forgot
-    public void Whoever_is_accused_speaks_above_the_accusation(uint start, uint word, uint thenStart, uint thenWord)
+    [InlineData(9, 3, 9, 4)] // an incarnation that the restored disk does not know
+    public void An_accused_peer_raises_its_incarnation_above_the_accusation(uint start, uint counter, uint thenStart, uint thenCounter)
     {
-        var stage = new SwimStage(start: 5, others: [A]);
-        stage.Hears(new GossipMessage(A, Me) { Rumors = [Says(A, PeerState.Dead, Me, start, word)] });
-        Assert.Equal(new Incarnation(thenStart, thenWord), stage.Core.Incarnation);
+        var peer = new SwimDriver(start: 5, others: [A]);
+        peer.Receive(new GossipMessage(A, Me) { Rumors = [Report(A, PeerState.Dead, Me, start, counter)] });
+        Assert.Equal(new Incarnation(thenStart, thenCounter), peer.Core.Incarnation);
     }
 
     [Fact]
-    public void An_accusation_of_an_earlier_life_is_nothing()
+    public void An_accusation_of_an_earlier_run_is_ignored()
     {
-        var stage = new SwimStage(start: 5, others: [A]);
-        stage.Hears(new GossipMessage(A, Me) { Rumors = [Says(A, PeerState.Dead, Me, 4, 900)] });
-        Assert.Equal(new Incarnation(5, 0), stage.Core.Incarnation);
+        var peer = new SwimDriver(start: 5, others: [A]);
+        peer.Receive(new GossipMessage(A, Me) { Rumors = [Report(A, PeerState.Dead, Me, 4, 900)] });
+        Assert.Equal(new Incarnation(5, 0), peer.Core.Incarnation);
     }
 
     [Fact]
-    public void An_incarnation_that_nobody_can_have_reached_is_refused()
+    public void An_implausibly_high_incarnation_is_refused()
     {
-        var stage = new SwimStage(others: [A, B]);
-        Rumor[] forged = [Says(A, PeerState.Suspect, B, 1, uint.MaxValue), Says(A, PeerState.Dead, Me, 5, uint.MaxValue)];
-        stage.Hears(new GossipMessage(A, Me) { Rumors = forged });
-        Assert.Equal(PeerState.Alive, stage.StateOf(B));
-        Assert.Equal(new Incarnation(5, 0), stage.Core.Incarnation);
+        var peer = new SwimDriver(others: [A, B]);
+        Rumor[] forged = [Report(A, PeerState.Suspect, B, 1, uint.MaxValue), Report(A, PeerState.Dead, Me, 5, uint.MaxValue)];
+        peer.Receive(new GossipMessage(A, Me) { Rumors = forged });
+        Assert.Equal(PeerState.Alive, peer.StateOf(B));
+        Assert.Equal(new Incarnation(5, 0), peer.Core.Incarnation);
     }
 
     [Fact]
-    public void At_one_incarnation_an_end_stays_until_the_peer_itself_speaks_again()
+    public void A_dead_peer_stays_dead_until_it_raises_its_incarnation()
     {
-        var stage = new SwimStage(others: [A, B]);
-        stage.Hears(new GossipMessage(A, Me) { Rumors = [Says(A, PeerState.Dead, B, 1, 0)] });
-        stage.Waits(Second, Well);
-        stage.Hears(new GossipMessage(A, Me) { Rumors = [Alive(B, 1, 0), Says(A, PeerState.Suspect, B, 1, 0)] });
-        Assert.Equal(PeerState.Dead, stage.StateOf(B));
-        stage.Hears(new GossipMessage(A, Me) { Rumors = [Alive(B, 1, 1)] });
-        Assert.Equal(PeerState.Alive, stage.StateOf(B));
-        Assert.Equal(PeerState.Alive, Assert.Single(stage.Told).State);
+        var peer = new SwimDriver(others: [A, B]);
+        peer.Receive(new GossipMessage(A, Me) { Rumors = [Report(A, PeerState.Dead, B, 1, 0)] });
+        peer.Advance(Second, AckPings);
+        peer.Receive(new GossipMessage(A, Me) { Rumors = [Alive(B, 1, 0), Report(A, PeerState.Suspect, B, 1, 0)] });
+        Assert.Equal(PeerState.Dead, peer.StateOf(B));
+        peer.Receive(new GossipMessage(A, Me) { Rumors = [Alive(B, 1, 1)] });
+        Assert.Equal(PeerState.Alive, peer.StateOf(B));
+        Assert.Equal(PeerState.Alive, Assert.Single(peer.Events).State);
     }
 
     [Fact]
-    public void A_message_for_somebody_else_is_not_answered()
+    public void A_message_for_another_peer_is_not_answered()
     {
-        var stage = new SwimStage(others: [A]);
-        Assert.Empty(stage.Hears(new Ping(A, B, 1)).Sent);
-        Assert.IsType<Ack>(Assert.Single(stage.Hears(new Ping(A, Me, 1)).Sent));
+        var peer = new SwimDriver(others: [A]);
+        Assert.Empty(peer.Receive(new Ping(A, B, 1)).Sent);
+        Assert.IsType<Ack>(Assert.Single(peer.Receive(new Ping(A, Me, 1)).Sent));
     }
 
     [Fact]
-    public void The_accused_hears_of_it_first()
+    public void A_suspected_peer_receives_the_suspicion_first()
     {
-        var stage = new SwimStage(others: [A, B, C]);
-        stage.Hears(new GossipMessage(A, Me) { Rumors = [Says(A, PeerState.Suspect, B, 1, 0)] });
-        stage.Waits(Second / 2, Well); // until nobody else is told any more
-        var ack = Assert.Single(stage.Hears(new Ping(B, Me, 1)).Sent);
+        var peer = new SwimDriver(others: [A, B, C]);
+        peer.Receive(new GossipMessage(A, Me) { Rumors = [Report(A, PeerState.Suspect, B, 1, 0)] });
+        peer.Advance(Second / 2, AckPings); // until the rumor is not spread any further
+        var ack = Assert.Single(peer.Receive(new Ping(B, Me, 1)).Sent);
         Assert.Equal((B, PeerState.Suspect), ack.Rumors.Select(r => (r.Id, r.State)).FirstOrDefault());
     }
 
-    // A draw with a bounded number of tries would miss the only one now and then.
+    // A random choice with a limited number of attempts would sometimes miss the only candidate.
     [Fact]
-    public void The_only_one_that_can_help_is_asked_every_time()
+    public void The_only_possible_helper_is_asked_for_every_indirect_probe()
     {
-        var stage = new SwimStage(others: [A, B]);
+        var peer = new SwimDriver(others: [A, B]);
         int failed = 0,
             asked = 0;
-        stage.Waits(120 * Second, m =>
+        peer.Advance(120 * Second, m =>
         {
             if (m is PingRequest)
                 asked++;
             if (m is Ping { To: var to } && to == A)
                 failed++;
             return m is PingRequest r ? new Ack(r.To, Me, r.Number, true)
-                : m.To == B ? Well(m)
+                : m.To == B ? AckPings(m)
                 : null;
         });
         Assert.True(failed > 50 && asked >= failed - 1, $"{failed} probes without an answer, {asked} times the other one was asked");
-        Assert.Equal(PeerState.Alive, stage.StateOf(A));
+        Assert.Equal(PeerState.Alive, peer.StateOf(A));
     }
 
     [Fact]
-    public void What_cannot_be_sent_is_tried_by_others_at_once()
+    public void An_unsent_probe_is_immediately_retried_through_other_peers()
     {
-        var stage = new SwimStage(others: [A, B, C]);
-        while (!stage.Sent.Exists(m => m is Ping))
-            stage.Waits(10_000);
-        var target = stage.Sent.Find(m => m is Ping)!.To;
-        stage.Does((core, now, step) => core.Unsent(now, target, step));
-        Assert.Equal(2, stage.Sent.Count(m => m is PingRequest r && r.Target == target));
+        var peer = new SwimDriver(others: [A, B, C]);
+        while (!peer.Sent.Exists(m => m is Ping))
+            peer.Advance(10_000);
+        var target = peer.Sent.Find(m => m is Ping)!.To;
+        peer.Step((core, now, step) => core.Unsent(now, target, step));
+        Assert.Equal(2, peer.Sent.Count(m => m is PingRequest r && r.Target == target));
     }
 
     [Fact]
@@ -105,10 +105,10 @@ public class SwimRulesTests
     {
         long Until(int accusers)
         {
-            var stage = new SwimStage(others: [A, B, C, new PeerId(5), new PeerId(6)]);
+            var peer = new SwimDriver(others: [A, B, C, new PeerId(5), new PeerId(6)]);
             for (ulong by = 2; by < 2 + (ulong)accusers; by++)
-                stage.Hears(new GossipMessage(A, Me) { Rumors = [Says(new PeerId(by), PeerState.Suspect, new PeerId(6), 1, 0)] });
-            return stage.Core.State.Find(new PeerId(6))!.Deadline - stage.Core.State.Now;
+                peer.Receive(new GossipMessage(A, Me) { Rumors = [Report(new PeerId(by), PeerState.Suspect, new PeerId(6), 1, 0)] });
+            return peer.Core.State.Find(new PeerId(6))!.Deadline - peer.Core.State.Now;
         }
         long[] times = [Until(1), Until(2), Until(3), Until(4)];
         Assert.True(times[0] > times[1] && times[1] > times[2] && times[2] == times[3], string.Join(", ", times));
@@ -117,81 +117,81 @@ public class SwimRulesTests
     [Fact]
     public void One_accuser_counts_once()
     {
-        var stage = new SwimStage(others: [A, B, C, new PeerId(5)]);
-        stage.Hears(new GossipMessage(A, Me) { Rumors = [Says(A, PeerState.Suspect, B, 1, 0)] });
-        long until = stage.Core.State.Find(B)!.Deadline;
-        stage.Hears(new GossipMessage(C, Me) { Rumors = [Says(A, PeerState.Suspect, B, 1, 0)] });
-        Assert.Equal(until, stage.Core.State.Find(B)!.Deadline);
+        var peer = new SwimDriver(others: [A, B, C, new PeerId(5)]);
+        peer.Receive(new GossipMessage(A, Me) { Rumors = [Report(A, PeerState.Suspect, B, 1, 0)] });
+        long until = peer.Core.State.Find(B)!.Deadline;
+        peer.Receive(new GossipMessage(C, Me) { Rumors = [Report(A, PeerState.Suspect, B, 1, 0)] });
+        Assert.Equal(until, peer.Core.State.Find(B)!.Deadline);
     }
 
     [Fact]
-    public void Where_nobody_could_confirm_it_a_suspicion_is_short()
+    public void A_suspicion_that_no_peer_could_confirm_is_short()
     {
-        var stage = new SwimStage(others: [A, B]);
-        stage.Hears(new GossipMessage(A, Me) { Rumors = [Says(A, PeerState.Suspect, B, 1, 0)] });
-        Assert.Equal(new SwimOptions().ShortestSuspicionMicros(3), stage.Core.State.Find(B)!.Deadline - stage.Core.State.Now);
+        var peer = new SwimDriver(others: [A, B]);
+        peer.Receive(new GossipMessage(A, Me) { Rumors = [Report(A, PeerState.Suspect, B, 1, 0)] });
+        Assert.Equal(new SwimOptions().ShortestSuspicionMicros(3), peer.Core.State.Find(B)!.Deadline - peer.Core.State.Now);
     }
 
     [Fact]
-    public void Whoever_hears_nobody_doubts_itself_and_probes_more_slowly()
+    public void A_peer_without_responses_lowers_its_health_and_probes_more_slowly()
     {
-        var stage = new SwimStage(others: [A, B, C]);
-        stage.Waits(Second);
-        Assert.True(stage.Core.State.Health > 0);
-        Assert.InRange(stage.Sent.Count(m => m is Ping), 1, 3); // four, when it feels well
+        var peer = new SwimDriver(others: [A, B, C]);
+        peer.Advance(Second);
+        Assert.True(peer.Core.State.Health > 0);
+        Assert.InRange(peer.Sent.Count(m => m is Ping), 1, 3); // a healthy peer sends four
     }
 
     [Fact]
-    public void Whoever_slept_judges_nobody_by_that()
+    public void A_pause_does_not_count_toward_a_suspicion()
     {
-        var stage = new SwimStage(others: [A, B]);
-        stage.Hears(new GossipMessage(A, Me) { Rumors = [Says(A, PeerState.Suspect, B, 1, 0)] });
-        stage.Sleeps(100 * Second).Waits(1);
-        Assert.Equal(PeerState.Suspect, stage.StateOf(B));
+        var peer = new SwimDriver(others: [A, B]);
+        peer.Receive(new GossipMessage(A, Me) { Rumors = [Report(A, PeerState.Suspect, B, 1, 0)] });
+        peer.Pause(100 * Second).Advance(1);
+        Assert.Equal(PeerState.Suspect, peer.StateOf(B));
     }
 
     [Fact]
-    public void Nobody_dies_of_what_another_table_says()
+    public void A_sync_does_not_declare_a_peer_dead()
     {
-        var stage = new SwimStage(others: [A, B, C]);
-        stage.Hears(new SyncRows(A, Me, [Says(A, PeerState.Dead, B, 1, 0)], []));
-        Assert.Equal(PeerState.Alive, stage.StateOf(B));
-        Assert.Equal(B, Assert.Single(stage.Sent).To); // it is told
-        while (!stage.Sent.Exists(m => m is Ping))
-            stage.Waits(10_000);
-        Assert.Equal(B, stage.Sent.Find(m => m is Ping)!.To); // and probed before the others
+        var peer = new SwimDriver(others: [A, B, C]);
+        peer.Receive(new SyncRows(A, Me, [Report(A, PeerState.Dead, B, 1, 0)], []));
+        Assert.Equal(PeerState.Alive, peer.StateOf(B));
+        Assert.Equal(B, Assert.Single(peer.Sent).To); // B is notified
+        while (!peer.Sent.Exists(m => m is Ping))
+            peer.Advance(10_000);
+        Assert.Equal(B, peer.Sent.Find(m => m is Ping)!.To); // and probed before the others
     }
 
     [Fact]
-    public void Whoever_leaves_says_so_and_nothing_else_any_more()
+    public void A_leaving_peer_announces_it_and_does_not_refute_it()
     {
-        var stage = new SwimStage(others: [A, B, C]);
-        stage.Does((core, now, step) => core.Leave(now, step));
-        Assert.False(stage.Core.HasLeft);
-        stage.Hears(new GossipMessage(A, Me) { Rumors = [Says(Me, PeerState.Left, Me, 5, 0)] });
-        stage.Waits(2 * Second);
-        Assert.True(stage.Core.HasLeft);
-        Assert.Equal(new Incarnation(5, 0), stage.Core.Incarnation);
-        Assert.Contains(stage.Sent, m => m.Rumors.Any(r => r.Id == Me && r.State == PeerState.Left));
+        var peer = new SwimDriver(others: [A, B, C]);
+        peer.Step((core, now, step) => core.Leave(now, step));
+        Assert.False(peer.Core.HasLeft);
+        peer.Receive(new GossipMessage(A, Me) { Rumors = [Report(Me, PeerState.Left, Me, 5, 0)] });
+        peer.Advance(2 * Second);
+        Assert.True(peer.Core.HasLeft);
+        Assert.Equal(new Incarnation(5, 0), peer.Core.Incarnation);
+        Assert.Contains(peer.Sent, m => m.Rumors.Any(r => r.Id == Me && r.State == PeerState.Left));
     }
 
     [Fact]
     public void A_new_load_waits_for_its_turn_and_a_new_address_does_not()
     {
-        var stage = new SwimStage(others: [A, B]);
-        stage.Does((core, now, step) => core.Change(now, Properties(Me) with { Load = 9 }, step));
-        Assert.Equal(0u, stage.Core.Incarnation.Counter);
-        stage.Waits(Second, Well);
-        Assert.Equal(1u, stage.Core.Incarnation.Counter);
-        stage.Does((core, now, step) => core.Change(now, Properties(Me) with { Address = "elsewhere", Load = 9 }, step));
-        Assert.Equal(2u, stage.Core.Incarnation.Counter);
+        var peer = new SwimDriver(others: [A, B]);
+        peer.Step((core, now, step) => core.Change(now, Properties(Me) with { Load = 9 }, step));
+        Assert.Equal(0u, peer.Core.Incarnation.Counter);
+        peer.Advance(Second, AckPings);
+        Assert.Equal(1u, peer.Core.Incarnation.Counter);
+        peer.Step((core, now, step) => core.Change(now, Properties(Me) with { Address = "elsewhere", Load = 9 }, step));
+        Assert.Equal(2u, peer.Core.Incarnation.Counter);
     }
 
     [Fact]
-    public void Texts_that_do_not_fit_are_refused()
+    public void Oversized_properties_are_refused()
     {
-        var stage = new SwimStage();
+        var peer = new SwimDriver();
         var wrong = Properties(Me) with { Labels = new string('z', 256) };
-        Assert.Throws<ArgumentException>(() => stage.Does((core, now, step) => core.Change(now, wrong, step)));
+        Assert.Throws<ArgumentException>(() => peer.Step((core, now, step) => core.Change(now, wrong, step)));
     }
 }

@@ -1,5 +1,4 @@
 using Quorate.Protocols.MultiPaxos;
-using Quorate.Protocols.Tests.Stage;
 using Ballot = Quorate.Protocols.Paxos.Ballot;
 
 namespace Quorate.Protocols.Tests.MultiPaxos;
@@ -11,7 +10,7 @@ public class MultiPaxosCodecTests
     private readonly MultiPaxosCodec _codec = new();
     private readonly PayloadChunks _chunks = new();
 
-    /// <summary>Two slots of an older ballot, two of the newest.</summary>
+    /// <summary>Creates a journal with two slots of an older ballot and two of the newest.</summary>
     private static JournalImage Journal()
     {
         var image = new JournalImage();
@@ -139,10 +138,10 @@ public class MultiPaxosCodecTests
     }
 
     [Fact]
-    public void A_range_that_is_gone_is_not_sent() => Assert.Equal(EntryRead.Gone, _codec.Encode(Range(1, 9), Journal(), new ByteWriter()));
+    public void A_compacted_range_is_not_sent() => Assert.Equal(EntryRead.Gone, _codec.Encode(Range(1, 9), Journal(), new ByteWriter()));
 
     [Fact]
-    public void An_older_stamp_above_what_is_chosen_is_no_Accept()
+    public void An_Accept_with_an_older_stamp_above_the_chosen_slots_is_rejected()
     {
         var bytes = new ByteWriter();
         Assert.Equal(
@@ -167,7 +166,7 @@ public class MultiPaxosCodecTests
     }
 
     [Fact]
-    public void Cut_flipped_and_random_bytes_never_throw()
+    public void Truncated_flipped_and_random_bytes_never_throw()
     {
         var chance = new Prng(5);
         foreach (var message in Messages())
@@ -180,7 +179,7 @@ public class MultiPaxosCodecTests
             {
                 byte[] bad = [.. bytes];
                 bad[chance.Below(bad.Length)] ^= (byte)(1 << (int)chance.Below(8));
-                _codec.Decode(bad, _chunks, default); // a message or none, never an exception, never an allocation by an unchecked count
+                _codec.Decode(bad, _chunks, default); // must not throw, or allocate by an unchecked count
             }
         }
         for (int i = 0; i < 20_000; i++)
@@ -188,13 +187,13 @@ public class MultiPaxosCodecTests
             var noise = new byte[2 + chance.Below(200)];
             for (int at = 0; at < noise.Length; at++)
                 noise[at] = (byte)chance.Next();
-            (noise[0], noise[1]) = (MultiPaxosCodec.Format, (byte)chance.Below(16)); // else it is dropped at its first byte
+            (noise[0], noise[1]) = (MultiPaxosCodec.Format, (byte)chance.Below(16)); // otherwise it is rejected at its first byte
             _codec.Decode(noise, _chunks, default);
         }
     }
 
     [Fact]
-    public void A_rotten_payload_is_refused()
+    public void A_corrupted_payload_is_rejected()
     {
         byte[] bad = Encoded(Range(1, 4));
         bad[^1] ^= 1;

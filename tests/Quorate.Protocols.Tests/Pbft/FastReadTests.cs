@@ -3,17 +3,18 @@ using Digest = Quorate.Protocols.Pbft.Digest;
 
 namespace Quorate.Protocols.Tests.Pbft;
 
-/// <summary>Reads past the order (pbft.md §7.5) at a member that joins, where no play leads.</summary>
+/// <summary>Tests reads that bypass ordering (pbft.md §7.5) at a joining member, which no transcript covers.</summary>
 public class FastReadTests
 {
     private const long Boundary = 12;
 
     /// <summary>
-    /// 1 The checkpoint behind which a new member votes is durable; the record of its first view is on its way. 2 Others decide something, it hears of it and answers a read. 3 The power goes, and its next start finds nothing that says that it ever spoke:
-    /// it would answer from the older state that its disk has.
+    /// Prevents this race: (1) The checkpoint after which a new member votes is durable, but the record of its first view is not. (2) The
+    /// other members decide something, and the new member learns of it and answers a read. (3) It loses power, finds no record of having
+    /// participated, and answers from the older state on its disk.
     /// </summary>
     [Fact]
-    public void Whoever_joins_answers_no_read_before_its_next_start_would_know_of_it()
+    public void A_joining_member_answers_no_read_before_its_participation_is_durable()
     {
         var four = new ClusterConfiguration(
             Enumerable.Range(1, 4).Select(i => new ConfiguredMember(new ReplicaId((byte)i), (ulong)i, true, ""))

@@ -2,7 +2,7 @@ using Quorate.Protocols.Pbft;
 
 namespace Quorate.Protocols.Tests.Pbft;
 
-/// <summary>Who votes (pbft.md §17 H6, H7), and how many are enough (§1).</summary>
+/// <summary>Tests the set of voters (pbft.md §17 H6, H7) and the quorum sizes (§1).</summary>
 public class MembershipTests
 {
     private static ConfiguredMember Member(int id, ulong directory = 0) =>
@@ -23,7 +23,7 @@ public class MembershipTests
         InlineData(8, 2, 6, 3),
         InlineData(9, 2, 6, 3)
     ]
-    public void Any_two_quorums_meet_in_one_that_does_not_lie(int voters, int faults, int quorum, int weak)
+    public void Any_two_quorums_share_a_correct_member(int voters, int faults, int quorum, int weak)
     {
         Assert.Equal(
             (faults, quorum, weak),
@@ -33,10 +33,10 @@ public class MembershipTests
     }
 
     [Fact]
-    public void One_word_changes_nothing_and_two_schedule_it_behind_a_checkpoint_that_all_pass()
+    public void Two_approvals_schedule_a_change_after_a_future_checkpoint()
     {
         var table = Table;
-        var wanted = s_four.With(Member(4, 40)); // its disk was lost: another directory, and so another key
+        var wanted = s_four.With(Member(4, 40)); // the member lost its disk, so it has a new directory and key
         Assert.Equal(ApprovalOutcome.Counted, table.Apply(5, 1, new Approval(0, wanted)));
         Assert.Equal(ApprovalOutcome.Counted, table.Apply(6, 1, new Approval(0, wanted)));
         Assert.Equal(ApprovalOutcome.Scheduled, table.Apply(7, 3, new Approval(0, wanted)));
@@ -46,17 +46,17 @@ public class MembershipTests
     }
 
     [Fact]
-    public void What_is_void()
+    public void Invalid_approvals_are_void()
     {
         var wanted = s_four.Without(new ReplicaId(4));
-        Assert.Equal(ApprovalOutcome.Void, Table.Apply(5, 99, new Approval(0, wanted))); // no voter's
-        Assert.Equal(ApprovalOutcome.Void, Table.Apply(5, 1, new Approval(1, wanted))); // of another configuration
+        Assert.Equal(ApprovalOutcome.Void, Table.Apply(5, 99, new Approval(0, wanted))); // not from a voter
+        Assert.Equal(ApprovalOutcome.Void, Table.Apply(5, 1, new Approval(1, wanted))); // for another configuration
         Assert.Equal(ApprovalOutcome.Void, Table.Apply(5, 1, new Approval(0, wanted.With(Member(5))))); // two steps at once
         Assert.Equal(ApprovalOutcome.Void, Table.Apply(5, 1, new Approval(0, s_four))); // no step at all
         var table = Table;
         table.Apply(5, 1, new Approval(0, wanted));
         table.Apply(5, 2, new Approval(0, wanted));
-        Assert.Equal(ApprovalOutcome.Void, table.Apply(9, 1, new Approval(1, s_four.With(Member(5))))); // not before the last one is in force
+        Assert.Equal(ApprovalOutcome.Void, table.Apply(9, 1, new Approval(1, s_four.With(Member(5))))); // the previous change is not in effect yet
     }
 
     [Fact]
@@ -72,22 +72,22 @@ public class MembershipTests
     }
 
     [Fact]
-    public void A_silent_origin_holds_up_nobody_and_a_flood_only_itself()
+    public void A_flooding_origin_delays_only_itself()
     {
         var queues = new RequestQueues();
         for (byte i = 0; i < 50; i++)
-            queues.Add(Wish(1, i), 0, 1_000);
-        queues.Add(Wish(2, 0), 0, 1_000);
-        queues.Add(Wish(3, 0), 0, 1_000);
+            queues.Add(NewRequest(1, i), 0, 1_000);
+        queues.Add(NewRequest(2, 0), 0, 1_000);
+        queues.Add(NewRequest(3, 0), 0, 1_000);
         Assert.True(queues.BytesOf(1) <= 1_000);
-        Assert.Equal([1UL, 2, 3, 1], queues.Take(4 * Wish(1, 0).Length).Select(e => e.Origin));
-        Assert.False(queues.Add(Wish(2, 0), 0, 1_000));
-        queues.Execute(Wish(2, 0).Id, 9, 0);
-        Assert.False(queues.Add(Wish(2, 0), 0, 1_000)); // executed lately
+        Assert.Equal([1UL, 2, 3, 1], queues.Take(4 * NewRequest(1, 0).Length).Select(e => e.Origin));
+        Assert.False(queues.Add(NewRequest(2, 0), 0, 1_000));
+        queues.Execute(NewRequest(2, 0).Id, 9, 0);
+        Assert.False(queues.Add(NewRequest(2, 0), 0, 1_000)); // executed recently
         queues.ForgetExecuted(9);
-        Assert.True(queues.Add(Wish(2, 0), 0, 1_000));
+        Assert.True(queues.Add(NewRequest(2, 0), 0, 1_000));
     }
 
-    private static Envelope Wish(ulong origin, byte what) =>
+    private static Envelope NewRequest(ulong origin, byte what) =>
         new(EnvelopeKind.Request, origin, Protocols.Pbft.Digest.Of([what]), new byte[] { what }, new byte[8]);
 }

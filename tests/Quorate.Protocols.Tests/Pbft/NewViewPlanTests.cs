@@ -3,7 +3,9 @@ using Digest = Quorate.Protocols.Pbft.Digest;
 
 namespace Quorate.Protocols.Tests.Pbft;
 
-/// <summary>The one computation that keeps decisions over views (pbft.md §6.3): its worked examples, and random histories.</summary>
+/// <summary>
+/// Tests the computation that preserves decisions across views (pbft.md §6.3) with its examples and with random histories.
+/// </summary>
 public class NewViewPlanTests
 {
     private static readonly Electorate s_four = Electorate(4);
@@ -45,7 +47,7 @@ public class NewViewPlanTests
             new Seal(s_four.Voters[member], new byte[1])
         );
 
-    private static string Told(NewViewPlan plan) =>
+    private static string Describe(NewViewPlan plan) =>
         $"{plan.First}: " + string.Join(" ", plan.Chosen.Select(d => d.IsNull ? "null" : "bdegABc".First(c => Of(c) == d).ToString()));
 
     [Fact]
@@ -56,25 +58,25 @@ public class NewViewPlanTests
             From(2, 3, 0, Prepared(s_four, 0, 2, Of('b')), Prepared(s_four, 1, 4, Of('d'))),
             From(3, 3, 0, Prepared(s_four, 1, 7, Of('g'))),
         ]);
-        Assert.Equal("5: e null g", Told(plan));
+        Assert.Equal("5: e null g", Describe(plan));
     }
 
     [Fact]
     public void Example_2_the_highest_view_wins_over_the_larger_number()
     {
         var a = Prepared(s_four, 0, 1, Of('A'));
-        Assert.Equal("1: B", Told(NewViewPlan.Of([From(0, 2, 0, a), From(2, 2, 0, Prepared(s_four, 1, 1, Of('B'))), From(3, 2, 0, a)])));
+        Assert.Equal("1: B", Describe(NewViewPlan.Of([From(0, 2, 0, a), From(2, 2, 0, Prepared(s_four, 1, 1, Of('B'))), From(3, 2, 0, a)])));
     }
 
     [Fact]
     public void Example_3_nothing_prepared_nothing_is_planned() =>
-        Assert.Equal("1: ", Told(NewViewPlan.Of([From(0, 1, 0), From(1, 1, 0), From(2, 1, 0)])));
+        Assert.Equal("1: ", Describe(NewViewPlan.Of([From(0, 1, 0), From(1, 1, 0), From(2, 1, 0)])));
 
     [Fact]
-    public void Example_4_a_prepared_slot_pulls_nulls_behind_it() =>
+    public void Example_4_the_gaps_before_a_prepared_slot_are_null() =>
         Assert.Equal(
             "1: null null c",
-            Told(NewViewPlan.Of([From(0, 1, 0), From(1, 1, 0, Prepared(s_four, 0, 3, Of('c'))), From(2, 1, 0)]))
+            Describe(NewViewPlan.Of([From(0, 1, 0), From(1, 1, 0, Prepared(s_four, 0, 3, Of('c'))), From(2, 1, 0)]))
         );
 
     [Fact]
@@ -86,7 +88,7 @@ public class NewViewPlanTests
             From(2, 3, 0, Prepared(s_four, 1, 4, Of('d'))),
             From(3, 3, 0, Prepared(s_four, 1, 7, Of('g'))),
         ];
-        Assert.Equal(Told(NewViewPlan.Of(v)), Told(NewViewPlan.Of([v[2], v[0], v[1]])));
+        Assert.Equal(Describe(NewViewPlan.Of(v)), Describe(NewViewPlan.Of([v[2], v[0], v[1]])));
     }
 
     public static TheoryData<string, bool> Changes =>
@@ -102,9 +104,9 @@ public class NewViewPlanTests
             { "another's configuration", false },
         };
 
-    /// <summary>One entry that does not hold makes the whole worthless (concord PR 50; sawtooth e7b4ba2, 180ceed).</summary>
+    /// <summary>One invalid entry invalidates the whole view change (concord PR 50; sawtooth e7b4ba2, 180ceed).</summary>
     [Theory, MemberData(nameof(Changes))]
-    public void A_view_change_holds_as_a_whole(string what, bool holds)
+    public void A_view_change_is_valid_only_if_every_entry_is(string what, bool holds)
     {
         var good = Prepared(s_four, 0, 2, Of('b'));
         PreparedCertificate[] entries = what switch
@@ -122,20 +124,21 @@ public class NewViewPlanTests
     }
 
     /// <summary>
-    /// Random histories of a few slots through many views: each view is planned from a random quorum in which liars hide or show whatever they ever held; then random members prepare what was planned, or something new where nothing was.
-    /// Whatever so many prepared that it may have been decided is in every later plan.
+    /// Generates histories of a few slots over many views. Each view is planned from a random quorum, in which Byzantine members hide or
+    /// show any certificate that they ever held. Random members then prepare the planned batch, or a new one in an unplanned slot. A batch
+    /// that may have been decided must be in every later plan.
     /// </summary>
     [Theory, InlineData(4), InlineData(5), InlineData(6), InlineData(7)]
     public void What_was_committed_is_in_every_later_plan(int members)
     {
         var e = Electorate(members);
-        int liars = (members - 1) / 3,
+        int byzantine = (members - 1) / 3,
             committed = 0;
         for (ulong seed = 0; seed < 1_000; seed++)
         {
             var chance = new Prng(seed);
-            var held = new SortedDictionary<long, PreparedCertificate>[members]; // the highest view's, by slot
-            var shown = new List<PreparedCertificate>(); // whatever liars can show
+            var held = new SortedDictionary<long, PreparedCertificate>[members]; // by slot: the certificate of the highest view
+            var shown = new List<PreparedCertificate>(); // everything that Byzantine members can show
             for (int i = 0; i < members; i++)
                 held[i] = [];
             var decided = new SortedDictionary<long, Digest>();
@@ -164,21 +167,21 @@ public class NewViewPlanTests
                     var certificate = Prepared(e, view, slot, digest);
                     shown.Add(certificate);
                     int honest = 0;
-                    for (int i = liars; i < members; i++)
+                    for (int i = byzantine; i < members; i++)
                     {
                         if (!chance.Chance(0.5))
                             continue;
                         held[i][slot] = certificate;
                         honest++;
                     }
-                    if (honest < e.Quorum - liars || !decided.TryAdd(slot, digest))
+                    if (honest < e.Quorum - byzantine || !decided.TryAdd(slot, digest))
                         continue;
                     committed++;
                 }
             }
 
             IEnumerable<PreparedCertificate> Show(int member, ulong view) =>
-                member >= liars
+                member >= byzantine
                     ? held[member].Values
                     : shown
                         .Where(p => p.View.Number < view && chance.Chance(0.5))
@@ -186,6 +189,6 @@ public class NewViewPlanTests
                         .OrderBy(g => g.Key)
                         .Select(g => g.First());
         }
-        Assert.True(committed > 500, $"{committed} decisions prove little");
+        Assert.True(committed > 500, $"{committed} decisions are too few for a meaningful test");
     }
 }

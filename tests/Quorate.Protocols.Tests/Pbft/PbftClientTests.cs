@@ -3,7 +3,7 @@ using Digest = Quorate.Protocols.Pbft.Digest;
 
 namespace Quorate.Protocols.Tests.Pbft;
 
-/// <summary>The direct client (C99 §4.1; pbft.md §7).</summary>
+/// <summary>Tests the direct client (C99 §4.1; pbft.md §7).</summary>
 public class PbftClientTests
 {
     private static readonly Electorate s_members = new(
@@ -42,12 +42,12 @@ public class PbftClientTests
     }
 
     [Fact]
-    public void Asks_all_and_believes_two_of_four()
+    public void The_client_asks_all_members_and_accepts_two_equal_replies_of_four()
     {
         _client.Submit(default, 5, new byte[] { 1 }, _outbox);
         Assert.Equal(4, Sent().Length);
         Reply(0, 9);
-        Reply(0, 9); // the same one again is not another one
+        Reply(0, 9); // a duplicate does not count
         Assert.Null(Answer());
         Reply(1, 8);
         Assert.Null(Answer());
@@ -57,7 +57,7 @@ public class PbftClientTests
     }
 
     [Fact]
-    public void Two_digests_are_no_answer_until_somebody_says_it_in_full()
+    public void Two_equal_digests_are_no_answer_until_the_full_result_arrives()
     {
         _client.Submit(default, 5, default, _outbox);
         Reply(0, 8, full: false);
@@ -78,7 +78,7 @@ public class PbftClientTests
     }
 
     [Fact]
-    public void Asks_again_in_full_after_waits_that_double()
+    public void The_client_retries_for_full_replies_with_doubling_timeouts()
     {
         _client.Submit(default, 5, default, _outbox);
         Assert.All(Sent(), r => Assert.False(r.InFull));
@@ -91,7 +91,7 @@ public class PbftClientTests
     }
 
     [Fact]
-    public void One_at_a_time_under_rising_numbers()
+    public void The_client_sends_one_request_at_a_time_with_increasing_numbers()
     {
         _client.Submit(default, 5, default, _outbox);
         _client.Submit(default, 6, default, _outbox);
@@ -102,7 +102,7 @@ public class PbftClientTests
         Assert.Equal(4, Sent().Length);
     }
 
-    // ---- Reads past the order (pbft.md §7.5)
+    // ---- Reads that bypass ordering (pbft.md §7.5)
 
     private static PbftClient Reading(Outbox outbox, bool reads = true)
     {
@@ -121,7 +121,7 @@ public class PbftClientTests
         return client;
     }
 
-    private void Say(PbftClient client, int member, byte? result, long number, uint configuration = 0) =>
+    private void ReplyTo(PbftClient client, int member, byte? result, long number, uint configuration = 0) =>
         client.Receive(
             new Instant(10, 0),
             s_members.Voters[member],
@@ -132,13 +132,13 @@ public class PbftClientTests
         );
 
     [Fact]
-    public void A_read_is_believed_of_a_quorum_and_takes_no_number()
+    public void A_fast_read_needs_a_quorum_and_takes_no_sequence_number()
     {
         var client = Reading(_outbox);
-        Say(client, 0, 8, -1);
-        Say(client, 1, 8, -1);
+        ReplyTo(client, 0, 8, -1);
+        ReplyTo(client, 1, 8, -1);
         Assert.Null(Answer());
-        Say(client, 3, 8, -1);
+        ReplyTo(client, 3, 8, -1);
         Assert.Equal(((byte)8, 0L, true), (Answer()!.Value, client.Sequence, client.WasFastRead));
     }
 
@@ -149,43 +149,45 @@ public class PbftClientTests
     {
         var client = Reading(_outbox);
         _outbox.Clear();
-        Say(client, 0, 8, -1);
-        Say(client, 1, 9, -1);
+        ReplyTo(client, 0, 8, -1);
+        ReplyTo(client, 1, 9, -1);
         Assert.Equal(0, _outbox.Actions.Length);
         if (inTime)
-            Say(client, 2, null, -1); // it does not know: the fourth cannot make three of one
+            ReplyTo(client, 2, null, -1); // member 2 has no result, so three equal replies are impossible
         else
             client.Wake(new Instant(25, 0), _outbox);
         Assert.Equal(1, client.Sequence);
         Assert.Equal(4, Sent().Length);
-        Say(client, 3, 9, -1); // too late
+        ReplyTo(client, 3, 9, -1); // too late
         for (int i = 0; i < 3; i++)
-            Say(client, i, 9, 1);
+            ReplyTo(client, i, 9, 1);
         Assert.Equal(((byte)9, false), (Answer()!.Value, client.WasFastRead));
     }
 
-    /// <summary>§7.5 (1): f + 1 that have executed a write leave a quorum that has not, and that a read would believe.</summary>
+    /// <summary>
+    /// §7.5 (1): if only f + 1 members had executed a write, a read could still accept the replies of a quorum that has not.
+    /// </summary>
     [Fact]
-    public void Beside_such_reads_a_write_needs_a_quorum_too()
+    public void With_fast_reads_a_write_also_needs_a_quorum()
     {
         var client = Reading(_outbox, reads: false);
-        Say(client, 0, 8, 1);
-        Say(client, 1, 8, 1);
+        ReplyTo(client, 0, 8, 1);
+        ReplyTo(client, 1, 8, 1);
         Assert.Null(Answer());
-        Say(client, 2, 8, 1);
+        ReplyTo(client, 2, 8, 1);
         Assert.Equal((byte)8, Answer());
     }
 
     [Fact]
-    public void Answers_from_under_other_voters_count_when_their_list_is_here()
+    public void Replies_from_another_configuration_count_once_the_client_knows_it()
     {
         var client = Reading(_outbox, reads: false);
         for (int i = 0; i < 3; i++)
-            Say(client, i, 8, 1, configuration: 1);
+            ReplyTo(client, i, 8, 1, configuration: 1);
         Assert.Equal((null, true), (Answer(), client.IsBehind));
         client.Follow(default, new Electorate(1, 40, s_members.Configuration), _outbox);
         for (int i = 0; i < 3; i++)
-            Say(client, i, 8, 1, configuration: 1);
+            ReplyTo(client, i, 8, 1, configuration: 1);
         Assert.Equal(((byte)8, false), (Answer()!.Value, client.IsBehind));
     }
 }

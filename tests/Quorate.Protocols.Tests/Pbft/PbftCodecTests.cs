@@ -1,10 +1,9 @@
 using Quorate.Protocols.Pbft;
-using Quorate.Protocols.Tests.Stage;
 using Digest = Quorate.Protocols.Pbft.Digest;
 
 namespace Quorate.Protocols.Tests.Pbft;
 
-/// <summary>Bytes of messages and records: there and back, and nothing but null from garbage.</summary>
+/// <summary>Tests that messages and records survive encoding, and that invalid bytes decode to null.</summary>
 public class PbftCodecTests
 {
     private static readonly PbftCodec s_codec = new();
@@ -14,8 +13,8 @@ public class PbftCodecTests
     private static Seal By(int member) => new(new Signer(new ReplicaId((byte)member), (ulong)member * 1000), Signature);
 
     private static Digest D => Digest.Of([1]);
-    private static Envelope Wish => new(EnvelopeKind.Request, 7, Digest.Of([9, 9]), new byte[] { 9, 9 }, Signature);
-    private static Batch Some => new(12, [Wish, Wish]);
+    private static Envelope NewRequest => new(EnvelopeKind.Request, 7, Digest.Of([9, 9]), new byte[] { 9, 9 }, Signature);
+    private static Batch Some => new(12, [NewRequest, NewRequest]);
     private static PreparedCertificate Prepared => new(new View(1, 3), 5, D, By(1), [By(2), By(3)]);
 
     private static StableCheckpoint Stable
@@ -43,7 +42,7 @@ public class PbftCodecTests
             Change,
             Opening,
             Stable,
-            new Request([Wish, new Envelope(EnvelopeKind.Read, 3, D, default)]),
+            new Request([NewRequest, new Envelope(EnvelopeKind.Read, 3, D, default)]),
             new Status
             {
                 View = new View(0, 2),
@@ -67,7 +66,7 @@ public class PbftCodecTests
             new GetStateList(),
             new StateList(8, [D, default]),
             new GetStatePart(8, 2),
-            new ClientRequest(Wish, true),
+            new ClientRequest(NewRequest, true),
             new Reply(4, D, new byte[] { 5 }),
             new Reply(4, D, null, 5, 6),
             new ClientRead(5, -1, new byte[] { 1, 2 }),
@@ -81,7 +80,7 @@ public class PbftCodecTests
     }
 
     [Fact]
-    public void Every_message_comes_back_as_it_was()
+    public void Every_message_survives_a_round_trip()
     {
         foreach (var message in Messages)
         {
@@ -118,7 +117,7 @@ public class PbftCodecTests
         ];
 
     [Fact]
-    public void Every_record_comes_back_as_it_was()
+    public void Every_record_survives_a_round_trip()
     {
         foreach (var record in Records)
         {
@@ -129,7 +128,7 @@ public class PbftCodecTests
         }
     }
 
-    /// <summary>Random bytes, and true messages with a few bytes flipped or cut off: null or a message, never an exception and never a large allocation.</summary>
+    /// <summary>Decodes random bytes and corrupted or truncated messages. Decoding must not throw or allocate much memory.</summary>
     [Fact]
     public void Garbage_decodes_to_nothing()
     {
@@ -162,18 +161,20 @@ public class PbftCodecTests
         }
     }
 
-    /// <summary>Neither view nor slot, nor a signature of which there may be two that hold (pbft.md §5 N3, §10).</summary>
+    /// <summary>
+    /// The digest covers neither view, slot nor signatures, because one request may have two valid signatures (pbft.md §5 N3, §10).
+    /// </summary>
     [Fact]
-    public void A_batch_is_known_by_what_it_says()
+    public void The_digest_of_a_batch_depends_only_on_its_content()
     {
-        var other = new Envelope(Wish.Kind, Wish.Origin, Wish.Digest, Wish.Body, new byte[] { 8 });
-        Assert.Equal(new Batch(1, [Wish]).Digest, new Batch(1, [other]).Digest);
-        Assert.NotEqual(new Batch(1, [Wish]).Digest, new Batch(2, [Wish]).Digest);
+        var other = new Envelope(NewRequest.Kind, NewRequest.Origin, NewRequest.Digest, NewRequest.Body, new byte[] { 8 });
+        Assert.Equal(new Batch(1, [NewRequest]).Digest, new Batch(1, [other]).Digest);
+        Assert.NotEqual(new Batch(1, [NewRequest]).Digest, new Batch(2, [NewRequest]).Digest);
     }
 
-    /// <summary>What one statement says cannot be shown as another, nor in another group (pbft.md §10).</summary>
+    /// <summary>A signed statement cannot be presented as another kind of statement, or in another group (pbft.md §10).</summary>
     [Fact]
-    public void A_signature_is_of_one_statement_in_one_group()
+    public void A_signature_is_valid_for_one_statement_in_one_group()
     {
         var (view, a, b) = (new View(0, 1), Digest.Of([1]), Digest.Of([2]));
         Assert.NotEqual(new Prepare(view, 1, D).SignedDigest(a), new Commit(view, 1, D).SignedDigest(a));

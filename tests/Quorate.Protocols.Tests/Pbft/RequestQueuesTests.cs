@@ -2,7 +2,7 @@ using Quorate.Protocols.Pbft;
 
 namespace Quorate.Protocols.Tests.Pbft;
 
-/// <summary>AA §4: a queue for each origin, drained in turn.</summary>
+/// <summary>Tests AA §4: each origin has a queue, and the queues are drained in turn.</summary>
 public class RequestQueuesTests
 {
     private readonly RequestQueues _queues = new();
@@ -15,7 +15,7 @@ public class RequestQueuesTests
         Assert.True(_queues.Add(new Envelope(EnvelopeKind.Request, origin, Digest.Of(body), body), 0, long.MaxValue));
     }
 
-    /// <summary>A batch of one, ordered and executed at once.</summary>
+    /// <summary>Orders and executes a batch of one request, and returns its origin.</summary>
     private ulong Next()
     {
         var taken = Assert.Single(_queues.Take(1));
@@ -24,7 +24,7 @@ public class RequestQueuesTests
     }
 
     [Fact]
-    public void Whoever_asks_one_thing_at_a_time_does_not_pass_whoever_has_much()
+    public void Origins_with_single_requests_do_not_starve_one_with_a_backlog()
     {
         for (int i = 0; i < 20; i++)
             Add(1);
@@ -41,9 +41,12 @@ public class RequestQueuesTests
         Assert.Equal(Enumerable.Repeat<ulong[]>([1, 2, 3, 4], 4).SelectMany(static o => o), order);
     }
 
-    /// <summary>1 Two members have much waiting, three clients ask one thing each, and primaries change after every slot. 2 Each begins where the last one ended: after five slots everybody was served.</summary>
+    /// <summary>
+    /// Two members have many waiting requests, three clients have one each, and the primary changes after every slot. Each primary
+    /// continues where the previous one stopped, so all origins are served after five slots.
+    /// </summary>
     [Fact]
-    public void Primaries_that_take_turns_serve_everybody_in_turn()
+    public void Rotating_primaries_serve_every_origin_in_turn()
     {
         var members = new RequestQueues[4];
         for (int m = 0; m < members.Length; m++)

@@ -16,9 +16,12 @@ public class QuorumSystemTests
         public long ValueOf(ConfiguredMember voter) => _of[voter.Id.Value - 1];
     }
 
-    /// <summary>Every system that is not refused: each election quorum meets each write quorum, whatever the weights, the zones and the sizes; more voters never are less of a quorum.</summary>
+    /// <summary>
+    /// Checks every valid combination of weights, zones and sizes: each election quorum intersects each write quorum, and a superset of a
+    /// quorum is also a quorum.
+    /// </summary>
     [Fact]
-    public void Whoever_elects_meets_whoever_decided()
+    public void Every_election_quorum_intersects_every_write_quorum()
     {
         int systems = 0;
         for (ulong seed = 1; seed <= 1_500; seed++)
@@ -32,10 +35,10 @@ public class QuorumSystemTests
             for (int elect = 0; elect <= all; elect++)
             {
                 bool elects = QuorumSystem.Reached(configuration, QuorumPhase.Election, new Mask(elect)) >= 1;
-                // What an election misses must hold no write quorum.
+                // The voters outside an election quorum must not form a write quorum.
                 Assert.False(
                     elects && QuorumSystem.Reached(configuration, QuorumPhase.Write, new Mask(all & ~elect)) >= 1,
-                    $"{configuration.Rule} of seed {seed}: {elect:b} elects past {all & ~elect:b}"
+                    $"{configuration.Rule} of seed {seed}: {elect:b} does not intersect {all & ~elect:b}"
                 );
                 Assert.True(
                     !elects
@@ -51,7 +54,7 @@ public class QuorumSystemTests
     }
 
     [Fact]
-    public void Of_values_the_largest_counts_that_a_quorum_has_reached()
+    public void The_result_is_the_largest_value_that_a_quorum_has_reached()
     {
         for (ulong seed = 1; seed <= 500; seed++)
         {
@@ -78,7 +81,7 @@ public class QuorumSystemTests
     [InlineData(4, 3, 6, null)]
     [InlineData(7, 1, 6, "not possible")]
     [InlineData(6, 0, 6, "not possible")]
-    public void Sizes_that_may_miss_each_other_are_refused(byte elect, byte write, int voters, string? why)
+    public void Quorum_sizes_that_may_not_intersect_are_refused(byte elect, byte write, int voters, string? why)
     {
         var refusal = QuorumSystem.Validate(
             new ClusterConfiguration(
@@ -104,7 +107,7 @@ public class QuorumSystemTests
         Assert.Equal(none.Rule, back.Rule);
         Assert.Equal(none.Members, back.Members);
         var plain = new ClusterConfiguration([new ConfiguredMember(new ReplicaId(1), 5, true, "h:1")]);
-        Assert.Equal(1, plain.Encode()[0]); // what v0.1.0 wrote and reads
+        Assert.Equal(1, plain.Encode()[0]); // the format of release 0.1.0
     }
 
     private static ClusterConfiguration Draw(ulong seed)

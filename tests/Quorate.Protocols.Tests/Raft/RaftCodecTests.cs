@@ -1,5 +1,4 @@
 using Quorate.Protocols.Raft;
-using Quorate.Protocols.Tests.Stage;
 
 namespace Quorate.Protocols.Tests.Raft;
 
@@ -100,11 +99,11 @@ public class RaftCodecTests
     }
 
     [Fact]
-    public void A_range_that_is_gone_is_not_sent() =>
+    public void A_compacted_range_is_not_sent() =>
         Assert.Equal(EntryRead.Gone, _codec.Encode(Range(1, 1, 9), Journal(1, 1), new ByteWriter()));
 
     [Fact]
-    public void Cut_bytes_are_no_message_and_no_flip_is_believed_blindly()
+    public void Truncated_bytes_are_rejected_and_flipped_bytes_never_throw()
     {
         var journal = Journal(1, 1, 2, 3);
         var chance = new Prng(5);
@@ -119,13 +118,13 @@ public class RaftCodecTests
             {
                 var bad = (byte[])bytes.Clone();
                 bad[chance.Below(bad.Length)] ^= (byte)(1 << (int)chance.Below(8));
-                _codec.Decode(bad, _chunks, default); // a message or none, never an exception, never an allocation by an unchecked count
+                _codec.Decode(bad, _chunks, default); // must not throw, or allocate by an unchecked count
             }
         }
     }
 
     [Fact]
-    public void Absurd_counts_and_rotten_payloads_are_refused()
+    public void Impossible_counts_and_corrupted_payloads_are_rejected()
     {
         var bytes = new ByteWriter();
         _codec.Encode(Range(1, 1, 4), Journal(1, 1, 2, 3), bytes);

@@ -3,10 +3,10 @@ using Quorate.Simulation.Invariants;
 
 namespace Quorate.Protocols.Tests.Raft;
 
-/// <summary>What the simulator looks at in full every simulated second, where it must fail.</summary>
+/// <summary>Tests that the full checks, which the simulator runs once per simulated second, detect violations.</summary>
 public class RaftGlobalInvariantsTests
 {
-    private sealed class NobodyElse : IRaftWitness
+    private sealed class EmptyWitness : IRaftWitness
     {
         public LogMap? DurableLog(ReplicaId id, ulong directory) => null;
 
@@ -32,7 +32,7 @@ public class RaftGlobalInvariantsTests
 
     private static RaftGlobalInvariants Decided(params ulong[] terms)
     {
-        var global = new RaftGlobalInvariants(new NobodyElse());
+        var global = new RaftGlobalInvariants(new EmptyWitness());
         global.Started(new ReplicaId(1), 0);
         ulong before = 0;
         for (int i = 0; i < terms.Length; i++)
@@ -44,7 +44,7 @@ public class RaftGlobalInvariantsTests
         return global;
     }
 
-    private static string Broken(Action look) => Assert.Throws<InvariantException>(look).Name;
+    private static string Broken(Action check) => Assert.Throws<InvariantException>(check).Name;
 
     [Fact]
     public void Logs_that_agree_from_some_index_down_match()
@@ -55,22 +55,22 @@ public class RaftGlobalInvariantsTests
     }
 
     [Fact]
-    public void Must_fail_logs_that_agree_above_what_differs() =>
+    public void Logs_that_agree_above_a_difference_are_detected() =>
         Assert.Equal("LogMatching", Broken(() => RaftGlobalInvariants.Match(Replica(1, 0, 1, 1, 2), Replica(2, 0, 1, 2, 2))));
 
     [Fact]
-    public void A_log_of_what_was_decided_holds() => Decided(1, 1, 2).Holds(Replica(1, 3, 1, 1, 2), 0);
+    public void A_log_of_the_decided_entries_passes() => Decided(1, 1, 2).Holds(Replica(1, 3, 1, 1, 2), 0);
 
     [Fact]
-    public void Must_fail_another_entry_than_the_decided_one() =>
+    public void An_entry_that_differs_from_the_decided_one_is_detected() =>
         Assert.Equal("StateMachineSafety", Broken(() => Decided(1, 1, 2).Holds(Replica(1, 3, 1, 1, 3), 0)));
 
     [Fact]
-    public void Must_fail_entry_that_nobody_appended() =>
+    public void An_entry_that_was_never_appended_is_detected() =>
         Assert.Equal("LogMatching", Broken(() => Decided(1, 1).Holds(Replica(1, 0, 1, 1, 4), 0)));
 
     [Fact]
-    public void Must_fail_leader_whom_nobody_saw_elected()
+    public void A_leader_without_a_recorded_election_is_detected()
     {
         var leader = Replica(1, 0);
         leader.Role = Role.Leader;
@@ -78,14 +78,14 @@ public class RaftGlobalInvariantsTests
     }
 
     [Fact]
-    public void Must_fail_configuration_ahead_of_the_commit() =>
+    public void A_configuration_applied_before_its_commit_is_detected() =>
         Assert.Equal("ConfigIsLog", Broken(() => Decided(1).Holds(Replica(1, 1, 1), 5)));
 
     [Fact]
-    public void Must_fail_two_entries_of_one_index_and_term()
+    public void Two_entries_with_one_index_and_term_are_detected()
     {
         var global = Decided(1, 1);
-        global.Appended(2, 3, 1, EntryKind.Command, 8); // overwritten by a later leader's: allowed, and remembered beside the first
+        global.Appended(2, 3, 1, EntryKind.Command, 8); // a later leader may overwrite the entry, and both are remembered
         global.Appended(2, 3, 1, EntryKind.Command, 8);
         Assert.Equal("LogMatching", Broken(() => global.Appended(2, 3, 1, EntryKind.Command, 9)));
         Assert.Equal("LogMatching", Broken(() => global.Appended(2, 1, 1, EntryKind.Command, 9)));

@@ -2,10 +2,13 @@ using Quorate.Protocols.Raft;
 
 namespace Quorate.Protocols.Tests.Raft;
 
-/// <summary>The mark: what a replica that lost entries may not do, how it asks about them, and how it is brought past (storage.md §2.4, §4.5).</summary>
+/// <summary>
+/// Tests the loss mark: what a replica that lost entries must not do, how it queries the others, and how it is repaired (storage.md §2.4,
+/// §4.5).
+/// </summary>
 public partial class RaftPaperTests
 {
-    [Fact(DisplayName = "storage.md §2.4 a marked replica votes for no log below the mark and does not stand, until brought past it")]
+    [Fact(DisplayName = "storage.md §2.4 a marked replica does not campaign or vote for a log below its mark until it is repaired")]
     public void Marks()
     {
         var core = Start(mark: [new DamagedEntry(2, 4)], terms: [1, 1, 2]);
@@ -25,7 +28,7 @@ public partial class RaftPaperTests
     }
 
     [Fact(
-        DisplayName = "storage.md §2.1 a damaged entry inside the log is asked for again, put in its place, and nothing is delivered over it"
+        DisplayName = "storage.md §2.1 a damaged entry is requested again and rewritten in place, and blocks later deliveries"
     )]
     public void Repairs()
     {
@@ -44,7 +47,7 @@ public partial class RaftPaperTests
     }
 
     [Fact(
-        DisplayName = "storage.md §2.4 a damaged entry put back in its place is durable with its own write, and nothing above it earlier"
+        DisplayName = "storage.md §2.4 a repaired entry and those above it are durable only after the repair is synced"
     )]
     public void RepairsAreHeld()
     {
@@ -57,7 +60,7 @@ public partial class RaftPaperTests
         Assert.Equal(5, core.State.DurableIndex);
     }
 
-    [Fact(DisplayName = "storage.md §2.4 a damaged entry put back below a write under way holds that one back, too")]
+    [Fact(DisplayName = "storage.md §2.4 a repair below a pending write also delays the durability of that write")]
     public void RepairsBelowAPendingWrite()
     {
         var core = Start(mark: [new DamagedEntry(1, 2)], terms: [1, 1, 1]);
@@ -68,10 +71,10 @@ public partial class RaftPaperTests
         Assert.Equal(4, core.State.DurableIndex);
     }
 
-    private static LossAnswer Denied(RaftCore core, LossEvidence word) =>
-        new(core.State.LossTerm, core.State.LossTerm, 1, [.. core.State.Damaged], [.. core.State.Damaged.Select(_ => word)]);
+    private static LossAnswer Denied(RaftCore core, LossEvidence evidence) =>
+        new(core.State.LossTerm, core.State.LossTerm, 1, [.. core.State.Damaged], [.. core.State.Damaged.Select(_ => evidence)]);
 
-    private void LetTime(RaftCore core, int wakes)
+    private void WakeRepeatedly(RaftCore core, int wakes)
     {
         for (int i = 0; i < wakes; i++)
         {
@@ -81,12 +84,12 @@ public partial class RaftPaperTests
     }
 
     [Fact(
-        DisplayName = "storage.md §2.4 a marked replica asks while no leader is heard, without raising its own term, and in one term for a whole run"
+        DisplayName = "storage.md §2.4 a marked replica without a leader queries the voters in one term, and keeps its own term"
     )]
     public void Asks()
     {
         var core = Start(mark: [new DamagedEntry(2, 3)], terms: [1, 1, 2]);
-        LetTime(core, 12);
+        WakeRepeatedly(core, 12);
         var asked = Sent<LossQuestion>();
         Assert.True(asked.Count >= 4);
         Assert.All(asked, a => Assert.Equal(3UL, a.Message.Term));
@@ -98,30 +101,30 @@ public partial class RaftPaperTests
         Assert.Empty(Sent<LossQuestion>());
     }
 
-    [Fact(DisplayName = "storage.md §2.4 answers of an earlier run, of another directory and of the replica itself count for nothing")]
+    [Fact(DisplayName = "storage.md §2.4 answers from an earlier run, another directory or the replica itself are ignored")]
     public void ForeignAnswers()
     {
         var core = Start(mark: [new DamagedEntry(2, 3)], terms: [1, 1, 2]);
-        LetTime(core, 4);
-        var word = Denied(core, LossEvidence.NothingOfItsTerm);
-        Receive(core, 2, new LossAnswer(word.Term, word.Asked, 7, word.Entries, word.Words));
-        Receive(core, 3, new LossAnswer(word.Term, word.Asked - 1, 1, word.Entries, word.Words));
-        core.Receive(Now, new Sender(N(3), 77, 1), word, _outbox);
-        core.Receive(Now, new Sender(N(1), D, 1), word, _outbox);
-        Receive(core, 3, word);
+        WakeRepeatedly(core, 4);
+        var evidence = Denied(core, LossEvidence.NothingOfItsTerm);
+        Receive(core, 2, new LossAnswer(evidence.Term, evidence.Asked, 7, evidence.Entries, evidence.Words));
+        Receive(core, 3, new LossAnswer(evidence.Term, evidence.Asked - 1, 1, evidence.Entries, evidence.Words));
+        core.Receive(Now, new Sender(N(3), 77, 1), evidence, _outbox);
+        core.Receive(Now, new Sender(N(1), D, 1), evidence, _outbox);
+        Receive(core, 3, evidence);
         Assert.Single(core.State.Damaged);
-        Receive(core, 2, word);
+        Receive(core, 2, evidence);
         Assert.Empty(core.State.Damaged);
         Assert.Equal(2, core.State.Log.Last);
         var cut = Assert.Single(_outbox.Actions.ToArray(), v => v.Kind == OutboxActionKind.Persist && v.Persist == PersistKind.Cut);
         Assert.Equal(3, cut.First);
     }
 
-    [Fact(DisplayName = "storage.md §2.4 the list is shortened from its top alone")]
+    [Fact(DisplayName = "storage.md §2.4 entries leave the mark only from its highest index downward")]
     public void FromTheTop()
     {
         var core = Start(mark: [new DamagedEntry(1, 2), new DamagedEntry(2, 3)], terms: [1, 1, 2]);
-        LetTime(core, 4);
+        WakeRepeatedly(core, 4);
         LossAnswer Words(LossEvidence low, LossEvidence high) => new(3, 3, 1, [.. core.State.Damaged], [low, high]);
         Receive(core, 2, Words(LossEvidence.NotThisEntry, LossEvidence.Had));
         Receive(core, 3, Words(LossEvidence.NotThisEntry, LossEvidence.NotThisEntry));
@@ -130,7 +133,7 @@ public partial class RaftPaperTests
         Assert.Equal(2, Assert.Single(core.State.Damaged).Index);
     }
 
-    [Fact(DisplayName = "storage.md §2.4 a configuration that is itself damaged is known from its header, and its quorums are asked, too")]
+    [Fact(DisplayName = "storage.md §2.4 a damaged configuration is known from its header, and its quorum is also required")]
     public void DamagedConfigurations()
     {
         var log = new LogMap();
@@ -152,23 +155,23 @@ public partial class RaftPaperTests
             },
             _outbox
         );
-        LetTime(core, 4);
+        WakeRepeatedly(core, 4);
         Assert.Contains(Sent<LossQuestion>(), q => q.To == N(4));
-        var word = Denied(core, LossEvidence.NotThisEntry);
-        Receive(core, 2, word);
-        Receive(core, 3, word);
+        var evidence = Denied(core, LossEvidence.NotThisEntry);
+        Receive(core, 2, evidence);
+        Receive(core, 3, evidence);
         Assert.Equal(2, core.State.Damaged.Count); // a majority of three, not of four
-        Receive(core, 4, word);
+        Receive(core, 4, evidence);
         Assert.Empty(core.State.Damaged);
         Assert.Equal(1, core.State.Log.Last);
         Assert.Equal(3, core.Configuration.VoterCount);
     }
 
-    [Fact(DisplayName = "docs/decisions/0009 of two voters the other one denies a loss alone only when it has nothing of the entry's term")]
+    [Fact(DisplayName = "docs/decisions/0009 one of two voters can deny a loss only if it has no entry of that term")]
     public void TwoVoters()
     {
         var core = Start(voters: 2, mark: [new DamagedEntry(2, 3)], terms: [1, 1, 2]);
-        LetTime(core, 4);
+        WakeRepeatedly(core, 4);
         Receive(core, 2, Denied(core, LossEvidence.NotThisEntry));
         Assert.Single(core.State.Damaged);
         Receive(core, 2, Denied(core, LossEvidence.NothingOfItsTerm));
@@ -176,7 +179,7 @@ public partial class RaftPaperTests
     }
 
     [Fact(
-        DisplayName = "storage.md §2.4 who hears a leader does not answer; who answers adopts the term first, and knows what is in its snapshot, what is damaged and what is under way"
+        DisplayName = "storage.md §2.4 a replica answers a loss query only without a leader, after it has adopted the term"
     )]
     public void Answers()
     {
@@ -225,7 +228,7 @@ public partial class RaftPaperTests
     }
 
     [Fact(
-        DisplayName = "storage.md §4.5 a log whose base is lost votes for none that is shorter than itself, takes no entries, and only a leader's snapshot at or above its begin"
+        DisplayName = "storage.md §4.5 a log that lost its base accepts no entries, no shorter candidate and no older snapshot"
     )]
     public void LostBase()
     {
@@ -253,9 +256,9 @@ public partial class RaftPaperTests
         core.CheckInvariants();
     }
 
-    // Core seed 222: the snapshot below the log's begin rotted, the log was taken for empty, and a configuration that its headers name was taken for none of its own.
+    // Regression: after the snapshot below the log was damaged, the log was treated as empty and its configurations were ignored.
     [Fact(
-        DisplayName = "storage.md §4.5 a log whose base is lost keeps the configurations that its headers name, until a leader's snapshot that it does not match replaces all"
+        DisplayName = "storage.md §4.5 a log that lost its base keeps its configurations until a snapshot replaces it"
     )]
     public void LostBaseKeepsConfigurations()
     {
@@ -278,7 +281,7 @@ public partial class RaftPaperTests
             },
             _outbox
         );
-        Settle(core); // holds ConfigIsLog
+        Settle(core); // checks ConfigIsLog
         Assert.Equal((41L, 30L), (core.State.Log.Last, core.State.Latest.Index));
         _now += 160_000;
         Receive(core, 2, new RequestVote(3, 40, 2, false));
@@ -293,11 +296,11 @@ public partial class RaftPaperTests
         Settle(core);
     }
 
-    [Fact(DisplayName = "storage.md §4.5 what a log begins on is no loss that voters can deny or an operator accept")]
+    [Fact(DisplayName = "storage.md §4.5 a lost base can be neither denied by voters nor accepted by an operator")]
     public void LostBaseStays()
     {
         var core = StartWithoutBase();
-        LetTime(core, 8);
+        WakeRepeatedly(core, 8);
         Assert.Empty(Sent<LossQuestion>());
         Receive(core, 2, Denied(core, LossEvidence.NothingOfItsTerm));
         Receive(core, 3, Denied(core, LossEvidence.NothingOfItsTerm));
@@ -307,7 +310,7 @@ public partial class RaftPaperTests
     }
 
     [Fact(
-        DisplayName = "storage.md §4.5 a leader sends its snapshot to a peer that refuses the very begin of the log, and one that was refused only once"
+        DisplayName = "storage.md §4.5 a leader sends its snapshot to a peer that rejects the log start, unless it is too old"
     )]
     public void FeedsALostBase()
     {
@@ -334,14 +337,14 @@ public partial class RaftPaperTests
         Receive(core, 3, new InstallReply(core.State.Term, 0, 1, 2));
         for (int i = 0; i < 4 && Sent<InstallSnapshot>().Count == 0; i++)
             Receive(core, 3, Refusal(Math.Max(core.State.Peer(N(3))!.Next - 1, core.State.Log.BeginIndex)));
-        Assert.Single(Sent<InstallSnapshot>()); // it came to nothing there, and is sent again
+        Assert.Single(Sent<InstallSnapshot>()); // the installation failed, so the snapshot is sent again
         Assert.False(core.StatusAt(Now).WantsSnapshot);
         Receive(core, 3, new InstallReply(core.State.Term, 0, 1, 2, tooOld: true));
         for (int i = 0; i < 4; i++)
             Receive(core, 3, Refusal(Math.Max(core.State.Peer(N(3))!.Next - 1, core.State.Log.BeginIndex)));
         Assert.Empty(Sent<InstallSnapshot>());
         Assert.True(core.State.Peer(N(3))!.NeedsSnapshot);
-        Assert.True(core.StatusAt(Now).WantsSnapshot); // a newer one, however short the log
+        Assert.True(core.StatusAt(Now).WantsSnapshot); // a newer snapshot is needed, however short the log is
         core.CheckInvariants();
     }
 }

@@ -3,7 +3,7 @@ using Quorate.Protocols.Raft;
 
 namespace Quorate.Protocols.Tests.Raft;
 
-/// <summary>One core, driven by hand, one rule a test; P is the paper, T the thesis.</summary>
+/// <summary>Tests one rule at a time on a single core. P cites the Raft paper, and T the thesis.</summary>
 public partial class RaftPaperTests
 {
     private const ulong D = 1000;
@@ -46,7 +46,7 @@ public partial class RaftPaperTests
         return core;
     }
 
-    /// <summary>Everything persisted is durable; what the steps asked is forgotten.</summary>
+    /// <summary>Completes all pending writes and clears the outbox.</summary>
     private void Settle(RaftCore core)
     {
         core.Durable(Now, _outbox.LastTicket, _outbox);
@@ -137,7 +137,7 @@ public partial class RaftPaperTests
             SentMicros = sent,
         };
 
-    [Fact(DisplayName = "P §5.1 a lower term is refused with the own one, a higher one makes a follower")]
+    [Fact(DisplayName = "P §5.1 a lower term is refused with the current one, and a higher term makes the replica a follower")]
     public void Terms()
     {
         var core = Start(promise: new Promise(5, 0, 0));
@@ -147,7 +147,7 @@ public partial class RaftPaperTests
         Assert.Equal((7UL, N(2)), (core.State.Term, core.State.Leader));
     }
 
-    [Fact(DisplayName = "P §5.2 one vote a term, kept when the role changes, granted again to the same candidate, after the newest write")]
+    [Fact(DisplayName = "P §5.2 a replica votes once per term, and repeats the grant to the same candidate once it is durable")]
     public void Votes()
     {
         var core = Start();
@@ -162,7 +162,7 @@ public partial class RaftPaperTests
         Assert.Equal(_outbox.LastTicket, Sent<VoteReply>()[0].After);
     }
 
-    [Theory(DisplayName = "P §5.4.1 a vote only for a log at least as up to date")]
+    [Theory(DisplayName = "P §5.4.1 a replica votes only for a log that is at least as up to date as its own")]
     [InlineData(2, 1UL, false), InlineData(1, 3UL, true), InlineData(3, 2UL, true), InlineData(2, 2UL, false)]
     public void UpToDate(long lastIndex, ulong lastTerm, bool granted)
     {
@@ -172,7 +172,7 @@ public partial class RaftPaperTests
         Assert.Equal(granted, Sent<VoteReply>()[0].Message.Granted);
     }
 
-    [Fact(DisplayName = "P §5.2 the own vote counts when durable, and the request waits for it")]
+    [Fact(DisplayName = "P §5.2 a candidate counts its own vote and requests others only when that vote is durable")]
     public void OwnVote()
     {
         var core = Start();
@@ -186,7 +186,7 @@ public partial class RaftPaperTests
         Assert.Equal(Role.Leader, core.State.Role);
     }
 
-    [Fact(DisplayName = "P §5.2 votes of another term, of strangers and of other directories do not count")]
+    [Fact(DisplayName = "P §5.2 votes from another term, an unknown member or another directory do not count")]
     public void StrangeVotes()
     {
         var core = Start();
@@ -199,7 +199,7 @@ public partial class RaftPaperTests
         Assert.Equal(Role.Candidate, core.State.Role);
     }
 
-    [Fact(DisplayName = "P §5.3 the leader sends before its disk, and counts itself only when durable")]
+    [Fact(DisplayName = "P §5.3 the leader sends entries before they are durable, and counts itself only afterward")]
     public void LeaderDisk()
     {
         var core = Lead();
@@ -210,7 +210,7 @@ public partial class RaftPaperTests
         Assert.Equal((1, 1), Delivered());
     }
 
-    [Fact(DisplayName = "P §5.4.2 an entry of an older term is committed only with one of the own")]
+    [Fact(DisplayName = "P §5.4.2 an entry of an older term is committed only with one of the current term")]
     public void OlderTerm()
     {
         var core = Lead(3, 1, 1);
@@ -221,7 +221,7 @@ public partial class RaftPaperTests
         Assert.Equal((1, 3), Delivered());
     }
 
-    [Fact(DisplayName = "P §5.3 acknowledged after the newest ticket that covers the match, also without entries (bug 2)")]
+    [Fact(DisplayName = "P §5.3 an acknowledgment waits for the write that covers it, even if it adds no entries (bug 2)")]
     public void AckGate()
     {
         var core = Start();
@@ -230,10 +230,10 @@ public partial class RaftPaperTests
         Assert.Contains(Sent<AppendReply>(), s => s.Message.Match == 1 && s.After == ticket);
         Receive(core, 2, Entries(1, 1, 1, 0, 2));
         Assert.All(Sent<AppendReply>(), s => Assert.True(s.After == ticket || s.Message.Match == 0));
-        Assert.Contains(Sent<AppendReply>(), s => s.Message.Round == 2 && s.After.IsNone); // the beat is echoed: it needs no disk
+        Assert.Contains(Sent<AppendReply>(), s => s.Message.Round == 2 && s.After.IsNone); // the heartbeat is echoed without waiting for the disk
     }
 
-    [Fact(DisplayName = "P §5.3 the completion of a cut write is not that of the same entry written again (bug 16)")]
+    [Fact(DisplayName = "P §5.3 the completion of a truncated write does not make the rewritten entry durable (bug 16)")]
     public void Aba()
     {
         var core = Start();
@@ -251,7 +251,7 @@ public partial class RaftPaperTests
         Assert.NotEqual(1, core.State.DurableIndex);
     }
 
-    [Fact(DisplayName = "P §5.3 what a peer acknowledged in an earlier term counts for nothing: its log may have been cut since (bug 34)")]
+    [Fact(DisplayName = "P §5.3 acknowledgments of an earlier term do not count, because the log may have been truncated (bug 34)")]
     public void MatchOfAnEarlierTerm()
     {
         // 1. n1 leads term 1, and n2 acknowledges its three entries; with five voters they are not committed.
@@ -267,7 +267,8 @@ public partial class RaftPaperTests
         Settle(core);
         Receive(core, 2, Ok(core, 3, core.State.Round));
         Assert.Equal(3, core.State.Peer(N(2))!.Match);
-        // 2. somebody leads term 2, cuts n2's log down to one entry of his own, and never reaches n1, which leads term 3 then.
+        // 2. Another member leads term 2 and replaces the log of n2 with one entry of its own. It never reaches n1, which then leads term
+        // 3.
         Receive(
             core,
             3,
@@ -288,7 +289,7 @@ public partial class RaftPaperTests
         foreach (int i in new[] { 4, 5 })
             Receive(core, i, new VoteReply(3, true));
         Assert.Equal((Role.Leader, 3UL), (core.State.Role, core.State.Term));
-        // 3. n2 is asked from the end of the log on, and followed back to where it stands.
+        // 3. n1 probes n2 from the end of the log, and follows its hints backward.
         Assert.Equal(0, core.State.Peer(N(2))!.Match);
         Receive(core, 2, Rejected(core, at: 3, hint: 1, hintTerm: 2));
         Assert.Equal(1, Sent<Append>().Last(s => s.To == N(2)).Message.PrevIndex);
@@ -296,7 +297,7 @@ public partial class RaftPaperTests
         Assert.Equal(0, Sent<Append>().Last(s => s.To == N(2)).Message.PrevIndex);
     }
 
-    [Fact(DisplayName = "P §7 a refusal says what is committed and durable there: it ends a snapshot whose own answer was lost")]
+    [Fact(DisplayName = "P §7 a rejection reports the durable commit index, which ends a snapshot whose reply was lost")]
     public void AnswerToASnapshotLost()
     {
         var core = Start(terms: [1, 1, 1]);
@@ -308,7 +309,7 @@ public partial class RaftPaperTests
         Receive(core, 2, Entries(2, 20, 2, 20, 2));
         Assert.Equal((false, 9L), (Sent<AppendReply>()[0].Message.Ok, Sent<AppendReply>()[0].Message.Match));
 
-        // Its leader: the peer is behind the begin of the log, has installed what was streamed, and the answer to that never came.
+        // The leader's side: the peer is behind the start of the log and has installed the snapshot, but its reply was lost.
         core = Lead(3, [.. Enumerable.Repeat(1UL, 30)]);
         Settle(core);
         Receive(core, 2, Ok(core, 31));
@@ -337,7 +338,7 @@ public partial class RaftPaperTests
         Assert.Equal(20, Sent<Append>().Last(s => s.To == N(3)).Message.PrevIndex);
     }
 
-    [Fact(DisplayName = "DESIGN §4 what waits for a disk holds back no beat, and nothing is sent behind it")]
+    [Fact(DisplayName = "DESIGN §4 entries that wait for the disk delay later entries but no heartbeat")]
     public void Delays()
     {
         var core = Lead();
@@ -346,8 +347,8 @@ public partial class RaftPaperTests
         core.Propose(Now, [new Proposal(1, ProposalKind.Command, Payload.Of("a"u8.ToArray()))], _outbox);
         Settle(core);
         core.Receive(Now, Sender.Host, new Delayed(N(2), waits: true), _outbox);
-        var beat = Sent<Append>().Single(s => s.To == N(2)).Message;
-        Assert.Equal((1L, 0), (beat.PrevIndex, beat.Count)); // what the peer has: it is not refused for want of what waits
+        var heartbeat = Sent<Append>().Single(s => s.To == N(2)).Message;
+        Assert.Equal((1L, 0), (heartbeat.PrevIndex, heartbeat.Count)); // follows what the peer has, so that the delayed entries cause no rejection
         Settle(core);
         core.Propose(Now, [new Proposal(2, ProposalKind.Command, Payload.Of("b"u8.ToArray()))], _outbox);
         Assert.DoesNotContain(Sent<Append>(), s => s.To == N(2) && s.Message.Count > 0);
@@ -372,7 +373,7 @@ public partial class RaftPaperTests
             SentMicros = 0,
         };
 
-    [Fact(DisplayName = "P §5.3 a failed check cuts nothing; a conflict cuts from there on; commit follows what was verified")]
+    [Fact(DisplayName = "P §5.3 only a conflict truncates the log, and the commit index follows the verified entries")]
     public void Conflicts()
     {
         var core = Start(terms: [1, 1, 1]);
@@ -385,7 +386,7 @@ public partial class RaftPaperTests
         Assert.Equal((3, 3UL), (core.State.Log.Last, core.State.Log.LastTerm));
     }
 
-    [Fact(DisplayName = "T §9.6 a pre-vote changes nothing at either side")]
+    [Fact(DisplayName = "T §9.6 granting a pre-vote changes no state")]
     public void PreVotes()
     {
         var core = Start();
@@ -396,7 +397,7 @@ public partial class RaftPaperTests
         Assert.Equal((0UL, default, deadline), (core.State.Term, core.State.VotedFor, core.State.ElectionDeadline));
     }
 
-    [Fact(DisplayName = "T §4.2.3 who hears a leader ignores votes, but for a transfer")]
+    [Fact(DisplayName = "T §4.2.3 a replica with a live leader ignores vote requests, except for a transfer")]
     public void Stickiness()
     {
         var core = Start();
@@ -417,7 +418,7 @@ public partial class RaftPaperTests
         Assert.Equal(term, core.State.Term);
     }
 
-    [Fact(DisplayName = "T §6.4 a read waits for the own term, then for a round that began after it")]
+    [Fact(DisplayName = "T §6.4 a read waits for a commit in the current term, and then for a round that starts later")]
     public void Reads()
     {
         var core = Lead();
@@ -440,7 +441,7 @@ public partial class RaftPaperTests
         );
     }
 
-    [Fact(DisplayName = "sessions.md §6.2 permission counts from what was sent, old words move none")]
+    [Fact(DisplayName = "sessions.md §6.2 the permission to serve counts from sending, and old messages do not extend it")]
     public void Permission()
     {
         var core = Lead();
@@ -459,7 +460,7 @@ public partial class RaftPaperTests
     }
 
     [Fact(
-        DisplayName = "sessions.md §6.2 a proof is for one directory: whoever comes with another one hears of none, and nobody believes one that lies ahead"
+        DisplayName = "sessions.md §6.2 a proof is valid for one directory, and a proof from the future is ignored"
     )]
     public void ProofOfAnother()
     {
@@ -474,7 +475,7 @@ public partial class RaftPaperTests
         WakeUntil(core, () => Sent<Append>().Exists(s => s.To == N(2)));
         Assert.Equal(0, Sent<Append>().First(s => s.To == N(2)).Message.ProvenMicros);
 
-        static Append Beat(long round, long proven) =>
+        static Append Heartbeat(long round, long proven) =>
             new()
             {
                 Term = 1,
@@ -488,13 +489,13 @@ public partial class RaftPaperTests
                 Entries = Array.Empty<TermedEntry>(),
             };
         var follower = Start();
-        Receive(follower, 2, Beat(1, _now + 1));
+        Receive(follower, 2, Heartbeat(1, _now + 1));
         Assert.Equal(0, follower.StatusAt(Now).MayServeUntilMicros);
-        Receive(follower, 2, Beat(2, _now));
+        Receive(follower, 2, Heartbeat(2, _now));
         Assert.Equal(_now + Limits.ServeWithoutLeaderMicros, follower.StatusAt(Now).MayServeUntilMicros);
     }
 
-    [Fact(DisplayName = "storage.md §2.4 at a peer's new run everything that it acknowledged is forgotten")]
+    [Fact(DisplayName = "storage.md §2.4 the leader forgets the acknowledgments of a peer that has restarted")]
     public void NewRun()
     {
         var core = Lead(5);
@@ -507,7 +508,7 @@ public partial class RaftPaperTests
         Assert.Equal(0, core.State.Peer(N(2))!.Match);
     }
 
-    [Fact(DisplayName = "DESIGN §3 a gap of ten seconds counts 200 ms against the leader")]
+    [Fact(DisplayName = "DESIGN §3 a pause of ten seconds counts as 200 ms toward the election timeout")]
     public void Gap()
     {
         var core = Start();
@@ -518,7 +519,7 @@ public partial class RaftPaperTests
         Assert.Equal(N(2), core.State.Leader);
     }
 
-    [Theory(DisplayName = "sessions.md §3.3 term opened says whether it raises the epoch")]
+    [Theory(DisplayName = "sessions.md §3.3 the opening entry of a term states whether it raises the epoch")]
     [InlineData(1, 0), InlineData(3, 1)]
     public void TermOpened(int voters, byte raises)
     {
@@ -541,7 +542,7 @@ public partial class RaftPaperTests
         Assert.True(found);
     }
 
-    [Fact(DisplayName = "DESIGN §3 an idle group costs beats and nothing else")]
+    [Fact(DisplayName = "DESIGN §3 an idle group sends only heartbeats")]
     public void Idle()
     {
         var core = Lead();
@@ -558,7 +559,7 @@ public partial class RaftPaperTests
         }
     }
 
-    [Fact(DisplayName = "DESIGN §3 a batch is one write and one message a peer, and a step allocates little but its messages")]
+    [Fact(DisplayName = "DESIGN §3 a batch takes one write and one message per peer, and allocates little else")]
     public void Batch()
     {
         var core = Lead();
@@ -573,7 +574,7 @@ public partial class RaftPaperTests
         for (int i = 0; i < 100; i++)
             Write();
         long each = (GC.GetAllocatedBytesForCurrentThread() - before) / 100 / 64;
-        Assert.True(each <= 32, $"{each} bytes a write");
+        Assert.True(each <= 32, $"{each} bytes per write");
 
         void Write()
         {

@@ -1,15 +1,12 @@
-using Quorate.Protocols.Tests.Stage;
-
 namespace Quorate.Protocols.Tests.Raft;
 
-/// <summary>The schedules of raft.md §25, as far as a core alone can play them.</summary>
+/// <summary>Runs the schedules of raft.md §25 that need only the protocol cores.</summary>
 public class RaftScenarioTests
 {
-    public static TheoryData<string> Names => Transcripts.Names();
+    internal static Transcripts Transcripts { get; } = new("Raft", RaftScript.Run);
+
+    public static TheoryData<string> Names => Transcripts.Names;
 
     [Theory, MemberData(nameof(Names))]
-    public void Plays_as_written(string name) => Transcripts.PlayAsWritten(name, RaftStage.Run);
-
-    /// <summary>Throws what breaks it.</summary>
-    internal static void PlayWhole(string name) => Transcripts.PlayWhole(name, RaftStage.Run);
+    public void A_script_produces_its_recorded_transcript(string name) => Transcripts.AssertUnchanged(name);
 }

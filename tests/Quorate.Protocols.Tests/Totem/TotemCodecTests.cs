@@ -1,4 +1,3 @@
-using Quorate.Protocols.Tests.Stage;
 using Quorate.Protocols.Totem;
 
 namespace Quorate.Protocols.Tests.Totem;
@@ -194,9 +193,9 @@ public class TotemCodecTests
         yield return new SupplySnapshot(new ConfigurationAt(2, s_members), new BodyHandle(new SnapshotIdentity(5, 4, 3), 0, 0));
     }
 
-    /// <summary>Whoever adds a message adds it to the list above.</summary>
+    /// <summary>Fails if a new message type is missing from the list above.</summary>
     [Fact]
-    public void Every_message_stands_in_the_list()
+    public void Every_message_type_has_a_sample()
     {
         var kinds = typeof(TotemMessage)
             .Assembly.GetTypes()
@@ -216,7 +215,7 @@ public class TotemCodecTests
             var bytes = new ByteWriter();
             Assert.Equal(EntryRead.Here, _codec.Encode(message, journal, bytes));
             var read = _codec.Decode(bytes.Written, _chunks, default);
-            Assert.True(read is not null, $"{message.GetType().Name} does not come back");
+            Assert.True(read is not null, $"{message.GetType().Name} does not survive a round trip");
             Assert.Equal(message.GetType(), read.GetType());
             var again = new ByteWriter();
             Assert.Equal(EntryRead.Here, _codec.Encode(read, journal, again));
@@ -225,7 +224,7 @@ public class TotemCodecTests
     }
 
     [Fact]
-    public void A_word_about_a_log_comes_back_whole_or_not_at_all()
+    public void A_log_report_is_decoded_completely_or_rejected()
     {
         var word = new LogReport(
             new ReplicaId(1),
@@ -253,12 +252,12 @@ public class TotemCodecTests
     }
 
     [Fact]
-    public void A_range_that_is_gone_is_not_sent() =>
+    public void A_compacted_range_is_not_sent() =>
         Assert.Equal(EntryRead.Gone, _codec.Encode(Range(1, 1, 9), Journal(1, 1), new ByteWriter()));
 
-    /// <summary>A message or none; never an exception, never an allocation by an unchecked count (totem.md §12, race 24).</summary>
+    /// <summary>Decoding must not throw, or allocate by an unchecked count (totem.md §12, race 24).</summary>
     [Fact]
-    public void Cut_and_flipped_bytes_throw_nothing()
+    public void Truncated_and_flipped_bytes_never_throw()
     {
         var journal = Journal(1, 1, 2, 3);
         var chance = new Prng(5);
@@ -289,13 +288,13 @@ public class TotemCodecTests
             for (int at = 0; at < bytes.Length; at++)
                 bytes[at] = (byte)chance.Below(256);
             if (bytes.Length > 1)
-                (bytes[0], bytes[1]) = (TotemCodec.Format, (byte)(i % 12)); // as if it were one
+                (bytes[0], bytes[1]) = (TotemCodec.Format, (byte)(i % 12)); // passes the format check
             _codec.Decode(bytes, _chunks, default);
         }
     }
 
     [Fact]
-    public void Absurd_counts_and_rotten_payloads_are_refused()
+    public void Impossible_counts_and_corrupted_payloads_are_rejected()
     {
         var bytes = new ByteWriter();
         _codec.Encode(Ordered(s_ring), Journal(), bytes);

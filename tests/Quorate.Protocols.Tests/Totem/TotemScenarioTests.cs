@@ -1,15 +1,12 @@
-using Quorate.Protocols.Tests.Stage;
-
 namespace Quorate.Protocols.Tests.Totem;
 
-/// <summary>The schedules of totem.md §12 and §17, as far as a core alone can play them.</summary>
+/// <summary>Runs the schedules of totem.md §12 and §17 that need only the protocol cores.</summary>
 public class TotemScenarioTests
 {
-    public static TheoryData<string> Names => Transcripts.Names();
+    internal static Transcripts Transcripts { get; } = new("Totem", TotemScript.Run);
+
+    public static TheoryData<string> Names => Transcripts.Names;
 
     [Theory, MemberData(nameof(Names))]
-    public void Plays_as_written(string name) => Transcripts.PlayAsWritten(name, TotemStage.Run);
-
-    /// <summary>Throws what breaks it.</summary>
-    internal static void PlayWhole(string name) => Transcripts.PlayWhole(name, TotemStage.Run);
+    public void A_script_produces_its_recorded_transcript(string name) => Transcripts.AssertUnchanged(name);
 }

@@ -2,12 +2,15 @@ using Quorate.Protocols.Zab;
 
 namespace Quorate.Protocols.Tests.Zab;
 
-/// <summary>The promises of zab.md §3.0: progress, the best history, agreement, and no disturbance by a latecomer; for each election on each carrier.</summary>
+/// <summary>
+/// Tests the guarantees of zab.md §3.0 for each election and transport: progress, agreement, the most recent history wins, and a late
+/// member disturbs no other.
+/// </summary>
 public class ElectionTests
 {
     private const int Seeds = 150;
 
-    public static TheoryData<object, bool> Worlds
+    public static TheoryData<object, bool> Cases
     {
         get
         {
@@ -21,98 +24,101 @@ public class ElectionTests
         }
     }
 
-    private static ElectionShape Shape(ElectionKind kind, bool nasty, ulong seed) =>
+    private static ElectionPlan PlanFor(ElectionKind kind, bool lossy, ulong seed) =>
         new()
         {
             Kind = kind,
-            Carrier = nasty ? Carrier.Nasty : Carrier.LatestWins,
+            Transport = lossy ? Transport.Lossy : Transport.LatestWins,
             Members = seed % 3 == 0 ? 5 : 3,
         };
 
-    [Theory, MemberData(nameof(Worlds))]
-    public void Connected_voters_agree_on_one(object kind, bool nasty)
+    [Theory, MemberData(nameof(Cases))]
+    public void Connected_voters_agree_on_one_leader(object kind, bool lossy)
     {
         for (ulong seed = 0; seed < Seeds; seed++)
         {
-            var shape = Shape((ElectionKind)kind, nasty, seed);
-            var world = new ElectionWorld(
+            var plan = PlanFor((ElectionKind)kind, lossy, seed);
+            var simulation = new ElectionSimulation(
                 seed,
-                shape with
+                plan with
                 {
-                    Absent = seed % 2 == 0 ? shape.Members / 2 : 0,
-                    Unrest = seed % 4 < 2 ? 300_000 : 0,
+                    Absent = seed % 2 == 0 ? plan.Members / 2 : 0,
+                    FaultMicros = seed % 4 < 2 ? 300_000 : 0,
                 }
             );
-            world.Run(seed % 4 < 2 ? 400_000 : 0);
-            Assert.True(world.RunToAgreement(2_000_000) >= 0, $"seed {seed}: nobody leads");
-            var leader = world.Agreed;
-            world.Run(world.Now + 500_000);
-            Assert.True(world.Agreed == leader, $"seed {seed}: the leader changed, and nothing failed");
+            simulation.Run(seed % 4 < 2 ? 400_000 : 0);
+            Assert.True(simulation.RunToAgreement(2_000_000) >= 0, $"seed {seed}: no leader was elected");
+            var leader = simulation.Agreed;
+            simulation.Run(simulation.Now + 500_000);
+            Assert.True(simulation.Agreed == leader, $"seed {seed}: the leader changed, and nothing failed");
         }
     }
 
-    /// <summary>All begin together: nobody's history is newer than the winner's, and of equals the greatest id wins.</summary>
-    [Theory, MemberData(nameof(Worlds))]
-    public void The_most_recent_history_wins(object kind, bool nasty)
+    /// <summary>When all members start together, the most recent history wins, and the highest ID breaks ties.</summary>
+    [Theory, MemberData(nameof(Cases))]
+    public void The_most_recent_history_wins(object kind, bool lossy)
     {
-        int upsets = 0;
+        int worseWinners = 0;
         for (ulong seed = 0; seed < Seeds; seed++)
         {
-            var world = new ElectionWorld(
+            var simulation = new ElectionSimulation(
                 seed,
-                Shape((ElectionKind)kind, nasty, seed) with
+                PlanFor((ElectionKind)kind, lossy, seed) with
                 {
                     Spread = 0,
                     Options = new ElectionOptions { WaitMicros = 20_000 },
                 }
             );
-            Assert.True(world.RunToAgreement(2_000_000) >= 0, $"seed {seed}: nobody leads");
-            var best = world.Members.MaxBy(m => (m.End.Epoch, m.End.Index, m.Id))!;
-            if (world.Agreed != best)
-                upsets++;
+            Assert.True(simulation.RunToAgreement(2_000_000) >= 0, $"seed {seed}: no leader was elected");
+            var best = simulation.Members.MaxBy(m => (m.End.Epoch, m.End.Index, m.Id))!;
+            if (simulation.Agreed != best)
+                worseWinners++;
         }
-        Assert.True(upsets <= (nasty ? Seeds / 10 : 0), $"{upsets} of {Seeds} elections had a worse winner"); // where words are lost the best may be heard too late
+        Assert.True(worseWinners <= (lossy ? Seeds / 10 : 0), $"{worseWinners} of {Seeds} elections had a worse winner"); // with message loss, the best vote may arrive too late
     }
 
-    [Theory, MemberData(nameof(Worlds))]
-    public void Who_comes_later_joins_and_disturbs_nobody(object kind, bool nasty)
+    [Theory, MemberData(nameof(Cases))]
+    public void A_late_member_joins_without_disturbing_the_others(object kind, bool lossy)
     {
         for (ulong seed = 0; seed < Seeds; seed++)
         {
-            var world = new ElectionWorld(seed, Shape((ElectionKind)kind, nasty, seed) with { Absent = 1 });
-            Assert.True(world.RunToAgreement(2_000_000) >= 0, $"seed {seed}: nobody leads");
-            var leader = world.Agreed!;
-            int[] looks = [.. world.Members.Select(m => m.Looks)];
-            var late = world.Members[^1];
-            late.End = new LogEnd(9, 9); // however recent
-            world.Rise(late);
-            Assert.True(world.RunToAgreement(2_000_000) >= 0 && world.Agreed == leader, $"seed {seed}: the latecomer did not join");
-            Assert.Equal(looks[..^1], world.Members.SkipLast(1).Select(m => m.Looks));
+            var simulation = new ElectionSimulation(seed, PlanFor((ElectionKind)kind, lossy, seed) with { Absent = 1 });
+            Assert.True(simulation.RunToAgreement(2_000_000) >= 0, $"seed {seed}: no leader was elected");
+            var leader = simulation.Agreed!;
+            int[] elections = [.. simulation.Members.Select(m => m.Elections)];
+            var late = simulation.Members[^1];
+            late.End = new LogEnd(9, 9); // even with the most recent history
+            simulation.Start(late);
+            Assert.True(simulation.RunToAgreement(2_000_000) >= 0 && simulation.Agreed == leader, $"seed {seed}: the late member did not join");
+            Assert.Equal(elections[..^1], simulation.Members.SkipLast(1).Select(m => m.Elections));
         }
     }
 
-    /// <summary>zab.md §1.12, 1 and 2: five empty members started one by one elect the third; one with a transaction from an earlier life wins over greater ids.</summary>
+    /// <summary>
+    /// zab.md §1.12, 1 and 2: five empty members that start one by one elect the third. A member with a transaction from an earlier run
+    /// wins over higher IDs.
+    /// </summary>
     [Theory]
     [InlineData(false, 3)]
     [InlineData(true, 1)]
-    public void Five_started_one_by_one(bool firstHasHistory, int expected)
+    public void Five_members_that_start_one_by_one_elect_the_expected_leader(bool firstHasHistory, int expected)
     {
-        var world = new ElectionWorld(1, new ElectionShape { Members = 5, Absent = 5 });
-        foreach (var m in world.Members)
+        var simulation = new ElectionSimulation(1, new ElectionPlan { Members = 5, Absent = 5 });
+        foreach (var m in simulation.Members)
             m.End = default;
         if (firstHasHistory)
-            world.Members[0].End = new LogEnd(1, 2);
-        foreach (var m in world.Members)
+            simulation.Members[0].End = new LogEnd(1, 2);
+        foreach (var m in simulation.Members)
         {
-            world.Rise(m);
-            world.Run(world.Now + 100_000);
+            simulation.Start(m);
+            simulation.Run(simulation.Now + 100_000);
         }
-        Assert.Equal(expected, world.Agreed!.Id.Value);
+        Assert.Equal(expected, simulation.Agreed!.Id.Value);
     }
 
-    /// <summary>zab.md §3.4: a vote under another's name, without the number that its addressee gave to that one, is nobody's.</summary>
+    /// <summary>zab.md §3.4: a vote is ignored unless it carries the challenge that the receiver issued to its claimed sender.</summary>
     [Fact]
-    public void A_vote_that_shows_no_challenge_is_not_believed()
+    public void A_vote_without_a_valid_challenge_is_ignored()
     {
         var election = new AuthFastLeaderElection(new ElectionOptions { WaitMicros = 0 }, 7);
         var voters = new ClusterConfiguration(
@@ -125,7 +131,7 @@ public class ElectionTests
         Assert.Equal(new ReplicaId(1), election.CurrentVote.Leader);
     }
 
-    private static (FastLeaderElection Election, Outbox Outbox) Looker(int members)
+    private static (FastLeaderElection Election, Outbox Outbox) StartedElection(int members)
     {
         var voters = new ClusterConfiguration(
             Enumerable.Range(1, members).Select(i => new ConfiguredMember(new ReplicaId((byte)i), (ulong)i, true, ""))
@@ -136,26 +142,28 @@ public class ElectionTests
         return (election, outbox);
     }
 
-    /// <summary>ZOOKEEPER-975: whoever is no voter, or a voter's id on another disk, is answered and moves nobody.</summary>
+    /// <summary>ZOOKEEPER-975: a non-voter, or a voter's ID with another directory, gets a response but affects no vote.</summary>
     [Fact]
-    public void A_stranger_is_not_counted()
+    public void The_vote_of_an_unknown_directory_is_not_counted()
     {
-        var (election, outbox) = Looker(3);
+        var (election, outbox) = StartedElection(3);
         outbox.Clear();
-        var word = new VoterState(ElectionState.Looking, new Vote(new ReplicaId(3), new LogEnd(9, 9)), 1, 0);
-        election.Receive(0, new Sender(new ReplicaId(2), 99), new Notification(word with { Round = 2 }), outbox);
-        Assert.Equal(0, outbox.Actions.Length); // found by a core world: one was told of its old round, answered as a stranger is, and was told again, without an end
-        election.Receive(0, new Sender(new ReplicaId(2), 99), new Notification(word with { Round = 0 }), outbox);
+        var state = new VoterState(ElectionState.Looking, new Vote(new ReplicaId(3), new LogEnd(9, 9)), 1, 0);
+        election.Receive(0, new Sender(new ReplicaId(2), 99), new Notification(state with { Round = 2 }), outbox);
+        Assert.Equal(0, outbox.Actions.Length); // two members that are unknown to each other must not exchange responses endlessly
+        election.Receive(0, new Sender(new ReplicaId(2), 99), new Notification(state with { Round = 0 }), outbox);
         Assert.Equal(new ReplicaId(1), election.CurrentVote.Leader);
         Assert.Equal(new ReplicaId(2), Assert.Single(outbox.Actions.ToArray()).To);
-        Assert.Equal(new ReplicaId(3), election.Receive(0, new Sender(new ReplicaId(2), 2), new Notification(word), outbox).Leader); // with the own voice a quorum
+        Assert.Equal(new ReplicaId(3), election.Receive(0, new Sender(new ReplicaId(2), 2), new Notification(state), outbox).Leader); // a quorum, including the member's own vote
     }
 
-    /// <summary>zab.md §3.1, checkLeader: a quorum still follows one that is dead, and no looker believes it before that one speaks itself.</summary>
+    /// <summary>
+    /// zab.md §3.1, checkLeader: a quorum may still follow a crashed leader, so an electing member waits for that leader's confirmation.
+    /// </summary>
     [Fact]
-    public void A_leader_that_does_not_say_so_itself_is_none()
+    public void A_leader_is_accepted_only_after_it_confirms_that_it_leads()
     {
-        var (election, outbox) = Looker(5);
+        var (election, outbox) = StartedElection(5);
         var follows = new VoterState(ElectionState.Following, new Vote(new ReplicaId(5), default), 7, 3);
         for (byte i = 2; i <= 4; i++)
             Assert.Equal(Vote.None, election.Receive(0, new Sender(new ReplicaId(i), i), new Notification(follows), outbox));
@@ -167,11 +175,14 @@ public class ElectionTests
         );
     }
 
-    /// <summary>ZOOKEEPER-1732, 1805: members of one ensemble came at different times, by different rounds, and say so; they agree on leader and epoch, and a latecomer asks for no more.</summary>
+    /// <summary>
+    /// ZOOKEEPER-1732, 1805: the members of an ensemble joined in different rounds and report different votes. A late member requires
+    /// agreement only on the leader and the epoch.
+    /// </summary>
     [Fact]
     public void Members_need_not_have_voted_alike()
     {
-        var (election, outbox) = Looker(5);
+        var (election, outbox) = StartedElection(5);
         var leader = new ReplicaId(5);
         Assert.Equal(
             Vote.None,
@@ -204,20 +215,20 @@ public class ElectionTests
         );
     }
 
-    /// <summary>ZOOKEEPER-569: the best candidate dies at any moment of the election.</summary>
+    /// <summary>ZOOKEEPER-569: the best candidate crashes at any moment of the election.</summary>
     [Theory]
     [InlineData(ElectionKind.Fast)]
     [InlineData(ElectionKind.Leader)]
     [InlineData(ElectionKind.Auth)]
-    public void A_candidate_that_dies_is_forgotten(object kind)
+    public void A_crashed_candidate_is_forgotten(object kind)
     {
         for (long at = 0; at < 30_000; at += 250)
         {
-            var world = new ElectionWorld((ulong)at, new ElectionShape { Kind = (ElectionKind)kind });
-            world.Members[2].End = new LogEnd(9, 9);
-            world.Run(at);
-            world.Fall(world.Members[2]);
-            Assert.True(world.RunToAgreement(2_000_000) >= 0, $"it died at {at}: nobody leads");
+            var simulation = new ElectionSimulation((ulong)at, new ElectionPlan { Kind = (ElectionKind)kind });
+            simulation.Members[2].End = new LogEnd(9, 9);
+            simulation.Run(at);
+            simulation.Stop(simulation.Members[2]);
+            Assert.True(simulation.RunToAgreement(2_000_000) >= 0, $"the candidate crashed at {at}: no leader was elected");
         }
     }
 }

@@ -1,4 +1,3 @@
-using Quorate.Protocols.Tests.Stage;
 using Quorate.Protocols.Zab;
 
 namespace Quorate.Protocols.Tests.Zab;
@@ -95,9 +94,9 @@ public class ZabCodecTests
         yield return new VoteAck(5, s_word);
     }
 
-    /// <summary>Whoever adds a message adds it to the list above.</summary>
+    /// <summary>Fails if a new message type is missing from the list above.</summary>
     [Fact]
-    public void Every_message_stands_in_the_list()
+    public void Every_message_type_has_a_sample()
     {
         var kinds = typeof(ZabMessage)
             .Assembly.GetTypes()
@@ -140,12 +139,12 @@ public class ZabCodecTests
     }
 
     [Fact]
-    public void A_range_that_is_gone_is_not_sent() =>
+    public void A_compacted_range_is_not_sent() =>
         Assert.Equal(EntryRead.Gone, _codec.Encode(Range(1, 1, 9), Journal(1, 1), new ByteWriter()));
 
-    /// <summary>A message or none; never an exception (ZOOKEEPER-3769), never an allocation by an unchecked count.</summary>
+    /// <summary>Decoding must not throw (ZOOKEEPER-3769), or allocate by an unchecked count.</summary>
     [Fact]
-    public void Cut_and_flipped_bytes_throw_nothing()
+    public void Truncated_and_flipped_bytes_never_throw()
     {
         var journal = Journal(1, 1, 2, 3);
         var chance = new Prng(5);
@@ -176,13 +175,13 @@ public class ZabCodecTests
             for (int at = 0; at < bytes.Length; at++)
                 bytes[at] = (byte)chance.Below(256);
             if (bytes.Length > 1)
-                (bytes[0], bytes[1]) = (ZabCodec.Format, (byte)(i % 24)); // as if it were one
+                (bytes[0], bytes[1]) = (ZabCodec.Format, (byte)(i % 24)); // passes the format check
             _codec.Decode(bytes, _chunks, default);
         }
     }
 
     [Fact]
-    public void Absurd_counts_and_rotten_payloads_are_refused()
+    public void Impossible_counts_and_corrupted_payloads_are_rejected()
     {
         var bytes = new ByteWriter();
         _codec.Encode(Range(1, 1, 4), Journal(1, 1, 2, 3), bytes);

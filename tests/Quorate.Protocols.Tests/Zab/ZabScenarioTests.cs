@@ -1,15 +1,12 @@
-using Quorate.Protocols.Tests.Stage;
-
 namespace Quorate.Protocols.Tests.Zab;
 
-/// <summary>The schedules of zab.md §1.12, §6 and §9, as far as a core alone can play them.</summary>
+/// <summary>Runs the schedules of zab.md §1.12, §6 and §9 that need only the protocol cores.</summary>
 public class ZabScenarioTests
 {
-    public static TheoryData<string> Names => Transcripts.Names();
+    internal static Transcripts Transcripts { get; } = new("Zab", ZabScript.Run);
+
+    public static TheoryData<string> Names => Transcripts.Names;
 
     [Theory, MemberData(nameof(Names))]
-    public void Plays_as_written(string name) => Transcripts.PlayAsWritten(name, ZabStage.Run);
-
-    /// <summary>Throws what breaks it.</summary>
-    internal static void PlayWhole(string name) => Transcripts.PlayWhole(name, ZabStage.Run);
+    public void A_script_produces_its_recorded_transcript(string name) => Transcripts.AssertUnchanged(name);
 }
