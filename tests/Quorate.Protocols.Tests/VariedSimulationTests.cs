@@ -40,7 +40,15 @@ public class VariedSimulationTests(ITestOutputHelper output)
 
     private static SimOutcome Run(string protocol, ulong seed, Action<string>? trace = null)
     {
-        var outcome = SimRun.Run(seed, new SimOptions { Varied = true, Protocol = protocol, Line = trace });
+        var outcome = SimRun.Run(
+            seed,
+            new SimOptions
+            {
+                Varied = true,
+                Protocol = protocol,
+                Line = trace,
+            }
+        );
         Assert.True(outcome.Broken is null, outcome.Detail);
         return outcome;
     }

@@ -42,6 +42,7 @@ internal sealed partial class CoreNode : PacketNode
 
     /// <summary>The directory that <see cref="Shadow"/> models. It stays valid while the process is down.</summary>
     public ulong ShadowOf { get; private set; }
+
     /// <summary>
     /// The number of the run. In a varied simulation it keeps increasing when the directory is replaced. ZAB identifies a stream by this
     /// number alone, and this network, unlike a connection, can deliver a message that was meant for the same run of the lost directory.

@@ -1,6 +1,4 @@
 #if MUTANTS
-using Quorate.TestKit;
-
 namespace Quorate.Protocols.Tests.AtomicCommit;
 
 /// <summary>Checks that fixed schedules detect the planted bugs of atomic-commit.md §15. The simulator detects the others.</summary>

@@ -199,5 +199,6 @@ public class TwoPhaseTests
     }
 
     internal static void Arrive<T>(CommitCluster cluster, int from, int to)
-        where T : ProtocolMessage => cluster.Cores.Arrive(cluster.Cores.InFlight.First(f => f.From == from && f.To == to && f.Message is T));
+        where T : ProtocolMessage =>
+        cluster.Cores.Arrive(cluster.Cores.InFlight.First(f => f.From == from && f.To == to && f.Message is T));
 }

@@ -1,6 +1,4 @@
 #if MUTANTS
-using Quorate.TestKit;
-
 namespace Quorate.Protocols.Tests.Broadcast;
 
 /// <summary>Checks that the tests of the broadcast trees fail when one of their rules is left out.</summary>

@@ -224,7 +224,13 @@ public class TreeRulesTests
     [Fact]
     public void The_buffer_for_early_messages_is_bounded()
     {
-        var member = new TreeDriver(new TreeOptions { EarlyBytes = 700 }, A, B).Receive(A, MessageOf(1), MessageOf(3), MessageOf(4), MessageOf(6));
+        var member = new TreeDriver(new TreeOptions { EarlyBytes = 700 }, A, B).Receive(
+            A,
+            MessageOf(1),
+            MessageOf(3),
+            MessageOf(4),
+            MessageOf(6)
+        );
         Assert.Equal("1", member.Numbers);
         Assert.Equal("(-1) 3 4", member.Receive(A, MessageOf(7)).Numbers);
     }

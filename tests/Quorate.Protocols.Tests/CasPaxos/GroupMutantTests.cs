@@ -1,6 +1,4 @@
 #if MUTANTS
-using Quorate.TestKit;
-
 namespace Quorate.Protocols.Tests.CasPaxos;
 
 /// <summary>Checks that each schedule violates an invariant or has a different result when its rule is left out.</summary>

@@ -137,20 +137,25 @@ public class GroupTests
     public void A_value_survives_two_added_members() => Assert.Equal("Done v", GroupSchedules.A_value_survives_two_added_members());
 
     [Fact]
-    public void A_proposer_with_an_old_epoch_decides_nothing() => Assert.Equal("Done new", GroupSchedules.A_proposer_with_an_old_epoch_decides_nothing());
+    public void A_proposer_with_an_old_epoch_decides_nothing() =>
+        Assert.Equal("Done new", GroupSchedules.A_proposer_with_an_old_epoch_decides_nothing());
 
     [Fact]
-    public void A_member_with_a_new_disk_does_not_vote_as_the_old_one() => Assert.Equal("Done w", GroupSchedules.A_member_with_a_new_disk_does_not_vote_as_the_old_one()); // w was written on top of v
+    public void A_member_with_a_new_disk_does_not_vote_as_the_old_one() =>
+        Assert.Equal("Done w", GroupSchedules.A_member_with_a_new_disk_does_not_vote_as_the_old_one()); // w was written on top of v
 
     [Fact]
     public void A_restored_old_disk_loses_no_value() => Assert.Equal("Done", GroupSchedules.A_restored_old_disk_loses_no_value());
 
     [Fact]
-    public void A_rescan_reply_waits_until_the_epoch_is_durable() => Assert.Equal("Done x", GroupSchedules.A_rescan_reply_waits_until_the_epoch_is_durable());
+    public void A_rescan_reply_waits_until_the_epoch_is_durable() =>
+        Assert.Equal("Done x", GroupSchedules.A_rescan_reply_waits_until_the_epoch_is_durable());
 
     [Fact]
-    public void A_former_member_does_not_resurrect_a_register() => Assert.Equal("NotFound", GroupSchedules.A_former_member_does_not_resurrect_a_register());
+    public void A_former_member_does_not_resurrect_a_register() =>
+        Assert.Equal("NotFound", GroupSchedules.A_former_member_does_not_resurrect_a_register());
 
     [Fact]
-    public void A_refused_change_is_not_applied_by_another_member() => Assert.Equal("NotFound", GroupSchedules.A_refused_change_is_not_applied_by_another_member());
+    public void A_refused_change_is_not_applied_by_another_member() =>
+        Assert.Equal("NotFound", GroupSchedules.A_refused_change_is_not_applied_by_another_member());
 }

@@ -310,7 +310,8 @@ public class RegisterTests
         var writer = new ByteWriter();
         codec.Encode(
             new RegisterAccept("k", new Ballot(1, new ReplicaId(1)), Payload.Of([1]), new Ballot(2, new ReplicaId(1)), 3),
-            null!, writer
+            null!,
+            writer
         );
         byte[] whole = writer.Written.ToArray();
         for (int i = 0; i < whole.Length; i++)

@@ -1,6 +1,4 @@
 #if MUTANTS
-using Quorate.TestKit;
-
 namespace Quorate.Protocols.Tests.Gossip;
 
 /// <summary>Checks that the tests of the failure detector fail when one of its rules is left out.</summary>

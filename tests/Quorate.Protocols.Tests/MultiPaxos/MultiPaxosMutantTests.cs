@@ -1,6 +1,4 @@
 #if MUTANTS
-using Quorate.TestKit;
-
 namespace Quorate.Protocols.Tests.MultiPaxos;
 
 /// <summary>Checks that fixed schedules detect the planted bugs of paxos.md §11 and §16. The simulator detects the others.</summary>

@@ -1,5 +1,4 @@
 #if MUTANTS
-using Quorate.TestKit;
 using Xunit.Abstractions;
 
 namespace Quorate.Protocols.Tests.Paxos;

@@ -35,7 +35,9 @@ internal static class RandomPaxosSchedule
         else if (cluster.Cores.InFlight.Count > 0)
         {
             // Takes the newest message or any other, because an old one may arrive arbitrarily late.
-            var message = cluster.Cores.InFlight[chance.Chance(0.5) ? cluster.Cores.InFlight.Count - 1 : (int)chance.Below(cluster.Cores.InFlight.Count)];
+            var message = cluster.Cores.InFlight[
+                chance.Chance(0.5) ? cluster.Cores.InFlight.Count - 1 : (int)chance.Below(cluster.Cores.InFlight.Count)
+            ];
             if (chance.Chance(loss))
                 cluster.Cores.Drop(f => f == message);
             else

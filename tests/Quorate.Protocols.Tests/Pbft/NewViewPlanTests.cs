@@ -65,7 +65,10 @@ public class NewViewPlanTests
     public void Example_2_the_highest_view_wins_over_the_larger_number()
     {
         var a = Prepared(s_four, 0, 1, Of('A'));
-        Assert.Equal("1: B", Describe(NewViewPlan.Of([From(0, 2, 0, a), From(2, 2, 0, Prepared(s_four, 1, 1, Of('B'))), From(3, 2, 0, a)])));
+        Assert.Equal(
+            "1: B",
+            Describe(NewViewPlan.Of([From(0, 2, 0, a), From(2, 2, 0, Prepared(s_four, 1, 1, Of('B'))), From(3, 2, 0, a)]))
+        );
     }
 
     [Fact]

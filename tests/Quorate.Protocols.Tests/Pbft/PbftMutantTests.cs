@@ -1,6 +1,4 @@
 #if MUTANTS
-using Quorate.TestKit;
-
 namespace Quorate.Protocols.Tests.Pbft;
 
 /// <summary>Checks that fixed schedules detect the planted bugs of pbft.md §14 and §17. The simulator detects the others.</summary>

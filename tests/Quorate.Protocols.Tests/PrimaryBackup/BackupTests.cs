@@ -1,7 +1,3 @@
-#if MUTANTS
-using Quorate.TestKit;
-#endif
-
 namespace Quorate.Protocols.Tests.PrimaryBackup;
 
 /// <summary>Runs the schedules of the whole protocol, without and with planted bugs.</summary>

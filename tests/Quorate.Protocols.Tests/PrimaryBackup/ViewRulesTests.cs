@@ -1,7 +1,4 @@
 using Quorate.Protocols.PrimaryBackup;
-#if MUTANTS
-using Quorate.TestKit;
-#endif
 
 namespace Quorate.Protocols.Tests.PrimaryBackup;
 

@@ -96,7 +96,8 @@ public static class ViewSchedules
     }
 
     // §6.4: two of three replicas can commit, so a replica that leaves may soon lack entries.
-    public static string A_replica_leaves_while_enough_stay() => Describe(After(WithPrimary(3, 2), Ask(WithPrimary(3, 2), ViewRequestKind.Remove, Of(1), Of(3))));
+    public static string A_replica_leaves_while_enough_stay() =>
+        Describe(After(WithPrimary(3, 2), Ask(WithPrimary(3, 2), ViewRequestKind.Remove, Of(1), Of(3))));
 
     // §8: the new replica has all entries before the old one leaves.
     public static string A_replica_moves()

@@ -1,6 +1,4 @@
 #if MUTANTS
-using Quorate.TestKit;
-
 namespace Quorate.Protocols.Tests.Raft;
 
 /// <summary>Checks that fixed schedules detect the planted bugs of raft.md §20 and storage.md §2.4. The simulator detects the others.</summary>

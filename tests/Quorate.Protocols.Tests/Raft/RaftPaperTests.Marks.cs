@@ -27,9 +27,7 @@ public partial class RaftPaperTests
         Assert.Empty(core.State.Damaged);
     }
 
-    [Fact(
-        DisplayName = "storage.md §2.1 a damaged entry is requested again and rewritten in place, and blocks later deliveries"
-    )]
+    [Fact(DisplayName = "storage.md §2.1 a damaged entry is requested again and rewritten in place, and blocks later deliveries")]
     public void Repairs()
     {
         var core = Start(mark: [new DamagedEntry(2, 3)], terms: [1, 1, 2, 2]);
@@ -46,9 +44,7 @@ public partial class RaftPaperTests
         Assert.Empty(core.State.Damaged);
     }
 
-    [Fact(
-        DisplayName = "storage.md §2.4 a repaired entry and those above it are durable only after the repair is synced"
-    )]
+    [Fact(DisplayName = "storage.md §2.4 a repaired entry and those above it are durable only after the repair is synced")]
     public void RepairsAreHeld()
     {
         var core = Start(mark: [new DamagedEntry(1, 2)], terms: [1, 1, 1, 1]);
@@ -83,9 +79,7 @@ public partial class RaftPaperTests
         }
     }
 
-    [Fact(
-        DisplayName = "storage.md §2.4 a marked replica without a leader queries the voters in one term, and keeps its own term"
-    )]
+    [Fact(DisplayName = "storage.md §2.4 a marked replica without a leader queries the voters in one term, and keeps its own term")]
     public void Asks()
     {
         var core = Start(mark: [new DamagedEntry(2, 3)], terms: [1, 1, 2]);
@@ -178,9 +172,7 @@ public partial class RaftPaperTests
         Assert.Empty(core.State.Damaged);
     }
 
-    [Fact(
-        DisplayName = "storage.md §2.4 a replica answers a loss query only without a leader, after it has adopted the term"
-    )]
+    [Fact(DisplayName = "storage.md §2.4 a replica answers a loss query only without a leader, after it has adopted the term")]
     public void Answers()
     {
         var core = Start(mark: [new DamagedEntry(2, 4)], terms: [1, 1, 2, 2]);
@@ -227,9 +219,7 @@ public partial class RaftPaperTests
         return core;
     }
 
-    [Fact(
-        DisplayName = "storage.md §4.5 a log that lost its base accepts no entries, no shorter candidate and no older snapshot"
-    )]
+    [Fact(DisplayName = "storage.md §4.5 a log that lost its base accepts no entries, no shorter candidate and no older snapshot")]
     public void LostBase()
     {
         var core = StartWithoutBase();
@@ -257,9 +247,7 @@ public partial class RaftPaperTests
     }
 
     // Regression: after the snapshot below the log was damaged, the log was treated as empty and its configurations were ignored.
-    [Fact(
-        DisplayName = "storage.md §4.5 a log that lost its base keeps its configurations until a snapshot replaces it"
-    )]
+    [Fact(DisplayName = "storage.md §4.5 a log that lost its base keeps its configurations until a snapshot replaces it")]
     public void LostBaseKeepsConfigurations()
     {
         var log = new LogMap();
@@ -309,9 +297,7 @@ public partial class RaftPaperTests
         Assert.Equal(AnswerKind.Refused, Answer(4));
     }
 
-    [Fact(
-        DisplayName = "storage.md §4.5 a leader sends its snapshot to a peer that rejects the log start, unless it is too old"
-    )]
+    [Fact(DisplayName = "storage.md §4.5 a leader sends its snapshot to a peer that rejects the log start, unless it is too old")]
     public void FeedsALostBase()
     {
         var core = Lead(3);

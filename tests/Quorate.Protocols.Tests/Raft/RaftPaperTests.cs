@@ -459,9 +459,7 @@ public partial class RaftPaperTests
         Assert.Equal(777, Sent<Append>().First(s => s.To == N(2)).Message.ProvenMicros);
     }
 
-    [Fact(
-        DisplayName = "sessions.md §6.2 a proof is valid for one directory, and a proof from the future is ignored"
-    )]
+    [Fact(DisplayName = "sessions.md §6.2 a proof is valid for one directory, and a proof from the future is ignored")]
     public void ProofOfAnother()
     {
         var core = Lead();

@@ -23,7 +23,10 @@ internal static partial class Seeds
     /// <summary>Returns the seed that catalogue.txt records for a planted bug that a test of this project searches for.</summary>
     public static ulong RecordedFor(Mutant bug)
     {
-        var seed = PlantedBugCatalog.Find(bug.ToString())!.Methods.Select(method => Seed().Match(method.Name)).Single(match => match.Success);
+        var seed = PlantedBugCatalog
+            .Find(bug.ToString())!
+            .Methods.Select(method => Seed().Match(method.Name))
+            .Single(match => match.Success);
         return ulong.Parse(seed.Groups[1].Value, CultureInfo.InvariantCulture);
     }
 

@@ -108,7 +108,9 @@ internal abstract class TimedCluster<TNode>(ulong seed, IProtocolCodec codec, Cl
         }
         var sender = new Sender(from.Id, from.Directory, (long)from.Run);
         for (int copies = Random.Chance(Conditions.Duplicate) ? 2 : 1; copies > 0; copies--)
-            Schedule.After(Random.Chance(Conditions.Late) ? Random.Between(3_000, 400_000) : Draw(Conditions.DelayMicros), () => Arrive(this[to.Value], sender, bytes));
+            Schedule.After(Random.Chance(Conditions.Late) ? Random.Between(3_000, 400_000) : Draw(Conditions.DelayMicros), () =>
+                Arrive(this[to.Value], sender, bytes)
+            );
     }
 
     /// <summary>Checks an outgoing message against the invariants that span nodes.</summary>
@@ -118,7 +120,10 @@ internal abstract class TimedCluster<TNode>(ulong seed, IProtocolCodec codec, Cl
     protected void Form(int members, Func<ReplicaId, ulong, TNode> create)
     {
         Nodes.AddRange(Enumerable.Range(1, members).Select(id => create(new ReplicaId((byte)id), (ulong)id * 1000)));
-        Formed = new ConfigurationAt(0, new ClusterConfiguration(Nodes.Select(n => new ConfiguredMember(n.Id, n.Directory, true, $"{n.Id}"))));
+        Formed = new ConfigurationAt(
+            0,
+            new ClusterConfiguration(Nodes.Select(n => new ConfiguredMember(n.Id, n.Directory, true, $"{n.Id}")))
+        );
         foreach (var node in Nodes)
         {
             node.Formed = Formed;

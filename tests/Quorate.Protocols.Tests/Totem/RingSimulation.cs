@@ -116,7 +116,9 @@ internal sealed class RingSimulation : TimedCluster<RingNode>
     private RingNode AnyNode() => Nodes[(int)Random.Below(Nodes.Count)];
 
     private void Block(Func<ReplicaId, ReplicaId, bool> isBlocked) =>
-        BlockedLinks.UnionWith(Nodes.SelectMany(_ => Nodes, (from, to) => (from.Id, to.Id)).Where(link => isBlocked(link.Item1, link.Item2)));
+        BlockedLinks.UnionWith(
+            Nodes.SelectMany(_ => Nodes, (from, to) => (from.Id, to.Id)).Where(link => isBlocked(link.Item1, link.Item2))
+        );
 
     private void Partition()
     {
@@ -175,8 +177,16 @@ internal sealed class RingSimulation : TimedCluster<RingNode>
             Propose(node, NewMessage());
         RunFor(200_000);
         long deliveries = Invariants.Deliveries - before;
-        Invariant.That(deliveries == Nodes.Count * Nodes.Count, "Progress", $"{deliveries} deliveries of {Nodes.Count} messages:{Describe()}");
-        Invariant.That(Nodes.TrueForAll(node => node.State.Settled.Id == ring.Id), "StableRing", $"the ring changed without a fault:{Describe()}");
+        Invariant.That(
+            deliveries == Nodes.Count * Nodes.Count,
+            "Progress",
+            $"{deliveries} deliveries of {Nodes.Count} messages:{Describe()}"
+        );
+        Invariant.That(
+            Nodes.TrueForAll(node => node.State.Settled.Id == ring.Id),
+            "StableRing",
+            $"the ring changed without a fault:{Describe()}"
+        );
     }
 
     private bool HasBacklog(RingNode node) => node.State.Waiting > 0 || node.State.Settled.Delivered < Nodes.Max(n => n.State.Settled.High);

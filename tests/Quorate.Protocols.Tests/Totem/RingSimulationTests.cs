@@ -4,5 +4,6 @@ namespace Quorate.Protocols.Tests.Totem;
 public class RingSimulationTests
 {
     [Fact]
-    public void Rings_keep_their_invariants_in_every_component_and_merge_after_healing() => Seeds.AssertAllPass(150, 300, RingSimulation.Run);
+    public void Rings_keep_their_invariants_in_every_component_and_merge_after_healing() =>
+        Seeds.AssertAllPass(150, 300, RingSimulation.Run);
 }

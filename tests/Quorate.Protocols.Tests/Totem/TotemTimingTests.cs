@@ -75,6 +75,7 @@ public class TotemTimingTests(ITestOutputHelper output)
             return RunUntil(() => this[member].Delivered > before, intervalMicros: 10);
         }
 
-        protected override void OnSend(LogNode from, ReplicaId to, ProtocolMessage message) => Invariants.OnSend(from.Id, from.Directory, message);
+        protected override void OnSend(LogNode from, ReplicaId to, ProtocolMessage message) =>
+            Invariants.OnSend(from.Id, from.Directory, message);
     }
 }

@@ -204,7 +204,12 @@ internal sealed class ElectionSimulation
                 elections = leader.Elections;
             _schedule.At(Now + 30_000, () =>
             {
-                if (leader.Up && leader.Incarnation == incarnation && leader.Elections == elections && leader.Followers.Count <= _members.Length / 2)
+                if (
+                    leader.Up
+                    && leader.Incarnation == incarnation
+                    && leader.Elections == elections
+                    && leader.Followers.Count <= _members.Length / 2
+                )
                     StartElection(leader);
             });
         }
@@ -360,5 +365,4 @@ internal sealed class ElectionSimulation
                 break;
         }
     }
-
 }

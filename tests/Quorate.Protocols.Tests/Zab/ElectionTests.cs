@@ -89,7 +89,10 @@ public class ElectionTests
             var late = simulation.Members[^1];
             late.End = new LogEnd(9, 9); // even with the most recent history
             simulation.Start(late);
-            Assert.True(simulation.RunToAgreement(2_000_000) >= 0 && simulation.Agreed == leader, $"seed {seed}: the late member did not join");
+            Assert.True(
+                simulation.RunToAgreement(2_000_000) >= 0 && simulation.Agreed == leader,
+                $"seed {seed}: the late member did not join"
+            );
             Assert.Equal(elections[..^1], simulation.Members.SkipLast(1).Select(m => m.Elections));
         }
     }

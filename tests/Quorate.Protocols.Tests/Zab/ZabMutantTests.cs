@@ -1,6 +1,5 @@
 #if MUTANTS
 using Quorate.Protocols.Zab;
-using Quorate.TestKit;
 
 namespace Quorate.Protocols.Tests.Zab;
 

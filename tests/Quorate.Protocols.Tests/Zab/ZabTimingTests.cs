@@ -49,6 +49,7 @@ public class ZabTimingTests(ITestOutputHelper output)
         public LogMap? LogOfLeader(ulong epoch) =>
             Nodes.Find(node => node is { Up: true, Core.State.Role: Role.Leader } && node.Core.State.Accepted == epoch)?.Core.State.Log;
 
-        protected override void OnSend(LogNode from, ReplicaId to, ProtocolMessage message) => Invariants.OnSend(from.Id, from.Directory, to, message);
+        protected override void OnSend(LogNode from, ReplicaId to, ProtocolMessage message) =>
+            Invariants.OnSend(from.Id, from.Directory, to, message);
     }
 }
