@@ -5,6 +5,18 @@ namespace Quorate.Protocols.Tests.MultiPaxos;
 [Trait("Category", "Mutants")]
 public class MultiPaxosMutantTests
 {
+    private static readonly Dictionary<Mutant, Action> s_tests = new()
+    {
+        [Mutant.SlotsPartOfReportCounted] = () =>
+            new PromiseTests().A_candidate_requests_the_rest_of_a_partial_report_before_it_selects_values(),
+        [Mutant.SlotsDirectoryIgnored] = () => new PromiseTests().A_promise_from_another_directory_does_not_complete_a_quorum(),
+    };
+
+    public static TheoryData<Mutant> BugsWithTests => [.. s_tests.Keys];
+
+    [Theory, MemberData(nameof(BugsWithTests))]
+    public void A_planted_bug_fails_its_test(Mutant bug) => PlantedBug.AssertCaught(bug, s_tests[bug]);
+
     [Theory]
     [InlineData(Mutant.SlotsPromiseUngated, "two-promises", "PromiseDurable")]
     [InlineData(Mutant.SlotsPrepareUngated, "two-promises", "PromiseDurable")]

@@ -63,6 +63,7 @@ internal sealed class TotemScript : ScriptedLogCluster<TotemNode>, ITotemEnviron
             "open" => node.Core.IsOpen ? "yes" : "no",
             "commit" => log.Commit.ToString(CultureInfo.InvariantCulture),
             "mark" => log.Mark is { Count: > 0 } mark ? string.Join(",", mark.Select(d => d.Index)) : "none",
+            "proof-age" => $"{(Now(node).Micros - log.MayServeUntil + s_options.ServeWithoutLeaderMicros) / 1000}",
             "token" => ring.ActiveRing is { Holding: true } ? "here" : "away",
             _ => null,
         };

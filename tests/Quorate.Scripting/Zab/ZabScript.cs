@@ -85,6 +85,7 @@ internal sealed class ZabScript : ScriptedLogCluster<ZabNode>, IZabEnvironment, 
             "epoch" => words[2] + " " + Node(words[2]).Core.State.Log.LastTerm,
             "accepted" => words[2] + " " + Node(words[2]).Core.State.Accepted,
             "commit" => words[2] + " " + Node(words[2]).Core.State.Commit,
+            "configuration" => words[2] + " " + Node(words[2]).Core.State.Latest.Index,
             "zxid" => $"{words[2]} <{Node(words[2]).Core.State.Accepted},{Node(words[2]).Core.State.Counter}>",
             "mark" => words[2]
                 + " "
