@@ -17,7 +17,9 @@ internal sealed partial class PbftCore : ICoreMetricsSource
         metrics.Info(
             "caught",
             "protocol violations detected since startup, by member",
-            string.Join(", ", S.ViolationCounts.Select(static c => $"{c.Key} ({c.Value})")) is { Length: > 0 } liars ? liars : "none"
+            string.Join(", ", S.ViolationCounts.Select(static c => $"{c.Key} ({c.Value})")) is { Length: > 0 } violators
+                ? violators
+                : "none"
         );
         metrics.Gauge("stable", "the slot of the newest stable checkpoint, after which the window starts", S.Low);
         metrics.Gauge("window.end", "the last slot that may be voted on", High);

@@ -46,7 +46,7 @@ internal sealed record DetectionMethod(DetectionTool Tool, string Name, int Boun
     public override string ToString() =>
         Tool switch
         {
-            DetectionTool.Play => "play " + Name,
+            DetectionTool.Play => "scenario " + Name,
             DetectionTool.Story => Name,
             DetectionTool.Explorer => "explorer",
             DetectionTool.Core => $"core, {Bound} seeds",
@@ -56,7 +56,7 @@ internal sealed record DetectionMethod(DetectionTool Tool, string Name, int Boun
             DetectionTool.Groups => $"groups, {Bound} seeds",
             DetectionTool.Keys => $"keys, {Bound} seeds",
             DetectionTool.Cas => $"registers, {Bound} seeds",
-            DetectionTool.Pbft => $"liars, {Bound} seeds",
+            DetectionTool.Pbft => $"pbft, {Bound} seeds",
             DetectionTool.Swim => $"swim, {Bound} seeds",
             DetectionTool.Commit => $"{Name}, {Bound} seeds",
             DetectionTool.Convergent => $"gossip, {Bound} seeds",
@@ -66,7 +66,7 @@ internal sealed record DetectionMethod(DetectionTool Tool, string Name, int Boun
         };
 }
 
-/// <summary>A known bug that is injected deliberately for mutation testing (src/Quorate.Kernel/Mutants.cs).</summary>
+/// <summary>A known bug that is injected deliberately for mutation testing (src/Quorate.Kernel/Mutant.cs).</summary>
 /// <param name="Section">The protocol or specification that contains the violated rule.</param>
 /// <param name="Origin">Where the bug has occurred, or "no report is known" if it comes from a review of the design.</param>
 /// <param name="Promise">The invariant that is expected to fail first.</param>

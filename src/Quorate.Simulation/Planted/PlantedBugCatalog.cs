@@ -72,16 +72,19 @@ internal static class PlantedBugCatalog
             {
                 section = bug.Section;
                 page.Append(CultureInfo.InvariantCulture, $"\n### {section}\n\n")
-                    .Append("| planted bug | the rule that it leaves out | whose bug it was | what breaks | caught by |\n")
+                    .Append("| planted bug | violated rule | origin | what fails | caught by |\n")
                     .Append("|---|---|---|---|---|\n");
             }
             page.Append(
                 CultureInfo.InvariantCulture,
-                $"| {bug.Name} | {bug.Rule} | {bug.Origin} | {bug.Promise} | {string.Join("; ", bug.Methods)} |\n"
+                $"| {bug.Name} | {bug.Rule} | {bug.Origin} | {bug.Promise} | {string.Join("; ", bug.Methods.Select(Describe))} |\n"
             );
         }
         return page.ToString();
     }
+
+    private static string Describe(DetectionMethod method) =>
+        method.Tool == DetectionTool.Play ? $"scenario `{method.Name}`" : method.ToString();
 
     internal static string Text(string name)
     {

@@ -3,7 +3,8 @@ using Quorate.Protocols.Raft;
 namespace Quorate.Simulation.Frozen.V010;
 
 /// <summary>
-/// Raft's messages as v0.1.0 wrote and read them, frozen: a copy of its codec, which nobody changes. Members that speak it stand beside today's in one world and are upgraded one after the other (FaultKind.Upgrade).
+/// Encodes Raft's messages as release 0.1.0 did. This copy of its codec must never change. Members that use it run beside current members
+/// in one simulation, and are upgraded one at a time (FaultKind.Upgrade).
 /// </summary>
 internal sealed class FrozenRaftCodec(int maxEntryBytes = Limits.MaxEntryBytes) : IProtocolCodec
 {
