@@ -8,6 +8,7 @@ public class CacheSizeLimitTests(Instances instances) : IClassFixture<Instances>
     [Theory]
     [InlineData("default", 1)]
     [InlineData("keyed", 4)]
+    [Trait("Tier", "Slow")]
     public async Task Instances_share_one_limit_that_includes_the_entries_from_before_it(string group, int partitions)
     {
         const int Limit = 200_000,

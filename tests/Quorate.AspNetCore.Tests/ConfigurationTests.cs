@@ -106,6 +106,7 @@ public class ConfigurationTests : IAsyncLifetime
     }
 
     [Fact]
+    [Trait("Tier", "Slow")]
     public async Task The_first_load_waits_for_members_at_most_one_session_timeout()
     {
         await _instances.Member.DisposeAsync();

@@ -38,6 +38,7 @@ public sealed class ContractTests(Instances instances) : IClassFixture<Instances
     }
 
     [Fact]
+    [Trait("Tier", "Slow")]
     public async Task In_a_group_partitioned_by_key_an_outage_of_one_partition_fails_only_its_own_keys()
     {
         await using var cluster = await QuorateInMemoryCluster.StartAsync(o => o.Groups = "cache=3:replicas=1:partition-by=key");

@@ -20,6 +20,7 @@ namespace Quorate.Cli.Tests;
 /// signed but false protocol messages to the other members.
 /// </summary>
 [Trait("Category", "Mutants")]
+[Trait("Category", "Exclusive")]
 public sealed class ByzantineMemberTests
 {
     private const int Members = 4;

@@ -11,6 +11,7 @@ namespace Quorate.Cli.Tests;
 /// allocations at /metrics.
 /// </summary>
 [Trait("Tier", "Slow")]
+[Trait("Category", "Exclusive")]
 public sealed class CostTests(ITestOutputHelper output)
 {
     private const int Requests = 100_000;

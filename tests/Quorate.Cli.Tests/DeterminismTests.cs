@@ -23,8 +23,8 @@ public partial class DeterminismTests
         new()
         {
             { "core", "11..17", "1" },
-            { "served", "21..23", "1" },
-            { "calm", "31", "20" },
+            { "served", Amounts.Full ? "21..23" : "21", "1" },
+            { "calm", "31", Amounts.Full ? "20" : "5" },
             { "busy", "41", "0.3" },
         };
 

@@ -21,6 +21,7 @@ public partial class LogTests
     /// nothing about its predecessor, and receives Ctrl-C.
     /// </summary>
     [Fact]
+    [Trait("Tier", "Slow")]
     public void A_log_starts_with_the_identity_and_ends_with_the_reason_and_reports_an_unclean_shutdown()
     {
         using var directory = new TemporaryDirectory();

@@ -5,6 +5,7 @@ using Quorate.Client;
 namespace Quorate.Cli.Tests.Backup;
 
 /// <summary><see cref="QuorateClient.BackupAsync"/> against members in this process.</summary>
+[Trait("Tier", "Slow")]
 public class BackupClientTests
 {
     [Theory]

@@ -9,8 +9,6 @@ public sealed class ReconfigTests
 {
     [Theory]
     [InlineData("raft")]
-    [InlineData("zab")]
-    [InlineData("multi-paxos")]
     public async Task An_ensemble_grows_restarts_with_stale_lines_and_shrinks(string protocol)
     {
         await using var cluster = new ServerLineCluster(o => o.Protocol = protocol);
@@ -44,6 +42,13 @@ public sealed class ReconfigTests
             TextOf((await cluster.ConnectAsync(other)).Must(Reconfig, Body(remove: $"{leader}")))
         );
     }
+
+    [Theory]
+    [InlineData("zab")]
+    [InlineData("multi-paxos")]
+    [Trait("Tier", "Full")]
+    public Task An_ensemble_of_another_protocol_grows_and_shrinks(string protocol) =>
+        An_ensemble_grows_restarts_with_stale_lines_and_shrinks(protocol);
 
     [Fact]
     public async Task A_Totem_ring_accepts_the_change_although_it_may_disconnect_its_clients()

@@ -74,6 +74,7 @@ public sealed class ExportFileTests
     }
 
     [Fact]
+    [Trait("Tier", "Slow")]
     public async Task The_commands_copy_a_map_and_a_failed_export_keeps_the_earlier_file()
     {
         await using var client = QuorateInMemory.Start(out string servers);

@@ -100,6 +100,7 @@ public sealed partial class GroupExportTests
     }
 
     [Fact]
+    [Trait("Tier", "Slow")]
     public async Task The_largest_values_are_copied()
     {
         await using var client = QuorateInMemory.Start(o => o.Groups = "copy=1");

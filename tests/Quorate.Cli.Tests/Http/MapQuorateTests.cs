@@ -53,6 +53,7 @@ public class MapQuorateTests
     }
 
     [Fact]
+    [Trait("Tier", "Slow")]
     public async Task An_embedded_member_serves_the_same_routes_as_a_standalone_one()
     {
         using var directory = new TemporaryDirectory();
@@ -154,6 +155,7 @@ public class MapQuorateTests
     }
 
     [Fact]
+    [Trait("Tier", "Slow")]
     public async Task An_authorization_policy_applies_to_all_routes_and_replaces_the_key()
     {
         using var directory = new TemporaryDirectory();

@@ -92,7 +92,9 @@ public sealed class GroupsTests : IDisposable
     [Fact]
     public async Task An_isolated_member_serves_a_gossip_group()
     {
-        Assert.Equal(new ProcessResult(0, "created group presence\n", ""), Run("groups", "create", "presence", "--protocol", "Gossip"));
+        var created = Run("groups", "create", "presence", "--protocol", "Gossip");
+        Assert.Equal((0, "created group presence\n"), (created.Code, created.Output));
+        Assert.Matches("^(waiting for the members .*\n)*$", created.Error); // a slow machine causes a progress message
         Assert.Equal(new ProcessResult(0, "", ""), Run("gossip", "put", "rooms", "kitchen", "Ada", "--group", "presence"));
         WaitForAt(2, "Ada\n", "gossip", "get", "rooms", "kitchen");
         Assert.Equal(new ProcessResult(0, "Ada\n", ""), Run("gossip", "get", "rooms", "kitchen", "--group", " Presence "));

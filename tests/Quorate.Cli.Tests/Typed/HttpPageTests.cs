@@ -3,6 +3,7 @@ using System.Text.RegularExpressions;
 namespace Quorate.Cli.Tests.Typed;
 
 /// <summary>Runs every line of docs/http.md that starts with a $, in order, and compares its output with the page.</summary>
+[Trait("Tier", "Slow")]
 public partial class HttpPageTests
 {
     /// <summary>Defines a shell function that adds the member's address to the command, which the page omits.</summary>

@@ -24,6 +24,7 @@ public class ShellTests(ServedMember member) : IClassFixture<ServedMember>
     }
 
     [Fact]
+    [Trait("Tier", "Slow")]
     public void Lines_from_a_pipe_are_commands()
     {
         using var shell = TestedCommand.Start(["shell", "--servers", member.Servers]);

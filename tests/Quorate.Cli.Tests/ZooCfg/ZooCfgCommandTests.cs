@@ -5,6 +5,7 @@ namespace Quorate.Cli.Tests.ZooCfg;
 public class ZooCfgCommandTests : ZooCfgFixture
 {
     [Fact]
+    [Trait("Tier", "Slow")]
     public void Settings_lists_all_problems_hides_secrets_and_writes_nothing()
     {
         Sample("09");
@@ -35,6 +36,7 @@ public class ZooCfgCommandTests : ZooCfgFixture
     }
 
     [Fact]
+    [Trait("Tier", "Slow")]
     public void A_member_starts_from_the_file_and_status_finds_it()
     {
         string path = Write(

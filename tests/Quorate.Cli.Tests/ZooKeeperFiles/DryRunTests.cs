@@ -8,6 +8,7 @@ namespace Quorate.Cli.Tests.ZooKeeperFiles;
 public sealed class DryRunTests
 {
     [Fact]
+    [Trait("Tier", "Slow")]
     public void A_dry_run_reports_the_data_and_changes_nothing()
     {
         using var files = new ServerFiles("3.9.4");
@@ -39,6 +40,7 @@ public sealed class DryRunTests
     }
 
     [Fact]
+    [Trait("Tier", "Slow")]
     public void Problems_of_the_settings_and_the_data_are_listed_together()
     {
         using var files = new ServerFiles();

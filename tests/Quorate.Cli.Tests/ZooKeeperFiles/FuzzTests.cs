@@ -4,6 +4,7 @@ using static Quorate.Cli.Tests.ZooKeeperFiles.ServerFiles;
 namespace Quorate.Cli.Tests.ZooKeeperFiles;
 
 /// <summary>Checks that arbitrary damage causes only a refusal, and no large allocation.</summary>
+[Trait("Tier", "Slow")]
 public sealed class FuzzTests
 {
     private static readonly int[] s_numbers = [0, -1, -2, 1, 2, 14, -11, 1 << 28, int.MaxValue, int.MaxValue - 68, int.MinValue];

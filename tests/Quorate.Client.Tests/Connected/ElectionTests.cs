@@ -35,6 +35,7 @@ public sealed class ElectionTests(MemberFixture member) : IClassFixture<MemberFi
     }
 
     [Fact]
+    [Trait("Tier", "Slow")]
     public async Task A_leader_that_is_cut_off_has_lost_before_its_successor_is_elected()
     {
         await using var proxy = new FaultyProxy(member.Address);

@@ -3,6 +3,7 @@ using Quorate.Shell;
 
 namespace Quorate.Client.Tests.CustomPrimitives;
 
+[Trait("Tier", "Slow")]
 public sealed class FullMemoryTests
 {
     [Fact]

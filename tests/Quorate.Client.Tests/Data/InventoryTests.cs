@@ -91,7 +91,11 @@ public sealed class InventoryTests : IDisposable
         await Assert.ThrowsAsync<NoGroupException>(() => DescribeAsync(_client.GetGroup("missing").ListPrimitivesAsync()));
     }
 
-    [Theory, InlineData("zab"), InlineData("multi-paxos"), InlineData("primary-backup"), Trait("Tier", "Slow")]
+    [Theory, InlineData("multi-paxos"), InlineData("primary-backup"), Trait("Tier", "Full")]
+    public Task A_group_of_another_protocol_is_listed(string protocol) =>
+        A_group_is_listed_through_members_that_lack_some_of_its_replicas(protocol);
+
+    [Theory, InlineData("zab"), Trait("Tier", "Slow")]
     public async Task A_group_is_listed_through_members_that_lack_some_of_its_replicas(string protocol)
     {
         await using var cluster = await QuorateInMemoryCluster.StartAsync(4);

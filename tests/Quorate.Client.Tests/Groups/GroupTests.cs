@@ -177,6 +177,7 @@ public class GroupTests(MemberFixture member) : IClassFixture<MemberFixture>
     }
 
     [Fact]
+    [Trait("Tier", "Slow")]
     public async Task A_call_without_a_cancellation_token_waits_at_most_one_session_timeout()
     {
         await using var cluster = new FakeGroups(member.Address);

@@ -56,6 +56,7 @@ public class ClientServiceTests
     }
 
     [Fact]
+    [Trait("Tier", "Slow")]
     public async Task The_health_check_passes_while_members_respond()
     {
         await using var member = QuorateInMemory.Start(out string connectionString);

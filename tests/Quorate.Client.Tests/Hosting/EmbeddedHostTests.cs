@@ -73,6 +73,7 @@ public sealed class EmbeddedHostTests : IDisposable
     }
 
     [Fact]
+    [Trait("Tier", "Slow")]
     public async Task Members_in_memory_take_groups_and_primitives_and_can_be_stopped()
     {
         static void Configure(QuorateInMemoryOptions options)

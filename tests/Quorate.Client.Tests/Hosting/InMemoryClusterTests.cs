@@ -1,5 +1,6 @@
 namespace Quorate.Client.Tests.Hosting;
 
+[Trait("Tier", "Slow")]
 public class InMemoryClusterTests
 {
     [Fact]

@@ -122,6 +122,7 @@ public class WorkQueueTests(MemberFixture member) : IClassFixture<MemberFixture>
     }
 
     [Fact]
+    [Trait("Tier", "Slow")]
     public async Task A_stuck_worker_loses_its_item_before_another_worker_receives_it()
     {
         await using var client = member.Connect();
