@@ -186,7 +186,8 @@ public sealed class ByzantineMemberTests
         var random = new Prng(5);
         int before = Nodes,
             opened = 0;
-        for (int i = 1; i <= 60_000; i++)
+        int operations = (int)Amounts.Of(20_000, 60_000);
+        for (int i = 1; i <= operations; i++)
         {
             byte[] operation = random.Below(6) switch
             {
@@ -202,7 +203,7 @@ public sealed class ByzantineMemberTests
             if (_state.Clients.Find(key.Number) is { Session: not 0 })
                 opened++;
         }
-        Assert.True(opened > 10_000 && Nodes > before + 100, $"{opened} operations of an open session, {Nodes} nodes");
+        Assert.True(opened > operations / 6 && Nodes > before + 100, $"{opened} operations of an open session, {Nodes} nodes");
         _state.Digests();
     }
 

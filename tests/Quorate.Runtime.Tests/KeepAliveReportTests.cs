@@ -94,6 +94,7 @@ public class KeepAliveReportTests
     /// 3. All of them must be disconnected.
     /// </summary>
     [Fact]
+    [Trait("Tier", "Slow")]
     public void More_stale_connections_than_fit_into_one_heartbeat_are_all_closed()
     {
         var cluster = new SessionCluster();
@@ -111,6 +112,7 @@ public class KeepAliveReportTests
     /// 2. B has no connection to close. Repeated verdicts for them would fill every heartbeat and delay the echo of all keep-alives.
     /// </summary>
     [Fact]
+    [Trait("Tier", "Slow")]
     public void Keep_alives_of_closed_connections_need_no_verdict_and_are_echoed()
     {
         var cluster = new SessionCluster();

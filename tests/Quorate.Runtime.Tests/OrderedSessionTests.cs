@@ -42,7 +42,7 @@ public class OrderedSessionTests
     [Fact]
     public void Lost_or_duplicated_proposals_take_effect_once_and_in_order()
     {
-        for (ulong seed = 1; seed <= 30; seed++)
+        for (ulong seed = 1; seed <= Amounts.Of(10, 30); seed++)
         {
             var random = new Prng(seed);
             var cluster = Begin();
