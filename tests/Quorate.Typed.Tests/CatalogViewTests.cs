@@ -87,7 +87,7 @@ public class CatalogViewTests
         var cluster = new TypedCluster(3, gate: new AccessGate());
         var client = cluster.Connect();
         Send(client, 1, GroupOperation.Create, "orders");
-        Assert.Matches(@"^member \d runs a release without partition groups: upgrade it$", Refusal(client, 1));
+        Assert.Matches(@"^member \d runs a release without partition groups: upgrade it$", Refusal(client, 1, AnswerCode.Invalid));
     }
 
     [Fact]
@@ -127,10 +127,10 @@ public class CatalogViewTests
         });
 
     /// <summary>Waits for the refusal of a command, and returns its reason.</summary>
-    private static string Refusal(RawClient client, long number)
+    private static string Refusal(RawClient client, long number, AnswerCode expected = AnswerCode.NotAllowed)
     {
         var (frame, id, code, reason) = client.AwaitRefused();
-        Assert.Equal((ClientFrame.Command, number, AnswerCode.NotAllowed), (frame, id, code));
+        Assert.Equal((ClientFrame.Command, number, expected), (frame, id, code));
         return reason;
     }
 }

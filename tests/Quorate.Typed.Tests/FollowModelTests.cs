@@ -9,6 +9,7 @@ namespace Quorate.Typed.Tests;
 /// Follows ranges of a map with the client's core at three members, while connections are cut between frames, members lag, and few recent
 /// changes are kept. Every reported state must have existed, and every change must arrive once and in order.
 /// </summary>
+[Trait("Tier", "Slow")]
 public class FollowModelTests
 {
     private const int Keys = 12;

@@ -172,7 +172,7 @@ public class FollowTests
     /// 1. A member with recent changes is isolated, and disconnects its clients. 2. It returns, and their follows resume. 3. It is isolated
     /// again and misses so much that it installs a snapshot, so the follows must list again.
     /// </summary>
-    [Fact]
+    [Fact, Trait("Tier", "Slow")]
     public void A_member_keeps_recent_changes_across_an_outage_but_not_across_an_installed_snapshot()
     {
         var cluster = new TypedCluster(3, recentBytes: 32 * 1024 * 1024);

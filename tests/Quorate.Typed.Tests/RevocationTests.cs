@@ -87,7 +87,7 @@ public class RevocationTests
         Assert.Equal(AnswerCode.Invalid, List(0, SessionLimits.SessionsPerPage + 1).Code);
     }
 
-    [Theory]
+    [Theory, Trait("Tier", "Slow")]
     [InlineData(SessionLimits.ResourcesPerPage, 0, 1)]
     [InlineData(SessionLimits.ResourcesPerPage + 1, 0, 2)]
     [InlineData(3, SessionLimits.PageBytes, 3)]

@@ -3,6 +3,7 @@ using Quorate.Runtime.Sessions;
 namespace Quorate.Typed.Tests.Channels;
 
 /// <summary>Checks that sessions expire at the same time when the leader has so many that it checks them less often.</summary>
+[Trait("Tier", "Slow")]
 public sealed class ManySessionsTests
 {
     [Theory, InlineData(0), InlineData(400), InlineData(800)]

@@ -194,7 +194,7 @@ public sealed class SharedConnectionTests
         Assert.Equal(0, client.Losses);
     }
 
-    [Fact]
+    [Fact, Trait("Tier", "Slow")]
     public void A_partition_without_a_quorum_loses_only_its_own_session()
     {
         var cluster = SharingClient.Start(3, new() { Partitions = 6, Replicas = 2 });
@@ -246,6 +246,7 @@ public sealed class SharedConnectionTests
     }
 
     [Theory, InlineData(1UL, 16), InlineData(2UL, 200), InlineData(3UL, Limits.ChannelWindowBytes)]
+    [Trait("Tier", "Slow")]
     public void Writes_take_effect_once_and_no_session_outlives_its_expiry_under_faults(ulong seed, int window)
     {
         var cluster = SharingClient.Start(

@@ -50,7 +50,9 @@ public class ClientFuzzTests
         "lbt",
     ];
 
-    [Theory, InlineData(1UL), InlineData(2UL), InlineData(3UL)]
+    public static TheoryData<ulong> Seeds => Amounts.Full ? [1, 2, 3] : [1];
+
+    [Theory, MemberData(nameof(Seeds))]
     public void Random_typed_frames_do_not_harm_the_member(ulong seed)
     {
         var (cluster, fields) = (new FuzzCluster(1), new Fields(seed));
@@ -128,7 +130,7 @@ public class ClientFuzzTests
         });
     }
 
-    [Theory, InlineData(1UL), InlineData(2UL)]
+    [Theory, MemberData(nameof(Seeds))]
     public void Random_gossip_frames_do_not_harm_the_member(ulong seed)
     {
         string[] layouts = ["", "ttt", "", "tb0000", "b1ll", "l", "i", "li", "tbi"]; // by the kind of frame

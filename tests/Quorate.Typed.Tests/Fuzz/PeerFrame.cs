@@ -8,7 +8,7 @@ namespace Quorate.Typed.Tests.Fuzz;
 /// <summary>Describes a frame in flight between two members of a <see cref="DamagedCluster"/>.</summary>
 internal sealed record PeerFrame(SimMember From, SimMember To, FrameKind Kind, byte[] Body)
 {
-    /// <summary>Gets the kind, or the type of a session frame, such as "Bulk", "Beat" or "Partition Beat".</summary>
+    /// <summary>Gets the kind, or the type of a session frame, such as "Bulk", "Report" or "Partition Report".</summary>
     public string Type
     {
         get

@@ -28,7 +28,7 @@ public sealed class GossipFuzzTests
         1L << 62,
     ];
 
-    [Fact]
+    [Fact, Trait("Tier", "Slow")]
     public void Damaged_peer_frames_close_no_group_and_use_bounded_memory()
     {
         var damaged = new SortedSet<GossipMessage>();

@@ -58,7 +58,7 @@ public sealed class GossipLimitTests
         Assert.Equal(GossipLimits.Default.EntryBytes, member.Read(s_entry).Length);
     }
 
-    [Fact]
+    [Fact, Trait("Tier", "Slow")]
     public void An_entry_that_concurrent_writes_make_larger_than_a_frame_converges_and_can_be_merged()
     {
         var cluster = new GossipCluster(3) { Network = GossipCluster.DropChanges };
