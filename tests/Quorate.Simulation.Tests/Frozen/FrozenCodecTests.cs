@@ -86,6 +86,6 @@ public class FrozenCodecTests
         var tally = new FaultTally();
         for (ulong seed = 1; seed <= 40; seed++)
             tally.Add(SimRun.Run(seed, CoreSimulationTests.Options).FaultsByKind);
-        Assert.True(tally[FaultKind.Upgrade] >= 5, $"{tally[FaultKind.Upgrade]} upgrades in 40 worlds: the seeds exercise too little");
+        Assert.True(tally[FaultKind.Upgrade] >= 5, $"{tally[FaultKind.Upgrade]} upgrades in 40 runs: the seeds exercise too little");
     }
 }

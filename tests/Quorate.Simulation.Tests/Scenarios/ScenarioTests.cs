@@ -52,7 +52,7 @@ public class ScenarioTests
             rows.Add(
                 (
                     first[2..colon],
-                    $"| {first[2..colon]} | [{name}]({name}.txt) | {first[(colon + 2)..].Replace("|", "\\|", StringComparison.Ordinal)} |"
+                    $"| {first[2..colon]} | [`{name}`]({name}.txt) | {first[(colon + 2)..].Replace("|", "\\|", StringComparison.Ordinal)} |"
                 )
             );
         }

@@ -25,7 +25,7 @@ public class ScriptTests
             );
             faults += record.Faults.Count;
         }
-        Assert.True(faults > seeds * 3, $"{faults} faults in {seeds} worlds: the seeds exercise too little");
+        Assert.True(faults > seeds * 3, $"{faults} faults in {seeds} runs: the seeds exercise too little");
     }
 
     internal static SimOptions OptionsOf(WorldKind kind) =>

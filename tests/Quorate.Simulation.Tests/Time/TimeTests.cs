@@ -32,10 +32,10 @@ public class TimeTests
         for (int i = 0; i < 1000; i++)
         {
             long target = clock.At(0).Micros + prng.Below(100_000_000);
-            long world = clock.WorldOf(target);
-            Assert.True(clock.At(world).Micros >= target);
-            if (world > 0)
-                Assert.True(clock.At(world - 1).Micros < target);
+            long simulatedMicros = clock.WorldOf(target);
+            Assert.True(clock.At(simulatedMicros).Micros >= target);
+            if (simulatedMicros > 0)
+                Assert.True(clock.At(simulatedMicros - 1).Micros < target);
         }
         Assert.Equal(Instant.Never, clock.WorldOf(Instant.Never));
     }

@@ -7,20 +7,14 @@ public class GroupRegressionTests
     private static readonly SimOptions s_options = new() { World = WorldKind.Groups, FaultMicros = 6_000_000 };
 
     [Fact]
-    public void A_move_completes_without_a_trailing_log_once_the_writes_pause()
-    {
+    public void A_move_completes_without_a_trailing_log_once_the_writes_pause() =>
         SeededRun.AssertPasses(53, s_options with { Protocol = "raft" });
-    }
 
     [Fact]
-    public void A_group_whose_only_replica_lost_its_disk_is_deleted_by_force()
-    {
+    public void A_group_whose_only_replica_lost_its_disk_is_deleted_by_force() =>
         SeededRun.AssertPasses(171, s_options with { Protocol = "zab" });
-    }
 
     [Fact]
-    public void An_older_copy_never_replaces_the_last_replica_that_is_in_sync()
-    {
+    public void An_older_copy_never_replaces_the_last_replica_that_is_in_sync() =>
         SeededRun.AssertPasses(301, s_options with { Protocol = "zab" });
-    }
 }
