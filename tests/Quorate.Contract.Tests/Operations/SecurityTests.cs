@@ -182,7 +182,13 @@ public sealed class SecurityTests(SecuredMember secured) : IClassFixture<Secured
         await Wait.UntilAsync(() =>
             Commands.Run($"status --http {https} --tls-authority {authority.File}").Contains("all 3 members are up")
         );
-        Commands.Run($"status --http {https} --tls-authority {foreign.File}").Expect(1, "was issued by an untrusted CA");
+
+        // The command allows three seconds for the handshake, which a busy machine can exceed.
+        CommandResult refusal = null!;
+        await Wait.UntilAsync(() =>
+            !(refusal = Commands.Run($"status --http {https} --tls-authority {foreign.File}")).Contains("timed out")
+        );
+        refusal.Expect(1, "was issued by an untrusted CA");
     }
 
     private static async Task AssertRefusedAsync(string permission, Func<Task> call) =>
