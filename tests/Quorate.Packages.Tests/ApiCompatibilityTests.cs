@@ -1,6 +1,6 @@
 namespace Quorate.Packages.Tests;
 
-/// <summary>Compares the library packages with those of earlier releases by the SDK's package validation, experimental members included.</summary>
+/// <summary>Runs the SDK's package validation against the libraries of earlier releases, experimental members included.</summary>
 [Collection(nameof(PackageFeed))]
 public class ApiCompatibilityTests(PackageFeed feed)
 {

@@ -62,7 +62,7 @@ public class InstallationTests(PackageFeed feed)
         return Path.Join(folder, "out", "Client");
     }
 
-    /// <summary>Commits the checkout, including uncommitted changes, to a new repository, and returns the path of that repository.</summary>
+    /// <summary>Commits the checkout, including uncommitted changes, to a new repository, and returns its path.</summary>
     private string CommitWorkingTree()
     {
         string repository = feed.PathOf("repository");

@@ -56,7 +56,7 @@ public sealed class PackageFeed : IDisposable
     public string PathOf(string name) => _directory.PathOf(name);
 
     /// <summary>Runs a command that must succeed, and returns its output.</summary>
-    /// <remarks>It restores into a private folder, because a package in the user's cache would hide later builds of the same version.</remarks>
+    /// <remarks>It restores into a private folder, because a cached package would hide later builds of the same version.</remarks>
     public string Run(string workingDirectory, params string[] command)
     {
         var options = new ChildOptions
@@ -67,7 +67,7 @@ public sealed class PackageFeed : IDisposable
         return ChildProcess.Run(command, CommandSeconds, options).AssertSuccess();
     }
 
-    /// <summary>Copies the program App or Client into a new directory, adds a reference to its project, and returns that directory.</summary>
+    /// <summary>Copies the program App or Client into a new directory, adds a reference to it, and returns that directory.</summary>
     public string CreateProgram(string parent, string program, string reference)
     {
         string folder = Directory.CreateDirectory(PathOf($"{parent}/{program}")).FullName;

@@ -56,7 +56,7 @@ public sealed class ReleaseUpgradeTests(ITestOutputHelper output)
         AssertRollbackDependsOnFormat(old, cluster[0]);
     }
 
-    /// <summary>Totem runs the primitives at every member, so the members would diverge if their rules changed at different positions.</summary>
+    /// <summary>Totem runs the primitives at every member, so all must change their rules at the same log position.</summary>
     private void UpgradeTotem(EarlierRelease old)
     {
         using var cluster = ProcessCluster.Start(

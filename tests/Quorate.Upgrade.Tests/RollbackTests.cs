@@ -104,7 +104,7 @@ public sealed class RollbackTests(ITestOutputHelper output)
         Assert.Equal((1, "quorate: member 2 runs a release without partition groups: upgrade it\n"), (code, error));
     }
 
-    /// <summary>This also applies to a member without a replica of the group, because it may have to lead the root, which plans groups.</summary>
+    /// <summary>This also applies to a member without a replica, because it may have to lead the root, which plans groups.</summary>
     private static void AssertGroupPreventsRollback(ProcessCluster cluster)
     {
         string created = cluster.Run("groups", "create", "orders", "--partitions", "1", "--replicas", "1", "--json").AssertSuccess();

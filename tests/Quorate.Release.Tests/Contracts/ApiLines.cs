@@ -96,7 +96,8 @@ internal static class ApiLines
                         : p.IsIn ? "in "
                         : p.ParameterType.IsByRef ? "ref "
                         : "";
-                    return $"{modifier}{NameOf(p.ParameterType)} {p.Name}{(p.HasDefaultValue ? " = " + (p.DefaultValue ?? "default") : "")}";
+                    string defaultValue = p.HasDefaultValue ? " = " + (p.DefaultValue ?? "default") : "";
+                    return $"{modifier}{NameOf(p.ParameterType)} {p.Name}{defaultValue}";
                 })
         );
 

@@ -2,7 +2,7 @@ using System.Reflection;
 
 namespace Quorate.Release.Tests.Contracts;
 
-/// <summary>Checks that programs, scripts and monitors for an earlier release find everything that they use. Additions are allowed.</summary>
+/// <summary>Checks that programs, scripts and monitors for an earlier release still find everything that they use.</summary>
 public class PublicContractTests
 {
     private static readonly Lazy<Task<string[]>> s_httpLines = new(HttpLines.OfTestedCommandAsync);

@@ -134,7 +134,7 @@ public partial class TreeDataTests
         await File.WriteAllLinesAsync(prefix + ".metrics.txt", MetricsOf(cluster));
     }
 
-    /// <summary>Lists the names and types of all members' metrics. Member IDs in names are masked, because they depend on the leader.</summary>
+    /// <summary>Lists the names and types of all metrics. Member IDs in names are masked, because they depend on the leader.</summary>
     private static IEnumerable<string> MetricsOf(EmbeddedCluster cluster) =>
         cluster
             .Members.SelectMany(static member => HttpProbe.MetricsIn(QuorateMetrics.Prometheus(member)))

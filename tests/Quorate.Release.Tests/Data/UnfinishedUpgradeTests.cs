@@ -1,6 +1,6 @@
 namespace Quorate.Release.Tests.Data;
 
-/// <summary>Upgrades two of three members of 0.1.1 and leaves the third down, so that the cluster keeps the rules of that release.</summary>
+/// <summary>Upgrades two of three members of 0.1.1 and leaves the third down, so that the cluster keeps the old rules.</summary>
 [Trait("Tier", "Slow")]
 public class UnfinishedUpgradeTests
 {

@@ -2,7 +2,7 @@ using System.Buffers.Binary;
 
 namespace Quorate.Release.Tests.Wire;
 
-/// <summary>The bytes of a recorded message, with placeholders for the values that the server chooses. README.md gives the syntax.</summary>
+/// <summary>A recorded message, with placeholders for the values that the server chooses. README.md gives the syntax.</summary>
 /// <param name="variables">The values that the server has chosen so far. A successful match adds to them.</param>
 internal sealed class Template(string[] tokens, Dictionary<string, byte[]> variables)
 {
