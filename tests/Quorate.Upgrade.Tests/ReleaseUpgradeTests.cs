@@ -23,11 +23,11 @@ public sealed class ReleaseUpgradeTests(ITestOutputHelper output)
     [Theory, OlderReleases, Trait("Tier", "Full")]
     public void A_rolling_upgrade_from_an_older_release_loses_nothing(string release) => UpgradeWithGroups(EarlierRelease.Named(release));
 
-    [Theory, NewestRelease]
+    [Theory, NewestRelease, Trait("Category", "Exclusive")]
     public void Totem_members_stay_equal_through_an_upgrade_from_the_newest_release(string release) =>
         UpgradeTotem(EarlierRelease.Named(release));
 
-    [Theory, OlderReleases, Trait("Tier", "Full")]
+    [Theory, OlderReleases, Trait("Tier", "Full"), Trait("Category", "Exclusive")]
     public void Totem_members_stay_equal_through_an_upgrade_from_an_older_release(string release) =>
         UpgradeTotem(EarlierRelease.Named(release));
 

@@ -16,7 +16,8 @@ internal static class HttpLines
             DescribeAsync("totem", ["--protocol", "totem", "--totem", "agreed"], (_, probe) =>
                 probe.DescribeAsync([.. Requests.EveryMember, .. Requests.Ring])
             ),
-            DescribeAsync("groups", [], DescribeDataAsync)
+            DescribeAsync("groups", [], DescribeDataAsync),
+            DescribeAsync("login", ["--storage", "disk", "--set", "segmentBytes=33554432"], DescribeLoginAsync)
         );
         return [.. lines.SelectMany(static part => part)];
     }
@@ -27,7 +28,8 @@ internal static class HttpLines
         Func<ProcessCluster, HttpProbe, Task<List<string>>> describe
     )
     {
-        var options = new ClusterOptions { Arguments = ["--storage", "memory", .. flags], ElectionTimeoutMs = null };
+        string[] arguments = flags.Contains("--storage") ? flags : ["--storage", "memory", .. flags];
+        var options = new ClusterOptions { Arguments = arguments, ElectionTimeoutMs = null };
         await using var cluster = ProcessCluster.Create(1, options);
         var member = cluster[0];
         member.Start();
@@ -54,11 +56,17 @@ internal static class HttpLines
         await using var client = QuorateClient.Create(cluster.Servers);
         await FillWorkQueueAsync(client);
         await client.GetLock("held").AcquireAsync(); // A request breaks this lock.
-        probe.Values["operatorKey"] = (await File.ReadAllTextAsync(Path.Join(cluster[0].Data, "operator.key"))).Trim();
         await probe.WaitForAsync("/api/overview", ".samples[].time is a number");
         lines.AddRange(await probe.DescribeAsync(Requests.Management));
         lines.AddRange(await probe.DescribeOpenApiAsync());
         return lines;
+    }
+
+    /// <summary>Signs in with the operator's key, which only a member with a data directory has.</summary>
+    private static async Task<List<string>> DescribeLoginAsync(ProcessCluster cluster, HttpProbe probe)
+    {
+        probe.Values["operatorKey"] = (await File.ReadAllTextAsync(Path.Join(cluster[0].Data, "operator.key"))).Trim();
+        return await probe.DescribeAsync(Requests.Login);
     }
 
     /// <summary>Leaves three dead letters and one available item in the queue "jobs".</summary>

@@ -126,6 +126,11 @@ internal static class Requests
         new("GET", "/api/overview"),
         new("GET", "/health/safe-to-stop"),
         new("POST", "/api/members/keep?id=1"),
+    ];
+
+    /// <summary>The requests that sign in and out.</summary>
+    public static readonly Request[] Login =
+    [
         new("GET", "/api/login"),
         new("POST", "/api/login", """{"key":"{operatorKey}"}"""),
         new("DELETE", "/api/login"),

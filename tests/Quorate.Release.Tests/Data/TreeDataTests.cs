@@ -18,9 +18,10 @@ public partial class TreeDataTests
     /// <param name="Sessions">The number of sessions that the cluster had issued.</param>
     private sealed record RecordedMember(int Id, string Cluster, string Directory, ulong Run, long Sessions);
 
-    public static TheoryData<string, string> Clusters => Recorded.Files("", ".tar.xz", static name => name != "pbft");
+    public static TheoryData<string, string> Clusters => Recorded.Files("", ".tar.xz", static name => name is not ("pbft" or "totem"));
 
-    public static TheoryData<string, string> PbftClusters => Recorded.Files("", ".tar.xz", static name => name == "pbft");
+    public static TheoryData<string, string> ClustersWithShortTimeouts =>
+        Recorded.Files("", ".tar.xz", static name => name is "pbft" or "totem");
 
     [Theory, MemberData(nameof(Clusters)), Trait("Tier", "Slow")]
     public async Task A_cluster_keeps_the_tree_of_an_earlier_release(string release, string name)
@@ -45,8 +46,8 @@ public partial class TreeDataTests
         await AssertMetricsExistAsync(cluster, File.ReadAllLines(Recorded.PathOf(release, name + ".metrics.txt")));
     }
 
-    [Theory, MemberData(nameof(PbftClusters)), Trait("Tier", "Slow"), Trait("Category", "Exclusive")]
-    public Task A_pbft_cluster_keeps_the_tree_of_an_earlier_release(string release, string name) =>
+    [Theory, MemberData(nameof(ClustersWithShortTimeouts)), Trait("Tier", "Slow"), Trait("Category", "Exclusive")]
+    public Task A_pbft_or_totem_cluster_keeps_the_tree_of_an_earlier_release(string release, string name) =>
         A_cluster_keeps_the_tree_of_an_earlier_release(release, name);
 
     [Fact]

@@ -7,7 +7,9 @@ namespace Quorate.Release.Tests.Data;
 [Trait("Tier", "Slow")]
 public class TypedDataTests
 {
-    public static TheoryData<string, string> Clusters => Recorded.Files("typed", ".tar.xz");
+    public static TheoryData<string, string> Clusters => Recorded.Files("typed", ".tar.xz", static name => !name.EndsWith("totem"));
+
+    public static TheoryData<string, string> TotemClusters => Recorded.Files("typed", ".tar.xz", static name => name.EndsWith("totem"));
 
     public static TheoryData<string, string> Backups => Recorded.Files("typed", ".qbak");
 
@@ -24,6 +26,10 @@ public class TypedDataTests
 
         Assert.Equal(recorded.Lines, RunStored(release, "show", cluster, recorded.Groups));
     }
+
+    [Theory, MemberData(nameof(TotemClusters)), Trait("Category", "Exclusive")]
+    public Task A_totem_cluster_keeps_the_typed_data_of_an_earlier_release(string release, string name) =>
+        A_cluster_keeps_the_typed_data_of_an_earlier_release(release, name);
 
     [Theory, MemberData(nameof(Backups))]
     public async Task A_backup_of_an_earlier_release_is_restored(string release, string name)
