@@ -80,6 +80,7 @@ internal sealed class VersionedRegister(bool valued = true)
     private long _first; // the version of the first row; lower versions are settled
     private long _before; // the latest call of any operation on a settled version
     private readonly List<VersionedOperation> _unanswered = []; // writes
+    private readonly List<(long Version, long Deadline)> _gaps = []; // settled versions that need an unanswered unconditional write
     private long _writes;
     private string? _broken;
 
@@ -204,6 +205,7 @@ internal sealed class VersionedRegister(bool valued = true)
     /// <summary>
     /// Attributes the remaining versions to unanswered writes. Such a write must have been called before any operation on its version or a
     /// later one returned. A conditional write fits only one version; among the others, the earliest is always the best choice.
+    /// Those are assigned again on every call, because a later reader may show that one of them created another version.
     /// </summary>
     private void FillGaps(Span<Row> rows)
     {
@@ -216,21 +218,24 @@ internal sealed class VersionedRegister(bool valued = true)
                 free.Enqueue(o);
             else
                 conditional.TryAdd(o.Expected + 1, o);
+        foreach (var (version, deadline) in _gaps)
+            if (!free.TryDequeue(out var write) || write.Called >= deadline)
+                Break($"no write can have created version {version}");
         for (int i = 0; i < rows.Length; i++)
         {
             ref var row = ref rows[i];
             if (row.IsWritten)
                 continue;
-            if (
-                (!conditional.TryGetValue(_first + i, out var o) || o.Called >= deadlines[i])
-                && (!free.TryDequeue(out o) || o.Called >= deadlines[i])
-            )
+            if (conditional.TryGetValue(_first + i, out var o) && o.Called < deadlines[i])
+                _unanswered.Remove(o);
+            else if (free.TryDequeue(out o) && o.Called < deadlines[i])
+                _gaps.Add((_first + i, deadlines[i]));
+            else
             {
                 Break($"no write can have created version {_first + i}");
                 return;
             }
             (row.Called, row.IsWritten) = (o.Called, true);
-            _unanswered.Remove(o);
         }
     }
 
