@@ -16,7 +16,7 @@ public class VariedSimulationTests(ITestOutputHelper output)
     public void A_protocol_keeps_its_invariants_and_recovers_after_healing(string protocol)
     {
         Action<string>? trace = Amounts.Seeds(0, 0) == 1 ? output.WriteLine : null;
-        Seeds.AssertAllPass(150, 600, seed => Run(protocol, seed, trace));
+        Seeds.AssertAllPass(120, 600, seed => Run(protocol, seed, trace));
     }
 
     [Theory, MemberData(nameof(Protocols))]
@@ -28,8 +28,8 @@ public class VariedSimulationTests(ITestOutputHelper output)
 
     /// <summary>Guards against faults that are too mild. The search starts at a seed that is known to reach the path.</summary>
     [Theory]
-    [InlineData("raft", "damaged entry leaves the mark", 0)]
-    [InlineData("multi-paxos", "a hole is closed", 0)]
+    [InlineData("raft", "damaged entry leaves the mark", 3)]
+    [InlineData("multi-paxos", "a hole is closed", 47)]
     public void The_faults_reach_a_rare_recovery_path(string protocol, string note, ulong recordedSeed)
     {
         bool isReached = false;

@@ -83,6 +83,8 @@ internal sealed class CorePlan : PacketPlan
         Membership = Spares > 0 ? Rate(ref prng, 1) : 0;
         Wipe = Spares > 0 && variant.Rule.Kind == QuorumKind.Majority ? Rate(ref prng, 0.4) : 0;
         Rot = Wipe == 0 && Members >= 2 ? Rate(ref prng, 0.3) : 0;
+        if (Members == 1)
+            Wipe = 0; // the only copy of the data would be lost
         Damage = Upgrade = UseV010 = 0;
         LeaderCrash = Rate(ref prng, 0.5);
         JoinerCrash = Rate(ref prng, 0.4);

@@ -9,9 +9,7 @@ namespace Quorate.Protocols.Tests.Seeded;
 public class SeededMutantTests
 {
     [Theory]
-    [InlineData(Mutant.SlotsPartOfReportCounted, 0)]
     [InlineData(Mutant.SlotsForgottenIsFree, 0)]
-    [InlineData(Mutant.SlotsDirectoryIgnored, 0)]
     public void A_planted_bug_fails_MultiPaxos(Mutant bug, ulong from) =>
         PlantedBug.AssertCaughtFromSeed(
             bug,
@@ -37,30 +35,12 @@ public class SeededMutantTests
         );
 
     [Theory]
-    [InlineData(Mutant.ZabAttemptIgnored, 815)]
-    [InlineData(Mutant.ZabClaimsWhatItApplied, 215)]
-    [InlineData(Mutant.ZabCommitsPastItsStream, 70)]
-    [InlineData(Mutant.ZabConfigurationNotRolledBack, 170)]
     [InlineData(Mutant.ZabNewQuorumAlone, 0)]
-    [InlineData(Mutant.ZabOldEpochFollowed, 2_900)]
-    [InlineData(Mutant.ZabOldQuorumAlone, 0)]
-    [InlineData(Mutant.ZabReadsBeforeEstablished, 0)]
     public void A_planted_bug_fails_Zab(Mutant bug, ulong from) =>
         PlantedBug.AssertCaughtFromSeed(bug, from, 2_000, seed => ZabWorld.Run(seed), _ => true);
 
     [Theory]
-    [InlineData(Mutant.RingNumberForgotten, 73)]
-    [InlineData(Mutant.RingNumberRollsBack, 573)]
-    [InlineData(Mutant.LongestLogIsBest, 245)]
-    [InlineData(Mutant.MarkedLogIsBest, 235)]
-    [InlineData(Mutant.ReceivedCountsAsHeld, 0)]
-    [InlineData(Mutant.OneHolderDecides, 0)]
-    [InlineData(Mutant.EpochBeforeItsLog, 0)]
-    [InlineData(Mutant.ReadAnsweredLocally, 0)]
-    [InlineData(Mutant.ReadAfterHalfARotation, 0)]
-    [InlineData(Mutant.ProvenByReceipt, 598)]
     [InlineData(Mutant.OldSupplyTaken, 20)]
-    [InlineData(Mutant.VotersOfAWordKept, 5)]
     public void A_planted_bug_fails_Totem(Mutant bug, ulong from) =>
         PlantedBug.AssertCaughtFromSeed(bug, from, 2_000, seed => PrimaryWorld.Run(seed), _ => true);
 

@@ -24,6 +24,7 @@ public class TotemMutantTests(ITestOutputHelper output)
     [InlineData(Mutant.MinorityPlans, "split-with-an-unsafe-tail")]
     [InlineData(Mutant.OneWayLinksIgnored, "not-everybody-hears-everybody")]
     [InlineData(Mutant.OrderedBehindConfiguration, "change-ends-its-epoch")]
+    [InlineData(Mutant.ProvenByReceipt, "proof-from-sending")]
     [InlineData(Mutant.WordUngated, "words-wait-for-the-disk")]
     public void A_planted_bug_fails_its_transcript(Mutant bug, string scenario) =>
         PlantedBug.AssertCaught(bug, () => TotemScenarioTests.Transcripts.AssertHolds(scenario));

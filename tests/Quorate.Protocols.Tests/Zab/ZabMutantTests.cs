@@ -40,6 +40,11 @@ public class ZabMutantTests
     [InlineData(Mutant.ZabSelfAcksEarly, "latecomer-under-load", "Z-COMMIT-SAFE")]
     [InlineData(Mutant.ZabSyncLooksForward, "rank-by-epoch", "Z-INTEGRITY")]
     [InlineData(Mutant.ZabUncountedAckCounted, "two-leaders-of-one-epoch", "Z-EPOCH-ONE")]
+    [InlineData(Mutant.ZabAttemptIgnored, "proposal-of-an-earlier-stream", "expected log")]
+    [InlineData(Mutant.ZabClaimsWhatItApplied, "ranked-by-what-is-logged", "Z-ELECT-BEST")]
+    [InlineData(Mutant.ZabCommitsPastItsStream, "commit-beyond-the-stream", "Z-PREFIX")]
+    [InlineData(Mutant.ZabConfigurationNotRolledBack, "configuration-rolled-back", "expected configuration")]
+    [InlineData(Mutant.ZabOldEpochFollowed, "old-epoch-is-refused", "expected accepted")]
     public void A_planted_bug_fails_its_transcript(Mutant bug, string scenario, string violation)
     {
         var failure = PlantedBug.AssertCaught(bug, () => ZabScenarioTests.Transcripts.AssertHolds(scenario));
