@@ -1,7 +1,6 @@
 using System.Text;
 using System.Text.Json;
 using Quorate.Primitives.Tree;
-using Quorate.ZooKeeper;
 
 namespace Quorate.Cli.Export;
 
