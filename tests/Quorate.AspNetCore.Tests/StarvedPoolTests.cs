@@ -8,8 +8,7 @@ using Microsoft.Extensions.Options;
 
 namespace Quorate.AspNetCore.Tests;
 
-/// <summary>Tests that synchronous calls do not depend on the thread pool. Starving the pool stalls other tests, so these run alone.</summary>
-[CollectionDefinition(nameof(StarvedPoolTests), DisableParallelization = true)]
+/// <summary>Tests that synchronous calls do not depend on the thread pool.</summary>
 [Collection(nameof(StarvedPoolTests))]
 public sealed class StarvedPoolTests(Instances instances) : IClassFixture<Instances>
 {
@@ -54,3 +53,7 @@ public sealed class StarvedPoolTests(Instances instances) : IClassFixture<Instan
         });
     }
 }
+
+/// <summary>Runs the tests that starve the thread pool alone, because they would stall all others.</summary>
+[CollectionDefinition(nameof(StarvedPoolTests), DisableParallelization = true)]
+public sealed class StarvedPoolIsolation;

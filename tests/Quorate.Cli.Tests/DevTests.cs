@@ -34,7 +34,9 @@ public class DevTests
         Assert.DoesNotContain(DevCluster.Starts(dev), start => Signals.Send(start.Pid, 0));
     }
 
-    /// <summary>Nine replication windows do not fit into a segment of the default size (sessions.md §4.3), so the command raises it.</summary>
+    /// <summary>
+    /// Nine replication windows do not fit into a segment of the default size (sessions.md §4.3), so the command raises it.
+    /// </summary>
     [Fact]
     public void Nine_members_serve()
     {

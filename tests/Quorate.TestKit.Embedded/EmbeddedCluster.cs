@@ -86,7 +86,9 @@ public sealed class EmbeddedCluster : IAsyncDisposable
     /// <summary>Reserves a peer port for each ID, and returns a value for <see cref="QuorateOptions.Members"/>.</summary>
     public static string MemberList(params int[] ids) => string.Join(',', ids.Select(static id => $"{id}=127.0.0.1:{Ports.Free()}"));
 
-    /// <summary>Returns the full path of an entry in the cluster's directory. The members' data is there, and a test may add files.</summary>
+    /// <summary>
+    /// Returns the full path of an entry in the cluster's directory. The members' data is there, and a test may add files.
+    /// </summary>
     public string PathOf(string name) => _directory.PathOf(name);
 
     /// <summary>Creates the options of a member with a free client port.</summary>

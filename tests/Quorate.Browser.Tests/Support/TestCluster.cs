@@ -4,7 +4,9 @@ using Quorate.Hosting;
 
 namespace Quorate.Browser.Tests.Support;
 
-/// <summary>Adds users and HTTP access to a <see cref="ProcessCluster"/>, and addresses its members by their IDs, which start at 1.</summary>
+/// <summary>
+/// Adds users and HTTP access to a <see cref="ProcessCluster"/>, and addresses its members by their IDs, which start at 1.
+/// </summary>
 internal sealed class TestCluster(int count) : IDisposable
 {
     /// <summary>Hashing a password is slow, so all tests share the secret of each user.</summary>

@@ -1,5 +1,3 @@
-using Quorate.Client.Tests.Connected;
-
 namespace Quorate.Client.Tests.Data;
 
 /// <summary>Tests conditional writes to variables and counters against a real member.</summary>

@@ -1,5 +1,4 @@
 using Quorate.Client.Core;
-using Quorate.Client.Tests.Connected;
 
 namespace Quorate.Client.Tests.Data;
 

@@ -1,5 +1,3 @@
-using Quorate.Client.Tests.Connected;
-
 namespace Quorate.Client.Tests.Data;
 
 /// <summary>Tests counters, id generators, sets, multimaps and trees against a real member.</summary>

@@ -1,5 +1,3 @@
-using Quorate.Client.Tests.Connected;
-
 namespace Quorate.Client.Tests.Data;
 
 /// <summary>Cuts the connection during writes. Each write must be applied once, and its caller must receive the result.</summary>

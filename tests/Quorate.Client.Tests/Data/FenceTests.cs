@@ -1,5 +1,4 @@
 using System.Diagnostics;
-using Quorate.Client.Tests.Connected;
 
 namespace Quorate.Client.Tests.Data;
 

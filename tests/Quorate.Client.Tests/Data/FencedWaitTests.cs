@@ -1,5 +1,3 @@
-using Quorate.Client.Tests.Connected;
-
 namespace Quorate.Client.Tests.Data;
 
 /// <summary>The fence of a view also applies to calls that began before its grant ended (primitives.md §4).</summary>

@@ -1,6 +1,5 @@
 using System.Buffers;
 using System.Text.Json;
-using Quorate.Client.Tests.Connected;
 
 namespace Quorate.Client.Tests.Data;
 

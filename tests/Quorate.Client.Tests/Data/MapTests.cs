@@ -1,5 +1,3 @@
-using Quorate.Client.Tests.Connected;
-
 namespace Quorate.Client.Tests.Data;
 
 /// <summary>Tests maps and variables against a real member.</summary>

@@ -1,5 +1,3 @@
-using Quorate.Client.Tests.Connected;
-
 namespace Quorate.Client.Tests.Examples;
 
 /// <summary>Tests the documented limits: a request at the limit succeeds, and a request beyond it fails.</summary>

@@ -1,7 +1,6 @@
 using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
-using Quorate.Client.Tests.Connected;
 
 namespace Quorate.Client.Tests.Examples;
 

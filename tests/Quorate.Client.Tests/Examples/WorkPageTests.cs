@@ -1,5 +1,3 @@
-using Quorate.Client.Tests.Connected;
-
 namespace Quorate.Client.Tests.Examples;
 
 /// <summary>Runs the examples of the pages about queues and transactions.</summary>

@@ -1,4 +1,3 @@
-using Quorate.Client.Tests.Connected;
 using Quorate.Wire;
 
 namespace Quorate.Client.Tests.Groups;

@@ -2,7 +2,6 @@ using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Diagnostics.HealthChecks;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging.Testing;
-using Quorate.Client.Tests.Connected;
 using Quorate.Shell;
 
 namespace Quorate.Client.Tests.Hosting;

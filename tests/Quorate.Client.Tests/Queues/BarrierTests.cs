@@ -1,5 +1,4 @@
 using Quorate.Client.Core;
-using Quorate.Client.Tests.Connected;
 using Quorate.Client.Tests.Core;
 using Quorate.Wire;
 

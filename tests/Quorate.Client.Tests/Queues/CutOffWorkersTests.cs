@@ -1,5 +1,3 @@
-using Quorate.Client.Tests.Connected;
-
 namespace Quorate.Client.Tests.Queues;
 
 /// <summary>Tests workers whose connections are cut, whose sessions are lost, and whose clients are disposed while they work.</summary>

@@ -1,5 +1,3 @@
-using Quorate.Client.Tests.Connected;
-
 namespace Quorate.Client.Tests.Queues;
 
 /// <summary>Tests logs and topics against a real member.</summary>

@@ -1,5 +1,4 @@
 using System.Collections.Concurrent;
-using Quorate.Client.Tests.Connected;
 
 namespace Quorate.Client.Tests.Queues;
 

@@ -1,5 +1,3 @@
-using Quorate.Client.Tests.Connected;
-
 namespace Quorate.Client.Tests.Queues;
 
 /// <summary>Adds, lists, retries and removes the items of work queues on a real member.</summary>

@@ -1,5 +1,4 @@
 using Microsoft.Extensions.Logging.Testing;
-using Quorate.Client.Tests.Connected;
 
 namespace Quorate.Client.Tests.Queues;
 

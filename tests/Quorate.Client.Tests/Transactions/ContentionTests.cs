@@ -1,5 +1,3 @@
-using Quorate.Client.Tests.Connected;
-
 namespace Quorate.Client.Tests.Transactions;
 
 /// <summary>Tests transactions with repeated conflicts against a real member.</summary>

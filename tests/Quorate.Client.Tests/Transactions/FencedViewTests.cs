@@ -1,5 +1,3 @@
-using Quorate.Client.Tests.Connected;
-
 namespace Quorate.Client.Tests.Transactions;
 
 /// <summary>A transaction checks the fence of every view that it uses, also if it uses the same entry through another view.</summary>

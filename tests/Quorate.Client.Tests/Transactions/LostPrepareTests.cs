@@ -1,4 +1,3 @@
-using Quorate.Client.Tests.Connected;
 using Quorate.Client.Tests.Groups;
 using Quorate.Wire;
 
