@@ -75,7 +75,9 @@ internal sealed class CorePlan : PacketPlan
         RecentBytes = busy ? 4 * 1024 * 1024 : 64 * 1024;
     }
 
-    /// <summary>Selects the group and the faults of a varied run. Unlike other runs, it damages disks while the membership changes.</summary>
+    /// <summary>
+    /// Selects the group and the faults of a varied run. Unlike other runs, it damages disks while the membership changes.
+    /// </summary>
     private CoreVariant UseVariant(ref Prng prng, string protocol)
     {
         var variant = new CoreVariant(prng.Next(), protocol);

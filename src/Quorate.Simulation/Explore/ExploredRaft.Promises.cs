@@ -1,4 +1,3 @@
-using Quorate.Protocols.Raft;
 using Quorate.Simulation.Invariants;
 
 namespace Quorate.Simulation.Explore;

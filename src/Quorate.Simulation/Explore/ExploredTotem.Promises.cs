@@ -1,4 +1,3 @@
-using Quorate.Protocols.Totem;
 using Quorate.Simulation.Invariants;
 
 namespace Quorate.Simulation.Explore;

@@ -32,6 +32,7 @@ public class MultiPaxosMutantTests
     [InlineData(Mutant.SlotsCountSelfAtPropose, "removed-leader", "DeliveredIsChosen")]
     [InlineData(Mutant.SlotsGapsAccepted, "put-keeps-votes", "n3 delivers 2")]
     [InlineData(Mutant.SlotsAppendedOverVotes, "put-keeps-votes", "ChosenStable")]
+    [InlineData(Mutant.SlotsForgottenIsFree, "compacted-after-the-pre-vote", "ChosenStable")]
     [InlineData(Mutant.SlotsInstallUngated, "forgotten", "VoteDurable")]
     [InlineData(Mutant.SlotsLeaseWithoutBound, "lease-skew", "LeaseExclusion")]
     [InlineData(Mutant.SlotsLeaseFromReply, "lease-from-the-start", "LeaseExclusion")]

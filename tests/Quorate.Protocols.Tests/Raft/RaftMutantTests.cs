@@ -1,7 +1,9 @@
 #if MUTANTS
 namespace Quorate.Protocols.Tests.Raft;
 
-/// <summary>Checks that fixed schedules detect the planted bugs of raft.md §20 and storage.md §2.4. The simulator detects the others.</summary>
+/// <summary>
+/// Checks that fixed schedules detect the planted bugs of raft.md §20 and storage.md §2.4. The simulator detects the others.
+/// </summary>
 [Trait("Category", "Mutants")]
 public class RaftMutantTests
 {

@@ -9,7 +9,9 @@ internal static partial class Seeds
 {
     private const int MaxReportedFailures = 8;
 
-    /// <summary>Runs consecutive seeds and reports those that fail. QUORATE_SEED sets the first seed, and QUORATE_SEEDS their number.</summary>
+    /// <summary>
+    /// Runs consecutive seeds and reports those that fail. QUORATE_SEED sets the first seed, and QUORATE_SEEDS their number.
+    /// </summary>
     public static void AssertAllPass(ulong usual, ulong full, Action<ulong> simulate)
     {
         ulong first = ulong.TryParse(Environment.GetEnvironmentVariable("QUORATE_SEED"), out ulong requested) ? requested : 0;

@@ -3,7 +3,9 @@ using Xunit.Abstractions;
 
 namespace Quorate.Protocols.Tests.Totem;
 
-/// <summary>Checks that fixed schedules and the ring simulation detect the planted bugs of totem.md §12. The simulator detects the others.</summary>
+/// <summary>
+/// Checks that fixed schedules and the ring simulation detect the planted bugs of totem.md §12. The simulator detects the others.
+/// </summary>
 [Trait("Category", "Mutants")]
 public class TotemMutantTests(ITestOutputHelper output)
 {
@@ -22,6 +24,7 @@ public class TotemMutantTests(ITestOutputHelper output)
     [InlineData(Mutant.DeniedByTheNewestVoters, "lost-under-older-voters")]
     [InlineData(Mutant.MarkedMemberCounts, "marked-takes-no-seat")]
     [InlineData(Mutant.MinorityPlans, "split-with-an-unsafe-tail")]
+    [InlineData(Mutant.OldSupplyTaken, "supply-for-an-earlier-run")]
     [InlineData(Mutant.OneWayLinksIgnored, "not-everybody-hears-everybody")]
     [InlineData(Mutant.OrderedBehindConfiguration, "change-ends-its-epoch")]
     [InlineData(Mutant.ProvenByReceipt, "proof-from-sending")]

@@ -4,7 +4,9 @@ using Xunit.Abstractions;
 
 namespace Quorate.Protocols.Tests.Totem;
 
-/// <summary>Measures an otherwise idle group of three, in which a message takes 30 to 60 microseconds and a sync takes 100 to 150.</summary>
+/// <summary>
+/// Measures an otherwise idle group of three, in which a message takes 30 to 60 microseconds and a sync takes 100 to 150.
+/// </summary>
 public class TotemTimingTests(ITestOutputHelper output)
 {
     [Theory]
