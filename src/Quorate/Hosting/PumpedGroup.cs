@@ -13,6 +13,12 @@ namespace Quorate.Shell;
 public abstract class PumpedGroup<TMember> : IServed, IRunnable, IMetricsSource
     where TMember : class
 {
+#if DEBUG
+    private const bool IsDebugBuild = true;
+#else
+    private const bool IsDebugBuild = false;
+#endif
+
     private readonly MemberRunner _runner;
 
     private protected PumpedGroup(QuorateOptions options, ILogger logger, TMember kind)
@@ -99,9 +105,7 @@ public abstract class PumpedGroup<TMember> : IServed, IRunnable, IMetricsSource
             FormWithQuorum = Options.FormWithQuorum,
             Protocol = Protocol,
             Storage = StorageOf(common),
-#if DEBUG
-            CheckInvariants = true,
-#endif
+            CheckInvariants = IsDebugBuild,
         };
         var member = new Member(options, _runner.Disk, _runner.Network, new SystemSeed(), _runner.EventLog, (IMemberKind)Kind);
         return new MemberTurn(member, new TurnClock(), this, Describe);
