@@ -7,7 +7,7 @@ install_packages() {
     local package missing=() packages=(xz-utils)
     if [ "$tier" != quick ]; then
         packages+=(zookeeper zookeeper-bin default-jdk-headless python3-kazoo python3-pure-sasl strace faketime chromium postgresql)
-        packages+=(prometheus docker-compose systemd iproute2 curl)
+        packages+=(chromium-headless-shell prometheus docker-compose systemd iproute2 curl)
         command -v npm >/dev/null || packages+=(npm)
     fi
     for package in "${packages[@]}"; do
