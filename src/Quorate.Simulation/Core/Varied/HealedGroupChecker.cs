@@ -39,13 +39,19 @@ internal sealed class HealedGroupChecker(CoreWorld world)
             Invariant.That(node.Status.MayServeUntilMicros > node.Now.Micros, "Progress", $"{node.Self} has no permission to serve");
     }
 
+    // If only the links of a hub work, the intact members may be unable to reach each other.
     private bool HasQuorums(ClusterConfiguration configuration) =>
-        QuorumSystem.Reached(configuration, QuorumPhase.Election, new Intact(world)) >= 1
-        && QuorumSystem.Reached(configuration, QuorumPhase.Write, new Intact(world)) >= 1;
+        world.Nodes.Any(leader =>
+            leader.IsUnmarked
+            && QuorumSystem.Reached(configuration, QuorumPhase.Election, new Intact(world, leader)) >= 1
+            && QuorumSystem.Reached(configuration, QuorumPhase.Write, new Intact(world, leader)) >= 1
+        );
 
-    private readonly struct Intact(CoreWorld world) : IVoterValues
+    private readonly struct Intact(CoreWorld world, CoreNode leader) : IVoterValues
     {
         public long ValueOf(ConfiguredMember voter) =>
-            world.NodeAt(voter.Id.Value) is { IsUnmarked: true } node && node.Directory == voter.Directory ? 1 : 0;
+            world.NodeAt(voter.Id.Value) is { IsUnmarked: true } node && node.Directory == voter.Directory && world.Reaches(leader, node)
+                ? 1
+                : 0;
     }
 }
