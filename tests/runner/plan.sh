@@ -1,14 +1,18 @@
 # shellcheck shell=bash
 # The part of ./test that selects the projects and divides their tests into jobs.
 #
-# A job has one of two lanes. A "timed" job uses processes, sockets or real clocks, so it must get a processor when it needs one.
-# Timed jobs run one after another, and each runs a few test classes at once. Tests with the trait Category=Exclusive run one at a time.
-# A "cpu" job only computes, and gets the processor time that the timed jobs leave idle.
+# Each job has one of three lanes:
+#   timed   It uses processes, sockets or real clocks, and mostly waits. These jobs run one after another.
+#   cpu     It only computes. Two of these jobs run beside the timed one, and get the processor time that it leaves idle.
+#   busy    It starts so many processes that it uses both cores, and would starve a cpu job. These jobs run last, one after another.
+# Within a job, a few test classes run at once. Tests with the trait Category=Exclusive form a timed job that runs one test at a time.
+# Tests with the trait Category=Simulated form a cpu job.
 
-# The projects whose tests only compute. All others are timed, except for their tests with the trait Category=Simulated.
-cpu_projects=" Kernel Packages Primitives Protocols Runtime Simulation Style Typed ZooKeeper "
+# The lanes of the projects. All others are timed.
+cpu_projects=" Kernel Primitives Protocols Runtime Simulation Style Typed ZooKeeper "
+busy_projects=" Browser Cli Contract Interop Packages "
 # These start first, so that no long job starts when the other lanes are about to finish.
-longest_first=(Interop Contract Cli Browser Simulation Packages Protocols)
+longest_first=(Simulation Interop Contract Cli Browser Packages)
 # The projects that need a build of an earlier release.
 release_projects=" Packages Upgrade "
 # In --full, each class of these projects is a job of its own, so that an interrupted run loses little.
@@ -68,6 +72,7 @@ plan_project() {
     dll=$project/bin/Release/net10.0/${project##*/}.dll
     [ "$name" != Net8 ] || dll=${dll/net10.0/net8.0}
     [[ $cpu_projects != *" $name "* ]] || lane=cpu
+    [[ $busy_projects != *" $name "* ]] || lane=busy
     [[ $release_projects != *" $name "* ]] || step=releases
     case $tier in
         quick) filter='Tier!=Slow&Tier!=Full&' ;;
@@ -89,7 +94,7 @@ plan_project() {
         echo "$lane $name $step $dll ${rest%&}"
     fi
     if [ "$tier" != quick ] && uses_trait "$project" Category Mutants; then
-        [ "$name" = Cli ] || lane=cpu
+        [ $lane = busy ] || lane=cpu
         echo "$lane $name.Mutants mutants ${dll/bin/bin/mutants} ${filter}Category=Mutants"
     fi
 }

@@ -86,8 +86,7 @@ build_steps() {
 # Jobs that need a further build come last.
 fill_queues() {
     local lane job rest
-    : >"$results/timed.queue"
-    : >"$results/cpu.queue"
+    for lane in timed cpu busy; do : >"$results/$lane.queue"; done
     while read -r lane job rest; do
         if has_passed "$job"; then say "$job has already passed"; else echo "$job $rest" >>"$results/$lane.queue"; fi
     done < <(awk '$3 == "-"' "$results/plan"; awk '$3 != "-"' "$results/plan")
@@ -110,5 +109,7 @@ run_jobs() {
     work timed &
     (use_idle_time; build_steps; work cpu) &
     (use_idle_time; work cpu) &
+    wait
+    work busy &
     wait
 }
