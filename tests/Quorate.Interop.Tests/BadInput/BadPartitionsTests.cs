@@ -1,3 +1,4 @@
+using System.Net;
 using System.Text.Json;
 
 namespace Quorate.Interop.Tests.BadInput;
@@ -66,6 +67,7 @@ public sealed class BadPartitionsTests : IDisposable
         string[] words = trouble[trouble.IndexOf(promote, StringComparison.Ordinal)..].Split('"')[0].Split(';')[0].Split(' ');
         var (code, output, error) = TestedCommand.Run([.. words[1..], "--yes", "--servers", _all.Servers]);
         Assert.True(code == 0, output + error);
+        await _all.WaitUntilAsync(CacheServesAsync, "the promoted backup serves");
         Assert.Equal("\"old\"", await _http.GetStringAsync(UriOf("cache", "stock")));
         await PutAsync("cache", "stock", "newest");
         await WriteBesideAsync();
@@ -88,6 +90,13 @@ public sealed class BadPartitionsTests : IDisposable
         await over.CancelAsync();
         await Task.WhenAll(flood);
         await PutAsync("shop", name, name);
+    }
+
+    /// <summary>Returns false while the promoted backup waits for the sessions of the old primary to expire.</summary>
+    private async Task<bool> CacheServesAsync()
+    {
+        using var response = await _http.GetAsync(UriOf("cache", "stock"));
+        return response.StatusCode != HttpStatusCode.ServiceUnavailable;
     }
 
     private async Task WriteBesideAsync()

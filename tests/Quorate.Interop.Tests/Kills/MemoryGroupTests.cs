@@ -22,14 +22,14 @@ public sealed class MemoryGroupTests(ITestOutputHelper output)
         Run(all, 0, "map", "put", "stock", "nuts", "18", "--group", "kept");
         ulong first = Token(all);
         all.Leader().Kill();
+        all.WaitUntilAllServe();
         Assert.Equal("17", Run(all, 0, "map", "get", "stock", "bolts", "--group", "cache"));
         ulong second = Token(all);
         foreach (var member in all.Members)
             member.Process.Signal(ChildProcess.SigKill);
         foreach (var member in all.Members)
             member.Kill();
-        foreach (var member in all.Members)
-            member.Start();
+        all.StartAll();
         Assert.Equal("18", Run(all, 0, "map", "get", "stock", "nuts", "--group", "kept"));
         ulong third = Token(all);
         Assert.True(first < second && second < third, $"tokens {first:x}, {second:x}, {third:x}");

@@ -54,8 +54,12 @@ internal sealed class OutageSequence(ProcessCluster cluster, ITestOutputHelper o
     private void InjectOutages()
     {
         Step("power failure", KillAndRestartAll);
-        Step("rolling restart", RestartOneByOne);
-        Step("lost disk", () => ReplaceDisk(cluster.Members[^1]));
+
+        // Only ./test --full repeats these two steps for every protocol. PBFT has its own procedure for a lost disk.
+        if (Amounts.Full || cluster.Options.Protocol == "raft")
+            Step("rolling restart", RestartOneByOne);
+        if (Amounts.Full || cluster.Options.Protocol is "raft" or "pbft")
+            Step("lost disk", () => ReplaceDisk(cluster.Members[^1]));
         Step("crash of another member", cluster[0].Kill);
     }
 

@@ -5,11 +5,8 @@ public sealed class ReplacementTests : IDisposable
 {
     private static readonly string s_sources = Path.Join(Checkout.Root, "tests", "Quorate.Interop.Tests", "Migration");
     private readonly string _root = Scratch.NewDirectory("migration");
-    private readonly List<ChildProcess> _clients = [];
+    private readonly List<(ChildProcess Process, string Directory)> _clients = [];
     private ReplacedServer[] _servers = [];
-
-    /// <summary>Gets the options of the clients, which wait for files in their working directory.</summary>
-    private ChildOptions InRoot => new() { WorkingDirectory = _root };
 
     /// <summary>Gets the signals that stop ZooKeeper and Quorate. ZooKeeperExportTests exports from killed members in every run.</summary>
     public static TheoryData<int, int> Signals =>
@@ -29,7 +26,7 @@ public sealed class ReplacementTests : IDisposable
 
     public void Dispose()
     {
-        _clients.ForEach(static client => client.Dispose());
+        _clients.ForEach(static client => client.Process.Dispose());
         foreach (var server in _servers)
             server.Dispose();
     }
@@ -82,32 +79,36 @@ public sealed class ReplacementTests : IDisposable
 
     private void StartClients(string classPath)
     {
-        _clients.Add(
-            ChildProcess.Start(
-                [
-                    .. Java.Command(classPath),
-                    .. ReplacedServer.Stores("-Dzookeeper.ssl", _root),
-                    "-Dzookeeper.client.secure=true",
-                    "-Dzookeeper.clientCnxnSocket=org.apache.zookeeper.ClientCnxnSocketNetty",
-                    "-Dzookeeper.extendedTypesEnabled=true",
-                    "-Dzookeeper.fips-mode=false",
-                    $"-Djava.security.auth.login.config={_root}/server.jaas",
-                    Path.Join(s_sources, "Witness.java"),
-                    string.Join(',', _servers.Select(static server => "127.0.0.1:" + server.SecurePort)),
-                    .. _servers.Select(CopyOf),
-                ],
-                InRoot
-            )
-        );
+        StartClient([
+            .. Java.Command(classPath),
+            .. ReplacedServer.Stores("-Dzookeeper.ssl", _root),
+            "-Dzookeeper.client.secure=true",
+            "-Dzookeeper.clientCnxnSocket=org.apache.zookeeper.ClientCnxnSocketNetty",
+            "-Dzookeeper.extendedTypesEnabled=true",
+            "-Dzookeeper.fips-mode=false",
+            $"-Djava.security.auth.login.config={_root}/server.jaas",
+            Path.Join(s_sources, "Witness.java"),
+            string.Join(',', _servers.Select(static server => "127.0.0.1:" + server.SecurePort)),
+            .. _servers.Select(CopyOf),
+        ]);
         string plainPorts = string.Join(',', _servers.Select(static server => server.Address));
-        _clients.Add(ChildProcess.Start([Prerequisites.Python, "-B", Path.Join(s_sources, "witness.py"), plainPorts], InRoot));
+        StartClient([Prerequisites.Python, "-B", Path.Join(s_sources, "witness.py"), plainPorts]);
     }
 
+    private void StartClient(string[] command)
+    {
+        string directory = Scratch.NewDirectory("client");
+        _clients.Add((ChildProcess.Start(command, new ChildOptions { WorkingDirectory = directory }), directory));
+    }
+
+    /// <summary>Triggers a step with a file. The clients take turns, because kazoo changes nodes that the Java client compares.</summary>
     private void Step(string name)
     {
-        File.WriteAllText(Path.Join(_root, name), "");
-        foreach (var client in _clients)
+        foreach (var (client, directory) in _clients)
+        {
+            File.WriteAllText(Path.Join(directory, name), "");
             client.WaitForOutput("DONE " + name);
+        }
     }
 
     private static string CopyOf(ReplacedServer server) => Path.Join(server.Directory, "copy");

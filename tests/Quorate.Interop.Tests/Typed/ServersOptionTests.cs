@@ -20,6 +20,7 @@ public sealed class ServersOptionTests
 
         cluster[0].Kill();
         cluster[1].Pause();
+        cluster.WaitUntil(() => !cluster[2].FourLetterWord("srvr").Contains("Mode:"), "member 3 has stopped serving");
         string text = Expect(1, $"{cluster[0].Address}: Connection refused", nowhere, "status", "--json", "--servers", cluster.Servers);
         Assert.Contains($"{cluster[1].Address}: the request timed out", text, StringComparison.Ordinal);
         Assert.Matches("\"serving\": ?false", text);
