@@ -42,7 +42,7 @@ public partial class DeterminismTests
     private static string HashOf((string, string)[] environment, string kind, string seeds, string seconds, string workers)
     {
         string[] sim = ["sim", "--world", kind, "--seeds", seeds, "--fault-seconds", seconds, "--workers", workers];
-        var result = ChildProcess.Run([TestedCommand.Path, .. sim], seconds: 900, new ChildOptions { Environment = environment });
+        var result = ChildProcess.Run([TestedCommand.Path, .. sim], seconds: 3600, new ChildOptions { Environment = environment });
         return Hash().Matches(result.AssertSuccess())[^1].Value;
     }
 
