@@ -1,2 +1,2 @@
-// These tests start real processes, so ./test runs only the smoke test and leaves the others to ./test --all.
+// These tests start real processes, so only ./test --all runs them.
 [assembly: AssemblyTrait("Tier", "Slow")]

@@ -1,10 +1,10 @@
 using System.Globalization;
 
-namespace Quorate.Interop.Tests;
+namespace Quorate.Smoke.Tests;
 
-/// <summary>The one test on real processes that the quick tier runs.</summary>
-[Trait("Tier", "Smoke")]
-public sealed class SmokeTests
+/// <summary>Kills the leader of three member processes, so that the quick tier includes a real failover.</summary>
+[Trait("Platform", "Linux")]
+public sealed class FailoverTests
 {
     [Fact]
     public void Three_members_keep_a_map_and_a_lock_when_the_leader_is_killed()
