@@ -84,7 +84,11 @@ jobs:
     strategy:
       fail-fast: false
       matrix:
-        os: [windows-latest, macos-latest]
+        include:
+          - os: macos-latest
+            projects: Smoke Kernel Protocols Primitives Storage Transport ZooKeeper Runtime Typed
+          - os: windows-latest # Runtime and Typed use the simulated disk, which understands only Unix paths
+            projects: Smoke Kernel Protocols Primitives Storage Transport ZooKeeper
     runs-on: ${{ matrix.os }}
     timeout-minutes: 60
     steps:
@@ -98,7 +102,7 @@ jobs:
         shell: bash
         run: |
           code=0
-          for project in Smoke Kernel Protocols Primitives Storage Transport Runtime Typed ZooKeeper; do
+          for project in ${{ matrix.projects }}; do
             dotnet test "tests/Quorate.$project.Tests" -c Release --no-build --filter 'Tier!=Slow&Tier!=Full&Platform!=Linux' || code=1
           done
           exit $code
