@@ -1,9 +1,10 @@
 using System.Runtime.CompilerServices;
+using Quorate.Client.Tests.Examples;
 
 namespace Quorate.Client.Tests.Connected;
 
 /// <summary>
-/// Runs the example of the README. It appears here between two markers, line by line as on the page except for the member's address. The
+/// Runs the example of the README. It appears here between two markers, as on the page except for its layout and the member's address. The
 /// folder Examples has the examples of the manual.
 /// </summary>
 public class ReadmeExampleTests(MemberFixture member) : IClassFixture<MemberFixture>
@@ -33,14 +34,7 @@ public class ReadmeExampleTests(MemberFixture member) : IClassFixture<MemberFixt
         string[] lines = [.. File.ReadAllLines(here).Select(line => line.Trim())];
         int from = Array.IndexOf(lines, $"// <{mark}>") + 1,
             to = Array.IndexOf(lines, $"// </{mark}>");
-        string[] printed = [.. File.ReadAllLines(Checkout.PathOf(page)).Select(line => line.Trim())];
         Assert.True(from > 0 && to > from, $"no snippet is marked {mark}");
-        string[] snippet =
-        [
-            .. lines[from..to].Select(line => line.Replace("member.Address", "\"127.0.0.1:2181\"", StringComparison.Ordinal)),
-        ];
-        int at = Array.IndexOf(printed, snippet[0]);
-        Assert.True(at >= 0, $"{page} does not print: {snippet[0]}");
-        Assert.Equal(snippet, printed[at..(at + snippet.Length)]);
+        Assert.Contains(ExampleSourceTests.Normalize(lines[from..to]), ExampleSourceTests.Normalize(File.ReadLines(Checkout.PathOf(page))));
     }
 }

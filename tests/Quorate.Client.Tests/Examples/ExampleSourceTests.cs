@@ -7,9 +7,6 @@ namespace Quorate.Client.Tests.Examples;
 /// Checks that the examples in this folder equal those of the manual. An example appears in a test between the comments <c>printed</c> and
 /// <c>/printed</c>. These tests check the results of some examples; Quorate.Docs.Tests compiles and runs all of them.
 /// </summary>
-/// <c>printed</c> and <c>/printed</c>, line by line as on its page. These tests check what the examples do; Quorate.Docs.Tests runs
-/// all of them.
-/// </summary>
 public partial class ExampleSourceTests
 {
     private static string Here([CallerFilePath] string file = "") => Path.GetDirectoryName(file)!;
@@ -20,17 +17,12 @@ public partial class ExampleSourceTests
         return Directory.GetFiles(Path.Combine(docs, "primitives"), "*.md").Append(Path.Combine(docs, "client.md"));
     }
 
-    /// <summary>Removes the using directives and the cluster's addresses, which only a page has.</summary>
-    private static string Normalize(IEnumerable<string> lines) =>
-        Addresses()
-            .Replace(
-                string.Join(
-                        '\n',
-                        lines.Select(line => line.Trim()).Where(line => !line.StartsWith("using Quorate", StringComparison.Ordinal))
-                    )
-                    .Trim(),
-                "Create(member.Address)"
-            );
+    /// <summary>Removes what only a page has (using directives and addresses), and the layout, which the formatter changes in a test.</summary>
+    internal static string Normalize(IEnumerable<string> lines)
+    {
+        string code = string.Concat(lines.Where(line => !line.TrimStart().StartsWith("using Quorate", StringComparison.Ordinal)));
+        return Addresses().Replace(Layout().Replace(code, ""), "Create(member.Address)");
+    }
 
     private static SortedSet<string> Between(IEnumerable<string> files, string begin, string end)
     {
@@ -58,4 +50,8 @@ public partial class ExampleSourceTests
 
     [GeneratedRegex("""Create\("[^"]*"\)""")]
     private static partial Regex Addresses();
+
+    /// <summary>Matches white space and trailing commas.</summary>
+    [GeneratedRegex(@"\s+|,(?=\s*[}\]])")]
+    private static partial Regex Layout();
 }
