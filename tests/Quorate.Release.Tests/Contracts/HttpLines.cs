@@ -17,7 +17,7 @@ internal static class HttpLines
                 probe.DescribeAsync([.. Requests.EveryMember, .. Requests.Ring])
             ),
             DescribeAsync("groups", [], DescribeDataAsync),
-            DescribeAsync("login", ["--storage", "disk", "--set", "segmentBytes=33554432"], DescribeLoginAsync)
+            DescribeAsync("login", ["--storage", "disk", "--set", "segmentBytes=33554432", "--set", "httpChanges=operator"], DescribeLoginAsync)
         );
         return [.. lines.SelectMany(static part => part)];
     }
@@ -62,7 +62,7 @@ internal static class HttpLines
         return lines;
     }
 
-    /// <summary>Signs in with the operator's key, which only a member with a data directory has.</summary>
+    /// <summary>Signs in with the operator's key, which a member creates if it has a data directory and restricts changes.</summary>
     private static async Task<List<string>> DescribeLoginAsync(ProcessCluster cluster, HttpProbe probe)
     {
         probe.Values["operatorKey"] = (await File.ReadAllTextAsync(Path.Join(cluster[0].Data, "operator.key"))).Trim();
