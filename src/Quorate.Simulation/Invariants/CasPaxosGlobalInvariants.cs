@@ -249,7 +249,7 @@ internal sealed class CasPaxosGlobalInvariants(
             Invariant.That(
                 !before.Live || _deleted.GetValueOrDefault(change.Key) > before.Version,
                 "ReadFresh",
-                $"{change.Key}: saw nothing, acknowledged before was {before.Version}, and nobody deleted it"
+                $"{change.Key}: saw nothing, acknowledged before was {before.Version}, and no client deleted it"
             );
         if (result.Version > _acknowledged.GetValueOrDefault(change.Key).Version)
             Acknowledge(change.Key, result.Version, live);

@@ -150,7 +150,7 @@ internal sealed class MultiPaxosGlobalInvariants(IMultiPaxosWitness witness)
         Invariant.That(
             held is not null,
             "BallotUnique",
-            $"{id} stamps ({slot}, {Ballot.Of(from)}) with {Ballot.Of(to)}, and nobody wrote that"
+            $"{id} stamps ({slot}, {Ballot.Of(from)}) with {Ballot.Of(to)}, but no member wrote that"
         );
         Written(id, slot, to, held!.Value.Kind, held.Value.Checksum);
     }

@@ -151,7 +151,7 @@ internal sealed class TotemGlobalInvariants(ITotemWitness witness)
         Invariant.That(
             index <= _decided.Count && _decided[(int)index - 1].Term == term,
             "StateMachineSafety",
-            $"{id} delivers ({index}, {term}), which nobody knew to be decided"
+            $"{id} delivers ({index}, {term}), which no member knew to be decided"
         );
         var entry = _appended.At(index, term);
         Invariant.That(
@@ -166,7 +166,7 @@ internal sealed class TotemGlobalInvariants(ITotemWitness witness)
         Invariant.That(
             _epochs.TryGetValue(epoch, out var known),
             "NoDeliverOutsideActiveEpoch",
-            $"{id} delivers {index} in epoch {epoch}, which nobody planned"
+            $"{id} delivers {index} in epoch {epoch}, which no member planned"
         );
         var holds = new DurableHolders(witness, index, term);
         Invariant.That(

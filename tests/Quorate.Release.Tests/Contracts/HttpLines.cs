@@ -17,7 +17,11 @@ internal static class HttpLines
                 probe.DescribeAsync([.. Requests.EveryMember, .. Requests.Ring])
             ),
             DescribeAsync("groups", [], DescribeDataAsync),
-            DescribeAsync("login", ["--storage", "disk", "--set", "segmentBytes=33554432", "--set", "httpChanges=operator"], DescribeLoginAsync)
+            DescribeAsync(
+                "login",
+                ["--storage", "disk", "--set", "segmentBytes=33554432", "--set", "httpChanges=operator"],
+                DescribeLoginAsync
+            )
         );
         return [.. lines.SelectMany(static part => part)];
     }
