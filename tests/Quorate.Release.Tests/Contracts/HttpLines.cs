@@ -45,9 +45,11 @@ internal static class HttpLines
 
     private static async Task<List<string>> DescribeMembershipAsync(ProcessCluster cluster, HttpProbe probe)
     {
-        probe.Values["peer"] = $"127.0.0.1:{Ports.Free()}";
         await probe.WaitForAsync("/api/status", MeasuredLoad);
-        return await probe.DescribeAsync([.. Requests.EveryMember, .. Requests.Membership]);
+        var lines = await probe.DescribeAsync(Requests.EveryMember);
+        probe.Values["peer"] = $"127.0.0.1:{Ports.Free()}"; // This replaces the member's own address, which the status has set.
+        lines.AddRange(await probe.DescribeAsync(Requests.Membership));
+        return lines;
     }
 
     private static async Task<List<string>> DescribeDataAsync(ProcessCluster cluster, HttpProbe probe)
