@@ -37,7 +37,10 @@ matches_words() {
     [ ${#words[@]} -eq 0 ]
 }
 
-is_in_tier() { [ "$tier" != quick ] || ! grep -qs 'AssemblyTrait("Tier", "Slow")' "$1"/*.cs; }
+# Net8 gets its trait from a file of Contract.
+is_slow() { [[ $1 == *.Net8.Tests ]] || grep -qs 'AssemblyTrait("Tier", "Slow")' "$1"/*.cs; }
+
+is_in_tier() { [ "$tier" != quick ] || ! is_slow "$1"; }
 
 list_projects() {
     { printf 'tests/Quorate.%s.Tests\n' "${longest_first[@]}"; printf '%s\n' tests/*.Tests samples/*.Tests; } | awk '!seen[$0]++'
