@@ -2,6 +2,7 @@ using System.CommandLine;
 using System.CommandLine.Help;
 using System.CommandLine.Invocation;
 using System.CommandLine.Parsing;
+using System.Runtime.CompilerServices;
 using Quorate.Cli.Data;
 using Quorate.Cli.Dev;
 using Quorate.Cli.Export;
@@ -38,7 +39,7 @@ internal static class Program
 
     /// <summary>Creates the tree of all commands.</summary>
     internal static Command Root() =>
-        RootOf(
+        RootOf([
             ServeCommand.Create(),
             DevCommand.Create(),
             StatusCommand.Create(),
@@ -68,12 +69,12 @@ internal static class Program
             SettingsCommand.Create(),
             TransferCommand.Create(),
             RecoverCommand.Create(),
-            BenchCommand.Create(),
-            SimCommand.Create(),
-            ExploreCommand.Create(),
-            ChaosCommand.Create(),
-            ReplayCommand.Create()
-        );
+            .. RuntimeFeature.IsDynamicCodeSupported ? LabCommands() : [],
+        ]);
+
+    /// <summary>Creates the commands that the tests' Native AOT build leaves out, so that it compiles faster.</summary>
+    private static Command[] LabCommands() =>
+        [BenchCommand.Create(), SimCommand.Create(), ExploreCommand.Create(), ChaosCommand.Create(), ReplayCommand.Create()];
 
     /// <summary>Creates a root. It is a plain command, so that its name does not depend on the executable.</summary>
     private static Command RootOf(params Command[] commands)
