@@ -58,7 +58,7 @@ public sealed class SignInApiTests
         string[] lines = await File.ReadAllLinesAsync(users);
         await File.WriteAllLinesAsync(
             users,
-            [$"renewed {UserLine.SecretOf("new")} read=m", lines[2].Replace("read=m", "read=x", StringComparison.Ordinal), .. lines[3..]]
+            [$"renewed {QuickSecret.Of("new")} read=m", lines[2].Replace("read=m", "read=x", StringComparison.Ordinal), .. lines[3..]]
         );
         await callers[3].ExpectAsync(204, "DELETE", "login");
         for (int i = 0; i < 4; i++)

@@ -61,11 +61,14 @@ public class ConsoleBenchTests
     [Fact]
     public void A_small_run_reports_every_view()
     {
-        using var bench = TestedCommand.Start(
-            "bench console --entries 60 --partitions 2 --children 60 --locks 60 --items 60 --rounds 2 --seconds 0.02 --json".Split(' ')
-        );
-        Assert.True(bench.WaitForExitCode(120) == 0, bench.Error);
-        var figures = JsonSerializer.Deserialize<Dictionary<string, double>>(bench.Output)!;
+        string[] arguments =
+            "bench console --entries 60 --partitions 2 --children 60 --locks 60 --items 60 --rounds 2 --seconds 0.02 --json".Split(' ');
+        var options = new ChildOptions
+        {
+            Environment = [("QUORATE_SEGMENTBYTES", $"{ClusterOptions.SmallSegmentBytes}"), ("DOTNET_TC_CallCountThreshold", "0x5000")],
+        };
+        string json = ChildProcess.Run([TestedCommand.Managed, .. arguments], 120, options).AssertSuccess();
+        var figures = JsonSerializer.Deserialize<Dictionary<string, double>>(json)!;
         foreach (var view in ConsoleViews.For(2))
         {
             Assert.Contains($"{view.Name}_first_ms", figures);

@@ -5,8 +5,7 @@ using Quorate.Wire;
 namespace Quorate.Browser.Tests.Maps;
 
 /// <summary>Tests the routes that the Maps view reads.</summary>
-[Collection(nameof(MapCluster))]
-public sealed class EntryApiTests(MapCluster cluster)
+public sealed class EntryApiTests(MapCluster cluster) : IClassFixture<MapCluster>
 {
     [Fact]
     public async Task A_poll_carries_no_large_value()

@@ -4,8 +4,7 @@ using Quorate.Primitives.Convergent;
 namespace Quorate.Browser.Tests.Maps;
 
 /// <summary>Tests the read-only list of a gossip map's entries.</summary>
-[Collection(nameof(MapCluster))]
-public sealed class GossipMapTests(MapCluster cluster)
+public sealed class GossipMapTests(MapCluster cluster) : IClassFixture<MapCluster>
 {
     [BrowserFact]
     public async Task A_user_pages_and_searches_only_the_maps_that_it_may_read()

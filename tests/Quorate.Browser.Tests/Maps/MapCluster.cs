@@ -1,6 +1,6 @@
 namespace Quorate.Browser.Tests.Maps;
 
-/// <summary>Provides the member and the client that the tests of maps share. Each test uses its own names.</summary>
+/// <summary>Provides the member and the client that the tests of one class share. Each test uses its own names.</summary>
 public sealed class MapCluster : IAsyncLifetime
 {
     public MapCluster() => Client = QuorateClient.Create(Members.Servers);
@@ -27,7 +27,3 @@ public sealed class MapCluster : IAsyncLifetime
             await Task.WhenAll(batch.Select(key => group.GetMap<string, int>(name).SetAsync(key, 1)));
     }
 }
-
-/// <summary>Shares one <see cref="MapCluster"/> between the test classes.</summary>
-[CollectionDefinition(nameof(MapCluster))]
-public sealed class SharedMapCluster : ICollectionFixture<MapCluster>;

@@ -4,8 +4,7 @@ using Quorate.Http.Data;
 namespace Quorate.Browser.Tests.Maps;
 
 /// <summary>Tests the value editor and the version checks, with map entries.</summary>
-[Collection(nameof(MapCluster))]
-public sealed class MapEditingTests(MapCluster cluster)
+public sealed class MapEditingTests(MapCluster cluster) : IClassFixture<MapCluster>
 {
     [BrowserFact]
     public async Task A_conflict_keeps_both_values_until_the_user_decides()
@@ -24,7 +23,7 @@ public sealed class MapEditingTests(MapCluster cluster)
         });
         await Expect(tab.Field("Current value")).ToHaveValueAsync("\"theirs\"");
         await Expect(tab.Field("Value")).ToHaveValueAsync("\"mine\"");
-        await tab.CheckAppearanceAsync("maps-conflict");
+        await tab.CheckAppearanceAsync("maps-conflict", bothThemes: true);
         await tab.Button("Overwrite").ClickAsync();
         await map.SetAsync("color", "unseen");
         await Expect(tab.Field("Current value")).ToHaveValueAsync("\"unseen\"");

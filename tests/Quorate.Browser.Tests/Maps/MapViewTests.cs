@@ -3,8 +3,7 @@ using Quorate.Http.Data;
 namespace Quorate.Browser.Tests.Maps;
 
 /// <summary>Tests the lists of maps and entries, and their actions.</summary>
-[Collection(nameof(MapCluster))]
-public sealed class MapViewTests(MapCluster cluster)
+public sealed class MapViewTests(MapCluster cluster) : IClassFixture<MapCluster>
 {
     [BrowserFact]
     public async Task Entries_are_created_found_and_deleted()

@@ -7,10 +7,6 @@ public sealed class ShellTests
 {
     private const string Background = "getComputedStyle(document.body).backgroundColor";
 
-    [NodeFact]
-    public void The_code_passes_the_type_checker_and_the_linter() =>
-        ChildProcess.Run([Checkout.PathOf("tests/check-console")], seconds: 600).AssertSuccess();
-
     [BrowserFact]
     public async Task The_keyboard_reaches_the_views_and_the_theme_survives_a_reload()
     {

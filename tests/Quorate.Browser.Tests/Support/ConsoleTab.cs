@@ -17,6 +17,9 @@ internal sealed class ConsoleTab : IAsyncDisposable
         """;
 
     private static readonly string s_axe = new BundledAxeScriptProvider().GetScript();
+    private static readonly string? s_screenshots = Environment.GetEnvironmentVariable("QUORATE_SCREENSHOTS") is [_, ..] folder
+        ? folder
+        : null;
 
     private readonly ConcurrentQueue<string> _errors = new();
 
@@ -95,9 +98,10 @@ internal sealed class ConsoleTab : IAsyncDisposable
     }
 
     /// <summary>
-    /// Checks accessibility in both themes, and that the page fits a phone. If QUORATE_SCREENSHOTS names a folder, saves screenshots there.
+    /// Checks accessibility, and that the page fits a phone. If QUORATE_SCREENSHOTS names a folder, saves screenshots there.
     /// </summary>
-    public async Task CheckAppearanceAsync(string name)
+    /// <param name="bothThemes">Whether every run checks the dark theme too. Otherwise, only <c>--full</c> does.</param>
+    public async Task CheckAppearanceAsync(string name, bool bothThemes = false)
     {
         await Page.SetViewportSizeAsync(375, 800);
         await SaveScreenshotAsync(name + "-narrow");
@@ -105,13 +109,9 @@ internal sealed class ConsoleTab : IAsyncDisposable
         await Page.SetViewportSizeAsync(1280, 800);
         if (!await Page.EvaluateAsync<bool>("'axe' in window"))
             await Page.EvaluateAsync(s_axe);
-        foreach (var (theme, scheme) in new[] { ("dark", ColorScheme.Dark), ("light", ColorScheme.Light) })
-        {
-            await Page.EmulateMediaAsync(new() { ColorScheme = scheme });
-            await SaveScreenshotAsync($"{name}-{theme}");
-            string[] problems = await Page.EvaluateAsync<string[]>(FindViolations);
-            Assert.True(problems.Length == 0, $"{name} is not accessible in the {theme} theme:\n{string.Join('\n', problems)}");
-        }
+        if (bothThemes || Amounts.Full || s_screenshots is not null)
+            await CheckAccessibilityAsync(name, "dark", ColorScheme.Dark);
+        await CheckAccessibilityAsync(name, "light", ColorScheme.Light);
     }
 
     public async ValueTask DisposeAsync()
@@ -120,13 +120,21 @@ internal sealed class ConsoleTab : IAsyncDisposable
         Assert.True(_errors.IsEmpty, string.Join('\n', _errors));
     }
 
+    private async Task CheckAccessibilityAsync(string name, string theme, ColorScheme scheme)
+    {
+        await Page.EmulateMediaAsync(new() { ColorScheme = scheme });
+        await SaveScreenshotAsync($"{name}-{theme}");
+        string[] problems = await Page.EvaluateAsync<string[]>(FindViolations);
+        Assert.True(problems.Length == 0, $"{name} is not accessible in the {theme} theme:\n{string.Join('\n', problems)}");
+    }
+
     private async Task SaveScreenshotAsync(string name)
     {
-        if (Environment.GetEnvironmentVariable("QUORATE_SCREENSHOTS") is { Length: > 0 } folder)
+        if (s_screenshots is not null)
             await Page.ScreenshotAsync(
                 new()
                 {
-                    Path = Path.Join(folder, name + ".png"),
+                    Path = Path.Join(s_screenshots, name + ".png"),
                     FullPage = true,
                     Caret = ScreenshotCaret.Initial,
                 }

@@ -1,19 +1,18 @@
-using System.Collections.Concurrent;
 using System.Text.Json.Nodes;
-using Quorate.Hosting;
 
 namespace Quorate.Browser.Tests.Support;
 
 /// <summary>
 /// Adds users and HTTP access to a <see cref="ProcessCluster"/>, and addresses its members by their IDs, which start at 1.
 /// </summary>
-internal sealed class TestCluster(int count) : IDisposable
+/// <param name="program">The executable, if it is not <see cref="TestedCommand.Path"/>.</param>
+internal sealed class TestCluster(int count, string? program = null) : IDisposable
 {
-    /// <summary>Hashing a password is slow, so all tests share the secret of each user.</summary>
-    private static readonly ConcurrentDictionary<string, string> s_secrets = [];
-
-    private readonly ProcessCluster _cluster = ProcessCluster.Create(count, new ClusterOptions { ElectionTimeoutMs = null });
-    private readonly List<string> _settings = ["segmentBytes=20971520"];
+    private readonly ProcessCluster _cluster = ProcessCluster.Create(
+        count,
+        new ClusterOptions { ElectionTimeoutMs = null, Program = program }
+    );
+    private readonly List<string> _settings = [];
 
     public HttpClient Http { get; } = new();
 
@@ -26,8 +25,7 @@ internal sealed class TestCluster(int count) : IDisposable
     public static string PasswordOf(string user) => "password-of-" + user;
 
     /// <summary>Returns the line of a users file for a user whose password is <see cref="PasswordOf"/>.</summary>
-    public static string UserLineOf(string user, string permissions) =>
-        $"{user} {s_secrets.GetOrAdd(user, static name => UserLine.SecretOf(PasswordOf(name)))} {permissions}";
+    public static string UserLineOf(string user, string permissions) => $"{user} {QuickSecret.Of(PasswordOf(user))} {permissions}";
 
     public int ClientPort(int id = 1) => this[id].Port;
 

@@ -92,7 +92,7 @@ public sealed class ZnodeClusterTests
     [Fact]
     public async Task A_full_member_accepts_only_deletes_and_its_flight_record_replays()
     {
-        using var cluster = new TestCluster(1);
+        using var cluster = new TestCluster(1, TestedCommand.Managed);
         await cluster.StartAsync("record=" + cluster.PathOf("record"), "memoryBudget=16777216");
         var api = new ZnodeClient(cluster.Http, cluster.Url()).As("digest", "a:b");
         await api.GetAsync("/children?path=/");
