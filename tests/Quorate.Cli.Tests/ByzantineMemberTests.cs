@@ -28,7 +28,7 @@ public sealed class ByzantineMemberTests
 
     [Theory]
     [InlineData]
-    [InlineData("fastReads=true", "rotateEvery=128")]
+    [FullData("fastReads=true", "rotateEvery=128")]
     public async Task Clients_of_the_correct_members_see_no_false_data_from_a_Byzantine_member(params string[] rules)
     {
         await using var cluster = new EmbeddedCluster();

@@ -100,6 +100,7 @@ public class CommandLineTests
     [InlineData("zookeeper")]
     [InlineData("http")]
     [InlineData("peer")]
+    [Trait("Tier", "Slow")]
     public void A_port_in_use_is_one_line_and_nothing_is_touched(string setting)
     {
         using var directory = new TemporaryDirectory();

@@ -28,7 +28,7 @@ public class CommandsPageTests
     public void Root_help_lists_every_command_once_in_four_groups()
     {
         var root = Program.Root();
-        var (code, output, _) = TestedCommand.Run("--help");
+        var (code, output, _) = ManagedCommand.Run("--help");
         string[] lines = output.Split('\n');
         Assert.Equal(0, code);
         Assert.Equal(["Usage:", "Run:", "Data:", "Operate:", "Test:", "Options:", "Example:"], lines.Where(l => l.EndsWith(':')));

@@ -96,7 +96,7 @@ public sealed partial class DemoTests : IDisposable
     public void Unsuitable_options_are_refused_before_data_is_deleted(string options, string reason)
     {
         string data = Directory.CreateDirectory(Path.Combine(_cluster.Data, "1")).FullName;
-        using var dev = Start(["--fresh", .. options.Split(' ')]);
+        using var dev = _cluster.Start(["--demo", "--fresh", .. options.Split(' ')]);
         Assert.Equal(2, dev.WaitForExitCode());
         Assert.Contains("--demo: " + reason, dev.Error, StringComparison.Ordinal);
         Assert.True(Directory.Exists(data));
@@ -129,11 +129,10 @@ public sealed partial class DemoTests : IDisposable
         await Wait.UntilAsync(async () => (await znodes.SendAsync(ZnodeRequest.Read(OpCode.Exists, Instance))).Error == 0);
     }
 
-    private ChildProcess Start(string[] options) => _cluster.Start(["--demo", "--set", "segmentBytes=33554432", .. options]);
-
+    /// <summary>Starts the demo on the .NET runtime, because its clients serialize their values by reflection.</summary>
     private ChildProcess StartFilled(params string[] options)
     {
-        var dev = Start(options);
+        var dev = ManagedCommand.Start(_cluster.Command(["--demo", .. options]));
         try
         {
             dev.WaitForOutput("kill -CONT");

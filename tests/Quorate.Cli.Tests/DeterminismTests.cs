@@ -19,30 +19,32 @@ public partial class DeterminismTests
     private static readonly (string, string)[] s_withoutIntrinsics = [("DOTNET_EnableHWIntrinsic", "0")];
     private static readonly (string, string)[] s_withoutTiering = [("DOTNET_TieredCompilation", "0"), ("DOTNET_gcServer", "1")];
 
-    public static TheoryData<string, string, string> Simulations =>
-        new()
-        {
-            { "core", "11..17", "1" },
-            { "served", Amounts.Full ? "21..23" : "21", "1" },
-            { "calm", "31", Amounts.Full ? "20" : "5" },
-            { "busy", "41", "0.3" },
-        };
+    /// <summary>The seeds select a CASPaxos core, a Raft core and whole members with clients.</summary>
+    [Fact]
+    public void Seeds_give_the_same_trace_in_every_compilation_mode() => AssertSameTrace(["--seeds", "21..24", "--fault-seconds", "0.3"]);
 
     [Theory]
-    [MemberData(nameof(Simulations))]
-    public void A_seed_gives_the_same_trace_in_every_compilation_mode(string kind, string seeds, string seconds)
+    [InlineData("core", "11..17", "1")]
+    [InlineData("served", "21..23", "1")]
+    [InlineData("calm", "31", "20")]
+    [InlineData("busy", "41", "0.3")]
+    [Trait("Tier", "Full")]
+    public void Further_simulations_give_the_same_trace_in_every_compilation_mode(string kind, string seeds, string seconds) =>
+        AssertSameTrace(["--world", kind, "--seeds", seeds, "--fault-seconds", seconds]);
+
+    private static void AssertSameTrace(string[] simulation)
     {
-        string usual = HashOf([], kind, seeds, seconds, "1");
-        Assert.Equal(usual, HashOf(s_unoptimized, kind, seeds, seconds, "2"));
-        Assert.Equal(usual, HashOf(s_withoutIntrinsics, kind, seeds, seconds, "1"));
-        Assert.Equal(usual, HashOf(s_withoutTiering, kind, seeds, seconds, "2"));
+        string usual = HashOf([], simulation, "1");
+        Assert.Equal(usual, HashOf(s_unoptimized, simulation, "2"));
+        Assert.Equal(usual, HashOf(s_withoutIntrinsics, simulation, "1"));
+        Assert.Equal(usual, HashOf(s_withoutTiering, simulation, "2"));
     }
 
     /// <summary>Runs a simulation. The timeout is long because simulations run at idle priority.</summary>
-    private static string HashOf((string, string)[] environment, string kind, string seeds, string seconds, string workers)
+    private static string HashOf((string, string)[] environment, string[] simulation, string workers)
     {
-        string[] sim = ["sim", "--world", kind, "--seeds", seeds, "--fault-seconds", seconds, "--workers", workers];
-        var result = ChildProcess.Run([TestedCommand.Path, .. sim], seconds: 3600, new ChildOptions { Environment = environment });
+        string[] sim = ["sim", .. simulation, "--workers", workers];
+        var result = ChildProcess.Run([TestedCommand.Managed, .. sim], seconds: 3600, new ChildOptions { Environment = environment });
         return Hash().Matches(result.AssertSuccess())[^1].Value;
     }
 

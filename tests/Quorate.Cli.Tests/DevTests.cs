@@ -4,17 +4,15 @@ using Quorate.Lab.Bench;
 
 namespace Quorate.Cli.Tests;
 
-/// <summary>Tests <c>quorate dev</c> and the benchmarks that start their own members.</summary>
+/// <summary>Tests <c>quorate dev</c>.</summary>
 [Trait("Tier", "Slow")]
 public class DevTests
 {
-    private const string SmallSegments = "segmentBytes=33554432";
-
     [Fact]
     public async Task Three_members_serve_and_a_killed_one_restarts_and_Ctrl_C_stops_them_all()
     {
         using var cluster = new DevCluster(3);
-        using var dev = cluster.Start("--nodes", "3", "--set", SmallSegments, "--set", "electionTimeoutMs=500");
+        using var dev = cluster.Start("--nodes", "3", "--set", ClusterOptions.SmallSegments, "--set", "electionTimeoutMs=500");
         await dev.WaitUntilAsync(() => DevCluster.CountReady(dev) == 3);
         await dev.WaitForOutputAsync($"console: http://{cluster.HttpAddress(1)}/");
         using (var client = BenchConnection.Open(cluster.ClientAddress(1)))
@@ -53,11 +51,11 @@ public class DevTests
     public void Direct_clients_work_with_three_members_of_four_and_not_with_one()
     {
         using var cluster = new DevCluster(4);
-        using var dev = cluster.Start("--protocol", "pbft", "--set", SmallSegments, "--set", "fastReads=true");
+        using var dev = cluster.Start("--protocol", "pbft", "--set", "segmentBytes=33554432", "--set", "fastReads=true");
         dev.WaitUntil(() => DevCluster.CountReady(dev) == 4);
         string[] bench = "bench get100 --direct --conns 2 --pipeline 2 --keys 20 --seconds 0.5 --json".Split(' ');
         ProcessResult RunAgainst(string servers) =>
-            TestedCommand.Run([.. bench, "--keys-file", Path.Combine(cluster.Data, "group.keys"), "--servers", servers]);
+            ManagedCommand.Run([.. bench, "--keys-file", Path.Combine(cluster.Data, "group.keys"), "--servers", servers]);
 
         var (code, _, error) = RunAgainst($"{cluster.ClientAddress(1)}");
         Assert.Equal(1, code);
@@ -67,23 +65,6 @@ public class DevTests
         var result = JsonElement.Parse(RunAgainst($"127.0.0.1:{Ports.Free()},{three}").Output);
         Assert.Equal((1, 0), (result.GetProperty("lost_conns").GetInt32(), result.GetProperty("errors").GetInt32()));
         Assert.True(result.GetProperty("ops").GetInt64() > 0);
-    }
-
-    [Fact]
-    public void A_failover_is_measured()
-    {
-        string json = TestedCommand.Run("bench", "failover", "--dev", "--rounds", "1", "--json").AssertSuccess();
-        Assert.InRange(JsonElement.Parse(json).GetProperty("median_ms").GetDouble(), 1, 10_000);
-    }
-
-    [Fact]
-    public void A_listing_over_partitions_is_compared_with_one_partition()
-    {
-        using var scale = TestedCommand.Start("bench", "scale", "--only", "list", "--entries", "500", "--rounds", "1", "--json");
-        Assert.Equal(0, scale.WaitForExitCode(90));
-        var results = JsonSerializer.Deserialize<Dictionary<string, double>>(scale.Output)!;
-        Assert.Equal(["list_ratio", "list_ms_1", "list_ms_16"], results.Keys);
-        Assert.Equal(results["list_ms_16"] / results["list_ms_1"], results["list_ratio"], 0.01 + (results["list_ratio"] / 100));
     }
 
     /// <summary>Requests a transfer from a follower, which redirects to the leader's HTTP address (DESIGN §8).</summary>

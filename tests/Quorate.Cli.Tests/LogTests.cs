@@ -72,7 +72,7 @@ public partial class LogTests
             "--http",
             "none",
             "--set",
-            "segmentBytes=33554432",
+            ClusterOptions.SmallSegments,
             .. more,
         ]);
         member.WaitForOutput("ready: ");

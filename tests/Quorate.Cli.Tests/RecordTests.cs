@@ -28,7 +28,7 @@ public sealed class RecordTests : IAsyncLifetime
     private QuorateMember Start(string storage = "disk", long recordSize = 256L * 1024 * 1024, string groups = "")
     {
         var options = _cluster.Options("data");
-        (options.Storage, options.SegmentBytes, options.Groups) = (storage, 20 * 1024 * 1024, groups);
+        (options.Storage, options.Groups) = (storage, groups);
         (options.Record, options.RecordSize) = (Record, recordSize);
         if (Directory.Exists(Record))
             _earlier = Directory.GetFiles(Record, "*.record");
@@ -180,7 +180,7 @@ public sealed class RecordTests : IAsyncLifetime
 
     /// <summary>An opening copies whole buffers, including their stale contents.</summary>
     [Theory]
-    [InlineData(0), InlineData(20), InlineData(60), InlineData(120)]
+    [InlineData(0), FullData(20), InlineData(60), FullData(120)]
     public async Task An_opening_contains_no_password_that_was_received_before_it(int delayMillis)
     {
         var member = Start();

@@ -160,7 +160,7 @@ public sealed partial class SecuritySettingsTests : IDisposable
         string root = Directory.CreateDirectory(Path.Join(Data, "disk")).FullName;
         File.SetUnixFileMode(root, (UnixFileMode)Convert.ToInt32("755", 8));
         string audit = Path.Join(_directory.Path, "audit.json");
-        using var member = Serve("--set", "segmentBytes=25165824", "--audit-log", audit);
+        using var member = Serve("--set", ClusterOptions.SmallSegments, "--audit-log", audit);
         Assert.Equal(UnixFileMode.UserRead | UnixFileMode.UserWrite, File.GetUnixFileMode(audit));
         Assert.Equal("750", Convert.ToString((int)File.GetUnixFileMode(root), 8));
     }

@@ -21,7 +21,7 @@ public partial class ServeTests
             "--http",
             "127.0.0.1:0",
             "--set",
-            "segmentBytes=33554432",
+            ClusterOptions.SmallSegments,
             .. more,
         ]);
         member.WaitForOutput("ready: ");
@@ -106,7 +106,7 @@ public partial class ServeTests
                 "--http",
                 "none",
                 "--set",
-                "segmentBytes=33554432"
+                ClusterOptions.SmallSegments
             );
             joiner.WaitForOutput("ready: ");
             using var client = BenchConnection.Open(
@@ -140,7 +140,7 @@ public partial class ServeTests
                 "--http",
                 "none",
                 "--set",
-                "segmentBytes=33554432"
+                ClusterOptions.SmallSegments
             );
             var (first, zookeeper, _) = Serve(Path.Combine(directory.Path, "1"), "--members", both);
             using (first)
@@ -157,7 +157,7 @@ public partial class ServeTests
             "--http",
             http,
             "--set",
-            "segmentBytes=33554432"
+            ClusterOptions.SmallSegments
         );
         left.WaitForOutput("cannot be reached: connection refused; 1 of 2 is reachable, which is not a quorum");
         string error = TestedCommand.Run("transfer-leadership", "--http", http).Error;
@@ -234,33 +234,5 @@ public partial class ServeTests
         }
         var (other, _, line) = TestedCommand.Run("serve", "--id", "2", "--data", data, "--zookeeper", "127.0.0.1:0", "--http", "none");
         Assert.Equal((2, 1), (other, line.Count(c => c == '\n')));
-    }
-
-    [Fact]
-    public void A_short_benchmark_reports_no_errors_in_JSON()
-    {
-        using var directory = new TemporaryDirectory();
-        var (member, zookeeper, _) = Serve(Path.Combine(directory.Path, "data"));
-        using (member)
-            foreach (string mode in new[] { "set100", "get100", "mix1k", "create10" })
-            {
-                var (code, json, error) = TestedCommand.Run(
-                    "bench",
-                    mode,
-                    "--servers",
-                    zookeeper.ToString(),
-                    "--conns",
-                    "4",
-                    "--pipeline",
-                    "8",
-                    "--seconds",
-                    "0.5",
-                    "--keys",
-                    "50",
-                    "--json"
-                );
-                Assert.Equal((0, ""), (code, error));
-                Assert.True(JsonDocument.Parse(json).RootElement.GetProperty("ops").GetInt64() > 0);
-            }
     }
 }

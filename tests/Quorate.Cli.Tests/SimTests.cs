@@ -11,11 +11,12 @@ public class SimTests
     [Fact]
     public void Simulations_of_both_kinds_pass_and_the_same_seeds_give_the_same_hash()
     {
-        var (code, first, _) = TestedCommand.Run("sim", "--seeds", "0..8", "--fault-seconds", "0.5");
+        ulong seeds = Amounts.Of(4, 8);
+        var (code, first, _) = ManagedCommand.Run("sim", "--seeds", $"0..{seeds}", "--fault-seconds", "0.5");
         Assert.Equal(0, code);
-        Assert.Contains("8 worlds, 0 broken", first, StringComparison.Ordinal);
+        Assert.Contains($"{seeds} worlds, 0 broken", first, StringComparison.Ordinal);
         Assert.Contains("faults by kind: ", first, StringComparison.Ordinal);
-        var (_, again, _) = TestedCommand.Run("sim", "--seeds", "0..8", "--fault-seconds", "0.5", "--workers", "1");
+        var (_, again, _) = ManagedCommand.Run("sim", "--seeds", $"0..{seeds}", "--fault-seconds", "0.5", "--workers", "1");
         Assert.Equal(HashIn(first), HashIn(again));
 
         static string HashIn(string output) => Regex.Match(output, "trace hash ([0-9a-f]{16})").Groups[1].Value;
@@ -26,7 +27,7 @@ public class SimTests
     {
         using var directory = new TemporaryDirectory();
         string picture = Path.Combine(directory.Path, "sub", "world.html");
-        var (code, output, _) = TestedCommand.Run(
+        var (code, output, _) = ManagedCommand.Run(
             "sim",
             "--protocol",
             "raft",
@@ -125,13 +126,13 @@ public class SimTests
             file,
             new SeededScenario(42, new SimOptions { FaultMicros = 100_000, Script = script }, null).Write("a page: a sentence")
         );
-        var (code, output, _) = TestedCommand.Run("sim", "--scenario", file, "--picture", picture);
+        var (code, output, _) = ManagedCommand.Run("sim", "--scenario", file, "--picture", picture);
         Assert.Equal(0, code);
         Assert.Contains("at 0.020000 power-cut n1 chance=7\n", output, StringComparison.Ordinal);
         Assert.True(File.Exists(picture));
 
         File.AppendAllText(file, "expect breach Linearizable\n");
-        var (wrong, text, error) = TestedCommand.Run("sim", "--scenario", file);
+        var (wrong, text, error) = ManagedCommand.Run("sim", "--scenario", file);
         Assert.Equal(1, wrong);
         Assert.Contains("BROKEN: expected a violation of Linearizable, but the run passed", text, StringComparison.Ordinal);
         Assert.Contains("small.txt failed", error, StringComparison.Ordinal);

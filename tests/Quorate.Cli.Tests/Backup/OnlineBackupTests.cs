@@ -9,11 +9,7 @@ public sealed class OnlineBackupTests : IDisposable
     private const int Accounts = 40;
 
     /// <summary>A restored cluster waits for the longest session timeout before it serves.</summary>
-    private static readonly ClusterOptions s_shortSessions = new()
-    {
-        Settings = ["maxSessionTimeout=4000", "segmentBytes=33554432"],
-        ElectionTimeoutMs = 500,
-    };
+    private static readonly ClusterOptions s_shortSessions = new() { Settings = ["maxSessionTimeout=4000"], ElectionTimeoutMs = 500 };
 
     private readonly TemporaryDirectory _directory = new();
 

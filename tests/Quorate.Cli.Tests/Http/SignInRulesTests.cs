@@ -225,7 +225,7 @@ public sealed class SignInRulesTests : IDisposable
     private HttpRoute LoginOf(QuorateOptions options, Action<Action> post)
     {
         options.Users = Path.Join(_directory.Path, "users");
-        File.WriteAllText(options.Users, "ann " + UserLine.SecretOf("right"));
+        File.WriteAllText(options.Users, "ann " + QuickSecret.Of("right"));
         options.HttpChanges = AuthenticationSettings.DefaultHttpChanges(options);
         var users = new UsersFile(options.Users, new ClientLog(null), post);
         return new LoginApi(new HttpAccess(anyone: false, Key, [], () => null), options, () => users).Route;

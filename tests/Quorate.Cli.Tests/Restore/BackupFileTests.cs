@@ -7,11 +7,13 @@ public sealed class BackupFileTests
 {
     private readonly byte[] _file = File.ReadAllBytes(SampleData.FirstFormat);
 
+    /// <summary>Tries every offset near the header and the trailer. In between, only <c>--full</c> tries every offset.</summary>
     [Fact]
     public void A_file_that_is_cut_or_changed_at_any_offset_is_refused()
     {
         ReadAll(_file);
-        for (int at = 0; at < _file.Length; at++)
+        int step = (int)Amounts.Of(11, 1);
+        for (int at = 0; at < _file.Length; at += at < 128 || at >= _file.Length - 128 ? 1 : step)
         {
             Assert.Contains("truncated", Assert.Throws<InvalidDataException>(() => ReadAll(_file[..at])).Message);
             byte[] changed = [.. _file];

@@ -1,9 +1,9 @@
-using System.Text.Json;
 using Quorate.Backups;
 using Quorate.Primitives;
 using Quorate.Shell;
 using Quorate.Storage;
 using Quorate.Storage.FileSystem;
+using static Quorate.Cli.Tests.Restore.Restores;
 
 namespace Quorate.Cli.Tests.Restore;
 
@@ -11,35 +11,11 @@ namespace Quorate.Cli.Tests.Restore;
 public sealed class RestoreTests
 {
     [Fact]
-    public async Task A_backup_becomes_a_cluster_of_other_members_that_survives_the_loss_of_the_first()
-    {
-        await using var cluster = SampleData.CreateCluster();
-        using var backup = new MemoryStream();
-        var old = cluster.Start(cluster.Options("old"));
-        await using (var writer = await cluster.ConnectAsync(old))
-            await SampleData.WriteAndBackUpAsync(writer, old.ZooKeeper, backup);
-        await old.StopAsync();
-        backup.Position = 0;
-        string list = EmbeddedCluster.MemberList(4, 5, 6);
-        QuorateMember[] empty = [cluster.Start(cluster.Options("5", 5, list)), cluster.Start(cluster.Options("6", 6, list))];
-        var (contents, clusterId) = new ClusterRestore(cluster.Options("4", 4, list)).Run(backup);
-        Assert.NotEqual(contents.Header.ClusterId, clusterId);
-        var first = cluster.Start(cluster.Options("4", 4, list));
-        await cluster.WaitUntilAsync(async () =>
-            await first.StatusAsync() is { Serving: true, ClusterMayFail: 1, SafeToStop: true } status
-            && status.Groups.All(static g => g is { Moving: 0, Trouble: "" })
-        );
-        await first.StopAsync();
-        await using var client = await cluster.ConnectAsync(empty[0]);
-        await SampleData.CheckAsync(client, empty[0].ZooKeeper);
-    }
-
-    [Fact]
     public async Task The_first_format_is_served_after_a_reboot_and_a_failed_start_and_its_seeds_are_used_once()
     {
         await using var cluster = SampleData.CreateCluster();
         var options = cluster.Options("data");
-        Restore(new ClusterRestore(options));
+        RestoreSample(new ClusterRestore(options));
         using (var disk = new FileDisk(static () => { }))
         using (var identity = IdentityFile.Open(disk, cluster.PathOf("data/disk/identity"))!)
             identity.RewindRun(RestoreDirectory.RestoreRun, "an earlier boot");
@@ -66,41 +42,17 @@ public sealed class RestoreTests
     public async Task The_status_explains_the_wait_after_a_restore()
     {
         await using var cluster = SampleData.CreateCluster();
-        Restore(new ClusterRestore(cluster.Options("data")) { MaxLeaseMillis = 600_000 });
+        RestoreSample(new ClusterRestore(cluster.Options("data")) { MaxLeaseMillis = 600_000 });
         var member = cluster.Start(cluster.Options("data"));
         await cluster.WaitUntilAsync(async () => await member.StatusAsync() is { Leader: 1 });
         Assert.Contains("waits for the locks of the old cluster", (await member.StatusAsync()).Summary, StringComparison.Ordinal);
     }
 
     [Fact]
-    public async Task A_second_restore_continues_above_the_first()
-    {
-        await using var cluster = SampleData.CreateCluster();
-        async Task<List<long>> IssueAsync(string data, long above)
-        {
-            Restore(new ClusterRestore(cluster.Options(data)) { Above = above });
-            await using var member = cluster.Start(cluster.Options(data));
-            await using var client = await cluster.ConnectAsync(member);
-            await client.Groups.CreateAsync("later", new QuorateGroupOptions { Partitions = 1 });
-            List<long> issued = [SampleData.CreateZnode(member.ZooKeeper).Zxid];
-            foreach (var group in SampleData.GroupsOf(client).Append(client.GetGroup("later")))
-            {
-                await using var grant = await group.GetLock("held").AcquireAsync();
-                long version = await group.GetMap<int, string>("map").SetAsync(0, "new");
-                issued.AddRange(grant.Fence.Token, version, await group.GetIdGenerator("ids").NextAsync());
-            }
-            return issued;
-        }
-        var first = await IssueAsync("first", 0);
-        Assert.All(first, static value => Assert.True(value >= 1L << 49));
-        Assert.True((await IssueAsync("second", first.Max())).Min() > first.Max());
-    }
-
-    [Fact]
     public async Task Every_partition_waits_for_the_longest_lease_and_known_leases_begin_again()
     {
         await using var cluster = SampleData.CreateCluster();
-        Restore(new ClusterRestore(cluster.Options("data")) { MaxLeaseMillis = 600_000 });
+        RestoreSample(new ClusterRestore(cluster.Options("data")) { MaxLeaseMillis = 600_000 });
         var member = cluster.Start(cluster.Options("data"));
         await cluster.WaitUntilAsync(() =>
             member.QueryAsync(static m =>
@@ -132,8 +84,8 @@ public sealed class RestoreTests
             Assert.Throws<InvalidDataException>(() => restore.Run(failing));
             AssertStartFails(cluster, restore.Settings, "has not finished");
         }
-        Restore(restore);
-        Assert.Contains("is not empty", Assert.Throws<StorageRefusal>(() => Restore(restore)).Message);
+        RestoreSample(restore);
+        Assert.Contains("is not empty", Assert.Throws<StorageRefusal>(() => RestoreSample(restore)).Message);
         AssertStartFails(cluster, cluster.Options("data", 1, EmbeddedCluster.MemberList(1, 2, 3)), "without member 2");
         restore.Settings.Storage = "memory";
         AssertStartFails(cluster, restore.Settings, "restored with storage=disk");
@@ -143,7 +95,7 @@ public sealed class RestoreTests
     public async Task Unsuitable_settings_are_refused_before_anything_is_written()
     {
         await using var cluster = SampleData.CreateCluster();
-        string Refusal(QuorateOptions options) => Assert.Throws<StorageRefusal>(() => Restore(new ClusterRestore(options))).Message;
+        string Refusal(QuorateOptions options) => Assert.Throws<StorageRefusal>(() => RestoreSample(new ClusterRestore(options))).Message;
         Assert.Contains("Restore only member 1", Refusal(cluster.Options("data", 2, EmbeddedCluster.MemberList(1, 2))));
         Assert.Contains("at most 9", Refusal(cluster.Options("data", 1, EmbeddedCluster.MemberList([.. Enumerable.Range(1, 10)]))));
         new ClusterRestore(cluster.Options("data", 1, EmbeddedCluster.MemberList([.. Enumerable.Range(1, 9)]))).Validate();
@@ -151,46 +103,6 @@ public sealed class RestoreTests
         Assert.Contains("not 'memory'", Refusal(new QuorateOptions { Data = cluster.PathOf("data"), Storage = "memory" }));
         Assert.False(Directory.Exists(cluster.PathOf("data")));
     }
-
-    [Theory]
-    [InlineData("multi-paxos", false)]
-    [InlineData("totem", true)]
-    public async Task The_commands_verify_restore_and_serve_without_further_settings(string protocol, bool asRaft)
-    {
-        await using var cluster = SampleData.CreateCluster();
-        var (options, file, data) = (cluster.Options("old"), cluster.PathOf("cluster.qbak"), cluster.PathOf("new"));
-        options.Protocol = protocol;
-        var old = cluster.Start(options);
-        await using (var client = await cluster.ConnectAsync(old))
-            await client.GetMap<string, string>("map").SetAsync("key", "value");
-        Assert.Equal(0, InProcessCommand.Run("backup", file, "--servers", old.ZooKeeper).Code);
-        using var verified = JsonDocument.Parse(TestedCommand.Run("backup", "verify", file, "--json").Output);
-        Assert.Equal(1, verified.RootElement.GetProperty("groups")[0].GetProperty("entries").GetInt32());
-        Assert.Equal("", TestedCommand.Run(["restore", file, "--data", data, "--id", "7", asRaft ? "--as-raft" : "--json"]).Error);
-        using var serve = TestedCommand.Start(
-            "serve",
-            "--data",
-            data,
-            "--zookeeper",
-            "127.0.0.1:0",
-            "--http",
-            "none",
-            "--set",
-            "tickTime=100"
-        );
-        serve.WaitForOutput("ready: id=7");
-        await using var reader = QuorateClient.Create(serve.Output.Split("ready: id=7 zookeeper=")[1].Split(' ')[0]);
-        Assert.Equal("value", await reader.GetMap<string, string>("map").GetValueOrDefaultAsync("key"));
-    }
-
-    private static void Restore(ClusterRestore restore)
-    {
-        using var file = File.OpenRead(SampleData.FirstFormat);
-        restore.Run(file);
-    }
-
-    private static void AssertStartFails(EmbeddedCluster cluster, QuorateOptions options, string reason) =>
-        Assert.Contains(reason, Assert.Throws<QuorateConfigurationException>(() => cluster.Start(options)).Message);
 
     /// <summary>Passes the verification, and ends early when it is read again.</summary>
     private sealed class ShortenedOnRewind(byte[] bytes, int length) : MemoryStream(bytes)

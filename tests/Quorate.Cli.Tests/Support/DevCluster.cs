@@ -30,10 +30,13 @@ internal sealed partial class DevCluster(int size) : IDisposable
     public string HttpAddress(int id) => $"127.0.0.1:{_firstHttpPort + id - 1}";
 
     /// <summary>Starts <c>quorate dev</c> with further arguments. The caller disposes the process.</summary>
-    public ChildProcess Start(params string[] arguments)
+    public ChildProcess Start(params string[] arguments) => TestedCommand.Start(Command(arguments));
+
+    /// <summary>Returns the arguments of <c>quorate dev</c> with this directory and these ports, followed by further ones.</summary>
+    public string[] Command(params string[] arguments)
     {
         string[] ports = $"--zookeeper-port {_firstClientPort} --peer-port {_firstPeerPort} --http-port {_firstHttpPort}".Split(' ');
-        return TestedCommand.Start(["dev", "--data", Data, .. ports, .. arguments]);
+        return ["dev", "--data", Data, .. ports, .. arguments];
     }
 
     public void Dispose() => _directory.Dispose();

@@ -8,6 +8,7 @@ using Quorate.Http.Data;
 namespace Quorate.Cli.Tests.Typed;
 
 /// <summary>Tests maps, counters and locks over the HTTP API of <c>quorate serve</c>.</summary>
+[Trait("Tier", "Slow")]
 public sealed class DataHttpTests(ServedMember member) : IClassFixture<ServedMember>, IDisposable
 {
     private readonly HttpClient _http = new() { BaseAddress = new Uri("http://" + member.Http), Timeout = TimeSpan.FromSeconds(60) };

@@ -6,11 +6,7 @@ public sealed class GroupsTests : IDisposable
 {
     private readonly ProcessCluster _cluster = ProcessCluster.Start(
         3,
-        new ClusterOptions
-        {
-            Settings = ["minSessionTimeout=3000", "maxSessionTimeout=5000", "segmentBytes=33554432"],
-            ElectionTimeoutMs = 375,
-        }
+        new ClusterOptions { Settings = ["minSessionTimeout=3000", "maxSessionTimeout=5000"], ElectionTimeoutMs = 375 }
     );
 
     private string Servers => _cluster.Servers;

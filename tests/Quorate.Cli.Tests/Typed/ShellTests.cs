@@ -3,6 +3,7 @@ using Quorate.Cli.Prompt;
 namespace Quorate.Cli.Tests.Typed;
 
 /// <summary>Tests <c>quorate shell</c> with piped input, and its line editor.</summary>
+[Trait("Tier", "Slow")]
 public class ShellTests(ServedMember member) : IClassFixture<ServedMember>
 {
     [Fact]
@@ -24,7 +25,6 @@ public class ShellTests(ServedMember member) : IClassFixture<ServedMember>
     }
 
     [Fact]
-    [Trait("Tier", "Slow")]
     public void Lines_from_a_pipe_are_commands()
     {
         using var shell = TestedCommand.Start(["shell", "--servers", member.Servers]);

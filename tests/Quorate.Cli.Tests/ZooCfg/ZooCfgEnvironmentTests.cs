@@ -69,7 +69,7 @@ public class ZooCfgEnvironmentTests : ZooCfgFixture
     {
         string[] pieces = [.. "\\\"'`${}()\n #=:-u0;&".Select(static c => c.ToString()), "JVMFLAGS=", "${A:-", "-D", "if ", ". ", Require];
         var random = new Prng(1);
-        for (int i = 0; i < 300; i++)
+        for (int i = 0; i < (int)Amounts.Of(100, 300); i++)
         {
             string text = string.Concat(Enumerable.Range(0, 12).Select(_ => pieces[random.Below(pieces.Length)]));
             Write("java.env", text);

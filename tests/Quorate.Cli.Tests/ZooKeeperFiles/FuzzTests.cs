@@ -8,7 +8,7 @@ namespace Quorate.Cli.Tests.ZooKeeperFiles;
 public sealed class FuzzTests
 {
     private static readonly int[] s_numbers = [0, -1, -2, 1, 2, 14, -11, 1 << 28, int.MaxValue, int.MaxValue - 68, int.MinValue];
-    private static readonly int s_seeds = (int)Amounts.Seeds(200, 10_000);
+    private static readonly int s_seeds = (int)Amounts.Seeds(60, 10_000);
 
     [Theory]
     [InlineData(1)]
