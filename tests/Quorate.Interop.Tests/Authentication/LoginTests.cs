@@ -55,7 +55,7 @@ public sealed class LoginTests : IDisposable
 
         member.Stop();
         Assert.Contains("the user eve does not exist", await File.ReadAllTextAsync(In("audit")), StringComparison.Ordinal);
-        Shell($"{TestedCommand.Path} replay {member.RecordDirectory}");
+        Shell($"{TestedCommand.Managed} replay {member.RecordDirectory}");
     }
 
     [NeedsTheory(Needs.KazooSasl)]

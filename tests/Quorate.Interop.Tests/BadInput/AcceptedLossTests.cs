@@ -18,7 +18,7 @@ public sealed class AcceptedLossTests
     [Fact]
     public void A_cluster_without_an_intact_copy_of_an_entry_waits_for_an_operator()
     {
-        using var e = ProcessCluster.Start(3, new ClusterOptions { Settings = ["segmentBytes=25165824"] });
+        using var e = ProcessCluster.Start(3);
         var marked = e.Leader();
         var (absent, gone) = (e.Members.First(m => m != marked), e.Members.Last(m => m != marked));
         using (var s = new RawSession(marked.Port, 30000))

@@ -17,7 +17,7 @@ public sealed class BadPartitionsTests : IDisposable
         3,
         ShortSessions.Options with
         {
-            Settings = ["segmentBytes=25165824", "groups=shop=3:replicas=1,beside=2,cache=1:primary-backup:replicas=2"],
+            Settings = ["groups=shop=3:replicas=1,beside=2,cache=1:primary-backup:replicas=2"],
         }
     );
 

@@ -17,7 +17,7 @@ public sealed class DamagedPartitionTests : IDisposable
     [Fact]
     public async Task A_member_with_a_damaged_partition_serves_all_others()
     {
-        using var e = ProcessCluster.Start(3, "segmentBytes=25165824");
+        using var e = ProcessCluster.Start(3);
         var (member, other) = (e[0], e[1]);
         var made = TestedCommand.Run("groups", "create", "shop", "--partitions", "6", "--replicas", "1", "--servers", e.Servers);
         Assert.True(made.Code == 0, made.Output + made.Error);

@@ -228,8 +228,7 @@ public sealed class DataDirectoryTests
     [Fact]
     public void A_flipped_bit_at_one_member_of_three_is_reported_and_repaired_from_the_others()
     {
-        // Three windows of 4 MiB fill half a segment.
-        using var e = ProcessCluster.Start(3, new ClusterOptions { Settings = ["segmentBytes=25165824"] });
+        using var e = ProcessCluster.Start(3);
         using (var s = new RawSession(e.Leader().Port, 30000))
             for (var i = 0; i < 200; i++)
                 Write(s, "/n" + i, "needle-" + i.ToString("000") + "-" + new string('n', 300));

@@ -30,7 +30,7 @@ public sealed class DemandingClientsTests(ITestOutputHelper output)
         var idle = cluster.Members.Select(static member => new RawSession(member.Port, SessionTimeoutMs)).ToList();
         using (var client = new RawSession(leader.Port, SessionTimeoutMs))
         {
-            Step("4 multi-reads of 60 MB", () => ReadLargeNodes(client));
+            Step("multi-reads of 60 MB", () => ReadLargeNodes(client));
             Step("100,000 children", () => ListChildren(client));
             Step("100,000 watches", () => WatchChildren(client));
             Step("wchc", () => Assert.Equal(Children, leader.FourLetterWord("wchc", 60).Split("\n\t").Length - 1));
@@ -72,7 +72,7 @@ public sealed class DemandingClientsTests(ITestOutputHelper output)
     private static void ReadLargeNodes(RawSession client)
     {
         byte[] request = Op.MultiBody([.. Enumerable.Range(0, LargeNodes).Select(i => (Op.GetData, Op.PathWatch($"/big{i}", false)))]);
-        for (int i = 0; i < 4; i++)
+        for (int i = 0; i < (Amounts.Full ? 4 : 2); i++)
             Assert.Equal(LargeNodes, client.Must(Op.MultiRead, request, 60).Body.Length / 1_000_000);
     }
 

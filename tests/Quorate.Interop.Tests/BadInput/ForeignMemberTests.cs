@@ -75,6 +75,8 @@ public sealed class ForeignMemberTests
             "127.0.0.1:" + port.ToString(CultureInfo.InvariantCulture),
             "--http",
             "none",
+            "--set",
+            ClusterOptions.SmallSegments,
             "--members",
             string.Join(',', ours.Members.Select(m => $"{m.Id}=127.0.0.1:{m.PeerPort}")),
         ]);
@@ -109,6 +111,8 @@ public sealed class ForeignMemberTests
             "127.0.0.1:" + port.ToString(CultureInfo.InvariantCulture),
             "--http",
             "none",
+            "--set",
+            ClusterOptions.SmallSegments,
             "--peer",
             "127.0.0.1:" + peer.ToString(CultureInfo.InvariantCulture),
             "--members",

@@ -14,7 +14,7 @@ public sealed class FullMemberTests(ITestOutputHelper output)
     public async Task A_member_with_a_full_disk_transfers_its_partitions_and_catches_up_when_space_is_freed()
     {
         using var disk = TinyDisk.Mount(400);
-        using var all = ProcessCluster.Create(3, new ClusterOptions { Settings = ["segmentBytes=25165824", "groups=films=1,shop=3"] });
+        using var all = ProcessCluster.Create(3, new ClusterOptions { Settings = ["groups=films=1,shop=3"] });
         var (healthy, full) = (all[0], all[2]);
         full.Data = Path.Combine(disk.Path, "data");
         all.StartAll();

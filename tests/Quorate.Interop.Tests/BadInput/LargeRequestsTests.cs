@@ -7,6 +7,9 @@ public sealed class LargeRequestsTests
 {
     private const int Largest = 4_186_112,
         EightMebibytes = 8_388_608;
+
+    /// <summary>The largest requests must fit into segments of the default size.</summary>
+    private const string DefaultSegments = "segmentBytes=67108864";
     private static readonly byte[] s_large = System.Security.Cryptography.RandomNumberGenerator.GetBytes(
         EightMebibytes - 8 - Op.CreateBody("/n0", [], Acl.Open, 0).Length
     );
@@ -14,7 +17,7 @@ public sealed class LargeRequestsTests
     [Fact]
     public void The_largest_request_survives_a_kill_in_the_log_and_in_a_snapshot()
     {
-        var setting = new ClusterOptions { Settings = ["jute.maxbuffer=" + Largest, "snapshotDueBytes=65536"] };
+        var setting = new ClusterOptions { Settings = ["jute.maxbuffer=" + Largest, DefaultSegments, "snapshotDueBytes=65536"] };
         using var ensemble = ProcessCluster.Start(1, setting);
         var member = ensemble[0];
         var data = new byte[Largest - 8 - Op.CreateBody("/n0", [], Acl.Open, 0).Length];
@@ -99,7 +102,7 @@ public sealed class LargeRequestsTests
         Assert.Equal("", member.Role());
     }
 
-    private static string[] Limit(int bytes) => ["--set", "jute.maxbuffer=" + bytes];
+    private static string[] Limit(int bytes) => ["--set", "jute.maxbuffer=" + bytes, "--set", DefaultSegments];
 
     private static void AssertHasLargeNode(ClusterMember member, string path)
     {

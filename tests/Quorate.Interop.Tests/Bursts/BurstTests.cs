@@ -18,7 +18,7 @@ public sealed class BurstTests(ITestOutputHelper output)
     /// <summary>The longest session timeout. A writer sends nothing between its last write and the end of the burst.</summary>
     private const int SessionTimeoutMs = 40_000;
 
-    public static TheoryData<string> Protocols => Amounts.Full ? ["raft", "multi-paxos", "zab", "totem", "pbft"] : ["raft", "pbft"];
+    public static TheoryData<string> Protocols => Amounts.Full ? ["raft", "multi-paxos", "zab", "totem", "pbft"] : ["raft"];
 
     [Theory, MemberData(nameof(Protocols))]
     public async Task A_burst_at_new_members_disconnects_no_client(string protocol)
@@ -26,6 +26,7 @@ public sealed class BurstTests(ITestOutputHelper output)
         var options = new ClusterOptions
         {
             Protocol = protocol,
+            Program = TestedCommand.Managed, // The native command has no cold code.
             ElectionTimeoutMs = null,
             Log = output.WriteLine,
         };

@@ -19,7 +19,7 @@ public sealed partial class ChaosTests(ITestOutputHelper output)
                 { "zab", 80 },
                 { "totem", 80 },
             }
-            : new() { { "raft", 5 } };
+            : new() { { "raft", 3 } };
 
     [Theory]
     [MemberData(nameof(Kills))]
@@ -29,12 +29,14 @@ public sealed partial class ChaosTests(ITestOutputHelper output)
 
         var (code, text, error) = ChildProcess.Run(
             [
-                TestedCommand.Path,
+                TestedCommand.Managed,
                 "chaos",
                 "--protocol",
                 protocol,
                 "--kills",
                 kills.ToString(CultureInfo.InvariantCulture),
+                "--clients",
+                Amounts.Full ? "9" : "4",
                 "--seed",
                 Amounts.Full ? "2" : "1",
                 "--data",

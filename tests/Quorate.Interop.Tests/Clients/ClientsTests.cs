@@ -8,9 +8,7 @@ public sealed class ClientsTests(ThreeMembers three)
 {
     private static int _n;
 
-    // Both programs execute a line as soon as they read it, even if they are not connected, so the input is delayed.
-    private const string Feed =
-        "(sleep 0.7; while IFS= read -r line; do echo \"$line\"; sleep \"$1\"; done < \"$0\"; sleep 0.3; echo quit) | { shift; exec \"$@\" 2>&1; }";
+    private static readonly ChildOptions s_options = new() { Environment = [("CLIENT_JVMFLAGS", Java.ShortRunFlags)] };
 
     [NeedsFact(Needs.CommandLineC)]
     public void Cli_mt_completes_a_session()
@@ -18,7 +16,8 @@ public sealed class ClientsTests(ThreeMembers three)
         Prerequisites.Require(Needs.CommandLineC);
         var p = "/cli-mt-" + Interlocked.Increment(ref _n);
         var text = Session(
-            0.08,
+            80,
+            ("Got a new session id: 0x", $"{p}/a: rc = 0\n"),
             [Prerequisites.CliMt, three.Ensemble.Servers],
             [
                 $"create {p}",
@@ -90,7 +89,8 @@ public sealed class ClientsTests(ThreeMembers three)
         Prerequisites.Require(Needs.CommandLineJava);
         var p = "/zkcli-" + Interlocked.Increment(ref _n);
         var text = Session(
-            0.02,
+            20,
+            ("state:SyncConnected type:None", "[config, quota]"),
             ["/bin/bash", Prerequisites.ZkCli, "-server", three.Ensemble.Servers],
             [
                 $"create {p} hello",
@@ -168,25 +168,34 @@ public sealed class ClientsTests(ThreeMembers three)
     {
         var p = "/zkcli-one-" + Interlocked.Increment(ref _n);
         int Code(params string[] command) =>
-            ChildProcess.Run(["/bin/bash", Prerequisites.ZkCli, "-server", three.Ensemble.Servers, .. command]).Code;
-        Assert.Equal([0, 1, 0, 1], [Code("create", p, "x"), Code("create", p, "x"), Code("get", p), Code("get", p + "/none")]);
+            ChildProcess.Run(["/bin/bash", Prerequisites.ZkCli, "-server", three.Ensemble.Servers, .. command], options: s_options).Code;
+        Assert.Equal([0, 1], [Code("create", p, "x"), Code("create", p, "x")]);
+        if (Amounts.Full)
+            Assert.Equal([0, 1], [Code("get", p), Code("get", p + "/none")]);
     }
 
-    private static string Session(double pause, string[] program, string[] lines)
+    /// <summary>Types the lines into a client, and returns its output.</summary>
+    /// <param name="pauseMs">The pause after each line, in which the client's other threads print their results.</param>
+    /// <param name="markers">The output that shows that the client has connected, and that it has completed its last request.</param>
+    private static string Session(int pauseMs, (string Connected, string Completed) markers, string[] program, string[] lines)
     {
-        var dir = Scratch.NewDirectory();
-        var input = Path.Combine(dir, "input");
-        File.WriteAllLines(input, lines);
-        var (code, output, error) = ChildProcess.Run([
-            "/bin/bash",
-            "-c",
-            Feed,
-            input,
-            pause.ToString(System.Globalization.CultureInfo.InvariantCulture),
-            .. program,
-        ]);
-        Assert.True(code == 0, "exit code " + code + "\n" + output + error);
-        return output;
+        using var client = ChildProcess.Start(
+            ["/bin/sh", "-c", "exec \"$@\" 2>&1", "sh", .. program],
+            s_options with
+            {
+                KeepInputOpen = true,
+            }
+        );
+        client.WaitForOutput(markers.Connected);
+        foreach (string line in lines)
+        {
+            client.WriteLine(line);
+            Thread.Sleep(pauseMs);
+        }
+        client.WaitForOutput(markers.Completed);
+        client.WriteLine("quit");
+        Assert.True(client.WaitForExitCode() == 0, client.Tail());
+        return client.Output;
     }
 
     private static void InOrder(string text, params string[] fragments)

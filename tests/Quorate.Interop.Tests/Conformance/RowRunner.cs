@@ -3,7 +3,7 @@ using System.Collections.Concurrent;
 namespace Quorate.Interop.Tests.Conformance;
 
 /// <summary>Runs the rows on Quorate or on ZooKeeper, and caches their transcripts. Servers start when a row first needs them.</summary>
-/// <remarks>Rows that wait start immediately and run concurrently in the background.</remarks>
+/// <remarks>Rows that wait or do not use the shared server start immediately, and run in the background.</remarks>
 internal sealed class RowRunner : IDisposable
 {
     private readonly ConcurrentDictionary<string, Task<Transcript>> _done = new();
@@ -21,31 +21,20 @@ internal sealed class RowRunner : IDisposable
         _quorum = new(() => Start(3));
         foreach (var row in Rows.All.Where(r => r.ServerKind == ServerKind.Slow))
             _done[row.Id] = Background(() => Run(row, _slow.Value));
-        var alone = Rows
-            .All.Where(r => r.ServerKind == ServerKind.Own)
-            .ToDictionary(r => r.Id, r => new TaskCompletionSource<Transcript>(TaskCreationOptions.RunContinuationsAsynchronously));
-        foreach (var (id, t) in alone)
-            _done[id] = t.Task;
-        _ = Background(() =>
-        {
-            foreach (var (id, t) in alone)
-                t.SetResult(RunAlone(Rows.Of(id)));
-            return true;
-        });
+        RunInTurn(ServerKind.Own, RunAlone);
+        RunInTurn(ServerKind.Quorum, row => Run(row, _quorum.Value));
     }
 
     public Transcript Of(Row row)
     {
-        if (row.ServerKind is ServerKind.Slow or ServerKind.Own)
+        if (row.ServerKind is ServerKind.Slow or ServerKind.Own or ServerKind.Quorum)
             return _done[row.Id].GetAwaiter().GetResult();
         lock (_one)
         {
-            if (row.ServerKind is ServerKind.Shared or ServerKind.Fresh && !_shared.IsValueCreated)
+            if (!_shared.IsValueCreated)
                 foreach (var fresh in Rows.All.Where(r => r.ServerKind == ServerKind.Fresh))
                     _done[fresh.Id] = Task.FromResult(Run(fresh, _shared.Value));
-            return _done
-                .GetOrAdd(row.Id, _ => Task.FromResult(Run(row, row.ServerKind == ServerKind.Quorum ? _quorum.Value : _shared.Value)))
-                .Result;
+            return _done.GetOrAdd(row.Id, _ => Task.FromResult(Run(row, _shared.Value))).Result;
         }
     }
 
@@ -65,6 +54,19 @@ internal sealed class RowRunner : IDisposable
 
     private static Task<T> Background<T>(Func<T> work) =>
         Task.Factory.StartNew(work, CancellationToken.None, TaskCreationOptions.LongRunning, TaskScheduler.Default);
+
+    /// <summary>Runs the rows of one kind in the background, one after another.</summary>
+    private void RunInTurn(ServerKind kind, Func<Row, Transcript> run)
+    {
+        var previous = Task.CompletedTask;
+        foreach (var row in Rows.All.Where(r => r.ServerKind == kind))
+            previous = _done[row.Id] = previous.ContinueWith(
+                _ => run(row),
+                CancellationToken.None,
+                TaskContinuationOptions.LongRunning,
+                TaskScheduler.Default
+            );
+    }
 
     private Transcript RunAlone(Row row)
     {

@@ -116,6 +116,8 @@ public sealed class AdminServerTests
             directory + "/zoo.cfg",
             "--set",
             "adminServer=" + _admin,
+            "--set",
+            ClusterOptions.SmallSegments,
         ]);
         Wait.Until(() => Command("leader").Body.Contains("\"leader_id\" : 0,"), "the server leads");
         Assert.Contains("proposal_stats last_buffer_size Number", Shape(Command("srvr").Body));

@@ -123,6 +123,7 @@ internal sealed class Containers : IDisposable
             .. container.Mounts.Select(mount => $"{Volume(mount.Volume)}:{mount.Path}"),
             "--",
             .. Instructions("ENV"),
+            $"QUORATE_SEGMENTBYTES={ClusterOptions.SmallSegmentBytes}",
             .. container.Environment,
             .. command,
         ];

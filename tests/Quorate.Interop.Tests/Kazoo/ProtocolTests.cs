@@ -21,7 +21,8 @@ public sealed class ProtocolTests
 
         void Run(params string[] scripts)
         {
-            foreach (string name in scripts)
+            // KazooTests runs every script on Raft, so only ./test --full repeats all of them.
+            foreach (string name in Amounts.Full ? scripts : scripts[^1..])
                 KazooScript.Run(name, three);
         }
     }

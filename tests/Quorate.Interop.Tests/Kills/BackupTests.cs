@@ -6,12 +6,7 @@ namespace Quorate.Interop.Tests.Kills;
 public sealed class BackupTests
 {
     // The longest session timeout is 20 ticks, so a recovered cluster admits clients soon.
-    private static readonly ClusterOptions s_setting = new()
-    {
-        TickTime = 100,
-        ElectionTimeoutMs = null,
-        Settings = ["segmentBytes=25165824"],
-    };
+    private static readonly ClusterOptions s_setting = new() { TickTime = 100, ElectionTimeoutMs = null };
 
     private const string Groups = "groups=raft=2,paxos=1:multi-paxos,backed=1:primary-backup,cache=1:storage=memory";
     private static readonly string[] s_groups = ["default", "raft", "paxos", "backed", "cache"];
@@ -19,7 +14,7 @@ public sealed class BackupTests
     [Fact]
     public void A_second_recovery_of_one_copy_issues_tokens_above_the_given_one_in_every_group()
     {
-        using var all = ProcessCluster.Start(1, s_setting with { Settings = [.. s_setting.Settings, Groups] });
+        using var all = ProcessCluster.Start(1, s_setting with { Settings = [Groups] });
         var member = all[0];
         _ = Tokens(all); // waits until the groups serve
         RunCommand(all, "groups", "create", "presence", "--protocol", "gossip");
@@ -77,7 +72,7 @@ public sealed class BackupTests
     [Fact]
     public void The_tokens_that_follow_the_largest_estimate_can_be_named_in_the_next_restore()
     {
-        using var all = ProcessCluster.Start(1, s_setting with { Settings = [.. s_setting.Settings, "groups=raft=1"] });
+        using var all = ProcessCluster.Start(1, s_setting with { Settings = ["groups=raft=1"] });
         var member = all[0];
         _ = Token(all, "raft", "night");
         string backup = BackUp(member);

@@ -90,6 +90,7 @@ public sealed class FaultRun : IDisposable
 
     private void RecordRecovery(string what, double start)
     {
+        History.IsThrottled = true;
         History.Faults.Enqueue(new(what, start, History.WaitForAcknowledgement(_ensemble)));
         WaitForProgress();
     }
@@ -97,6 +98,7 @@ public sealed class FaultRun : IDisposable
     private void WaitUntilHealthy()
     {
         _ensemble.WaitUntilAllServe();
+        History.IsThrottled = false;
         WaitForProgress();
     }
 

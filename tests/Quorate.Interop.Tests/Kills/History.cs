@@ -35,6 +35,12 @@ internal sealed class History
         _resumed,
         _lost;
 
+    /// <summary>
+    /// Gets or sets a value that indicates whether the clients slow down. A test sets it while it waits, and clears it before each fault,
+    /// so that the fault hits requests in flight.
+    /// </summary>
+    public bool IsThrottled { get; set; }
+
     public double Now => _clock.Elapsed.TotalSeconds;
     public int Unknown => _unknown;
     public int Resumed => _resumed;

@@ -11,6 +11,7 @@ namespace Quorate.Interop.Tests.Kills;
 internal abstract class LoadClient(int number, Ensemble ensemble, History history)
 {
     protected const int TimeOut = 4000;
+    private const int ThrottledPauseMillis = 100;
 
     /// <summary>The pause between rounds, which leaves processor time for members that restart.</summary>
     protected static readonly int PauseMillis = Amounts.Full ? 3 : 10;
@@ -90,6 +91,8 @@ internal abstract class LoadClient(int number, Ensemble ensemble, History histor
     {
         while (!_stop)
         {
+            if (history.IsThrottled && !Amounts.Full)
+                Thread.Sleep(ThrottledPauseMillis);
             try
             {
                 _session ??= Connect();

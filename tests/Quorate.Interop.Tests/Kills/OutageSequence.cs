@@ -66,10 +66,12 @@ internal sealed class OutageSequence(ProcessCluster cluster, ITestOutputHelper o
     /// <summary>Injects an outage while clients write, and waits until a write is acknowledged after it.</summary>
     private void Step(string what, Action outage)
     {
+        _history.IsThrottled = false;
         int goal = _history.Registers.Count + 50;
         cluster.WaitUntil(() => _history.Registers.Count >= goal, "the clients write");
         double start = _history.Now;
         outage();
+        _history.IsThrottled = true;
         double duration = _history.Now - start;
         double recovery = _history.WaitForAcknowledgement(cluster);
         output.WriteLine($"{what}: {duration:0.0} s, next acknowledgement after {recovery * 1000:0} ms, {_history.Lost} sessions lost");

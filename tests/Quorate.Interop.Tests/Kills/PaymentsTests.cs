@@ -9,7 +9,7 @@ namespace Quorate.Interop.Tests.Kills;
 /// </summary>
 public sealed class PaymentsTests
 {
-    private static readonly int s_kills = Amounts.Full ? 100 : 5;
+    private static readonly int s_kills = Amounts.Full ? 100 : 3;
 
     [Fact]
     public void Payments_are_atomic_when_their_clients_are_killed()

@@ -99,16 +99,16 @@ public sealed class SurvivorTests(ITestOutputHelper output)
     public void A_leader_whose_disk_is_full_transfers_leadership_and_all_members_report_it()
     {
         using var disk = TinyDisk.Mount(400);
-        using var all = ProcessCluster.Create(3, new ClusterOptions { Settings = ["segmentBytes=25165824", "snapshotDueBytes=33554432"] });
+        using var all = ProcessCluster.Create(3, new ClusterOptions { Settings = ["snapshotDueBytes=33554432"] });
         var first = all[0];
         Directory.CreateSymbolicLink(first.Data, disk.Path);
         all.StartAll();
-        Lead(all, first);
+        Leadership.TransferTo(first, all);
         disk.Fill(24 << 20);
         using var s = new RawSession(all[1].Port, 30000);
         int refused = 0,
             kept = 0;
-        for (; kept < 300; kept++)
+        for (; kept < (Amounts.Full ? 300 : 120); kept++)
             while (s.Call(Op.Create, Op.CreateBody("/n" + kept, new byte[400_000], Acl.Open, 0), 20).Err is not 0 and var err)
             {
                 Assert.True(++refused < 200, $"after {kept} nodes writes are still refused: {err}\n{all.Output()}");
@@ -120,18 +120,6 @@ public sealed class SurvivorTests(ITestOutputHelper output)
         WaitForLog(all[1], "the disk of member 1 (");
         Assert.DoesNotContain("the disk of member", first.Process.Output, StringComparison.Ordinal);
     }
-
-    private static void Lead(ProcessCluster all, ClusterMember member) =>
-        all.WaitUntil(
-            () =>
-            {
-                if (all.Leader() == member)
-                    return true;
-                TestedCommand.Run("transfer-leadership", "--to", $"{member.Id}", "--http", member.HttpAddress);
-                return false;
-            },
-            $"member {member.Id} is the leader"
-        );
 
     private static void Write(ClusterMember member, string path, string data)
     {

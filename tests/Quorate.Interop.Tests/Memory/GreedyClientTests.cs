@@ -101,7 +101,7 @@ public sealed class GreedyClientTests : IDisposable
                 session.Dispose(); // the member has closed it
             }
         }
-        Wait.Until(() => member.Log.Contains("memory for incoming requests is used up", StringComparison.Ordinal), "the limit is logged");
+        member.Process.Process.WaitForOutput("memory for incoming requests is used up", Wait.Seconds);
         AssertTakesWrites(member);
     }
 

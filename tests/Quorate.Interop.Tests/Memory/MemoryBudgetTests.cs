@@ -77,8 +77,12 @@ public sealed class MemoryBudgetTests
         int count = 0;
         for (; count < 37; count++)
             Assert.Equal(HttpStatusCode.OK, member.Ask(HttpMethod.Put, $"/api/maps/m/{count}", value).Code);
-        string status = member.Ask(HttpMethod.Get, "/api/status").Text;
-        Assert.Contains("\"level\":\"warning\"", status.Replace(" ", "", StringComparison.Ordinal), StringComparison.Ordinal);
+        string status = "";
+        Wait.Until(
+            () => (status = member.Ask(HttpMethod.Get, "/api/status").Text).Replace(" ", "").Contains("\"level\":\"warning\""),
+            "the status has sampled the usage",
+            details: () => status
+        );
         Assert.Contains("memory budget", status, StringComparison.Ordinal);
 
         member.Process.Stop();

@@ -99,13 +99,16 @@ internal sealed class ReplacedServer : ServerProcess
 
     private static void Keytool(string root, string arguments)
     {
-        string line = $"keytool -J-XX:TieredStopAtLevel=1 {arguments} -storetype JKS -storepass changeit";
+        string line = $"{Java.Keytool} {arguments} -storetype JKS -storepass changeit";
         ChildProcess.Run(line.Split(' '), options: new() { WorkingDirectory = root }).AssertSuccess();
     }
 
     protected override ChildProcess Spawn() =>
         RunsQuorate
-            ? ChildProcess.Start([TestedCommand.Path, "serve", "--zoo-cfg", Configuration, "--import"], Options)
+            ? ChildProcess.Start(
+                [TestedCommand.Path, "serve", "--zoo-cfg", Configuration, "--import", "--set", ClusterOptions.SmallSegments],
+                Options
+            )
             : ChildProcess.Start([
                 .. Java.Command(Logger + _classPath),
                 .. _flags,

@@ -1,11 +1,12 @@
 namespace Quorate.Interop.Tests.Recorder;
 
-/// <summary>Records three members under kazoo load, kills one of them, and replays each recording (docs/decisions/0011).</summary>
+/// <summary>Records members under kazoo load, kills the leader, and replays each recording (docs/decisions/0011).</summary>
+/// <remarks>The first member is recorded as the leader and then as a follower. Only ./test --full also records the other two.</remarks>
 public sealed class RecorderTests
 {
     private static string Replay(string record, string key, string name, int expected)
     {
-        var (code, output, error) = TestedCommand.Run("replay", record, "--key", key);
+        var (code, output, error) = ChildProcess.Run([TestedCommand.Managed, "replay", record, "--key", key]);
         Assert.True(code == expected, name + ": exit code " + code + "\n" + output + "\n" + error);
         return output;
     }
@@ -15,11 +16,17 @@ public sealed class RecorderTests
     [NeedsFact(Needs.Kazoo)]
     public void The_recording_of_each_member_replays_cleanly()
     {
-        using var e = ProcessCluster.Start(3, new ClusterOptions { Record = true });
+        using var e = ProcessCluster.Create(3);
+        var recorded = e.Members.Take(Amounts.Full ? 3 : 1).ToList();
+        foreach (var member in recorded)
+            (member.Program, member.Arguments) = (TestedCommand.Managed, ["--record", member.RecordDirectory]);
+        e.StartAll();
+        var killed = e[0];
+        Leadership.TransferTo(killed, e);
 
         KazooScript.Run("basics", e);
         KazooScript.Run("acl", e);
-        var killed = e.Leader();
+
         // A client that uses only the killed member would wait forever.
         string others = string.Join(',', e.Servers.Split(',').Where((_, i) => e[i] != killed));
         long before = killed.AppliedZxid();
@@ -52,7 +59,7 @@ public sealed class RecorderTests
         KazooScript.Run("watchers", e);
         foreach (var member in e.Members)
             Assert.Equal(0, member.Stop());
-        foreach (var member in e.Members)
+        foreach (var member in recorded)
         {
             string output = Replay(member.RecordDirectory, Path.Combine(member.Data, "record.key"), "member" + member.Id, 0);
             Assert.Contains("the member stopped: asked to", output, StringComparison.Ordinal);

@@ -9,6 +9,8 @@ namespace Quorate.Interop.Tests.Registers;
 /// </summary>
 internal sealed class Counters
 {
+    private static readonly TimeSpan s_pause = TimeSpan.FromMilliseconds(Amounts.Full ? 0 : 25);
+
     private readonly RegisterGroup _group;
     private readonly CancellationTokenSource _stop = new();
     private readonly ConcurrentBag<(int Key, long Version, long Value)> _acknowledged = [];
@@ -57,6 +59,7 @@ internal sealed class Counters
     {
         while (!_stop.IsCancellationRequested)
         {
+            await Task.Delay(s_pause);
             int key = random.Next(4),
                 member = random.Next(_group.Count) + 1;
             var (code, version, text) = await _group.SendAsync(HttpMethod.Get, member, "counter" + key);

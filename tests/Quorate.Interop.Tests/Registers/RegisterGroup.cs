@@ -48,6 +48,8 @@ internal sealed class RegisterGroup : IDisposable
             "127.0.0.1:" + _ports[member - 1].Http.ToString(CultureInfo.InvariantCulture),
             "--zookeeper",
             "127.0.0.1:0",
+            "--set",
+            ClusterOptions.SmallSegments,
             "--pid-file",
             Path.Combine(_directory, "pid" + member.ToString(CultureInfo.InvariantCulture)),
             "--id",

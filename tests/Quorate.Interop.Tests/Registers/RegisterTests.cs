@@ -87,6 +87,7 @@ public sealed class RegisterTests(ITestOutputHelper output)
     {
         using var group = Started(3, standBy: 1);
         var counters = new Counters(group);
+        await counters.WaitForMoreAsync(60);
         Assert.Equal("done", group.Ask("members", "add", "4", group.PeerAddress(4), "--http", group.HttpAddress(2)));
         Assert.Contains(
             "already in the group",

@@ -46,7 +46,10 @@ public sealed class KeyStorePortsTests
             "no connection that was handed over is counted"
         );
         Assert.Equal(0, member.Stop());
-        Assert.Contains("clean: ", Run(member, TestedCommand.Path, "replay", member.RecordDirectory, "--key", member.Data + "/record.key"));
+        Assert.Contains(
+            "clean: ",
+            Run(member, TestedCommand.Managed, "replay", member.RecordDirectory, "--key", member.Data + "/record.key")
+        );
     }
 
     [Fact]

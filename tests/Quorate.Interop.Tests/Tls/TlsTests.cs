@@ -6,7 +6,7 @@ namespace Quorate.Interop.Tests.Tls;
 /// </summary>
 public sealed class TlsTests : IDisposable
 {
-    private const string Make = """
+    private static readonly string s_make = $$"""
         set -e
         new="openssl req -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes"
         for a in ours foreign; do $new -x509 -days 9 -subj "/CN=Authority" -keyout $a.key -out $a.pem; done
@@ -17,7 +17,7 @@ public sealed class TlsTests : IDisposable
         }
         give member ours 9; give client ours 9; give expired ours -1; give stranger foreign 9
         openssl pkcs12 -export -in client.pem -inkey client.key -passout pass:secret1 -out client.p12
-        keytool -importcert -noprompt -alias ours -file ours.pem -keystore trust.p12 -storetype PKCS12 -storepass secret1
+        {{Java.Keytool}} -importcert -noprompt -alias ours -file ours.pem -keystore trust.p12 -storetype PKCS12 -storepass secret1
         """;
 
     private readonly string _directory = Scratch.NewDirectory("tls");
@@ -27,7 +27,7 @@ public sealed class TlsTests : IDisposable
     [NeedsFact(Needs.CommandLineJava | Needs.Kazoo)]
     public void Java_and_kazoo_are_served_over_TLS_and_wrong_certificates_are_refused_with_a_reason()
     {
-        var (made, _, why) = ChildProcess.Run(["/bin/bash", "-c", $"cd {_directory}\n{Make}"]);
+        var (made, _, why) = ChildProcess.Run(["/bin/bash", "-c", $"cd {_directory}\n{s_make}"]);
         Assert.True(made == 0, why);
 
         string secure = $"127.0.0.1:{Ports.Free()}";

@@ -8,15 +8,15 @@ public sealed class GossipRestartTests
     private const string Group = "presence";
 
     [Fact]
-    public void A_rolling_restart_loses_nothing_of_100_megabytes()
+    public void A_rolling_restart_loses_nothing()
     {
-        const int Entries = 25_000,
-            Additions = 200;
+        const int Additions = 200;
+        int entries = Amounts.Full ? 25_000 : 5_000; // of 4 KB each
         using var members = ProcessCluster.Start(3);
         Create(members);
-        Fill(members[0], Entries);
+        Fill(members[0], entries);
         foreach (var member in members.Members)
-            Wait.Until(() => Count(member) == Entries, $"member {member.Id} has all entries");
+            Wait.Until(() => Count(member) == entries, $"member {member.Id} has all entries");
         foreach (var member in members.Members)
         {
             using (var wire = GossipWire.Connect(member, Group))
@@ -27,7 +27,7 @@ public sealed class GossipRestartTests
             Wait.Until(() => member.ReadyLine is not null, $"member {member.Id} is ready");
             using var restarted = GossipWire.Connect(member, Group);
             Assert.Equal(member.Id * Additions, restarted.Add(0).Value);
-            Assert.Equal(Entries, restarted.Count());
+            Assert.Equal(entries, restarted.Count());
         }
     }
 

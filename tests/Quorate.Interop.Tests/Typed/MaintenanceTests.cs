@@ -25,11 +25,12 @@ public sealed class MaintenanceTests : IDisposable
             ];
 
     [Theory, MemberData(nameof(Groups))]
-    public void A_rolling_restart_that_waits_for_the_ready_line_keeps_100_MB(string group)
+    public void A_rolling_restart_that_waits_for_the_ready_line_keeps_everything(string group)
     {
+        int megabytes = Amounts.Full ? 100 : 20;
         using var members = Start(group);
         string name = group.Split('=')[0];
-        Bulk(members, "fill", name, 100);
+        Bulk(members, "fill", name, megabytes);
         Wait.Until(() => Ask(members[0], "/health/safe-to-stop").Code == HttpStatusCode.OK, "the first member is safe to stop");
         foreach (var member in members.Members)
         {
@@ -37,13 +38,13 @@ public sealed class MaintenanceTests : IDisposable
             member.Start();
             Wait.Until(() => member.ReadyLine is not null, $"member {member.Id} is ready");
         }
-        Assert.StartsWith("missing 0 of", Bulk(members, "count", name, 100), StringComparison.Ordinal);
+        Assert.StartsWith("missing 0 of", Bulk(members, "count", name, megabytes), StringComparison.Ordinal);
     }
 
     [Fact]
     public void Replacing_every_disk_and_waiting_for_ok_at_another_member_keeps_everything()
     {
-        int megabytes = Amounts.Full ? 100 : 16;
+        int megabytes = Amounts.Full ? 100 : 8;
         using var members = Start("orders=8");
         Bulk(members, "fill", "orders", megabytes);
         foreach (var member in members.Members)

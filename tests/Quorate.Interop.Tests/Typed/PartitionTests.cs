@@ -10,7 +10,7 @@ public sealed partial class PartitionTests
     [Fact]
     public void An_isolated_member_answers_only_gossip_and_the_writes_of_both_sides_are_kept()
     {
-        var (code, output, error) = TestedCommand.Run("bench", "partition", "--seconds", "4");
+        var (code, output, error) = ChildProcess.Run([TestedCommand.Managed, "bench", "partition", "--seconds", "4"]);
         Assert.True(code == 0, output + error);
         Assert.Equal([true, true, false], Answered(output, "raft map, writes"));
         Assert.Equal([true, true, false], Answered(output, "raft map, reads"));

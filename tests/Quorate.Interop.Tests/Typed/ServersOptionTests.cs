@@ -60,7 +60,7 @@ public sealed class ServersOptionTests
     private static string Expect(int code, string text, string variable, params string[] arguments)
     {
         var result = ChildProcess.Run(
-            [TestedCommand.Path, .. arguments],
+            [arguments[0] == "bench" ? TestedCommand.Managed : TestedCommand.Path, .. arguments],
             options: new ChildOptions { Environment = [("QUORATE_SERVERS", variable)] }
         );
         string printed = result.Output + result.Error;

@@ -8,6 +8,9 @@ internal sealed record Held(long Token, long From, long Until, bool WasLost);
 /// <summary>Starts client processes (Worker/Program.cs), and parses their output.</summary>
 internal static class Workers
 {
+    /// <summary>Makes the tasks "mixed" and "fenced" pause between operations, except in ./test --full.</summary>
+    private static readonly ChildOptions s_paced = new() { Environment = [("WORKER_PAUSE_MS", Amounts.Full ? "0" : "150")] };
+
     public static void OneAtATime(List<Held> grants, int atLeast)
     {
         Assert.True(grants.Count >= atLeast, $"only {grants.Count} grants were seen");
@@ -24,7 +27,7 @@ internal static class Workers
 
     /// <summary>Starts a worker. Worker/Program.cs lists the tasks and their arguments.</summary>
     public static ChildProcess Start(string connection, string task, object argument) =>
-        ChildProcess.Start(["dotnet", Program, connection, task, $"{argument}"]);
+        ChildProcess.Start(["dotnet", Program, connection, task, $"{argument}"], s_paced);
 
     public static List<long> Grants(ChildProcess worker) =>
         [.. Lines(worker, "got").Select(line => long.Parse(line[1], CultureInfo.InvariantCulture))];

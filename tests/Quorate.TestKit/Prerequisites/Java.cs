@@ -6,7 +6,9 @@ public static class Java
     public const string Program = "/usr/bin/java";
 
     /// <summary>The options with which a JVM that runs for seconds uses the least CPU time.</summary>
-    public const string ShortRunFlags = "-XX:TieredStopAtLevel=1 -Xshare:auto -XX:+UseSerialGC";
+    /// <remarks>Verifying bytecode is a large part of a start. The JVM warns that skipping it is deprecated.</remarks>
+    public const string ShortRunFlags =
+        "-XX:TieredStopAtLevel=1 -Xshare:auto -XX:+UseSerialGC -XX:-UsePerfData -XX:-PrintWarnings -Xverify:none";
 
     private const string ZooKeeper38Jars =
         "zookeeper zookeeper-jute slf4j-api slf4j-nop logback-classic logback-core log4j-1.2-api commons-cli commons-io commons-lang "
@@ -16,6 +18,9 @@ public static class Java
 
     /// <summary>The directory with pyspark/ and pyflink/ (tests/find-spark-and-flink); empty if there is none.</summary>
     private static readonly string s_systems = Environment.GetEnvironmentVariable("QUORATE_INTEROP_SYSTEMS") ?? "";
+
+    /// <summary>Gets the start of a command line for <c>keytool</c>.</summary>
+    public static string Keytool => "keytool " + ShortRunFlags.Replace("-X", "-J-X");
 
     public static string SparkHome => Path.Join(s_systems, "pyspark");
 

@@ -9,6 +9,9 @@ internal sealed partial class Mixed(QuorateClient quorate, string name, Cancella
     private const int Permits = 2,
         MostItems = 100;
 
+    /// <summary>The longest pause between two operations of one kind, in milliseconds.</summary>
+    private static readonly int s_longestPause = int.Parse(Environment.GetEnvironmentVariable("WORKER_PAUSE_MS") ?? "0");
+
     public Task RunAsync() =>
         Task.WhenAll(
             RepeatAsync(GuardAsync),
@@ -47,6 +50,7 @@ internal sealed partial class Mixed(QuorateClient quorate, string name, Cancella
             try
             {
                 await step(i);
+                await Task.Delay(Random.Shared.Next(s_longestPause), stop);
             }
             catch (OperationCanceledException) when (stop.IsCancellationRequested)
             {

@@ -9,6 +9,9 @@ internal sealed class Payers(string connection, int first, CancellationToken sto
     private const int Clients = 10,
         Accounts = 16;
 
+    /// <summary>The longest pause of a client between two transactions, in milliseconds.</summary>
+    private static readonly int s_longestPause = int.Parse(Environment.GetEnvironmentVariable("PAYER_PAUSE_MS") ?? "0");
+
     public Task RunAsync() => Task.WhenAll(Enumerable.Range(first, Clients).Select(PayAsync));
 
     /// <summary>Prints the receipts and the sum of all accounts.</summary>
@@ -45,6 +48,7 @@ internal sealed class Payers(string connection, int first, CancellationToken sto
                 stop
             );
             Console.WriteLine($"paid {payer} {number}");
+            await Task.Delay(random.Next(s_longestPause), stop);
         }
     }
 }
