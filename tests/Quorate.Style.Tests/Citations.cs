@@ -17,15 +17,18 @@ public static partial class Citations
         {
             string line = lines[i],
                 where = $"{source.Name}:{i + 1}";
-            foreach (Match match in Cited().Matches(line))
-                CheckOne(where, match, sections, violations);
+            if (line.Contains(".md", StringComparison.Ordinal) || line.Contains(Sections.Design, StringComparison.Ordinal))
+                foreach (Match match in Cited().Matches(line))
+                    CheckOne(where, match, sections, violations);
             if (Context(line, i > 0 ? lines[i - 1] : "") is { } named)
                 context = [.. named.Where(sections.Knows)];
+            if (context.Length == 0)
+                continue;
             foreach (Match match in Bare().Matches(line))
             {
                 string section = match.Groups["section"].Value,
                     label = match.Groups["label"].Value;
-                if (context.Length > 0 && !context.Any(page => sections.Has(page, section, label)))
+                if (!context.Any(page => sections.Has(page, section, label)))
                     violations.Add(new Violation(where, $"{string.Join(" or ", context)} has no {match.Value}"));
             }
         }

@@ -1,5 +1,4 @@
 using Microsoft.CodeAnalysis;
-using Microsoft.CodeAnalysis.CSharp;
 using Microsoft.CodeAnalysis.CSharp.Syntax;
 
 namespace Quorate.Style;
@@ -18,7 +17,7 @@ public static class ClassSizes
         var sizes = new Dictionary<string, int>();
         foreach (var source in sources)
         {
-            var root = CSharpSyntaxTree.ParseText(source.Text).GetRoot();
+            var root = source.Tree.GetRoot();
             foreach (var type in root.DescendantNodes(node => node is not TypeDeclarationSyntax).OfType<TypeDeclarationSyntax>())
             {
                 if (source.IsIn("src/Quorate.Protocols/") && IsProtocolCore(type.Identifier.Text))

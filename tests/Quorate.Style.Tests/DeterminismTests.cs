@@ -2,9 +2,9 @@ namespace Quorate.Style;
 
 public class DeterminismTests
 {
-    [Fact]
+    [Fact, Trait("Tier", "Slow")]
     public void Only_exempt_places_use_clocks_randomness_threads_or_hash_order() =>
-        Violations.AssertNone(Determinism.Check(Files.Sources("src")));
+        Violations.AssertNone(Determinism.Check(Files.Sources("src"), everyName: Amounts.Full));
 
     [Theory]
     [InlineData("long X() => DateTime.UtcNow.Ticks;", "DateTime")]
@@ -33,7 +33,11 @@ public class DeterminismTests
     [InlineData("List<int> X(HashSet<int> d) => new(d);", "hash container")]
     [InlineData("int[] X(HashSet<int> d) => [.. d];", "hash container")]
     [InlineData("string X() => File.ReadAllText(\"x\");", "File")]
-    [InlineData("int X() => NoSuchThing.Value;", "cannot resolve")]
+    [InlineData("List<HashSet<int>> _x = []; int X() { var y = _x[0]; return y.First(); }", "hash container")]
+    [InlineData("record R(HashSet<int> Ids); int X(R r) => r.Ids.First();", "hash container")]
+    [InlineData("HashSet<int> Y() => []; int X() => Y().First();", "hash container")]
+    [InlineData("int X(int[] a) => a.ToHashSet().First();", "hash container")]
+    [InlineData("int X() => NoSuchDictionary.Value;", "cannot resolve")]
     public void Each_source_of_nondeterminism_is_reported(string member, string what)
     {
         var violations = Determinism.Check([
@@ -44,6 +48,18 @@ public class DeterminismTests
         ]);
         Assert.Contains(violations, b => b.What.Contains(what, StringComparison.Ordinal));
         Assert.All(violations, b => Assert.StartsWith("src/Quorate.Protocols/Raft/Snippet.cs:4", b.Where));
+    }
+
+    [Theory]
+    [InlineData("using Clock = System.DateTime; class A { long X() => Clock.UtcNow.Ticks; }", false)]
+    [InlineData("using static System.DateTime; class A { object X() => UtcNow; }", false)]
+    [InlineData("class A { long X() => B.Now.Ticks; }", false)]
+    [InlineData("class A { int X() => NoSuchThing.Value; }", true)]
+    public void An_indirect_or_unknown_name_hides_nothing(string text, bool everyName)
+    {
+        var exempt = new Source("src/Quorate.Storage/FileSystem/B.cs", "class B { public static DateTime Now => DateTime.UtcNow; }");
+
+        Assert.NotEmpty(Determinism.Check([new Source("src/Quorate.Kernel/A.cs", text), exempt], everyName));
     }
 
     [Theory]

@@ -16,7 +16,10 @@ public static class Directives
     public static IEnumerable<Violation> Check(Source source) =>
         s_configurations
             .Where(_ => source.Text.Contains("#if", StringComparison.Ordinal))
-            .SelectMany(options => CSharpSyntaxTree.ParseText(source.Text, options).GetRoot().DescendantTrivia())
+            .SelectMany(options =>
+                CSharpSyntaxTree.ParseText(source.Text, options).GetRoot().DescendantTrivia(node => node.ContainsDirectives)
+            )
+            .Where(trivia => trivia.IsDirective)
             .Where(trivia => trivia.GetStructure() is BranchingDirectiveTriviaSyntax or EndIfDirectiveTriviaSyntax && SplitsCode(trivia))
             .Select(trivia => trivia.GetLocation().GetLineSpan().StartLinePosition.Line + 1)
             .Distinct()

@@ -1,4 +1,3 @@
-using Microsoft.CodeAnalysis.CSharp;
 using Microsoft.CodeAnalysis.CSharp.Syntax;
 
 namespace Quorate.Style;
@@ -23,10 +22,10 @@ public static class ProtocolFolders
         {
             if (source.Folders is not ["src", "Quorate.Protocols", var folder, ..])
                 continue;
-            var root = CSharpSyntaxTree.ParseText(source.Text).GetRoot();
+            var root = source.Tree.GetRoot();
             foreach (var node in root.DescendantNodes())
             {
-                if (node is not (QualifiedNameSyntax or MemberAccessExpressionSyntax))
+                if (node is not (QualifiedNameSyntax or MemberAccessExpressionSyntax) || node.GetFirstToken().Text != "Quorate")
                     continue;
                 string text = node.ToString();
                 if (!text.StartsWith(Protocols, StringComparison.Ordinal))

@@ -1,5 +1,4 @@
 using System.Text.RegularExpressions;
-using Microsoft.CodeAnalysis.CSharp;
 using Microsoft.CodeAnalysis.CSharp.Syntax;
 
 namespace Quorate.Style;
@@ -30,8 +29,7 @@ public static partial class SourceFiles
 
     /// <summary>Returns whether the file declares only an enum, which cannot be split.</summary>
     private static bool IsOneEnum(Source source) =>
-        CSharpSyntaxTree.ParseText(source.Text).GetRoot().DescendantNodes().OfType<BaseTypeDeclarationSyntax>().ToArray()
-            is [EnumDeclarationSyntax];
+        source.Tree.GetRoot().DescendantNodes().OfType<BaseTypeDeclarationSyntax>().ToArray() is [EnumDeclarationSyntax];
 
     [GeneratedRegex(@"\b(TODO|FIXME|HACK|XXX)\b|NotImplementedException|\[(Fact|Theory)\(Skip\s*=")]
     private static partial Regex Unfinished();
