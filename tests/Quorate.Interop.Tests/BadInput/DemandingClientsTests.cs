@@ -21,10 +21,16 @@ public sealed class DemandingClientsTests(ITestOutputHelper output)
     [Fact]
     public void Expensive_requests_neither_change_the_leader_nor_disconnect_other_clients()
     {
-        using var cluster = ProcessCluster.Start(3, new ClusterOptions { ElectionTimeoutMs = null, Log = output.WriteLine });
+        var options = new ClusterOptions
+        {
+            ElectionTimeoutMs = null,
+            Settings = ["snapshotDueBytes=1GiB"], // Otherwise, all members write a snapshot of the new nodes during the requests.
+            Log = output.WriteLine,
+        };
+        using var cluster = ProcessCluster.Start(3, options);
         Fill(cluster);
 
-        // Filling saturates the processors and the disk, and may cause an election. The leader is therefore determined afterwards.
+        // A cold start or the load of filling may cause an election. The leader is therefore determined afterwards.
         var leader = cluster.Leader();
         string term = TermOf(leader);
         var idle = cluster.Members.Select(static member => new RawSession(member.Port, SessionTimeoutMs)).ToList();

@@ -67,7 +67,7 @@ internal sealed class OutageSequence(ProcessCluster cluster, ITestOutputHelper o
     private void Step(string what, Action outage)
     {
         _history.IsThrottled = false;
-        int goal = _history.Registers.Count + 50;
+        int goal = _history.Registers.Count + (Amounts.Full ? 50 : 20);
         cluster.WaitUntil(() => _history.Registers.Count >= goal, "the clients write");
         double start = _history.Now;
         outage();

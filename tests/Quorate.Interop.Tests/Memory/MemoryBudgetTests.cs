@@ -77,12 +77,8 @@ public sealed class MemoryBudgetTests
         int count = 0;
         for (; count < 37; count++)
             Assert.Equal(HttpStatusCode.OK, member.Ask(HttpMethod.Put, $"/api/maps/m/{count}", value).Code);
-        string status = "";
-        Wait.Until(
-            () => (status = member.Ask(HttpMethod.Get, "/api/status").Text).Replace(" ", "").Contains("\"level\":\"warning\""),
-            "the status has sampled the usage",
-            details: () => status
-        );
+        string status = member.Ask(HttpMethod.Get, "/api/status").Text;
+        Assert.Contains("\"level\":\"warning\"", status.Replace(" ", "", StringComparison.Ordinal), StringComparison.Ordinal);
         Assert.Contains("memory budget", status, StringComparison.Ordinal);
 
         member.Process.Stop();
