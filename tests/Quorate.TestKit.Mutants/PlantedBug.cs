@@ -12,12 +12,14 @@ namespace Quorate.TestKit;
 /// </remarks>
 public static class PlantedBug
 {
+    private static readonly bool s_isFullRun = Environment.GetEnvironmentVariable("QUORATE_FULL") == "1";
+
     /// <summary>Asserts that the test passes without the bug and fails with it.</summary>
     /// <returns>The failure that the bug caused.</returns>
     public static Exception AssertCaught(Mutant bug, Action test, Predicate<Exception>? isDetection = null)
     {
         With(Mutant.None, test);
-        return AssertFails(bug, test, isDetection);
+        return RequireFailure(bug, test, isDetection);
     }
 
     /// <summary>Asserts that the test passes without the bug and throws <typeparamref name="TException"/> with it.</summary>
@@ -25,10 +27,13 @@ public static class PlantedBug
     public static TException AssertCaught<TException>(Mutant bug, Action test)
         where TException : Exception => (TException)AssertCaught(bug, test, static e => e is TException);
 
-    /// <summary>Asserts only that the test fails with the bug. Use it for a slow test that already runs elsewhere without the bug.</summary>
+    /// <summary>
+    /// Asserts that the test fails with the bug. Use it for a test that also runs as an ordinary test, because only <c>./test --full</c>
+    /// repeats it here without the bug.
+    /// </summary>
     /// <returns>The failure that the bug caused.</returns>
     public static Exception AssertFails(Mutant bug, Action test, Predicate<Exception>? isDetection = null) =>
-        FailureWith(bug, test, isDetection) ?? throw FailException.ForFailure($"The test passed although {bug} was planted.");
+        s_isFullRun ? AssertCaught(bug, test, isDetection) : RequireFailure(bug, test, isDetection);
 
     /// <summary>
     /// Asserts that the simulation has a seed that fails with the bug and passes without it. The search starts at a seed that is known to
@@ -43,14 +48,28 @@ public static class PlantedBug
         Predicate<Exception>? isDetection = null
     )
     {
-        for (ulong seed = recordedSeed; seed < recordedSeed + (ulong)maxSeeds; seed++)
-        {
-            if (FailureWith(bug, () => simulate(seed), isDetection) is not { } failure)
-                continue;
-            With(Mutant.None, () => simulate(seed));
-            return (seed, failure);
-        }
-        throw FailException.ForFailure($"None of the {maxSeeds} seeds from {recordedSeed} on caught {bug}.");
+        var found = FirstFailure(bug, recordedSeed, maxSeeds, simulate, isDetection);
+        With(Mutant.None, () => simulate(found.Seed));
+        return found;
+    }
+
+    /// <summary>
+    /// Searches like <see cref="AssertCaughtFromSeed"/>, but runs the recorded seed without the bug only in <c>./test --full</c>. Use it for
+    /// a slow simulation, and assert which invariant was violated.
+    /// </summary>
+    /// <returns>The seed that caught the bug, which is the one to record, and the failure.</returns>
+    public static (ulong Seed, Exception Failure) AssertFailsFromSeed(
+        Mutant bug,
+        ulong recordedSeed,
+        int maxSeeds,
+        Action<ulong> simulate,
+        Predicate<Exception>? isDetection = null
+    )
+    {
+        var found = FirstFailure(bug, recordedSeed, maxSeeds, simulate, isDetection);
+        if (s_isFullRun || found.Seed != recordedSeed)
+            With(Mutant.None, () => simulate(found.Seed));
+        return found;
     }
 
     /// <summary>Runs the action with the bug planted, and then restores the previous selection.</summary>
@@ -78,6 +97,23 @@ public static class PlantedBug
 
     /// <summary>Returns whether the exception is a failed assertion or a violated invariant, which is the default for detections.</summary>
     public static bool IsFailedCheck(Exception exception) => exception is XunitException or InvariantException;
+
+    private static Exception RequireFailure(Mutant bug, Action test, Predicate<Exception>? isDetection) =>
+        FailureWith(bug, test, isDetection) ?? throw FailException.ForFailure($"The test passed although {bug} was planted.");
+
+    private static (ulong Seed, Exception Failure) FirstFailure(
+        Mutant bug,
+        ulong firstSeed,
+        int maxSeeds,
+        Action<ulong> simulate,
+        Predicate<Exception>? isDetection
+    )
+    {
+        for (ulong seed = firstSeed; seed < firstSeed + (ulong)maxSeeds; seed++)
+            if (FailureWith(bug, () => simulate(seed), isDetection) is { } failure)
+                return (seed, failure);
+        throw FailException.ForFailure($"None of the {maxSeeds} seeds from {firstSeed} on caught {bug}.");
+    }
 
     private static Exception? FailureWith(Mutant bug, Action test, Predicate<Exception>? isDetection)
     {
