@@ -8,6 +8,7 @@ namespace Quorate.Contract.Tests.Client;
 /// docs/client.md. Outages are in <see cref="OutageTests"/> and <see cref="FailoverTests"/>, the largest key and write in
 /// <see cref="Primitives.MapLimitsTests"/>, and the 100,000 remembered fences in Interop's FenceTests.
 /// </summary>
+[Trait("Tier", Tier.FullOnNet8)]
 public sealed class ClientTests(SharedCluster shared) : SharedClusterTest(shared)
 {
     [Theory, MemberData(nameof(Groups))]

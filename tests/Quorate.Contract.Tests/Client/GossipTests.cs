@@ -4,6 +4,7 @@ namespace Quorate.Contract.Tests.Client;
 /// docs/gossip.md. Restarts and cut links are in Interop's GossipTests, GossipRestartTests and PartitionTests, and in
 /// <see cref="FailoverTests"/>.
 /// </summary>
+[Trait("Tier", Tier.FullOnNet8)]
 public sealed class GossipTests(SharedCluster shared) : SharedClusterTest(shared)
 {
     private const int Largest = 1_048_567;

@@ -32,6 +32,8 @@ public sealed class ProtocolTests(SingleMember member) : IClassFixture<SingleMem
 
     public static TheoryData<string> Groups => SharedClusterTest.Groups;
 
+    public static TheoryData<string> SampleGroups => SharedClusterTest.SampleGroups;
+
     [Theory, MemberData(nameof(Groups))]
     public async Task A_frame_has_at_most_4_MiB(string group)
     {
@@ -164,7 +166,7 @@ public sealed class ProtocolTests(SingleMember member) : IClassFixture<SingleMem
         await Assert.ThrowsAsync<InvalidOperationException>(() => ids.NextAsync());
     }
 
-    [Theory, MemberData(nameof(Groups))]
+    [Theory, MemberData(nameof(SampleGroups))]
     public async Task A_client_has_at_most_65536_follows_in_a_partition(string group)
     {
         await using var client = member.Cluster.Connect();

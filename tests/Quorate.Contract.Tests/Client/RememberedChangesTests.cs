@@ -5,7 +5,7 @@ public sealed class RememberedChangesTests(SingleMember member) : IClassFixture<
 {
     private const int MiB = 1024 * 1024;
 
-    public static TheoryData<string> Groups => SharedClusterTest.Groups;
+    public static TheoryData<string> Groups => SharedClusterTest.SampleGroups;
 
     [Theory, MemberData(nameof(Groups))]
     public async Task A_slow_reader_misses_nothing_within_64_MiB_and_learns_what_it_missed_beyond(string group)

@@ -1,11 +1,6 @@
 namespace Quorate.Contract.Tests.Memory;
 
-/// <summary>These tests keep the processors and the disk busy, so no other test runs at the same time.</summary>
-[CollectionDefinition(nameof(SmallHeapTests), DisableParallelization = true)]
-public sealed class SmallHeapTestsRunAlone;
-
 /// <summary>Logs, partitions, replay and deleted data stay within the heap of a small container (docs/memory.md).</summary>
-[Collection(nameof(SmallHeapTests)), Trait("Tier", "Slow")]
 public sealed class SmallHeapTests
 {
     private const int Large = 900_000;

@@ -4,7 +4,7 @@ namespace Quorate.Contract.Tests.Operations;
 public sealed class GroupLossTests
 {
     /// <summary>A lost or deleted partition waits this long before it begins again. No test needs a session to last.</summary>
-    private const string ShortSessions = "maxSessionTimeout=5s";
+    private const string ShortSessions = "maxSessionTimeout=4s";
 
     [Fact]
     public async Task When_most_members_restart_at_once_a_group_in_memory_is_emptied_and_reported_unless_it_uses_primary_backup()
@@ -39,7 +39,7 @@ public sealed class GroupLossTests
     [Fact]
     public async Task Deleting_a_group_ends_its_locks_and_waits_and_a_group_of_the_settings_comes_back_empty()
     {
-        using var cluster = Procedures.StartCluster(1, ShortSessions, "groups=orders=1");
+        using var cluster = Procedures.StartMemberWithShortWaits("groups=orders=1");
         await cluster[0].UntilHoldsAsync("orders", count => count == 1);
         long before = await PutAsync(cluster[0], "orders");
         await using var holder = cluster.Connect();

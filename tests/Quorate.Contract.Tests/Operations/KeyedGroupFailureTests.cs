@@ -47,7 +47,7 @@ public sealed class KeyedGroupFailureTests
     [Fact]
     public async Task A_listing_fails_when_its_group_is_replaced_and_the_map_object_then_uses_the_new_partitions()
     {
-        using var cluster = Procedures.StartCluster(1, "maxSessionTimeout=4s");
+        using var cluster = Procedures.StartMemberWithShortWaits();
         await using var client = cluster.Connect();
         var map = client.GetGroup("orders").GetMap<int, int>("stock");
         IAsyncEnumerator<Entry<int, int>>? paused = null;
@@ -75,7 +75,7 @@ public sealed class KeyedGroupFailureTests
     [Fact]
     public async Task A_partition_that_restarts_empty_refuses_an_older_holder_ends_listings_and_gets_its_registered_entries_back()
     {
-        using var cluster = Procedures.StartCluster(3, "maxSessionTimeout=5s", "groups=cache=3:replicas=1:storage=memory:partition-by=key");
+        using var cluster = Procedures.StartCluster(3, "maxSessionTimeout=4s", "groups=cache=3:replicas=1:storage=memory:partition-by=key");
         await cluster[2].UntilHoldsAsync("cache", count => count == 1);
         await using var client = cluster.Connect();
         using var stop = new CancellationTokenSource(2 * Wait.Timeout);

@@ -7,6 +7,10 @@ internal static class Procedures
     public static ProcessCluster StartCluster(int count, params string[] settings) =>
         ContractCluster.Start(count, ["electionTimeoutMs=500", "minSessionTimeout=4s", .. settings]);
 
+    /// <summary>Starts one member whose sessions are short, because a restored, lost or deleted partition waits until they end.</summary>
+    public static ProcessCluster StartMemberWithShortWaits(params string[] settings) =>
+        StartCluster(1, ["electionTimeoutMs=150", "maxSessionTimeout=4s", .. settings]);
+
     public static Task UntilOkAsync(this ProcessCluster cluster) =>
         Task.WhenAll(cluster.Members.Select(member => member.UntilLevelAsync("ok")));
 

@@ -11,8 +11,8 @@ public sealed class SecuredMember : IDisposable
     {
         Users = Path.Combine(Authority.Directory, "users");
         AuditLog = Path.Combine(Authority.Directory, "audit.json");
-        AddUser("billing --read * --write orders/ --hold billing-");
-        AddUser("writer --write orders/ --manage team-");
+        string secret = QuickSecret.Of(Password);
+        File.WriteAllLines(Users, [$"billing {secret} read=* write=orders/ hold=billing-", $"writer {secret} write=orders/ manage=team-"]);
         AddUser("machine7 --certificate --read settings");
         _cluster = Procedures.StartCluster(
             1,

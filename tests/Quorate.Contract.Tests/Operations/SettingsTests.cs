@@ -83,7 +83,9 @@ public sealed class SettingsTests
     {
         using var ensemble = ProcessCluster.Create(1);
         var member = ensemble[0];
-        using var process = Commands.Start($"serve --protocol caspaxos --data {member.Data} --http 127.0.0.1:{member.HttpPort}");
+        using var process = Commands.Start(
+            $"serve --protocol caspaxos --data {member.Data} --http {member.HttpAddress} --set {ClusterOptions.SmallSegments}"
+        );
         await member.UntilMetricAsync("quorate_status_level", 0);
         string path = "/registers/" + new string('k', 1024),
             value = new('v', 65_536);

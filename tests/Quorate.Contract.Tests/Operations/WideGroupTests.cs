@@ -37,7 +37,7 @@ public sealed class WideGroupTests
     [Fact]
     public async Task A_recovered_member_serves_more_than_256_replicas_and_gets_no_others()
     {
-        using var cluster = Procedures.StartCluster(2, "maxSessionTimeout=5s");
+        using var cluster = Procedures.StartCluster(2, "maxSessionTimeout=4s");
         using var limit = new CancellationTokenSource(2 * Wait.Timeout);
         (string Name, int Partitions)[] groups = [("wide", 256), ("extra", 2)];
         await using (var before = cluster.Connect())

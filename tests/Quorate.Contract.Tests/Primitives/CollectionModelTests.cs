@@ -7,9 +7,10 @@ namespace Quorate.Contract.Tests.Primitives;
 [Trait("Tier", Tier.FullOnNet8)]
 public sealed class CollectionModelTests(SharedCluster shared) : SharedClusterTest(shared)
 {
-    private const int Steps = 100,
-        Keys = 8,
+    private const int Keys = 8,
         End = 1_000;
+
+    private static readonly int s_steps = (int)Amounts.Of(50, 100);
 
     private readonly Random _random = new(26);
 
@@ -24,7 +25,7 @@ public sealed class CollectionModelTests(SharedCluster shared) : SharedClusterTe
         Assert.True(await watch.NextAsync() is { Key: 0, Existing: true, Previous: null });
         await map.RemoveAsync(0, Stop);
         Assert.True(await watch.NextAsync() is { Entry: null, Existing: false, Previous.Value: 0 });
-        for (int step = 1; step <= Steps; step++)
+        for (int step = 1; step <= s_steps; step++)
         {
             int[] keys = [.. Enumerable.Range(0, _random.Next(5)).Select(_ => _random.Next(Keys))];
             int key = _random.Next(Keys);
@@ -81,7 +82,7 @@ public sealed class CollectionModelTests(SharedCluster shared) : SharedClusterTe
         Assert.Equal(new SetChange<int>(End, Added: true, Existing: true), await watch.NextAsync());
         await set.RemoveAsync(End, Stop);
         Assert.Equal(new SetChange<int>(End, Added: false, Existing: false), await watch.NextAsync());
-        for (int step = 0; step < Steps; step++)
+        for (int step = 0; step < s_steps; step++)
         {
             var (item, adds) = (_random.Next(Keys), _random.Next(2) == 0);
             bool existed = adds ? !model.Add(item) : model.Remove(item);
@@ -118,7 +119,7 @@ public sealed class CollectionModelTests(SharedCluster shared) : SharedClusterTe
         Assert.All([await all.NextAsync(), await ofOne.NextAsync()], first => Assert.Equal(new("k", End, true, true), first));
         await multimap.RemoveAsync("k", End, Stop);
         Assert.All([await all.NextAsync(), await ofOne.NextAsync()], next => Assert.Equal(new("k", End, false, false), next));
-        for (int step = 0; step < Steps; step++)
+        for (int step = 0; step < s_steps; step++)
         {
             // Each key is a prefix of the longer ones.
             var pairs = Enumerable
@@ -166,7 +167,7 @@ public sealed class CollectionModelTests(SharedCluster shared) : SharedClusterTe
         var client = Connect(group);
         var counters = client.GetCounterMap<int>(Name);
         var model = new SortedDictionary<int, long>();
-        for (int step = 0; step < 3 * Steps; step++)
+        for (int step = 0; step < 3 * s_steps; step++)
         {
             var (key, number) = (_random.Next(Keys), _random.Next(-1, 2));
             long value = model.GetValueOrDefault(key);

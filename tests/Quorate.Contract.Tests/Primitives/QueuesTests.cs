@@ -5,6 +5,7 @@ namespace Quorate.Contract.Tests.Primitives;
 /// <see cref="Client.RememberedChangesTests"/>, and full members in Interop's MemoryBudgetTests. Primitives.Tests' RetryDelayTests
 /// covers the delays between attempts.
 /// </summary>
+[Trait("Tier", Tier.FullOnNet8)]
 public sealed class QueuesTests(SharedCluster shared) : SharedClusterTest(shared)
 {
     [Theory, MemberData(nameof(Groups))]
@@ -161,7 +162,7 @@ public sealed class QueuesTests(SharedCluster shared) : SharedClusterTest(shared
         Assert.All(received, values => Assert.Equal(received[0], values));
     }
 
-    [Theory, MemberData(nameof(Groups))]
+    [Theory, MemberData(nameof(SampleGroups))]
     public async Task The_largest_item_record_and_message_arrive_and_one_more_byte_is_refused(string group)
     {
         var client = Connect(group);

@@ -1,4 +1,5 @@
 using System.Globalization;
+using Quorate.Contract.Tests.Operations;
 
 namespace Quorate.Contract.Tests.Primitives;
 
@@ -10,11 +11,7 @@ public sealed class RestoredIdsTests
     [Fact]
     public async Task Ids_never_repeat_and_all_groups_share_one_wait()
     {
-        using var cluster = ContractCluster.Start(
-            1,
-            "maxSessionTimeout=10s",
-            "groups=disk=1,backed=1:primary-backup,cache=1:storage=memory"
-        );
+        using var cluster = Procedures.StartMemberWithShortWaits("groups=disk=1,backed=1:primary-backup,cache=1:storage=memory");
         var member = cluster[0];
         Assert.All(await NextIdsAsync(cluster, "early"), id => Assert.Equal(1, id));
         Assert.Equal(0, member.Stop(60));
@@ -37,9 +34,9 @@ public sealed class RestoredIdsTests
         // A group that began its own wait after the default group's would serve more than a session timeout later.
         var root = await ServingSinceAsync(member, "info  serving clients");
         foreach (string group in s_groups[1..])
-            Assert.True(await ServingSinceAsync(member, $"group {group},") - root < TimeSpan.FromSeconds(10), member.Output());
-        Assert.Matches(@"clients are refused for 1\d s", member.Process.Output + member.Process.Error);
-        Assert.DoesNotMatch(@"group backed,.*clients are refused for 1\d s", member.Process.Output + member.Process.Error);
+            Assert.True(await ServingSinceAsync(member, $"group {group},") - root < TimeSpan.FromSeconds(4), member.Output());
+        Assert.Matches(@"clients are refused for [4-7] s", member.Process.Output + member.Process.Error);
+        Assert.DoesNotMatch(@"group backed,.*clients are refused for [4-7] s", member.Process.Output + member.Process.Error);
     }
 
     private static async Task<DateTimeOffset> ServingSinceAsync(ClusterMember member, string subject)

@@ -6,6 +6,7 @@ namespace Quorate.Contract.Tests.Primitives;
 /// see Client.Tests' CustomPrimitiveTests and Primitives.Tests' OwnTests. Primitives.Tests also covers the ten minutes of an outcome
 /// (CrossPartitionTransactionTests) and the 4,096 partitions (TransactionLimitTests).
 /// </summary>
+[Trait("Tier", Tier.FullOnNet8)]
 public sealed class TransactionsTests(SharedCluster shared) : SharedClusterTest(shared)
 {
     private string Other => Names.ApartFrom(Name);

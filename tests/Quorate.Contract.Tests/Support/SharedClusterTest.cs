@@ -13,6 +13,9 @@ public abstract class SharedClusterTest(SharedCluster shared) : IAsyncLifetime
     /// <summary>Gets <see cref="Groups"/> and a group that is partitioned by key.</summary>
     public static TheoryData<string> AllGroups => ["default", SharedCluster.Group, SharedCluster.KeyedGroup];
 
+    /// <summary>Gets the groups for a costly theory: the partitioned group, and in ./test --full also the default partition.</summary>
+    public static TheoryData<string> SampleGroups => Amounts.Full ? Groups : [SharedCluster.Group];
+
     internal ProcessCluster Cluster => shared.Cluster;
 
     /// <summary>Gets a name that no other test uses.</summary>
