@@ -128,7 +128,7 @@ public class FollowTests(MemberFixture member) : IClassFixture<MemberFixture>
     [Fact]
     public async Task Cut_connections_leave_no_gap()
     {
-        const int Writes = 400;
+        int writes = (int)Amounts.Of(140, 400);
         await using var proxy = new FaultyProxy(member.Address);
         await using var client = member.Connect();
         await using var cut = QuorateClient.Create(new QuorateClientOptions { ConnectionString = proxy.Address });
@@ -138,18 +138,18 @@ public class FollowTests(MemberFixture member) : IClassFixture<MemberFixture>
         var received = new List<int> { (await Next(changes)).Entry!.Value };
         var writing = Task.Run(async () =>
         {
-            for (int i = 1; i < Writes; i++)
+            for (int i = 1; i < writes; i++)
             {
                 await map.SetAsync(i % 5, i);
                 if (i % 20 == 0)
                     await proxy.CutAgainAsync();
             }
         });
-        while (received.Count < Writes)
+        while (received.Count < writes)
             received.Add((await Next(changes)).Entry!.Value);
         await writing;
-        Assert.Equal(Enumerable.Range(0, Writes), received);
-        Assert.Equal((Writes / 20) - 1, proxy.Cuts);
+        Assert.Equal(Enumerable.Range(0, writes), received);
+        Assert.Equal((writes / 20) - 1, proxy.Cuts);
     }
 
     [Fact]

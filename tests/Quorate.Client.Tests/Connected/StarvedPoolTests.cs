@@ -3,6 +3,7 @@ namespace Quorate.Client.Tests.Connected;
 /// <summary>Tests that sessions do not depend on the thread pool. Starving the pool stalls other tests, so these run alone.</summary>
 [CollectionDefinition(nameof(StarvedPoolTests), DisableParallelization = true)]
 [Collection(nameof(StarvedPoolTests))]
+[Trait("Tier", "Slow")]
 public sealed class StarvedPoolTests
 {
     [Fact]

@@ -8,7 +8,7 @@ public class FollowMergeTests
     [Fact]
     public void Existing_rows_come_first_and_every_later_state_has_whole_versions()
     {
-        for (ulong seed = 1; seed <= 300; seed++)
+        for (ulong seed = 1; seed <= Amounts.Seeds(100, 300); seed++)
         {
             var random = new Prng(seed);
             var sent = new List<Event>[1 + random.Below(6)];

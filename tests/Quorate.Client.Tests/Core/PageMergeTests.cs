@@ -12,7 +12,7 @@ public class PageMergeTests
     [Theory, InlineData(false), InlineData(true)]
     public void Every_row_of_the_range_is_returned_once_in_order_within_the_budget(bool isBackwards)
     {
-        for (ulong seed = 1; seed <= 200; seed++)
+        for (ulong seed = 1; seed <= Amounts.Seeds(40, 200); seed++)
         {
             var random = new Prng(seed);
             var group = Partitions.Draw(ref random);
@@ -36,7 +36,7 @@ public class PageMergeTests
     [Theory, InlineData(false), InlineData(true)]
     public void Rows_that_exist_throughout_are_returned_while_others_come_and_go(bool isBackwards)
     {
-        for (ulong seed = 1; seed <= 200; seed++)
+        for (ulong seed = 1; seed <= Amounts.Seeds(40, 200); seed++)
         {
             var random = new Prng(seed);
             var group = Partitions.Draw(ref random);

@@ -12,7 +12,7 @@ public class DisconnectionTests(MemberFixture member) : IClassFixture<MemberFixt
     public async Task Each_addition_counts_once_while_the_connection_is_cut_again_and_again()
     {
         const int Callers = 500;
-        int each = (int)Amounts.Of(50, 2000);
+        int each = (int)Amounts.Of(20, 2000);
         await using var proxy = new FaultyProxy(member.Address);
         await using var client = Connect(proxy);
         var counter = client.GetCounter("cut");
@@ -39,6 +39,7 @@ public class DisconnectionTests(MemberFixture member) : IClassFixture<MemberFixt
         await using var proxy = new FaultyProxy(member.Address);
         await using var client = Connect(proxy);
         var map = client.GetMap<int, int>("versions");
+        int writers = (int)Amounts.Of(15, 50);
         int written = 0;
         async Task Write(int key)
         {
@@ -52,8 +53,8 @@ public class DisconnectionTests(MemberFixture member) : IClassFixture<MemberFixt
             }
             Assert.Equal(new Entry<int, int>(key, 300, version!.Value), await map.GetAsync(key));
         }
-        await Task.WhenAll(Enumerable.Range(0, 50).Select(Write));
-        Assert.True(proxy.Cuts > 30, $"{proxy.Cuts} cuts");
+        await Task.WhenAll(Enumerable.Range(0, writers).Select(Write));
+        Assert.True(proxy.Cuts > writers * 3 / 5, $"{proxy.Cuts} cuts");
     }
 
     [Fact]

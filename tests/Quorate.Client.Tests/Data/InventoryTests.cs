@@ -99,7 +99,7 @@ public sealed class InventoryTests : IDisposable
     public async Task A_group_is_listed_through_members_that_lack_some_of_its_replicas(string protocol)
     {
         await using var cluster = await QuorateInMemoryCluster.StartAsync(4);
-        var client = cluster.Connect();
+        await using var client = cluster.ConnectWithLongSession();
         using var timeout = new CancellationTokenSource(TimeSpan.FromMinutes(1));
         await client.Groups.CreateAsync(
             "g",
@@ -114,7 +114,8 @@ public sealed class InventoryTests : IDisposable
         );
         await Task.WhenAll(Enumerable.Range(0, 20).Select(i => client.GetGroup("g").GetCounter($"c{i}").AddAsync(1, timeout.Token)));
         Assert.True(await client.GetGroup("g").DeletePrimitiveAsync(Kind.Counter, "c1", timeout.Token));
-        Assert.Equal(19, await cluster.Connect().GetGroup("g").ListPrimitivesAsync().CountAsync(timeout.Token));
+        await using var fresh = cluster.ConnectWithLongSession();
+        Assert.Equal(19, await fresh.GetGroup("g").ListPrimitivesAsync().CountAsync(timeout.Token));
     }
 
     [Fact]

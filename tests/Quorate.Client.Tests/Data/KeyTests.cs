@@ -40,7 +40,8 @@ public class KeyTests
     {
         foreach (var a in all)
         foreach (var b in all)
-            Assert.Equal(Math.Sign(order(a.Key, b.Key)), Math.Sign(a.Bytes.AsSpan().SequenceCompareTo(b.Bytes)));
+            if (Math.Sign(order(a.Key, b.Key)) != Math.Sign(a.Bytes.AsSpan().SequenceCompareTo(b.Bytes)))
+                Assert.Fail($"The keys {a.Key} and {b.Key} are not ordered like their bytes.");
     }
 
     private static IEnumerable<long> Longs()

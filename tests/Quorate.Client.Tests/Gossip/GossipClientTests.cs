@@ -24,7 +24,7 @@ public sealed class GossipClientTests
     public async Task A_gossip_group_refuses_labels_and_ignores_the_options_of_partitions()
     {
         await using var cluster = await QuorateInMemoryCluster.StartAsync();
-        await using var client = cluster.Connect(10);
+        await using var client = cluster.ConnectWithLongSession();
         var options = new QuorateGroupOptions
         {
             Protocol = "gossip",
@@ -44,7 +44,7 @@ public sealed class GossipClientTests
     public async Task Old_and_new_names_give_the_same_results()
     {
         await using var cluster = await QuorateInMemoryCluster.StartAsync();
-        await using var client = cluster.Connect(10);
+        await using var client = cluster.ConnectWithLongSession();
         await client.Groups.CreateAsync("presence", new QuorateGroupOptions { Protocol = "gossip" });
         var gossip = client.GetGossip("presence");
         var (map, set, register) = (gossip.GetMap<string, int>("m"), gossip.GetSet<int>("s"), gossip.GetRegister<int>("r"));

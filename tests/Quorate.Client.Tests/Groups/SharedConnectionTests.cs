@@ -14,7 +14,7 @@ public sealed class SharedConnectionTests
     {
         using var limit = new CancellationTokenSource(s_limit);
         await using var cluster = await QuorateInMemoryCluster.StartAsync(static o => o.Groups = "orders=64", 3, limit.Token);
-        await using var client = (ConnectedClient)cluster.Connect(configure: static o => o.SessionTimeout = TimeSpan.FromSeconds(30));
+        await using var client = (ConnectedClient)cluster.ConnectWithLongSession();
         await client.ConnectAsync(limit.Token);
         var sockets = new CountingNetwork();
         await using var counted = new ConnectedClient(

@@ -15,7 +15,7 @@ public sealed class WideWatchTests
     {
         using var limit = new CancellationTokenSource(TimeSpan.FromMinutes(2));
         await using var cluster = await QuorateInMemoryCluster.StartAsync(static _ => { }, 1, limit.Token);
-        await using var client = cluster.Connect();
+        await using var client = cluster.ConnectWithLongSession();
         await client.Groups.CreateAsync("wide", new() { Partitions = 256, PartitionBy = QuoratePartitionBy.Key }, limit.Token);
         var map = (ConnectedMap<int, byte[]>)client.GetGroup("wide").GetMap<int, byte[]>("stock");
         using var follow = (MergedFollow)await map.Rows.FollowAsync(KeyRange.All, limit.Token);

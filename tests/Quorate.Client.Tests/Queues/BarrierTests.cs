@@ -61,7 +61,7 @@ public class BarrierTests(MemberFixture member) : IClassFixture<MemberFixture>
     public async Task A_participant_that_was_counted_does_not_report_cancellation()
     {
         await using var proxy = new FaultyProxy(member.Address);
-        await using var silent = QuorateClient.Create(proxy.Address);
+        await using var silent = QuorateClient.Create(proxy.Address + ";sessionTimeout=4s");
         await using var other = member.Connect();
         using var cancel = new CancellationTokenSource();
         var counted = silent.GetBarrier("unconfirmed", 2).SignalAndWaitAsync(cancel.Token);

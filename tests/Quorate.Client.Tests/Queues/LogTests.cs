@@ -34,6 +34,7 @@ public class LogTests(MemberFixture member) : IClassFixture<MemberFixture>
 
     /// <summary>Cuts the connections of the writers and the reader repeatedly. Every record must arrive once and in order.</summary>
     [Fact]
+    [Trait("Tier", "Slow")]
     public async Task Cut_connections_leave_no_gap_in_a_log()
     {
         const int Each = 150;

@@ -35,20 +35,21 @@ public class QueueTests(MemberFixture member) : IClassFixture<MemberFixture>
 
     /// <summary>Cuts connections and cancels dequeues repeatedly. Each item must be dequeued once.</summary>
     [Fact]
+    [Trait("Tier", "Slow")]
     public async Task Cut_connections_neither_lose_nor_duplicate_items()
     {
-        const int Items = 300;
+        int count = (int)Amounts.Of(120, 300);
         await using var proxy = new FaultyProxy(member.Address);
         await using var producer = QuorateClient.Create(proxy.Address);
         await using var consumer = QuorateClient.Create(proxy.Address);
         var taken = new ConcurrentQueue<int>();
         var adding = Task.Run(async () =>
         {
-            for (int i = 0; i < Items; i++)
+            for (int i = 0; i < count; i++)
                 await producer.GetQueue<int>("cut", 5).EnqueueAsync(i);
         });
         var random = new Random(1);
-        while (taken.Count < Items)
+        while (taken.Count < count)
         {
             using var cancellation = new CancellationTokenSource();
             var taking = consumer.GetQueue<int>("cut", 5).DequeueAsync(cancellation.Token);
@@ -66,7 +67,7 @@ public class QueueTests(MemberFixture member) : IClassFixture<MemberFixture>
             }
         }
         await adding;
-        Assert.Equal(Enumerable.Range(0, Items), taken);
+        Assert.Equal(Enumerable.Range(0, count), taken);
         Assert.True(proxy.Cuts > 5, $"{proxy.Cuts} cuts");
     }
 

@@ -5,8 +5,8 @@ namespace Quorate.Client.Tests.Support;
 /// <summary>Starts members that have a TLS port and optionally a users file.</summary>
 internal static class SecureMember
 {
-    /// <summary>The secret of the password "right" in a users file. Hashing a password is slow, so all tests share it.</summary>
-    public static readonly string Secret = UserLine.SecretOf("right");
+    /// <summary>The secret of the password "right" in a users file. It has few rounds, so that a login is fast.</summary>
+    public static readonly string Secret = QuickSecret.Of("right");
 
     /// <summary>Starts one member in memory, with a plain port and with a TLS port that requires a certificate of the authority.</summary>
     public static Task<EmbeddedCluster> StartAsync(Authority authority, Action<QuorateOptions>? configure = null) =>

@@ -4,6 +4,7 @@ using Quorate.Wire;
 namespace Quorate.Client.Tests.Transactions;
 
 /// <summary>A transaction that was not decided has certainly not happened, even if the answer to its prepare is lost.</summary>
+[Trait("Tier", "Slow")]
 public class LostPrepareTests(MemberFixture member) : IClassFixture<MemberFixture>
 {
     private const int Partition = 7;
