@@ -35,12 +35,8 @@ internal sealed partial record Example(string Page, int Line, string Code)
         "Microsoft.Extensions.Logging",
     ];
 
-    private static readonly MetadataReference[] s_references =
-    [
-        .. ((string)AppContext.GetData("TRUSTED_PLATFORM_ASSEMBLIES")!)
-            .Split(Path.PathSeparator)
-            .Select(static file => MetadataReference.CreateFromFile(file)),
-    ];
+    /// <summary>All examples are added to this compilation, so that the references are loaded and bound only once.</summary>
+    private static readonly CSharpCompilation s_empty = CreateEmptyCompilation();
 
     public static IReadOnlyList<Example> All { get; } = [.. FindPages().SelectMany(Read)];
 
@@ -60,20 +56,29 @@ internal sealed partial record Example(string Page, int Line, string Code)
             .Select(static other => SyntaxFactory.ParseCompilationUnit(other.Code))
             .Where(static other => !other.Members.Any(static member => member is GlobalStatementSyntax));
         var usings = SyntaxFactory.ParseCompilationUnit(string.Concat(namespaces.Select(static name => $"global using {name};")));
-        string[] allowed = ["CS1998"]; // the SDK's compiler no longer warns of an async lambda without await
-        var options = new CSharpCompilationOptions(
-            OutputKind.ConsoleApplication,
-            nullableContextOptions: NullableContextOptions.Enable
-        ).WithSpecificDiagnosticOptions(allowed.ToDictionary(static id => id, static _ => ReportDiagnostic.Suppress));
         var trees = declarations.Append(usings).Append(code).Select(static unit => CSharpSyntaxTree.ParseText(unit.ToFullString()));
 
         using var image = new MemoryStream();
-        var result = CSharpCompilation.Create($"Example{Guid.NewGuid():N}", trees, s_references, options).Emit(image);
+        var result = s_empty.AddSyntaxTrees(trees).Emit(image);
         Assert.Empty(result.Diagnostics.Where(static d => d.Severity >= DiagnosticSeverity.Warning).Select(static d => d.ToString()));
         return Assembly.Load(image.ToArray()).EntryPoint!;
     }
 
     public override string ToString() => $"{Page}:{Line}";
+
+    private static CSharpCompilation CreateEmptyCompilation()
+    {
+        var references = ((string)AppContext.GetData("TRUSTED_PLATFORM_ASSEMBLIES")!)
+            .Split(Path.PathSeparator)
+            .Select(static file => MetadataReference.CreateFromFile(file));
+        string[] allowed = ["CS1998"]; // the SDK's compiler does not warn of an async lambda without await
+        var options = new CSharpCompilationOptions(
+            OutputKind.ConsoleApplication,
+            concurrentBuild: false,
+            nullableContextOptions: NullableContextOptions.Enable
+        ).WithSpecificDiagnosticOptions(allowed.ToDictionary(static id => id, static _ => ReportDiagnostic.Suppress));
+        return CSharpCompilation.Create("Example", [], references, options);
+    }
 
     private static IEnumerable<string> FindPages() =>
         Directory

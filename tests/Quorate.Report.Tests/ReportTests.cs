@@ -88,7 +88,15 @@ public sealed class ReportTests : IDisposable
         occupied.Start();
         int port = ((IPEndPoint)occupied.LocalEndpoint).Port;
 
-        string failure = await FailureOfAsync("--smoke", "--only", "stores,memory", "--port", $"{port}", "--command", TestedCommand.Path);
+        string failure = await FailureOfAsync(
+            "--smoke",
+            "--only",
+            "stores,memory",
+            "--port",
+            $"{port}",
+            "--command",
+            TestedCommand.Managed
+        );
 
         Assert.Matches("(?s)code 1: .*failed sections: stores;", failure);
         Assert.Contains($"port {port} is in use", Read("artifacts/benchmarks.md"));

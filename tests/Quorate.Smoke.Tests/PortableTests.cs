@@ -27,11 +27,12 @@ public sealed class PortableTests
     [Fact]
     public async Task Each_member_of_the_dev_command_stores_a_value()
     {
+        int nodes = OperatingSystem.IsLinux() && !Amounts.Full ? 1 : 3; // on Linux, FailoverTests starts three members
         int port = Ports.FreeRange(9);
         string[] ports = ["--zookeeper-port", $"{port}", "--peer-port", $"{port + 3}", "--http-port", $"{port + 6}"];
 
-        await RunAsync(["dev", "--nodes", "3", .. ports], () =>
-            Task.WhenAll(Enumerable.Range(port, 3).Select(static member => AssertStoresAsync($"127.0.0.1:{member}")))
+        await RunAsync(["dev", "--nodes", $"{nodes}", "--set", ClusterOptions.SmallSegments, .. ports], () =>
+            Task.WhenAll(Enumerable.Range(port, nodes).Select(static member => AssertStoresAsync($"127.0.0.1:{member}")))
         );
     }
 

@@ -16,11 +16,13 @@ public class MeshPaceTests
         member.Wake();
     }
 
-    [Theory]
-    [InlineData(12_500, 20_000_000)] // 100 Mbit/s
-    [InlineData(125_000, 200_000_000)] // 1 Gbit/s
-    [Trait("Tier", "Slow")]
-    public void Heartbeats_overtake_large_messages_while_the_bandwidth_is_used(int bytesPerMillisecond, long toSend)
+    [Fact, Trait("Tier", "Slow")]
+    public void Heartbeats_overtake_large_messages_while_the_bandwidth_is_used() => AssertHeartbeatsOvertake(12_500, 20_000_000); // 100 Mbit/s
+
+    [Fact, Trait("Tier", "Full")]
+    public void Heartbeats_overtake_large_messages_on_a_gigabit_link() => AssertHeartbeatsOvertake(125_000, 200_000_000);
+
+    private static void AssertHeartbeatsOvertake(int bytesPerMillisecond, long toSend)
     {
         var (network, members) = SimulatedNetwork.CreateWithThreeMembers(3);
         network.Run(Second);

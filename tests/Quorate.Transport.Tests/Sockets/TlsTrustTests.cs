@@ -6,6 +6,7 @@ namespace Quorate.Transport.Tests.Sockets;
 
 /// <summary>Checks which certificates are trusted, with real handshakes over loopback.</summary>
 [Trait("Platform", "Linux")]
+[Trait("Tier", "Slow")]
 public sealed class TlsTrustTests : IDisposable
 {
     private const string ServerAuth = "1.3.6.1.5.5.7.3.1",
