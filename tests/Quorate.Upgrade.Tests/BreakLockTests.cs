@@ -38,5 +38,8 @@ public sealed class BreakLockTests(ITestOutputHelper output)
     }
 
     private ChildProcess Lock(string command, string servers, string script) =>
-        ChildProcess.Start([command, "lock", "job", "--servers", servers, "--", "flock", "--nonblock", _resource, "sh", "-c", script]);
+        ChildProcess.Start(
+            [command, "lock", "job", "--servers", servers, "--", "flock", "--nonblock", _resource, "sh", "-c", script],
+            OldProcesses.Options
+        );
 }

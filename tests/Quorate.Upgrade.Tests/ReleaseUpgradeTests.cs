@@ -33,12 +33,12 @@ public sealed class ReleaseUpgradeTests(ITestOutputHelper output)
 
     private void UpgradeWithGroups(EarlierRelease old)
     {
-        using var cluster = ProcessCluster.Start(3, new ClusterOptions { Program = old.Command, Log = output.WriteLine });
+        using var cluster = ProcessCluster.Start(3, OldProcesses.ClusterOf(old, output.WriteLine));
         foreach (var (name, protocol) in new[] { ("pay", "raft"), ("p", "multi-paxos"), ("z", "zab"), ("b", "primary-backup") })
             RunOldCommand(old, cluster, "groups", "create", name, "--partitions", "2", "--protocol", protocol).AssertSuccess();
         RunOldClient(old, cluster, "fill", "default", "p", "z", "b");
 
-        using (var payers = Start(cluster.Servers, "pay", 0))
+        using (var payers = StartPayers(cluster))
         {
             Upgrade(cluster, payers, () => Lines(payers, "paid").Count());
             payers.Kill();
@@ -59,17 +59,9 @@ public sealed class ReleaseUpgradeTests(ITestOutputHelper output)
     /// <summary>Totem runs the primitives at every member, so all must change their rules at the same log position.</summary>
     private void UpgradeTotem(EarlierRelease old)
     {
-        using var cluster = ProcessCluster.Start(
-            3,
-            new ClusterOptions
-            {
-                Program = old.Command,
-                Protocol = "totem",
-                Log = output.WriteLine,
-            }
-        );
+        using var cluster = ProcessCluster.Start(3, OldProcesses.ClusterOf(old, output.WriteLine) with { Protocol = "totem" });
         RunOldClient(old, cluster, "fill", "default");
-        using (var locker = Start(cluster.Servers, "busy", 1))
+        using (var locker = Start(cluster.Servers, "busy", Amounts.Of(20, 1)))
         {
             Upgrade(cluster, locker, () => Grants(locker).Count);
             OneAtATime(Ends(locker), atLeast: 3);
@@ -103,6 +95,13 @@ public sealed class ReleaseUpgradeTests(ITestOutputHelper output)
             Assert.Equal("", load.Error);
         }
     }
+
+    /// <summary>Starts ten clients that pause between their transactions, except in ./test --full.</summary>
+    private static ChildProcess StartPayers(ProcessCluster cluster) =>
+        ChildProcess.Start(
+            ["dotnet", Interop.Tests.Typed.Workers.Program, cluster.Servers, "pay", "0"],
+            new ChildOptions { Environment = [("PAYER_PAUSE_MS", $"{Amounts.Of(400, 0)}")] }
+        );
 
     private static void Restart(ClusterMember member, string program)
     {
@@ -163,8 +162,8 @@ public sealed class ReleaseUpgradeTests(ITestOutputHelper output)
     private static string StateDigestOf(ClusterMember member) => member.FourLetterWord("mntr").Split("zk_state_digest\t")[1].Split('\n')[0];
 
     private static string RunOldClient(EarlierRelease old, ProcessCluster cluster, string verb, params string[] groups) =>
-        ChildProcess.Run([old.StoredProgram, verb, cluster.Servers, .. groups], 180).AssertSuccess();
+        ChildProcess.Run([old.StoredProgram, verb, cluster.Servers, .. groups], 180, OldProcesses.Options).AssertSuccess();
 
     private static ProcessResult RunOldCommand(EarlierRelease old, ProcessCluster cluster, params string[] arguments) =>
-        ChildProcess.Run([old.Command, .. arguments, "--servers", cluster.Servers], 180);
+        ChildProcess.Run([old.Command, .. arguments, "--servers", cluster.Servers], 180, OldProcesses.Options);
 }

@@ -17,8 +17,7 @@ public sealed class RollbackTests(ITestOutputHelper output)
     [Theory, NewestRelease]
     public void Members_are_rolled_back_to_the_newest_release_under_load(string release)
     {
-        var options = new ClusterOptions { Program = EarlierRelease.Named(release).Command, Log = output.WriteLine };
-        using var cluster = ProcessCluster.Start(3, options);
+        using var cluster = ProcessCluster.Start(3, OldProcesses.ClusterOf(EarlierRelease.Named(release), output.WriteLine));
         UpgradeAndRollBack(cluster, afterFirstUpgrade: static () => { });
     }
 
@@ -78,12 +77,12 @@ public sealed class RollbackTests(ITestOutputHelper output)
     {
         foreach (var member in members)
         {
-            int written = history.Registers.Count;
+            int goal = history.Registers.Count + (int)Amounts.Of(20, 50);
             Assert.Equal(0, member.Stop(Wait.Seconds));
             member.Program = program;
             member.Start();
             member.WaitUntilServing();
-            Wait.Until(() => history.Registers.Count >= written + 50, "the clients keep writing");
+            Wait.Until(() => history.Registers.Count >= goal, "the clients keep writing");
             output.WriteLine($"Member {member.Id} runs {program}; {history.Lost} sessions were lost so far.");
         }
     }
