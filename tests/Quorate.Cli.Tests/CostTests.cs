@@ -14,10 +14,19 @@ namespace Quorate.Cli.Tests;
 [Trait("Category", "Exclusive")]
 public sealed class CostTests(ITestOutputHelper output)
 {
-    private static readonly long s_writes = (long)Amounts.Of(10_000, 100_000);
+    private const long MaxWrites = 400_000;
+    private static readonly long s_writesPerRound = (long)Amounts.Of(50_000, MaxWrites);
     private static readonly long s_reads = (long)Amounts.Of(40_000, 100_000);
 
     private sealed record Count(double Seconds, double Allocated, double Requests, double Applied, double Payload, bool Leads);
+
+    private sealed record WriteCost(Count Before, Count After)
+    {
+        public double Writes => After.Applied - Before.Applied;
+        public double Payload => (After.Payload - Before.Payload) / Writes;
+        public double Allocated => (After.Allocated - Before.Allocated) / Writes;
+        public double Limit => Payload + 64;
+    }
 
     [Fact]
     public async Task A_read_allocates_nothing_and_a_write_its_payload_and_at_most_64_bytes()
@@ -29,7 +38,6 @@ public sealed class CostTests(ITestOutputHelper output)
             Connections = 12,
             Pipeline = 8,
             Keys = (int)Amounts.Of(100, 1000),
-            IsPolled = true,
         };
         new Load(load).Prepare();
         await CheckWritesAsync(cluster, load with { Mode = LoadMode.Set });
@@ -37,18 +45,21 @@ public sealed class CostTests(ITestOutputHelper output)
         Assert.All(cluster.Members, member => Assert.Equal(0, member.Stop(12)));
     }
 
+    /// <summary>Buffers that still grow raise the average of a short run, so the run continues while the average is too high.</summary>
     private async Task CheckWritesAsync(ProcessCluster cluster, LoadOptions load)
     {
-        await RunAsync(load, s_writes);
-        foreach (var (before, after) in await CostsAsync(cluster, load, s_writes, static count => count.Applied))
+        await RunAsync(load, (long)Amounts.Of(20_000, 100_000));
+        var before = await CountsAsync(cluster);
+        WriteCost[] costs;
+        do
         {
-            double writes = after.Applied - before.Applied,
-                payload = (after.Payload - before.Payload) / writes,
-                allocated = (after.Allocated - before.Allocated) / writes;
-            Report(after, $"{writes} writes, payload {payload:0.0}, allocated {allocated:0.0} bytes each");
-            Assert.True(writes >= s_writes);
-            Assert.InRange(allocated, 0, payload + 64);
-        }
+            await RunAsync(load, s_writesPerRound);
+            costs = [.. before.Zip(await CountsAsync(cluster), static (first, last) => new WriteCost(first, last))];
+        } while (costs.Any(static cost => cost.Writes < MaxWrites && cost.Allocated > cost.Limit));
+        foreach (var cost in costs)
+            Report(cost.After, $"{cost.Writes} writes, payload {cost.Payload:0.0}, allocated {cost.Allocated:0.0} bytes each");
+        Assert.All(costs, static cost => Assert.True(cost.Writes >= s_writesPerRound / 2));
+        Assert.All(costs, static cost => Assert.InRange(cost.Allocated, 0, cost.Limit));
     }
 
     /// <summary>
@@ -62,7 +73,7 @@ public sealed class CostTests(ITestOutputHelper output)
         double[] quietest = [double.MaxValue, double.MaxValue, double.MaxValue];
         for (int window = 0; window < 5 && quietest.Max() > 1; window++)
         {
-            foreach (var (i, (before, after)) in (await CostsAsync(cluster, load, s_reads, static count => count.Requests)).Index())
+            foreach (var (i, (before, after)) in (await MeasureReadsAsync(cluster, load)).Index())
             {
                 double reads = after.Requests - before.Requests,
                     allocated = (after.Allocated - before.Allocated - idleRates[i] * (after.Seconds - before.Seconds)) / reads;
@@ -85,21 +96,16 @@ public sealed class CostTests(ITestOutputHelper output)
         return [.. first.Zip(last, static (before, after) => (after.Allocated - before.Allocated) / (after.Seconds - before.Seconds))];
     }
 
-    /// <summary>Returns the members' counts before and after each has handled the minimum number of requests.</summary>
-    private static async Task<(Count Before, Count After)[]> CostsAsync(
-        ProcessCluster cluster,
-        LoadOptions load,
-        long minimum,
-        Func<Count, double> handled
-    )
+    /// <summary>Returns the members' counts before and after each has served the minimum number of reads.</summary>
+    private static async Task<(Count Before, Count After)[]> MeasureReadsAsync(ProcessCluster cluster, LoadOptions load)
     {
         var before = await CountsAsync(cluster);
         var after = before;
 
         // The members share the load unevenly, so one round may give one of them too few requests.
-        for (int round = 0; round < 3 && after.Zip(before, (a, b) => handled(a) - handled(b)).Min() < minimum; round++)
+        for (int round = 0; round < 3 && after.Zip(before, static (a, b) => a.Requests - b.Requests).Min() < s_reads; round++)
         {
-            await RunAsync(load, 4 * minimum);
+            await RunAsync(load, 4 * s_reads);
             after = await CountsAsync(cluster);
         }
         return [.. before.Zip(after)];
