@@ -200,7 +200,9 @@ public sealed class Determinism
             .SelectMany(name => name.Split('.').Aggregate(_compilation.GlobalNamespace, ChildOf).GetTypeMembers())
             .Where(type => type.DeclaredAccessibility == Accessibility.Public)
             .Select(type => type.Name);
-        return new(trees, s_types.Concat(s_hashContainers).Select(LastPart).Concat(inNamespaces), s_members.Select(LastPart));
+        return new(trees, s_types.Concat(s_hashContainers).Select(LastPart).Concat(inNamespaces), s_members.Select(LastPart), name =>
+            IsSuspect(_compilation.GetSemanticModel(name.SyntaxTree).GetSymbolInfo(name).Symbol)
+        );
 
         static INamespaceSymbol ChildOf(INamespaceSymbol parent, string name) =>
             parent.GetMembers(name).OfType<INamespaceSymbol>().Single();

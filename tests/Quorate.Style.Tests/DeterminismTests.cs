@@ -36,6 +36,8 @@ public class DeterminismTests
     [InlineData("List<HashSet<int>> _x = []; int X() { var y = _x[0]; return y.First(); }", "hash container")]
     [InlineData("record R(HashSet<int> Ids); int X(R r) => r.Ids.First();", "hash container")]
     [InlineData("HashSet<int> Y() => []; int X() => Y().First();", "hash container")]
+    [InlineData("void Y(out HashSet<int> s) => s = []; int X() { Y(out var s); return s.First(); }", "hash container")]
+    [InlineData("void Y(Action<HashSet<int>> f) { } void X() => Y(s => s.First());", "hash container")]
     [InlineData("int X(int[] a) => a.ToHashSet().First();", "hash container")]
     [InlineData("int X() => NoSuchDictionary.Value;", "cannot resolve")]
     public void Each_source_of_nondeterminism_is_reported(string member, string what)

@@ -1,3 +1,4 @@
+using System.Buffers;
 using Microsoft.CodeAnalysis;
 using Microsoft.CodeAnalysis.CSharp;
 using Microsoft.CodeAnalysis.CSharp.Syntax;
@@ -5,21 +6,33 @@ using Microsoft.CodeAnalysis.CSharp.Syntax;
 namespace Quorate.Style;
 
 /// <summary>
-/// Collects, without resolving anything, the identifiers through which code can reach some types: their names, their aliases, and the
-/// names of the members whose declarations mention them.
+/// Collects, without resolving any method body, the identifiers through which code can obtain values of some types: their names, their
+/// aliases, and the names of the members that provide them.
 /// </summary>
 public sealed class SuspectNames
 {
     /// <summary>Parts of the names of the framework's methods that return such types, as in ToHashSet.</summary>
-    private static readonly string[] s_parts = ["Dictionary", "HashSet", "FrozenSet", "DateTime", "Async"];
+    private static readonly SearchValues<string> s_parts = SearchValues.Create(
+        ["Dictionary", "HashSet", "FrozenSet", "DateTime", "Async"],
+        StringComparison.Ordinal
+    );
 
     private readonly HashSet<string> _types;
 
     /// <summary>The folders in which each name of a member is visible. The empty string stands for all folders.</summary>
     private readonly ILookup<string, string> _members;
 
-    public SuspectNames(IReadOnlyList<SyntaxTree> trees, IEnumerable<string> types, IEnumerable<string> members)
+    private readonly Func<SimpleNameSyntax, bool> _isSuspectType;
+
+    /// <param name="isSuspectType">Resolves a name in a declaration, because the sources have types of their own with the same names.</param>
+    public SuspectNames(
+        IReadOnlyList<SyntaxTree> trees,
+        IEnumerable<string> types,
+        IEnumerable<string> members,
+        Func<SimpleNameSyntax, bool> isSuspectType
+    )
     {
+        _isSuspectType = isSuspectType;
         var declarations = trees.SelectMany(tree => tree.GetRoot().DescendantNodes(MayContainDeclarations)).ToList();
         _types = [.. types, .. declarations.OfType<UsingDirectiveSyntax>().Select(d => d.Alias?.Name.Identifier.Text).OfType<string>()];
         _members = declarations
@@ -37,7 +50,7 @@ public sealed class SuspectNames
                 _members.Contains(text)
                 && _members[text].Any(folder => name.SyntaxTree.FilePath.StartsWith(folder, StringComparison.Ordinal))
             )
-            || s_parts.Any(text.Contains);
+            || text.AsSpan().ContainsAny(s_parts);
     }
 
     /// <summary>Returns the folder of a private member, which contains all files of its class, and otherwise the empty string.</summary>
@@ -65,9 +78,21 @@ public sealed class SuspectNames
             FieldDeclarationSyntax { Declaration: var field } when IsSuspect(field.Type) => field.Variables.Select(v => v.Identifier),
             PropertyDeclarationSyntax property when IsSuspect(property.Type) => [property.Identifier],
             ParameterSyntax parameter when IsSuspect(parameter.Type) => [parameter.Identifier],
-            MethodDeclarationSyntax method when IsSuspect(method.ReturnType) || IsSuspect(method.ParameterList) => [method.Identifier],
+            MethodDeclarationSyntax method when IsSuspect(method.ReturnType) || method.ParameterList.Parameters.Any(ProvidesSuspect) =>
+            [
+                method.Identifier,
+            ],
             _ => [],
         };
 
-    private bool IsSuspect(SyntaxNode? signature) => signature?.DescendantTokens().Any(token => _types.Contains(token.Text)) == true;
+    /// <summary>Determines whether a method passes a suspect value to its caller, through an out parameter or a callback.</summary>
+    private bool ProvidesSuspect(ParameterSyntax parameter) =>
+        (parameter.Modifiers.Any(SyntaxKind.OutKeyword) || parameter.Type?.GetFirstToken().Text is "Action" or "Func")
+        && IsSuspect(parameter.Type);
+
+    private bool IsSuspect(TypeSyntax? type) =>
+        type is not null
+        && type.DescendantNodesAndSelf()
+            .OfType<SimpleNameSyntax>()
+            .Any(name => _types.Contains(name.Identifier.Text) && _isSuspectType(name));
 }
