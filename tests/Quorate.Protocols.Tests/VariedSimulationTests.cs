@@ -11,18 +11,18 @@ public class VariedSimulationTests(ITestOutputHelper output)
 {
     public static TheoryData<string> Protocols => ["raft", "multi-paxos", "zab", "totem"];
 
-    [Theory, MemberData(nameof(Protocols))]
+    [Theory, InlineData("raft", 1_500), InlineData("multi-paxos", 600), InlineData("zab", 600), InlineData("totem", 600)]
     [Trait("Tier", "Slow")]
-    public void A_protocol_keeps_its_invariants_and_recovers_after_healing(string protocol)
+    public void A_protocol_keeps_its_invariants_and_recovers_after_healing(string protocol, ulong fullSeeds)
     {
         Action<string>? trace = Amounts.Seeds(0, 0) == 1 ? output.WriteLine : null;
-        Seeds.AssertAllPass(120, 600, seed => Run(protocol, seed, trace));
+        Seeds.AssertAllPass(20, fullSeeds, seed => Run(protocol, seed, trace));
     }
 
     [Theory, MemberData(nameof(Protocols))]
     public void The_same_seed_gives_the_same_trace(string protocol)
     {
-        for (ulong seed = 0; seed < Amounts.Of(3, 8); seed++)
+        for (ulong seed = 0; seed < Amounts.Of(1, 8); seed++)
             Assert.Equal(Run(protocol, seed).Hash, Run(protocol, seed).Hash);
     }
 

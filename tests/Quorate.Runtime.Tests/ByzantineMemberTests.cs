@@ -158,7 +158,7 @@ public sealed class ByzantineMemberTests
             own = Open(Faulty, 3);
         Order(Correct, Numbered(Correct, CommandKind.Write, kept, 7, Create("/kept", flags: 1)));
         var random = new Prng(4);
-        int commands = (int)Amounts.Of(20_000, 60_000);
+        int commands = (int)Amounts.Of(8_000, 60_000);
         for (int i = 0; i < commands; i++)
         {
             byte[] command = RandomCommand(ref random, own);
@@ -186,7 +186,7 @@ public sealed class ByzantineMemberTests
         var random = new Prng(5);
         int before = Nodes,
             opened = 0;
-        int operations = (int)Amounts.Of(20_000, 60_000);
+        int operations = (int)Amounts.Of(8_000, 60_000);
         for (int i = 1; i <= operations; i++)
         {
             byte[] operation = random.Below(6) switch

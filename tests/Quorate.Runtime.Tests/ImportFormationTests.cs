@@ -36,13 +36,14 @@ public class ImportFormationTests
 
     [Theory]
     [Trait("Tier", "Slow")]
-    [InlineData(1, false)]
+    [FullData(1, false)]
     [InlineData(1, true)]
     [InlineData(2, true)]
     [InlineData(3, true)]
     public void A_crash_at_any_disk_operation_loses_nothing(int victim, bool losesPower)
     {
-        for (int operations = 0; ; operations++)
+        int stride = (int)Amounts.Of(3, 1);
+        for (int operations = 0; ; operations += stride)
         {
             var cluster = new ImportCluster(s_behind, s_empty, s_newest).Start([.. Enumerable.Range(1, 3).Except([victim])]);
             cluster[victim].LosesPower = losesPower;
@@ -95,7 +96,7 @@ public class ImportFormationTests
     }
 
     [Theory]
-    [InlineData(1, false)]
+    [FullData(1, false)]
     [InlineData(1, true)]
     [InlineData(2, false)]
     public void A_member_that_does_not_import_delays_formation(int id, bool withQuorum)

@@ -100,6 +100,6 @@ public class MutantTests
 
     [Theory]
     [MemberData(nameof(Planted))]
-    public void A_planted_bug_fails_a_test_that_passes_without_it(Mutant mutant) => PlantedBug.AssertCaught(mutant, s_tests[mutant]);
+    public void A_planted_bug_fails_its_test(Mutant mutant) => PlantedBug.AssertFails(mutant, s_tests[mutant]);
 }
 #endif

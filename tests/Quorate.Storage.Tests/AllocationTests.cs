@@ -47,7 +47,7 @@ public class AllocationTests
         long before = GC.GetAllocatedBytesForCurrentThread(),
             from = index,
             batches = member.Store.Journal.BatchesWritten;
-        for (int i = 0; i < 20_000; i++)
+        for (int i = 0; i < (int)Amounts.Of(8_000, 20_000); i++)
             Turn();
         long bytes = GC.GetAllocatedBytesForCurrentThread() - before;
         // Only the creation of segments and a few growing arrays allocate.

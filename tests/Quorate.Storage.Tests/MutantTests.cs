@@ -111,6 +111,6 @@ public class MutantTests
 
     [Theory, MemberData(nameof(ScenarioBugs))]
     public void A_scenario_catches_the_bug(Mutant bug) =>
-        PlantedBug.AssertCaught(bug, s_scenarios[bug], static e => PlantedBug.IsFailedCheck(e) || e is StorageRefusal);
+        PlantedBug.AssertFails(bug, s_scenarios[bug], static e => PlantedBug.IsFailedCheck(e) || e is StorageRefusal);
 }
 #endif

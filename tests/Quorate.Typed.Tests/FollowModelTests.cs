@@ -19,14 +19,15 @@ public class FollowModelTests
     {
         int cuts = 0,
             lists = 0;
-        for (ulong seed = 1; seed <= 30; seed++)
+        int seeds = (int)Amounts.Of(9, 30);
+        for (ulong seed = 1; seed <= (ulong)seeds; seed++)
         {
             var (cut, listed) = Run(seed);
             cuts += cut;
             lists += listed;
         }
-        Assert.True(cuts > 300, $"{cuts} connections were cut");
-        Assert.True(lists > 100, $"ranges were listed {lists} times");
+        Assert.True(cuts > 10 * seeds, $"{cuts} connections were cut");
+        Assert.True(lists > 10 * seeds / 3, $"ranges were listed {lists} times");
     }
 
     private static (int CutProbability, int Lists) Run(ulong seed)

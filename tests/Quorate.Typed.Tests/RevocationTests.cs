@@ -91,7 +91,7 @@ public class RevocationTests
     [InlineData(SessionLimits.ResourcesPerPage, 0, 1)]
     [InlineData(SessionLimits.ResourcesPerPage + 1, 0, 2)]
     [InlineData(3, SessionLimits.PageBytes, 3)]
-    [InlineData(100_000, 0, 100)]
+    [FullData(100_000, 0, 100)]
     public void Ephemeral_nodes_are_listed_once_in_bounded_pages(int nodes, int padding, int pages)
     {
         var machine = new PartitionStateMachine();

@@ -17,8 +17,9 @@ public sealed class ChildWindowTests
 
     [Theory]
     [Trait("Tier", "Slow")]
-    [InlineData("", "", false)]
-    [InlineData("2", "77", false)]
+    [FullData("", "", false)]
+    [FullData("2", "77", false)]
+    [InlineData("2", "", false)]
     [InlineData("", "77", true)]
     public void A_scan_in_slices_misses_nothing_while_children_change(string from, string contains, bool compacts)
     {

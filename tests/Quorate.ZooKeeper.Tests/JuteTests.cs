@@ -79,7 +79,7 @@ public sealed class JuteTests
     public void Any_bytes_are_answered_or_closed_and_never_throw()
     {
         var prng = new Prng(20261121);
-        int rounds = (int)Amounts.Of(1_000, 3_000);
+        int rounds = (int)Amounts.Of(300, 3_000);
         for (int round = 0; round < rounds; round++)
         {
             var server = new TestServer(appliesImmediately: prng.Chance(0.7));

@@ -72,7 +72,7 @@ public sealed class WatchTableTests
                 ),
             "/" + new string('l', 70_000),
         ];
-        int steps = (int)Amounts.Of(5_000, 20_000);
+        int steps = (int)Amounts.Of(2_000, 20_000);
         for (int step = 0; step < steps; step++)
         {
             int owner = (int)prng.Below(30);

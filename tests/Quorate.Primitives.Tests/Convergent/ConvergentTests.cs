@@ -262,7 +262,7 @@ public sealed class ConvergentTests
             new ConvergentCore(Dot.ReplicaOf(new ReplicaId(1), 1), 1),
             new ConvergentCore(Dot.ReplicaOf(new ReplicaId(2), 1), 2)
         );
-        int count = (int)Amounts.Of(100_000, 1_000_000);
+        int count = (int)Amounts.Of(20_000, 1_000_000);
         for (int i = 0; i < count; i++)
         {
             var r = new ByteReader(one.State.Write(Entry(i), new byte[20], i, null));

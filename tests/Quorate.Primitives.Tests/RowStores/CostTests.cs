@@ -76,10 +76,11 @@ public sealed class CostTests(ITestOutputHelper output) : IApplySink
             least = Math.Min(least, GC.GetAllocatedBytesForCurrentThread() - before);
         }
         Assert.Equal(0, least);
+        int times = (int)Amounts.Of(1_000, 50_000);
         var watch = Stopwatch.StartNew();
-        AcquireAndRelease(50_000);
+        AcquireAndRelease(times);
         output.WriteLine(
-            $"{watch.Elapsed.TotalMicroseconds / 100_000:0.00} us per command, prepared and applied; "
+            $"{watch.Elapsed.TotalMicroseconds / (2 * times):0.00} us per command, prepared and applied; "
                 + $"the last transaction has {_transaction.Length} bytes"
         );
     }
@@ -128,9 +129,10 @@ public sealed class CostTests(ITestOutputHelper output) : IApplySink
             least = Math.Min(least, GC.GetAllocatedBytesForCurrentThread() - before);
         }
         Assert.Equal(0, least);
+        int times = (int)Amounts.Of(1_000, 50_000);
         var watch = Stopwatch.StartNew();
-        SetAndGet(50_000);
-        output.WriteLine($"{watch.Elapsed.TotalMicroseconds / 50_000:0.00} us per set and get");
+        SetAndGet(times);
+        output.WriteLine($"{watch.Elapsed.TotalMicroseconds / times:0.00} us per set and get");
     }
 
     [Fact]
@@ -153,11 +155,12 @@ public sealed class CostTests(ITestOutputHelper output) : IApplySink
             Assert.Equal(AnswerCode.Done, Do(1 + (i % 1000), WaitQueueOperation.Join));
         output.WriteLine($"{watch.Elapsed.TotalMicroseconds / Waiters:0.00} us per join");
         watch.Restart();
-        for (int i = 0; i < 10_000; i++)
+        int leaves = (int)Amounts.Of(1_000, 10_000);
+        for (int i = 0; i < leaves; i++)
             Assert.Equal(AnswerCode.Done, Do(1 + (i % 1000), WaitQueueOperation.Leave, i + 1));
-        for (int i = Waiters; i > Waiters - 10_000; i--)
+        for (int i = Waiters; i > Waiters - leaves; i--)
             Assert.Equal(AnswerCode.Done, Do(1 + ((i - 1) % 1000), WaitQueueOperation.Leave, i));
-        output.WriteLine($"{watch.Elapsed.TotalMicroseconds / 20_000:0.00} us per leave");
+        output.WriteLine($"{watch.Elapsed.TotalMicroseconds / (2 * leaves):0.00} us per leave");
     }
 
     void IApplySink.Event(int type, ReadOnlySpan<byte> path, long zxid, int access) { }

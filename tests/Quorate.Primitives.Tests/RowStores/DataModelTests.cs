@@ -18,16 +18,17 @@ public sealed class DataModelTests
     {
         var seen = new Dictionary<AnswerCode, int>();
         int expired = 0;
-        for (ulong seed = 1; seed <= 25; seed++)
+        int seeds = Amounts.Full || !isLeaderless ? 25 : 8;
+        for (ulong seed = 1; seed <= (ulong)seeds; seed++)
         {
             var run = new ModelRun(isLeaderless, seed, seen);
             run.Execute(400);
             expired += run.Expired;
         }
-        Assert.True(expired > 100, $"only {expired} rows expired");
-        bool isEnough = seen[AnswerCode.Done] > 1500 && seen[AnswerCode.No] > 1000 && seen[AnswerCode.Invalid] > 100;
-        isEnough &= seen[AnswerCode.Unconfirmed] > 200;
-        Assert.True(isEnough && seen[AnswerCode.Fenced] > 200, $"some answers are too rare: {string.Join(", ", seen)}");
+        Assert.True(expired > 4 * seeds, $"only {expired} rows expired");
+        bool isEnough = seen[AnswerCode.Done] > 60 * seeds && seen[AnswerCode.No] > 40 * seeds && seen[AnswerCode.Invalid] > 4 * seeds;
+        isEnough &= seen[AnswerCode.Unconfirmed] > 8 * seeds;
+        Assert.True(isEnough && seen[AnswerCode.Fenced] > 8 * seeds, $"some answers are too rare: {string.Join(", ", seen)}");
     }
 
     private sealed class ModelRun

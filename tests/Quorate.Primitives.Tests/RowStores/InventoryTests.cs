@@ -8,7 +8,7 @@ namespace Quorate.Primitives.Tests.RowStores;
 /// <summary>Tests the tracked sizes of primitives, and their listing.</summary>
 public sealed class InventoryTests
 {
-    [Theory, InlineData(1), InlineData(2)]
+    [Theory, InlineData(1), FullData(2)]
     [Trait("Tier", "Slow")]
     public void Sizes_equal_a_scan_after_random_operations_expiry_transactions_and_restores(int seed)
     {
@@ -35,7 +35,7 @@ public sealed class InventoryTests
         Assert.InRange(mostRecords, 15, 30);
     }
 
-    [Theory, InlineData(1), InlineData(-1), InlineData(7_919)]
+    [Theory, FullData(1), FullData(-1), InlineData(7_919)]
     [Trait("Tier", "Slow")]
     public void A_large_primitive_is_never_scanned_and_small_ones_have_no_record(int step)
     {

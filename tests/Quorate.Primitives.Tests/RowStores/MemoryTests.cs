@@ -8,7 +8,7 @@ public class MemoryTests
 {
     private static byte[] KeyOf(int number) => [5, .. BitConverter.GetBytes(number)];
 
-    [Theory, InlineData(1UL), InlineData(2UL), InlineData(3UL)]
+    [Theory, InlineData(1UL), FullData(2UL), FullData(3UL)]
     [Trait("Tier", "Slow")]
     public void Compaction_keeps_every_row_while_rows_change_between_its_steps(ulong seed)
     {
@@ -54,7 +54,7 @@ public class MemoryTests
         }
     }
 
-    [Theory, InlineData(1UL, 2), InlineData(2UL, 10), InlineData(3UL, 1_000)]
+    [Theory, InlineData(1UL, 2), FullData(2UL, 10), InlineData(3UL, 1_000)]
     [Trait("Tier", "Slow")]
     public void Shrinking_keeps_every_row_in_every_order_while_rows_change_between_its_steps(ulong seed, int oneKeptIn)
     {

@@ -14,7 +14,7 @@ public sealed class SortedRowsTests
 
     [Theory]
     [InlineData(1, 40, 3000)]
-    [InlineData(2, 5_000, 30_000)]
+    [FullData(2, 5_000, 30_000)]
     [InlineData(3, 100_000, 60_000)]
     public void Rows_stay_in_order_under_random_additions_and_removals(ulong seed, int keys, int steps)
     {

@@ -8,8 +8,10 @@ public class TransactionWorkMutantTests
 {
     [Fact]
     public void A_test_finds_unbounded_work_on_released_locks() =>
-        PlantedBug.AssertCaught<InRangeException>(Mutant.ReleasedLocksUncounted, static () =>
-            new TransactionWorkTests().Clearing_a_map_right_after_a_transaction_is_bounded_and_makes_progress()
+        PlantedBug.AssertFails(
+            Mutant.ReleasedLocksUncounted,
+            static () => new TransactionWorkTests().Clearing_a_map_right_after_a_transaction_is_bounded_and_makes_progress(),
+            static e => e is InRangeException
         );
 }
 #endif

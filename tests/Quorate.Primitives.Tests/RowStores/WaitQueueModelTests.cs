@@ -31,16 +31,18 @@ public sealed class WaitQueueModelTests
             waited = 0,
             refused = 0,
             promoted = 0;
-        for (ulong seed = 1; seed <= 25; seed++)
+        // The planted bugs of reader-writer locks need all seeds.
+        int seeds = Amounts.Full || (kind is PrimitiveKind.ReaderWriterLock && !isLeaderless) ? 25 : 8;
+        for (ulong seed = 1; seed <= (ulong)seeds; seed++)
         {
             var run = new ModelRun((PrimitiveKind)kind, isLeaderless, seed);
             run.Execute(400);
             (granted, waited, refused) = (granted + run.Granted, waited + run.Waited, refused + run.Refused);
             promoted += run.Promoted;
         }
-        Assert.Equal(kind is PrimitiveKind.Election, promoted > 100);
+        Assert.Equal(kind is PrimitiveKind.Election, promoted > 4 * seeds);
         Assert.True(
-            granted > 50 && waited > 200 && refused > 100,
+            granted > 2 * seeds && waited > 8 * seeds && refused > 4 * seeds,
             $"some outcomes are too rare: {granted} granted at once, {waited} waited, {refused} refused"
         );
     }

@@ -42,7 +42,7 @@ public sealed class BucketTests
     [Fact, Trait("Tier", "Slow")]
     public void Restoring_from_buckets_produces_the_same_tree_and_the_same_buckets()
     {
-        for (ulong seed = 0; seed < Amounts.Of(8, 40); seed++)
+        for (ulong seed = 0; seed < Amounts.Of(3, 40); seed++)
         {
             var driver = new TreeDriver();
             driver.Tree.Watch(new Watcher(driver.Tree));

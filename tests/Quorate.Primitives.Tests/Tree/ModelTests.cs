@@ -9,7 +9,7 @@ namespace Quorate.Primitives.Tests.Tree;
 [Trait("Tier", "Slow")]
 public sealed class ModelTests
 {
-    private static ulong Seeds => Amounts.Of(40, 250);
+    private static ulong Seeds => Amounts.Of(20, 250);
     private const int Steps = 400;
 
     [Fact]

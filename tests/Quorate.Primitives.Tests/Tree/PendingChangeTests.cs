@@ -98,7 +98,7 @@ public sealed class PendingChangeTests
     [Fact, Trait("Tier", "Slow")]
     public void Nodes_are_found_while_the_index_grows()
     {
-        for (int i = 0; i < 3000; i++)
+        for (int i = 0; i < (int)Amounts.Of(1_100, 3_000); i++)
         {
             Prepare(new NaiveOp(TreeOp.Create, "/n" + i));
             Apply(1);

@@ -212,9 +212,9 @@ public sealed class TreeStressTests(ITestOutputHelper output)
     }
 
     [Fact]
-    public void A_million_znodes_stay_within_their_memory_budget()
+    public void Many_znodes_stay_within_their_memory_budget()
     {
-        const int Count = 1_000_000;
+        int count = (int)Amounts.Of(125_000, 1_000_000);
         var tree = new DataTree();
         var sink = new NoEvents();
         ByteWriter create = new(4096),
@@ -228,7 +228,7 @@ public sealed class TreeStressTests(ITestOutputHelper output)
         Run(create);
         var watch = Stopwatch.StartNew();
         long prepare = 0;
-        for (int i = 0; i < Count; i++)
+        for (int i = 0; i < count; i++)
         {
             Number(path, i);
             create.Clear();
@@ -236,42 +236,42 @@ public sealed class TreeStressTests(ITestOutputHelper output)
             prepare += Run(create);
         }
         output.WriteLine(
-            $"prepared and applied {Count:N0} creates in {watch.ElapsedMilliseconds} ms, {prepare * 1000 / Stopwatch.Frequency} ms of it in prepare"
+            $"prepared and applied {count:N0} creates in {watch.ElapsedMilliseconds} ms, {prepare * 1000 / Stopwatch.Frequency} ms of it in prepare"
         );
         long bytes = GC.GetTotalMemory(true) - before;
         output.WriteLine(
-            $"{bytes / (double)Count:F0} bytes per znode, {bytes / (double)Count - 110:F0} beyond 10 for the name and 100 for the data"
+            $"{bytes / (double)count:F0} bytes per znode, {bytes / (double)count - 110:F0} beyond 10 for the name and 100 for the data"
         );
-        Assert.True(bytes / Count < 110 + 150);
+        Assert.True(bytes / count < 110 + 150);
 
         SnapshotAndRestore(tree);
         var prng = new Prng(1);
         watch.Restart();
         long found = 0;
-        for (int i = 0; i < Count; i++)
+        for (int i = 0; i < count; i++)
         {
-            Number(path, (int)prng.Below(Count));
+            Number(path, (int)prng.Below(count));
             found += tree.Find(path) != 0 ? 1 : 0;
         }
-        output.WriteLine($"{watch.ElapsedMilliseconds * 1e6 / Count:F0} ns per random lookup");
-        Assert.Equal(Count, found);
+        output.WriteLine($"{watch.ElapsedMilliseconds * 1e6 / count:F0} ns per random lookup");
+        Assert.Equal(count, found);
 
         watch.Restart();
         prepare = 0;
-        for (int i = 0; i < Count; i++)
+        for (int i = 0; i < count; i++)
         {
-            Number(path, (int)(i * 7919L % Count));
+            Number(path, (int)(i * 7919L % count));
             create.Clear();
             TreeRequests.Begin(create, s_ids);
             TreeRequests.SetData(create, path, data, false, -1);
             prepare += Run(create);
         }
         output.WriteLine(
-            $"{watch.ElapsedMilliseconds * 1e6 / Count:F0} ns per setData of a random node, {prepare * 1e9 / Stopwatch.Frequency / Count:F0} of it in prepare"
+            $"{watch.ElapsedMilliseconds * 1e6 / count:F0} ns per setData of a random node, {prepare * 1e9 / Stopwatch.Frequency / count:F0} of it in prepare"
         );
         bytes = GC.GetTotalMemory(true) - before;
-        output.WriteLine($"{bytes / (double)Count:F0} bytes per znode after all were changed");
-        Assert.True(bytes / Count < 110 + 160);
+        output.WriteLine($"{bytes / (double)count:F0} bytes per znode after all were changed");
+        Assert.True(bytes / count < 110 + 160);
 
         long Run(ByteWriter request)
         {
@@ -289,7 +289,7 @@ public sealed class TreeStressTests(ITestOutputHelper output)
     [System.Runtime.CompilerServices.MethodImpl(System.Runtime.CompilerServices.MethodImplOptions.NoInlining)]
     private void SnapshotAndRestore(DataTree tree)
     {
-        var snapshot = new ByteWriter(200_000_000);
+        var snapshot = new ByteWriter(200 * (int)tree.NodeCount);
         var ends = new List<int>();
         var watch = Stopwatch.StartNew();
         tree.BeginSnapshot(snapshot);

@@ -173,7 +173,7 @@ public class PaxosTests
     [Fact]
     public void Random_schedules_keep_every_invariant()
     {
-        for (ulong seed = 1; seed <= 1_500; seed++)
+        for (ulong seed = 1; seed <= Amounts.Of(500, 1_500); seed++)
             RandomPaxosSchedule.Run(seed);
     }
 

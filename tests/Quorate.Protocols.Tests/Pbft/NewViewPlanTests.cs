@@ -137,7 +137,8 @@ public class NewViewPlanTests
         var e = Electorate(members);
         int byzantine = (members - 1) / 3,
             committed = 0;
-        for (ulong seed = 0; seed < 1_000; seed++)
+        int seeds = (int)Amounts.Of(300, 1_000);
+        for (ulong seed = 0; seed < (ulong)seeds; seed++)
         {
             var chance = new Prng(seed);
             var held = new SortedDictionary<long, PreparedCertificate>[members]; // by slot: the certificate of the highest view
@@ -192,6 +193,6 @@ public class NewViewPlanTests
                         .OrderBy(g => g.Key)
                         .Select(g => g.First());
         }
-        Assert.True(committed > 500, $"{committed} decisions are too few for a meaningful test");
+        Assert.True(committed > seeds / 2, $"{committed} decisions are too few for a meaningful test");
     }
 }

@@ -134,7 +134,7 @@ public class PbftCodecTests
     {
         var chance = new Prng(5);
         byte[][] seeds = [.. Messages.Select(m => Encode(m)), .. Records.Select(r => r.ToPayload().Span.ToArray())];
-        for (int i = 0; i < 60_000; i++)
+        for (int i = 0; i < (int)Amounts.Of(15_000, 60_000); i++)
         {
             byte[] bytes;
             if (i % 3 == 0)

@@ -5,5 +5,5 @@ public class RingSimulationTests
 {
     [Fact]
     public void Rings_keep_their_invariants_in_every_component_and_merge_after_healing() =>
-        Seeds.AssertAllPass(150, 300, RingSimulation.Run);
+        Seeds.AssertAllPass(25, 300, RingSimulation.Run);
 }

@@ -9,14 +9,14 @@ public class ConvergentSimulationTests
     [Fact]
     public void All_invariants_hold()
     {
-        for (ulong seed = 1; seed <= Amounts.Of(20, 20_000); seed++)
+        for (ulong seed = 1; seed <= Amounts.Of(5, 20_000); seed++)
             SeededRun.AssertPasses(seed, s_options);
     }
 
     [Fact]
     public void The_same_seed_produces_the_same_run()
     {
-        for (ulong seed = 1; seed <= Amounts.Of(3, 10); seed++)
+        for (ulong seed = 1; seed <= Amounts.Of(1, 10); seed++)
             Assert.Equal(SimRun.Run(seed, s_options).Hash, SimRun.Run(seed, s_options with { Line = _ => { } }).Hash);
     }
 }

@@ -5,7 +5,7 @@ namespace Quorate.Simulation.Tests.Core;
 public class LongSimulationTests
 {
     [Theory]
-    [InlineData(3), InlineData(5)]
+    [InlineData(3), FullData(5)]
     public void A_calm_simulation_keeps_all_invariants_at_about_100_operations_per_second(int members)
     {
         var outcome = SeededRun.AssertPasses(
@@ -21,7 +21,7 @@ public class LongSimulationTests
     }
 
     [Theory]
-    [InlineData(3), InlineData(5)]
+    [InlineData(3), FullData(5)]
     public void A_busy_simulation_keeps_all_invariants(int members)
     {
         var outcome = SeededRun.AssertPasses(

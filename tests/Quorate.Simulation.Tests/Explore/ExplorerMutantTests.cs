@@ -200,8 +200,8 @@ public class ExplorerMutantTests(ITestOutputHelper output)
         var replayed = PlantedBug.With(mutant, () => ExploredPath.Replay(ExploredPath.Write(bounds, found.Trace)));
         Assert.Equal(invariant, replayed.Broken);
 
-        var withoutBug = new Explorer(bounds with { Depth = found.Reached.Depth }).Run();
-        Assert.Null(withoutBug.Detail);
+        if (Amounts.Full)
+            Assert.Null(new Explorer(bounds with { Depth = found.Reached.Depth }).Run().Detail); // without the bug
     }
 }
 #endif

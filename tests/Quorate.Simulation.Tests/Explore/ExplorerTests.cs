@@ -413,7 +413,7 @@ public class ExplorerTests
     public void No_invariant_is_violated_within_the_bounds(string what, ExploreBounds bounds)
     {
         bool isExhaustive = s_exhausted.Contains(what);
-        long limit = (long)Amounts.Of(isExhaustive ? 75_000u : 15_000u, 1_500_000);
+        long limit = (long)Amounts.Of(isExhaustive ? 75_000u : 4_000u, 1_500_000);
         var found = new Explorer(bounds with { States = limit }).Run();
         Assert.True(found.Detail is null, $"{what}: {found.Detail}\n{string.Join('\n', found.Trace)}");
         if (isExhaustive)
@@ -456,7 +456,7 @@ public class ExplorerTests
             Proposals = 1,
             Timeouts = 0,
         };
-        long limit = (long)Amounts.Of(30_000, 1_500_000);
+        long limit = (long)Amounts.Of(8_000, 1_500_000);
         var found = new Explorer(bounds with { States = limit }).Run();
         Assert.True(found.Detail is null, $"{found.Detail}\n{string.Join('\n', found.Trace)}");
         Assert.Equal(Amounts.Full, found.Whole);
@@ -471,11 +471,11 @@ public class ExplorerTests
             Proposals = 1,
             Crashes = 1,
             Timeouts = 2,
-            Depth = 12,
+            Depth = (int)Amounts.Of(8, 12),
         };
         var (one, other) = (new Explorer(bounds).Run(), new Explorer(bounds).Run());
         Assert.Equal(one.Reached, other.Reached);
-        Assert.Equal(12, one.Reached.Depth);
+        Assert.Equal(bounds.Depth, one.Reached.Depth);
         Assert.False(one.Whole);
     }
 

@@ -9,10 +9,12 @@ public class ReductionTests
     private static readonly Dictionary<string, (List<ExplorationProgress> Depths, Exploration Found)> s_unreduced = [];
 
     /// <summary>
-    /// Gets the cases of this tier. Without the reduction, the PBFT case takes half a minute, so only ./test --full runs it.
+    /// Gets the cases of this tier. Only ./test --full runs the two that take longest without the reduction.
     /// </summary>
     public static IEnumerable<object[]> Cases =>
-        ((IEnumerable<object[]>)AllCases).Where(static w => Amounts.Full || ((ExploreBounds)w[1]).Protocol != "pbft");
+        ((IEnumerable<object[]>)AllCases).Where(static w =>
+            Amounts.Full || w is not (["duels", _] or [_, ExploreBounds { Protocol: "pbft" }])
+        );
 
     private static TheoryData<string, ExploreBounds> AllCases =>
         new()

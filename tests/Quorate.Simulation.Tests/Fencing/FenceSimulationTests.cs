@@ -7,8 +7,8 @@ namespace Quorate.Simulation.Tests.Fencing;
 public class FenceSimulationTests
 {
     [Theory]
-    [InlineData("raft", 1), InlineData("zab", 101), InlineData("multi-paxos", 201), InlineData("primary-backup", 301)]
-    [InlineData("totem", 401), InlineData("pbft", 501)]
+    [InlineData("raft", 1), FullData("zab", 101), FullData("multi-paxos", 201), FullData("primary-backup", 301)]
+    [FullData("totem", 401), FullData("pbft", 501)]
     public void Rightful_holders_pass_and_stale_holders_are_refused(string protocol, ulong firstSeed)
     {
         int passed = 0,

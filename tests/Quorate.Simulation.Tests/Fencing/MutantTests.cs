@@ -15,7 +15,7 @@ public class MutantTests(Xunit.Abstractions.ITestOutputHelper output)
     [InlineData(Mutant.FenceDroppedUnheard, "StaleHolderRefused", 2)]
     public void The_simulation_finds_a_planted_bug(Mutant mutant, string invariant, ulong recordedSeed)
     {
-        var (seed, violation) = PlantedBug.AssertCaughtFromSeed(
+        var (seed, violation) = PlantedBug.AssertFailsFromSeed(
             mutant,
             recordedSeed,
             maxSeeds: 20,

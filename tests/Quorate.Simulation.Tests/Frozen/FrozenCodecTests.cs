@@ -84,7 +84,7 @@ public class FrozenCodecTests
     public void The_seeds_upgrade_v010_members_that_run_beside_current_ones()
     {
         var tally = new FaultTally();
-        for (ulong seed = 1; seed <= 40; seed++)
+        for (ulong seed = 1; seed <= 40 && (Amounts.Full || tally[FaultKind.Upgrade] < 5); seed++)
             tally.Add(SimRun.Run(seed, CoreSimulationTests.Options).FaultsByKind);
         Assert.True(tally[FaultKind.Upgrade] >= 5, $"{tally[FaultKind.Upgrade]} upgrades in 40 runs: the seeds exercise too little");
     }

@@ -24,7 +24,8 @@ public class AbandonedTransactionTests
 
     /// <summary>The client stops without closing its connections. Every second transaction is decided, and none is finished.</summary>
     [Theory]
-    [InlineData("raft", 1), InlineData("raft", 100), InlineData("raft", 1_000), InlineData("primary-backup", 1_000)]
+    [InlineData("raft", 1), InlineData("raft", 1_000), InlineData("primary-backup", 100)]
+    [FullData("raft", 100), FullData("primary-backup", 1_000)]
     public void The_rows_of_a_dead_client_are_free_in_time(string protocol, int count)
     {
         Begin(protocol);

@@ -75,6 +75,8 @@ public class BadPartitionTests(ITestOutputHelper? output = null)
     {
         var cluster = new GroupCluster(3);
         cluster.Form(3);
+        foreach (var each in cluster.Clients)
+            each.PauseMicros = 10_000;
         cluster.Run(3_000_000); // wait until the preferred leaders lead
         int bad = cluster.Clients[0].Partition;
         var (member, client) = (cluster.LeaderOf(bad), cluster.Clients[0]);
@@ -120,7 +122,7 @@ public class BadPartitionTests(ITestOutputHelper? output = null)
     [Fact]
     public void A_member_whose_disk_is_full_leads_no_partition()
     {
-        var cluster = new GroupCluster(3);
+        var cluster = new GroupCluster(3) { TimeoutMicros = 30_000_000 };
         cluster.Form(4);
         foreach (var client in cluster.Clients)
             (client.ValueBytes, client.PauseMicros) = (12 * 1024, 4_000);

@@ -4,7 +4,7 @@ namespace Quorate.Simulation.Tests.Groups;
 [Trait("Tier", "Slow")]
 public class ContentionTests
 {
-    [Theory, InlineData("raft", 0), InlineData("zab", 101), InlineData("multi-paxos", 202), InlineData("primary-backup", 303)]
+    [Theory, InlineData("raft", 0), FullData("zab", 101), FullData("multi-paxos", 202), FullData("primary-backup", 303)]
     public void Every_client_commits_and_no_reservation_stays(string protocol, ulong firstSeed) => SeedRange.Run(firstSeed, 1, 40, seed =>
         {
             var simulation = new ContentionSimulation(protocol, seed);

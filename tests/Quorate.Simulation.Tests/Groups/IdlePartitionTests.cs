@@ -15,16 +15,16 @@ public sealed class IdlePartitionTests
             client.Concurrency = 0;
         cluster.Run(4_000_000);
         var (busy, groups) = (cluster.Clients[0], cluster.LeaderOf(cluster.Clients[0].Partition).Member.Groups!.Open);
-        long idle = VisitsInOneSecond(),
+        long idle = VisitsInOnePeriod(),
             written = busy.Written;
         (busy.Concurrency, busy.PauseMicros) = (1, 0);
-        long added = VisitsInOneSecond() - idle;
+        long added = VisitsInOnePeriod() - idle;
         Assert.InRange(added / (busy.Written - written), 1, 15);
 
-        long VisitsInOneSecond()
+        long VisitsInOnePeriod()
         {
             long before = groups.Visits;
-            cluster.Run(1_000_000);
+            cluster.Run((long)Amounts.Of(200_000, 1_000_000));
             return groups.Visits - before;
         }
     }

@@ -8,7 +8,7 @@ namespace Quorate.Simulation.Tests.Groups;
 /// <summary>Tests clusters whose learners hold partitions. Simulated segments have space for five full windows.</summary>
 public class LargeClusterTests
 {
-    [Theory, InlineData("raft"), InlineData("zab"), InlineData("multi-paxos")]
+    [Theory, InlineData("raft"), FullData("zab"), FullData("multi-paxos")]
     public void Large_requests_of_all_members_pass_through_small_windows(string protocol)
     {
         var cluster = Grow(3, 11, protocol);

@@ -18,7 +18,7 @@ public class LogMemoryTests
         return cluster;
     }
 
-    [Theory, InlineData("raft"), InlineData("zab"), InlineData("multi-paxos"), InlineData("primary-backup")]
+    [Theory, InlineData("raft"), FullData("zab"), FullData("multi-paxos"), FullData("primary-backup")]
     public void The_logs_of_a_memory_group_share_one_limit_and_a_restarted_member_catches_up(string protocol)
     {
         var cluster = ClusterWith(16 * MemoryLimits.Mebibyte);

@@ -40,7 +40,7 @@ public class LossTests
     /// 1. A member restarts and becomes a learner. 2. The other follower dies. 3. The leader proposes to restore the learner's vote, which
     /// the two previous voters can no longer decide. 4. The dead member returns empty.
     /// </summary>
-    [Theory, InlineData("raft"), InlineData("multi-paxos"), InlineData("zab")]
+    [Theory, InlineData("raft"), FullData("multi-paxos"), FullData("zab")]
     [Trait("Tier", "Slow")]
     public void A_partition_in_memory_serves_again_when_it_loses_a_voter_during_a_promotion(string protocol)
     {

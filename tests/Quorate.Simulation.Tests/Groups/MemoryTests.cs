@@ -7,7 +7,7 @@ namespace Quorate.Simulation.Tests.Groups;
 [Trait("Tier", "Slow")]
 public class MemoryTests
 {
-    [Theory, InlineData(1UL, "raft"), InlineData(2UL, "zab"), InlineData(3UL, "multi-paxos")]
+    [Theory, InlineData(1UL, "raft"), FullData(2UL, "zab"), FullData(3UL, "multi-paxos")]
     public void Writes_stop_at_the_smallest_reachable_budget_and_a_member_that_was_away_still_catches_up(ulong seed, string protocol)
     {
         var (cluster, chance) = (new GroupCluster(3, seed), new Prng(seed));

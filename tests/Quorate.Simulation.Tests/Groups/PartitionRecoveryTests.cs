@@ -4,7 +4,7 @@ namespace Quorate.Simulation.Tests.Groups;
 [Trait("Tier", "Slow")]
 public class PartitionRecoveryTests
 {
-    [Theory, InlineData("raft", 0), InlineData("zab", 100), InlineData("multi-paxos", 200)]
+    [Theory, InlineData("raft", 0), InlineData("zab", 100), FullData("multi-paxos", 200)]
     public void A_partition_continues_from_its_last_copy(string protocol, ulong firstSeed) =>
         SeedRange.Run(firstSeed, 1, 60, seed => new PartitionRecoverySimulation(protocol, seed).Run());
 
@@ -12,7 +12,7 @@ public class PartitionRecoveryTests
     public void A_raft_partition_that_regains_its_quorum_needs_no_recovery() => new PartitionRecoverySimulation("raft", 29).Run();
 
     /// <summary>Two of four voters are lost, and the leader proposes a configuration of three that can never be chosen.</summary>
-    [Theory, InlineData(212), InlineData(215)]
+    [Theory, InlineData(212), FullData(215)]
     public void A_configuration_that_was_only_proposed_does_not_prevent_the_recovery(ulong seed)
     {
         var simulation = new PartitionRecoverySimulation("multi-paxos", seed) { ChecksRefusal = false };

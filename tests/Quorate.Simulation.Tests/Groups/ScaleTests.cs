@@ -7,26 +7,19 @@ namespace Quorate.Simulation.Tests.Groups;
 [Trait("Tier", "Slow")]
 public class ScaleTests
 {
-    [Fact]
-    public void A_cluster_grows_rebalances_and_shrinks_under_faults()
+    [Theory, InlineData(8, 12), FullData(12, 24), FullData(50, 1_000)]
+    public void A_cluster_grows_rebalances_and_shrinks_under_faults(int members, int partitions)
     {
-        Check(12, 24);
-        if (Amounts.Full)
-            Check(50, 1_000);
-
-        static void Check(int members, int partitions)
-        {
-            var outcome = SeededRun.AssertPasses(
-                1,
-                new SimOptions
-                {
-                    World = WorldKind.Scale,
-                    Members = members,
-                    Partitions = partitions,
-                }
-            );
-            Assert.True(outcome.Faults > 0 && outcome.Operations > 3 * partitions);
-        }
+        var outcome = SeededRun.AssertPasses(
+            1,
+            new SimOptions
+            {
+                World = WorldKind.Scale,
+                Members = members,
+                Partitions = partitions,
+            }
+        );
+        Assert.True(outcome.Faults > 0 && outcome.Operations > 3 * partitions);
     }
 
     /// <summary>The small journal of the simulation holds about 60 logs.</summary>

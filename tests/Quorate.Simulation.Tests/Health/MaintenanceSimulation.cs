@@ -46,7 +46,12 @@ internal sealed class MaintenanceSimulation
     {
         _random = new Prng(seed);
         int members = Math.Min(_random.Chance(0.7) ? 3 : 5, maxMembers);
-        Cluster = new GroupCluster(members, seed, line) { SnapshotBytes = 16 * 1024, TrailingBytes = 4 * 1024 };
+        Cluster = new GroupCluster(members, seed, line)
+        {
+            SnapshotBytes = 16 * 1024,
+            TrailingBytes = 4 * 1024,
+            TimeoutMicros = (long)Amounts.Of(15_000_000, 60_000_000),
+        };
         _gossip = hasGossip ? new GossipLoad(Cluster, seed) : null;
         foreach (var member in Cluster.Members)
             _gossip?.Configure(member);

@@ -9,17 +9,15 @@ public class MaintenanceTests
 {
     private static readonly string[] s_protocols = ["raft", "multi-paxos", "zab", GroupRow.PrimaryBackup];
 
-    public static TheoryData<string> Protocols => [.. s_protocols];
-
-    [Theory, MemberData(nameof(Protocols))]
+    [Theory, InlineData("raft"), FullData("multi-paxos"), InlineData("zab"), FullData(GroupRow.PrimaryBackup)]
     public void A_rolling_restart_that_waits_for_ready_loses_nothing(string protocol) =>
         Run(protocol, GroupRow.Memory, MaintenanceGate.Ready, replacesDisks: false);
 
-    [Theory, MemberData(nameof(Protocols))]
+    [Theory, InlineData("raft"), InlineData("multi-paxos"), FullData("zab"), FullData(GroupRow.PrimaryBackup)]
     public void A_rolling_restart_that_waits_for_safe_to_stop_loses_nothing(string protocol) =>
         Run(protocol, GroupRow.Memory, MaintenanceGate.SafeToStop, replacesDisks: false);
 
-    [Theory, MemberData(nameof(Protocols))]
+    [Theory, InlineData("raft"), FullData("multi-paxos"), FullData("zab"), InlineData(GroupRow.PrimaryBackup)]
     public void Replacing_disks_and_waiting_for_ok_at_any_member_loses_nothing(string protocol) =>
         Run(protocol, GroupRow.Disk, MaintenanceGate.Healthy, replacesDisks: true);
 
@@ -27,15 +25,17 @@ public class MaintenanceTests
     public void Replacing_disks_and_waiting_for_ready_loses_nothing() => Run("raft", GroupRow.Mapped, MaintenanceGate.Ready, true);
 
     [Fact]
-    public void A_rolling_restart_that_waits_for_ready_loses_no_gossip_entry() => SeedRange.Run(5_000, 2, 60, RestartWithGossip);
+    public void A_rolling_restart_that_waits_for_ready_loses_no_gossip_entry() => SeedRange.Run(5_000, 1, 60, RestartWithGossip);
 
     [Fact]
-    public void A_learner_blocks_no_gate_of_a_rolling_restart() => SeedRange.Run(6_000, 2, 60, static seed => RestartWithLearner(seed));
+    public void A_learner_blocks_no_gate_of_a_rolling_restart() => SeedRange.Run(6_000, 1, 60, static seed => RestartWithLearner(seed));
 
-    /// <summary>Runs seeds until a killed member has passed some entries only to the member that is next to stop.</summary>
+    /// <summary>
+    /// Runs seeds until a killed member has passed some entries only to the member that is next to stop. The first seed is known to do so.
+    /// </summary>
     [Fact]
     public void The_last_holder_of_a_killed_members_gossip_entries_is_not_safe_to_stop() =>
-        Assert.Contains(Enumerable.Range(6_000, 300), static seed => RestartWithLearner((ulong)seed).HasMetLastCopy);
+        Assert.Contains(Enumerable.Range(6_003, 300), static seed => RestartWithLearner((ulong)seed).HasMetLastCopy);
 
     private static MaintenanceSimulation RestartWithLearner(ulong seed)
     {

@@ -11,15 +11,15 @@ public class KeyedSimulationTests(ITestOutputHelper output)
 {
     private static readonly SimOptions s_options = new() { World = WorldKind.Keys, FaultMicros = 6_000_000 };
 
-    [Fact]
-    public void The_same_seed_produces_the_same_run() =>
-        Assert.Equal(SimRun.Run(2, s_options), SimRun.Run(2, s_options with { Line = _ => { } }));
+    [Theory, InlineData(5), FullData(2)]
+    public void The_same_seed_produces_the_same_run(ulong seed) =>
+        Assert.Equal(SimRun.Run(seed, s_options), SimRun.Run(seed, s_options with { Line = _ => { } }));
 
     [Fact]
     public void Every_invariant_holds_in_a_group_partitioned_by_key()
     {
         List<KeyStats> seen = [];
-        SeedRange.Run(3, usual: 3, full: 300, seed =>
+        SeedRange.Run(3, usual: 2, full: 300, seed =>
         {
             var outcome = SeededRun.AssertPasses(seed, s_options);
             output.WriteLine($"seed {seed}: {outcome.Keys}");

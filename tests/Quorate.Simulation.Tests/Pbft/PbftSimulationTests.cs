@@ -11,7 +11,7 @@ public class PbftSimulationTests(ITestOutputHelper output)
     [Fact]
     public void The_same_seed_produces_the_same_run()
     {
-        for (ulong seed = 1; seed <= Amounts.Of(2, 6); seed++)
+        for (ulong seed = 1; seed <= Amounts.Of(1, 6); seed++)
             Assert.Equal(SimRun.Run(seed, Options), SimRun.Run(seed, Options with { Line = _ => { } }));
     }
 
@@ -37,7 +37,7 @@ public class PbftSimulationTests(ITestOutputHelper output)
     [Fact]
     public void Correct_members_agree_and_make_progress()
     {
-        ulong seeds = Amounts.Of(8, 1_000);
+        ulong seeds = Amounts.Of(3, 1_000);
         long operations = 0,
             faults = 0;
         for (ulong seed = 0; seed < seeds; seed++)

@@ -34,7 +34,7 @@ public class CombinedMutantTests(ITestOutputHelper output)
     public void A_planted_bug_violates_its_invariant(Mutant mutant)
     {
         var (invariant, simulate, recordedSeed) = s_searches[mutant];
-        var (seed, violation) = PlantedBug.AssertCaughtFromSeed(mutant, recordedSeed, MaxSeeds, simulate, static e => e is BreachException);
+        var (seed, violation) = PlantedBug.AssertFailsFromSeed(mutant, recordedSeed, MaxSeeds, simulate, static e => e is BreachException);
         output.WriteLine($"{mutant}: seed {seed}");
         Assert.Equal(invariant, ((BreachException)violation).Promise);
     }

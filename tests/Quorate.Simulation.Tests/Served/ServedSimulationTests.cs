@@ -10,8 +10,8 @@ public class ServedSimulationTests
     internal static SimOptions Options { get; } = new() { World = WorldKind.Served, FaultMicros = 4_000_000 };
 
     [Theory]
-    [InlineData("raft", 8, 200), InlineData("multi-paxos", 3, 50), InlineData("zab", 4, 50)]
-    [InlineData("totem", 3, 100), InlineData("pbft", 3, 50)]
+    [InlineData("raft", 3, 200), InlineData("multi-paxos", 1, 50), InlineData("zab", 3, 50)]
+    [InlineData("totem", 1, 100), InlineData("pbft", 1, 50)]
     public void All_invariants_hold(string protocol, ulong usualSeeds, ulong fullSeeds) =>
         SeededRun.AssertAllPass(1, Amounts.Of(usualSeeds, fullSeeds), Options with { Protocol = protocol });
 
@@ -28,7 +28,7 @@ public class ServedSimulationTests
     [Fact]
     public void The_same_seed_produces_the_same_run()
     {
-        for (ulong seed = 1; seed <= Amounts.Of(2, 8); seed++)
+        for (ulong seed = 1; seed <= Amounts.Of(1, 8); seed++)
             Assert.Equal(SimRun.Run(seed, Options), SimRun.Run(seed, Options with { Line = _ => { } }));
     }
 }

@@ -9,8 +9,9 @@ namespace Quorate.Simulation.Tests.Shrink;
 public class ScriptTests
 {
     [Theory, InlineData(WorldKind.Core, 15), InlineData(WorldKind.Served, 4), InlineData(WorldKind.Cas, 10)]
-    public void A_recorded_script_reproduces_its_run(WorldKind kind, int seeds)
+    public void A_recorded_script_reproduces_its_run(WorldKind kind, ulong fullSeeds)
     {
+        int seeds = (int)Amounts.Of(2, fullSeeds);
         var options = OptionsOf(kind);
         long faults = 0;
         for (ulong seed = 1; seed <= (ulong)seeds; seed++)

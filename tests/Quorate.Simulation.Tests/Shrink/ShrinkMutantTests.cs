@@ -12,25 +12,10 @@ namespace Quorate.Simulation.Tests.Shrink;
 [Trait("Category", "Mutants")]
 public class ShrinkMutantTests(ITestOutputHelper output)
 {
-    /// <summary>Gets one case or two per kind of simulation. The full tier adds two slow ones.</summary>
-    public static TheoryData<WorldKind, Mutant, int> Cases()
-    {
-        var cases = new TheoryData<WorldKind, Mutant, int>
-        {
-            { WorldKind.Core, Mutant.AckUngated, 3 },
-            { WorldKind.Core, Mutant.VoteForgottenInTerm, 4 },
-            { WorldKind.Served, Mutant.SyncAnsweredLocally, 4 },
-            { WorldKind.Cas, Mutant.RegisterReadFromPhaseOne, 4 },
-        };
-        if (Amounts.Full)
-        {
-            cases.Add(WorldKind.Core, Mutant.CommitOlderTermByCounting, 4);
-            cases.Add(WorldKind.Core, Mutant.AcknowledgeBeforeSync, 4);
-        }
-        return cases;
-    }
-
-    [Theory, MemberData(nameof(Cases))]
+    [Theory]
+    [InlineData(WorldKind.Core, Mutant.AckUngated, 3), InlineData(WorldKind.Core, Mutant.VoteForgottenInTerm, 4)]
+    [FullData(WorldKind.Core, Mutant.CommitOlderTermByCounting, 4), FullData(WorldKind.Core, Mutant.AcknowledgeBeforeSync, 4)]
+    [FullData(WorldKind.Served, Mutant.SyncAnsweredLocally, 4), FullData(WorldKind.Cas, Mutant.RegisterReadFromPhaseOne, 4)]
     public void The_failing_run_of_a_planted_bug_shrinks_to_a_few_faults(WorldKind kind, Mutant mutant, int mostFaults)
     {
         var options = ScriptTests.OptionsOf(kind) with { Mutant = mutant };

@@ -46,7 +46,7 @@ public class ShrinkTests
     public void A_scenario_file_reproduces_its_run(WorldKind kind, string protocol = "raft")
     {
         var options = ScriptTests.OptionsOf(kind) with { Protocol = protocol };
-        for (ulong seed = 1; seed <= 4; seed++)
+        for (ulong seed = 1; seed <= Amounts.Of(1, 4); seed++)
         {
             var record = new WorldRecord();
             var original = SimRun.Run(seed, options with { Record = record });

@@ -3,6 +3,10 @@ namespace Quorate.Simulation.Tests.Support;
 /// <summary>Runs a simulation with consecutive seeds, and reports each seed that violates an invariant.</summary>
 internal static class SeedRange
 {
+    /// <summary>Returns a few seeds that together reach what a test needs, or the whole range in `./test --full`.</summary>
+    public static IEnumerable<ulong> Sample(ulong first, ulong last, ulong[] chosen) =>
+        Amounts.Full ? Enumerable.Range(0, (int)(last - first + 1)).Select(i => first + (ulong)i) : chosen;
+
     /// <param name="first">The first seed.</param>
     /// <param name="usual">The usual number of seeds, as for <see cref="Amounts.Seeds"/>.</param>
     /// <param name="full">The number of seeds in `./test --full`.</param>

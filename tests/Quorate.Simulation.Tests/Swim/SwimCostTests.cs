@@ -29,7 +29,7 @@ public class SwimCostTests(ITestOutputHelper output)
     {
         var world = Of(200, SwimFaultProfile.Calm, 1);
         var times = new List<long>();
-        for (int i = 0; i < 8; i++)
+        for (int i = 0; i < (int)Amounts.Of(1, 8); i++)
         {
             world.RunFor(2 * Second + i * 77_000);
             var gone = world.Nodes[10 + i * 20];
@@ -47,12 +47,14 @@ public class SwimCostTests(ITestOutputHelper output)
     public void One_of_200_members_sends_less_than_five_kilobytes_per_second()
     {
         var world = Of(200, SwimFaultProfile.Calm, 2);
-        world.RunFor(10 * Second);
+        int idleSeconds = (int)Amounts.Of(2, 20),
+            busySeconds = (int)Amounts.Of(6, 20);
+        world.RunFor(idleSeconds / 2 * Second);
         long before = world.Bytes;
-        world.RunFor(20 * Second);
-        long quiet = (world.Bytes - before) / 20 / 200;
+        world.RunFor(idleSeconds * Second);
+        long quiet = (world.Bytes - before) / idleSeconds / 200;
         before = world.Bytes;
-        for (int i = 0; i < 20; i++) // each member's load changes every second, and a member dies every other second
+        for (int i = 0; i < busySeconds; i++) // each member's load changes every second, and a member dies every other second
         {
             if (i % 2 == 0)
                 world.Nodes[20 + i].End();
@@ -61,7 +63,7 @@ public class SwimCostTests(ITestOutputHelper output)
                     node.Change(node.Core.State.Own.Properties! with { Load = (byte)(i + node.Number) });
             world.RunFor(Second);
         }
-        long busy = (world.Bytes - before) / 20 / 200;
+        long busy = (world.Bytes - before) / busySeconds / 200;
         output.WriteLine($"bytes per second and member: {quiet} when idle, {busy} with a death every other second and changing loads");
         Assert.True(busy < 5_000, $"{busy} bytes per second");
     }

@@ -16,7 +16,7 @@ public class GroupSimulationTests(ITestOutputHelper output)
     public void The_same_seed_produces_the_same_run() =>
         Assert.Equal(SimRun.Run(2, s_options), SimRun.Run(2, s_options with { Line = _ => { } }));
 
-    [Theory, InlineData("raft", 3), InlineData("zab", 1)]
+    [Theory, InlineData("raft", 2), FullData("zab", 1)]
     public void All_invariants_hold_in_the_partition_of_a_group(string protocol, int seeds)
     {
         if (Amounts.Full)

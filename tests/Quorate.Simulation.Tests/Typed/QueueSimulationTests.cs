@@ -22,7 +22,7 @@ public class QueueSimulationTests(ITestOutputHelper output)
         Assert.True(seen is { Completed: > 20, Records: > 20, Messages: > 20, Together: > 5, Counted: > 3, Moves: > 10 }, seen.ToString());
     }
 
-    [Theory, InlineData("raft", 3), InlineData("zab", 1), InlineData("totem", 1)]
+    [Theory, InlineData("raft", 1), FullData("zab", 1), FullData("totem", 1)]
     public void All_invariants_of_queues_and_related_primitives_hold(string protocol, int seeds)
     {
         if (Amounts.Full)

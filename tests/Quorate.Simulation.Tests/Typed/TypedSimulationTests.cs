@@ -41,7 +41,7 @@ public class TypedSimulationTests(ITestOutputHelper output)
         SeededRun.AssertPasses(seed, Options with { Protocol = protocol });
     }
 
-    [Theory, InlineData("raft"), InlineData("multi-paxos"), InlineData("zab"), InlineData("totem"), InlineData("pbft")]
+    [Theory, InlineData("raft"), FullData("multi-paxos"), FullData("zab"), FullData("totem"), FullData("pbft")]
     public void Revocations_under_faults_never_give_a_lock_two_owners(string protocol)
     {
         long revocations = 0;
@@ -61,7 +61,7 @@ public class TypedSimulationTests(ITestOutputHelper output)
             SeededRun.AssertPasses(seed, Options with { World = WorldKind.Rumours });
     }
 
-    [Theory, InlineData("raft", 6), InlineData("multi-paxos", 3), InlineData("zab", 3), InlineData("totem", 3), InlineData("pbft", 4)]
+    [Theory, InlineData("raft", 6), InlineData("multi-paxos", 3), InlineData("zab", 3), InlineData("totem", 3), FullData("pbft", 4)]
     public void All_invariants_of_locks_and_data_hold(string protocol, int seeds)
     {
         if (Amounts.Full)

@@ -15,7 +15,8 @@ public class BackupSimulationTests(Xunit.Abstractions.ITestOutputHelper output)
     [Fact]
     public void No_confirmed_backup_contains_part_of_a_transfer()
     {
-        var users = new List<BackupUser>();
+        int verified = 0,
+            voided = 0;
         string[] protocols = ["raft", "zab", "multi-paxos"];
         foreach (ulong seed in (ulong[])[17, 19, 24]) // in many other seeds, faults leave too little time to complete a backup
         {
@@ -26,12 +27,16 @@ public class BackupSimulationTests(Xunit.Abstractions.ITestOutputHelper output)
                 FaultMicros = 12_000_000,
             };
             var world = new ServedWorld(seed, options);
-            users.AddRange(new BackupUser(world, seed), new BackupUser(world, ~seed));
+            BackupUser[] users = [new(world, seed), new(world, ~seed)];
             world.Run();
+            (verified, voided) = (verified + users.Sum(static user => user.Verified), voided + users.Sum(static user => user.Voided));
+            output.WriteLine($"up to seed {seed}, {verified} backups with transfers were verified, and {voided} were void");
+            if (IsEnough() && !Amounts.Full)
+                break;
         }
-        (int verified, int voided) = (users.Sum(static user => user.Verified), users.Sum(static user => user.Voided));
-        output.WriteLine($"{verified} backups with transfers were verified, and {voided} were void");
-        Assert.True(verified > 5 && voided > 0);
+        Assert.True(IsEnough());
+
+        bool IsEnough() => verified > 5 && voided > 0;
     }
 
     /// <summary>Copies the bank's partitions from random members, with random pauses and with holds that are often too short.</summary>

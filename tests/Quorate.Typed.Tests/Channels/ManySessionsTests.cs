@@ -6,7 +6,7 @@ namespace Quorate.Typed.Tests.Channels;
 [Trait("Tier", "Slow")]
 public sealed class ManySessionsTests
 {
-    [Theory, InlineData(0), InlineData(400), InlineData(800)]
+    [Theory, FullData(0), InlineData(400), FullData(800)]
     public void A_session_among_many_expires_when_it_would_expire_alone(int startMillis)
     {
         int alone = MillisUntilExpiry(0, startMillis);

@@ -245,7 +245,7 @@ public sealed class SharedConnectionTests
         Assert.True(first.Member.Groups!.Find(silent)!.Sessions.IsSilent);
     }
 
-    [Theory, InlineData(1UL, 16), InlineData(2UL, 200), InlineData(3UL, Limits.ChannelWindowBytes)]
+    [Theory, InlineData(1UL, 16), InlineData(2UL, 200), FullData(3UL, Limits.ChannelWindowBytes)]
     [Trait("Tier", "Slow")]
     public void Writes_take_effect_once_and_no_session_outlives_its_expiry_under_faults(ulong seed, int window)
     {

@@ -53,12 +53,12 @@ public class LinkFuzzTests
             var byzantine = cluster.Members[(int)(seed % 4)];
             cluster.Filter = frame => frame.From == byzantine && fields.OneIn(5) ? fields.Damage(frame.Body) : null;
             int before = cluster.Writes;
-            cluster.RunUntil(() => cluster.Writes > before + 200);
+            cluster.RunUntil(() => cluster.Writes > before + (int)Amounts.Of(80, 200));
         }
     }
 
     /// <summary>Members wait twice the longest serving time that any of them reports. Twice the first value overflows.</summary>
-    [Theory, InlineData(3L << 61), InlineData(1L << 60)]
+    [Theory, InlineData(3L << 61), FullData(1L << 60)]
     public void With_pbft_one_member_cannot_change_when_sessions_expire(long serveMicros)
     {
         const int serveMicrosAt = 1 + 3 * sizeof(long) + 1 + 5 * sizeof(long);

@@ -22,13 +22,18 @@ public sealed class BarrierModelTests
         int opened = 0,
             canceled = 0,
             ended = 0;
-        for (ulong seed = 1; seed <= 40; seed++)
+        int seeds = (int)Amounts.Of(12, 40),
+            least = seeds * 5 / 2;
+        for (ulong seed = 1; seed <= (ulong)seeds; seed++)
         {
             var run = new ModelRun(isLeaderless, seed);
             run.Execute(400);
             (opened, canceled, ended) = (opened + run.Opened, canceled + run.Canceled, ended + run.Ended);
         }
-        Assert.True(opened > 100 && canceled > 100 && ended > 100, $"{opened} releases, {canceled} cancellations, {ended} ended sessions");
+        Assert.True(
+            opened > least && canceled > least && ended > least,
+            $"{opened} releases, {canceled} cancellations, {ended} ended sessions"
+        );
     }
 
     private sealed class ModelRun

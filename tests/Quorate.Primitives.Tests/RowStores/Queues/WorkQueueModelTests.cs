@@ -16,7 +16,8 @@ public sealed class WorkQueueModelTests
     public void A_work_queue_matches_two_lists(bool isLeaderless)
     {
         var seen = new Dictionary<string, int>();
-        for (ulong seed = 1; seed <= 40; seed++)
+        int seeds = (int)Amounts.Of(16, 40);
+        for (ulong seed = 1; seed <= (ulong)seeds; seed++)
             new ModelRun(isLeaderless, seed, seen).Execute(400);
         string[] expected =
         [
@@ -38,7 +39,9 @@ public sealed class WorkQueueModelTests
             "removed",
             "requeued",
         ];
-        Assert.All(expected, what => Assert.True(seen.GetValueOrDefault(what) > 10, $"{what}: {seen.GetValueOrDefault(what)} times"));
+        Assert.All(expected, what =>
+            Assert.True(seen.GetValueOrDefault(what) > seeds / 4, $"{what}: {seen.GetValueOrDefault(what)} times")
+        );
     }
 
     private sealed class ModelRun
