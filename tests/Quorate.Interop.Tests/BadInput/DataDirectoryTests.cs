@@ -136,7 +136,7 @@ public sealed class DataDirectoryTests
     [Fact]
     public void A_torn_tail_is_truncated_and_all_earlier_writes_remain()
     {
-        for (var round = 0; round < 3; round++)
+        for (var round = 0; round < (Amounts.Full ? 3 : 1); round++)
         {
             using var m = WriteAndKill(
                 s =>

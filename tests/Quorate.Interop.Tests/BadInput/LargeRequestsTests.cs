@@ -1,9 +1,10 @@
 using Quorate.TestKit.Jute;
+using Xunit.Abstractions;
 
 namespace Quorate.Interop.Tests.BadInput;
 
 /// <summary>Checks requests at the largest values of jute.maxbuffer. Each request becomes one log entry.</summary>
-public sealed class LargeRequestsTests
+public sealed class LargeRequestsTests(ITestOutputHelper output)
 {
     private const int Largest = 4_186_112,
         EightMebibytes = 8_388_608;
@@ -54,13 +55,22 @@ public sealed class LargeRequestsTests
     [Theory, MemberData(nameof(Clusters))]
     public void A_new_cluster_replicates_requests_of_8_MiB(string protocol, int members)
     {
-        using var ensemble = ProcessCluster.Start(members, new ClusterOptions { Protocol = protocol, Arguments = Limit(EightMebibytes) });
+        using var ensemble = ProcessCluster.Start(
+            members,
+            new ClusterOptions
+            {
+                Protocol = protocol,
+                Arguments = Limit(EightMebibytes),
+                Log = output.WriteLine,
+            }
+        );
         var late = ensemble.Follower();
         late.Kill();
-        using (var s = new RawSession(ensemble.Follower().Port))
+        using (var s = new RawSession(ensemble.Follower().Port, 40_000))
         {
+            // These writes share the disk with the spare segments of all new members, and with other tests.
             for (var i = 0; i < 3; i++)
-                _ = s.Must(Op.Create, Op.CreateBody("/n" + i, s_large, Acl.Open, 0));
+                _ = s.Must(Op.Create, Op.CreateBody("/n" + i, s_large, Acl.Open, 0), Wait.Seconds);
             s.Connection.Send(RawConnection.Request(99, Op.Create, Op.CreateBody("/m0", [.. s_large, 1], Acl.Open, 0)).AsSpan(0, 64));
             Assert.Empty(s.Connection.ReadToEnd());
         }

@@ -32,7 +32,10 @@ public sealed class MemoryBudgetTests
         return batch;
     }
 
-    [Theory, InlineData(Large, 3_000), InlineData(8, Large)]
+    /// <summary>Gets the sizes of the nodes that fill the member before and after the deletes.</summary>
+    public static TheoryData<int, int> Sizes => Amounts.Full ? new() { { Large, 3_000 }, { 8, Large } } : new() { { 8, Large } };
+
+    [Theory, MemberData(nameof(Sizes))]
     public void A_full_member_survives_a_snapshot_and_a_restart_and_takes_writes_again_after_deletes(int size, int laterSize)
     {
         using var member = new LimitedMember(Heap, "snapshotDueBytes=1048576");
