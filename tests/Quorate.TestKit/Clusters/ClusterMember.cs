@@ -9,7 +9,7 @@ public sealed class ClusterMember : ServerProcess
         : base(Path.Join(cluster.Directory, $"{id}"), id, Ports.Free())
     {
         _cluster = cluster;
-        Program = Options.Program ?? TestedCommand.Path;
+        Program = Options.Program ?? (Options.Record ? TestedCommand.Managed : TestedCommand.Path);
         Data = Path.Join(Directory, "data");
         AdvertisedPeerPort = PeerPort;
     }
@@ -87,7 +87,7 @@ public sealed class ClusterMember : ServerProcess
     {
         List<(string, string)> environment = [.. Options.Environment];
         if (Options.HeapLimit > 0)
-            environment.Add(("DOTNET_GCHeapHardLimit", $"0x{Options.HeapLimit:x}"));
+            environment.Add(("DOTNET_GCHeapHardLimit", $"{Options.HeapLimit:x}")); // Native AOT ignores a value with 0x.
         if (Options.OwnClocks)
             environment.AddRange(OwnClockVariables());
         return ChildProcess.Start(Command(), new ChildOptions { Environment = environment, FileLimit = Options.FileLimit });

@@ -9,6 +9,14 @@ public sealed record ClusterOptions
     /// <summary>The digest of <see cref="SuperPassword"/>.</summary>
     public const string SuperDigest = "super:D/InIHSb7yEEbrWz8b9l71RjZJU=";
 
+    /// <summary>
+    /// The smallest segment size at which three members have full write windows. A new member fills four segments with zeros.
+    /// </summary>
+    public const int SmallSegmentBytes = 24 * 1024 * 1024;
+
+    /// <summary>The setting for <see cref="SmallSegmentBytes"/>. It is implied for every protocol except Totem and PBFT.</summary>
+    public static readonly string SmallSegments = $"segmentBytes={SmallSegmentBytes}";
+
     /// <summary>Gets the replication protocol. For <c>pbft</c>, the cluster also creates the members' keys.</summary>
     public string Protocol { get; init; } = "raft";
 
@@ -18,7 +26,8 @@ public sealed record ClusterOptions
     /// <summary>Gets additional arguments of <c>quorate serve</c>.</summary>
     public IReadOnlyList<string> Arguments { get; init; } = [];
 
-    /// <summary>Gets the executable, such as an older release. The default is <see cref="TestedCommand.Path"/>.</summary>
+    /// <summary>Gets the executable, such as an older release.</summary>
+    /// <remarks>The default is <see cref="TestedCommand.Path"/>, or <see cref="TestedCommand.Managed"/> with <see cref="Record"/>.</remarks>
     public string? Program { get; init; }
 
     /// <summary>Gets the election timeout, or null for the product's default of 150 ms.</summary>
@@ -59,6 +68,8 @@ public sealed record ClusterOptions
     internal IEnumerable<string> ImpliedSettings()
     {
         yield return $"tickTime={TickTime}";
+        if (Protocol is not ("totem" or "pbft"))
+            yield return SmallSegments;
         if (SuperUser)
             yield return $"DigestAuthenticationProvider.superDigest={SuperDigest}";
         if (ElectionTimeoutMs is not { } timeout || Protocol is not ("raft" or "multi-paxos" or "zab"))

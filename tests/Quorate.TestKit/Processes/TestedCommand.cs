@@ -8,10 +8,12 @@ public static class TestedCommand
 #if MUTANTS
     private const string BuildCommand = "dotnet build src/Quorate.Cli -c Release -p:Mutants=true";
     private static readonly string? s_configured = Beside();
+    private static string? Native => null;
     private static readonly string[] s_builds = ["src/Quorate.Cli/bin/mutants/Release/net10.0"];
 #else
     private const string BuildCommand = "dotnet build src/Quorate.Cli -c Release";
     private static readonly string? s_configured = Environment.GetEnvironmentVariable("TESTED_COMMAND") ?? Beside();
+    private static string? Native => Environment.GetEnvironmentVariable("NATIVE_COMMAND") is [_, ..] path ? path : null;
     private static readonly string[] s_builds =
     [
         ".build/current",
@@ -20,14 +22,18 @@ public static class TestedCommand
     ];
 #endif
 
-    private static readonly Lazy<string> s_path = new(() => s_configured ?? NewestBuild());
+    private static readonly Lazy<string> s_managed = new(() => s_configured ?? NewestBuild());
+
+    /// <summary>Gets the path of the executable that starts fastest: NATIVE_COMMAND if it is set, otherwise <see cref="Managed"/>.</summary>
+    /// <remarks>The native build has no flight recorder, and no <c>replay</c>, <c>sim</c>, <c>explore</c>, <c>bench</c> or <c>chaos</c>.</remarks>
+    public static string Path => Native ?? Managed;
 
     /// <summary>
-    /// Gets the path of the executable: TESTED_COMMAND if it is set, otherwise the copy beside the tests if their project references the
-    /// command, otherwise the newest build in this checkout. Tests with planted bugs ignore TESTED_COMMAND.
+    /// Gets the path of the executable for the .NET runtime: TESTED_COMMAND if it is set, otherwise the copy beside the tests if their
+    /// project references the command, otherwise the newest build in this checkout. Tests with planted bugs ignore both variables.
     /// </summary>
     /// <exception cref="InvalidOperationException">The command has not been built.</exception>
-    public static string Path => s_path.Value;
+    public static string Managed => s_managed.Value;
 
     /// <summary>Runs the command and waits until it exits.</summary>
     public static ProcessResult Run(params string[] arguments) => ChildProcess.Run([Path, .. arguments]);
