@@ -1,18 +1,18 @@
 # shellcheck shell=bash
 # The part of ./test that selects the projects and divides their tests into jobs.
 #
-# Each job has one of three lanes:
+# Each job has one of two lanes:
 #   timed   It uses processes, sockets or real clocks, and mostly waits. These jobs run one after another.
 #   cpu     It only computes. Two of these jobs run beside the timed one, and get the processor time that it leaves idle.
-#   busy    It starts so many processes that it uses both cores, and would starve a cpu job. These jobs run last, one after another.
 # Within a job, a few test classes run at once. Tests with the trait Category=Exclusive form a timed job that runs one test at a time.
 # Tests with the trait Category=Simulated form a cpu job.
 
-# The lanes of the projects. All others are timed.
-cpu_projects=" Kernel Primitives Protocols Runtime Simulation Style Typed ZooKeeper "
-busy_projects=" Browser Cli Contract Interop Packages "
-# These start first, so that no long job starts when the other lanes are about to finish.
-longest_first=(Simulation Interop Contract Cli Browser Packages)
+# The projects in the cpu lane. All others are timed.
+cpu_projects=" Kernel Packages Primitives Protocols Runtime Simulation Style Typed ZooKeeper "
+# These start first, so that no long job starts when the other lane is about to finish.
+longest_first=(Simulation Packages)
+# The projects that start so many processes that the native command pays off, and how many classes then run at once.
+native_threads=" Browser=4 Cli=5 Contract=6 Interop=6 "
 # The projects that need a build of an earlier release.
 release_projects=" Packages Upgrade "
 # In --full, each class of these projects is a job of its own, so that an interrupted run loses little.
@@ -58,25 +58,25 @@ select_projects() {
     [ ${#projects[@]} -gt 0 ] || abort "The quick tier has no tests in these projects. Use: ./test --all ${words[*]}"
 }
 
-# Prints one line per class: LANE JOB STEP DLL FILTER.
+# Prints one line per class: LANE JOB BUILD DLL FILTER.
 plan_classes() {
-    local lane=$1 name=$2 step=$3 dll=$4 class classes
+    local lane=$1 name=$2 needs=$3 dll=$4 class classes
     classes=$(dotnet test "$dll" --list-tests | sed -nE 's/^    ([A-Za-z0-9_.+]+)\.[^.(]+(\(.*)?$/\1/p' | sort -u)
-    [ -n "$classes" ] || echo "$lane $name $step $dll"
+    [ -n "$classes" ] || echo "$lane $name $needs $dll"
     for class in $classes; do
-        echo "$lane $name.${class#*.Tests.} $step $dll FullyQualifiedName~$class."
+        echo "$lane $name.${class#*.Tests.} $needs $dll FullyQualifiedName~$class."
     done
 }
 
-# Prints one line per job: LANE JOB STEP DLL [FILTER]. STEP is the build that the job needs, or "-".
+# Prints one line per job: LANE JOB BUILD DLL [FILTER]. BUILD is the further build that the job needs, or "-".
 plan_project() {
-    local project=$1 name lane=timed step=- dll filter rest
+    local project=$1 name lane=timed needs=- dll filter rest
     name=$(name_of "$project")
     dll=$project/bin/Release/net10.0/${project##*/}.dll
     [ "$name" != Net8 ] || dll=${dll/net10.0/net8.0}
     [[ $cpu_projects != *" $name "* ]] || lane=cpu
-    [[ $busy_projects != *" $name "* ]] || lane=busy
-    [[ $release_projects != *" $name "* ]] || step=releases
+    [[ $tier != all || $native_threads != *" $name="* ]] || needs=native
+    [[ $release_projects != *" $name "* ]] || needs=releases
     case $tier in
         quick) filter='Tier!=Slow&Tier!=Full&' ;;
         all) filter='Tier!=Full&' ;;
@@ -84,21 +84,20 @@ plan_project() {
     esac
     rest=$filter
     if [ "$tier" = full ] && [[ $divided_projects == *" $name "* ]]; then
-        plan_classes $lane "$name" $step "$dll"
+        plan_classes $lane "$name" $needs "$dll"
     else
         if uses_trait "$project" Category Simulated; then
-            echo "cpu $name.Simulated $step $dll ${rest}Category=Simulated"
+            echo "cpu $name.Simulated $needs $dll ${rest}Category=Simulated"
             rest+='Category!=Simulated&'
         fi
         if uses_trait "$project" Category Exclusive; then
-            echo "timed $name.Exclusive $step $dll ${rest}Category=Exclusive"
+            echo "timed $name.Exclusive $needs $dll ${rest}Category=Exclusive"
             rest+='Category!=Exclusive&'
         fi
-        echo "$lane $name $step $dll ${rest%&}"
+        echo "$lane $name $needs $dll ${rest%&}"
     fi
     if [ "$tier" != quick ] && uses_trait "$project" Category Mutants; then
-        [ $lane = busy ] || lane=cpu
-        echo "$lane $name.Mutants mutants ${dll/bin/bin/mutants} ${filter}Category=Mutants"
+        echo "cpu $name.Mutants mutants ${dll/bin/bin/mutants} ${filter}Category=Mutants"
     fi
 }
 

@@ -4,10 +4,10 @@
 # Installs the Debian packages that the tests use. Without apt or root, the tests that need a missing program are skipped.
 install_packages() {
     command -v apt-get >/dev/null && [ "$(id -u)" -eq 0 ] || return 0
-    local package missing=() packages=(xz-utils)
+    local package missing=() packages=(xz-utils) options=(-q -y --no-install-recommends)
     if [ "$tier" != quick ]; then
         packages+=(zookeeper zookeeper-bin default-jdk-headless python3-kazoo python3-pure-sasl strace faketime chromium postgresql)
-        packages+=(chromium-headless-shell prometheus docker-compose systemd iproute2 curl)
+        packages+=(chromium-headless-shell prometheus docker-compose systemd iproute2 curl gcc libc6-dev)
         command -v npm >/dev/null || packages+=(npm)
     fi
     for package in "${packages[@]}"; do
@@ -15,7 +15,7 @@ install_packages() {
     done
     [ ${#missing[@]} -gt 0 ] || return 0
     say "installing ${missing[*]}"
-    { apt-get update -q && DEBIAN_FRONTEND=noninteractive apt-get install -q -y --no-install-recommends "${missing[@]}"; } \
+    { apt-get update -q && DEBIAN_FRONTEND=noninteractive apt-get install "${options[@]}" "${missing[@]}"; } \
         >"$results/apt.log" 2>&1 || say "some packages could not be installed; see $results/apt.log"
 }
 
@@ -102,17 +102,34 @@ build_releases() {
     fi
 }
 
-# Runs build_STEP once per run, and returns its result. A second caller waits for the first.
-require_step() {
-    local step=$results/steps/$1 start
-    {
-        flock 7
-        if [ ! -e "$step.code" ]; then
-            start=$SECONDS
-            "build_$1" >"$step.log" 2>&1 7>&-
-            echo $? >"$step.code"
-            say "built the $1 in $((SECONDS - start)) s"
-        fi
-    } 7>"$step.lock"
-    [ "$(<"$step.code")" -eq 0 ]
+# Compiles the command with Native AOT, which saves far more time than it takes (tests/Quorate.TestKit/README.md).
+build_native() {
+    if [ "$(uname -sm)" != "Linux x86_64" ] || ! { command -v clang || command -v gcc; }; then
+        say "the native command needs Linux on x64 with clang or gcc, so the tests use the ordinary one and take longer" >&6
+        return
+    fi
+    dotnet publish src/Quorate.Cli -c Release -v quiet -nologo -o "${native_command%/*}" \
+        -p:AheadFor=linux-x64 -p:Native=true -p:NativeDebugSymbols=false -p:RunAnalyzers=false 8>&-
+}
+
+# Runs build_NAME for each of these names that a queued job needs.
+build_if_needed() {
+    local name start log
+    for name; do
+        grep -qE "^[^ ]+ $name " "$results"/*.queue || continue
+        start=$SECONDS log=$results/builds/$name.log
+        "build_$name" 6>&1 >"$log" 2>&1 || touch "$results/builds/$name.failed"
+        say "the $name build took $((SECONDS - start)) s"
+    done
+}
+
+# The native compiler uses only one core at times, so the other builds run beside it.
+build_further() {
+    native_command=$PWD/.build/native/Quorate.Cli
+    rm -f "$native_command"
+    build_if_needed native &
+    build_if_needed mutants releases &
+    wait
+    export NATIVE_COMMAND=
+    [ ! -x "$native_command" ] || NATIVE_COMMAND=$native_command
 }

@@ -25,7 +25,7 @@ open_results() {
         resume=false
     fi
     $resume || rm -rf "$results"
-    rm -rf "$results/steps" && mkdir -p "$results/steps" && echo "$sources" >"$results/sources" || exit 1
+    rm -rf "$results/builds" && mkdir -p "$results/builds" && echo "$sources" >"$results/sources" || exit 1
 }
 
 # record JOB PASSED FAILED SKIPPED WALL_SECONDS CPU_SECONDS

@@ -17,6 +17,7 @@ execute() {
         [ -s "$dotnet8" ] || { echo "[SKIP] needs the ASP.NET Core 8 runtime, or micromamba to install it"; return 77; }
         settings+=("RunConfiguration.DotNetHostPath=$(<"$dotnet8")")
     fi
+    [[ -z $NATIVE_COMMAND || ! $native_threads =~ \ $job=([0-9]+) ]] || settings+=("xUnit.MaxParallelThreads=${BASH_REMATCH[1]}")
     [[ $job != *.Exclusive ]] || settings+=(xUnit.ParallelizeTestCollections=false)
     timeout -k 10 $seconds dotnet test "$dll" ${filter:+--filter "$filter"} --results-directory "$results" \
         --logger "console;verbosity=minimal" --logger "trx;LogFileName=$job.trx" -- "${settings[@]}"
@@ -45,10 +46,10 @@ count() {
 }
 
 run_job() {
-    local job=$1 step=$2 dll=$3 filter=${4:-} log=$results/$1.log TIMEFORMAT='%0R %0U %0S' code wall user system counts
+    local job=$1 needs=$2 dll=$3 filter=${4:-} log=$results/$1.log TIMEFORMAT='%0R %0U %0S' code wall user system counts
     rm -f "$results/$job.count"
-    if [ "$step" != - ] && ! require_step "$step"; then
-        { print_errors "$results/steps/$step.log"; echo "  Failed $job: the $step do not build; see $results/steps/$step.log"; } >"$log"
+    if [ -e "$results/builds/$needs.failed" ]; then
+        { print_errors "$results/builds/$needs.log"; echo "  Failed $job: the $needs build failed; see $results/builds/$needs.log"; } >"$log"
         record "$job" 0 1 0 0 0
         return
     fi
@@ -75,21 +76,12 @@ use_idle_time() {
     export DOTNET_gcConcurrent=0 DOTNET_GCgen0size=0x2000000
 }
 
-# Builds what later jobs need, while the first jobs run.
-build_steps() {
-    local step
-    for step in $(cat "$results"/*.queue | awk '$2 != "-" && !seen[$2]++ { print $2 }'); do
-        require_step "$step"
-    done
-}
-
-# Jobs that need a further build come last.
 fill_queues() {
     local lane job rest
-    for lane in timed cpu busy; do : >"$results/$lane.queue"; done
+    for lane in timed cpu; do : >"$results/$lane.queue"; done
     while read -r lane job rest; do
         if has_passed "$job"; then say "$job has already passed"; else echo "$job $rest" >>"$results/$lane.queue"; fi
-    done < <(awk '$3 == "-"' "$results/plan"; awk '$3 != "-"' "$results/plan")
+    done <"$results/plan"
 }
 
 stop_children() {
@@ -103,13 +95,8 @@ stop_children() {
 }
 
 run_jobs() {
-    # Background workers ignore Ctrl+C, so this script stops them.
-    trap 'stop_children $$; exit 130' INT TERM
-    fill_queues
     work timed &
-    (use_idle_time; build_steps; work cpu) &
     (use_idle_time; work cpu) &
-    wait
-    work busy &
+    (use_idle_time; work cpu) &
     wait
 }
