@@ -55,8 +55,19 @@ public sealed class ReconfigTests
     {
         await using var cluster = new ServerLineCluster(o => o.Protocol = "totem");
         cluster.Start(3, [.. cluster.StartAll(1, 2), cluster.Line(3)]);
-        (await cluster.ConnectAsync(2)).Connection.Send(RawConnection.Request(100, Reconfig, Body(cluster.Line(3))));
-        await cluster.WaitUntilAsync(() => cluster[3].QueryAsync(m => m.Sessions.Configuration.VoterCount == 3));
+        Exception? interruption = null;
+        await Wait.UntilAsync(
+            async () =>
+            {
+                // A ring that forms again on a busy machine drops the change, so the client repeats it.
+                interruption = await Record.ExceptionAsync(async () =>
+                    (await cluster.ConnectAsync(2)).Call(Reconfig, Body(cluster.Line(3)))
+                );
+                return await cluster[3].QueryAsync(m => m.Sessions.Configuration.VoterCount == 3);
+            },
+            "the ring has three voters",
+            details: () => $"The last request ended with: {interruption}"
+        );
     }
 
     [Fact]
