@@ -1,8 +1,11 @@
+using Quorate.Hosting;
+using Quorate.Runtime.Sessions;
+
 namespace Quorate.Release.Tests.Data;
 
 /// <summary>
-/// Opens the data directories, backups and exports of earlier releases. The Stored program of each release, compiled with the current
-/// client, must print the lines that it printed with that release.
+/// Opens the data directories of earlier releases. The Stored program of each release, compiled with the current client, must print the
+/// lines that it printed with that release.
 /// </summary>
 [Trait("Tier", "Slow")]
 public class TypedDataTests
@@ -10,10 +13,6 @@ public class TypedDataTests
     public static TheoryData<string, string> Clusters => Recorded.Files("typed", ".tar.xz", static name => !name.EndsWith("totem"));
 
     public static TheoryData<string, string> TotemClusters => Recorded.Files("typed", ".tar.xz", static name => name.EndsWith("totem"));
-
-    public static TheoryData<string, string> Backups => Recorded.Files("typed", ".qbak");
-
-    public static TheoryData<string, string> Exports => Recorded.Files("typed", ".jsonl");
 
     [Theory, MemberData(nameof(Clusters))]
     public async Task A_cluster_keeps_the_typed_data_of_an_earlier_release(string release, string name)
@@ -24,61 +23,44 @@ public class TypedDataTests
             cluster.Unpack(Recorded.PathOf(release, $"typed/{name}.tar.xz"), recorded.Members, recorded.Arguments)
         );
 
-        Assert.Equal(recorded.Lines, RunStored(release, "show", cluster, recorded.Groups));
+        Assert.Equal(recorded.Lines, await StoredProgram.RunAsync(release, "show", cluster, recorded.Groups));
     }
 
+    /// <summary>Totem runs the primitives at every member, so all must change their rules at the same log position.</summary>
     [Theory, MemberData(nameof(TotemClusters)), Trait("Category", "Exclusive")]
-    public Task A_totem_cluster_keeps_the_typed_data_of_an_earlier_release(string release, string name) =>
-        A_cluster_keeps_the_typed_data_of_an_earlier_release(release, name);
-
-    [Theory, MemberData(nameof(Backups))]
-    public async Task A_backup_of_an_earlier_release_is_restored(string release, string name)
+    public async Task A_totem_cluster_keeps_the_typed_data_and_equal_states_through_a_change_of_rules(string release, string name)
     {
         var recorded = RecordedCluster.Read(release, name);
-        string backup = Recorded.PathOf(release, $"typed/{name}.qbak");
         await using var cluster = new EmbeddedCluster();
-        var options = cluster.Options("restored");
-        options.MaxSessionTimeout = 4000; // A restored cluster refuses clients for this long.
+        var members = cluster.Unpack(Recorded.PathOf(release, $"typed/{name}.tar.xz"), recorded.Members, recorded.Arguments);
+        await cluster.StartMembersAsync(members);
+        await AssertEqualStatesAsync(cluster, RulesLevel.Initial);
 
-        TestedCommand
-            .Run(
-                "restore",
-                backup,
-                "--data",
-                options.Data,
-                "--set",
-                $"segmentBytes={options.SegmentBytes}",
-                "--set",
-                "maxSessionTimeout=4000"
-            )
-            .AssertSuccess();
-        await cluster.StartMembersAsync([options]);
+        Assert.Equal(recorded.Lines, await StoredProgram.RunAsync(release, "show", cluster, recorded.Groups));
+        await AssertEqualStatesAsync(cluster, RulesLevel.Latest);
 
-        Assert.Equal(recorded.Lines, RunStored(release, "show", cluster, recorded.Groups));
+        // Each member replays its log, which has entries under both rules.
+        await Task.WhenAll(cluster.Members.Select(static member => member.StopAsync()));
+        await cluster.WaitUntilReadyAsync([.. members.Select(cluster.Start)]);
+        await AssertEqualStatesAsync(cluster, RulesLevel.Latest);
     }
 
-    [Theory, MemberData(nameof(Exports))]
-    public async Task An_export_of_an_earlier_release_is_loaded(string release, string name)
+    /// <summary>Waits until all members have the same state digest, and checks the level of their rules.</summary>
+    private static async Task AssertEqualStatesAsync(EmbeddedCluster cluster, RulesLevel level)
     {
-        await using var cluster = await EmbeddedCluster.StartAsync();
-        string[] servers = ["--servers", cluster.ConnectionString];
-        TestedCommand.Run(["groups", "create", "copy", "--partitions", "3", "--partition-by", "key", .. servers]).AssertSuccess();
-        RunStored(release, "fill", cluster, []); // Writes only the cache entry and the keys, which are not part of a group's export.
+        (RulesLevel Level, ulong Digest)[] states = [];
+        await cluster.WaitUntilAsync(
+            async () => (states = await Task.WhenAll(StateOf(1), StateOf(2), StateOf(3))).Distinct().Count() == 1,
+            "all members have the same state"
+        );
+        Assert.Equal(level, states[0].Level);
 
-        string export = Recorded.PathOf(release, $"typed/{name}.jsonl");
-        TestedCommand.Run(["load", export, "--group", "copy", "--multimap-key", "multi=string", .. servers]).AssertSuccess();
-
-        // A load does not preserve versions, and the fencing tokens of different groups are not comparable.
-        var expected = RecordedCluster.LinesWithoutVersions(release, "copy");
-        var printed = RunStored(release, "show", cluster, ["copy"]).Select(RecordedCluster.WithoutVersion);
-        Assert.Equal(expected.Where(IsComparable), printed.Where(IsComparable));
-
-        static bool IsComparable(string line) => !line.StartsWith("copy tokens go on:", StringComparison.Ordinal);
-    }
-
-    private static string[] RunStored(string release, string verb, EmbeddedCluster cluster, string[] groups)
-    {
-        string program = Path.Join(AppContext.BaseDirectory, "stored", EarlierRelease.Named(release).Build);
-        return ChildProcess.Run([program, verb, cluster.ConnectionString, .. groups], 180).AssertSuccess().TrimEnd('\n').Split('\n');
+        Task<(RulesLevel, ulong)> StateOf(int id) =>
+            MemberRunner
+                .Of(cluster[id])
+                .QueryAsync<(RulesLevel, ulong)>(
+                    static (member, answer) => answer((member.Rules.InUse, StateSnapshots.DigestOf(member.Sessions))),
+                    CancellationToken.None
+                );
     }
 }

@@ -50,3 +50,8 @@ def running(command, folder, count=1, flags=(), kill=False):
             process.kill() if kill else process.terminate()
         for process in processes:
             process.wait(60)
+
+
+def punch_holes(folder):
+    """Makes the files sparse. Segments consist mostly of zeros, which tar then omits and the tests need not unpack."""
+    subprocess.check_call(['find', folder, '-type', 'f', '-size', '+1M', '-exec', 'fallocate', '--dig-holes', '{}', ';'])

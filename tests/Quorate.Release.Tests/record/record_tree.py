@@ -16,6 +16,8 @@ import time
 import urllib.error
 import urllib.request
 
+from members import punch_holes
+
 SMALL = ['--set', 'segmentBytes=33554432']
 # name, members, flags of `serve`, killed
 GROUPS = [
@@ -128,6 +130,7 @@ def record(quorate, out, name, count, flags, killed):
 
 
 def pack(work, archive, found):
+    punch_holes(work)
     subprocess.check_call(['tar', '-C', work, '-cSf', archive, '.'])
     subprocess.check_call(['xz', '-9e', '-f', archive])
     print(archive, found, os.path.getsize(archive + '.xz'), 'bytes', flush=True)

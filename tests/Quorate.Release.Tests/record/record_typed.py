@@ -51,6 +51,7 @@ def record(quorate, stored, out, name):
                 subprocess.check_call([quorate, 'backup', '%s/%s.qbak' % (out, name), '--servers', servers])
                 subprocess.check_call([quorate, 'export', out + '/group-k.jsonl', '--group', 'k', '--servers', servers])
             time.sleep(3)  # lets the followers catch up and the snapshots finish
+        members.punch_holes(folder)
         subprocess.check_call(['tar', '-cSJf', '%s/%s.tar.xz' % (out, name)] + ['d%d' % (i + 1) for i in range(count)], cwd=folder)
         with members.running(quorate, folder, count, flags, kill=True) as servers:
             lines = subprocess.check_output([stored, 'show', servers] + groups, text=True).splitlines()

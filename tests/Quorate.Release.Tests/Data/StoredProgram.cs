@@ -1,0 +1,15 @@
+namespace Quorate.Release.Tests.Data;
+
+/// <summary>Runs the Stored program of a release, compiled with the current client.</summary>
+internal static class StoredProgram
+{
+    /// <summary>Returns the lines that the program prints.</summary>
+    public static async Task<string[]> RunAsync(string release, string verb, EmbeddedCluster cluster, string[] groups)
+    {
+        string program = Path.Join(AppContext.BaseDirectory, "stored", EarlierRelease.Named(release).Build);
+        using var process = ChildProcess.Start([program, verb, cluster.ConnectionString, .. groups]);
+        await Wait.UntilAsync(() => process.HasExited, seconds: 180, details: process.Tail);
+        Assert.True(process.ExitCode == 0, process.Tail());
+        return process.Output.TrimEnd('\n').Split('\n');
+    }
+}
