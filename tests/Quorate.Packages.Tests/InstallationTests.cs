@@ -5,40 +5,43 @@ namespace Quorate.Packages.Tests;
 public class InstallationTests(PackageFeed feed)
 {
     [Fact]
-    public void A_program_with_the_package_runs_members()
-    {
-        string app = feed.CreateProgram("package", "App", ReferenceTo("Quorate"));
-        AddNuGetOrg(app); // for Snappier
-        string output = BuildAndRun(app, CompileClientAheadOfTime());
-        Assert.Contains("ahead of time: report True True", output, StringComparison.Ordinal);
-        Assert.Matches(@"values: \(north, Friday\) \(7, bolt\) 5 a,b x (stored|refused)", output);
-    }
+    public void A_program_with_the_package_runs_members() => AssertClientWorks(CompileClientAheadOfTime());
 
     [Fact]
+    public void A_program_that_references_the_client_in_a_submodule_uses_a_member()
+    {
+        string client = CreateProgramWithSubmodule("Client", "Quorate.Client");
+        Build(client);
+        AssertClientWorks(Path.Join(client, "out", "Client"));
+    }
+
+    [Fact, Trait("Tier", "Full")]
     public void A_program_that_references_a_submodule_runs_members()
     {
-        string app = feed.CreateProgram("clone", "App", "<ProjectReference Include=\"../quorate/src/Quorate/Quorate.csproj\" />");
-        string folder = feed.PathOf("clone");
-        feed.Run(folder, "git", "init", "-q");
-        feed.Run(folder, "git", "-c", "protocol.file.allow=always", "submodule", "add", CommitWorkingTree(), "quorate");
-        AddNuGetOrg(folder); // for the reference assemblies of .NET 8
-        BuildAndRun(app);
+        string app = CreateProgramWithSubmodule("App", "Quorate");
+        Build(app);
+        RunApp(app);
     }
 
     [Fact]
     public void The_installed_tool_runs_the_command()
     {
-        string tools = feed.PathOf("tools");
-        string quorate = Path.Join(tools, "quorate");
-        string version = feed.VersionOf("Quorate.Cli");
+        string quorate = InstallTool("tools");
         string folder = feed.PathOf("anywhere");
-        feed.Run(folder, "dotnet", "tool", "install", "Quorate.Cli", "--tool-path", tools, "--version", version);
-        Assert.Equal($"quorate {version}", feed.Run(folder, quorate, "--version").Trim());
+        Assert.Equal($"quorate {feed.VersionOf("Quorate.Cli")}", feed.Run(folder, quorate, "--version").Trim());
         Assert.Contains("127.0.0.1:2181", feed.Run(folder, quorate, "serve", "--help"), StringComparison.Ordinal);
 
-        // The tool must find its own executable to start the members of this cluster.
-        string output = feed.Run(folder, quorate, "bench", "failover", "--dev", "--rounds", "1", "--conns", "0");
-        Assert.Contains("of 1 kills", output, StringComparison.Ordinal);
+        // The tool must find its own executable to start the member.
+        string[] ports = ["--zookeeper-port", $"{Ports.Free()}", "--peer-port", $"{Ports.Free()}", "--http-port", $"{Ports.Free()}"];
+        using var dev = ChildProcess.Start([quorate, "dev", "--nodes", "1", "--set", ClusterOptions.SmallSegments, .. ports]);
+        dev.WaitForOutput("ready: id=1", PackageFeed.CommandSeconds);
+    }
+
+    [Fact, Trait("Tier", "Full")]
+    public void The_installed_tool_starts_and_kills_the_members_of_a_benchmark()
+    {
+        string[] bench = [InstallTool("bench-tools"), "bench", "failover", "--dev", "--rounds", "1", "--conns", "0"];
+        Assert.Contains("of 1 kills", feed.Run(feed.PathOf("anywhere"), PackageFeed.AtNormalPriority(bench)), StringComparison.Ordinal);
     }
 
     private static void AddNuGetOrg(string folder) =>
@@ -58,14 +61,35 @@ public class InstallationTests(PackageFeed feed)
     {
         string folder = feed.CreateProgram("ahead", "Client", ReferenceTo("Quorate.Client"));
         AddNuGetOrg(folder); // for the compiler and the abstractions
-        feed.Run(folder, "dotnet", "publish", "-c", "Release", "-v", "quiet", "--use-current-runtime", "-o", "out");
+
+        // The compiler reports the same warnings without optimization and symbols, in less time.
+        string[] options = Amounts.Full ? [] : ["-p:Optimize=false", "-p:NativeDebugSymbols=false", "-p:StripSymbols=false"];
+        feed.Run(folder, ["dotnet", "publish", "-c", "Release", "-v", "quiet", "--use-current-runtime", "-o", "out", .. options]);
         return Path.Join(folder, "out", "Client");
     }
 
-    /// <summary>Commits the checkout, including uncommitted changes, to a new repository, and returns its path.</summary>
-    private string CommitWorkingTree()
+    private string InstallTool(string name)
     {
-        string repository = feed.PathOf("repository");
+        string[] options = ["--tool-path", feed.PathOf(name), "--version", feed.VersionOf("Quorate.Cli")];
+        feed.Run(feed.PathOf("anywhere"), ["dotnet", "tool", "install", "Quorate.Cli", .. options]);
+        return Path.Join(feed.PathOf(name), "quorate");
+    }
+
+    /// <summary>Creates a program that references a project in a submodule beside it, and returns its directory.</summary>
+    private string CreateProgramWithSubmodule(string program, string project)
+    {
+        string parent = $"clone-of-{program}";
+        string folder = feed.CreateProgram(parent, program, $"<ProjectReference Include=\"../quorate/src/{project}/{project}.csproj\" />");
+        feed.Run(feed.PathOf(parent), "git", "init", "-q");
+        feed.Run(feed.PathOf(parent), "git", "-c", "protocol.file.allow=always", "submodule", "add", CommitWorkingTree(parent), "quorate");
+        AddNuGetOrg(feed.PathOf(parent)); // for the reference assemblies of .NET 8
+        return folder;
+    }
+
+    /// <summary>Commits the checkout, including uncommitted changes, to a new repository, and returns its path.</summary>
+    private string CommitWorkingTree(string name)
+    {
+        string repository = feed.PathOf(name + "-origin");
         feed.Run(repository, "git", "init", "-q");
         string[] git = ["git", $"--git-dir={repository}/.git", $"--work-tree={Checkout.Root}"];
         feed.Run(repository, [.. git, "add", "-A", Checkout.Root]);
@@ -73,10 +97,31 @@ public class InstallationTests(PackageFeed feed)
         return repository;
     }
 
-    private string BuildAndRun(string app, params string[] arguments)
+    /// <summary>Runs a client program against a member of the program that references the package Quorate.</summary>
+    private void AssertClientWorks(string client)
     {
-        feed.Run(app, "dotnet", "build", "-c", "Release", "-v", "quiet", "-o", Path.Join(app, "out"));
-        string output = feed.Run(app, ["dotnet", Path.Join(app, "out", "App.dll"), app, .. arguments]);
+        string output = RunApp(BuildAppWithPackageOnce(), client);
+        Assert.Contains("client: report True True", output, StringComparison.Ordinal);
+        Assert.Matches(@"values: \(north, Friday\) \(7, bolt\) 5 a,b x (stored|refused)", output);
+    }
+
+    private string BuildAppWithPackageOnce()
+    {
+        string app = feed.PathOf("package/App");
+        if (File.Exists(Path.Join(app, "out", "App.dll")))
+            return app;
+        feed.CreateProgram("package", "App", ReferenceTo("Quorate"));
+        AddNuGetOrg(app); // for Snappier
+        Build(app);
+        return app;
+    }
+
+    private void Build(string folder) =>
+        feed.Run(folder, "dotnet", "build", "-c", "Release", "-v", "quiet", "-m:1", "-o", Path.Join(folder, "out"));
+
+    private string RunApp(string app, params string[] arguments)
+    {
+        string output = feed.Run(app, PackageFeed.AtNormalPriority(["dotnet", Path.Join(app, "out", "App.dll"), app, .. arguments]));
         Assert.Contains("embedded: Healthy, True", output, StringComparison.Ordinal);
         Assert.Contains("in memory: standalone", output, StringComparison.Ordinal);
         Assert.Contains("locked: True", output, StringComparison.Ordinal);

@@ -7,7 +7,8 @@ public sealed class PackingTests : ICollectionFixture<PackageFeed>;
 /// <summary>Packs the built projects once into a directory outside the checkout, and runs programs as a user of those packages.</summary>
 public sealed class PackageFeed : IDisposable
 {
-    private const int CommandSeconds = 900;
+    /// <summary>A build can take this long, because ./test gives it only the processor time that other tests leave idle.</summary>
+    public const int CommandSeconds = 1500;
 
     private static readonly string s_configuration = AppContext.BaseDirectory.Split(Path.DirectorySeparatorChar).Contains("Debug")
         ? "Debug"
@@ -18,7 +19,12 @@ public sealed class PackageFeed : IDisposable
         ("DOTNET_CLI_TELEMETRY_OPTOUT", "1"),
         ("DOTNET_NOLOGO", "1"),
         ("RunAnalyzers", "false"), // The build of the checkout has analyzed these sources.
+        ("NuGetAudit", "false"), // It has also audited these dependencies.
         ("DOTNET_TieredPGO", "0"), // Profiling doubles the compiler's CPU time in a short build.
+        ("DOTNET_TC_CallCounting", Amounts.Full ? "1" : "0"), // These processes exit before optimized code pays off.
+        ("DOTNET_gcServer", "0"),
+        ("DOTNET_gcConcurrent", "0"),
+        ("UseSharedCompilation", "false"), // A remaining compiler server would use these settings for other builds.
         ("MSBUILDDISABLENODEREUSE", "1"), // A remaining build node would keep files in the directory open.
     ];
 
@@ -36,10 +42,10 @@ public sealed class PackageFeed : IDisposable
 
     public string PackOutput { get; }
 
-    /// <summary>Runs Pack.proj with additional MSBuild arguments.</summary>
+    /// <summary>Runs Pack.msbuild with additional MSBuild arguments.</summary>
     public static ProcessResult Pack(string output, params string[] arguments)
     {
-        string project = Checkout.PathOf("tests/Quorate.Packages.Tests/Pack.proj");
+        string project = Checkout.PathOf("tests/Quorate.Packages.Tests/Pack.msbuild");
         return RunInCheckout([
             "dotnet",
             "msbuild",
@@ -50,8 +56,16 @@ public sealed class PackageFeed : IDisposable
         ]);
     }
 
-    public static ProcessResult RunInCheckout(string[] command) =>
-        ChildProcess.Run(command, CommandSeconds, new ChildOptions { WorkingDirectory = Checkout.Root, Environment = s_buildVariables });
+    /// <summary>Prefixes a command that has real timeouts, so that it does not inherit the idle priority, if the user may leave it.</summary>
+    public static string[] AtNormalPriority(params string[] command) =>
+        ["bash", "-c", "chrt --other -p 0 $$ 2>/dev/null; exec \"$@\"", "bash", .. command];
+
+    public static ProcessResult RunInCheckout(string[] command, params (string, string)[] variables) =>
+        ChildProcess.Run(
+            command,
+            CommandSeconds,
+            new ChildOptions { WorkingDirectory = Checkout.Root, Environment = [.. s_buildVariables, .. variables] }
+        );
 
     public string PathOf(string name) => _directory.PathOf(name);
 
@@ -62,7 +76,7 @@ public sealed class PackageFeed : IDisposable
         var options = new ChildOptions
         {
             WorkingDirectory = workingDirectory,
-            Environment = [.. s_buildVariables, ("NUGET_PACKAGES", PathOf("restored"))],
+            Environment = [.. s_buildVariables, ("NUGET_PACKAGES", PathOf("restored")), ("NUGET_FALLBACK_PACKAGES", FallbackFolder())],
         };
         return ChildProcess.Run(command, CommandSeconds, options).AssertSuccess();
     }
@@ -85,4 +99,12 @@ public sealed class PackageFeed : IDisposable
     public string VersionOf(string id) => Path.GetFileNameWithoutExtension(FileOf(id))[(id.Length + 1)..];
 
     public void Dispose() => _directory.Dispose();
+
+    /// <summary>Returns the user's package folder, which saves large downloads, or an empty string if it contains Quorate.</summary>
+    private static string FallbackFolder()
+    {
+        string folder = Environment.GetEnvironmentVariable("NUGET_PACKAGES")
+            ?? Path.Join(Environment.GetFolderPath(Environment.SpecialFolder.UserProfile), ".nuget", "packages");
+        return Directory.Exists(folder) && Directory.GetDirectories(folder, "quorate*").Length == 0 ? folder : "";
+    }
 }

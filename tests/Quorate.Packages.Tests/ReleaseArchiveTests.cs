@@ -12,6 +12,10 @@ public class ReleaseArchiveTests(PackageFeed feed)
         mkdir app && tar -xzf quorate-*.tar.gz --strip-components=1 -C app
         ln -s app/quorate quorate
         test -f app/deploy/systemd/quorate.service
+        """;
+
+    private const string Use = """
+        set -e
         env -i ./quorate serve --storage memory --zookeeper 127.0.0.1:0 --http 127.0.0.1:0 >out &
         trap 'kill $!' EXIT
         until grep -q ready: out; do kill -0 $!; sleep 0.2; done
@@ -26,9 +30,11 @@ public class ReleaseArchiveTests(PackageFeed feed)
     {
         string folder = feed.PathOf("release");
         string runtime = RuntimeInformation.OSArchitecture == Architecture.Arm64 ? "linux-arm64" : "linux-x64";
-        PackageFeed.RunInCheckout([Checkout.PathOf("deploy/build-release"), "--output", folder, runtime]).AssertSuccess();
+        string[] build = [Checkout.PathOf("deploy/build-release"), "--output", folder, runtime];
+        PackageFeed.RunInCheckout(build, ("BuildProjectReferences", $"{Amounts.Full}")).AssertSuccess(); // The libraries are built.
 
-        string printed = feed.Run(folder, "bash", "-c", Install);
+        feed.Run(folder, "bash", "-c", Install);
+        string printed = feed.Run(folder, PackageFeed.AtNormalPriority("bash", "-c", Use));
         Assert.Contains(Path.Combine(folder, "app", "libcoreclr.so"), printed, StringComparison.Ordinal);
         Assert.Contains("azure", printed, StringComparison.Ordinal);
     }

@@ -5,6 +5,7 @@ builder.Services.AddQuorate(o =>
 {
     o.Data = Path.Combine(args[0], "member");
     o.ZooKeeper = "127.0.0.1:0";
+    o.SegmentBytes = 17 * 1024 * 1024;
 });
 builder.Services.AddHealthChecks().AddQuorate();
 await using var app = builder.Build();
@@ -20,7 +21,7 @@ await using var inMemory = new Quorate.Shell.QuorateMember(new() { Storage = "me
 inMemory.Start();
 await inMemory.Serving;
 Console.WriteLine($"in memory: {(await inMemory.StatusAsync()).Role}");
-await using (var quorate = Quorate.QuorateClient.Create(inMemory.ZooKeeper))
+await using (var quorate = Quorate.QuorateClient.Create(inMemory.ZooKeeper + ";operationTimeout=5min"))
 await using (var grant = await quorate.GetLock("report").AcquireAsync())
     Console.WriteLine($"locked: {grant.IsHeld}");
 

@@ -1,15 +1,19 @@
-// A program that uses only Quorate.Client, and is compiled ahead of time.
+// A program that uses only Quorate.Client, and can be compiled ahead of time.
 using System.Text.Json.Serialization;
 using Quorate;
 
-var options = new QuorateClientOptions { ConnectionString = args[0], Json = { TypeInfoResolver = Types.Default } };
+var options = new QuorateClientOptions
+{
+    ConnectionString = args[0] + ";operationTimeout=5min",
+    Json = { TypeInfoResolver = Types.Default },
+};
 await using var quorate = QuorateClient.Create(options);
 await quorate
     .GetLock("report")
     .RunAsync(
         (grant, cancellationToken) =>
         {
-            Console.WriteLine($"ahead of time: {grant.Name} {grant.IsHeld} {grant.Fence.Token > 0}");
+            Console.WriteLine($"client: {grant.Name} {grant.IsHeld} {grant.Fence.Token > 0}");
             return Task.CompletedTask;
         }
     );
