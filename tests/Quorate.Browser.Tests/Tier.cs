@@ -1,3 +1,3 @@
-// These tests start members and a browser, so only ./test --all runs them. Four classes run at a time and share the browser.
+// These tests start members and a browser, so only ./test --all runs them. Two classes run at a time and share the browser.
 [assembly: AssemblyTrait("Tier", "Slow")]
-[assembly: CollectionBehavior(MaxParallelThreads = 4)]
+[assembly: CollectionBehavior(MaxParallelThreads = 2)]

@@ -12,7 +12,7 @@ cpu_projects=" Kernel Packages Primitives Protocols Runtime Simulation Style Typ
 # These start first, so that no long job starts when the other lane is about to finish.
 longest_first=(Simulation Packages)
 # The projects that start so many processes that the native command pays off, and how many classes then run at once.
-native_threads=" Browser=4 Cli=5 Contract=6 Interop=6 "
+native_threads=" Browser=4 Cli=6 Contract=8 Interop=5 "
 # The projects that need a build of an earlier release.
 release_projects=" Packages Upgrade "
 # In --full, each class of these projects is a job of its own, so that an interrupted run loses little.
