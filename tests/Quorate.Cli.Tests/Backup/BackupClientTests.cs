@@ -13,14 +13,15 @@ public class BackupClientTests
     [InlineData(false)]
     public async Task A_backup_that_loses_its_member_starts_again_only_if_the_stream_can_seek(bool canSeek)
     {
-        await using var cluster = await QuorateInMemoryCluster.StartAsync();
-        await using var client = cluster.Connect(configure: static options => options.SessionTimeout = TimeSpan.FromSeconds(10));
+        // The backup reads from the leader. With the default election timeout, another member can lead by the time that it is stopped.
+        await using var cluster = await EmbeddedCluster.StartAsync(3);
+        await using var client = cluster.Connect();
         for (int key = 0; key < 10; key++)
             await client.GetMap<int, byte[]>("m").SetAsync(key, RandomNumberGenerator.GetBytes(100_000));
         using var output = new MemoryStream();
         output.WriteByte(42);
         await using var forwardOnly = new DeflateStream(Stream.Null, CompressionLevel.NoCompression);
-        var stop = new OnFirstProgress(() => Task.Run(() => cluster.StopAsync(cluster.Leader)).Wait());
+        var stop = new OnFirstProgress(() => Task.Run(() => cluster[cluster[1].Leader].StopAsync()).Wait());
         if (!canSeek)
         {
             var failure = await Assert.ThrowsAsync<QuorateUnavailableException>(() => client.BackupAsync(forwardOnly, stop));
