@@ -13,7 +13,7 @@ public sealed class CertificateChainTests
         using var root = new Authority("Root");
         using var members = new Authority("Members", root);
         using var clients = new Authority("Clients", root);
-        var identity = TlsIdentity.Read(new TlsFiles(members.Give("own"), Authority: members.File));
+        var identity = TlsIdentity.Read(new TlsFiles(members.Issue("own"), Authority: members.File));
         Assert.Null(Validate(members, identity));
         Assert.NotNull(Validate(clients, identity));
         Assert.NotNull(Validate(root, identity));
@@ -21,7 +21,7 @@ public sealed class CertificateChainTests
 
     private static string? Validate(Authority issuer, TlsIdentity identity)
     {
-        using var presented = X509Certificate2.CreateFromPem(File.ReadAllText(issuer.Give("other")));
+        using var presented = X509Certificate2.CreateFromPem(File.ReadAllText(issuer.Issue("other")));
         using var chain = new X509Chain { ChainPolicy = identity.Policy() };
         chain.ChainPolicy.ExtraStore.ImportFromPemFile(issuer.File);
         var errors = chain.Build(presented) ? SslPolicyErrors.None : SslPolicyErrors.RemoteCertificateChainErrors;

@@ -102,7 +102,7 @@ public sealed class TwoPhaseCommitTests : IDisposable
                     TlsAuthority = authority,
                 }
             );
-        await using var first = Secure(1, one, ours.Give("one"), ours.File);
+        await using var first = Secure(1, one, ours.Issue("one"), ours.File);
         async Task<bool> CommitsAsync()
         {
             string transaction = first.Begin();
@@ -111,19 +111,19 @@ public sealed class TwoPhaseCommitTests : IDisposable
             return (await first.CommitAsync(transaction, [1, 2])).Committed;
         }
 
-        await using (Secure(2, two, foreign.Give("two"), ours.File))
+        await using (Secure(2, two, foreign.Issue("two"), ours.File))
         {
             await Wait.UntilAsync(() => log.Collector.Contains("was refused"));
             Assert.False(await CommitsAsync());
         }
-        await using (Secure(2, two, ours.Give("two"), ours.File))
+        await using (Secure(2, two, ours.Issue("two"), ours.File))
         {
             await Wait.UntilAsync(CommitsAsync, details: () => string.Join('\n', log.Collector.Messages()));
             await Wait.UntilAsync(() => two.Committed.Length == 1);
         }
         var refused = Assert.Throws<QuorateConfigurationException>(() => Secure(2, two, "missing.pem", ours.File));
         Assert.Contains("missing.pem", refused.Message, StringComparison.Ordinal);
-        refused = Assert.Throws<QuorateConfigurationException>(() => Secure(2, two, ours.Give("two"), ""));
+        refused = Assert.Throws<QuorateConfigurationException>(() => Secure(2, two, ours.Issue("two"), ""));
         Assert.StartsWith("TlsAuthority: ", refused.Message, StringComparison.Ordinal);
     }
 

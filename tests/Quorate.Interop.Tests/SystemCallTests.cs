@@ -14,7 +14,7 @@ public sealed class SystemCallTests
         Prerequisites.Require(Needs.Strace);
         using var ensemble = ProcessCluster.Start(1);
         using var session = new RawSession(ensemble[0].Port, 30000);
-        _ = session.Must(Op.Create, Op.CreateBody("/n", [], Acl.Open, 0));
+        _ = session.CallOrThrow(Op.Create, Op.CreateBody("/n", [], Acl.Open, 0));
         using var strace = ChildProcess.Start([
             "/usr/bin/strace",
             "-f",
@@ -28,8 +28,8 @@ public sealed class SystemCallTests
 
         for (int i = 0; i < Writes; i++)
         {
-            _ = session.Must(Op.SetData, Op.SetDataBody("/n", new byte[100], -1));
-            _ = session.Must(Op.GetData, Op.PathWatch("/n", false));
+            _ = session.CallOrThrow(Op.SetData, Op.SetDataBody("/n", new byte[100], -1));
+            _ = session.CallOrThrow(Op.GetData, Op.PathWatch("/n", false));
         }
         strace.Signal(ChildProcess.SigTerm);
         Assert.True(strace.WaitForExit(30));

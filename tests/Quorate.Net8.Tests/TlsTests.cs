@@ -13,10 +13,10 @@ public sealed class TlsTests
         using var cluster = ContractCluster.Start(
             1,
             $"secureClientPort={port}",
-            $"tlsCertificate={authority.Give("member")}",
+            $"tlsCertificate={authority.Issue("member")}",
             $"tlsAuthority={authority.File}"
         );
-        string servers = $"127.0.0.1:{port};tlsAuthority={authority.File};tlsCertificate={authority.Give("client")}";
+        string servers = $"127.0.0.1:{port};tlsAuthority={authority.File};tlsCertificate={authority.Issue("client")}";
         QuorateClient client = null!;
 
         await StarvedPool.RunAsync(() =>

@@ -33,7 +33,7 @@ public sealed class Authority : IDisposable
 
     /// <summary>Issues a certificate, and returns the path of a PEM file that contains it and its key.</summary>
     /// <param name="days">The remaining validity. A negative value creates an expired certificate.</param>
-    public string Give(string subject, string host = "127.0.0.1", int days = 30, string? file = null, string? usage = null)
+    public string Issue(string subject, string host = "127.0.0.1", int days = 30, string? file = null, string? usage = null)
     {
         using var key = ECDsa.Create(ECCurve.NamedCurves.nistP256);
         var request = new CertificateRequest("CN=" + subject, key, HashAlgorithmName.SHA256);

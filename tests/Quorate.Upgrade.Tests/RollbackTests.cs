@@ -69,7 +69,7 @@ public sealed class RollbackTests(ITestOutputHelper output)
     {
         using var session = new RawSession(member.Port, 30000);
         foreach (string path in (string[])["/register-0", "/log"])
-            session.Must(Op.Create, Op.CreateBody(path, [], Acl.Open, 0));
+            session.CallOrThrow(Op.Create, Op.CreateBody(path, [], Acl.Open, 0));
         session.Close();
     }
 

@@ -148,7 +148,7 @@ public sealed class SignInPageTests
     {
         using var directory = new TemporaryDirectory();
         using var authority = new Authority();
-        using var certificate = X509Certificate2.CreateFromPemFile(authority.Give("proxy"));
+        using var certificate = X509Certificate2.CreateFromPemFile(authority.Issue("proxy"));
         var builder = Builder();
         builder.WebHost.ConfigureKestrel(server => server.Listen(System.Net.IPAddress.Loopback, 0, port => port.UseHttps(certificate)));
         builder.Services.AddAuthorization().AddAuthentication().AddCookie();

@@ -165,8 +165,8 @@ public sealed class CoordinationPageTests(CoordinationCluster cluster)
         await tab.Page.GoBackAsync();
 
         using var session = new RawSession(cluster.Members.ClientPort(), timeOut: 40_000);
-        session.Must(Op.Create, Op.CreateBody("/worker", [], Acl.Open, flags: 1));
-        string id = $"0x{session.Welcome.SessionId:x}";
+        session.CallOrThrow(Op.Create, Op.CreateBody("/worker", [], Acl.Open, flags: 1));
+        string id = $"0x{session.Handshake.SessionId:x}";
         await tab.Field("Search by name, user, address or session").FillAsync("zookeeper");
         await tab.Button("Search").ClickAsync();
         await Expect(tab.Row(id)).ToContainTextAsync("ZooKeeper");

@@ -73,7 +73,7 @@ public sealed class OverviewTests
         await Expect(tab.Main).Not.ToContainTextAsync("No response");
         await cluster.WaitUntilReadyAsync(1);
         using var session = new RawSession(cluster.ClientPort());
-        await LoadAsync(cluster, () => Task.Run(() => session.Must(Op.Exists, new JuteWriter().String("/").Bool(false).ToArray())));
+        await LoadAsync(cluster, () => Task.Run(() => session.CallOrThrow(Op.Exists, new JuteWriter().String("/").Bool(false).ToArray())));
     }
 
     [BrowserFact]

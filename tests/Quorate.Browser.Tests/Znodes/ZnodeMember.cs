@@ -33,7 +33,7 @@ public sealed class ZnodeMember : IAsyncLifetime, IDisposable
     }
 
     internal void Create(string path, string data = "", Acl[]? acl = null, int flags = 0) =>
-        Session.Must(Op.Create, Op.CreateBody(path, Encoding.UTF8.GetBytes(data), acl ?? Acl.Open, flags));
+        Session.CallOrThrow(Op.Create, Op.CreateBody(path, Encoding.UTF8.GetBytes(data), acl ?? Acl.Open, flags));
 
     /// <summary>Creates a parent and children with six-digit names, which are not in order.</summary>
     internal void CreateMany(string parent, int count)
@@ -43,12 +43,12 @@ public sealed class ZnodeMember : IAsyncLifetime, IDisposable
             .Range(0, count)
             .Select(i => (Op.Create, Op.CreateBody($"{parent}/{i * 7919L % count:d6}", [], Acl.Open, 0)));
         foreach (var batch in creates.Chunk(5_000))
-            Session.Must(Op.Multi, Op.MultiBody(batch));
+            Session.CallOrThrow(Op.Multi, Op.MultiBody(batch));
     }
 
-    internal void Set(string path, string data) => Session.Must(Op.SetData, Op.SetDataBody(path, Encoding.UTF8.GetBytes(data), -1));
+    internal void Set(string path, string data) => Session.CallOrThrow(Op.SetData, Op.SetDataBody(path, Encoding.UTF8.GetBytes(data), -1));
 
-    internal void Delete(string path) => Session.Must(Op.Delete, Op.PathVersion(path, -1));
+    internal void Delete(string path) => Session.CallOrThrow(Op.Delete, Op.PathVersion(path, -1));
 
     internal string? Read(string path) =>
         Session.Call(Op.GetData, Op.PathWatch(path, true)) is { Err: 0 } reply ? new JuteReader(reply.Body).String() : null;

@@ -21,7 +21,7 @@ public sealed class ZnodeViewTests(ZnodeMember member) : IClassFixture<ZnodeMemb
         await tab.Link(hostile).ClickAsync();
         await Expect(tab.Field("Value")).ToHaveValueAsync(hostile);
         await Expect(tab.Main.Locator("img")).ToHaveCountAsync(0);
-        string session = $"0x{member.Session.Welcome.SessionId:x}";
+        string session = $"0x{member.Session.Handshake.SessionId:x}";
         await Expect(tab.Link(session)).ToHaveAttributeAsync("href", "#/clients?session=" + session);
         await tab.Button("Delete").ClickAsync();
         await tab.ChooseAsync("Delete");
@@ -83,7 +83,7 @@ public sealed class ZnodeViewTests(ZnodeMember member) : IClassFixture<ZnodeMemb
             static url => url.Contains("zxid=", StringComparison.Ordinal),
             route =>
             {
-                member.Session.Must(Op.SetAcl, Op.SetAclBody(path, Acl.Open, 0));
+                member.Session.CallOrThrow(Op.SetAcl, Op.SetAclBody(path, Acl.Open, 0));
                 return route.ContinueAsync();
             }
         );
@@ -153,7 +153,7 @@ public sealed class ZnodeViewTests(ZnodeMember member) : IClassFixture<ZnodeMemb
         await using var tab = await OpenAsync("/guarded");
         await tab.Button("Edit ACL").ClickAsync();
         await tab.ChooseAsync("Review");
-        member.Session.Must(Op.SetAcl, Op.SetAclBody("/guarded", Acl.Open, 0));
+        member.Session.CallOrThrow(Op.SetAcl, Op.SetAclBody("/guarded", Acl.Open, 0));
         await tab.ChooseAsync("Replace ACL");
         await Expect(tab.Dialog).ToContainTextAsync("Another client has changed /guarded");
         await tab.ChooseAsync("Cancel");

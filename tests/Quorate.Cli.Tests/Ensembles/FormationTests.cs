@@ -22,11 +22,11 @@ public sealed class FormationTests
 
         cluster.Start(1, ListOf(1));
         var client = await cluster.ConnectAsync(1);
-        Assert.True(new JuteReader(client.Must(Op.Exists, Op.PathWatch(ServerLineCluster.Node, false)).Body).Stat().Mzxid > 1);
-        client.Must(Op.Create, Op.CreateBody("/a", [], Acl.Open, 1));
+        Assert.True(new JuteReader(client.CallOrThrow(Op.Exists, Op.PathWatch(ServerLineCluster.Node, false)).Body).Stat().Mzxid > 1);
+        client.CallOrThrow(Op.Create, Op.CreateBody("/a", [], Acl.Open, 1));
         Assert.Equal(expected, ServerLineCluster.Read(client));
         Assert.True(cluster.HasMode(1, "observer"));
-        client.Must(ServerLineCluster.Reconfig, ServerLineCluster.Body(cluster.Line(7, "observer")));
+        client.CallOrThrow(ServerLineCluster.Reconfig, ServerLineCluster.Body(cluster.Line(7, "observer")));
     }
 
     [Theory]
@@ -56,7 +56,7 @@ public sealed class FormationTests
         var client = await cluster.ConnectAsync(1);
         Assert.Equal(bare + "\nversion=1", ServerLineCluster.Read(client));
         Assert.True(cluster.HasMode(1, "leader"));
-        client.Must(ServerLineCluster.Reconfig, ServerLineCluster.Body(bare + ";1"));
+        client.CallOrThrow(ServerLineCluster.Reconfig, ServerLineCluster.Body(bare + ";1"));
         Assert.Equal(cluster.Line(1) + "\nversion=2", ServerLineCluster.Read(client));
     }
 }

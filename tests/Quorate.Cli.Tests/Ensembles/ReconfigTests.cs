@@ -18,12 +18,12 @@ public sealed class ReconfigTests
         cluster.Start(2, cluster.Line(1), cluster.Line(2));
         await cluster.WaitUntilAsync(() => first.Call(Reconfig, Body(cluster.Line(2))).Err == Ok);
         var second = await cluster.ConnectAsync(2);
-        second.Must(Reconfig, Body(cluster.Line(1001, "observer")));
+        second.CallOrThrow(Reconfig, Body(cluster.Line(1001, "observer")));
         string[] joining = [cluster.Line(1), cluster.Line(2), cluster.Line(1001, "observer")];
         cluster.Start(1001, joining);
         var third = await cluster.ConnectAsync(1001);
         Assert.True(cluster.HasMode(1001, "observer"));
-        string text = TextOf(third.Must(Reconfig, Body(all: $"{cluster.Line(1)},{cluster.Line(2)},{cluster.Line(1001)}")));
+        string text = TextOf(third.CallOrThrow(Reconfig, Body(all: $"{cluster.Line(1)},{cluster.Line(2)},{cluster.Line(1001)}")));
         Assert.Equal($"{cluster.Line(1)}\n{cluster.Line(2)}\n{cluster.Line(1001)}\nversion=4", text);
         Assert.Equal(3, await cluster[1001].QueryAsync(m => m.Sessions.Configuration.VoterCount));
 
@@ -33,13 +33,13 @@ public sealed class ReconfigTests
         first = await cluster.ConnectAsync(1);
         Assert.Equal(text, Read(first));
         Assert.Equal(NewConfigNoQuorum, first.Call(Reconfig, Body(remove: "1001")).Err);
-        first.Must(Reconfig, Body(remove: "2"));
+        first.CallOrThrow(Reconfig, Body(remove: "2"));
         var (leader, other) = cluster.HasMode(1, "leader") ? (1, 1001) : (1001, 1);
-        (await cluster.ConnectAsync(other)).Must(Reconfig, Body(cluster.Line(leader, "observer")));
+        (await cluster.ConnectAsync(other)).CallOrThrow(Reconfig, Body(cluster.Line(leader, "observer")));
         await cluster.WaitUntilAsync(() => cluster.HasMode(leader, "observer") && cluster.HasMode(other, "leader"));
         Assert.Equal(
             cluster.Line(other) + "\nversion=7",
-            TextOf((await cluster.ConnectAsync(other)).Must(Reconfig, Body(remove: $"{leader}")))
+            TextOf((await cluster.ConnectAsync(other)).CallOrThrow(Reconfig, Body(remove: $"{leader}")))
         );
     }
 
@@ -83,12 +83,12 @@ public sealed class ReconfigTests
         Assert.Equal([BadVersion, BadVersion, Ok], clients.Select(c => c.Read(100).Err).Order());
         Assert.All(clients, c => Assert.Equal(version + 1, VersionOf(Read(c))));
         Assert.All(clients, c => Assert.Equal((3, Node), Assert.Single(c.Events)));
-        Assert.Equal(version + 1, VersionOf(TextOf(clients[0].Must(Reconfig, Body(cluster.Line(1))))));
+        Assert.Equal(version + 1, VersionOf(TextOf(clients[0].CallOrThrow(Reconfig, Body(cluster.Line(1))))));
         Assert.Equal(3, await cluster[0].QueryAsync(m => m.Sessions.Configuration.VoterCount)); // the absent participant has no vote
         int leader = Enumerable.Range(0, 3).Single(id => cluster.HasMode(id, "leader"));
         Assert.DoesNotContain(
             cluster.Line(leader),
-            TextOf(clients[leader].Must(Reconfig, Body(remove: $"{leader}"))),
+            TextOf(clients[leader].CallOrThrow(Reconfig, Body(remove: $"{leader}"))),
             StringComparison.Ordinal
         );
     }
@@ -107,7 +107,7 @@ public sealed class ReconfigTests
         Assert.Equal(BadArguments, client.Call(Reconfig, Body(new string('x', longest))).Err);
         Assert.Equal(MarshallingError, client.Call(Reconfig, Body(new string('x', longest + 1))).Err);
 
-        admin.Must(Op.SetAcl, Op.SetAclBody(Node, Acl.Open, -1));
+        admin.CallOrThrow(Op.SetAcl, Op.SetAclBody(Node, Acl.Open, -1));
         Read(client);
         client.Connection.Send([
             .. RawConnection.Request(101, Reconfig, Body(line)),

@@ -29,8 +29,8 @@ internal sealed class ServerLineCluster(Action<QuorateOptions>? configure = null
 
     public static string Read(RawSession session)
     {
-        session.Must(Op.Sync, Op.JustPath(Node));
-        return TextOf(session.Must(Op.GetData, Op.PathWatch(Node, true)));
+        session.CallOrThrow(Op.Sync, Op.JustPath(Node));
+        return TextOf(session.CallOrThrow(Op.GetData, Op.PathWatch(Node, true)));
     }
 
     public string Line(long id, string role = "participant", string host = "127.0.0.1") =>
@@ -77,7 +77,7 @@ internal sealed class ServerLineCluster(Action<QuorateOptions>? configure = null
         var session = new RawSession(PortOf(id), timeOut: 30_000);
         _sessions.Add(session);
         if (isSuper)
-            session.Must(Op.Auth, Op.AuthBody("digest", "super:test"));
+            session.CallOrThrow(Op.Auth, Op.AuthBody("digest", "super:test"));
         return session;
     }
 

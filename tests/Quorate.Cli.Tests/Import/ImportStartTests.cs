@@ -31,7 +31,7 @@ public sealed class ImportStartTests
             .Select(id =>
             {
                 var options = Importing(cluster, id, list);
-                (options.TlsCertificate, options.TlsAuthority, options.TlsMembers) = (authority.Give($"m{id}"), authority.File, "true");
+                (options.TlsCertificate, options.TlsAuthority, options.TlsMembers) = (authority.Issue($"m{id}"), authority.File, "true");
                 return cluster.Start(options);
             })
             .ToArray();

@@ -90,7 +90,7 @@ public sealed class BackupScheduleTests
             .Select(id =>
             {
                 var options = cluster.Options($"data{id}", id, list);
-                (options.TlsCertificate, options.TlsAuthority) = (authority.Give($"CN=member{id}"), authority.File);
+                (options.TlsCertificate, options.TlsAuthority) = (authority.Issue($"CN=member{id}"), authority.File);
                 (options.SecureClientPort, options.TlsMembers, options.Users) = ("127.0.0.1:0", "true", users);
                 (options.BackupDirectory, options.BackupIntervalMs) = (cluster.PathOf("backups"), 1_000);
                 return cluster.Start(options);

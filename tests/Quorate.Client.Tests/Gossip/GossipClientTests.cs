@@ -72,7 +72,7 @@ public sealed class GossipClientTests
     {
         using var authority = new Authority();
         await using var cluster = await SecureMember.StartAsync(authority);
-        using var own = X509CertificateLoader.LoadPkcs12FromFile(authority.AsPkcs12(authority.Give("client"), "s3"), "s3");
+        using var own = X509CertificateLoader.LoadPkcs12FromFile(authority.AsPkcs12(authority.Issue("client"), "s3"), "s3");
         await using var client = QuorateClient.Create(
             new QuorateClientOptions
             {

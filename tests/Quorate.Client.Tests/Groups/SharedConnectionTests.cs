@@ -72,8 +72,8 @@ public sealed class SharedConnectionTests
         );
         var member = cluster[1];
         string secure = $"{member.SecureClients};tlsAuthority={authority.File};sessionTimeout=00:00:06";
-        await using var byPassword = QuorateClient.Create($"{secure};tlsCertificate={authority.Give("other")};user=ann;password=right");
-        await using var byCertificate = QuorateClient.Create($"{secure};tlsCertificate={authority.Give("machine")}");
+        await using var byPassword = QuorateClient.Create($"{secure};tlsCertificate={authority.Issue("other")};user=ann;password=right");
+        await using var byCertificate = QuorateClient.Create($"{secure};tlsCertificate={authority.Issue("machine")}");
         string large = new('x', Limits.ChannelWindowBytes + 1);
         foreach (var client in new[] { byPassword, byCertificate })
             await Task.WhenAll(Maps(client).Select(map => map.SetAsync(1, large, limit.Token)));

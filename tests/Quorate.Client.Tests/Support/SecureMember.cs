@@ -13,7 +13,7 @@ internal static class SecureMember
         EmbeddedCluster.StartAsync(1, options =>
         {
             (options.Storage, options.SecureClientPort) = ("memory", "0");
-            (options.TlsCertificate, options.TlsAuthority) = (authority.Give("member"), authority.File);
+            (options.TlsCertificate, options.TlsAuthority) = (authority.Issue("member"), authority.File);
             configure?.Invoke(options);
         });
 }

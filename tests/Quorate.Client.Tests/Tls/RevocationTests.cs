@@ -42,7 +42,7 @@ public sealed class RevocationTests
         string others = $"anyone - read=* hold=open\nann {SecureMember.Secret} read=* hold=*\n";
         string file = authority.Write("users", $"{others}machine certificate write=* read=* hold=*\n");
         await using var cluster = await SecureMember.StartAsync(authority, o => o.Users = file);
-        string secure = $"{cluster[1].SecureClients};tlsAuthority={authority.File};tlsCertificate={authority.Give("machine")}";
+        string secure = $"{cluster[1].SecureClients};tlsAuthority={authority.File};tlsCertificate={authority.Issue("machine")}";
         await using var holder = QuorateClient.Create(secure + ";sessionTimeout=00:00:04");
         await using var writer = QuorateClient.Create(secure + ";sessionTimeout=00:00:04");
         await using var modest = QuorateClient.Create(secure + ";sessionTimeout=00:00:30");

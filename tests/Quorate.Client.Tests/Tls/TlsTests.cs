@@ -20,7 +20,7 @@ public sealed class TlsTests : IAsyncLifetime
     [Fact]
     public async Task A_client_with_a_certificate_of_the_authority_can_transfer_large_values_and_backups()
     {
-        await using var client = QuorateClient.Create(To(_authority.AsPkcs12(_authority.Give("client"), "s3") + ";tlsPassword=s3"));
+        await using var client = QuorateClient.Create(To(_authority.AsPkcs12(_authority.Issue("client"), "s3") + ";tlsPassword=s3"));
         var map = client.GetMap<string, string>("m");
         string large = new('x', 400_000);
         await map.SetAsync("k", large);
@@ -42,11 +42,11 @@ public sealed class TlsTests : IAsyncLifetime
     [Fact]
     public async Task A_client_uses_a_renewed_certificate_for_its_next_connection()
     {
-        await using var client = QuorateClient.Create(To(_authority.Give("client", days: -2)));
+        await using var client = QuorateClient.Create(To(_authority.Issue("client", days: -2)));
         using var timeout = new CancellationTokenSource(TimeSpan.FromSeconds(60));
         var connecting = client.ConnectAsync(timeout.Token);
         await _cluster.WaitUntilAsync(() => _cluster.Log.Contains("certificate expired on"));
-        _authority.Give("client");
+        _authority.Issue("client");
         await connecting;
     }
 

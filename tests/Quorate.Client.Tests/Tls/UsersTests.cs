@@ -281,7 +281,7 @@ public sealed class UsersTests : IAsyncLifetime
     [Fact]
     public async Task A_certificate_names_its_user()
     {
-        string own = _authority.Give("machine");
+        string own = _authority.Issue("machine");
         await using var client = QuorateClient.Create($"{_cluster[1].SecureClients};tlsAuthority={_authority.File};tlsCertificate={own}");
         Assert.Null(await client.GetMap<string, string>("any").GetAsync("k"));
         Assert.Equal(

@@ -17,7 +17,7 @@ public sealed class SecuredMember : IDisposable
         _cluster = Procedures.StartCluster(
             1,
             $"secureClientPort={SecurePort}",
-            $"tlsCertificate={Authority.Give("member")}",
+            $"tlsCertificate={Authority.Issue("member")}",
             $"tlsAuthority={Authority.File}",
             $"users={Users}",
             $"auditLog={AuditLog}"
@@ -42,7 +42,7 @@ public sealed class SecuredMember : IDisposable
     internal QuorateClient Connect(string? user, string password = Password, string commonName = "client") =>
         QuorateClient.Create(
             $"127.0.0.1:{SecurePort};tls=true;tlsAuthority={Authority.File};sessionTimeout=00:01:00"
-                + $";tlsCertificate={Authority.Give(commonName, file: Guid.NewGuid() + ".pem")}"
+                + $";tlsCertificate={Authority.Issue(commonName, file: Guid.NewGuid() + ".pem")}"
                 + (user is null ? "" : $";user={user};password=\"{password}\"")
         );
 

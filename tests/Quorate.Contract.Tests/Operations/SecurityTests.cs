@@ -134,7 +134,7 @@ public sealed class SecurityTests(SecuredMember secured) : IClassFixture<Secured
         secured.Authority.Write("member.pem", "not a certificate");
         await secured.Member.UntilLogAsync("member.pem");
         Assert.Equal("CN=member", await SubjectAsync());
-        secured.Authority.Give("renewed", file: "member.pem");
+        secured.Authority.Issue("renewed", file: "member.pem");
         await Wait.UntilAsync(async () => await SubjectAsync() == "CN=renewed");
         Assert.Equal(grant.Fence.Token, (await client.GetLock("billing-renewal").GetHolderAsync())?.Token);
     }
@@ -145,7 +145,7 @@ public sealed class SecurityTests(SecuredMember secured) : IClassFixture<Secured
     [InlineData("", "the peer connected without TLS")]
     public async Task The_log_says_why_a_client_was_refused(string options, string reason)
     {
-        string serverOnly = secured.Authority.Give("server", usage: "1.3.6.1.5.5.7.3.1");
+        string serverOnly = secured.Authority.Issue("server", usage: "1.3.6.1.5.5.7.3.1");
         await using var client = QuorateClient.Create(
             $"127.0.0.1:{secured.SecurePort}" + options.Replace("{authority}", secured.Authority.File).Replace("{server}", serverOnly)
         );
@@ -164,13 +164,13 @@ public sealed class SecurityTests(SecuredMember secured) : IClassFixture<Secured
         using var cluster = Procedures.StartCluster(
             3,
             "tlsMembers=true",
-            $"tlsCertificate={authority.Give("member")}",
+            $"tlsCertificate={authority.Issue("member")}",
             $"tlsAuthority={authority.File}"
         );
         cluster.Command("map put m k 17 --timeout 60").Expect(0);
         var member = cluster[2];
         member.Terminate();
-        member.Arguments = ["--tls-certificate", foreign.Give("member")];
+        member.Arguments = ["--tls-certificate", foreign.Issue("member")];
         member.Start();
         await cluster[0].UntilLogAsync("was issued by an untrusted CA");
         await member.UntilLevelAsync("error");
@@ -232,7 +232,7 @@ public sealed class SecurityTests(SecuredMember secured) : IClassFixture<Secured
     private async Task<string> SubjectAsync()
     {
         using var root = X509CertificateLoader.LoadCertificateFromFile(secured.Authority.File);
-        using var own = X509Certificate2.CreateFromPemFile(secured.Authority.Give("probe"));
+        using var own = X509Certificate2.CreateFromPemFile(secured.Authority.Issue("probe"));
         using var socket = new TcpClient();
         await socket.ConnectAsync("127.0.0.1", secured.SecurePort);
         await using var stream = new SslStream(socket.GetStream());

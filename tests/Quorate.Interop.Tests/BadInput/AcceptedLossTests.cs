@@ -95,7 +95,7 @@ public sealed class AcceptedLossTests
     private static void AssertHasFirstNodes(ClusterMember m, int count)
     {
         using var s = new RawSession(m.Port);
-        _ = s.Must(Op.Sync, Op.JustPath("/"));
+        _ = s.CallOrThrow(Op.Sync, Op.JustPath("/"));
         for (var i = 0; i < All; i++)
             Assert.Equal(i < count, s.Call(Op.Exists, Op.PathWatch("/n" + i, false)).Err == 0);
     }

@@ -45,7 +45,7 @@ public sealed class DataDirectoryTests
         ];
 
     internal static void Write(RawSession s, string path, string data) =>
-        _ = s.Must(Op.Create, Op.CreateBody(path, Encoding.ASCII.GetBytes(data), Acl.Open, 0));
+        _ = s.CallOrThrow(Op.Create, Op.CreateBody(path, Encoding.ASCII.GetBytes(data), Acl.Open, 0));
 
     /// <summary>Finds all occurrences of a string in the files below a directory.</summary>
     internal static List<(string File, long Offset)> Find(string directory, string text)
@@ -98,7 +98,7 @@ public sealed class DataDirectoryTests
         m.Start();
         m.WaitUntilServing();
         using var s = new RawSession(m.Port);
-        _ = s.Must(Op.Exists, Op.PathWatch("/a", false));
+        _ = s.CallOrThrow(Op.Exists, Op.PathWatch("/a", false));
     }
 
     [Fact]
@@ -107,7 +107,7 @@ public sealed class DataDirectoryTests
         using var e = ProcessCluster.Start(1, Small);
         Refusals.Refused([e[0].Data], ServeArguments(e[0]));
         using var s = new RawSession(e[0].Port);
-        _ = s.Must(Op.Exists, Op.PathWatch("/", false));
+        _ = s.CallOrThrow(Op.Exists, Op.PathWatch("/", false));
     }
 
     [Fact]
@@ -130,7 +130,7 @@ public sealed class DataDirectoryTests
         m.Start();
         m.WaitUntilServing();
         using var s = new RawSession(m.Port);
-        _ = s.Must(Op.Exists, Op.PathWatch("/a", false));
+        _ = s.CallOrThrow(Op.Exists, Op.PathWatch("/a", false));
     }
 
     [Fact]
@@ -160,7 +160,7 @@ public sealed class DataDirectoryTests
             m.WaitUntilServing();
             using (var s = new RawSession(m.Port))
                 for (var i = 0; i < 50; i++)
-                    _ = s.Must(Op.Exists, Op.PathWatch("/n" + i, false));
+                    _ = s.CallOrThrow(Op.Exists, Op.PathWatch("/n" + i, false));
             // A second start finds the same data.
             m.Kill();
             m.Start();
@@ -168,7 +168,7 @@ public sealed class DataDirectoryTests
             using (var s = new RawSession(m.Port))
             {
                 for (var i = 0; i < 50; i++)
-                    _ = s.Must(Op.Exists, Op.PathWatch("/n" + i, false));
+                    _ = s.CallOrThrow(Op.Exists, Op.PathWatch("/n" + i, false));
                 Write(s, "/after", "x");
             }
         }
@@ -191,7 +191,7 @@ public sealed class DataDirectoryTests
         m.WaitUntilServing();
         using var s = new RawSession(m.Port);
         for (var i = 0; i < 200; i++)
-            _ = s.Must(Op.Exists, Op.PathWatch("/n" + i, false));
+            _ = s.CallOrThrow(Op.Exists, Op.PathWatch("/n" + i, false));
     }
 
     [Fact]
@@ -204,7 +204,7 @@ public sealed class DataDirectoryTests
                 Write(s, "/needle", "needle-in-the-snapshot");
                 Write(s, "/fat", "");
                 for (var i = 0; i < 120; i++)
-                    _ = s.Must(Op.SetData, Op.SetDataBody("/fat", new byte[900_000], -1));
+                    _ = s.CallOrThrow(Op.SetData, Op.SetDataBody("/fat", new byte[900_000], -1));
                 Thread.Sleep(2000);
             },
             400,
@@ -243,10 +243,10 @@ public sealed class DataDirectoryTests
         m.WaitUntilServing();
         Assert.Contains(Path.GetFileName(at.File), m.Process.Error + m.Process.Output, StringComparison.Ordinal);
         using var after = new RawSession(m.Port);
-        _ = after.Must(Op.Sync, Op.JustPath("/"));
+        _ = after.CallOrThrow(Op.Sync, Op.JustPath("/"));
         for (var i = 0; i < 200; i++)
         {
-            var data = new JuteReader(after.Must(Op.GetData, Op.PathWatch("/n" + i, false)).Body).Buffer()!;
+            var data = new JuteReader(after.CallOrThrow(Op.GetData, Op.PathWatch("/n" + i, false)).Body).Buffer()!;
             Assert.Equal("needle-" + i.ToString("000") + "-" + new string('n', 300), Encoding.ASCII.GetString(data));
         }
     }

@@ -56,7 +56,7 @@ public sealed class DemandingClientsTests(ITestOutputHelper output)
             Assert.Equal((name, term, "leader"), (name, TermOf(leader), leader.Role()));
 
             // This also keeps the idle sessions alive, however long all steps take together.
-            idle.ForEach(static session => session.Must(Op.Ping, []));
+            idle.ForEach(static session => session.CallOrThrow(Op.Ping, []));
         }
     }
 
@@ -65,11 +65,15 @@ public sealed class DemandingClientsTests(ITestOutputHelper output)
     {
         using var session = new RawSession(cluster.Leader().Port, SessionTimeoutMs);
         for (int i = 0; i < LargeNodes; i++)
-            session.Must(Op.Create, Op.CreateBody($"/big{i}", new byte[1_000_000], Acl.Open, 0));
-        session.Must(Op.Create, Op.CreateBody("/hundred", new byte[100_000], Acl.Open, 0));
-        session.Must(Op.Create, Op.CreateBody("/many", [], Acl.Open, 0));
+            session.CallOrThrow(Op.Create, Op.CreateBody($"/big{i}", new byte[1_000_000], Acl.Open, 0));
+        session.CallOrThrow(Op.Create, Op.CreateBody("/hundred", new byte[100_000], Acl.Open, 0));
+        session.CallOrThrow(Op.Create, Op.CreateBody("/many", [], Acl.Open, 0));
         foreach (int[] batch in Enumerable.Range(0, Children).Chunk(CreatesPerMulti))
-            session.Must(Op.Multi, Op.MultiBody([.. batch.Select(i => (Op.Create, Op.CreateBody(ChildPath(i), [], Acl.Open, 0)))]), 30);
+            session.CallOrThrow(
+                Op.Multi,
+                Op.MultiBody([.. batch.Select(i => (Op.Create, Op.CreateBody(ChildPath(i), [], Acl.Open, 0)))]),
+                30
+            );
         session.Close();
         foreach (var member in cluster.Members)
             member.WaitUntilApplied(session.LastZxid);
@@ -79,23 +83,23 @@ public sealed class DemandingClientsTests(ITestOutputHelper output)
     {
         byte[] request = Op.MultiBody([.. Enumerable.Range(0, LargeNodes).Select(i => (Op.GetData, Op.PathWatch($"/big{i}", false)))]);
         for (int i = 0; i < (Amounts.Full ? 4 : 2); i++)
-            Assert.Equal(LargeNodes, client.Must(Op.MultiRead, request, 60).Body.Length / 1_000_000);
+            Assert.Equal(LargeNodes, client.CallOrThrow(Op.MultiRead, request, 60).Body.Length / 1_000_000);
     }
 
     private static void ListChildren(RawSession client)
     {
-        var names = new JuteReader(client.Must(Op.GetChildren, Op.PathWatch("/many", false), 60).Body).Strings();
+        var names = new JuteReader(client.CallOrThrow(Op.GetChildren, Op.PathWatch("/many", false), 60).Body).Strings();
         Assert.Equal((Children, names.Min(StringComparer.Ordinal)), (names.Length, names[0]));
     }
 
     private static void WatchChildren(RawSession client)
     {
         foreach (string[] paths in Enumerable.Range(0, Children).Select(ChildPath).Chunk(10_000))
-            client.Must(Op.SetWatches, new JuteWriter().Long(long.MaxValue).Strings(paths).Strings([]).Strings([]).ToArray(), 60);
+            client.CallOrThrow(Op.SetWatches, new JuteWriter().Long(long.MaxValue).Strings(paths).Strings([]).Strings([]).ToArray(), 60);
     }
 
     private static void CountChildren(RawSession client) =>
-        Assert.Equal(Children, new JuteReader(client.Must(Op.AllChildren, Op.JustPath("/many"), 60).Body).Int());
+        Assert.Equal(Children, new JuteReader(client.CallOrThrow(Op.AllChildren, Op.JustPath("/many"), 60).Body).Int());
 
     /// <summary>Requests more data at once than a member buffers for one client, and reads it at about 40 MB per second.</summary>
     private static void ReadSlowly(ClusterMember leader)

@@ -30,8 +30,8 @@ public sealed class DiskTests(ITestOutputHelper output)
         output.WriteLine($"{held} nodes of {Piece} bytes were accepted, then {refused}; {disk.Free} bytes free");
         Assert.True(refused < 0, "600 MB were written to a disk with 24 MB of free space.");
         Assert.True(e[0].IsRunning, "a full disk stopped the member\n" + e.Output());
-        _ = s.Must(Op.GetData, Op.PathWatch("/n0", false));
-        _ = s.Must(Op.Ping, []);
+        _ = s.CallOrThrow(Op.GetData, Op.PathWatch("/n0", false));
+        _ = s.CallOrThrow(Op.Ping, []);
         // Deletions still succeed, because they use the first spare segment (sessions.md §4.4).
         Assert.Equal(0, s.Call(Op.Delete, Op.PathVersion("/n0", -1)).Err);
         // A restart also works on the full disk, because the identity file has preallocated slots (storage.md §6.1).
@@ -57,7 +57,7 @@ public sealed class DiskTests(ITestOutputHelper output)
         using var e = ProcessCluster.Start(1);
         using var s = new RawSession(e[0].Port, 30000);
         for (var i = 0; i < 50; i++)
-            _ = s.Must(Op.Create, Op.CreateBody("/n" + i, Encoding.ASCII.GetBytes("x"), Acl.Open, 0));
+            _ = s.CallOrThrow(Op.Create, Op.CreateBody("/n" + i, Encoding.ASCII.GetBytes("x"), Acl.Open, 0));
         using var strace = ChildProcess.Start([
             "/usr/bin/strace",
             "-f",
@@ -76,7 +76,7 @@ public sealed class DiskTests(ITestOutputHelper output)
         try
         {
             for (; acknowledged < 400; acknowledged++)
-                _ = s.Must(Op.Create, Op.CreateBody("/n" + acknowledged, Encoding.ASCII.GetBytes("x"), Acl.Open, 0), 5);
+                _ = s.CallOrThrow(Op.Create, Op.CreateBody("/n" + acknowledged, Encoding.ASCII.GetBytes("x"), Acl.Open, 0), 5);
         }
         catch (Exception x) when (x is IOException or TimeoutException or System.Net.Sockets.SocketException or InvalidDataException)
         {

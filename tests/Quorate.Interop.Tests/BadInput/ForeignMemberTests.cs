@@ -10,8 +10,8 @@ public sealed class ForeignMemberTests
     private static void AssertServes(ClusterMember m)
     {
         using var s = new RawSession(m.Port);
-        var r = s.Must(Op.Create, Op.CreateBody("/ok-", [], Acl.Open, 2));
-        _ = s.Must(Op.Exists, Op.PathWatch(new JuteReader(r.Body).String(), false));
+        var r = s.CallOrThrow(Op.Create, Op.CreateBody("/ok-", [], Acl.Open, 2));
+        _ = s.CallOrThrow(Op.Exists, Op.PathWatch(new JuteReader(r.Body).String(), false));
         s.Close();
     }
 
@@ -37,7 +37,7 @@ public sealed class ForeignMemberTests
                 continue;
             }
             using var r = new RawConnection(port);
-            r.Send(new Hello().ToFrame());
+            r.Send(new HandshakeRequest().ToFrame());
             byte[]? answer = null;
             try
             {
@@ -145,7 +145,7 @@ public sealed class ForeignMemberTests
             random.NextBytes(junk);
             try
             {
-                c.Send(i % 4 == 0 ? new Hello().ToFrame() : junk);
+                c.Send(i % 4 == 0 ? new HandshakeRequest().ToFrame() : junk);
                 if (i % 10 == 0)
                     _ = c.ReadToEnd(0.05);
             }

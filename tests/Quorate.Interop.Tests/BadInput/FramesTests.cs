@@ -49,9 +49,9 @@ public sealed class FramesTests(SingleServer server, ITestOutputHelper output) :
     private void AssertStillServes()
     {
         using var s = new RawSession(server.Member.Port);
-        _ = s.Must(Op.Exists, Op.PathWatch("/", false));
-        var c = s.Must(Op.Create, Op.CreateBody("/ok-", [], Acl.Open, 3));
-        _ = s.Must(Op.Delete, Op.PathVersion(new JuteReader(c.Body).String(), -1));
+        _ = s.CallOrThrow(Op.Exists, Op.PathWatch("/", false));
+        var c = s.CallOrThrow(Op.Create, Op.CreateBody("/ok-", [], Acl.Open, 3));
+        _ = s.CallOrThrow(Op.Delete, Op.PathVersion(new JuteReader(c.Body).String(), -1));
         s.Close();
     }
 
@@ -69,7 +69,7 @@ public sealed class FramesTests(SingleServer server, ITestOutputHelper output) :
             {
                 if (i % 2 == 0)
                 {
-                    c.Send(new Hello { TimeOut = 4000 }.ToFrame());
+                    c.Send(new HandshakeRequest { TimeOut = 4000 }.ToFrame());
                     _ = c.ReadFrame();
                 }
                 var junk = new byte[random.Next(1, 5000)];
@@ -104,7 +104,7 @@ public sealed class FramesTests(SingleServer server, ITestOutputHelper output) :
             using var c = new RawConnection(server.Member.Port);
             if (inside)
             {
-                c.Send(new Hello { TimeOut = 4000 }.ToFrame());
+                c.Send(new HandshakeRequest { TimeOut = 4000 }.ToFrame());
                 _ = c.ReadFrame();
             }
             var bytes = new byte[4 + Math.Clamp(n, 0, 100)];
@@ -119,7 +119,7 @@ public sealed class FramesTests(SingleServer server, ITestOutputHelper output) :
     public void Truncated_requests_of_every_kind_are_answered_and_change_nothing()
     {
         using var s = new RawSession(server.Member.Port);
-        _ = s.Must(Op.Create, Op.CreateBody("/cut", "x"u8.ToArray(), Acl.Open, 0));
+        _ = s.CallOrThrow(Op.Create, Op.CreateBody("/cut", "x"u8.ToArray(), Acl.Open, 0));
         (int, byte[])[] requests =
         [
             (Op.Create, Op.CreateBody("/cut/a", "x"u8.ToArray(), Acl.Open, 0)),
@@ -138,11 +138,11 @@ public sealed class FramesTests(SingleServer server, ITestOutputHelper output) :
         foreach (var (op, body) in requests)
             for (var n = 0; n < body.Length; n++)
                 Assert.True(s.Call(op, body[..n]).Err == -5, $"{Op.Name(op)} cut to {n} of {body.Length} bytes was not answered -5");
-        var r = new JuteReader(s.Must(Op.GetData, Op.PathWatch("/cut", false)).Body);
+        var r = new JuteReader(s.CallOrThrow(Op.GetData, Op.PathWatch("/cut", false)).Body);
         Assert.Equal("x"u8.ToArray(), r.Buffer());
         var stat = r.Stat();
         Assert.Equal((0, 0), (stat.Version, stat.NumChildren));
-        _ = s.Must(Op.Delete, Op.PathVersion("/cut", -1));
+        _ = s.CallOrThrow(Op.Delete, Op.PathVersion("/cut", -1));
         s.Close();
     }
 
@@ -150,12 +150,12 @@ public sealed class FramesTests(SingleServer server, ITestOutputHelper output) :
     public void A_client_that_never_reads_is_disconnected_after_its_timeout_and_memory_stays_bounded()
     {
         using var s = new RawSession(server.Member.Port);
-        _ = s.Must(Op.Create, Op.CreateBody("/fat", new byte[1_000_000], Acl.Open, 0));
+        _ = s.CallOrThrow(Op.Create, Op.CreateBody("/fat", new byte[1_000_000], Acl.Open, 0));
         var pid = server.Member.Process.Pid;
         var before = Resident(pid);
         using var stalled = new RawConnection(server.Member.Port, 2);
         stalled.Socket.ReceiveBufferSize = 8192;
-        stalled.Send(new Hello { TimeOut = 4000 }.ToFrame());
+        stalled.Send(new HandshakeRequest { TimeOut = 4000 }.ToFrame());
         var asked = 0;
         var most = before;
         var closed = false;
@@ -178,7 +178,7 @@ public sealed class FramesTests(SingleServer server, ITestOutputHelper output) :
             }
             most = Math.Max(most, Resident(pid));
             var watch = Stopwatch.StartNew();
-            _ = s.Must(Op.Ping, []);
+            _ = s.CallOrThrow(Op.Ping, []);
             if (watch.Elapsed > slowest)
                 slowest = watch.Elapsed;
         }
@@ -190,7 +190,7 @@ public sealed class FramesTests(SingleServer server, ITestOutputHelper output) :
         const string reason = "was disconnected: it is not reading its responses: nothing was read for 4 s";
         server.Member.Process.WaitForOutput(reason);
         Assert.True(slowest.TotalSeconds < 2, "another client's ping took " + slowest);
-        _ = s.Must(Op.Delete, Op.PathVersion("/fat", -1));
+        _ = s.CallOrThrow(Op.Delete, Op.PathVersion("/fat", -1));
         s.Close();
     }
 
@@ -211,7 +211,7 @@ public sealed class FramesTests(SingleServer server, ITestOutputHelper output) :
         var idle = new List<RawConnection>();
         try
         {
-            var hello = new Hello { TimeOut = 40000 }.ToFrame();
+            var hello = new HandshakeRequest { TimeOut = 40000 }.ToFrame();
             for (var i = 0; i < 10000; i++)
             {
                 var c = new RawConnection(server.Member.Port);

@@ -26,7 +26,7 @@ public sealed class LargeRequestsTests(ITestOutputHelper output)
         using (var s = new RawSession(member.Port))
         {
             for (var i = 0; i < 5; i++)
-                _ = s.Must(Op.Create, Op.CreateBody("/n" + i, data, Acl.Open, 0));
+                _ = s.CallOrThrow(Op.Create, Op.CreateBody("/n" + i, data, Acl.Open, 0));
             // One byte more, and the log says what to do. The member disconnects on reading the length, so sending the rest could fail.
             s.Connection.Send(RawConnection.Request(99, Op.Create, Op.CreateBody("/m0", [.. data, 1], Acl.Open, 0)).AsSpan(0, 64));
             Assert.Empty(s.Connection.ReadToEnd());
@@ -37,7 +37,7 @@ public sealed class LargeRequestsTests(ITestOutputHelper output)
         member.WaitUntilServing();
         using var again = new RawSession(member.Port);
         for (var i = 0; i < 5; i++)
-            Assert.Equal(data, new JuteReader(again.Must(Op.GetData, Op.PathWatch("/n" + i, false)).Body).Buffer());
+            Assert.Equal(data, new JuteReader(again.CallOrThrow(Op.GetData, Op.PathWatch("/n" + i, false)).Body).Buffer());
         again.Close();
     }
 
@@ -70,7 +70,7 @@ public sealed class LargeRequestsTests(ITestOutputHelper output)
         {
             // These writes share the disk with the spare segments of all new members, and with other tests.
             for (var i = 0; i < 3; i++)
-                _ = s.Must(Op.Create, Op.CreateBody("/n" + i, s_large, Acl.Open, 0), Wait.Seconds);
+                _ = s.CallOrThrow(Op.Create, Op.CreateBody("/n" + i, s_large, Acl.Open, 0), Wait.Seconds);
             s.Connection.Send(RawConnection.Request(99, Op.Create, Op.CreateBody("/m0", [.. s_large, 1], Acl.Open, 0)).AsSpan(0, 64));
             Assert.Empty(s.Connection.ReadToEnd());
         }
@@ -91,7 +91,7 @@ public sealed class LargeRequestsTests(ITestOutputHelper output)
         member.Arguments = Limit(EightMebibytes);
         Restore(member, "small.qbk");
         using (var s = new RawSession(member.Port))
-            _ = s.Must(Op.Create, Op.CreateBody("/n0", s_large, Acl.Open, 0));
+            _ = s.CallOrThrow(Op.Create, Op.CreateBody("/n0", s_large, Acl.Open, 0));
         BackUp(member, "large.qbk");
         Run(member, "recover", "--data", member.Data, "--yes");
         Refusals.Refused(["formed with jute.maxbuffer above 4186112"], Refusals.Serve(member.Data, Limit(Largest)));
@@ -118,7 +118,7 @@ public sealed class LargeRequestsTests(ITestOutputHelper output)
     {
         member.WaitUntilServing();
         using var s = new RawSession(member.Port);
-        Assert.True(s_large.AsSpan().SequenceEqual(new JuteReader(s.Must(Op.GetData, Op.PathWatch(path, false)).Body).Buffer()));
+        Assert.True(s_large.AsSpan().SequenceEqual(new JuteReader(s.CallOrThrow(Op.GetData, Op.PathWatch(path, false)).Body).Buffer()));
     }
 
     private static void BackUp(ClusterMember member, string file)

@@ -34,7 +34,7 @@ public sealed class BurstTests(ITestOutputHelper output)
         var writers = cluster.Members.Select(OpenSession).ToArray();
         var idle = cluster.Members.Select(OpenSession).ToArray();
         foreach (var writer in writers)
-            writer.Must(Op.Create, Op.CreateBody(PathOf(writer), [], Acl.Open, 0));
+            writer.CallOrThrow(Op.Create, Op.CreateBody(PathOf(writer), [], Acl.Open, 0));
 
         // While the cluster forms, a member may start and stop serving. Only what it logs from here on concerns the burst.
         int[] logStarts = [.. cluster.Members.Select(static member => member.Process.Output.Length)];
@@ -57,7 +57,7 @@ public sealed class BurstTests(ITestOutputHelper output)
     private static void Ping(RawSession[] sessions)
     {
         foreach (var session in sessions)
-            session.Must(Op.Ping, [], 20);
+            session.CallOrThrow(Op.Ping, [], 20);
     }
 
     /// <summary>Sends all writes without waiting, and reads the replies concurrently.</summary>
@@ -79,5 +79,5 @@ public sealed class BurstTests(ITestOutputHelper output)
 
     private static Task OnOwnThread(Action work) => Task.Factory.StartNew(work, TaskCreationOptions.LongRunning);
 
-    private static string PathOf(RawSession session) => $"/burst-{session.Welcome.SessionId:x}";
+    private static string PathOf(RawSession session) => $"/burst-{session.Handshake.SessionId:x}";
 }

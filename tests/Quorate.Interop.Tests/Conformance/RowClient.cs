@@ -19,7 +19,7 @@ internal sealed partial class RowClient(RowContext context, string name, ServerP
 
     /// <summary>Gets the body of the last reply.</summary>
     public byte[] Body { get; private set; } = [];
-    public Welcome? Welcome { get; private set; }
+    public HandshakeResponse? Handshake { get; private set; }
     public long SessionId { get; private set; }
     public byte[] Password { get; private set; } = new byte[16];
     public int TimeOut { get; private set; }
@@ -29,7 +29,7 @@ internal sealed partial class RowClient(RowContext context, string name, ServerP
     public RawConnection Connection => _connection;
 
     /// <summary>Sends a ConnectRequest on the current connection, and reads the response.</summary>
-    public Step SendHandshake(Hello hello)
+    public Step SendHandshake(HandshakeRequest hello)
     {
         Send(hello.ToFrame());
         return ReadWelcome();
@@ -49,12 +49,12 @@ internal sealed partial class RowClient(RowContext context, string name, ServerP
         }
         if (frame is null)
             return s.Add("outcome", "closed");
-        var w = Welcome.Parse(frame);
+        var w = HandshakeResponse.Parse(frame);
         if (w.TimeOut > 0)
         {
             if (SessionId == 0)
                 context.NameSession(w.SessionId, Name);
-            (Welcome, SessionId, Password, TimeOut) = (w, w.SessionId, w.Password, w.TimeOut);
+            (Handshake, SessionId, Password, TimeOut) = (w, w.SessionId, w.Password, w.TimeOut);
         }
         return s.Add("outcome", "reply")
             .Add("length", w.Length)
@@ -73,7 +73,7 @@ internal sealed partial class RowClient(RowContext context, string name, ServerP
     /// <summary>Resumes the session on a new connection, optionally at another member. The old connection stays open.</summary>
     public RowClient Reconnect(ServerProcess? where = null, byte[]? password = null, long? lastZxid = null, int? timeOut = null) =>
         context.Connect(
-            new Hello
+            new HandshakeRequest
             {
                 SessionId = SessionId,
                 Password = password ?? Password,

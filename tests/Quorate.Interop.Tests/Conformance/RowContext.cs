@@ -23,8 +23,8 @@ internal sealed class RowContext : IDisposable
         // Rows such as 65 need an unchanged tree.
         _base =
             row.ServerKind == ServerKind.Fresh
-                ? _admin.Must(Op.Ping, []).Zxid
-                : _admin.Must(Op.Create, Op.CreateBody(Root, [], Acl.Open, 0)).Zxid;
+                ? _admin.CallOrThrow(Op.Ping, []).Zxid
+                : _admin.CallOrThrow(Op.Create, Op.CreateBody(Root, [], Acl.Open, 0)).Zxid;
     }
 
     public Row Row { get; }
@@ -59,14 +59,14 @@ internal sealed class RowContext : IDisposable
     /// <summary>Opens a session. The clients of a row are named a, b, c and so on.</summary>
     public RowClient Session(int timeOut = 30000, ServerProcess? at = null)
     {
-        var a = Connect(new Hello { TimeOut = timeOut }, at);
-        if (a.Welcome is null)
+        var a = Connect(new HandshakeRequest { TimeOut = timeOut }, at);
+        if (a.Handshake is null)
             throw new InvalidOperationException("no session");
         return a;
     }
 
     /// <summary>Connects with the specified first frame, and records the response as a step.</summary>
-    public RowClient Connect(Hello hello, ServerProcess? at = null)
+    public RowClient Connect(HandshakeRequest hello, ServerProcess? at = null)
     {
         if (at is not null)
             AwaitReplication();

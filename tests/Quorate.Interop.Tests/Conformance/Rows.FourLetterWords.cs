@@ -217,7 +217,7 @@ internal static partial class Rows
                 foreach (var w in NotServing)
                     s.Is(w, s.Ensemble[0].FourLetterWord(w), "This ZooKeeper instance is not currently serving requests\n");
                 s.Is("ruok", s.Ensemble[0].FourLetterWord("ruok"), "imok");
-                s.Connect(new Hello()).Connected!.Closed();
+                s.Connect(new HandshakeRequest()).Connected!.Closed();
                 s.Ensemble[1].Start();
                 s.Ensemble[2].Start();
                 s.Ensemble.WaitUntilAllServe(60);

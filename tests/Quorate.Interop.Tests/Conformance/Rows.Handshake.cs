@@ -11,7 +11,7 @@ internal static partial class Rows
     private static Row[] Handshake =>
         [
             Shared("1", "connect with the readOnly byte", s =>
-                s.Connect(new Hello())
+                s.Connect(new HandshakeRequest())
                     .Connected!.Has("length", 37)
                     .Has("readOnly", 0)
                     .Has("password", "16 bytes")
@@ -19,35 +19,40 @@ internal static partial class Rows
                     .Has("version", 0)
             ),
             Shared("2", "connect without the readOnly byte", s =>
-                s.Connect(new Hello { ReadOnly = null }).Connected!.Has("length", 36).Has("readOnly", -1).Has("password", "16 bytes")
+                s.Connect(new HandshakeRequest { ReadOnly = null })
+                    .Connected!.Has("length", 36)
+                    .Has("readOnly", -1)
+                    .Has("password", "16 bytes")
             ),
             Shared("3", "timeouts are clamped", s =>
             {
                 foreach (var (asked, given) in Asked.Zip([4000, 4000, 40000]))
-                    s.Connect(new Hello { TimeOut = int.Parse(asked) }).Connected!.Has("timeOut", given);
+                    s.Connect(new HandshakeRequest { TimeOut = int.Parse(asked) }).Connected!.Has("timeOut", given);
             }),
             Shared("4", "protocolVersion 99", s =>
-                s.Connect(new Hello { Version = 99 }).Connected!.Has("outcome", "reply").Has("version", 0).Has("timeOut", 10000)
+                s.Connect(new HandshakeRequest { Version = 99 }).Connected!.Has("outcome", "reply").Has("version", 0).Has("timeOut", 10000)
             ),
             Shared("5", "passwords of odd lengths for a new session", s =>
             {
                 foreach (var p in new byte[]?[] { [], [1, 2, 3, 4, 5], null })
-                    s.Connect(new Hello { Password = p })
+                    s.Connect(new HandshakeRequest { Password = p })
                         .Connected!.Has("outcome", "reply")
                         .Has("password", "16 bytes")
                         .Has("session", "its own server's");
             }),
             Shared("6", "lastZxidSeen ahead of the server", s =>
             {
-                var a = s.Connect(new Hello { LastZxid = 0x7000000000000000 });
+                var a = s.Connect(new HandshakeRequest { LastZxid = 0x7000000000000000 });
                 a.Connected!.Closed();
             }),
             Shared("7", "unknown id and wrong password", s =>
             {
-                var unknown = s.Connect(new Hello { SessionId = 0x0123456789abcdef, Password = [.. Enumerable.Repeat((byte)7, 16)] });
+                var unknown = s.Connect(
+                    new HandshakeRequest { SessionId = 0x0123456789abcdef, Password = [.. Enumerable.Repeat((byte)7, 16)] }
+                );
                 unknown.Connected!.Has("timeOut", 0).Has("session", "0").Has("password", "16 zeros").Has("length", 37).Has("version", 0);
                 unknown.ReadUntilClosed().Closed().Has("bytes", "");
-                var old = s.Connect(new Hello { SessionId = 0x0123456789abcdef, ReadOnly = null });
+                var old = s.Connect(new HandshakeRequest { SessionId = 0x0123456789abcdef, ReadOnly = null });
                 old.Connected!.Has("timeOut", 0).Has("length", 36);
                 old.ReadUntilClosed().Closed();
                 var live = s.Session();
@@ -98,7 +103,7 @@ internal static partial class Rows
                 var two = s.ConnectWithoutHandshake();
                 two.Send([0, 0]);
                 var half = s.ConnectWithoutHandshake();
-                half.Send(new Hello().ToFrame().AsSpan(0, 20));
+                half.Send(new HandshakeRequest().ToFrame().AsSpan(0, 20));
                 foreach (var a in new[] { silent, two, half })
                     a.ReadUntilClosed(25).Closed().Has("bytes", "");
                 s.Is("after 10 to 20 s", watch.Elapsed.TotalSeconds is > 9.5 and < 21, true);
@@ -106,7 +111,7 @@ internal static partial class Rows
             Shared("12", "requests after the ConnectRequest in one packet", s =>
             {
                 var a = s.ConnectWithoutHandshake();
-                a.Send(Joined(new Hello().ToFrame(), a.Queued(Op.Exists, Op.PathWatch(s.Root, false)), a.Queued(Op.Ping, None)));
+                a.Send(Joined(new HandshakeRequest().ToFrame(), a.Queued(Op.Exists, Op.PathWatch(s.Root, false)), a.Queued(Op.Ping, None)));
                 a.ReadWelcome().Has("length", 37);
                 a.Next().Has("xid", 1).Err(0);
                 a.Next().Has("xid", -2).Err(0);

@@ -59,7 +59,7 @@ internal static partial class Rows
                 DropQuota(a, s.Root);
             }), Quorum("135b", "/zookeeper/config of three", s =>
             {
-                var r = new JuteReader(s.Admin.Must(Op.GetData, Op.PathWatch("/zookeeper/config", false)).Body);
+                var r = new JuteReader(s.Admin.CallOrThrow(Op.GetData, Op.PathWatch("/zookeeper/config", false)).Body);
                 var lines = (r.String() ?? "").Split('\n');
                 s.Is("version of its Stat", r.Stat().Version, -1);
                 s.Is("servers", lines.Count(l => l.Contains(":participant", StringComparison.Ordinal)), 3);

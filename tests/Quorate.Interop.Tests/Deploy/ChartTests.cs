@@ -62,7 +62,7 @@ public sealed class ChartTests
         var pods = chart.Pods;
         using var containers = new Containers(pods);
         using var authority = new Authority();
-        string certificate = authority.Give("quorate", "*.quorate-members.prod.svc.cluster.local");
+        string certificate = authority.Issue("quorate", "*.quorate-members.prod.svc.cluster.local");
         foreach (var (key, file) in new[] { ("tls.crt", certificate), ("tls.key", certificate), ("ca.crt", authority.File) })
             File.Copy(file, Path.Combine(containers.Volume("certificates"), key));
         containers.Exec(pods[0], "quorate", "user", "add", "quorate", "--file=/run/quorate/users/users", "--certificate", "--write", "a");

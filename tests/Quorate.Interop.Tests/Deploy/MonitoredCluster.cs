@@ -65,7 +65,7 @@ public sealed class MonitoredCluster : IDisposable
             member.Arguments =
             [
                 "--tls-certificate",
-                Authority.Give($"member{member.Id}"),
+                Authority.Issue($"member{member.Id}"),
                 "--tls-authority",
                 Authority.File,
                 "--tls-members",

@@ -74,10 +74,10 @@ public sealed class MonitoringTests(MonitoredCluster cluster) : IClassFixture<Mo
     public void Requests_commits_and_syncs_are_measured_and_pings_are_not()
     {
         using var session = new RawSession(cluster.Members[0].Port, 30_000);
-        session.Must(Op.Ping, []);
+        session.CallOrThrow(Op.Ping, []);
         for (int i = 0; i < 3; i++)
-            session.Must(Op.GetData, Op.PathWatch("/", false));
-        session.Must(Op.Create, Op.CreateBody("/measured", [], Acl.Open, 0));
+            session.CallOrThrow(Op.GetData, Op.PathWatch("/", false));
+        session.CallOrThrow(Op.Create, Op.CreateBody("/measured", [], Acl.Open, 0));
         Wait.Until(() => Requests("zookeeper", "write") == 1, "the write is counted");
         Assert.Equal(3, Requests("zookeeper", "read"));
 
@@ -118,9 +118,9 @@ public sealed class MonitoringTests(MonitoredCluster cluster) : IClassFixture<Mo
     public void The_expiry_follows_a_reloaded_certificate_and_other_members_warn_of_it()
     {
         Assert.Equal(30, DaysLeft());
-        cluster.Authority.Give("member1", days: 2);
+        cluster.Authority.Issue("member1", days: 2);
         Wait.Until(() => DaysLeft() == 2 && Warns(), "the certificate is due");
-        cluster.Authority.Give("member1", days: 90);
+        cluster.Authority.Issue("member1", days: 90);
         Wait.Until(() => DaysLeft() == 90 && !Warns(), "the certificate is renewed");
 
         double DaysLeft() =>

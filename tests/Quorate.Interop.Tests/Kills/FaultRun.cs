@@ -46,9 +46,9 @@ public sealed class FaultRun : IDisposable
     {
         using var session = new RawSession(_ensemble.Leader().Port, 30000);
         for (int i = 0; i < 4; i++)
-            session.Must(Op.Create, Op.CreateBody($"/register-{i}", [], Acl.Open, 0));
-        session.Must(Op.Create, Op.CreateBody("/counter", "0"u8.ToArray(), Acl.Open, 0));
-        session.Must(Op.Create, Op.CreateBody("/log", [], Acl.Open, 0));
+            session.CallOrThrow(Op.Create, Op.CreateBody($"/register-{i}", [], Acl.Open, 0));
+        session.CallOrThrow(Op.Create, Op.CreateBody("/counter", "0"u8.ToArray(), Acl.Open, 0));
+        session.CallOrThrow(Op.Create, Op.CreateBody("/log", [], Acl.Open, 0));
         session.Close();
     }
 

@@ -131,7 +131,7 @@ internal abstract class LoadClient(int number, Ensemble ensemble, History histor
         var port = ensemble[(number + _moves) % ensemble.Members.Count].Port;
         var resumed = _sessionId != 0;
         var s = new RawSession(port, TimeOut, _sessionId, _password, resumed ? _seen : 0, 2.5);
-        (_sessionId, _password) = (s.Welcome.SessionId, s.Welcome.Password);
+        (_sessionId, _password) = (s.Handshake.SessionId, s.Handshake.Password);
         try
         {
             // A resumed session must still own its ephemeral node. A new session creates the node.
@@ -274,7 +274,7 @@ internal sealed class Locker(int number, Ensemble ensemble, History history) : L
             {
                 // An earlier create of this session may have succeeded without a reply, which the node's owner shows.
                 var e = Call(s, Op.Exists, Op.PathWatch("/lock", false));
-                if (e.Err == 0 && new JuteReader(e.Body).Stat() is var mine && mine.EphemeralOwner == s.Welcome.SessionId)
+                if (e.Err == 0 && new JuteReader(e.Body).Stat() is var mine && mine.EphemeralOwner == s.Handshake.SessionId)
                     (_from, _czxid, _confirmedAt) = (History.Now, mine.Czxid, History.Now);
                 else
                     Thread.Sleep(5);

@@ -31,7 +31,7 @@ internal sealed class OutageSequence(ProcessCluster cluster, ITestOutputHelper o
         using (var session = new RawSession(cluster[0].Port, 30000))
         {
             foreach (string path in new[] { "/register-0", "/register-1", "/log" })
-                session.Must(Op.Create, Op.CreateBody(path, [], Acl.Open, 0));
+                session.CallOrThrow(Op.Create, Op.CreateBody(path, [], Acl.Open, 0));
             session.Close();
         }
         LoadClient[] clients =

@@ -124,7 +124,7 @@ public sealed class SurvivorTests(ITestOutputHelper output)
     private static void Write(ClusterMember member, string path, string data)
     {
         using var s = Connect(member);
-        _ = s.Must(Op.Create, Op.CreateBody(path, Encoding.ASCII.GetBytes(data), Acl.Open, 0));
+        _ = s.CallOrThrow(Op.Create, Op.CreateBody(path, Encoding.ASCII.GetBytes(data), Acl.Open, 0));
         s.Close();
     }
 
@@ -134,8 +134,8 @@ public sealed class SurvivorTests(ITestOutputHelper output)
     private static string ReadOnce(ClusterMember member, string path)
     {
         using var s = Connect(member);
-        _ = s.Must(Op.Sync, Op.JustPath(path));
-        byte[] reply = s.Must(Op.GetData, Op.PathWatch(path, false)).Body;
+        _ = s.CallOrThrow(Op.Sync, Op.JustPath(path));
+        byte[] reply = s.CallOrThrow(Op.GetData, Op.PathWatch(path, false)).Body;
         s.Close();
         int length = System.Buffers.Binary.BinaryPrimitives.ReadInt32BigEndian(reply);
         return Encoding.ASCII.GetString(reply.AsSpan(4, length));

@@ -17,10 +17,10 @@ internal sealed class TreeSnapshot
     {
         var tree = new TreeSnapshot();
         using var s = new RawSession(member.Port, 30000);
-        _ = s.Must(Op.Sync, Op.JustPath("/"));
+        _ = s.CallOrThrow(Op.Sync, Op.JustPath("/"));
         var text = new StringBuilder();
         foreach (
-            var n in new JuteReader(s.Must(Op.GetChildren, Op.PathWatch("/", false)).Body)
+            var n in new JuteReader(s.CallOrThrow(Op.GetChildren, Op.PathWatch("/", false)).Body)
                 .Strings()
                 .Select(n => n!)
                 .Where(n => n != "zookeeper")
@@ -38,7 +38,9 @@ internal sealed class TreeSnapshot
             else
                 text.Append(n).Append(' ').Append(stat).Append(' ').Append(Convert.ToHexString(data)).Append('\n');
         }
-        tree.Log.UnionWith(new JuteReader(s.Must(Op.GetChildren, Op.PathWatch("/log", false)).Body).Strings().Select(n => "/log/" + n));
+        tree.Log.UnionWith(
+            new JuteReader(s.CallOrThrow(Op.GetChildren, Op.PathWatch("/log", false)).Body).Strings().Select(n => "/log/" + n)
+        );
         tree.Text = text.AppendJoin('\n', tree.Log.Order(StringComparer.Ordinal)).ToString();
         s.Close();
         return tree;

@@ -19,17 +19,17 @@ public sealed class ZooKeeperExportTests
         using var theirs = ZooKeeperEnsemble.Create(1, new ClusterOptions { Settings = ["znode.container.checkIntervalMs=100"] });
         using var before = new RawSession(ours[0].Port, 40_000);
         Create(before, "/app");
-        before.Must(Op.SetData, Op.SetDataBody("/", [1, 2], -1));
-        before.Must(
+        before.CallOrThrow(Op.SetData, Op.SetDataBody("/", [1, 2], -1));
+        before.CallOrThrow(
             Op.SetAcl,
             Op.SetAclBody("/app", [.. Acl.Open, new(1, "ip", "10.0.0.0/8"), new(3, "digest", ClusterOptions.SuperDigest)], 0)
         );
-        before.Must(Op.Delete, Op.PathVersion(Create(before, "/app/n", Sequential), -1));
-        before.Must(Op.CreateContainer, Op.CreateBody("/app/box", [], Acl.Open, Container));
-        before.Must(Op.CreateTtl, Op.CreateTtlBody("/app/ttl", [3], Acl.Open, WithTtl, 3_600_000));
+        before.CallOrThrow(Op.Delete, Op.PathVersion(Create(before, "/app/n", Sequential), -1));
+        before.CallOrThrow(Op.CreateContainer, Op.CreateBody("/app/box", [], Acl.Open, Container));
+        before.CallOrThrow(Op.CreateTtl, Op.CreateTtlBody("/app/ttl", [3], Acl.Open, WithTtl, 3_600_000));
         Create(before, "/app/box/lock", Ephemeral);
         Create(before, "/zookeeper/quota/app");
-        before.Must(Op.Create, Op.CreateBody("/zookeeper/quota/app/zookeeper_limits", "count=9,bytes=-1"u8.ToArray(), Acl.Open, 0));
+        before.CallOrThrow(Op.Create, Op.CreateBody("/zookeeper/quota/app/zookeeper_limits", "count=9,bytes=-1"u8.ToArray(), Acl.Open, 0));
         Create(before, "/zookeeper/quota/app/zookeeper_stats");
         var expected = Dump(before, "/");
         ours[0].Kill();
@@ -40,7 +40,7 @@ public sealed class ZooKeeperExportTests
         Assert.Equal(expected, Dump(after, "/"));
         Assert.Equal("/app/n0000000003", Create(after, "/app/n", Sequential));
         Assert.Contains("zk_digest_mismatches_count\t0", theirs[0].FourLetterWord("mntr"));
-        after.Must(Op.Delete, Op.PathVersion("/app/box/lock", -1));
+        after.CallOrThrow(Op.Delete, Op.PathVersion("/app/box/lock", -1));
         Wait.Until(() => after.Call(Op.Exists, Op.PathWatch("/app/box", false)).Err != 0, "the empty container is deleted");
     }
 
@@ -80,7 +80,7 @@ public sealed class ZooKeeperExportTests
     }
 
     private static string Create(RawSession session, string path, int flags = 0) =>
-        new JuteReader(session.Must(Op.Create, Op.CreateBody(path, null, Acl.Open, flags)).Body).String()!;
+        new JuteReader(session.CallOrThrow(Op.Create, Op.CreateBody(path, null, Acl.Open, flags)).Body).String()!;
 
     private static void Start(params ServerProcess[] servers)
     {
@@ -102,8 +102,8 @@ public sealed class ZooKeeperExportTests
         if (path == "/zookeeper/config")
             return [];
         byte[] read = Op.PathWatch(path, false);
-        byte[] fields = [.. session.Must(Op.GetData, read).Body, .. session.Must(Op.GetAcl, Op.JustPath(path)).Body];
-        var children = new JuteReader(session.Must(Op.GetChildren, read).Body).Strings().Order(StringComparer.Ordinal);
+        byte[] fields = [.. session.CallOrThrow(Op.GetData, read).Body, .. session.CallOrThrow(Op.GetAcl, Op.JustPath(path)).Body];
+        var children = new JuteReader(session.CallOrThrow(Op.GetChildren, read).Body).Strings().Order(StringComparer.Ordinal);
         return [$"{path} {Convert.ToHexString(fields)}", .. children.SelectMany(name => Dump(session, $"{path.TrimEnd('/')}/{name}"))];
     }
 }

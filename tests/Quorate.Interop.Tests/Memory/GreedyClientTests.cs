@@ -73,7 +73,7 @@ public sealed class GreedyClientTests : IDisposable
             for (int i = 0; i < 32; i++)
                 Keep(new RawSession(port, Timeout, seconds: 60));
         });
-        Keep(new RawSession(port, Timeout, node.Welcome.SessionId, node.Welcome.Password, seconds: 60));
+        Keep(new RawSession(port, Timeout, node.Handshake.SessionId, node.Handshake.Password, seconds: 60));
         Assert.Equal(Done, admin.Do(Remove));
         Assert.Null(Keep(new TypedWire(port, remote, first)).Refusal);
         Wait.Until(() => Keep(new TypedWire(port, remote)).Refusal is null, "sessions open again");
@@ -84,10 +84,10 @@ public sealed class GreedyClientTests : IDisposable
     {
         using var member = new LimitedMember(Heap, LongSessions);
         int port = member.Process.Port;
-        Keep(new RawSession(port, Timeout, seconds: 60)).Must(Op.Create, Op.CreateBody("/large", new byte[Large], Acl.Open, 0), 60);
+        Keep(new RawSession(port, Timeout, seconds: 60)).CallOrThrow(Op.Create, Op.CreateBody("/large", new byte[Large], Acl.Open, 0), 60);
         var sessions = Enumerable.Range(0, 400).Select(_ => Keep(new RawSession(port, Timeout, seconds: 60))).ToList();
         foreach (var session in sessions.Take(250))
-            session.Must(Op.GetData, Op.PathWatch("/large", false), 60);
+            session.CallOrThrow(Op.GetData, Op.PathWatch("/large", false), 60);
 
         byte[] request = RawConnection.Frame(new byte[Large]);
         foreach (var session in sessions)

@@ -62,8 +62,8 @@ public sealed class MemoryBudgetTests
         using var again = new RawSession(member.Process.Port, 40_000);
         ballast = Fill(again, ballast, Large); // at most what a restart releases
         Assert.InRange(member.Metric("quorate_memory_limit_bytes"), 38 << 20, 39 << 20);
-        again.Must(Op.GetData, Op.PathWatch($"/n{batches - 1}-0", false));
-        again.Must(Op.Create, Op.CreateBody("/lock-", [], Acl.Open, EphemeralSequential));
+        again.CallOrThrow(Op.GetData, Op.PathWatch($"/n{batches - 1}-0", false));
+        again.CallOrThrow(Op.Create, Op.CreateBody("/lock-", [], Acl.Open, EphemeralSequential));
         for (int batch = 0; batch < batches; batch++)
             Assert.Equal(0, Batch(again, Op.Delete, batch, size));
         Wait.Until(() => member.Metric("quorate_memory_used_bytes") < 16 << 20, "usage falls");
@@ -117,7 +117,7 @@ public sealed class MemoryBudgetTests
             while (greedy.Call(Op.Exists, Op.PathWatch(Path(count), true)).Err != SystemError)
                 Assert.True(++count < 100);
             Assert.Equal(47, count); // three quarters of 12 MiB, at twice the length of a path each
-            modest.Must(Op.Exists, Op.PathWatch("/zookeeper", true));
+            modest.CallOrThrow(Op.Exists, Op.PathWatch("/zookeeper", true));
             Assert.NotEqual(SystemError, greedy.Call(Op.Exists, Op.PathWatch(Path(0), true)).Err);
         }
         Wait.Until(() => modest.Call(Op.Exists, Op.PathWatch(Path(1_000), true)).Err != SystemError, "the memory is released");

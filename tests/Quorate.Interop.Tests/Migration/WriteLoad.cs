@@ -36,7 +36,7 @@ internal sealed class WriteLoad(IReadOnlyList<ServerProcess> servers)
         {
             using var session = new RawSession(server.Port);
             foreach (string path in _acknowledged)
-                _ = session.Must(Op.GetData, Op.PathWatch(path, false));
+                _ = session.CallOrThrow(Op.GetData, Op.PathWatch(path, false));
             session.Close();
         }
     }
@@ -47,6 +47,6 @@ internal sealed class WriteLoad(IReadOnlyList<ServerProcess> servers)
         _ = session.Call(Op.Create, Op.CreateBody("/load", [], Acl.Open, 0));
         byte[] request = Op.CreateBody("/load/n", new byte[100], Acl.Open, Sequential);
         while (true)
-            _acknowledged.Enqueue(new JuteReader(session.Must(Op.Create, request).Body).String()!);
+            _acknowledged.Enqueue(new JuteReader(session.CallOrThrow(Op.Create, request).Body).String()!);
     }
 }

@@ -14,7 +14,7 @@ internal sealed class TreeClient(string address) : IDisposable
     private readonly RawSession _session = new(IPEndPoint.Parse(address).Port, timeOut: 30_000, seconds: Wait.Seconds);
 
     /// <summary>Gets the session ID without its highest byte, which identifies the member that issued it.</summary>
-    public long SessionNumber => _session.Welcome.SessionId & 0xff_ffff_ffff_ffff;
+    public long SessionNumber => _session.Handshake.SessionId & 0xff_ffff_ffff_ffff;
 
     public void AddDigest(string identity)
     {
@@ -29,7 +29,7 @@ internal sealed class TreeClient(string address) : IDisposable
     /// <summary>Creates a sequential znode, and returns its path and the zxid of its creation.</summary>
     public (string? Path, long Zxid) CreateSequential(string prefix)
     {
-        var reply = _session.Must(Op.Create, Op.CreateBody(prefix, [], Acl.Open, PersistentSequential), Wait.Seconds);
+        var reply = _session.CallOrThrow(Op.Create, Op.CreateBody(prefix, [], Acl.Open, PersistentSequential), Wait.Seconds);
         return (new JuteReader(reply.Body).String(), reply.Zxid);
     }
 
@@ -81,5 +81,5 @@ internal sealed class TreeClient(string address) : IDisposable
         };
     }
 
-    private JuteReader Call(int operation, byte[] body) => new(_session.Must(operation, body, Wait.Seconds).Body);
+    private JuteReader Call(int operation, byte[] body) => new(_session.CallOrThrow(operation, body, Wait.Seconds).Body);
 }

@@ -103,7 +103,7 @@ public sealed class RawConnection : IDisposable
 }
 
 /// <summary>The first frame of a client (zookeeper.md §1.2). A test can set any field to an invalid value.</summary>
-public sealed record Hello
+public sealed record HandshakeRequest
 {
     public int Version { get; init; }
     public long LastZxid { get; init; }
@@ -124,13 +124,13 @@ public sealed record Hello
 }
 
 /// <summary>The server's response to the first frame.</summary>
-public sealed record Welcome(int Length, int Version, int TimeOut, long SessionId, byte[] Password, int ReadOnly)
+public sealed record HandshakeResponse(int Length, int Version, int TimeOut, long SessionId, byte[] Password, int ReadOnly)
 {
-    public static Welcome Parse(byte[] body)
+    public static HandshakeResponse Parse(byte[] body)
     {
         var r = new JuteReader(body);
         var (v, t, s, p) = (r.Int(), r.Int(), r.Long(), r.Buffer() ?? []);
-        return new Welcome(body.Length, v, t, s, p, r.Left > 0 ? r.Byte() : -1);
+        return new HandshakeResponse(body.Length, v, t, s, p, r.Left > 0 ? r.Byte() : -1);
     }
 }
 

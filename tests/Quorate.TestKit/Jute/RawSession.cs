@@ -11,7 +11,7 @@ public sealed class RawSession : IDisposable
         try
         {
             Connection.Send(
-                new Hello
+                new HandshakeRequest
                 {
                     TimeOut = timeOut,
                     SessionId = sessionId,
@@ -20,8 +20,8 @@ public sealed class RawSession : IDisposable
                 }.ToFrame()
             );
             var frame = Connection.ReadFrame(seconds) ?? throw new IOException("The server closed the connection during the handshake.");
-            Welcome = Welcome.Parse(frame);
-            if (Welcome.TimeOut == 0)
+            Handshake = HandshakeResponse.Parse(frame);
+            if (Handshake.TimeOut == 0)
                 throw new SessionGoneException();
         }
         catch
@@ -32,7 +32,7 @@ public sealed class RawSession : IDisposable
     }
 
     public RawConnection Connection { get; }
-    public Welcome Welcome { get; }
+    public HandshakeResponse Handshake { get; }
     public long LastZxid { get; private set; }
     public List<(int Type, string Path)> Events { get; } = [];
 
@@ -71,7 +71,7 @@ public sealed class RawSession : IDisposable
     }
 
     /// <summary>Sends a request and returns its reply. Throws if the reply reports an error.</summary>
-    public Reply Must(int op, byte[] body, double seconds = 10)
+    public Reply CallOrThrow(int op, byte[] body, double seconds = 10)
     {
         var r = Call(op, body, seconds);
         return r.Err == 0 ? r : throw new InvalidDataException($"{Op.Name(op)} failed with error {r.Err}.");

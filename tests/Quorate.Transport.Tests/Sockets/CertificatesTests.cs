@@ -13,7 +13,7 @@ public sealed class CertificatesTests : IDisposable
     [Fact]
     public void A_new_certificate_is_loaded_and_an_unusable_one_causes_one_warning()
     {
-        string file = _authority.Give("first", file: "own.pem");
+        string file = _authority.Issue("first", file: "own.pem");
         var certificates = new Certificates(new TlsFiles(file), (_, text) => _lines.Add(text));
         CheckTwice(certificates);
         Assert.Equal("CN=first", certificates.Current.Certificate!.Subject);
@@ -28,12 +28,12 @@ public sealed class CertificatesTests : IDisposable
             StringComparison.Ordinal
         );
 
-        _authority.Give("second", file: "own.pem");
+        _authority.Issue("second", file: "own.pem");
         CheckTwice(certificates);
         Assert.Equal("CN=second", certificates.Current.Certificate!.Subject);
         Assert.Equal(2, _lines.Count);
 
-        _authority.Give("late", days: -2, file: "own.pem");
+        _authority.Issue("late", days: -2, file: "own.pem");
         CheckTwice(certificates);
         Assert.Equal("CN=second", certificates.Current.Certificate!.Subject);
         Assert.Contains("this certificate expired on ", _lines[2], StringComparison.Ordinal);
@@ -43,8 +43,8 @@ public sealed class CertificatesTests : IDisposable
     [Trait("Platform", "Linux")]
     public void An_unusable_file_is_explained_in_one_line()
     {
-        string own = _authority.Give("own"),
-            other = _authority.Give("other"),
+        string own = _authority.Issue("own"),
+            other = _authority.Issue("other"),
             both = _authority.AsPkcs12(own, "right");
         Assert.Equal($"{own}: the key in {other} belongs to another certificate", Refusal(new TlsFiles(own, other)));
         Assert.Equal($"{both}: the file is not in PKCS12 format, or the password is wrong", Refusal(new TlsFiles(both, Password: "wrong")));

@@ -60,7 +60,7 @@ public sealed class KeyStoreTests : IDisposable
     [Fact]
     public void Host_names_are_checked_at_the_configured_ends()
     {
-        TlsFiles Of(string host, TlsRules rules) => new(_authority.Give(host, host), Authority: _authority.File) { Rules = rules };
+        TlsFiles Of(string host, TlsRules rules) => new(_authority.Issue(host, host), Authority: _authority.File) { Rules = rules };
         var (near, far) = (Of("127.0.0.1", s_zooKeeper), Of("far.test", new() { ServerName = ServerNameCheck.None }));
         Assert.True(Connects(near) && Connects(far) && Connects(near with { Rules = new() }, far));
         Assert.False(Connects(near, far) || Connects(far, near));
@@ -74,7 +74,7 @@ public sealed class KeyStoreTests : IDisposable
     [InlineData("zk-", false), InlineData("common", false)]
     public void A_wildcard_matches_within_one_label(string host, bool matches)
     {
-        using var certificate = X509Certificate2.CreateFromPemFile(_authority.Give("common", "zk-*.example.test"));
+        using var certificate = X509Certificate2.CreateFromPemFile(_authority.Issue("common", "zk-*.example.test"));
         Assert.Equal(matches, HostVerifier.Names(certificate, host));
     }
 

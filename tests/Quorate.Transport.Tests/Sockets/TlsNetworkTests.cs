@@ -85,7 +85,7 @@ public sealed class TlsNetworkTests : IDisposable
         host.Loop.Start();
         var tls = new TlsNetwork(
             host.Network,
-            new Certificates(new(_authority.Give("server"), Authority: _authority.File), (_, _) => { }),
+            new Certificates(new(_authority.Issue("server"), Authority: _authority.File), (_, _) => { }),
             ClientCertificatePolicy.Need,
             new HandshakeFailureLog(host.EventLog, areMembers: false)
         )
@@ -95,7 +95,7 @@ public sealed class TlsNetworkTests : IDisposable
         string address = host.Listen(_ => DelegateOwner.Echo());
         host.Invoke(() => tls.Listen(address, connection => connection.Certificate == "client" ? DelegateOwner.Echo() : null));
         var silent = Enumerable.Range(0, TlsNetwork.MaxPendingHandshakes + 1).Select(_ => TestHost.Connect(address)).ToList();
-        using var secure = Connect(address, _authority.File, _authority.Give("client"));
+        using var secure = Connect(address, _authority.File, _authority.Issue("client"));
         Assert.True(Echoes(secure, [1, 2, 3]));
 
         foreach (var socket in silent)
@@ -118,7 +118,7 @@ public sealed class TlsNetworkTests : IDisposable
     {
         using var host = new TestHost(kind);
         host.Loop.Start();
-        var tls = CreateTlsNetwork(host, new TlsFiles(_authority.Give("server")));
+        var tls = CreateTlsNetwork(host, new TlsFiles(_authority.Issue("server")));
         string address = host.Invoke(() => tls.Listen("127.0.0.1:0", _ => DelegateOwner.Echo()));
         using var stream = Connect(address, _authority.File);
         Assert.True(Echoes(stream, [1, 2, 3]));
@@ -139,7 +139,7 @@ public sealed class TlsNetworkTests : IDisposable
     {
         using var host = new TestHost("managed");
         host.Loop.Start();
-        var tls = CreateTlsNetwork(host, new TlsFiles(_authority.Give("server")));
+        var tls = CreateTlsNetwork(host, new TlsFiles(_authority.Issue("server")));
         string address = host.Invoke(() => tls.Listen("127.0.0.1:0", _ => new DelegateOwner
             {
                 Bytes = (connection, bytes) =>
@@ -161,7 +161,7 @@ public sealed class TlsNetworkTests : IDisposable
     {
         using var host = new TestHost("epoll");
         host.Loop.Start();
-        var tls = CreateTlsNetwork(host, new TlsFiles(_authority.Give("server")));
+        var tls = CreateTlsNetwork(host, new TlsFiles(_authority.Issue("server")));
         Connection? held = null;
         int got = 0;
         string address = host.Invoke(() => tls.Listen("127.0.0.1:0", connection =>
@@ -190,13 +190,17 @@ public sealed class TlsNetworkTests : IDisposable
     {
         using var host = new TestHost("epoll");
         host.Loop.Start();
-        var tls = CreateTlsNetwork(host, new TlsFiles(_authority.Give("server"), Authority: _authority.File), ClientCertificatePolicy.Need);
+        var tls = CreateTlsNetwork(
+            host,
+            new TlsFiles(_authority.Issue("server"), Authority: _authority.File),
+            ClientCertificatePolicy.Need
+        );
         string address = host.Invoke(() => tls.Listen("127.0.0.1:0", _ => DelegateOwner.Echo()));
-        using (var good = Connect(address, _authority.File, _authority.Give("good")))
+        using (var good = Connect(address, _authority.File, _authority.Issue("good")))
             Assert.True(Echoes(good, [1]));
         Refused(null, "the peer presented no certificate");
-        Refused(_authority.Give("old", days: -3), "the peer's certificate expired on ");
-        Refused(_foreign.Give("foreign"), "the peer's certificate was issued by an untrusted CA: CN=Test authority");
+        Refused(_authority.Issue("old", days: -3), "the peer's certificate expired on ");
+        Refused(_foreign.Issue("foreign"), "the peer's certificate was issued by an untrusted CA: CN=Test authority");
 
         void Refused(string? own, string reason)
         {
@@ -214,7 +218,7 @@ public sealed class TlsNetworkTests : IDisposable
     {
         using var host = new TestHost("epoll");
         host.Loop.Start();
-        var tls = CreateTlsNetwork(host, new TlsFiles(_authority.Give("server")));
+        var tls = CreateTlsNetwork(host, new TlsFiles(_authority.Issue("server")));
         string address = host.Invoke(() => tls.Listen("127.0.0.1:0", _ => DelegateOwner.Echo()));
         Assert.Throws<AuthenticationException>(() => Connect(address, _foreign.File));
         for (int i = 0; i < 3; i++)
@@ -235,7 +239,11 @@ public sealed class TlsNetworkTests : IDisposable
     {
         using var host = new TestHost("epoll");
         host.Loop.Start();
-        var tls = CreateTlsNetwork(host, new TlsFiles(_authority.Give("member"), Authority: _authority.File), ClientCertificatePolicy.Need);
+        var tls = CreateTlsNetwork(
+            host,
+            new TlsFiles(_authority.Issue("member"), Authority: _authority.File),
+            ClientCertificatePolicy.Need
+        );
         string address = host.Invoke(() => tls.Listen("127.0.0.1:0", _ => DelegateOwner.Echo()));
         string got = "";
         host.Invoke(() =>
@@ -260,7 +268,7 @@ public sealed class TlsNetworkTests : IDisposable
 
         var elsewhere = CreateTlsNetwork(
             host,
-            new TlsFiles(_authority.Give("wrong", host: "other.example"), Authority: _authority.File),
+            new TlsFiles(_authority.Issue("wrong", host: "other.example"), Authority: _authority.File),
             ClientCertificatePolicy.Need
         );
         string wrong = host.Invoke(() => elsewhere.Listen("127.0.0.1:0", _ => DelegateOwner.Echo())),

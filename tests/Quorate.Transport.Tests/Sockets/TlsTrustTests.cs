@@ -27,20 +27,20 @@ public sealed class TlsTrustTests : IDisposable
     [Theory, InlineData(false), InlineData(true)]
     public async Task An_intermediate_authority_is_a_trust_anchor_for_its_own_certificates_only(bool sendsChain)
     {
-        string Give(Authority authority, string name) => sendsChain ? WithChain(authority.Give(name), authority) : authority.Give(name);
-        string member = Give(_members, "member");
-        Assert.Equal(("", ""), await ShakeHandsAsync(member, Give(_members, "other")));
-        Assert.Contains(Unknown, (await ShakeHandsAsync(member, Give(_clients, "client"))).Server, StringComparison.Ordinal);
-        Assert.Contains(Unknown, (await ShakeHandsAsync(Give(_clients, "client"), member)).Client, StringComparison.Ordinal);
-        Assert.Contains(Unknown, (await ShakeHandsAsync(member, Give(_root, "direct"))).Server, StringComparison.Ordinal);
+        string Issue(Authority authority, string name) => sendsChain ? WithChain(authority.Issue(name), authority) : authority.Issue(name);
+        string member = Issue(_members, "member");
+        Assert.Equal(("", ""), await ShakeHandsAsync(member, Issue(_members, "other")));
+        Assert.Contains(Unknown, (await ShakeHandsAsync(member, Issue(_clients, "client"))).Server, StringComparison.Ordinal);
+        Assert.Contains(Unknown, (await ShakeHandsAsync(Issue(_clients, "client"), member)).Client, StringComparison.Ordinal);
+        Assert.Contains(Unknown, (await ShakeHandsAsync(member, Issue(_root, "direct"))).Server, StringComparison.Ordinal);
     }
 
     [Fact]
     public async Task A_certificate_of_another_authority_with_the_same_name_is_refused()
     {
         using var namesake = new Authority("Members", _root);
-        string member = _members.Give("member"),
-            stranger = namesake.Give("stranger");
+        string member = _members.Issue("member"),
+            stranger = namesake.Issue("stranger");
         Assert.NotEmpty((await ShakeHandsAsync(member, stranger)).Server);
         Assert.NotEmpty((await ShakeHandsAsync(stranger, member)).Client);
         Assert.NotEmpty((await ShakeHandsAsync(member, WithChain(stranger, _members))).Server);
@@ -49,14 +49,14 @@ public sealed class TlsTrustTests : IDisposable
     [Fact]
     public async Task Validity_usage_and_name_are_still_checked_below_an_intermediate()
     {
-        string member = _members.Give("member"),
-            serverOnly = _members.Give("server", usage: ServerAuth);
-        Assert.Contains("expired on", (await ShakeHandsAsync(member, _members.Give("late", days: -2))).Server, StringComparison.Ordinal);
+        string member = _members.Issue("member"),
+            serverOnly = _members.Issue("server", usage: ServerAuth);
+        Assert.Contains("expired on", (await ShakeHandsAsync(member, _members.Issue("late", days: -2))).Server, StringComparison.Ordinal);
         Assert.Contains("needs clientAuth", (await ShakeHandsAsync(member, serverOnly)).Server, StringComparison.Ordinal);
         Assert.False(TlsIdentity.Read(new TlsFiles(serverOnly)).IsForServersAndClients);
         Assert.Contains(
             "is not for 127.0.0.1",
-            (await ShakeHandsAsync(_members.Give("far", "far.test"), member)).Client,
+            (await ShakeHandsAsync(_members.Issue("far", "far.test"), member)).Client,
             StringComparison.Ordinal
         );
     }
@@ -64,7 +64,7 @@ public sealed class TlsTrustTests : IDisposable
     [Fact]
     public async Task An_address_in_the_common_name_does_not_count_beside_alternative_names()
     {
-        var (_, client) = await ShakeHandsAsync(_root.Give("127.0.0.1", "far.test"), _root.Give("client"), _root.File);
+        var (_, client) = await ShakeHandsAsync(_root.Issue("127.0.0.1", "far.test"), _root.Issue("client"), _root.File);
         Assert.Equal("the peer's certificate is not for 127.0.0.1: it names far.test", client);
     }
 
@@ -79,9 +79,9 @@ public sealed class TlsTrustTests : IDisposable
     [Fact]
     public void A_file_that_failed_is_read_again_although_its_size_and_time_stay_the_same()
     {
-        string file = _root.Give("first", file: "own.pem");
+        string file = _root.Issue("first", file: "own.pem");
         var certificates = new Certificates(new TlsFiles(file), static (_, _) => { });
-        string renewed = File.ReadAllText(_root.Give("second"));
+        string renewed = File.ReadAllText(_root.Issue("second"));
         var written = DateTime.UtcNow.AddHours(-1);
         foreach (string content in new[] { new string(' ', renewed.Length), renewed })
         {
