@@ -93,7 +93,7 @@ public sealed class ClientTests(SharedCluster shared) : SharedClusterTest(shared
         Assert.Throws<ArgumentException>(() => client.GetCounter(Name).FencedBy(tooLong));
     }
 
-    [Theory, MemberData(nameof(Groups))]
+    [Theory, MemberData(nameof(SampleGroups))]
     public async Task A_request_larger_than_a_frame_fails_alone_and_the_connection_stays(string group)
     {
         var log = new ClientLog();

@@ -8,7 +8,7 @@ public sealed class SmallHeapTests
     [Fact]
     public async Task Overwriting_keys_of_a_memory_group_keeps_its_logs_small()
     {
-        await using var cluster = new SmallCluster(3);
+        await using var cluster = new SmallCluster((int)Amounts.Of(2, 3));
         await cluster.CreateAsync("cache", new QuorateGroupOptions { Partitions = 8, Storage = "memory" });
         byte[] value = new byte[100_000];
         await Task.WhenAll(

@@ -8,7 +8,7 @@ public sealed class WideGroupTests
     [Fact]
     public async Task A_fenced_transaction_over_256_partitions_commits_after_many_conflicts_and_against_a_rival()
     {
-        using var cluster = ContractCluster.Start(3);
+        using var cluster = ContractCluster.Start((int)Amounts.Of(1, 3));
         using var limit = new CancellationTokenSource(2 * Wait.Timeout);
         await using var client = cluster.Connect();
         await client.Groups.CreateAsync("wide", new() { Partitions = 256, PartitionBy = QuoratePartitionBy.Key }, limit.Token);

@@ -163,7 +163,7 @@ public sealed class TransactionsTests(SharedCluster shared) : SharedClusterTest(
             });
     }
 
-    [Theory, MemberData(nameof(Groups))]
+    [Theory, MemberData(nameof(SampleGroups))]
     public async Task A_transaction_makes_9000_changes_and_one_with_10000_makes_none(string group)
     {
         var client = Connect(group);
@@ -180,7 +180,7 @@ public sealed class TransactionsTests(SharedCluster shared) : SharedClusterTest(
             });
     }
 
-    [Theory, MemberData(nameof(Groups))]
+    [Theory, MemberData(nameof(SampleGroups))]
     public async Task A_transaction_adds_3000_items_to_a_work_queue_in_order_and_one_with_3200_adds_none(string group)
     {
         var client = Connect(group);
