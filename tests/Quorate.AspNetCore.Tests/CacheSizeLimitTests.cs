@@ -5,9 +5,9 @@ namespace Quorate.AspNetCore.Tests;
 
 public class CacheSizeLimitTests(Instances instances) : IClassFixture<Instances>
 {
-    [Theory]
-    [InlineData("default", 1)]
-    [InlineData("keyed", 4)]
+    public static TheoryData<string, int> Groups => Amounts.Full ? new() { { "default", 1 }, { "keyed", 4 } } : new() { { "keyed", 4 } };
+
+    [Theory, MemberData(nameof(Groups))]
     [Trait("Tier", "Slow")]
     public async Task Instances_share_one_limit_that_includes_the_entries_from_before_it(string group, int partitions)
     {

@@ -80,7 +80,9 @@ public sealed partial class ExampleTests : IDisposable
         var builder = WebApplication.CreateBuilder([$"--ConnectionStrings:quorate={address}", $"--Quorate:data={_data.Path}"]);
         builder.WebHost.UseUrls("http://127.0.0.1:0");
         builder.Logging.ClearProviders();
-        builder.Services.PostConfigure<QuorateOptions>(static options => options.ZooKeeper = "127.0.0.1:0");
+        builder.Services.PostConfigure<QuorateOptions>(static options =>
+            (options.ZooKeeper, options.SegmentBytes) = ("127.0.0.1:0", ClusterOptions.SmallSegmentBytes)
+        );
         if (NeedsMember().IsMatch(code))
             builder.Services.AddQuorate(static options => options.Storage = "memory");
         if (code.Contains("app.Run()", StringComparison.Ordinal))
@@ -88,13 +90,14 @@ public sealed partial class ExampleTests : IDisposable
         return builder;
     }
 
-    /// <summary>Gives the example addresses on loopback and a temporary directory.</summary>
+    /// <summary>Gives the example addresses on loopback, a temporary directory and small segments.</summary>
     private string Localize(string code, string address)
     {
         code = ClientAddresses().Replace(code, address);
         code = PeerAddress().Replace(code, static _ => $"127.0.0.1:{Ports.Free()}");
         code = Directories().Replace(code, $"\"{_data.Path}\"");
-        return code.Replace("new QuorateOptions { Id", "new QuorateOptions { ZooKeeper = \"127.0.0.1:0\", Id", StringComparison.Ordinal);
+        string settings = $"ZooKeeper = \"127.0.0.1:0\", SegmentBytes = {ClusterOptions.SmallSegmentBytes}";
+        return code.Replace("new QuorateOptions { Id", $"new QuorateOptions {{ {settings}, Id", StringComparison.Ordinal);
     }
 
     [GeneratedRegex(@"[0-9.]+:2181(,[0-9.]+:2181)*")]

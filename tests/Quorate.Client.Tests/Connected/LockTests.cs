@@ -71,7 +71,7 @@ public class LockTests(MemberFixture member) : IClassFixture<MemberFixture>
                 canceled++;
             }
         }
-        for (int i = 0; i < 400; i++)
+        for (int i = 0; i < (int)Amounts.Of(200, 400); i++)
             await Try(i % 2 == 0 ? one : two, random.Next(1500));
         Assert.True(granted > 0 && canceled > 0, $"{granted} were granted and {canceled} canceled, so no race occurred");
         // Every grant that raced with a cancellation was released.

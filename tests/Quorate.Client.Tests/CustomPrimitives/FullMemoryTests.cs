@@ -58,7 +58,7 @@ public sealed class FullMemoryTests
 
         var failures = await Task.WhenAll(
             Enumerable
-                .Range(0, 400)
+                .Range(0, (int)Amounts.Of(100, 400))
                 .Select(i => Record.ExceptionAsync(() => client.GetGroup("g").GetCustom("resize", $"row{i}").AskAsync<int, int>(1_000_000)))
         );
 

@@ -11,7 +11,7 @@ public sealed class CompareAndSetTests(MemberFixture member) : IClassFixture<Mem
         long? count = null,
             value = null;
         var prng = new Prng(1);
-        for (int i = 0; i < 200; i++)
+        for (int i = 0; i < (int)Amounts.Of(80, 200); i++)
         {
             long expected = prng.Below(3),
                 next = prng.Below(3);

@@ -39,7 +39,7 @@ public class DisconnectionTests(MemberFixture member) : IClassFixture<MemberFixt
         await using var proxy = new FaultyProxy(member.Address);
         await using var client = Connect(proxy);
         var map = client.GetMap<int, int>("versions");
-        int writers = (int)Amounts.Of(15, 50);
+        int writers = (int)Amounts.Of(10, 50);
         int written = 0;
         async Task Write(int key)
         {
@@ -63,10 +63,11 @@ public class DisconnectionTests(MemberFixture member) : IClassFixture<MemberFixt
         await using var proxy = new FaultyProxy(member.Address);
         await using var one = Connect(proxy);
         await using var two = Connect(proxy);
+        int each = (int)Amounts.Of(25, 100);
         int changed = 0;
         async Task Change(QuorateClient client)
         {
-            for (int i = 0; i < 100; i++)
+            for (int i = 0; i < each; i++)
             {
                 await client.GetVariable<int>("sum").UpdateAsync(old => (old?.Value ?? 0) + 1);
                 if (Interlocked.Increment(ref changed) % 23 == 0)
@@ -74,7 +75,7 @@ public class DisconnectionTests(MemberFixture member) : IClassFixture<MemberFixt
             }
         }
         await Task.WhenAll(Change(one), Change(two), Change(one), Change(two));
-        Assert.Equal(400, (await one.GetVariable<int>("sum").GetAsync())!.Value);
+        Assert.Equal(4 * each, (await one.GetVariable<int>("sum").GetAsync())!.Value);
     }
 
     [Fact]

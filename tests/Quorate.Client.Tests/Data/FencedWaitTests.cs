@@ -77,7 +77,7 @@ public sealed class FencedWaitTests(MemberFixture member) : IClassFixture<Member
         await using var client = member.Connect();
         await using var other = member.Connect();
         var queue = other.GetQueue<int>("race", capacity: 1);
-        for (int round = 0; round < 100; round++)
+        for (int round = 0; round < (int)Amounts.Of(20, 100); round++)
         {
             await queue.EnqueueAsync(0, Limit);
             var grant = await client.GetLock("race").AcquireAsync(Limit);

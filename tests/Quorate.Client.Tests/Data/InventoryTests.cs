@@ -10,6 +10,7 @@ public sealed class InventoryTests : IDisposable
     public void Dispose() => _client.Dispose();
 
     [Theory, InlineData(null), InlineData(QuoratePartitionBy.Name), InlineData(QuoratePartitionBy.Key)]
+    [Trait("Tier", "Slow")]
     public async Task Every_kind_of_data_is_counted_in_entries_and_can_be_deleted(QuoratePartitionBy? by)
     {
         if (by is { } mode)

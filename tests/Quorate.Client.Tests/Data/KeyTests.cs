@@ -5,6 +5,8 @@ namespace Quorate.Client.Tests.Data;
 /// <summary>Tests that encoded keys sort like their values, and that the encoding never changes.</summary>
 public class KeyTests
 {
+    private static readonly int s_samples = (int)Amounts.Of(50, 300);
+
     private static byte[] Bytes<T>(T key)
     {
         var w = new ByteWriter();
@@ -50,7 +52,7 @@ public class KeyTests
         for (int shift = 0; shift < 64; shift++)
             foreach (long near in new[] { -1L, 0, 1 })
                 yield return (1L << shift) + near;
-        for (int i = 0; i < 300; i++)
+        for (int i = 0; i < s_samples; i++)
             yield return random.NextInt64(long.MinValue, long.MaxValue) >> random.Next(64);
         yield return long.MinValue;
         yield return long.MaxValue;
@@ -71,7 +73,7 @@ public class KeyTests
         byte[] guid = new byte[16];
         Check(
             Enumerable
-                .Range(0, 300)
+                .Range(0, s_samples)
                 .Select(_ =>
                 {
                     random.NextBytes(guid);
@@ -82,14 +84,14 @@ public class KeyTests
         );
         Check(
             Enumerable
-                .Range(0, 300)
+                .Range(0, s_samples)
                 .Select(_ => DateOnly.FromDayNumber(random.Next(DateOnly.MaxValue.DayNumber)))
                 .Append(DateOnly.MinValue)
                 .Append(DateOnly.MaxValue)
         );
         Check(
             Enumerable
-                .Range(0, 300)
+                .Range(0, s_samples)
                 .Select(_ => new DateTimeOffset(random.NextInt64(DateTimeOffset.MaxValue.Ticks), TimeSpan.Zero))
                 .Append(DateTimeOffset.MinValue)
                 .Append(DateTimeOffset.MaxValue)

@@ -113,10 +113,11 @@ public class MapTests(MemberFixture member) : IClassFixture<MemberFixture>
     {
         await using var one = member.Connect();
         await using var two = member.Connect();
+        int each = (int)Amounts.Of(12, 50);
         int runs = 0;
         async Task Add(QuorateClient client)
         {
-            for (int i = 0; i < 50; i++)
+            for (int i = 0; i < each; i++)
             {
                 await client
                     .GetMap<string, int>("contended")
@@ -128,8 +129,8 @@ public class MapTests(MemberFixture member) : IClassFixture<MemberFixture>
             }
         }
         await Task.WhenAll(Enumerable.Range(0, 8).Select(i => Add(i % 2 == 0 ? one : two)));
-        Assert.Equal(400, await one.GetMap<string, int>("contended").GetValueOrDefaultAsync("sum"));
-        Assert.True(runs > 400, "no update was retried, so there was no contention");
+        Assert.Equal(8 * each, await one.GetMap<string, int>("contended").GetValueOrDefaultAsync("sum"));
+        Assert.True(runs > 8 * each, "no update was retried, so there was no contention");
     }
 
     [Fact]
@@ -138,7 +139,7 @@ public class MapTests(MemberFixture member) : IClassFixture<MemberFixture>
         await using var one = member.Connect();
         await using var two = member.Connect();
         QuorateMap<int, int>[] maps = [one.GetMap<int, int>("race"), two.GetMap<int, int>("race")];
-        for (int round = 0; round < 100; round++)
+        for (int round = 0; round < (int)Amounts.Of(15, 100); round++)
         {
             long?[] added = await Task.WhenAll(Enumerable.Range(0, 6).Select(i => maps[i % 2].TryAddAsync(round, i)));
             long version = Assert.Single(added, v => v is not null)!.Value;
@@ -155,7 +156,7 @@ public class MapTests(MemberFixture member) : IClassFixture<MemberFixture>
     {
         await using var client = member.Connect();
         var map = client.GetMap<string, int>("weak").WithReads(ReadConsistency.Session);
-        for (int i = 0; i < 200; i++)
+        for (int i = 0; i < (int)Amounts.Of(40, 200); i++)
         {
             await map.SetAsync("own", i);
             Assert.Equal(i, await map.GetValueOrDefaultAsync("own"));

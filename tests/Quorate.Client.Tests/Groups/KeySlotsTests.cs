@@ -43,7 +43,9 @@ public class KeySlotsTests
     public void A_tag_shares_its_slot_with_the_names_of_that_prefix() =>
         Assert.Equal(GroupRow.SlotOf("alice:lock"u8), SlotOf("{alice}cart"));
 
-    [Theory, InlineData(3), InlineData(16), InlineData(36), InlineData(64)]
+    public static TheoryData<int> PartitionCounts => Amounts.Full ? [3, 16, 36, 64] : [36];
+
+    [Theory, MemberData(nameof(PartitionCounts))]
     public void Common_keys_are_spread_evenly(int partitions)
     {
         const int keys = 100_000;

@@ -4,12 +4,12 @@ namespace Quorate.Client.Tests.Queues;
 [Trait("Tier", "Slow")]
 public class CutOffWorkersTests(MemberFixture member) : IClassFixture<MemberFixture>
 {
-    private const int Items = 500,
-        Workers = 6;
+    private const int Workers = 6;
+    private static readonly int s_items = (int)Amounts.Of(350, 500);
     private static readonly WorkQueueOptions s_options = new() { MaxAttempts = 1000, RetryDelay = TimeSpan.Zero };
 
-    private readonly int[] _completed = new int[Items],
-        _unknown = new int[Items];
+    private readonly int[] _completed = new int[s_items],
+        _unknown = new int[s_items];
     private int _lost,
         _disposed;
 
@@ -18,19 +18,19 @@ public class CutOffWorkersTests(MemberFixture member) : IClassFixture<MemberFixt
     {
         await using var client = member.Connect();
         var queue = client.GetWorkQueue<int>("cut", s_options);
-        await Task.WhenAll(Enumerable.Range(0, Items).Select(i => queue.AddAsync(i)));
+        await Task.WhenAll(Enumerable.Range(0, s_items).Select(i => queue.AddAsync(i)));
         using var stop = new CancellationTokenSource();
         var workers = Enumerable.Range(0, Workers).Select(i => WorkAsync(new Random(i), stop.Token)).ToArray();
         await Wait.UntilAsync(async () => await queue.CountAsync() == 0);
         await stop.CancelAsync();
         await Task.WhenAll(workers);
         Assert.Equal((0, 0), (await queue.CountAsync(), await queue.DeadLetters.CountAsync()));
-        for (int i = 0; i < Items; i++)
+        for (int i = 0; i < s_items; i++)
         {
             bool isOnce = _completed[i] == 1 || (_completed[i] == 0 && _unknown[i] > 0);
             Assert.True(isOnce, $"item {i}: completed {_completed[i]} times, {_unknown[i]} unknown");
         }
-        Assert.True(_completed.Sum() > Items / 2, $"{_completed.Sum()} are known to be completed");
+        Assert.True(_completed.Sum() > s_items / 2, $"{_completed.Sum()} are known to be completed");
         Assert.True(_lost > 0 && _disposed > 0, $"{_lost} were lost, {_disposed} clients disposed while they worked");
     }
 

@@ -61,14 +61,14 @@ public class ContentionTests(MemberFixture member) : IClassFixture<MemberFixture
     [Fact, Trait("Tier", "Slow")]
     public async Task More_contending_transactions_than_command_numbers_all_commit_after_few_runs()
     {
-        const int Many = 1_500;
+        int count = (int)Amounts.Of(1_100, 1_500);
         await using var client = member.Connect();
         var variable = client.GetVariable<int>("herd");
         using var limit = new CancellationTokenSource(TimeSpan.FromMinutes(2));
         int runs = 0;
         await Task.WhenAll(
             Enumerable
-                .Range(0, Many)
+                .Range(0, count)
                 .Select(_ =>
                     client.TransactAsync(
                         async (transaction, token) =>
@@ -81,8 +81,8 @@ public class ContentionTests(MemberFixture member) : IClassFixture<MemberFixture
                     )
                 )
         );
-        Assert.Equal(Many, (await variable.GetAsync())?.Value);
-        Assert.InRange(runs, Many, 10 * Many);
+        Assert.Equal(count, (await variable.GetAsync())?.Value);
+        Assert.InRange(runs, count, 10 * count);
     }
 
     [Fact, Trait("Tier", "Slow")]

@@ -9,10 +9,12 @@ public sealed class MaintenanceTests
     private const string Gossip = "presence",
         Restart = "rolling restart";
 
+    /// <summary>Each protocol and each storage level once, and in ./test --full every combination.</summary>
     private static readonly (string Name, QuorateGroupOptions Options)[] s_groups =
     [
         .. from protocol in new[] { "raft", "multi-paxos", "zab", "primary-backup" }
         from storage in new[] { "disk", "mapped", "memory" }
+        where Amounts.Full || $"{protocol}.{storage}" is "raft.disk" or "multi-paxos.mapped" or "zab.memory" or "primary-backup.disk"
         select (
             $"{protocol}.{storage}",
             new QuorateGroupOptions

@@ -6,7 +6,7 @@ public sealed class MemberRemovalTests
     [Fact]
     public async Task A_member_is_removed_only_after_another_has_its_gossip_data()
     {
-        const int Entries = 150;
+        int entries = (int)Amounts.Of(60, 150);
         using var cluster = Procedures.StartCluster(1);
         var first = cluster[0];
         first.Terminate();
@@ -15,7 +15,7 @@ public sealed class MemberRemovalTests
         await using var client = cluster.Connect();
         await client.Groups.CreateAsync("notes", new QuorateGroupOptions { Protocol = "gossip" });
         var written = client.GetGossip("notes").GetMap<string, byte[]>("large");
-        for (int i = 0; i < Entries; i++)
+        for (int i = 0; i < entries; i++)
             await written.PutAsync($"k{i}", new byte[1_000_000]);
         (await first.SendAsync("GET /api/maps/large?group=notes")).Expect(400, "uses the gossip protocol");
 
@@ -25,7 +25,7 @@ public sealed class MemberRemovalTests
         first.Kill();
         await second.UntilLogAsync("ready: ");
         await using var reader = cluster.Connect(options => options.ConnectionString = second.Address);
-        Assert.Equal(Entries, await reader.GetGossip("notes").GetMap<string, byte[]>("large").SeeAllAsync().CountAsync());
+        Assert.Equal(entries, await reader.GetGossip("notes").GetMap<string, byte[]>("large").SeeAllAsync().CountAsync());
     }
 
     [Fact]

@@ -167,7 +167,7 @@ public sealed class ValueTests(SharedCluster shared) : SharedClusterTest(shared)
                 await written.SetAsync(value, Stop);
                 Assert.Equivalent(value, (await read.GetAsync(Stop))!.Value, strict: true);
             },
-            iter: 40,
+            iter: (int)Amounts.Of(15, 40),
             threads: 1
         );
     }
