@@ -1,7 +1,7 @@
 namespace Quorate.Interop.Tests.Authentication;
 
 /// <summary>Checks SASL logins with PBFT, whose members have fixed, short timeouts.</summary>
-[Collection(Exclusive.Name), Trait("Category", "Exclusive")]
+[Collection(Exclusive.Name), Trait("Category", "Exclusive"), Trait("Tier", "Full")]
 public sealed class PbftLoginTests
 {
     [NeedsFact(Needs.KazooSasl)]
