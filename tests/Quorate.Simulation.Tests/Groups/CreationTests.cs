@@ -10,7 +10,7 @@ public class CreationTests
     /// <summary>The small journal segments of the simulation cannot hold 64 partitions.</summary>
     private const int Partitions = 60;
 
-    [Theory, InlineData("raft"), InlineData("multi-paxos"), InlineData("zab"), InlineData(GroupRow.PrimaryBackup)]
+    [Theory, InlineData("raft"), FullData("multi-paxos"), FullData("zab"), InlineData(GroupRow.PrimaryBackup)]
     public void A_large_group_serves_within_five_seconds_from_its_first_offer(string protocol)
     {
         var cluster = new GroupCluster(3);

@@ -4,7 +4,7 @@ namespace Quorate.Simulation.Tests.Groups;
 [Trait("Tier", "Slow")]
 public class PartitionRecoveryTests
 {
-    [Theory, InlineData("raft", 0), InlineData("zab", 100), FullData("multi-paxos", 200)]
+    [Theory, InlineData("raft", 0), FullData("zab", 100), FullData("multi-paxos", 200)]
     public void A_partition_continues_from_its_last_copy(string protocol, ulong firstSeed) =>
         SeedRange.Run(firstSeed, 1, 60, seed => new PartitionRecoverySimulation(protocol, seed).Run());
 

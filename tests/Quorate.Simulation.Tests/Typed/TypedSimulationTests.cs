@@ -61,7 +61,7 @@ public class TypedSimulationTests(ITestOutputHelper output)
             SeededRun.AssertPasses(seed, Options with { World = WorldKind.Rumours });
     }
 
-    [Theory, InlineData("raft", 6), InlineData("multi-paxos", 3), InlineData("zab", 3), InlineData("totem", 3), FullData("pbft", 4)]
+    [Theory, InlineData("raft", 6), FullData("multi-paxos", 3), FullData("zab", 3), FullData("totem", 3), FullData("pbft", 4)]
     public void All_invariants_of_locks_and_data_hold(string protocol, int seeds)
     {
         if (Amounts.Full)
