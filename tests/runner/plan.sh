@@ -87,7 +87,7 @@ plan_project() {
         plan_classes $lane "$name" $needs "$dll"
     else
         if uses_trait "$project" Category Simulated; then
-            echo "cpu $name.Simulated $needs $dll ${rest}Category=Simulated"
+            echo "cpu $name.Simulated - $dll ${rest}Category=Simulated"
             rest+='Category!=Simulated&'
         fi
         if uses_trait "$project" Category Exclusive; then

@@ -87,7 +87,7 @@ build_mutants() {
     for project in "${projects[@]}"; do
         ! uses_trait "$project" Category Mutants || with_mutants+=("$project")
     done
-    build_only mutants "${with_mutants[@]}" -- -f net10.0 -p:Mutants=true -p:RunAnalyzers=false
+    build_only mutants "${with_mutants[@]}" -- -f net10.0 -p:Mutants=true -p:RunAnalyzers=false -p:Features=run-nullable-analysis=never
 }
 
 has_history() { [ "$(git rev-parse --is-shallow-repository 2>/dev/null)" = false ]; }
@@ -101,6 +101,8 @@ build_releases() {
         tests/build-release newest 8>&-
     fi
 }
+
+native_command=$PWD/.build/native/Quorate.Cli
 
 # Compiles the command with Native AOT, which saves far more time than it takes (tests/Quorate.TestKit/README.md).
 build_native() {
@@ -121,15 +123,4 @@ build_if_needed() {
         "build_$name" 6>&1 >"$log" 2>&1 || touch "$results/builds/$name.failed"
         say "the $name build took $((SECONDS - start)) s"
     done
-}
-
-# The native compiler uses only one core at times, so the other builds run beside it.
-build_further() {
-    native_command=$PWD/.build/native/Quorate.Cli
-    rm -f "$native_command"
-    build_if_needed native &
-    build_if_needed mutants releases &
-    wait
-    export NATIVE_COMMAND=
-    [ ! -x "$native_command" ] || NATIVE_COMMAND=$native_command
 }

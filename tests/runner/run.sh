@@ -94,9 +94,19 @@ stop_children() {
     done 2>/dev/null
 }
 
+# The native compiler leaves a core idle at times, so the other builds and then the cpu jobs run beside it.
 run_jobs() {
+    local compiler
+    export NATIVE_COMMAND=
+    rm -f "$native_command"
+    build_if_needed native &
+    compiler=$!
+    build_if_needed mutants releases
+    (use_idle_time; work cpu) &
+    (use_idle_time; work cpu) &
+    wait $compiler
+    [ ! -x "$native_command" ] || NATIVE_COMMAND=$native_command
+    say testing
     work timed &
-    (use_idle_time; work cpu) &
-    (use_idle_time; work cpu) &
     wait
 }
