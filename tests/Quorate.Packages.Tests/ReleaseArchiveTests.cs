@@ -31,7 +31,10 @@ public class ReleaseArchiveTests(PackageFeed feed)
         string folder = feed.PathOf("release");
         string runtime = RuntimeInformation.OSArchitecture == Architecture.Arm64 ? "linux-arm64" : "linux-x64";
         string[] build = [Checkout.PathOf("deploy/build-release"), "--output", folder, runtime];
-        PackageFeed.RunInCheckout(build, ("BuildProjectReferences", $"{Amounts.Full}")).AssertSuccess(); // The libraries are built.
+
+        // ./test has built the libraries, and has compiled them ahead of time for ./quorate. Only --full repeats both.
+        string repeat = Amounts.Full ? "true" : "false";
+        PackageFeed.RunInCheckout(build, ("BuildProjectReferences", repeat), ("PublishReadyToRun", repeat)).AssertSuccess();
 
         feed.Run(folder, "bash", "-c", Install);
         string printed = feed.Run(folder, PackageFeed.AtNormalPriority("bash", "-c", Use));

@@ -6,7 +6,7 @@ install_packages() {
     command -v apt-get >/dev/null && [ "$(id -u)" -eq 0 ] || return 0
     local package missing=() packages=(xz-utils) options=(-q -y --no-install-recommends)
     if [ "$tier" != quick ]; then
-        packages+=(zookeeper zookeeper-bin default-jdk-headless python3-kazoo python3-pure-sasl strace faketime chromium postgresql)
+        packages+=(zookeeper zookeeper-bin default-jdk-headless python3-kazoo python3-pure-sasl strace faketime postgresql)
         packages+=(chromium-headless-shell prometheus docker-compose systemd iproute2 curl gcc libc6-dev)
         command -v npm >/dev/null || packages+=(npm)
     fi

@@ -73,7 +73,7 @@ use_idle_time() {
     chrt --idle -p 0 $BASHPID 2>/dev/null || renice -n 19 -p $BASHPID >/dev/null
     export SharedCompilationId=quorate-idle MSBUILDDISABLENODEREUSE=1
     # The simulations allocate much and keep little.
-    export DOTNET_gcConcurrent=0 DOTNET_GCgen0size=0x2000000
+    export DOTNET_GCgen0size=0x2000000
 }
 
 fill_queues() {

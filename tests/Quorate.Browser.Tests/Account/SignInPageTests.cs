@@ -41,7 +41,7 @@ public sealed class SignInPageTests
         }
         """;
 
-    [BrowserFact]
+    [NeedsFact(Needs.Chromium)]
     public async Task A_sign_in_under_a_host_name_survives_a_restart_and_ends_with_its_user()
     {
         const string user = "<img/src=x>";
@@ -73,7 +73,7 @@ public sealed class SignInPageTests
         await Expect(tab.Page.GetByText("This tab is signed out")).ToBeVisibleAsync();
     }
 
-    [BrowserFact]
+    [NeedsFact(Needs.Chromium)]
     public async Task Unsaved_text_returns_only_to_its_author_and_not_after_a_sign_out()
     {
         using var cluster = new TestCluster(1);
@@ -104,7 +104,7 @@ public sealed class SignInPageTests
         await Expect(tab.Field("Value")).ToHaveValueAsync("2");
     }
 
-    [BrowserFact]
+    [NeedsFact(Needs.Chromium)]
     public async Task The_operator_signs_in_from_the_header_and_signs_out()
     {
         using var cluster = new TestCluster(1);
@@ -126,7 +126,7 @@ public sealed class SignInPageTests
         await copy.ExpectAsync(403, "GET", "sessions");
     }
 
-    [BrowserFact]
+    [NeedsFact(Needs.Chromium)]
     public async Task An_open_member_serves_neither_another_site_nor_an_unknown_host_name()
     {
         using var cluster = new TestCluster(1);
@@ -143,7 +143,7 @@ public sealed class SignInPageTests
         Assert.Equal(1, (int)(await cluster.GetAsync("api/counters/c"))["value"]!);
     }
 
-    [BrowserFact]
+    [NeedsFact(Needs.Chromium)]
     public async Task An_application_lets_users_sign_in_or_authorizes_them_itself()
     {
         using var directory = new TemporaryDirectory();

@@ -3,7 +3,7 @@ namespace Quorate.Browser.Tests.Groups;
 /// <summary>Tests pages, the filter, moves and invalid requests.</summary>
 public sealed class GroupPageTests
 {
-    [BrowserFact]
+    [NeedsFact(Needs.Chromium)]
     public async Task The_largest_group_loads_by_pages_and_the_filter_shows_its_moves()
     {
         using var cluster = new TestCluster(3);
@@ -46,7 +46,7 @@ public sealed class GroupPageTests
         await tab.CheckAppearanceAsync("groups-moves");
     }
 
-    [BrowserFact]
+    [NeedsFact(Needs.Chromium)]
     public async Task The_view_needs_no_permission_and_explains_invalid_requests()
     {
         using var cluster = new TestCluster(1);

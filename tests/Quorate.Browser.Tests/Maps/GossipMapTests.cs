@@ -6,7 +6,7 @@ namespace Quorate.Browser.Tests.Maps;
 /// <summary>Tests the read-only list of a gossip map's entries.</summary>
 public sealed class GossipMapTests(MapCluster cluster) : IClassFixture<MapCluster>
 {
-    [BrowserFact]
+    [NeedsFact(Needs.Chromium)]
     public async Task A_user_pages_and_searches_only_the_maps_that_it_may_read()
     {
         const string hostile = "<img src=x>/../";

@@ -6,7 +6,7 @@ namespace Quorate.Browser.Tests.Maps;
 /// <summary>Tests the value editor and the version checks, with map entries.</summary>
 public sealed class MapEditingTests(MapCluster cluster) : IClassFixture<MapCluster>
 {
-    [BrowserFact]
+    [NeedsFact(Needs.Chromium)]
     public async Task A_conflict_keeps_both_values_until_the_user_decides()
     {
         var map = cluster.Client.GetMap<string, string>("theme");
@@ -48,7 +48,7 @@ public sealed class MapEditingTests(MapCluster cluster) : IClassFixture<MapClust
         await Expect(tab.Field("Value")).ToBeFocusedAsync();
     }
 
-    [BrowserFact]
+    [NeedsFact(Needs.Chromium)]
     public async Task Leaving_an_edited_value_needs_confirmation()
     {
         await cluster.Client.GetMap<string, string>("drafts").SetAsync("a", "old");
@@ -65,7 +65,7 @@ public sealed class MapEditingTests(MapCluster cluster) : IClassFixture<MapClust
         await Expect(tab.Link("Queues")).ToHaveAttributeAsync("aria-current", "page");
     }
 
-    [BrowserFact]
+    [NeedsFact(Needs.Chromium)]
     public async Task An_unknown_outcome_is_reported_until_the_value_is_seen()
     {
         await cluster.Client.GetMap<string, int>("unknown").SetAsync("k", 1);
@@ -85,7 +85,7 @@ public sealed class MapEditingTests(MapCluster cluster) : IClassFixture<MapClust
         await Expect(tab.Field("Value")).ToHaveValueAsync("33"); // the editor follows the entry again, in the chosen format
     }
 
-    [BrowserFact]
+    [NeedsFact(Needs.Chromium)]
     public async Task A_save_changes_only_what_was_edited()
     {
         (
@@ -129,7 +129,7 @@ public sealed class MapEditingTests(MapCluster cluster) : IClassFixture<MapClust
         await Expect(tab.Button("Save")).ToBeDisabledAsync();
     }
 
-    [BrowserFact]
+    [NeedsFact(Needs.Chromium)]
     public async Task The_largest_value_is_uploaded_and_downloaded()
     {
         var map = cluster.Client.GetMap<string, byte[]>("files");
@@ -159,7 +159,7 @@ public sealed class MapEditingTests(MapCluster cluster) : IClassFixture<MapClust
         }
     }
 
-    [BrowserFact]
+    [NeedsFact(Needs.Chromium)]
     public async Task An_edit_keeps_the_time_to_live_and_asks_before_it_detaches_a_session()
     {
         var map = cluster.Client.GetMap<string, int>("lifetimes");

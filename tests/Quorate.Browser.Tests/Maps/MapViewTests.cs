@@ -5,7 +5,7 @@ namespace Quorate.Browser.Tests.Maps;
 /// <summary>Tests the lists of maps and entries, and their actions.</summary>
 public sealed class MapViewTests(MapCluster cluster) : IClassFixture<MapCluster>
 {
-    [BrowserFact]
+    [NeedsFact(Needs.Chromium)]
     public async Task Entries_are_created_found_and_deleted()
     {
         await using var tab = await cluster.OpenAsync("");
@@ -42,7 +42,7 @@ public sealed class MapViewTests(MapCluster cluster) : IClassFixture<MapCluster>
         await tab.CheckAppearanceAsync("maps");
     }
 
-    [BrowserFact]
+    [NeedsFact(Needs.Chromium)]
     public async Task Hostile_names_stay_text_and_address_their_own_entries()
     {
         string[] keys = ["", "\0", " a ", "%2F", "..", "<img src=x onerror=alert(1)>", "?#&+", "a\nb", new('\u00e9', 2048), "\u202eabc"];
@@ -67,7 +67,7 @@ public sealed class MapViewTests(MapCluster cluster) : IClassFixture<MapCluster>
         await Expect(tab.Main).ToContainTextAsync("This map has no entries");
     }
 
-    [BrowserFact]
+    [NeedsFact(Needs.Chromium)]
     public async Task An_exported_page_loads_with_the_same_bytes()
     {
         var map = cluster.Client.GetMap<string, byte[]>("source");
@@ -99,7 +99,7 @@ public sealed class MapViewTests(MapCluster cluster) : IClassFixture<MapCluster>
         Assert.Equal(3_600_000, (int)(await cluster.Members.GetAsync("api/entries/copy/json"))["ttlMs"]!);
     }
 
-    [BrowserFact]
+    [NeedsFact(Needs.Chromium)]
     public async Task Other_groups_and_key_types_are_browsed()
     {
         await cluster.Client.Groups.CreateAsync("shop", new QuorateGroupOptions { Partitions = 4, PartitionBy = QuoratePartitionBy.Key });
@@ -125,7 +125,7 @@ public sealed class MapViewTests(MapCluster cluster) : IClassFixture<MapCluster>
         Assert.Equal(7, (await map.GetAsync(("north", 10)))!.Value);
     }
 
-    [BrowserFact]
+    [NeedsFact(Needs.Chromium)]
     public async Task A_costly_search_pauses_until_the_user_continues_it()
     {
         await MapCluster.FillAsync(cluster.Client, "paused", ["ax", "bx"]);
@@ -140,7 +140,7 @@ public sealed class MapViewTests(MapCluster cluster) : IClassFixture<MapCluster>
         await Expect(Keys(tab)).ToHaveTextAsync(["bx"]);
     }
 
-    [BrowserFact]
+    [NeedsFact(Needs.Chromium)]
     public async Task Permissions_apply_and_changes_are_audited()
     {
         using var secured = new TestCluster(1);

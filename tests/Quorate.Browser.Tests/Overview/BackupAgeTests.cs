@@ -6,7 +6,7 @@ namespace Quorate.Browser.Tests.Overview;
 /// <summary>Tests how members learn and keep the time of the newest backup (backup.md §7).</summary>
 public sealed class BackupAgeTests
 {
-    [BrowserFact]
+    [NeedsFact(Needs.Chromium)]
     public async Task A_manual_backup_is_shown_until_all_members_are_down_at_once()
     {
         using var cluster = new TestCluster(2);

@@ -6,7 +6,7 @@ namespace Quorate.Browser.Tests.Overview;
 /// <summary>Tests the overview of real members while they fail and return.</summary>
 public sealed class LostMemberTests
 {
-    [BrowserFact]
+    [NeedsFact(Needs.Chromium)]
     public async Task The_page_follows_lost_members_an_election_and_a_lost_quorum()
     {
         using var cluster = new TestCluster(3);
@@ -63,7 +63,7 @@ public sealed class LostMemberTests
         await Matches(tab.Main, $"What to doMember {follower} is missing.*None may fail");
     }
 
-    [BrowserTheory]
+    [NeedsTheory(Needs.Chromium)]
     [InlineData("protocol=caspaxos", "Register operations per second", "No quorum")]
     [InlineData("protocol=totem totem=agreed storage=memory", "Messages delivered per second", "On the ring1 of 2")]
     [InlineData("protocol=totem", "Latency at this member", "No quorum")]

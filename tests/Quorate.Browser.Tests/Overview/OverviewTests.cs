@@ -8,7 +8,7 @@ namespace Quorate.Browser.Tests.Overview;
 /// <summary>Tests the overview's headline, charts and backups with real members.</summary>
 public sealed class OverviewTests
 {
-    [BrowserFact]
+    [NeedsFact(Needs.Chromium)]
     public async Task Unavailable_partitions_lead_the_headline_and_explain_why_a_view_waits()
     {
         using var cluster = new TestCluster(3);
@@ -26,7 +26,7 @@ public sealed class OverviewTests
         await Matches(tab.Main, @"No member served partition \d+ of the group");
     }
 
-    [BrowserFact]
+    [NeedsFact(Needs.Chromium)]
     public async Task A_full_disk_explains_the_fault_tolerance_and_is_shown_with_the_groups()
     {
         using var cluster = new TestCluster(1);
@@ -40,7 +40,7 @@ public sealed class OverviewTests
         await Matches(tab.Main, "The disk of member 1 is full.*All groups");
     }
 
-    [BrowserFact]
+    [NeedsFact(Needs.Chromium)]
     public async Task The_charts_show_earlier_load_and_a_gap_while_the_member_was_down()
     {
         using var cluster = new TestCluster(1);
@@ -76,7 +76,7 @@ public sealed class OverviewTests
         await LoadAsync(cluster, () => Task.Run(() => session.CallOrThrow(Op.Exists, new JuteWriter().String("/").Bool(false).ToArray())));
     }
 
-    [BrowserFact]
+    [NeedsFact(Needs.Chromium)]
     public async Task A_visitor_sees_the_backup_of_another_member_and_a_failure_as_text()
     {
         const string hostile = "<img src=x onerror=alert(1)>";

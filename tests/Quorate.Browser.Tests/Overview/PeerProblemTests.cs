@@ -3,7 +3,7 @@ namespace Quorate.Browser.Tests.Overview;
 /// <summary>Tests that a console reports the problems of the other members.</summary>
 public sealed class PeerProblemTests
 {
-    [BrowserFact]
+    [NeedsFact(Needs.Chromium)]
     public async Task A_failed_backup_and_the_only_copy_of_a_partition_are_reported_by_another_member()
     {
         using var cluster = new TestCluster(3);

@@ -7,7 +7,7 @@ public sealed class ShellTests
 {
     private const string Background = "getComputedStyle(document.body).backgroundColor";
 
-    [BrowserFact]
+    [NeedsFact(Needs.Chromium)]
     public async Task The_keyboard_reaches_the_views_and_the_theme_survives_a_reload()
     {
         using var cluster = new TestCluster(1);
@@ -28,7 +28,7 @@ public sealed class ShellTests
         Assert.NotEqual(light, await tab.Page.EvaluateAsync<string>(Background));
     }
 
-    [BrowserFact]
+    [NeedsFact(Needs.Chromium)]
     public async Task The_page_reports_a_lost_member_and_reconnects()
     {
         using var cluster = new TestCluster(1);
@@ -44,7 +44,7 @@ public sealed class ShellTests
         await Expect(tab.Main).Not.ToContainTextAsync("No response");
     }
 
-    [BrowserFact]
+    [NeedsFact(Needs.Chromium)]
     public async Task The_browser_refuses_to_turn_text_into_markup_and_to_contact_other_origins()
     {
         using var cluster = new TestCluster(1);

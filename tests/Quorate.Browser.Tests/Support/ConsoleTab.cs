@@ -147,7 +147,7 @@ internal sealed class ConsoleTab : IAsyncDisposable
         return await (await Playwright.CreateAsync()).Chromium.LaunchAsync(
             new()
             {
-                ExecutablePath = Programs.Chromium,
+                ExecutablePath = Prerequisites.Chromium,
                 Args =
                 [
                     "--disable-gpu",

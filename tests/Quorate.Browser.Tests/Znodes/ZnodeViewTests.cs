@@ -4,7 +4,7 @@ namespace Quorate.Browser.Tests.Znodes;
 
 public sealed class ZnodeViewTests(ZnodeMember member) : IClassFixture<ZnodeMember>
 {
-    [BrowserFact]
+    [NeedsFact(Needs.Chromium)]
     public async Task Children_are_paged_searched_and_updated_and_hostile_names_stay_text()
     {
         const string hostile = "<img src=x onerror=alert(1)> %2F?a=b&c#d+\"'\\";
@@ -30,7 +30,7 @@ public sealed class ZnodeViewTests(ZnodeMember member) : IClassFixture<ZnodeMemb
         await Expect(tab.Link("zookeeper")).ToBeVisibleAsync();
     }
 
-    [BrowserFact]
+    [NeedsFact(Needs.Chromium)]
     public async Task Typing_survives_a_conflict_and_a_deletion()
     {
         member.Create("/edited", "first");
@@ -48,7 +48,7 @@ public sealed class ZnodeViewTests(ZnodeMember member) : IClassFixture<ZnodeMemb
         await member.Cluster.WaitUntilAsync(() => Task.FromResult(member.Read("/edited") == "again"), "the data is saved");
     }
 
-    [BrowserFact]
+    [NeedsFact(Needs.Chromium)]
     public async Task A_subtree_is_not_deleted_if_its_root_changed_before_it_was_counted()
     {
         member.Create("/counted", "shown");
@@ -69,7 +69,7 @@ public sealed class ZnodeViewTests(ZnodeMember member) : IClassFixture<ZnodeMemb
         Assert.Equal("unseen", member.Read("/counted"));
     }
 
-    [BrowserTheory]
+    [NeedsTheory(Needs.Chromium)]
     [InlineData("/leaf", "Delete")]
     [InlineData("/branch", "Delete 2 znodes")]
     public async Task The_member_refuses_a_delete_if_the_ACL_changed_while_the_request_was_sent(string path, string action)
@@ -93,7 +93,7 @@ public sealed class ZnodeViewTests(ZnodeMember member) : IClassFixture<ZnodeMemb
         Assert.Equal("kept", member.Read(path));
     }
 
-    [BrowserFact]
+    [NeedsFact(Needs.Chromium)]
     public async Task A_subtree_is_created_exported_deleted_and_loaded_again()
     {
         member.Create("/app", """{"replicas": 3}""", [.. Acl.Open, new(1, "ip", "10.0.0.0/8")]);
@@ -133,7 +133,7 @@ public sealed class ZnodeViewTests(ZnodeMember member) : IClassFixture<ZnodeMemb
         Assert.Equal(("7", null), (member.Read("/app/sequential0000000002"), member.Read("/app/leader")));
     }
 
-    [BrowserFact]
+    [NeedsFact(Needs.Chromium)]
     public async Task An_export_names_the_protected_znodes_before_it_omits_them()
     {
         member.Create("/mixed");
@@ -146,7 +146,7 @@ public sealed class ZnodeViewTests(ZnodeMember member) : IClassFixture<ZnodeMemb
         await tab.Page.RunAndWaitForDownloadAsync(() => tab.ChooseAsync("Export the rest"));
     }
 
-    [BrowserFact]
+    [NeedsFact(Needs.Chromium)]
     public async Task An_edited_ACL_keeps_the_user_out_until_an_identity_is_added()
     {
         member.Create("/guarded", "secret");

@@ -73,7 +73,7 @@ public partial class TimelineTests
         Assert.DoesNotContain(timeline.Messages, m => m.Arrived == 5);
     }
 
-    [ChromiumFact]
+    [NeedsFact(Needs.Chromium)]
     public void A_browser_draws_the_timeline_and_an_event_can_be_selected()
     {
         var timeline = new RunTimeline();
@@ -126,9 +126,9 @@ public partial class TimelineTests
     {
         using var browser = Process.Start(
             new ProcessStartInfo(
-                ChromiumFactAttribute.Path,
+                Prerequisites.Chromium!,
                 [
-                    "--headless=new",
+                    "--headless",
                     "--no-sandbox",
                     "--disable-gpu",
                     "--disable-dev-shm-usage",
@@ -153,17 +153,4 @@ public partial class TimelineTests
 
     [GeneratedRegex("<script id=\"data\" type=\"application/json\">(.*)</script>")]
     private static partial Regex DataElement();
-}
-
-/// <summary>Skips a test unless Debian's chromium, which ./test installs, is present.</summary>
-[AttributeUsage(AttributeTargets.Method)]
-public sealed class ChromiumFactAttribute : FactAttribute
-{
-    public const string Path = "/usr/bin/chromium";
-
-    public ChromiumFactAttribute()
-    {
-        if (!File.Exists(Path))
-            Skip = $"{Path} is not installed";
-    }
 }

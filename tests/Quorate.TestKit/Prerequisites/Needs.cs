@@ -26,6 +26,8 @@ public enum Needs
 
     /// <summary>libfaketime, which gives a process its own wall clock.</summary>
     FakeTime = 1 << 8,
+    Chromium = 1 << 9,
+    Npm = 1 << 10,
     Promtool = 1 << 11,
     Helm = 1 << 12,
     Compose = 1 << 13,

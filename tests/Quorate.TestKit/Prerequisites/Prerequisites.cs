@@ -26,12 +26,18 @@ public static class Prerequisites
         (Needs.SparkAndFlink, () => Directory.Exists(Java.SparkHome), "Spark (tests/find-spark-and-flink)"),
         (Needs.SparkAndFlink, () => Directory.Exists(Java.FlinkHome), "Flink (tests/find-spark-and-flink)"),
         (Needs.Root, () => Environment.IsPrivilegedProcess, "root"),
+        (Needs.Chromium, () => Chromium is not null, "Chromium on the PATH (Debian package chromium-headless-shell)"),
+        (Needs.Npm, () => IsOnPath("npm"), "npm on the PATH"),
         (Needs.Helm, () => IsOnPath("helm"), "helm on the PATH"),
         (Needs.Compose, () => IsOnPath("docker-compose"), "docker-compose on the PATH"),
         (Needs.Systemd, () => IsOnPath("systemd-analyze"), "systemd-analyze on the PATH"),
         (Needs.Namespaces, () => IsOnPath("ip"), "ip on the PATH"),
         (Needs.Namespaces, () => IsOnPath("curl"), "curl on the PATH"),
     ];
+
+    /// <summary>Gets the path of a browser, or null. The headless shell is preferred, because it opens a tab at a fraction of the cost.</summary>
+    public static string? Chromium { get; } =
+        Find("chromium-headless-shell") ?? Find("chromium") ?? Find("chromium-browser") ?? Find("google-chrome");
 
     /// <summary>Gets the path of libfaketime, or null if it is not installed.</summary>
     public static string? FakeTime { get; } =
@@ -59,8 +65,13 @@ public static class Prerequisites
     /// <summary>Returns why a test is skipped, or null. In CI, no test is skipped.</summary>
     internal static string? SkipReason(Needs needs) => Environment.GetEnvironmentVariable("CI") == "true" ? null : FindMissing(needs);
 
-    private static bool IsOnPath(string program) =>
-        (Environment.GetEnvironmentVariable("PATH") ?? "").Split(':').Any(directory => File.Exists(Path.Join(directory, program)));
+    private static bool IsOnPath(string program) => Find(program) is not null;
+
+    private static string? Find(string program) =>
+        (Environment.GetEnvironmentVariable("PATH") ?? "")
+            .Split(Path.PathSeparator)
+            .Select(directory => Path.Join(directory, program))
+            .FirstOrDefault(File.Exists);
 
     private static long HardFileLimit()
     {
