@@ -19,7 +19,7 @@ public sealed partial class ChaosTests(ITestOutputHelper output)
                 { "zab", 80 },
                 { "totem", 80 },
             }
-            : new() { { "raft", 3 } };
+            : new() { { "raft", 4 } };
 
     [Theory]
     [MemberData(nameof(Kills))]
@@ -48,6 +48,9 @@ public sealed partial class ChaosTests(ITestOutputHelper output)
         Assert.True(code == 0, text + error);
         Assert.Contains("violations", text, StringComparison.Ordinal);
         Assert.InRange(Number(KillsLine(), text), kills, 2 * kills);
+        // The seed chooses the faults, and a short run must include both kinds.
+        Assert.Contains("kill -9", text, StringComparison.Ordinal);
+        Assert.Contains("SIGSTOP", text, StringComparison.Ordinal);
         // A run without operations would also report no violations.
         Assert.True(Number(AcknowledgedLine(), text) > 100 * kills, text);
         Assert.True(Number(EventsLine(), text) > 0, text);
