@@ -5,9 +5,7 @@ namespace Quorate.AspNetCore.Tests;
 
 public class CacheSizeLimitTests(Instances instances) : IClassFixture<Instances>
 {
-    public static TheoryData<string, int> Groups => Amounts.Full ? new() { { "default", 1 }, { "keyed", 4 } } : new() { { "keyed", 4 } };
-
-    [Theory, MemberData(nameof(Groups))]
+    [Theory, InlineData("default", 1), InlineData("keyed", 4)]
     [Trait("Tier", "Slow")]
     public async Task Instances_share_one_limit_that_includes_the_entries_from_before_it(string group, int partitions)
     {

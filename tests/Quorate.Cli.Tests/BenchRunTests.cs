@@ -50,8 +50,7 @@ public sealed class BenchRunTests
     }
 
     [Fact]
-    [Trait("Tier", "Full")]
-    public void A_failover_of_temporary_members_is_measured() => AssertFailoverIsMeasured("--dev");
+    public void A_failover_of_temporary_members_is_measured() => AssertFailoverIsMeasured("--dev", "--conns", Amounts.Full ? "6" : "0");
 
     [Fact]
     public void A_listing_over_partitions_is_compared_with_one_partition()

@@ -42,8 +42,7 @@ public class ImportFormationTests
     [InlineData(3, true)]
     public void A_crash_at_any_disk_operation_loses_nothing(int victim, bool losesPower)
     {
-        int stride = (int)Amounts.Of(3, 1);
-        for (int operations = 0; ; operations += stride)
+        for (int operations = 0; ; operations++)
         {
             var cluster = new ImportCluster(s_behind, s_empty, s_newest).Start([.. Enumerable.Range(1, 3).Except([victim])]);
             cluster[victim].LosesPower = losesPower;

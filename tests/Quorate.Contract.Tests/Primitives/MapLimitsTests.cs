@@ -29,7 +29,7 @@ public sealed class MapLimitsTests(SharedCluster shared) : SharedClusterTest(sha
         Assert.Equal(4091, Assert.Single(await pairs.GetAsync("key", Stop)).Length);
     }
 
-    [Theory, MemberData(nameof(SampleGroups))]
+    [Theory, MemberData(nameof(Groups))]
     public async Task The_largest_entry_is_written_read_and_watched_and_one_more_byte_is_refused(string group)
     {
         const int Largest = 4_186_112 - 32 - 4096; // a write has 32 bytes besides its key and value

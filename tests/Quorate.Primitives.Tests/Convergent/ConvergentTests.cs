@@ -254,7 +254,7 @@ public sealed class ConvergentTests
         Assert.Equal((false, true), (changed.Has(8), changed.Has(9)));
     }
 
-    /// <summary>Synchronizes two replicas of 100,000 entries (a million in the full tier) that differ in 100.</summary>
+    /// <summary>Synchronizes two replicas of 20,000 entries (a million in the full tier) that differ in 100.</summary>
     [Fact, Trait("Tier", "Slow")]
     public void Few_differences_cost_few_bytes()
     {

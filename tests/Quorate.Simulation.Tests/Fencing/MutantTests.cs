@@ -4,7 +4,7 @@ using Xunit.Sdk;
 
 namespace Quorate.Simulation.Tests.Fencing;
 
-/// <summary>Plants each bug in the rules of primitives.md §4, and requires that a test which passes without it fails.</summary>
+/// <summary>Plants each bug in the rules of primitives.md §4, and requires that a test or the simulation detects it.</summary>
 [Trait("Category", "Mutants")]
 public class MutantTests(Xunit.Abstractions.ITestOutputHelper output)
 {

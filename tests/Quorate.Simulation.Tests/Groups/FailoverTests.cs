@@ -16,7 +16,7 @@ public class FailoverTests
 
     /// <summary>ZAB elects by member id, an order on which all members must agree, so its winner transfers leadership afterward.</summary>
     [Theory]
-    [InlineData("raft", true), FullData("multi-paxos", true), FullData(GroupRow.PrimaryBackup, true), InlineData("zab", false)]
+    [InlineData("raft", true), FullData("multi-paxos", true), InlineData(GroupRow.PrimaryBackup, true), InlineData("zab", false)]
     public void The_remaining_members_share_the_partitions_that_a_killed_member_led(string protocol, bool atOnce)
     {
         var cluster = new GroupCluster(3);

@@ -99,7 +99,7 @@ public class ResizeTests
         Assert.False(stale.Member.Groups!.All[0].Sessions.Leading || returning.Member.Groups!.All[0].Sessions.Leading);
     }
 
-    [Theory, InlineData(GroupRow.Disk), FullData(GroupRow.Mapped), FullData(GroupRow.Memory)]
+    [Theory, InlineData(GroupRow.Disk), FullData(GroupRow.Mapped), InlineData(GroupRow.Memory)]
     public void A_cluster_goes_from_three_members_to_five_and_back_without_wiping(string storage)
     {
         var cluster = Formed(3, 3, storage: storage);

@@ -13,7 +13,7 @@ public class SmallLimitTests
         Assert.All(Enum.GetValues<LimitKinds>(), limit => Assert.True(reached.HasFlag(limit), $"{limit} was not reached"));
     }
 
-    [Theory, InlineData(WorldKind.Typed, "zab"), FullData(WorldKind.Typed, "pbft"), FullData(WorldKind.Queues, "totem")]
+    [Theory, InlineData(WorldKind.Typed, "zab"), FullData(WorldKind.Typed, "pbft"), InlineData(WorldKind.Queues, "totem")]
     public void Members_become_full_and_recover(WorldKind world, string protocol) =>
         SeedRange.Run(3, 1, 100, i => Assert.True(Run(world, protocol, 7 * i).HasFlag(LimitKinds.Memory)));
 

@@ -41,7 +41,7 @@ public class TypedSimulationTests(ITestOutputHelper output)
         SeededRun.AssertPasses(seed, Options with { Protocol = protocol });
     }
 
-    [Theory, InlineData("raft"), FullData("multi-paxos"), FullData("zab"), FullData("totem"), FullData("pbft")]
+    [Theory, InlineData("raft"), FullData("multi-paxos"), FullData("zab"), InlineData("totem"), InlineData("pbft")]
     public void Revocations_under_faults_never_give_a_lock_two_owners(string protocol)
     {
         long revocations = 0;
