@@ -14,7 +14,7 @@ public sealed record ClusterOptions
     /// </summary>
     public const int SmallSegmentBytes = 24 * 1024 * 1024;
 
-    /// <summary>The setting for <see cref="SmallSegmentBytes"/>. It is implied for every protocol except Totem and PBFT.</summary>
+    /// <summary>The setting for <see cref="SmallSegmentBytes"/>. It is implied, except for Totem and PBFT and in <c>./test --full</c>.</summary>
     public static readonly string SmallSegments = $"segmentBytes={SmallSegmentBytes}";
 
     /// <summary>Gets the replication protocol. For <c>pbft</c>, the cluster also creates the members' keys.</summary>
@@ -68,7 +68,7 @@ public sealed record ClusterOptions
     internal IEnumerable<string> ImpliedSettings()
     {
         yield return $"tickTime={TickTime}";
-        if (Protocol is not ("totem" or "pbft"))
+        if (!Amounts.Full && Protocol is not ("totem" or "pbft"))
             yield return SmallSegments;
         if (SuperUser)
             yield return $"DigestAuthenticationProvider.superDigest={SuperDigest}";
