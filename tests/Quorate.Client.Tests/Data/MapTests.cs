@@ -190,9 +190,15 @@ public class MapTests(MemberFixture member) : IClassFixture<MemberFixture>
         await using var client = member.Connect();
         var map = client.GetMap<string, int>("lives");
         var hour = TimeSpan.FromHours(1);
-        Assert.NotNull(await map.TryAddAsync("short", 1, TimeSpan.FromMilliseconds(50)));
-        await map.SetAsync("long", 1, TimeSpan.FromMilliseconds(50));
-        Assert.True(await map.ExpireAfterAsync("long", hour));
+        var brief = TimeSpan.FromMilliseconds(50);
+
+        // On a busy machine, the entry can expire before it is renewed.
+        await Wait.UntilAsync(async () =>
+        {
+            await map.SetAsync("long", 1, brief);
+            return await map.ExpireAfterAsync("long", hour);
+        });
+        Assert.NotNull(await map.TryAddAsync("short", 1, brief));
         await map.SetAsync("kept", 1, hour);
         await map.SetAsync("kept", 2);
         await Wait.UntilAsync(async () => await map.GetAsync("short") is null);
