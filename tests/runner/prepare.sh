@@ -67,6 +67,14 @@ changed_projects() {
         awk -F / 'BEGIN { printf ":" } NF > 2 && !seen[$2]++ { printf "%s:", $2 }'
 }
 
+# Gives the tests the assemblies that ./quorate has compiled ahead of time, which saves seconds in each job. The next build restores them.
+share_compiled_assemblies() {
+    local file
+    find tests samples -path '*/bin/Release/net10.0/Quorate*.dll' | while read -r file; do
+        [ ! -e ".build/current/${file##*/}" ] || cp ".build/current/${file##*/}" "$file" || return
+    done
+}
+
 # The quick tier builds only what its tests need, and analyzes only the changed projects.
 # The other tiers build and analyze everything, and test the command as users get it.
 build_projects() {
@@ -77,7 +85,8 @@ build_projects() {
         build_only quick "${projects[@]}" -- "-p:AnalyzeOnly=$(changed_projects)" >"$log" 2>&1
     else
         export TESTED_COMMAND=$PWD/.build/current/Quorate.Cli
-        build Quorate.slnx >"$log" 2>&1 && say "building ./quorate" && ./quorate --version >>"$log" 2>&1 8>&-
+        build Quorate.slnx >"$log" 2>&1 && say "building ./quorate" && ./quorate --version >>"$log" 2>&1 8>&- &&
+            share_compiled_assemblies
     fi || { wait; print_errors "$log"; abort "The build failed; see $log"; }
 }
 
