@@ -1,4 +1,4 @@
-using System.Runtime.CompilerServices;
+using System.Text.RegularExpressions;
 using Quorate.Simulation.Planted;
 
 namespace Quorate.Simulation.Tests.Planted;
@@ -6,10 +6,12 @@ namespace Quorate.Simulation.Tests.Planted;
 /// <summary>
 /// Checks the catalog of planted bugs and the page that is generated from it. QUORATE_REWRITE=1 updates the page's table.
 /// </summary>
-public class PlantedBugCatalogTests
+public partial class PlantedBugCatalogTests
 {
     private const string Begin = "<!-- the table is made from src/Quorate.Simulation/Planted/catalogue.txt -->\n",
         End = "\n<!-- end of the table -->";
+
+    private const string Rewrite = "QUORATE_REWRITE=1 dotnet test tests/Quorate.Simulation.Tests -c Release --filter PlantedBugCatalog";
 
     [Fact]
     public void Every_row_has_a_rule_an_origin_an_invariant_and_a_detection_method()
@@ -28,13 +30,36 @@ public class PlantedBugCatalogTests
     [Fact]
     public void Every_referenced_scenario_exists() =>
         Assert.All(PlantedBugCatalog.All.SelectMany(b => b.Methods).Where(h => h.Tool == DetectionTool.Play), h =>
-            Assert.True(File.Exists(Path.Combine(Tests(), "Scenarios", h.Name + ".txt")), h.Name)
+            Assert.True(File.Exists(Checkout.PathOf($"tests/Quorate.Simulation.Tests/Scenarios/{h.Name}.txt")), h.Name)
         );
+
+    /// <summary>The parser takes a misspelled simulation for the name of a test, which would leave its bug unchecked.</summary>
+    [Fact]
+    public void Every_referenced_test_exists()
+    {
+        var files = SourceFiles("tests", "*.txt").Select(static file => $"transcript {Path.GetFileNameWithoutExtension(file)}").ToHashSet();
+        var classes = Matches("tests", TestClass());
+        Assert.All(PlantedBugCatalog.All.SelectMany(b => b.Methods).Where(m => m.Tool == DetectionTool.Story), m =>
+            Assert.True(
+                files.Contains(m.Name) || Word().Matches(m.Name).Any(word => classes.Contains(word.Value)),
+                $"\"{m.Name}\" in catalogue.txt names no simulation, test class or transcript."
+            )
+        );
+    }
+
+    [Fact]
+    public void Every_invariant_that_a_seed_violates_exists()
+    {
+        var words = Matches("src", Word());
+        Assert.All(PlantedBugCatalog.All.Where(b => b.Simulated && b.Methods[0].Seen > 0), b =>
+            Assert.True(words.Contains(b.Promise), $"The row {b.Name} in catalogue.txt names the unknown invariant \"{b.Promise}\".")
+        );
+    }
 
     [Fact]
     public void The_page_matches_the_catalog()
     {
-        string file = Path.Combine(Tests(), "..", "..", "docs", "evidence", "mutants.md"),
+        string file = Checkout.PathOf("docs/evidence/mutants.md"),
             written = File.ReadAllText(file);
         int from = written.IndexOf(Begin, StringComparison.Ordinal) + Begin.Length,
             to = written.IndexOf(End, StringComparison.Ordinal);
@@ -43,12 +68,12 @@ public class PlantedBugCatalogTests
         if (Environment.GetEnvironmentVariable("QUORATE_REWRITE") == "1")
             File.WriteAllText(file, wanted);
         else
-            Assert.Equal(wanted, written);
+            Assert.True(wanted == written, $"docs/evidence/mutants.md is out of date. To update it, run: {Rewrite}");
     }
 
     [Theory]
-    [InlineData("# Room\nA | b | c | d")]
-    [InlineData("# Room\nA | b | c | d | core x")]
+    [InlineData("# Section\nA | b | c | d")]
+    [InlineData("# Section\nA | b | c | d | core x")]
     public void An_incomplete_row_is_rejected(string text) => Assert.Throws<FormatException>(() => PlantedBugCatalog.Parse(text));
 
 #if MUTANTS
@@ -61,5 +86,17 @@ public class PlantedBugCatalogTests
         );
 #endif
 
-    private static string Tests([CallerFilePath] string here = "") => Path.GetDirectoryName(Path.GetDirectoryName(here))!;
+    private static IEnumerable<string> SourceFiles(string folder, string pattern) =>
+        Directory
+            .EnumerateFiles(Checkout.PathOf(folder), pattern, SearchOption.AllDirectories)
+            .Where(static file => !Path.GetRelativePath(Checkout.Root, file).Split('/', '\\').Any(static part => part is "bin" or "obj"));
+
+    private static HashSet<string> Matches(string folder, Regex pattern) =>
+        [.. SourceFiles(folder, "*.cs").SelectMany(file => pattern.Matches(File.ReadAllText(file))).Select(static match => match.Value)];
+
+    [GeneratedRegex(@"\b[A-Z]\w+")]
+    private static partial Regex Word();
+
+    [GeneratedRegex(@"(?<=class )[A-Z]\w+")]
+    private static partial Regex TestClass();
 }
