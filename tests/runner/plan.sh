@@ -46,10 +46,17 @@ list_projects() {
     { printf 'tests/Quorate.%s.Tests\n' "${longest_first[@]}"; printf '%s\n' tests/*.Tests samples/*.Tests; } | awk '!seen[$0]++'
 }
 
+list_names() {
+    local project
+    for project in $(list_projects); do name_of "$project"; done
+}
+
 select_projects() {
     local project word
     for word in "${words[@]}"; do
-        list_projects | sed 's|.*/||' | grep -qF -- "$word" || abort "No test project has \"$word\" in its name."
+        list_projects | sed 's|.*/||' | grep -qF -- "$word" && continue
+        echo "./test: no test project has \"$word\" in its name. The projects are: $(list_names | sort | xargs)" >&2
+        exit 2
     done
     projects=()
     for project in $(list_projects); do

@@ -79,11 +79,12 @@ share_compiled_assemblies() {
 # The other tiers build and analyze everything, and test the command as users get it.
 build_projects() {
     local log=$results/build.log
-    say building
     if [ "$tier" = quick ]; then
+        say building
         export TESTED_COMMAND=$PWD/src/Quorate.Cli/bin/Release/net10.0/Quorate.Cli
         build_only quick "${projects[@]}" -- "-p:AnalyzeOnly=$(changed_projects)" >"$log" 2>&1
     else
+        say "building and analyzing the solution, which takes four minutes on a clean clone with two cores"
         export TESTED_COMMAND=$PWD/.build/current/Quorate.Cli
         build Quorate.slnx >"$log" 2>&1 && say "building ./quorate" && ./quorate --version >>"$log" 2>&1 8>&- &&
             share_compiled_assemblies
