@@ -94,7 +94,7 @@ public partial class PlantedBugCatalogTests
     private static HashSet<string> Matches(string folder, Regex pattern) =>
         [.. SourceFiles(folder, "*.cs").SelectMany(file => pattern.Matches(File.ReadAllText(file))).Select(static match => match.Value)];
 
-    [GeneratedRegex(@"\b[A-Z]\w+")]
+    [GeneratedRegex(@"\b[A-Z][\w-]+")]
     private static partial Regex Word();
 
     [GeneratedRegex(@"(?<=class )[A-Z]\w+")]
