@@ -66,6 +66,16 @@ public sealed class EnsembleTests
         Assert.Equal(0, client.GetData("/zookeeper/config").Stat.DataLength);
     }
 
+    [Fact]
+    public void A_change_is_not_consumed_while_a_snapshot_is_installed()
+    {
+        var ensemble = new Ensemble { Text = "server.1=x"u8.ToArray() };
+        var server = new TestServer(ensemble: ensemble);
+        server.Tree.BeginRestore();
+        server.Frontend.Poll(server.Sessions.Now);
+        Assert.True(ensemble.TryRead(out _));
+    }
+
     private sealed class Ensemble : IEnsemble
     {
         private byte[]? _read;

@@ -11,10 +11,12 @@ internal sealed partial class DataTree
 {
     private bool _restoreBegun;
     private bool _restoreBad;
-    private bool _isRestoring;
     private ulong _restoreDigest;
     private int _restoreNodes;
     private int _restoreLimit;
+
+    /// <summary>Gets a value that indicates whether a snapshot is being installed. The tree cannot be read meanwhile.</summary>
+    public bool IsRestoring { get; private set; }
 
     public void BeginRestore()
     {
@@ -34,7 +36,7 @@ internal sealed partial class DataTree
         _ephemerals = _pathAndDataBytes = _nameAndDataBytes = 0;
         _digest = 0;
         _restoreBegun = _restoreBad = false;
-        _isRestoring = true;
+        IsRestoring = true;
     }
 
     public bool RestoreSlice(ReadOnlySpan<byte> slice)
@@ -55,7 +57,7 @@ internal sealed partial class DataTree
         if (!(_restored.Count > 0 ? EndBuckets() : EndRows()))
             return false;
         FindComputedNodes();
-        _isRestoring = false;
+        IsRestoring = false;
         return true;
     }
 

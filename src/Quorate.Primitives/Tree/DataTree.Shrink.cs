@@ -18,7 +18,7 @@ internal sealed partial class DataTree
     private int FreeSides => _sides.Limit - 1 - _sideCount;
 
     /// <summary>A snapshot, a restore and the end of a session remember rows by their numbers from one turn to the next.</summary>
-    private bool MayRenumber => _frozen.Count == 0 && !_isRestoring && _preparedTo == 0 && _ended == _endingCount;
+    private bool MayRenumber => _frozen.Count == 0 && !IsRestoring && _preparedTo == 0 && _ended == _endingCount;
 
     private bool Shrink()
     {

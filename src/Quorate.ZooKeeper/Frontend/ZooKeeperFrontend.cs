@@ -167,7 +167,7 @@ internal sealed class ZooKeeperFrontend : IFrontend
     {
         Shares.Poll(now);
         Pages.DropIdle(now.Micros);
-        if (_ensemble is not null && _ensemble.TryRead(out byte[]? text))
+        if (_ensemble is not null && !Tree.IsRestoring && _ensemble.TryRead(out byte[]? text))
             UpdateEnsemble(text, now);
         Reconfig?.Poll(now);
         _removable = MaxRemovedPerTurn;
