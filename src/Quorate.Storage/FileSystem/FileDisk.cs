@@ -160,8 +160,11 @@ internal sealed class FileDisk : IDisk, IDisposable
 
         public void Dispose()
         {
-            if (_fd >= 0)
-                _ = Libc.close(_fd);
+            if (_fd < 0)
+                return;
+            // A child process that is starting has a copy of the descriptor, so closing it would not release the lock yet.
+            _ = Libc.flock(_fd, Libc.LOCK_UN);
+            _ = Libc.close(_fd);
             _fd = -1;
         }
     }

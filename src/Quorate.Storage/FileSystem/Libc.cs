@@ -21,6 +21,7 @@ internal static unsafe partial class Libc
         EOPNOTSUPP = 95;
     public const int LOCK_EX = 2,
         LOCK_NB = 4,
+        LOCK_UN = 8,
         POSIX_FADV_DONTNEED = 4,
         F_SETFL = 4;
 
