@@ -3,19 +3,39 @@ import base64
 import hashlib
 import os
 import sys
+import threading
 
 from kazoo.client import KazooClient
-from kazoo.exceptions import AuthFailedError, InvalidACLError, NoAuthError
+from kazoo.exceptions import InvalidACLError, NoAuthError
 from kazoo.protocol.connection import _CONNECTION_DROP
 from kazoo.security import CREATOR_ALL_ACL, READ_ACL_UNSAFE, make_acl
 
 SERVERS, DIRECTORY = sys.argv[2:]
 
 
+def create(user=None, password=None, **more):
+    return KazooClient(SERVERS, sasl_options=user and {'mechanism': 'DIGEST-MD5', 'username': user, 'password': password}, **more)
+
+
 def connect(user=None, password=None, **more):
-    client = KazooClient(SERVERS, sasl_options=user and {'mechanism': 'DIGEST-MD5', 'username': user, 'password': password}, **more)
+    client = create(user, password, **more)
     client.start(20)
     return client
+
+
+def assert_refused(user, password):
+    """Observes the session's states, because kazoo raises another exception if the refusal arrives before start() returns."""
+    client, refused = create(user, password), threading.Event()
+    change_state = client._session_callback
+
+    def observe(state):
+        if state == 'AUTH_FAILED':
+            refused.set()
+        change_state(state)
+
+    client._session_callback = observe
+    client.start_async()
+    assert refused.wait(20), 'the login was not refused'
 
 
 def raises(kind, call):
@@ -34,7 +54,7 @@ def passwords():
     raises(NoAuthError, lambda: anonymous.get('/shared'))
     raises(NoAuthError, lambda: anonymous.set('/shared', b''))
     raises(NoAuthError, lambda: anonymous.set_acls('/shared', READ_ACL_UNSAFE))
-    raises(AuthFailedError, lambda: connect('bob', 'wrong').get('/shared'))
+    assert_refused('bob', 'wrong')
     bob._call(_CONNECTION_DROP, None)
     bob.retry(bob.set, '/shared', b'3')
 

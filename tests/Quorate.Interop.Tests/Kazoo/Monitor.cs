@@ -21,7 +21,7 @@ internal static partial class Monitor
         Assert.All(members, m => Assert.Equal(voters, int.Parse(m["zk_quorum_size"])));
         Assert.All(members, m => Assert.Contains('.', m["zk_avg_latency"]));
         // This is the size on disk, not the size of the tree.
-        Assert.All(members, m => Assert.True(long.Parse(m["dataLogSize"]) >= 64 << 20, m["dataLogSize"]));
+        Assert.All(members, m => Assert.True(long.Parse(m["dataLogSize"]) >= ClusterOptions.SmallSegmentBytes, m["dataLogSize"]));
     }
 
     private static Dictionary<string, string> Read(ServerProcess member)
