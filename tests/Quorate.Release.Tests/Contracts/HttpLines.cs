@@ -61,9 +61,10 @@ internal static class HttpLines
 
         await using var client = QuorateClient.Create(cluster.Servers);
         await FillWorkQueueAsync(client);
-        await client.GetLock("held").AcquireAsync(); // A request breaks this lock.
+        var held = await client.GetLock("held").AcquireAsync(); // A request breaks this lock.
         await probe.WaitForAsync("/api/overview", ".samples[].time is a number");
         lines.AddRange(await probe.DescribeAsync(Requests.Management));
+        GC.KeepAlive(held); // A collected grant releases its lock.
         lines.AddRange(await probe.DescribeOpenApiAsync());
         return lines;
     }
