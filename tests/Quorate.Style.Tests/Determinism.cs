@@ -117,22 +117,16 @@ public sealed class Determinism
         name.StartsWith("src/Quorate.Client/Core/", StringComparison.Ordinal)
         || !Array.Exists(s_exempt, place => name.StartsWith("src/" + place, StringComparison.Ordinal));
 
-    /// <summary>The exempt projects that no deterministic project references.</summary>
-    private static readonly string[] s_outerProjects =
+    /// <summary>The places that may use clocks, threads, files, sockets and randomness. The client's Core/ folder is not exempt.</summary>
+    private static readonly string[] s_exempt =
     [
         "Quorate/",
+        "Quorate.Client/",
         "Quorate.AspNetCore/",
         "Quorate.DistributedLock/",
         "Quorate.Cli/",
         "Quorate.Commands/",
         "Quorate.Lab/",
-    ];
-
-    /// <summary>The places that may use clocks, threads, files, sockets and randomness. The client's Core/ folder is not exempt.</summary>
-    private static readonly string[] s_exempt =
-    [
-        .. s_outerProjects,
-        "Quorate.Client/",
         "Quorate.Kernel/TurnParts.cs",
         "Quorate.Wire/Tls/",
         "Quorate.Storage/FileSystem/",
@@ -143,17 +137,14 @@ public sealed class Determinism
     ];
 
     /// <summary>Checks the files that must be deterministic. The other files are only used to resolve names.</summary>
-    /// <param name="everyName">
-    /// Whether to resolve every name, which takes as long as compiling the sources. Otherwise, only the members that use a forbidden type
-    /// or a hash container through one of the <see cref="SuspectNames"/> are resolved.
-    /// </param>
-    public static IReadOnlyList<Violation> Check(IEnumerable<Source> sources, bool everyName = false)
+    public static IReadOnlyList<Violation> Check(IEnumerable<Source> sources)
     {
-        var trees = sources
-            .Where(source => !s_outerProjects.Any(project => source.IsIn("src/" + project)))
-            .Append(new Source("GlobalUsings.cs", GlobalUsings))
-            .Select(source => source.Tree)
-            .ToList();
+        // No rule needs nullable analysis, for which the compiler would bind every method a second time.
+        var options = new CSharpParseOptions(LanguageVersion.Latest, DocumentationMode.None).WithFeatures([
+            new("run-nullable-analysis", "never"),
+        ]);
+        var trees = sources.Select(s => CSharpSyntaxTree.ParseText(s.Text, options, s.Name)).ToList();
+        trees.Add(CSharpSyntaxTree.ParseText(GlobalUsings, options, "GlobalUsings.cs"));
         var compilation = CSharpCompilation.Create(
             "sources",
             trees,
@@ -165,10 +156,9 @@ public sealed class Determinism
             )
         );
         var check = new Determinism(compilation);
-        var suspects = everyName ? null : check.FindSuspects(trees);
         foreach (var tree in trees)
             if (tree.FilePath != "GlobalUsings.cs" && MustBeDeterministic(tree.FilePath))
-                check.CheckTree(tree, suspects);
+                check.CheckTree(tree);
         return [.. check._violations.Distinct()];
     }
 
@@ -194,88 +184,12 @@ public sealed class Determinism
             ReportUnresolvedName(name, model);
     }
 
-    private SuspectNames FindSuspects(List<SyntaxTree> trees)
-    {
-        var inNamespaces = s_namespaces
-            .SelectMany(name => name.Split('.').Aggregate(_compilation.GlobalNamespace, ChildOf).GetTypeMembers())
-            .Where(type => type.DeclaredAccessibility == Accessibility.Public)
-            .Select(type => type.Name);
-        return new(trees, s_types.Concat(s_hashContainers).Select(LastPart).Concat(inNamespaces), s_members.Select(LastPart), name =>
-            IsSuspect(_compilation.GetSemanticModel(name.SyntaxTree).GetSymbolInfo(name).Symbol)
-        );
-
-        static INamespaceSymbol ChildOf(INamespaceSymbol parent, string name) =>
-            parent.GetMembers(name).OfType<INamespaceSymbol>().Single();
-        static string LastPart(string name) => name.Split('.')[^1];
-    }
-
-    private void CheckTree(SyntaxTree tree, SuspectNames? suspects)
+    private void CheckTree(SyntaxTree tree)
     {
         var model = _compilation.GetSemanticModel(tree);
-        var root = tree.GetRoot();
-
-        // The members of a forbidden type need no qualifier after `using static`.
-        bool hasStaticImport = root.ChildNodes()
-            .OfType<UsingDirectiveSyntax>()
-            .Any(d =>
-                d.StaticKeyword.RawKind != 0 && d.DescendantNodes().OfType<SimpleNameSyntax>().Any(name => suspects?.Contains(name) == true)
-            );
-        List<SyntaxNode> scopes = suspects is null || hasStaticImport ? [root] : [];
-        foreach (var node in root.DescendantNodes())
+        foreach (var node in tree.GetRoot().DescendantNodes())
         {
             CheckKeyword(node, model);
-            if (node is SimpleNameSyntax name && suspects?.Contains(name) == true)
-            {
-                CheckName(name, model);
-                if (IsSuspect(model.GetSymbolInfo(name).Symbol) && !IsPlainLookup(name, model))
-                    scopes.Add(name.FirstAncestorOrSelf<MemberDeclarationSyntax>() ?? (SyntaxNode)name);
-            }
-        }
-        foreach (var scope in scopes.Distinct())
-            CheckScope(scope, model);
-    }
-
-    /// <summary>Determines whether a symbol's type or signature contains a forbidden type or a hash container.</summary>
-    private bool IsSuspect(ISymbol? symbol) =>
-        symbol switch
-        {
-            IFieldSymbol field => IsSuspect(field.Type),
-            IPropertySymbol property => IsSuspect(property.Type),
-            IParameterSymbol parameter => IsSuspect(parameter.Type),
-            IMethodSymbol method => IsSuspect(method.ReturnType) || method.Parameters.Any(IsSuspect),
-            IArrayTypeSymbol array => IsSuspect(array.ElementType),
-            INamedTypeSymbol type => IsForbidden(type) || s_hashContainers.Contains(NameOf(type)) || type.TypeArguments.Any(IsSuspect),
-            _ => false,
-        };
-
-    /// <summary>Determines whether a name is a hash container that is only used by key, and has no suspect keys or values.</summary>
-    private bool IsPlainLookup(SimpleNameSyntax name, SemanticModel model) =>
-        name.Parent
-            is ElementAccessExpressionSyntax
-                or MemberAccessExpressionSyntax
-                {
-                    Name.Identifier.Text: "Add"
-                        or "TryAdd"
-                        or "Remove"
-                        or "Clear"
-                        or "Contains"
-                        or "ContainsKey"
-                        or "TryGetValue"
-                        or "GetValueOrDefault"
-                }
-        && model.GetTypeInfo(name).Type is INamedTypeSymbol type
-        && s_hashContainers.Contains(NameOf(type))
-        && !type.TypeArguments.Any(IsSuspect);
-
-    /// <summary>Resolves and checks everything in a member or file. The members of a type are separate scopes.</summary>
-    private void CheckScope(SyntaxNode scope, SemanticModel model)
-    {
-        foreach (
-            var node in scope.DescendantNodes(node =>
-                scope is CompilationUnitSyntax || node == scope || node is not MemberDeclarationSyntax
-            )
-        )
-        {
             switch (node)
             {
                 case SimpleNameSyntax name:

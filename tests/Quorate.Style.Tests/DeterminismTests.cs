@@ -4,7 +4,7 @@ public class DeterminismTests
 {
     [Fact, Trait("Tier", "Slow")]
     public void Only_exempt_places_use_clocks_randomness_threads_or_hash_order() =>
-        Violations.AssertNone(Determinism.Check(Files.Sources("src"), everyName: Amounts.Full));
+        Violations.AssertNone(Determinism.Check(Files.Sources("src")));
 
     [Theory]
     [InlineData("long X() => DateTime.UtcNow.Ticks;", "DateTime")]
@@ -53,15 +53,15 @@ public class DeterminismTests
     }
 
     [Theory]
-    [InlineData("using Clock = System.DateTime; class A { long X() => Clock.UtcNow.Ticks; }", false)]
-    [InlineData("using static System.DateTime; class A { object X() => UtcNow; }", false)]
-    [InlineData("class A { long X() => B.Now.Ticks; }", false)]
-    [InlineData("class A { int X() => NoSuchThing.Value; }", true)]
-    public void An_indirect_or_unknown_name_hides_nothing(string text, bool everyName)
+    [InlineData("using Clock = System.DateTime; class A { long X() => Clock.UtcNow.Ticks; }")]
+    [InlineData("using static System.DateTime; class A { object X() => UtcNow; }")]
+    [InlineData("class A { long X() => B.Now.Ticks; }")]
+    [InlineData("class A { int X() => NoSuchThing.Value; }")]
+    public void An_indirect_or_unknown_name_hides_nothing(string text)
     {
         var exempt = new Source("src/Quorate.Storage/FileSystem/B.cs", "class B { public static DateTime Now => DateTime.UtcNow; }");
 
-        Assert.NotEmpty(Determinism.Check([new Source("src/Quorate.Kernel/A.cs", text), exempt], everyName));
+        Assert.NotEmpty(Determinism.Check([new Source("src/Quorate.Kernel/A.cs", text), exempt]));
     }
 
     [Theory]
