@@ -63,6 +63,7 @@ internal static class HttpLines
         await FillWorkQueueAsync(client);
         var held = await client.GetLock("held").AcquireAsync(); // A request breaks this lock.
         await probe.WaitForAsync("/api/overview", ".samples[].time is a number");
+        await probe.WaitForAsync("/api/overview", ".members[].memoryBudget is a number"); // The first measured load can lack it.
         lines.AddRange(await probe.DescribeAsync(Requests.Management));
         GC.KeepAlive(held); // A collected grant releases its lock.
         lines.AddRange(await probe.DescribeOpenApiAsync());
