@@ -24,8 +24,9 @@ public sealed class StarvedPoolTests(Instances instances) : IClassFixture<Instan
         {
             var parts = new ArrayBufferWriter<byte>();
             Assert.Null(cache.Get("starved"));
-            cache.Set("starved", [1, 2, 3], new() { SlidingExpiration = TimeSpan.FromMilliseconds(400) });
+            cache.Set("starved", [1, 2, 3], new() { SlidingExpiration = TimeSpan.FromHours(1) });
             Assert.Equal([1, 2, 3], cache.Get("starved"));
+            cache.Set("starved", [1, 2, 3], new() { SlidingExpiration = TimeSpan.FromMilliseconds(400) });
             Thread.Sleep(50); // long enough for the refresh to renew the entry
             cache.Refresh("starved");
             cache.Set("starved", new ReadOnlySequence<byte>([4, 5]), new() { SlidingExpiration = TimeSpan.FromHours(1) });

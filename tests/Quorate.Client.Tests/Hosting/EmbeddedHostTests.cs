@@ -17,10 +17,12 @@ public sealed class EmbeddedHostTests : IDisposable
     public async Task A_container_can_be_disposed_synchronously()
     {
         await using var member = QuorateInMemory.Start(out string address);
+        object grant;
         using (var services = new ServiceCollection().AddQuorateClient(o => o.ConnectionString = address).BuildServiceProvider())
-            await services.GetRequiredService<QuorateClient>().GetLock("a").AcquireAsync(_timeout.Token);
+            grant = await services.GetRequiredService<QuorateClient>().GetLock("a").AcquireAsync(_timeout.Token);
 
         Assert.Null(await member.GetLock("a").GetHolderAsync(_timeout.Token));
+        GC.KeepAlive(grant); // A collected grant would release the lock too.
     }
 
     [Fact]
