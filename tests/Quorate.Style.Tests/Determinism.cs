@@ -139,12 +139,7 @@ public sealed class Determinism
     /// <summary>Checks the files that must be deterministic. The other files are only used to resolve names.</summary>
     public static IReadOnlyList<Violation> Check(IEnumerable<Source> sources)
     {
-        // No rule needs nullable analysis, for which the compiler would bind every method a second time.
-        var options = new CSharpParseOptions(LanguageVersion.Latest, DocumentationMode.None).WithFeatures([
-            new("run-nullable-analysis", "never"),
-        ]);
-        var trees = sources.Select(s => CSharpSyntaxTree.ParseText(s.Text, options, s.Name)).ToList();
-        trees.Add(CSharpSyntaxTree.ParseText(GlobalUsings, options, "GlobalUsings.cs"));
+        var trees = sources.Append(new Source("GlobalUsings.cs", GlobalUsings)).Select(source => source.Tree).ToList();
         var compilation = CSharpCompilation.Create(
             "sources",
             trees,
