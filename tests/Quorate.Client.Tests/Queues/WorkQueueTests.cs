@@ -108,6 +108,7 @@ public class WorkQueueTests(MemberFixture member) : IClassFixture<MemberFixture>
         }
         Assert.Equal((0, 1), (await queue.CountAsync(), await queue.DeadLetters.CountAsync()));
         var dead = await queue.DeadLetters.TakeAsync().WaitAsync(s_timeout);
+        await Wait.UntilAsync(() => log.Contains("dead-letter queue")); // the client calls the logger on another thread
         Assert.Contains(
             (2004, $"item {dead.Id} of the WorkQueue \"dead\" was moved to the dead-letter queue after attempt 2"),
             log.GetSnapshot().Select(line => (line.Id.Id, line.Message))
@@ -160,10 +161,12 @@ public class WorkQueueTests(MemberFixture member) : IClassFixture<MemberFixture>
                     return;
                 if (item.Value % 2 == 0)
                     await item.CompleteAsync(token);
-                stopping.CancelAfter(1);
             },
             stopping.Token
         );
+        // An item whose callback returns after the cancellation is not completed, so the workers must finish first.
+        await Wait.UntilAsync(async () => running.IsCompleted || await queue.CountAsync() == 0);
+        await stopping.CancelAsync();
         await Assert.ThrowsAnyAsync<OperationCanceledException>(() => running.WaitAsync(s_timeout));
         Assert.Equal(Enumerable.Range(0, 100).Select(i => (i, i % 7 == 0 ? 3 : 1)), done.Order());
         Assert.Equal(0, await queue.CountAsync());
