@@ -18,6 +18,7 @@ public class LockTests(MemberFixture member) : IClassFixture<MemberFixture>
         Assert.True(first.IsHeld);
         Assert.Equal("order", first.Name);
         var second = two.GetLock("order").AcquireAsync();
+        await two.GetCounter("order").IncrementAsync(); // follows the second request in the log
         Assert.Null(await one.GetLock("order").TryAcquireAsync(TimeSpan.Zero)); // the lock is not reentrant
         var third = one.GetLock("order").AcquireAsync();
         Assert.False(second.IsCompleted);
