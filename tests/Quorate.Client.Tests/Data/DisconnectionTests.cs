@@ -85,8 +85,9 @@ public class DisconnectionTests(MemberFixture member) : IClassFixture<MemberFixt
         await using var client = Connect(proxy, seconds: 0.6);
         await using var watcher = member.Connect();
         var map = watcher.GetMap<string, string>("back");
-        await using var entry = await client.GetMap<string, string>("back").RegisterAsync("a", "10.0.0.1:80");
-        var held = await client.GetLock("back").AcquireAsync();
+        using var limit = new CancellationTokenSource(Wait.Timeout); // without a token, a call fails after the short session timeout
+        await using var entry = await client.GetMap<string, string>("back").RegisterAsync("a", "10.0.0.1:80", limit.Token);
+        var held = await client.GetLock("back").AcquireAsync(limit.Token);
         long first = (await map.GetAsync("a"))!.Version;
         proxy.IsOpen = false;
         proxy.Cut();

@@ -45,8 +45,9 @@ public class ClientServiceTests
         using var host = builder.Build();
         var health = host.Services.GetRequiredService<HealthCheckService>();
         var client = host.Services.GetRequiredService<QuorateClient>();
-        await client.ConnectAsync();
-        var grant = await client.GetLock("a").AcquireAsync();
+        using var limit = new CancellationTokenSource(Wait.Timeout); // without a token, a call fails after the short session timeout
+        await client.ConnectAsync(limit.Token);
+        var grant = await client.GetLock("a").AcquireAsync(limit.Token);
         await member.DisposeAsync();
         await Wait.UntilAsync(async () => (await health.CheckHealthAsync()).Status != HealthStatus.Healthy);
         Assert.False(grant.IsHeld); // the grant is lost by the time the check fails

@@ -7,9 +7,11 @@ public class InMemoryTests
     {
         var one = QuorateInMemory.Start(out string connectionString);
         await using var two = QuorateClient.Create(connectionString + ";sessionTimeout=00:00:00.6");
+        using var limit = new CancellationTokenSource(Wait.Timeout); // without a token, a call fails after the short session timeout
+        await two.ConnectAsync(limit.Token);
         await using (await one.GetLock("a").AcquireAsync())
             Assert.Null(await two.GetLock("a").TryAcquireAsync(TimeSpan.Zero));
-        await using var grant = await two.GetLock("a").AcquireAsync();
+        await using var grant = await two.GetLock("a").AcquireAsync(limit.Token);
         await one.DisposeAsync();
         Assert.True(grant.Lost.WaitHandle.WaitOne(TimeSpan.FromSeconds(30)));
         await Assert.ThrowsAsync<QuorateUnavailableException>(() => two.GetLock("a").AcquireAsync());
