@@ -92,7 +92,13 @@ public class RateLimiterTests(Instances instances, ITestOutputHelper output) : I
         options.QueueProcessingOrder = order;
         var limiter = instances.Member.GetRateLimiter("waiting" + order, options);
         Assert.True((await limiter.AcquireAsync()).IsAcquired);
-        var waiting = Enumerable.Range(0, 3).Select(_ => limiter.AcquireAsync().AsTask()).ToArray();
+        var waiting = new List<Task<RateLimitLease>>();
+        for (int i = 0; i < 3; i++)
+        {
+            // A request may ask the cluster before it is queued, and a later request can then overtake it.
+            await Wait.UntilAsync(() => limiter.GetStatistics()!.CurrentQueuedCount == waiting.Count);
+            waiting.Add(limiter.AcquireAsync().AsTask());
+        }
         Assert.False((await waiting[refused]).IsAcquired);
         Assert.Equal(2, waiting.Count(w => !w.IsCompleted));
         await limiter.DisposeAsync();
@@ -107,6 +113,7 @@ public class RateLimiterTests(Instances instances, ITestOutputHelper output) : I
         using var cancellation = new CancellationTokenSource();
         var one = limiter.AcquireAsync(1, cancellation.Token).AsTask();
         var two = limiter.AcquireAsync(1).AsTask();
+        await Wait.UntilAsync(() => limiter.GetStatistics()!.CurrentQueuedCount == 2); // they may ask the cluster first
         cancellation.Cancel();
         await Assert.ThrowsAnyAsync<OperationCanceledException>(() => one);
         Assert.Equal(1, limiter.GetStatistics()!.CurrentQueuedCount);
