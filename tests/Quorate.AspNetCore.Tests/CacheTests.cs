@@ -16,7 +16,7 @@ public class CacheTests(Instances instances) : IClassFixture<Instances>
     private async Task<IServiceProvider> StartAsync()
     {
         var builder = instances.Begin();
-        builder.Services.AddQuorateCache();
+        builder.Services.AddQuorateCache(o => o.Timeout = Wait.Timeout); // a busy machine can stall for the default of a second
         builder.Services.AddHybridCache();
         return (await instances.StartAsync(builder)).Services;
     }
@@ -100,7 +100,7 @@ public class CacheTests(Instances instances) : IClassFixture<Instances>
         };
         ActivitySource.AddActivityListener(listener);
         var builder = instances.Begin();
-        builder.Services.AddQuorateCache("counted");
+        builder.Services.AddQuorateCache(o => (o.Map, o.Timeout) = ("counted", Wait.Timeout));
         var cache = (await instances.StartAsync(builder)).Services.GetRequiredService<IDistributedCache>();
         await cache.SetStringAsync("a", "x", s_forAnHour);
         for (int i = 0; i < 50; i++)

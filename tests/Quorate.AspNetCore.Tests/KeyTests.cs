@@ -74,7 +74,7 @@ public class KeyTests : IAsyncLifetime
         async Task<Uri> StartAsync()
         {
             var builder = Begin();
-            builder.Services.AddQuorateCache();
+            builder.Services.AddQuorateCache(o => o.Timeout = Wait.Timeout);
             builder.Services.AddSession();
             var app = await _instances.StartAsync(builder, app =>
             {
