@@ -56,7 +56,9 @@ internal static class HttpLines
     {
         cluster.Run("groups", "create", "orders", "--partitions", "2").AssertSuccess();
         await probe.WaitForAsync("/api/status", MeasuredLoad);
-        await probe.WaitForAsync("/metrics", "quorate_partition_serving gauge"); // The member samples its partitions periodically.
+
+        // The member samples its partitions once per second. A sample from during the creation of the group lacks their voters.
+        await probe.WaitForAsync("/metrics", "quorate_partition_voters_available gauge");
         var lines = await probe.DescribeAsync([.. Requests.Data, .. Requests.EveryMember, .. Requests.Znodes]);
 
         await using var client = QuorateClient.Create(cluster.Servers);
