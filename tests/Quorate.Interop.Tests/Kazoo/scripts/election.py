@@ -27,7 +27,7 @@ def main():
     elections = {}
     threads = {n: thread(stand, n, k) for k, n in enumerate(['x', 'y', 'z'])}
     until('a first leader', lambda: len(leaders) == 1)
-    until('three contenders', lambda: len(elections) == 3 and len(list(elections.values())[0].contenders()) == 3)
+    until('three contenders', lambda: len(elections) == 3 and len(elections['x'].contenders()) == 3)
     order = list(elections['x'].contenders())
     same(leaders, order[:1], 'the leader is the first contender')
     elections[order[1]].cancel()

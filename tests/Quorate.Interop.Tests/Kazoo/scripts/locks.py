@@ -40,6 +40,7 @@ def main():
     assert la.acquire()
     assert not lb.acquire(blocking=False)
     raises(LockTimeout, lb.acquire, timeout=0.3)
+    a.sync('/one')  # b has deleted its node through another member
     same(la.contenders(), ['a'])
     got = []
     t = thread(lambda: got.append(lb.acquire(timeout=10)))

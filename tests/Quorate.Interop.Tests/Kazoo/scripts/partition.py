@@ -26,9 +26,9 @@ def main():
                 stop[k].wait(0.02)
             elif p.allocating:
                 p.wait_for_acquire(5)
-        p.finish()
         with guard:
             held.pop(k, None)
+        p.finish()
 
     def whole(n):
         with guard:
