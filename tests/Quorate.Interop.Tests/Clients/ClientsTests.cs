@@ -112,6 +112,7 @@ public sealed class ClientsTests(ThreeMembers three)
                 $"getAcl {p}/sec",
                 $"addWatch -m PERSISTENT {p}",
                 $"create {p}/new 1",
+                $"sync {p}", // completes on the client's event thread, after that thread has printed the event
                 $"removewatches {p}",
                 $"getAllChildrenNumber {p}",
                 $"getEphemerals {p}",
