@@ -35,8 +35,9 @@ public partial class RingTests
         DevCluster.Kill(members, 3);
         ring.WaitUntil(() => ContainsInOrder(ring.Output, lines));
 
-        var status = TestedCommand.Run("status", "--http", cluster.HttpAddress(1));
-        Assert.Equal(0, status.Code);
+        // The command exits with 1 while member 1 is forming a ring. The output above shows only that member 2 has installed one.
+        ProcessResult status = default;
+        Wait.Until(() => (status = TestedCommand.Run("status", "--http", cluster.HttpAddress(1))).Code == 0, details: () => $"{status}");
         Assert.Contains("standalone ring (totem agreed)", status.Output, StringComparison.Ordinal);
         members.Signal(ChildProcess.SigInt);
         Assert.Equal(0, members.WaitForExitCode(12));
