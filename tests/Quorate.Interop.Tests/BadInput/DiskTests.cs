@@ -17,6 +17,8 @@ public sealed class DiskTests(ITestOutputHelper output)
         e[0].Data = Path.Combine(disk.Path, "data");
         e[0].Start();
         e[0].WaitUntilServing(120);
+        // A new member creates its two spare segments and its snapshot reserve in the background (storage.md §1.1, §3.3).
+        e.WaitUntil(() => disk.Free <= 320 << 20, "three segments and the reserve use at least 20 MiB each");
         var ballast = disk.Fill(24 << 20);
         using var s = new RawSession(e[0].Port, 30000);
         var held = 0;
