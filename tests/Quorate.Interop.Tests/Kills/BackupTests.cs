@@ -102,8 +102,6 @@ public sealed class BackupTests
     private static long Token(ProcessCluster all, string group, string name)
     {
         var member = all[0];
-        // The HTTP server starts in parallel with the member, so it may not listen yet when the member serves clients.
-        all.WaitUntil(() => Deploy.AdminServerTests.Get(member.HttpAddress + "/health/live").Status != 0, "the HTTP port is open");
         using var http = new HttpClient(new SocketsHttpHandler { UseProxy = false });
         string url = $"http://{member.HttpAddress}/api/locks/{name}?group={group}";
         string body = "";

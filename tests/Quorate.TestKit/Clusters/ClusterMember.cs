@@ -1,3 +1,5 @@
+using System.Net.NetworkInformation;
+
 namespace Quorate.TestKit;
 
 /// <summary>One <c>quorate serve</c> process of a <see cref="ProcessCluster"/>. Changes to its properties apply at its next start.</summary>
@@ -82,6 +84,10 @@ public sealed class ClusterMember : ServerProcess
     /// <summary>Creates this member's PBFT key, and returns its line of the keys file.</summary>
     public string CreateKey() =>
         ChildProcess.Run([Program, "keys", "new", "--id", $"{Id}", "--data", Data, "--peer", PeerAddress]).AssertSuccess().Trim();
+
+    /// <summary>The HTTP server starts in parallel with the member, so it may listen later than the client port answers.</summary>
+    protected override bool IsServing() =>
+        base.IsServing() && IPGlobalProperties.GetIPGlobalProperties().GetActiveTcpListeners().Any(listener => listener.Port == HttpPort);
 
     protected override ChildProcess Spawn()
     {

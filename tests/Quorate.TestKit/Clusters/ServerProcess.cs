@@ -134,7 +134,7 @@ public abstract class ServerProcess(string directory, int id, int port) : IDispo
     /// <summary>Starts the server's process.</summary>
     protected abstract ChildProcess Spawn();
 
-    private bool IsServing() => Role().Length > 0;
+    protected virtual bool IsServing() => Role().Length > 0;
 
     private static string? ValueAfter(string label, string text) =>
         text.Split(label, 2) is [_, var rest] ? rest.Split('\n')[0].Trim() : null;
