@@ -18,7 +18,7 @@ namespace Quorate.TestKit;
 public sealed class EmbeddedCluster : IAsyncDisposable
 {
     /// <summary>The longest election timeout that the default session timeouts allow.</summary>
-    private const int ElectionTimeoutMs = 500;
+    public const int ElectionTimeoutMs = 500;
 
     /// <summary>A member preallocates four segments, so small ones make its start faster.</summary>
     private const int SegmentBytes = 32 * 1024 * 1024;

@@ -62,6 +62,8 @@ internal sealed class ServerLineCluster(Action<QuorateOptions>? configure = null
         Assert.Null(EnsembleSettings.Apply(options, listenOnAllAddresses: false));
         options.Peer = $"127.0.0.1:{PortOf(id) + 1}";
         configure?.Invoke(options);
+        if (options.Protocol != "totem")
+            options.ElectionTimeoutMs = EmbeddedCluster.ElectionTimeoutMs; // a needless election would disconnect the raw sessions
         _members[id] = _cluster.Start(options);
     }
 
