@@ -18,16 +18,19 @@ internal static partial class Rows
                 b.Exists(s.P("p/e")).Err(-101).Events("2 " + s.P("p/e"), "4 " + s.P("p"));
             }), Slow("126", "a silent session expires", s =>
             {
-                var a = s.Session(2000);
-                var b = s.Session();
-                a.Create(s.P("e"), 1).Err(0);
-                b.Exists(s.P("e"), true).Err(0);
-                var since = Stopwatch.StartNew();
-                a.ReadUntilClosed(10).Closed().Has("bytes", "");
+                var watcher = s.Session();
+                var silent = s.Session(2000);
+                // The server's timer starts at some point between the last request and its response.
+                var sinceRequest = Stopwatch.StartNew();
+                silent.Create(s.P("e"), 1).Err(0);
+                watcher.Exists(s.P("e"), true).Err(0);
+                var sinceResponse = Stopwatch.StartNew();
+                silent.ReadUntilClosed(10).Closed().Has("bytes", "");
                 // zookeeper.md §7 expects 2 to 3 s. Quorate adds twice ServeWithoutLeader (sessions.md §6.1).
-                s.Is("expired in time", since.Elapsed.TotalSeconds is > 1.9 and < 5, true);
-                b.Await().Events("2 " + s.P("e"));
-                a.Reconnect().Connected!.Has("timeOut", 0).Has("session", "0");
+                s.Is("not expired early", sinceRequest.Elapsed.TotalSeconds > 1.9, true);
+                s.Is("not expired late", sinceResponse.Elapsed.TotalSeconds < 5, true);
+                watcher.Await().Events("2 " + s.P("e"));
+                silent.Reconnect().Connected!.Has("timeOut", 0).Has("session", "0");
             }), Shared("127", "getEphemerals matches a string prefix", s =>
             {
                 var a = s.Session();
@@ -45,9 +48,9 @@ internal static partial class Rows
             {
                 var a = s.Session(2000);
                 var b = s.Session(2000);
-                for (var i = 0; i < 6; i++)
+                for (var i = 0; i < 18; i++)
                 {
-                    Thread.Sleep(900);
+                    Thread.Sleep(300);
                     a.Ping().Err(0);
                     b.Exists(s.Root).Err(0);
                 }
