@@ -17,6 +17,8 @@ native_threads=" Browser=4 Cli=6 Contract=8 Interop=5 "
 release_projects=" Packages Upgrade "
 # In --full, each class of these projects is a job of its own, so that an interrupted run loses little.
 divided_projects=" Interop Simulation "
+# These classes of those projects take so long that each of their tests is a job.
+divided_classes=" ChaosTests GroupSimulationTests QueueSimulationTests TypedSimulationTests "
 
 # tests/Quorate.Storage.Tests has the name Storage.
 name_of() {
@@ -65,13 +67,25 @@ select_projects() {
     [ ${#projects[@]} -gt 0 ] || abort "The quick tier has no tests in these projects. Use: ./test --all ${words[*]}"
 }
 
-# Prints one line per class: LANE JOB BUILD DLL FILTER.
+# plan_tests LANE JOB BUILD DLL: prints a job for each test name in the input.
+plan_tests() {
+    local test number=0
+    LC_ALL=C sort | sed 's/[()]/\\&/g' | while read -r test; do
+        echo "$1 $2.$((++number)) $3 $4 DisplayName=$test"
+    done
+}
+
+# plan_classes LANE NAME BUILD DLL: prints the jobs of a divided project.
 plan_classes() {
-    local lane=$1 name=$2 needs=$3 dll=$4 class classes
-    classes=$(dotnet test "$dll" --list-tests | sed -nE 's/^    ([A-Za-z0-9_.+]+)\.[^.(]+(\(.*)?$/\1/p' | sort -u)
-    [ -n "$classes" ] || echo "$lane $name $needs $dll"
-    for class in $classes; do
-        echo "$lane $name.${class#*.Tests.} $needs $dll FullyQualifiedName~$class."
+    local lane=$1 name=$2 needs=$3 dll=$4 tests class
+    tests=$(dotnet test "$dll" --list-tests | sed -n 's/^    //p')
+    [ -n "$tests" ] || echo "$lane $name $needs $dll"
+    for class in $(sed -E 's/\.[^.(]+(\(.*)?$//' <<<"$tests" | LC_ALL=C sort -u); do
+        if [[ $divided_classes == *" ${class##*.} "* ]]; then
+            grep -F "$class." <<<"$tests" | plan_tests "$lane" "$name.${class#*.Tests.}" "$needs" "$dll"
+        else
+            echo "$lane $name.${class#*.Tests.} $needs $dll FullyQualifiedName~$class."
+        fi
     done
 }
 
@@ -104,7 +118,7 @@ plan_project() {
         echo "$lane $name $needs $dll ${rest%&}"
     fi
     if [ "$tier" != quick ] && uses_trait "$project" Category Mutants; then
-        echo "cpu $name.Mutants mutants ${dll/bin/bin/mutants} ${filter}Category=Mutants"
+        echo "$lane $name.Mutants mutants ${dll/bin/bin/mutants} ${filter}Category=Mutants"
     fi
 }
 

@@ -46,7 +46,7 @@ count() {
 }
 
 run_job() {
-    local job=$1 needs=$2 dll=$3 filter=${4:-} log=$results/$1.log TIMEFORMAT='%0R %0U %0S' code wall user system counts
+    local job=$1 needs=$2 dll=$3 filter=${*:4} log=$results/$1.log TIMEFORMAT='%0R %0U %0S' code wall user system counts
     rm -f "$results/$job.count"
     if [ -e "$results/builds/$needs.failed" ]; then
         { print_errors "$results/builds/$needs.log"; echo "  Failed $job: the $needs build failed; see $results/builds/$needs.log"; } >"$log"
