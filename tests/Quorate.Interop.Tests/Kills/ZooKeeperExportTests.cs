@@ -68,13 +68,13 @@ public sealed class ZooKeeperExportTests
         foreach (var member in ours.Members)
             Export(member, theirs[member.Id - 1]);
         Start(theirs[behind.Id - 1], theirs[current.Id - 1]);
-        using var first = new RawSession(theirs.Leader().Port, 40_000, lastZxid: before.LastZxid);
+        using var first = new RawSession(theirs.Leader().Port, 40_000, lastZxid: before.LastZxid) { PingsIfLate = true };
         Assert.Equal(expected, Dump(first, "/app"));
         Assert.Equal("/app/n0000000020", Create(first, "/app/n", Sequential));
         Start(theirs[leader.Id - 1]);
         foreach (var server in theirs.Members)
         {
-            using var after = new RawSession(server.Port, lastZxid: before.LastZxid);
+            using var after = new RawSession(server.Port, lastZxid: before.LastZxid) { PingsIfLate = true };
             Assert.Equal(Dump(first, "/"), Dump(after, "/"));
         }
     }

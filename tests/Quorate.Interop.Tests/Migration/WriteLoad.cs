@@ -29,14 +29,15 @@ internal sealed class WriteLoad(IReadOnlyList<ServerProcess> servers)
         Assert.All(failures, static failure => Assert.True(failure is IOException or SocketException, failure.ToString()));
     }
 
+    /// <summary>Reads each server once, because ZooKeeper 3.8.0 occasionally stalls a lone client's request (ZOOKEEPER-4537).</summary>
     public void AssertNothingIsLost()
     {
         Assert.Distinct(_acknowledged);
         foreach (var server in servers)
         {
             using var session = new RawSession(server.Port);
-            foreach (string path in _acknowledged)
-                _ = session.CallOrThrow(Op.GetData, Op.PathWatch(path, false));
+            var names = new JuteReader(session.CallOrThrow(Op.GetChildren, Op.PathWatch("/load", false)).Body).Strings();
+            Assert.Empty(_acknowledged.Except(names.Select(static name => "/load/" + name)));
             session.Close();
         }
     }

@@ -36,6 +36,9 @@ public sealed class RawConnection : IDisposable
             bytes = bytes[_socket.Send(bytes)..];
     }
 
+    /// <summary>Returns whether bytes, or the end of the connection, arrive within the timeout.</summary>
+    public bool WaitForData(TimeSpan timeout) => _to > _from || _socket.Poll(timeout, SelectMode.SelectRead);
+
     /// <summary>Returns the body of the next frame, or null if the server closed the connection.</summary>
     /// <exception cref="TimeoutException">No complete frame arrived in time.</exception>
     public byte[]? ReadFrame(double seconds = 10)

@@ -3,6 +3,7 @@ namespace Quorate.TestKit.Jute;
 /// <summary>A ZooKeeper session that makes one call at a time. It does not reconnect, and throws if the connection is lost.</summary>
 public sealed class RawSession : IDisposable
 {
+    private const int PingXid = -2;
     private int _xid;
 
     public RawSession(int port, int timeOut = 10000, long sessionId = 0, byte[]? password = null, long lastZxid = 0, double seconds = 10)
@@ -36,12 +37,21 @@ public sealed class RawSession : IDisposable
     public long LastZxid { get; private set; }
     public List<(int Type, string Path)> Events { get; } = [];
 
+    /// <summary>Gets whether a call sends a ping if its reply is late.</summary>
+    /// <remarks>An ensemble of ZooKeeper 3.8.0 occasionally holds a request until the next one arrives (ZOOKEEPER-4537).</remarks>
+    public bool PingsIfLate { get; init; }
+
     /// <summary>Sends a request and returns its reply, which may report an error.</summary>
     public Reply Call(int op, byte[] body, double seconds = 10)
     {
-        var xid = op == Op.Ping ? -2 : ++_xid;
+        var xid = op == Op.Ping ? PingXid : ++_xid;
         Connection.Send(RawConnection.Request(xid, op, body));
-        return Read(xid, seconds);
+        if (!PingsIfLate || Connection.WaitForData(TimeSpan.FromSeconds(1)))
+            return Read(xid, seconds);
+        Connection.Send(RawConnection.Request(PingXid, Op.Ping, []));
+        var reply = Read(xid, seconds);
+        _ = Read(PingXid, seconds);
+        return reply;
     }
 
     /// <summary>Reads the reply to a request, and adds the watch events that precede it to <see cref="Events"/>.</summary>
