@@ -64,7 +64,7 @@ public class InstallationTests(PackageFeed feed)
 
         // The compiler reports the same warnings without optimization and symbols, in less time.
         string[] options = Amounts.Full ? [] : ["-p:Optimize=false", "-p:NativeDebugSymbols=false", "-p:StripSymbols=false"];
-        feed.Run(folder, ["dotnet", "publish", "-c", "Release", "-v", "quiet", "--use-current-runtime", "-o", "out", .. options]);
+        feed.Run(folder, ["dotnet", "publish", "-c", "Release", "-v", "quiet", "-m:1", "--use-current-runtime", "-o", "out", .. options]);
         return Path.Join(folder, "out", "Client");
     }
 

@@ -20,11 +20,8 @@ public sealed class PackageFeed : IDisposable
         ("DOTNET_NOLOGO", "1"),
         ("RunAnalyzers", "false"), // The build of the checkout has analyzed these sources.
         ("NuGetAudit", "false"), // It has also audited these dependencies.
-        ("DOTNET_TieredPGO", "0"), // Profiling doubles the compiler's CPU time in a short build.
-        ("DOTNET_TC_CallCounting", Amounts.Full ? "1" : "0"), // These processes exit before optimized code pays off.
-        ("DOTNET_gcServer", "0"),
+        ("DOTNET_gcServer", "0"), // The native compiler's default collector takes more CPU time.
         ("DOTNET_gcConcurrent", "0"),
-        ("UseSharedCompilation", "false"), // A remaining compiler server would use these settings for other builds.
         ("MSBUILDDISABLENODEREUSE", "1"), // A remaining build node would keep files in the directory open.
     ];
 
@@ -50,6 +47,7 @@ public sealed class PackageFeed : IDisposable
             "dotnet",
             "msbuild",
             project,
+            "-maxCpuCount:1",
             $"-p:Configuration={s_configuration}",
             $"-p:PackageOutputPath={output}",
             .. arguments,

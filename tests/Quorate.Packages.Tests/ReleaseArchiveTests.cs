@@ -34,7 +34,10 @@ public class ReleaseArchiveTests(PackageFeed feed)
 
         // ./test has built the libraries, and has compiled them ahead of time for ./quorate. Only --full repeats both.
         string repeat = Amounts.Full ? "true" : "false";
-        PackageFeed.RunInCheckout(build, ("BuildProjectReferences", repeat), ("PublishReadyToRun", repeat)).AssertSuccess();
+        var fastCompression = ("GZIP", "-1");
+        PackageFeed
+            .RunInCheckout(build, ("BuildProjectReferences", repeat), ("PublishReadyToRun", repeat), fastCompression)
+            .AssertSuccess();
 
         feed.Run(folder, "bash", "-c", Install);
         string printed = feed.Run(folder, PackageFeed.AtNormalPriority("bash", "-c", Use));
