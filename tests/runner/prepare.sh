@@ -97,7 +97,9 @@ build_mutants() {
     for project in "${projects[@]}"; do
         ! uses_trait "$project" Category Mutants || with_mutants+=("$project")
     done
-    build_only mutants "${with_mutants[@]}" -- -f net10.0 -p:Mutants=true -p:RunAnalyzers=false -p:Features=run-nullable-analysis=never
+    # The ordinary build has checked these sources and packages.
+    build_only mutants "${with_mutants[@]}" -- -f net10.0 -p:Mutants=true -p:RunAnalyzers=false -p:Features=run-nullable-analysis=never \
+        -p:NuGetAudit=false -p:GenerateDocumentationFile=false -p:EmbedAllSources=false -p:ProduceReferenceAssembly=false
 }
 
 has_history() { [ "$(git rev-parse --is-shallow-repository 2>/dev/null)" = false ]; }
@@ -120,7 +122,9 @@ build_native() {
         say "the native command needs Linux on x64 with clang or gcc, so the tests use the ordinary one and take longer" >&6
         return
     fi
-    dotnet publish src/Quorate.Cli -c Release -v quiet -nologo -o "${native_command%/*}" \
+    # With its default settings, the native compiler spends a fifth of its time collecting garbage. The size is hexadecimal.
+    DOTNET_gcServer=0 DOTNET_gcConcurrent=0 DOTNET_GCgen0size=10000000 \
+        dotnet publish src/Quorate.Cli -c Release -v quiet -nologo -maxCpuCount:1 -o "${native_command%/*}" \
         -p:AheadFor=linux-x64 -p:Native=true -p:NativeDebugSymbols=false -p:RunAnalyzers=false 8>&-
 }
 

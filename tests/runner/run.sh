@@ -68,12 +68,11 @@ work() {
     done
 }
 
-# Lowers the priority of this subshell and of what it starts, which includes a compiler server of its own.
+# Lowers the priority of this subshell and of what it starts.
 use_idle_time() {
     chrt --idle -p 0 $BASHPID 2>/dev/null || renice -n 19 -p $BASHPID >/dev/null
-    export SharedCompilationId=quorate-idle MSBUILDDISABLENODEREUSE=1
-    # The simulations allocate much and keep little.
-    export DOTNET_GCgen0size=0x2000000
+    # The simulations allocate much and keep little. The value is hexadecimal.
+    export DOTNET_GCgen0size=2000000
 }
 
 fill_queues() {

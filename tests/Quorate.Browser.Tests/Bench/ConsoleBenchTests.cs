@@ -63,10 +63,7 @@ public class ConsoleBenchTests
     {
         string[] arguments =
             "bench console --entries 60 --partitions 2 --children 60 --locks 60 --items 60 --rounds 2 --seconds 0.02 --json".Split(' ');
-        var options = new ChildOptions
-        {
-            Environment = [("QUORATE_SEGMENTBYTES", $"{ClusterOptions.SmallSegmentBytes}"), ("DOTNET_TC_CallCountThreshold", "0x5000")],
-        };
+        var options = new ChildOptions { Environment = [("QUORATE_SEGMENTBYTES", $"{ClusterOptions.SmallSegmentBytes}")] };
         string json = ChildProcess.Run([TestedCommand.Managed, .. arguments], 120, options).AssertSuccess();
         var figures = JsonSerializer.Deserialize<Dictionary<string, double>>(json)!;
         foreach (var view in ConsoleViews.For(2))
