@@ -27,4 +27,18 @@ public sealed class ListeningTests
             Assert.Null(Listening.Refusal("zookeeper", address));
         await connects;
     }
+
+    /// <summary>A child process holds copies of all sockets for a moment, including the one with which the kit probes a port.</summary>
+    [Fact]
+    public async Task A_reserved_port_passes_the_check_while_processes_start()
+    {
+        var starts = Task.Run(static () =>
+        {
+            for (int i = 0; i < 100; i++)
+                ChildProcess.Run(["true"]).AssertSuccess();
+        });
+        for (int i = 0; i < 1_000 && !starts.IsCompleted; i++)
+            Assert.Null(Listening.Validate("peer", new Address("127.0.0.1", Ports.Free())));
+        await starts;
+    }
 }

@@ -45,7 +45,8 @@ public static class Ports
 
     private static Socket? TryBind(SocketType type, int port)
     {
-        var socket = new Socket(AddressFamily.InterNetwork, type, ProtocolType.Unspecified);
+        // .NET sets SO_REUSEADDR only if TCP is named. Without it, a probe that a starting process has inherited would block the port.
+        var socket = new Socket(AddressFamily.InterNetwork, type, type == SocketType.Stream ? ProtocolType.Tcp : ProtocolType.Udp);
         try
         {
             socket.Bind(new IPEndPoint(IPAddress.Loopback, port));
