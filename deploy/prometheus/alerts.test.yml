@@ -200,6 +200,32 @@ tests:
           - labels: '{alertname="QuoratePartitionEmptied",job="quorate-a"}'
             value: 1
 
+  - name: QuoratePartitionEmptied, before the first scrape of a new pod or of a restarted member
+    interval: 1m
+    input_series:
+      - series: 'quorate_partitions_emptied_total{job="quorate-a",id="1",instance="old"}'
+        values: 0x16 stale
+      - series: 'quorate_partitions_emptied_total{job="quorate-a",id="1",instance="new"}'
+        values: _x18 4x10
+      - series: 'quorate_uptime_seconds{job="quorate-a",id="1",instance="new"}'
+        values: _x18 10+60x10
+      - series: 'quorate_partitions_emptied_total{job="quorate-b",id="1"}'
+        values: 4x30
+      - series: 'quorate_uptime_seconds{job="quorate-b",id="1"}'
+        values: 900x30
+      - series: 'quorate_partitions_emptied_total{job="quorate-c",id="1"}'
+        values: 4x30
+      - series: 'quorate_uptime_seconds{job="quorate-c",id="1"}'
+        values: 90000x17 899x10
+    promql_expr_test:
+      - expr: group by (alertname, job, namespace, cluster) (ALERTS{alertstate="firing"})
+        eval_time: 20m
+        exp_samples:
+          - labels: '{alertname="QuoratePartitionEmptied",job="quorate-a"}'
+            value: 1
+          - labels: '{alertname="QuoratePartitionEmptied",job="quorate-c"}'
+            value: 1
+
   - name: QuorateFollowerLagging
     interval: 1m
     input_series:
@@ -382,6 +408,38 @@ tests:
           - labels: '{alertname="QuorateMemoryRefusals",job="quorate-a"}'
             value: 1
 
+  - name: QuorateMemoryRefusals, before the first scrape of a new pod or of a restarted member
+    interval: 1m
+    input_series:
+      - series: 'quorate_memory_watches_refused_total{job="quorate-a",id="1",instance="old"}'
+        values: 0x16 stale
+      - series: 'quorate_memory_watches_refused_total{job="quorate-a",id="1",instance="new"}'
+        values: _x18 4x10
+      - series: 'quorate_uptime_seconds{job="quorate-a",id="1",instance="new"}'
+        values: _x18 10+60x10
+      - series: 'quorate_memory_watches_refused_total{job="quorate-b",id="1"}'
+        values: 4x30
+      - series: 'quorate_uptime_seconds{job="quorate-b",id="1"}'
+        values: 300x30
+      - series: 'quorate_memory_watches_refused_total{job="quorate-c",id="1"}'
+        values: 4x30
+      - series: 'quorate_uptime_seconds{job="quorate-c",id="1"}'
+        values: 90000x17 299x10
+      - series: 'quorate_memory_refused_total{job="quorate-a",id="1",instance="new"}'
+        values: 0x30
+      - series: 'quorate_memory_refused_total{job="quorate-b",id="1"}'
+        values: 0x30
+      - series: 'quorate_memory_refused_total{job="quorate-c",id="1"}'
+        values: 0x30
+    promql_expr_test:
+      - expr: group by (alertname, job, namespace, cluster) (ALERTS{alertstate="firing"})
+        eval_time: 20m
+        exp_samples:
+          - labels: '{alertname="QuorateMemoryRefusals",job="quorate-a"}'
+            value: 1
+          - labels: '{alertname="QuorateMemoryRefusals",job="quorate-c"}'
+            value: 1
+
   - name: QuorateWritesRefused
     interval: 1m
     input_series:
@@ -476,6 +534,32 @@ tests:
         eval_time: 20m
         exp_samples:
           - labels: '{alertname="QuorateBackupFailing",job="quorate-a"}'
+            value: 1
+
+  - name: QuorateBackupFailing, before the first scrape of a new pod or of a restarted member
+    interval: 1m
+    input_series:
+      - series: 'quorate_backup_failures_total{job="quorate-a",id="1",instance="old"}'
+        values: 0x16 stale
+      - series: 'quorate_backup_failures_total{job="quorate-a",id="1",instance="new"}'
+        values: _x18 4x10
+      - series: 'quorate_uptime_seconds{job="quorate-a",id="1",instance="new"}'
+        values: _x18 10+60x10
+      - series: 'quorate_backup_failures_total{job="quorate-b",id="1"}'
+        values: 4x30
+      - series: 'quorate_uptime_seconds{job="quorate-b",id="1"}'
+        values: 3600x30
+      - series: 'quorate_backup_failures_total{job="quorate-c",id="1"}'
+        values: 4x30
+      - series: 'quorate_uptime_seconds{job="quorate-c",id="1"}'
+        values: 90000x17 3599x10
+    promql_expr_test:
+      - expr: group by (alertname, job, namespace, cluster) (ALERTS{alertstate="firing"})
+        eval_time: 20m
+        exp_samples:
+          - labels: '{alertname="QuorateBackupFailing",job="quorate-a"}'
+            value: 1
+          - labels: '{alertname="QuorateBackupFailing",job="quorate-c"}'
             value: 1
 
   - name: QuorateBackupStale

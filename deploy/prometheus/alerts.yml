@@ -1,5 +1,7 @@
 # Alert rules for Quorate. docs/monitoring.md says what to do about each alert.
 # Members belong to the same cluster if their targets agree in the labels job, namespace and cluster. The last two are optional.
+# increase() misses an event that precedes the first scrape of a member's run. An alert on a single event therefore also fires for a
+# counter above zero at a member that started within the same window.
 # After a change, run: promtool test rules alerts.test.yml
 groups:
   - name: quorate
@@ -72,7 +74,10 @@ groups:
           runbook: docs/monitoring.md#quoratepartitiondegraded
 
       - alert: QuoratePartitionEmptied
-        expr: max by (job, namespace, cluster) (increase(quorate_partitions_emptied_total[15m])) > 0
+        expr: |
+          max by (job, namespace, cluster) (
+            increase(quorate_partitions_emptied_total[15m]) > 0
+            or (quorate_partitions_emptied_total > 0 and quorate_uptime_seconds < 15 * 60))
         labels:
           severity: warning
         annotations:
@@ -172,7 +177,9 @@ groups:
           runbook: docs/monitoring.md#quoratememoryfull
 
       - alert: QuorateMemoryRefusals
-        expr: increase(quorate_memory_refused_total[5m]) + increase(quorate_memory_watches_refused_total[5m]) > 0
+        expr: |
+          increase(quorate_memory_refused_total[5m]) + increase(quorate_memory_watches_refused_total[5m]) > 0
+          or (quorate_memory_refused_total + quorate_memory_watches_refused_total > 0 and quorate_uptime_seconds < 5 * 60)
         labels:
           severity: warning
         annotations:
@@ -225,7 +232,9 @@ groups:
           runbook: docs/monitoring.md#quoratecertificateexpired
 
       - alert: QuorateBackupFailing
-        expr: increase(quorate_backup_failures_total[1h]) > 0
+        expr: |
+          increase(quorate_backup_failures_total[1h]) > 0
+          or (quorate_backup_failures_total > 0 and quorate_uptime_seconds < 60 * 60)
         labels:
           severity: warning
         annotations:

@@ -81,6 +81,7 @@ internal sealed record MemberMetrics : LoopMetrics
     public bool SafeToStop { get; init; }
     public long EmptiedPartitions { get; init; }
 
+    public long UptimeMicros { get; init; }
     public long RecordedBytes { get; init; }
     public long RecordGaps { get; init; }
     public long RecordOpeningMicros { get; init; }

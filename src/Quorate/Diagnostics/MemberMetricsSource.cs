@@ -17,6 +17,7 @@ internal sealed class MemberMetricsSource(Member member, MemberFrontends fronten
     private readonly PhaseTimer _snapshotTime = new();
     private (ulong Term, ReplicaId Leader) _leadership;
     private Kernel.Role _role;
+    private long? _began;
     private long _elections;
     private long _repaired;
     private long _nextProtocolValues;
@@ -46,6 +47,7 @@ internal sealed class MemberMetricsSource(Member member, MemberFrontends fronten
         var status = member.Status;
         var sessions = member.Sessions;
         var formed = member.Formed;
+        _began ??= now.Micros;
         var gossip = member.Groups?.Gossip as GossipGroups;
         return _last = WithGroups(
             now,
@@ -85,6 +87,7 @@ internal sealed class MemberMetricsSource(Member member, MemberFrontends fronten
                 Messages = member.Messages?.Passed ?? 0,
                 MessagesLost = member.Messages?.Lost ?? 0,
                 Batches = member.Store.Journal.BatchesWritten,
+                UptimeMicros = now.Micros - _began.Value,
                 RecordedBytes = recording?.Written ?? 0,
                 RecordGaps = recording?.Gaps ?? 0,
                 RecordOpeningMicros = recording?.OpeningMicros ?? 0,

@@ -64,6 +64,7 @@ public sealed class QuorateMetrics : IDisposable
         new("quorate.stream.window", "By", "size of the client writes that this member has accepted but not yet applied", false, f =>
             f.WindowBytes
         ),
+        new("quorate.uptime", "s", "the time since this member started, and its counters with it", false, f => f.UptimeMicros / 1e6),
         new("quorate.sessions", "{session}", "sessions of the cluster", false, f => f.Sessions),
         new("quorate.connections", "{connection}", "client connections of this member", false, f => f.Connections),
         new("quorate.connections.rejected", "{connection}", "connections rejected by the per-address limit", true, f => f.Rejected),
