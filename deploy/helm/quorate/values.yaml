@@ -1,10 +1,12 @@
-# The number of members. To change it later, follow "Change the number of members" in docs/deployment.md.
+# The number of members, at most 9 in a new cluster. To change it later, follow "Change the number of members" in docs/deployment.md.
 replicas: 3
+# Allows an installation with more than 9 members, because their volumes already contain a cluster.
+existingCluster: false
 
 image:
   # Build the image with deploy/Dockerfile, and push it to your registry.
   repository: quorate
-  # The default is the chart's appVersion.
+  # The default is the chart's appVersion. Keep the quotes: YAML reads 1.0 and 0123 as numbers.
   tag: ""
   pullPolicy: IfNotPresent
 imagePullSecrets: []

@@ -19,6 +19,25 @@ public sealed class ChartTests
         Assert.True(code == 0 == isValid, output + error);
     }
 
+    [NeedsTheory(Needs.Helm)]
+    [InlineData("--set-json=image.tag=20261229", true, "quorate:20261229\"")]
+    [InlineData("--set-json=image.tag=0", true, "quorate:0\"")]
+    [InlineData("--set=image.tag=20261229235959123", true, "quorate:20261229235959123\"")]
+    [InlineData("--set-json=image.tag=20261229235959123", false, "in quotes")]
+    [InlineData("--set-json=image.tag=1234e56", false, "in quotes")]
+    [InlineData(@"--set=podAnnotations.prometheus\.io/scrape=false", true, "prometheus.io/scrape: \"false\"")]
+    [InlineData("--set-json=nodeSelector.rack=20261229", true, "\"rack\":\"20261229\"")]
+    [InlineData("--set=replicas=9", true, "replicas: 9")]
+    [InlineData("--set=replicas=10", false, "at most 9")]
+    [InlineData("--set=replicas=10 --is-upgrade", true, "replicas: 10")]
+    [InlineData("--set=replicas=10,existingCluster=true", true, "replicas: 10")]
+    public void Values_are_rendered_exactly_or_refused(string options, bool isValid, string expected)
+    {
+        var (code, output, error) = Run(["helm", "template", Chart.Folder, .. options.Split(' ')]);
+        Assert.True(code == 0 == isValid, error);
+        Assert.Contains(expected, output + error, StringComparison.Ordinal);
+    }
+
     [NeedsFact(Needs.Helm)]
     public void The_network_policy_opens_no_port_to_every_source()
     {

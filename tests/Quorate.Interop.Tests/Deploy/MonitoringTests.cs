@@ -27,6 +27,55 @@ public sealed class MonitoringTests(MonitoredCluster cluster) : IClassFixture<Mo
         Assert.Equal(alerts, Find(Read(RuleTests), "alertname=\"(\\w+)\"").Distinct());
     }
 
+    [Fact]
+    public void Every_alert_on_a_single_event_also_covers_the_time_before_the_first_scrape() =>
+        Assert.All(
+            Rules.Where(static rule => Regex.IsMatch(rule, @"\b(increase|rate)\(.*> 0\b") && !Regex.IsMatch(rule, @"\n +for: ")),
+            static rule => Assert.Contains("quorate_uptime_seconds", rule, StringComparison.Ordinal)
+        );
+
+    /// <summary>A static target with the labels of a pod replaces the discovery, which Debian's Prometheus lacks.</summary>
+    [NeedsFact(Needs.Promtool)]
+    public void The_documented_job_scrapes_a_member_whose_certificate_has_no_IP_address()
+    {
+        using var authority = new Authority();
+        using var data = new TemporaryDirectory();
+        string address = $"127.0.0.1:{Ports.Free()}";
+        string certificate = authority.Issue("quorate", "quorate");
+        string[] tls = ["--tls-certificate", certificate, "--tls-authority", authority.File, "--http", "https://" + address];
+        using var member = ChildProcess.Start([
+            TestedCommand.Path,
+            "serve",
+            "--storage",
+            "memory",
+            "--data",
+            data.Path,
+            "--zookeeper",
+            "127.0.0.1:0",
+            .. tls,
+        ]);
+
+        string job = Find(Read("docs/deployment.md"), @"(?s)```yaml\n(scrape_configs:.*?)```").Single();
+        string pod = "__meta_kubernetes_pod_label_app_kubernetes_io_name: quorate, __meta_kubernetes_pod_container_port_name: http";
+        string discovery = $"scrape_interval: 1s\n    static_configs: [{{targets: ['{address}'], labels: {{{pod}}}}}]";
+        job = Regex.Replace(job, @"kubernetes_sd_configs:\n.*", discovery);
+        string config = authority.Write("prometheus.yml", Regex.Replace(job, "ca_file: .*", "ca_file: " + authority.File));
+        string web = $"127.0.0.1:{Ports.Free()}";
+        using var prometheus = ChildProcess.Start([
+            Prerequisites.Prometheus,
+            "--config.file=" + config,
+            "--web.listen-address=" + web,
+            "--storage.tsdb.path=" + Path.Join(authority.Directory, "samples"),
+        ]);
+        prometheus.WaitUntil(
+            () =>
+                ChildProcess
+                    .Run([Prerequisites.Promtool, "query", "instant", "http://" + web, "quorate_uptime_seconds > 0"])
+                    .Output.Contains("=>", StringComparison.Ordinal),
+            "the member is scraped"
+        );
+    }
+
     [NeedsFact(Needs.Promtool)]
     public void Promtool_accepts_a_real_scrape() =>
         Run(

@@ -6,6 +6,7 @@ public static class Prerequisites
     public const string CliMt = "/usr/lib/zookeeper/bin/cli_mt";
     public const string ZkCli = "/usr/share/zookeeper/bin/zkCli.sh";
     public const string Promtool = "/usr/bin/promtool";
+    public const string Prometheus = "/usr/bin/prometheus";
     public const string Python = "/usr/bin/python3";
 
     private const string PythonPackages = "/usr/lib/python3/dist-packages";

@@ -27,6 +27,26 @@ app.kubernetes.io/managed-by: {{ .Release.Service }}
 {{ if .Values.tls.secretName }}https{{ else }}http{{ end }}
 {{- end }}
 
+{{/* Helm reads a number in a values file as floating point, and would print a large one with an exponent. */}}
+{{- define "quorate.text" -}}
+{{ kindIs "string" . | ternary . (toJson .) }}
+{{- end }}
+
+{{/* Kubernetes accepts only strings as the values of annotations and selectors. */}}
+{{- define "quorate.texts" -}}
+{{- $texts := dict -}}
+{{- range $name, $value := . }}{{ $_ := set $texts $name (include "quorate.text" $value) }}{{ end -}}
+{{ toJson $texts }}
+{{- end }}
+
+{{- define "quorate.image" -}}
+{{- $tag := kindIs "invalid" .Values.image.tag | ternary "" .Values.image.tag -}}
+{{- if and (kindIs "float64" $tag) (not (regexMatch "^[0-9]{1,15}$" (toJson $tag))) -}}
+{{ fail "image.tag was read as a number, which may have lost digits. Write it in quotes, or use --set-string." }}
+{{- end -}}
+{{ .Values.image.repository }}:{{ include "quorate.text" $tag | default .Chart.AppVersion }}
+{{- end }}
+
 {{- define "quorate.members" -}}
 {{- range $i := until (int .Values.replicas) -}}
 {{ if $i }},{{ end }}{{ add1 $i }}={{ include "quorate.name" $ }}-{{ add1 $i }}.{{ include "quorate.domain" $ }}:7101

@@ -1,3 +1,6 @@
+{{- if and .Release.IsInstall (gt (int .Values.replicas) 9) (not .Values.existingCluster) -}}
+{{ fail "replicas: at most 9 members can form a cluster. Install fewer, and then add the others (docs/deployment.md). If the volumes already contain a cluster, set existingCluster=true." }}
+{{- end -}}
 {{- $scheme := include "quorate.scheme" . -}}
 {{- $secrets := dict "tls" .Values.tls.secretName "users" .Values.users.secretName -}}
 apiVersion: apps/v1
@@ -19,12 +22,12 @@ spec:
       labels: {{- include "quorate.labels" . | nindent 8 }}
       annotations:
         {{- $scrape := dict "prometheus.io/scrape" "true" "prometheus.io/port" "8080" "prometheus.io/scheme" $scheme }}
-        {{- mergeOverwrite $scrape .Values.podAnnotations | toYaml | nindent 8 }}
+        {{- mergeOverwrite $scrape (include "quorate.texts" .Values.podAnnotations | fromJson) | toYaml | nindent 8 }}
     spec:
       automountServiceAccountToken: false
       enableServiceLinks: false
       imagePullSecrets: {{ toJson .Values.imagePullSecrets }}
-      nodeSelector: {{ toJson .Values.nodeSelector }}
+      nodeSelector: {{ include "quorate.texts" .Values.nodeSelector }}
       tolerations: {{ toJson .Values.tolerations }}
       securityContext:
         runAsNonRoot: true
@@ -52,7 +55,7 @@ spec:
             {{- end }}
       containers:
         - name: quorate
-          image: "{{ .Values.image.repository }}:{{ .Values.image.tag | default .Chart.AppVersion }}"
+          image: {{ include "quorate.image" . | quote }}
           imagePullPolicy: {{ .Values.image.pullPolicy }}
           {{- if .Values.maintenance }}
           command: [sh, -c, "trap exit TERM; sleep infinity & wait"]
@@ -61,8 +64,7 @@ spec:
             - serve
             {{- range $name, $value := .Values.settings }}
             - --set
-            {{- /* Helm would print a large number with an exponent. */}}
-            - {{ printf "%s=%s" $name (ternary $value (toJson $value) (kindIs "string" $value)) | quote }}
+            - {{ printf "%s=%s" $name (include "quorate.text" $value) | quote }}
             {{- end }}
           startupProbe:
             httpGet: { path: /health/live, port: http, scheme: {{ upper $scheme }} }
