@@ -7,7 +7,7 @@ namespace Quorate.Kernel;
 /// <param name="ClientAddress">The address after the semicolon, as HOST:PORT, or an empty string.</param>
 internal sealed record ServerLine(long Id, string Host, int QuorumPort, int ElectionPort, bool IsObserver, string ClientAddress)
 {
-    private const string Prefix = "server.";
+    public const string Prefix = "server.";
     private const string Form = "the line must have the form HOST:QUORUMPORT:ELECTIONPORT[:participant|observer][;[HOST:]CLIENTPORT]";
     private const int MaxHostChars = 253;
 

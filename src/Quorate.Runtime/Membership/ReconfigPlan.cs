@@ -38,11 +38,21 @@ internal sealed class ReconfigPlan
 
     private static string[] Split(string list) => list.Split(',', StringSplitOptions.TrimEntries | StringSplitOptions.RemoveEmptyEntries);
 
+    /// <summary>Splits a full list. It may be the text of a dynamic configuration file, which `zkCli.sh reconfig -file` sends.</summary>
+    private static string[] SplitFile(string list) =>
+        [
+            .. Split(list.ReplaceLineEndings(","))
+                .Where(static line => line[0] is not ('#' or '!') && line.Split('=')[0].TrimEnd() != "version"),
+        ];
+
+    /// <summary>ZooKeeper takes the id of a joining server from the end of the key, so the prefix is optional.</summary>
+    private static string WithPrefix(string line) => char.IsAsciiDigit(line[0]) ? ServerLine.Prefix + line : line;
+
     private string? Apply(ReconfigRequest request)
     {
         var joining = Split(request.Joining);
         var leaving = Split(request.Leaving);
-        var all = Split(request.NewMembers);
+        var all = SplitFile(request.NewMembers);
         if ((all.Length > 0) == (joining.Length + leaving.Length > 0))
             return "specify either a full list or servers to add or remove";
         if (joining.Length + leaving.Length + all.Length > Limits.MaxMembers + 1)
@@ -55,9 +65,7 @@ internal sealed class ReconfigPlan
                 return "a server to remove must be specified by its id";
             removed.Add(id);
         }
-
-        // `zkCli.sh reconfig -file` sends every line of a dynamic configuration file.
-        foreach (string text in joining.Concat(all.Where(static text => !text.StartsWith("version=", StringComparison.Ordinal))))
+        foreach (string text in joining.Select(WithPrefix).Concat(all))
         {
             if (ServerLine.Parse(text, out string reason) is not { } line)
                 return reason;

@@ -29,7 +29,7 @@ internal readonly record struct ReconfigResult(
     ReplicaId Joiner = default
 );
 
-/// <summary>The arguments of ZooKeeper's reconfig. The three lists are separated by commas.</summary>
+/// <summary>The arguments of ZooKeeper's reconfig. The three lists are separated by commas, and the full list also by line breaks.</summary>
 /// <param name="FromVersion">The version that the configuration must have, or -1 for any.</param>
 /// <param name="NodeZxid">The stored mzxid of /zookeeper/config, which is ZooKeeper's last version after an import.</param>
 internal sealed record ReconfigRequest(string Joining, string Leaving, string NewMembers, long FromVersion, long NodeZxid)
@@ -51,6 +51,6 @@ internal sealed record ReconfigRequest(string Joining, string Leaving, string Ne
 
     public override string ToString() =>
         NewMembers.Length > 0
-            ? "members " + NewMembers
+            ? "members " + NewMembers.ReplaceLineEndings(",")
             : ((Joining.Length > 0 ? "add " + Joining : "") + (Leaving.Length > 0 ? " remove " + Leaving : "")).TrimStart();
 }

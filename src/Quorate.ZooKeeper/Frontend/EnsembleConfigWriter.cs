@@ -8,7 +8,13 @@ namespace Quorate.ZooKeeper;
 /// <param name="Address">The HOST:PORT of its peer port.</param>
 /// <param name="Client">The HOST:PORT of its client port as bound, or empty if it has none or it is unknown.</param>
 /// <param name="Line">Its server line, which is shown instead of the other values, or null.</param>
-internal readonly record struct EnsembleMember(byte Id, string Address, bool Votes, string Client, bool IsSelf, ServerLine? Line = null);
+internal readonly record struct EnsembleMember(byte Id, string Address, bool Votes, string Client, bool IsSelf, ServerLine? Line = null)
+{
+    public long ServerId => Line?.Id ?? Id;
+
+    /// <summary>Gets its group and weight if quorums are hierarchical, or null.</summary>
+    public (int Group, int Weight)? Hierarchy { get; init; }
+}
 
 /// <summary>Supplies the content of /zookeeper/config from the member's view of its ensemble.</summary>
 internal interface IEnsemble
@@ -22,15 +28,15 @@ internal interface IEnsemble
 
 /// <summary>
 /// Writes /zookeeper/config in the format of ZooKeeper's QuorumVerifier: server.ID=HOST:PORT:ELECTIONPORT:ROLE;CLIENTHOST:CLIENTPORT for
-/// each member, then version=HEX. Clients such as Curator's EnsembleTracker connect to the client addresses, so unreachable ones are
-/// omitted.
+/// each member, then any group.N and weight.ID lines, then version=HEX. Clients such as Curator's EnsembleTracker connect to the client
+/// addresses, so unreachable ones are omitted.
 /// </summary>
 internal static class EnsembleConfigWriter
 {
     /// <summary>Quorate has no separate election port, and ZooKeeper's parser rejects a line whose two ports are equal.</summary>
     private const string NoElectionPort = "0";
 
-    public static byte[] Text(IEnumerable<EnsembleMember> members, long version)
+    public static byte[] Text(IReadOnlyList<EnsembleMember> members, long version)
     {
         var text = new StringBuilder();
         foreach (var m in members)
@@ -48,6 +54,18 @@ internal static class EnsembleConfigWriter
                 text.Append(';').Append(client);
             text.Append('\n');
         }
+        AppendHierarchy(text, [.. members.Where(static m => m is { Votes: true, Hierarchy: not null })]);
         return Encoding.UTF8.GetBytes(text.Append(CultureInfo.InvariantCulture, $"version={version:x}").ToString());
+    }
+
+    private static void AppendHierarchy(StringBuilder text, EnsembleMember[] participants)
+    {
+        foreach (var group in participants.GroupBy(static m => m.Hierarchy!.Value.Group).OrderBy(static group => group.Key))
+        {
+            var ids = group.Select(static m => m.ServerId.ToString(CultureInfo.InvariantCulture));
+            text.Append(CultureInfo.InvariantCulture, $"group.{group.Key}={string.Join(':', ids)}\n");
+        }
+        foreach (var m in participants)
+            text.Append(CultureInfo.InvariantCulture, $"weight.{m.ServerId}={m.Hierarchy!.Value.Weight}\n");
     }
 }

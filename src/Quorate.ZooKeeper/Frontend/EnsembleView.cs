@@ -57,7 +57,10 @@ internal sealed class EnsembleView(Member member, DataTree tree) : IEnsemble
                 !complete ? ""
                 : secure ? tls
                 : plain;
-            var shown = new EnsembleMember(m.Id.Value, m.Address, votes, bound, m.Id == member.Options.Self);
+            var shown = new EnsembleMember(m.Id.Value, m.Address, votes, bound, m.Id == member.Options.Self)
+            {
+                Hierarchy = configuration.Rule.Kind is QuorumKind.Zones or QuorumKind.Weighted ? (m.Zone + 1, m.Weight) : null,
+            };
             if (m.Server is not { } line)
                 return shown;
             bool moved = plain.Length + tls.Length > 0 && !HasPort(line, plain) && !HasPort(line, tls);
@@ -65,7 +68,7 @@ internal sealed class EnsembleView(Member member, DataTree tree) : IEnsemble
             return shown with { Line = ServerLine.Of(m) with { ClientAddress = client } };
         });
         long version = ReconfigRequest.VersionOf(configuration, member.Sessions.ConfigurationIndex, _nodeZxid);
-        return EnsembleConfigWriter.Text(members.OrderBy(static m => m.Line?.Id ?? m.Id), version);
+        return EnsembleConfigWriter.Text([.. members.OrderBy(static m => m.ServerId)], version);
     }
 
     private static bool HasPort(ServerLine? line, string bound) =>

@@ -154,6 +154,40 @@ public sealed class ReconfigTests
     }
 
     [Fact]
+    public async Task The_text_of_the_node_is_a_valid_list_and_one_of_two_servers_can_be_removed()
+    {
+        await using var cluster = new ServerLineCluster();
+        cluster.StartAll(1, 2);
+        var (leader, other) = await ConnectToBothAsync();
+        var client = await cluster.ConnectAsync(leader);
+        string text = Read(client);
+        Assert.Equal(text, TextOf(client.CallOrThrow(Reconfig, Body(all: text))));
+        client.CallOrThrow(Op.Create, Op.CreateBody("/kept", [], Acl.Open, 0));
+        client.CallOrThrow(Reconfig, Body(remove: $"{other}"));
+
+        // With standaloneEnabled, a zoo.cfg that lists only the remaining server has no server lines.
+        await Task.WhenAll(cluster.StopAsync(1), cluster.StopAsync(2));
+        cluster.Start(leader);
+        (await cluster.ConnectAsync(leader)).CallOrThrow(Op.SetData, Op.SetDataBody("/kept", [1], 0));
+
+        async Task<(int, int)> ConnectToBothAsync()
+        {
+            await Task.WhenAll(cluster.ConnectAsync(1), cluster.ConnectAsync(2));
+            return cluster.HasMode(1, "leader") ? (1, 2) : (2, 1);
+        }
+    }
+
+    [Theory]
+    [InlineData("zones:1=east,2=west*3,3=east*2", "group.1=1:3\ngroup.2=2\nweight.1=1\nweight.2=3\nweight.3=2\n")]
+    [InlineData("weights:1=2,2=1,3=0", "group.1=1:2:3\nweight.1=2\nweight.2=1\nweight.3=0\n")]
+    public async Task The_node_lists_the_groups_and_weights_of_hierarchical_quorums(string quorums, string expected)
+    {
+        await using var cluster = new ServerLineCluster(o => (o.Protocol, o.Quorums) = ("zab", quorums));
+        string[] lines = cluster.StartAll(1, 2, 3);
+        Assert.Equal($"{string.Join('\n', lines)}\n{expected}version=1", Read(await cluster.ConnectAsync(1)));
+    }
+
+    [Fact]
     public async Task A_standalone_server_cannot_be_reconfigured()
     {
         await using var cluster = new ServerLineCluster();
