@@ -5,6 +5,10 @@ internal static class AccessKeys
 {
     private const string Providers = "org.apache.zookeeper.server.auth.";
     private const string Sasl = Providers + "SASLAuthenticationProvider";
+    private const string X509 = Providers + "X509AuthenticationProvider";
+
+    /// <summary>Gets the ACL schemes that ZooKeeper knows only with a provider, and the providers' classes.</summary>
+    public static IReadOnlyList<(string Scheme, string Provider)> OptionalProviders { get; } = [("sasl", Sasl), ("x509", X509)];
 
     public static void Apply(ZooConfiguration zoo)
     {
@@ -31,11 +35,20 @@ internal static class AccessKeys
         {
             if (provider.Value == Sasl)
                 zoo.Set("saslAcls", true, provider.Key);
-            else if (provider.Value == Providers + "X509AuthenticationProvider")
+            else if (provider.Value == X509)
                 zoo.Set("x509", true, provider.Key);
             else if (provider.Value is not ("" or Providers + "DigestAuthenticationProvider" or Providers + "IPAuthenticationProvider"))
                 provider.Refuse($"the Java class '{provider.Value}' cannot be loaded; use the sasl, x509, digest or ip scheme instead");
         }
+    }
+
+    /// <summary>Returns the optional schemes that ZooKeeper would provide. A TLS port for clients implies the x509 provider.</summary>
+    public static string[] ProvidedSchemes(ZooConfiguration zoo)
+    {
+        var classes = zoo.WithPrefix("authProvider.").Select(static entry => entry.Value);
+        if (TlsKeys.ClientSwitch(zoo) is not null)
+            classes = classes.Append(X509);
+        return [.. OptionalProviders.Where(known => classes.Contains(known.Provider)).Select(static known => known.Scheme)];
     }
 
     /// <summary>Applies what depends on the final data directory and JAAS file.</summary>

@@ -34,7 +34,8 @@ internal static class TlsKeys
             quorum.Refuse("TLS between members needs both ssl.quorum.keyStore.location and ssl.quorum.trustStore.location");
     }
 
-    private static ZooEntry? ClientSwitch(ZooConfiguration zoo) =>
+    /// <summary>Returns the setting that enables TLS for clients, if there is one.</summary>
+    public static ZooEntry? ClientSwitch(ZooConfiguration zoo) =>
         zoo["secureClientPort"] ?? (zoo["client.portUnification"] is { IsTrue: true } shared ? shared : null);
 
     private static void ApplyClients(ZooConfiguration zoo, bool verifiesHosts)

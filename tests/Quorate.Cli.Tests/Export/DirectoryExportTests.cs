@@ -1,5 +1,6 @@
 using System.Security.Cryptography;
 using System.Text.Json;
+using System.Text.RegularExpressions;
 using Quorate.Cli.Export;
 using Quorate.Cli.Tests.Restore;
 using Quorate.Migration.Export;
@@ -54,6 +55,36 @@ public sealed class DirectoryExportTests
         await File.AppendAllTextAsync(zooCfg, "digest.enabled=false\n");
         Assert.Equal(0, TestedCommand.Run("export", "--zookeeper-dir", target, "--zoo-cfg", zooCfg).Code);
         Assert.Equal((true, false), (complete.DigestVerified, ZooKeeperImage.Read(target, target).DigestVerified));
+    }
+
+    [Fact]
+    [Trait("Tier", "Slow")]
+    public async Task Schemes_for_which_zoo_cfg_has_no_provider_are_reported()
+    {
+        await using var cluster = SampleData.CreateCluster();
+        var options = cluster.Options("zk/quorate");
+        (options.Compatibility.SaslAcls, options.Compatibility.X509) = (true, true);
+        var member = cluster.Start(options);
+        await using (var client = await cluster.ConnectAsync(member))
+        {
+            await using var session = client.Session();
+            ZnodeAcl[] acl = [new(ZnodeAcl.All, "sasl", "ann"), new(ZnodeAcl.All, "x509", "CN=ann")];
+            Assert.Equal(0, (await session.SendAsync(ZnodeRequest.Create(new("/a", [], acl)))).Error);
+        }
+        await member.DisposeAsync();
+
+        Assert.Equal(["sasl", "x509"], SchemesReportedWith("plain", ""));
+        Assert.Equal(["x509"], SchemesReportedWith("sasl", "authProvider.1=org.apache.zookeeper.server.auth.SASLAuthenticationProvider"));
+        Assert.Equal(["sasl"], SchemesReportedWith("tls", "secureClientPort=2281"));
+
+        string[] SchemesReportedWith(string name, string setting)
+        {
+            string zooCfg = cluster.PathOf(name + ".cfg");
+            File.WriteAllText(zooCfg, $"dataDir={cluster.PathOf("zk").Replace('\\', '/')}\nclientPort=2181\n{setting}\n");
+            var result = InProcessCommand.Run(["export", "--zookeeper-dir", cluster.PathOf(name), "--zoo-cfg", zooCfg]);
+            Assert.True(result.Code == 0, result.Error);
+            return [.. Regex.Matches(result.Error, @"scheme '(\w+)'").Select(static match => match.Groups[1].Value)];
+        }
     }
 
     [Fact]

@@ -1,4 +1,5 @@
 using Quorate.Migration.Files;
+using Quorate.Migration.Import;
 using static Quorate.Cli.Tests.ZooKeeperFiles.ServerFiles;
 
 namespace Quorate.Cli.Tests.ZooKeeperFiles;
@@ -86,6 +87,31 @@ public sealed class ReplayTests : IDisposable
     }
 
     [Fact]
+    public void A_log_with_a_suffix_is_read_unless_the_exact_name_exists()
+    {
+        _files.WriteLog(Create(1, "/a"));
+        ulong signature = ImportReceipt.SignatureOf(_files.Root, _files.Root);
+        string log = _files.WriteLog(Create(2, "/b"), Create(3, "/c"));
+        File.Move(log, log + ".fixed");
+        Assert.Equal((3, 3), (_files.Read().Position.LastZxid, ZooKeeperPosition.Read(_files.Root, _files.Root).LastZxid));
+        Assert.Equal(signature, ImportReceipt.SignatureOf(_files.Root, _files.Root));
+
+        _files.WriteLog(Create(2, "/b"));
+        Assert.Equal(2, _files.Read().Position.LastZxid);
+        Assert.Contains(log + ".fixed is ignored", Assert.Single(_files.Read().Warnings));
+    }
+
+    [Theory]
+    [InlineData(".copy", 5)]
+    [InlineData(".tmp", 0)]
+    public void A_snapshot_with_a_suffix_is_read_unless_it_is_temporary(string suffix, long zxid)
+    {
+        string snapshot = _files.WriteSnapshot(5);
+        File.Move(snapshot, snapshot + suffix);
+        Assert.Equal(zxid, _files.Read().Position.LastZxid);
+    }
+
+    [Fact]
     public void An_empty_log_or_a_new_epoch_does_not_hide_a_gap()
     {
         _files.WriteLog(OpenSession(1));
@@ -153,6 +179,7 @@ public sealed class ReplayTests : IDisposable
         Assert.True(_files.Read().DigestVerified);
         string log = _files.WriteLog(Jute(OpenSession(1), 2, EmptyTree + 1));
         Assert.Contains($"{log} at offset 16: the data does not match", _files.Refused().Message);
+        Assert.Contains("one more write", _files.Refused().Message);
         _files.WriteLog(Transaction(2, -11, Jute(2, EmptyTree)));
         Assert.True(_files.Read().DigestVerified);
         Assert.Empty(_files.Read().Sessions);

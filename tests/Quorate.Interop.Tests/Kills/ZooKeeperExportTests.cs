@@ -31,17 +31,27 @@ public sealed class ZooKeeperExportTests
         Create(before, "/zookeeper/quota/app");
         before.CallOrThrow(Op.Create, Op.CreateBody("/zookeeper/quota/app/zookeeper_limits", "count=9,bytes=-1"u8.ToArray(), Acl.Open, 0));
         Create(before, "/zookeeper/quota/app/zookeeper_stats");
-        var expected = Dump(before, "/");
+        Create(before, "/zookeeper/quota/zookeeper_limits2");
+        string[] unloadable = ["/zookeeper/quota/zookeeper_limits", "/zookeeper/quota/zookeeper_limits2/zookeeper_limits"];
+        foreach (string path in unloadable)
+            before.CallOrThrow(Op.Create, Op.CreateBody(path, "count=99,bytes=-1"u8.ToArray(), Acl.Open, 0));
+        var expected = Dump(before, "/").FindAll(line => !IsNearUnloadable(line));
         ours[0].Kill();
 
-        Assert.Contains("extendedTypesEnabled=true", Export(ours[0], theirs[0]));
+        string warnings = Export(ours[0], theirs[0]);
+        Assert.Contains("extendedTypesEnabled=true", warnings);
         Start(theirs[0]);
         using var after = new RawSession(theirs[0].Port, lastZxid: before.LastZxid);
-        Assert.Equal(expected, Dump(after, "/"));
+        Assert.Equal(expected, Dump(after, "/").FindAll(line => !IsNearUnloadable(line)));
+        Assert.All(unloadable, path => Assert.Contains(path + " is not exported", warnings));
         Assert.Equal("/app/n0000000003", Create(after, "/app/n", Sequential));
         Assert.Contains("zk_digest_mismatches_count\t0", theirs[0].FourLetterWord("mntr"));
         after.CallOrThrow(Op.Delete, Op.PathVersion("/app/box/lock", -1));
         Wait.Until(() => after.Call(Op.Exists, Op.PathWatch("/app/box", false)).Err != 0, "the empty container is deleted");
+
+        // The stat of a parent shows that its child was left out.
+        bool IsNearUnloadable(string line) =>
+            unloadable.Any(path => (path + "/").StartsWith(line.Split(' ')[0] + "/") && line.StartsWith("/zookeeper/quota"));
     }
 
     [NeedsTheory(Needs.ZooKeeper)]

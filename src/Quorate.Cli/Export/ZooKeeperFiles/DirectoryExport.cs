@@ -89,6 +89,7 @@ internal sealed class DirectoryExport
             var report = new DirectoryExportReport(source, tree, options.Compatibility, directory.Folder)
             {
                 HasExtendedTypes = zoo?["extendedTypesEnabled"] is { IsTrue: true },
+                ProvidedSchemes = zoo is null ? [] : AccessKeys.ProvidedSchemes(zoo),
             };
             directory.Write(source.Position, report.ServerId, file => tree.Write(file, source.Position.Zxid, hasDigest, interrupted));
             report.Show(_client.IsJson(parsed));

@@ -1,5 +1,6 @@
 using System.Text.Json;
 using Quorate.Cli.Data;
+using Quorate.Cli.ZooCfg;
 using Quorate.Migration.Export;
 using Quorate.Primitives;
 using Quorate.Typed;
@@ -27,6 +28,9 @@ internal sealed class DirectoryExportReport(ExportSource source, TreeExport tree
     /// <summary>Gets whether ZooKeeper's configuration is known to enable TTL nodes.</summary>
     public bool HasExtendedTypes { get; init; }
 
+    /// <summary>Gets the optional ACL schemes for which ZooKeeper's configuration is known to have a provider.</summary>
+    public IReadOnlyList<string> ProvidedSchemes { get; init; } = [];
+
     private int SessionCount => tree.Sessions.Timeouts.Count;
 
     public void Show(bool isJson)
@@ -39,7 +43,7 @@ internal sealed class DirectoryExportReport(ExportSource source, TreeExport tree
             DataOutput.WriteLine(json => Write(json, warnings));
             return;
         }
-        Console.WriteLine($"exported {source.Machine.Tree.NodeCount} znodes at zxid 0x{source.Position.Zxid:x} to {folder}");
+        Console.WriteLine($"exported {tree.NodeCount} znodes at zxid 0x{source.Position.Zxid:x} to {folder}");
         Console.WriteLine($"sessions: {tree.Sessions.Resumable} can reconnect, {SessionCount - tree.Sessions.Resumable} will expire");
         Console.WriteLine($"Only the user {Environment.UserName} can read the files. Change their owner if ZooKeeper runs as another one.");
         if (zooCfg.DataDir.Length == 0)
@@ -58,6 +62,11 @@ internal sealed class DirectoryExportReport(ExportSource source, TreeExport tree
             yield return $"ZooKeeper needs -Djute.maxbuffer={tree.MaxBuffer} or more on every server, for the largest znode or session";
         if (tree.UsesScheme("key"))
             yield return "ACL entries of the scheme 'key' match no client of ZooKeeper";
+        foreach (var (scheme, provider) in AccessKeys.OptionalProviders)
+            if (tree.UsesScheme(scheme) && !ProvidedSchemes.Contains(scheme))
+                yield return $"ZooKeeper needs authProvider.{scheme}={provider}. Otherwise, ACL entries of the scheme '{scheme}' match no client";
+        foreach (string path in tree.OmittedPaths)
+            yield return $"{path} is not exported, because ZooKeeper cannot start with a quota that it takes for one on /";
         if (_typed.Bytes > 0)
             yield return $"ZooKeeper cannot hold maps, locks and other primitives, so they are not exported (entries: {_typed.Entries})";
         if (_groups.Length > 0)
@@ -93,7 +102,7 @@ internal sealed class DirectoryExportReport(ExportSource source, TreeExport tree
     {
         json.WriteString("directory", folder);
         json.WriteString("zxid", $"0x{source.Position.Zxid:x}");
-        json.WriteNumber("znodes", source.Machine.Tree.NodeCount);
+        json.WriteNumber("znodes", tree.NodeCount);
         json.WriteNumber("sessions", SessionCount);
         json.WriteNumber("resumableSessions", tree.Sessions.Resumable);
         json.WriteNumber("ttlNodes", tree.TtlNodes);

@@ -15,16 +15,20 @@ internal sealed class TreeExport
     private readonly ByteWriter _path = new(256);
     private readonly List<ZooKeeperAcl[]> _acls = [];
     private readonly Dictionary<int, int> _aclIndexes = [];
+    private readonly Dictionary<int, string> _omitted = [];
 
     public TreeExport(DataTree tree, ExportedSessions sessions)
     {
         _tree = tree;
         Sessions = sessions;
+        FindUnloadableQuotas();
+
         // ZooKeeper closes a session with one transaction that lists all of its nodes.
         var closingBytes = new Dictionary<long, long>();
         long largest = 0;
         foreach (int node in Nodes())
         {
+            NodeCount++;
             if (_aclIndexes.TryAdd(tree.Access(node), _acls.Count))
                 _acls.Add(Decode(tree.Acl(tree.Access(node))));
             var owner = tree.OwnerOf(node);
@@ -40,6 +44,11 @@ internal sealed class TreeExport
     }
 
     public ExportedSessions Sessions { get; }
+
+    public int NodeCount { get; }
+
+    /// <summary>Gets the paths of the nodes that are left out, because ZooKeeper could not start with them.</summary>
+    public IEnumerable<string> OmittedPaths => _omitted.Values.Order(StringComparer.Ordinal);
 
     public int TtlNodes { get; }
 
@@ -59,9 +68,25 @@ internal sealed class TreeExport
         writer.Complete(zxid, withDigest);
     }
 
-    private IEnumerable<int> Nodes()
+    /// <summary>
+    /// ZooKeeper takes a quota's target from the path up to the first "/zookeeper_limits", and exits if that is empty. This affects a
+    /// quota on the root, and on any top-level node whose name begins like that.
+    /// </summary>
+    private void FindUnloadableQuotas()
     {
-        int root = _tree.Find("/"u8);
+        foreach (int node in Subtree(_tree.Find("/zookeeper/quota"u8)))
+        {
+            if (!PathOf(node).StartsWith("/zookeeper/quota/zookeeper_limits"u8) || !PathOf(node).EndsWith("/zookeeper_limits"u8))
+                continue;
+            foreach (int omitted in Subtree(node))
+                _omitted[omitted] = Encoding.UTF8.GetString(PathOf(omitted));
+        }
+    }
+
+    private IEnumerable<int> Nodes() => Subtree(_tree.Find("/"u8)).Where(node => !_omitted.ContainsKey(node));
+
+    private IEnumerable<int> Subtree(int root)
+    {
         for (int node = root; node != 0; node = _tree.NextInSubtree(node, root))
             yield return node;
     }

@@ -70,6 +70,8 @@ internal sealed class ImageLoader(ZooKeeperDirectory directory, Action<ReadProgr
         }
         if (logs.Find(log => !File.Exists(Path.Combine(directory.LogDirectory, Path.GetFileName(log.Path)))) is { } misplaced)
             _warnings.Add($"{misplaced.Path} is not in dataLogDir. The logs of both directories are read.");
+        foreach (var copy in directory.IgnoredLogs().Where(copy => logs.Exists(log => log.Zxid == copy.Zxid)))
+            _warnings.Add($"{copy.Path} is ignored, because log.{copy.Zxid:x} exists. To read it instead, move that file away.");
     }
 
     private void RemoveOrphans(ImageTree tree, long zxid)

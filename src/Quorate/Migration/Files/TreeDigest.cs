@@ -88,7 +88,9 @@ internal sealed class TreeDigest
                 first.File,
                 first.Offset,
                 reason,
-                $"A log is missing, or this server diverged from its leader. {ZooKeeperFileException.CopyAdvice}"
+                "A healthy ZooKeeper records wrong digests after a create request with the container flag, so let it commit one more write "
+                    + "while it is otherwise idle, and try again. If the error remains, a log is missing, or this server diverged from its "
+                    + $"leader. {ZooKeeperFileException.CopyAdvice}"
             );
         }
         warnings.Add($"In {first.File} at offset {first.Offset}, {reason}. A healthy ZooKeeper can cause this, because {_explanation}.");

@@ -4,7 +4,8 @@ using System.Text.RegularExpressions;
 namespace Quorate.Migration.Files;
 
 /// <summary>A snapshot or a transaction log, with the zxid in its name.</summary>
-internal sealed record ZooKeeperFile(string Path, long Zxid, DateTime Modified);
+/// <param name="HasSuffix">Whether a person or a tool has extended the name, as in <c>log.1.fixed</c>.</param>
+internal sealed record ZooKeeperFile(string Path, long Zxid, DateTime Modified, bool HasSuffix = false);
 
 /// <summary>Finds and opens the files of one ZooKeeper server (zookeeper-files.md §1).</summary>
 internal sealed partial class ZooKeeperDirectory(string dataDir, string dataLogDir)
@@ -18,10 +19,13 @@ internal sealed partial class ZooKeeperDirectory(string dataDir, string dataLogD
         new(path, FileMode.Open, FileAccess.Read, FileShare.ReadWrite | FileShare.Delete, bufferSize: 0, FileOptions.SequentialScan);
 
     /// <summary>Lists the snapshots, oldest first.</summary>
-    public List<ZooKeeperFile> Snapshots() => List(SnapshotName(), SnapshotDirectory, LogDirectory);
+    public List<ZooKeeperFile> Snapshots() => WithoutCopies(List(SnapshotName(), SnapshotDirectory, LogDirectory));
 
     /// <summary>Lists the logs, oldest first.</summary>
-    public List<ZooKeeperFile> Logs() => List(LogName(), LogDirectory, SnapshotDirectory);
+    public List<ZooKeeperFile> Logs() => WithoutCopies(LogsAndCopies());
+
+    /// <summary>Lists the logs with a suffix that are not read, because a log with the exact name exists.</summary>
+    public IEnumerable<ZooKeeperFile> IgnoredLogs() => LogsAndCopies().Where(static log => log.HasSuffix).Except(Logs());
 
     /// <summary>Lists the logs that can contain transactions after a zxid.</summary>
     public List<ZooKeeperFile> LogsAfter(long zxid)
@@ -59,14 +63,23 @@ internal sealed partial class ZooKeeperDirectory(string dataDir, string dataLogD
         }
     }
 
+    private List<ZooKeeperFile> LogsAndCopies() => List(LogName(), LogDirectory, SnapshotDirectory);
+
+    private static List<ZooKeeperFile> WithoutCopies(List<ZooKeeperFile> files)
+    {
+        var exact = files.Where(static file => !file.HasSuffix).Select(static file => file.Zxid).ToHashSet();
+        return files.FindAll(file => !file.HasSuffix || !exact.Contains(file.Zxid));
+    }
+
     private static List<ZooKeeperFile> List(Regex names, params string[] directories)
     {
         var files = new List<ZooKeeperFile>();
         foreach (var file in directories.Distinct().SelectMany(FilesIn))
         {
-            var digits = names.Match(file.Name).Groups[1].ValueSpan;
+            var parts = names.Match(file.Name).Groups;
+            var digits = parts[1].ValueSpan;
             if (long.TryParse(digits, NumberStyles.AllowHexSpecifier, CultureInfo.InvariantCulture, out long zxid) && zxid >= 0)
-                files.Add(new ZooKeeperFile(file.FullName, zxid, file.LastWriteTimeUtc));
+                files.Add(new ZooKeeperFile(file.FullName, zxid, file.LastWriteTimeUtc, parts[2].Success));
         }
         return [.. files.OrderBy(file => file.Zxid).ThenBy(file => file.Modified)];
     }
@@ -89,9 +102,10 @@ internal sealed partial class ZooKeeperDirectory(string dataDir, string dataLogD
 
     private static string Versioned(string directory) => Path.GetFullPath(Path.Combine(directory, "version-2"));
 
-    [GeneratedRegex(@"^snapshot\.([0-9a-fA-F]+)(?:\.gz|\.snappy)?$")]
+    /// <summary>ZooKeeper writes a snapshot from its leader under the suffix .tmp, and relies on it only after renaming it.</summary>
+    [GeneratedRegex(@"^snapshot\.([0-9a-fA-F]+)(?:\.gz|\.snappy)?(\..*)?(?<!\.tmp)$")]
     private static partial Regex SnapshotName();
 
-    [GeneratedRegex(@"^log\.([0-9a-fA-F]+)$")]
+    [GeneratedRegex(@"^log\.([0-9a-fA-F]+)(\..*)?$")]
     private static partial Regex LogName();
 }

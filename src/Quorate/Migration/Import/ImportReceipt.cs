@@ -10,10 +10,11 @@ namespace Quorate.Migration.Import;
 internal sealed record ImportReceipt(string DataDir, string DataLogDir, ulong Signature, ImportedState State)
 {
     /// <summary>Hashes the names and modification times of ZooKeeper's snapshots and logs, without opening them.</summary>
+    /// <remarks>A running ZooKeeper writes no file with a suffix, and the receipts of release 0.2.0 do not cover such files.</remarks>
     public static ulong SignatureOf(string dataDir, string dataLogDir)
     {
         var print = new Fingerprint();
-        foreach (var file in new ZooKeeperDirectory(dataDir, dataLogDir).AllFiles())
+        foreach (var file in new ZooKeeperDirectory(dataDir, dataLogDir).AllFiles().Where(static file => !file.HasSuffix))
         {
             print.Add(Encoding.UTF8.GetBytes(file.Path));
             print.Add(file.Modified.Ticks);
