@@ -7,6 +7,7 @@ using Quorate.Cli.Data;
 using Quorate.Cli.Dev;
 using Quorate.Cli.Export;
 using Quorate.Cli.Keys;
+using Quorate.Cli.Locking;
 using Quorate.Cli.Operate;
 using Quorate.Cli.Prompt;
 using Quorate.Cli.Recover;
@@ -27,8 +28,16 @@ internal static class Program
 {
     public const int UsageError = 2;
 
+    public static int Main(string[] args) => CommandProcess.Run(() => Run(args));
+
     /// <summary>Runs a command. A member does not load the other commands, which would cost it startup time and memory.</summary>
-    public static int Main(string[] args) => args is ["serve", ..] ? Run(RootOf(ServeCommand.Create()), args) : RunAny(args);
+    internal static int Run(string[] args) =>
+        args switch
+        {
+            ["serve", ..] => Run(RootOf(ServeCommand.Create()), args),
+            [LockGuard.Argument, var pipe, var name, _, ..] => LockGuard.Run(pipe, name, args[3..]),
+            _ => RunAny(args),
+        };
 
     private static int RunAny(string[] args)
     {
@@ -93,8 +102,9 @@ internal static class Program
     private static string Describe(Exception unexpected) =>
         Environment.GetEnvironmentVariable(EnvironmentSettings.StackTrace) is { Length: > 0 }
             ? unexpected.ToString()
-            : $"{unexpected.Message.ReplaceLineEndings(" ")} "
-                + $"({unexpected.GetType().Name}; {EnvironmentSettings.StackTrace}=1 shows the stack trace)";
+            : ResourceLimits.Describe(unexpected)
+                ?? $"{unexpected.Message.ReplaceLineEndings(" ")} "
+                    + $"({unexpected.GetType().Name}; {EnvironmentSettings.StackTrace}=1 shows the stack trace)";
 
     internal static int Fail(string message, int code = UsageError)
     {
@@ -112,6 +122,10 @@ internal static class Program
         catch (CommandException error)
         {
             return Fail(error.Message, error.Code);
+        }
+        catch (OutputException failure)
+        {
+            return Fail(failure.Message, 1);
         }
         catch (Exception unexpected)
         {

@@ -10,7 +10,7 @@ internal static class UserConfirmation
     {
         if (Console.IsInputRedirected)
             throw new CommandException($"{otherwise}: pass --yes to confirm");
-        Console.Write($"{warning}Continue? (yes/no) ");
+        Console.Error.Write($"{warning}Continue? (yes/no) ");
         if (!string.Equals(Console.ReadLine()?.Trim(), "yes", StringComparison.OrdinalIgnoreCase))
             throw new CommandException(otherwise);
     }

@@ -83,7 +83,7 @@ internal sealed class ClientCommandOptions
         {
             throw _servers.Invalid(parsed, wrong.Message);
         }
-        catch (ArgumentException wrong)
+        catch (ArgumentException wrong) when (!ResourceLimits.IsFileTooLarge(wrong))
         {
             string message = wrong.Message.ReplaceLineEndings(" ");
             string named = $" (Parameter '{wrong.ParamName}')";

@@ -1,5 +1,6 @@
 using System.Text;
 using System.Text.Json;
+using Quorate.Commands;
 using Quorate.Http.Data;
 
 namespace Quorate.Cli.Data;
@@ -30,7 +31,9 @@ internal static class DataOutput
 
     private static void WriteLine(byte[] bytes)
     {
-        using var output = Console.OpenStandardOutput();
-        output.Write([.. bytes, (byte)'\n']);
+        if (Console.IsOutputRedirected)
+            StandardStreams.Output.Write([.. bytes, (byte)'\n']);
+        else
+            Console.WriteLine(Encoding.UTF8.GetString(bytes));
     }
 }

@@ -126,7 +126,7 @@ internal static class GossipCommand
         var options = new ClientCommandOptions(command, hasGroup: true);
         command.SetAction(parsed =>
             options
-                .RunAsync(parsed, client => Interrupt.RunAsync(async interrupted =>
+                .RunAsync(parsed, client => Interrupt.FollowAsync(async interrupted =>
                     {
                         await foreach (
                             var (key, seen) in MapOf(options.GossipOf(parsed, client), parsed, name, keyType).WatchAsync(interrupted)

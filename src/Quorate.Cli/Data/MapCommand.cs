@@ -150,7 +150,7 @@ internal static class MapCommand
                         KeyType,
                         default
                     );
-                    return await Interrupt.RunAsync(async interrupted =>
+                    return await Interrupt.FollowAsync(async interrupted =>
                     {
                         await foreach (var change in map.Part(parsed.GetValue(prefix)!).WatchAsync(interrupted))
                             if (options.IsJson(parsed))

@@ -61,7 +61,7 @@ internal static class MessageCommands
                 .RunAsync(parsed, async client =>
                 {
                     await client.ConnectAsync(); // reports an unreachable cluster at once
-                    return await Interrupt.RunAsync(async interrupted =>
+                    return await Interrupt.FollowAsync(async interrupted =>
                     {
                         var messages = await client.Messages.SubscribeAsync<byte[]>(parsed.GetValue(topic)!, interrupted);
                         await foreach (var message in messages)

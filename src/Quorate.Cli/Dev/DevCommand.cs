@@ -42,46 +42,48 @@ internal static class DevCommand
             set,
         };
         command.SetAction(parsed =>
-            Interrupt.Run(async cancelled =>
-            {
-                string chosen = new QuorateOptions { Protocol = parsed.GetValue(protocol)! }.Protocol;
-                int count = parsed.GetValue(nodes) ?? GroupProtocol.Find(chosen, new AgreementOptions())?.MinMembersForOneFault ?? 3;
-                if (count is < 1 or > Limits.MaxVoters)
-                    throw new CommandException($"--nodes: '{count}' is not allowed; it must be a number from 1 to {Limits.MaxVoters}");
-                foreach (var port in new[] { zookeeper, peer, http })
-                    if (parsed.GetValue(port) < 1 || parsed.GetValue(port) + count - 1 > 65535)
-                        throw new CommandException(
-                            $"{port.Name}: {parsed.GetValue(port)} is not the start of a valid range of {count} ports"
-                        );
-                string[] sets =
-                [
-                    .. chosen == "raft" ? [] : new[] { "protocol=" + chosen },
-                    .. (parsed.GetValue(set) ?? []).Select(NormalizeSetting),
-                ];
-                if (sets.Any(s => s is "totem=agreed" or "totem=safe"))
-                    sets = ["storage=memory", .. sets]; // a standalone ring stores nothing
-                var cluster = new LocalCluster(
-                    count,
-                    Path.GetFullPath(parsed.GetValue(data)!),
-                    parsed.GetValue(zookeeper),
-                    parsed.GetValue(peer),
-                    parsed.GetValue(http),
-                    sets
-                );
-                if (
-                    LocalKeys.AreNeededBy(chosen)
-                    && (new QuorateOptions { Protocol = chosen, Keys = cluster.KeysFile }.Check() ?? KeyedGroup.RefusalOf(count))
-                        is { } error
-                )
-                    throw new CommandException(error);
-                var activity = parsed.GetValue(demo) ? Demo.For(cluster, sets) : null;
-                if (parsed.GetValue(fresh))
-                    cluster.DeleteData();
-                cluster.CreateKeys();
-                return await new DevSession(cluster, activity).RunAsync(cancelled);
-            })
-        );
+        {
+            string chosen = new QuorateOptions { Protocol = parsed.GetValue(protocol)! }.Protocol;
+            int count = parsed.GetValue(nodes) ?? GroupProtocol.Find(chosen, new AgreementOptions())?.MinMembersForOneFault ?? 3;
+            if (count is < 1 or > Limits.MaxVoters)
+                throw new CommandException($"--nodes: '{count}' is not allowed; it must be a number from 1 to {Limits.MaxVoters}");
+            foreach (var port in new[] { zookeeper, peer, http })
+                if (parsed.GetValue(port) < 1 || parsed.GetValue(port) + count - 1 > 65535)
+                    throw new CommandException($"{port.Name}: {parsed.GetValue(port)} is not the start of a valid range of {count} ports");
+            string[] sets =
+            [
+                .. chosen == "raft" ? [] : new[] { "protocol=" + chosen },
+                .. (parsed.GetValue(set) ?? []).Select(NormalizeSetting),
+            ];
+            if (sets.Any(s => s is "totem=agreed" or "totem=safe"))
+                sets = ["storage=memory", .. sets]; // a standalone ring stores nothing
+            var cluster = new LocalCluster(
+                count,
+                Path.GetFullPath(parsed.GetValue(data)!),
+                parsed.GetValue(zookeeper),
+                parsed.GetValue(peer),
+                parsed.GetValue(http),
+                sets
+            );
+            if (
+                LocalKeys.AreNeededBy(chosen)
+                && (new QuorateOptions { Protocol = chosen, Keys = cluster.KeysFile }.Check() ?? KeyedGroup.RefusalOf(count)) is { } error
+            )
+                throw new CommandException(error);
+            var activity = parsed.GetValue(demo) ? Demo.For(cluster, sets) : null;
+            if (parsed.GetValue(fresh))
+                cluster.DeleteData();
+            cluster.CreateKeys();
+            return Run(new DevSession(cluster, activity));
+        });
         return command;
+    }
+
+    private static int Run(DevSession session)
+    {
+        using var interrupt = new Interrupt();
+        int code = StandardStreams.WhileOutputWorksAsync(session.RunAsync, interrupt.Token).GetAwaiter().GetResult();
+        return code == 0 ? interrupt.ServerExitCode : code;
     }
 
     /// <summary>Normalizes NAME=VALUE to the spelling of the settings table. Rules of a pbft group are returned unchanged.</summary>

@@ -1,3 +1,5 @@
+using Quorate.Commands;
+
 namespace Quorate.Cli.Dev;
 
 /// <summary>
@@ -11,9 +13,10 @@ internal static class DevLog
         !Console.IsOutputRedirected && string.IsNullOrEmpty(Environment.GetEnvironmentVariable("NO_COLOR"));
 
     /// <summary>Prints a line of the member with this index, or of the command itself if it is -1.</summary>
+    /// <remarks>A failure does not throw, so that the members are still stopped in order.</remarks>
     public static void Line(int index, string text)
     {
         string name = (index < 0 ? "dev" : $"n{index + 1}").PadRight(3);
-        Console.WriteLine(s_colored ? $"\e[{(index < 0 ? "1" : s_colors[index])}m{name}\e[0m | {text}" : $"{name} | {text}");
+        Output.Line(s_colored ? $"\e[{(index < 0 ? "1" : s_colors[index])}m{name}\e[0m | {text}" : $"{name} | {text}");
     }
 }

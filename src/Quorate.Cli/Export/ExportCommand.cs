@@ -2,7 +2,6 @@ using System.CommandLine;
 using Quorate.Cli.Data;
 using Quorate.Client;
 using Quorate.Commands;
-using Quorate.Storage.FileSystem;
 using Quorate.Wire;
 
 namespace Quorate.Cli.Export;
@@ -43,30 +42,23 @@ internal sealed class ExportCommand
             ?? throw new CommandException("specify FILE, or --zookeeper-dir DIR (see: quorate export --help)");
         if (_source.Of(parsed) is (null, null, null))
             throw new CommandException("specify what to export: --map NAME, --group NAME or --path PATH");
-        if (name.Length == 0 || Path.GetDirectoryName(Path.GetFullPath(name)) is "/dev" or "/dev/fd")
-            throw new CommandException("FILE: must be the name of a regular file, or - for standard output");
-        try
-        {
-            using var file = name == "-" ? null : new AtomicFile(name);
-            await using var output = file?.Stream ?? Console.OpenStandardOutput();
-            return await _client.RunAsync(parsed, async client =>
-            {
-                var (entries, skipped) = await Task.Run(() => WriteAsync(parsed, (ConnectedClient)client, output)).WaitAsync(interrupted);
-                file?.Commit();
-                await (file is null ? Console.Error : Console.Out).WriteLineAsync(
-                    _client.IsJson(parsed)
-                        ? $$"""{"entries":{{entries}},"skipped":{{skipped}}}"""
-                        : $"exported {entries} {(entries == 1 ? "entry" : "entries")}{(skipped > 0 ? $", skipped {skipped}" : "")}"
-                );
-                return 0;
-            });
-        }
-        catch (Exception failure) when (failure is IOException or UnauthorizedAccessException)
-        {
-            string reason = failure is DirectoryNotFoundException ? "the directory does not exist" : failure.Message;
-            throw new CommandException($"cannot write {(name == "-" ? "to standard output" : name)}: {reason}", 1);
-        }
+        if (name.Length == 0)
+            throw new CommandException("FILE: must be the name of a file, or - for standard output");
+        return await OutputFile.WriteAsync(name, writeThrough: false, file => ExportAsync(parsed, file, interrupted), interrupted);
     }
+
+    private Task<int> ExportAsync(ParseResult parsed, OutputFile file, CancellationToken interrupted) =>
+        _client.RunAsync(parsed, async client =>
+        {
+            var (entries, skipped) = await Task.Run(() => WriteAsync(parsed, (ConnectedClient)client, file.Stream)).WaitAsync(interrupted);
+            file.Commit();
+            await file.Summary.WriteLineAsync(
+                _client.IsJson(parsed)
+                    ? $$"""{"entries":{{entries}},"skipped":{{skipped}}}"""
+                    : $"exported {entries} {(entries == 1 ? "entry" : "entries")}{(skipped > 0 ? $", skipped {skipped}" : "")}"
+            );
+            return 0;
+        });
 
     private async Task<(long Entries, long Skipped)> WriteAsync(ParseResult parsed, ConnectedClient client, Stream output)
     {

@@ -55,8 +55,8 @@ internal sealed class LoadCommand
         if (parsed.GetValue(_replace) && parsed.GetValue(_merge))
             throw new CommandException("--replace cannot be combined with --merge");
         string name = parsed.GetValue(_file)!;
-        string shown = name == "-" ? "standard input" : name;
-        await using var input = await OpenAsync(name, shown, interrupted);
+        string shown = InputFile.NameOf(name);
+        await using var input = await Task.Run(() => InputFile.OpenSeekable(name)).WaitAsync(interrupted);
         string incomplete = $"The load is incomplete: run it again with {(parsed.GetValue(_merge) ? "--merge" : "--replace")}";
         bool isWriting = false;
         try
@@ -70,7 +70,7 @@ internal sealed class LoadCommand
         }
         catch (OperationCanceledException) when (isWriting)
         {
-            throw new CommandException($"interrupted. {incomplete}", 130);
+            throw new CommandException($"interrupted. {incomplete}", Interrupt.Interrupted);
         }
 
         async Task<int> LoadAsync(ConnectedClient client)
@@ -149,27 +149,5 @@ internal sealed class LoadCommand
                 : $"{(parsed.GetValue(_dryRun) ? "would load" : "loaded")} {file.Entries} {(file.Entries == 1 ? "entry" : "entries")} "
                     + $"into {destination}{(file.Skipped > 0 ? $"; the export skipped {file.Skipped}" : "")}"
         );
-    }
-
-    /// <summary>Opens the input for several passes. A pipe is copied to a private temporary file.</summary>
-    private static async Task<Stream> OpenAsync(string name, string shown, CancellationToken interrupted)
-    {
-        try
-        {
-            if (name != "-" && Directory.Exists(name))
-                throw new IOException("it is a directory");
-            var input = name == "-" ? Console.OpenStandardInput() : File.OpenRead(name);
-            if (input.CanSeek)
-                return input;
-            await using var pipe = input;
-            var copy = new FileStream(Path.GetTempFileName(), FileMode.Open, FileAccess.ReadWrite, FileShare.Delete, bufferSize: 0);
-            File.Delete(copy.Name); // the data stays readable until the stream is closed or the process ends
-            await pipe.CopyToAsync(copy, interrupted).WaitAsync(interrupted);
-            return copy;
-        }
-        catch (Exception failure) when (failure is IOException or UnauthorizedAccessException or ArgumentException)
-        {
-            throw new CommandException($"cannot read {shown}: {failure.Message}");
-        }
     }
 }

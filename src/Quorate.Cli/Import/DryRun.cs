@@ -125,7 +125,7 @@ internal sealed class DryRun(QuorateOptions options, string temporary, Func<stri
         }
         catch (OutOfMemoryException)
         {
-            _report.Problems.Add("The data does not fit into the memory of this process. Run the command with more memory.");
+            _report.Problems.Add(HeapLimit.ExceededBy("The data") + ".");
         }
     }
 

@@ -120,8 +120,9 @@ internal static class UserCommand
 
     private static string ReadHidden()
     {
+        const char EndOfInput = '\u0004'; // Ctrl-D
         var typed = new StringBuilder();
-        while (Console.ReadKey(intercept: true) is { Key: not ConsoleKey.Enter } key)
+        while (Console.ReadKey(intercept: true) is { Key: not ConsoleKey.Enter, KeyChar: not EndOfInput } key)
         {
             if (key.Key != ConsoleKey.Backspace)
                 typed.Append(key.KeyChar);
@@ -140,7 +141,7 @@ internal static class UserCommand
     {
         try
         {
-            string target = new FileInfo(path) is { LinkTarget: not null } link ? link.ResolveLinkTarget(true)!.FullName : path;
+            string target = FileTarget.RegularFileAt(path);
             bool exists = File.Exists(target);
             bool isKnown = exists && UsersFile.Read(target).ContainsKey(name); // throws if the file is malformed
             if (user is null && !isKnown)
@@ -154,27 +155,19 @@ internal static class UserCommand
         {
             throw new CommandException(wrong.Message);
         }
-        catch (Exception no) when (no is IOException or UnauthorizedAccessException or DiskException)
+        catch (Exception no) when (no is DiskException || ResourceLimits.IsFileFailure(no))
         {
-            throw new CommandException($"{path}: {no.Message}");
+            throw new CommandException($"{path}: {ResourceLimits.Describe(no) ?? no.Message}");
         }
     }
 
     private static void Write(string path, List<string> lines, bool exists)
     {
-        string next = path + ".new";
-        var options = new FileStreamOptions { Mode = FileMode.CreateNew, Access = FileAccess.Write };
-        if (!OperatingSystem.IsWindows())
-            options.UnixCreateMode = UnixFileMode.UserRead | UnixFileMode.UserWrite;
-        File.Delete(next);
-        using (var file = new FileStream(next, options))
-        {
-            file.Write(Encoding.UTF8.GetBytes(string.Concat(lines.Select(line => line + Environment.NewLine))));
-            DurableSync.File(file);
-        }
+        using var interrupt = new Interrupt(); // a signal must not leave the temporary file behind
+        using var file = new AtomicFile(path);
+        file.Stream.Write(Encoding.UTF8.GetBytes(string.Concat(lines.Select(line => line + Environment.NewLine))));
         if (exists && !OperatingSystem.IsWindows())
-            File.SetUnixFileMode(next, File.GetUnixFileMode(path));
-        File.Move(next, path, overwrite: true);
-        DurableSync.Directory(Path.GetDirectoryName(Path.GetFullPath(path))!); // a removed user must not return after a power loss
+            File.SetUnixFileMode(file.Stream.SafeFileHandle, File.GetUnixFileMode(path));
+        file.Commit();
     }
 }

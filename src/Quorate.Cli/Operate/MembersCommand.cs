@@ -45,7 +45,7 @@ internal static class MembersCommand
     }
 
     private static int List(HttpTargets targets, bool json) =>
-        Interrupt.Run(async _ =>
+        Interrupt.RunUncancelable(async () =>
         {
             string text = await MemberHttpClient.ReadAsync(targets, "/api/members");
             if (json)
@@ -77,7 +77,7 @@ internal static class MembersCommand
 
     /// <summary>Posts a request and prints "done".</summary>
     public static int Post(HttpTargets targets, string path) =>
-        Interrupt.Run(async _ =>
+        Interrupt.RunUncancelable(async () =>
         {
             await MemberHttpClient.PostToLeaderAsync(targets, path);
             Console.WriteLine("done");
@@ -198,7 +198,7 @@ internal static class MembersCommand
             without,
         };
         command.SetAction(parsed =>
-            Interrupt.Run(async _ =>
+            Interrupt.RunUncancelable(async () =>
             {
                 string said = string.Join(' ', parsed.GetValue(line) ?? []);
                 int? gone = parsed.GetValue(without);
@@ -227,7 +227,7 @@ internal static class MembersCommand
                 + "faulty members tolerated. Their responses must match."
         );
         command.SetAction(parsed =>
-            Interrupt.Run(async _ =>
+            Interrupt.RunUncancelable(async () =>
             {
                 var answers = await MemberHttpClient.PostToEachAsync(http.Of(parsed), Members + "keys");
                 foreach (var (member, done, said) in answers)

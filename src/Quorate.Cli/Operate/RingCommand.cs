@@ -25,32 +25,35 @@ internal static class RingCommand
             json,
         };
         command.SetAction(parsed =>
-            Interrupt.Run(async cancelled =>
-            {
-                if (MemberHttpClient.Parse(parsed.GetValue(http)!) is not [var member])
-                    throw new CommandException("--http: specify exactly one member");
-                var handler = new SocketsHttpHandler { UseProxy = false, ConnectTimeout = TimeSpan.FromSeconds(3) };
-                using var client = new HttpClient(handler) { Timeout = Timeout.InfiniteTimeSpan };
-                var where = member.UriOf("/ring");
-                var failed = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
-                try
+            Interrupt
+                .FollowAsync(async cancelled =>
                 {
-                    using var response = await client.GetAsync(where, HttpCompletionOption.ResponseHeadersRead, cancelled);
-                    if (!response.IsSuccessStatusCode)
-                        throw new CommandException(
-                            $"{member}: the member does not run a standalone ring (serve --protocol totem --storage memory --totem agreed)",
-                            1
-                        );
-                    // A read of standard input cannot be canceled, so it runs on a background thread.
-                    new Thread(() => Send(client, where, failed)) { IsBackground = true, Name = "input" }.Start();
-                    await await Task.WhenAny(ShowAsync(response, parsed.GetValue(json), cancelled), failed.Task);
-                }
-                catch (Exception error) when (error is HttpRequestException or IOException)
-                {
-                    throw new CommandException($"{member}: {error.Message}", 1);
-                }
-                throw new CommandException($"{member}: the connection was closed", 1);
-            })
+                    if (MemberHttpClient.Parse(parsed.GetValue(http)!) is not [var member])
+                        throw new CommandException("--http: specify exactly one member");
+                    var handler = new SocketsHttpHandler { UseProxy = false, ConnectTimeout = TimeSpan.FromSeconds(3) };
+                    using var client = new HttpClient(handler) { Timeout = Timeout.InfiniteTimeSpan };
+                    var where = member.UriOf("/ring");
+                    var failed = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+                    try
+                    {
+                        using var response = await client.GetAsync(where, HttpCompletionOption.ResponseHeadersRead, cancelled);
+                        if (!response.IsSuccessStatusCode)
+                            throw new CommandException(
+                                $"{member}: the member does not run a standalone ring (serve --protocol totem --storage memory --totem agreed)",
+                                1
+                            );
+                        // A read of standard input cannot be canceled, so it runs on a background thread.
+                        new Thread(() => Send(client, where, failed)) { IsBackground = true, Name = "input" }.Start();
+                        await await Task.WhenAny(ShowAsync(response, parsed.GetValue(json), cancelled), failed.Task);
+                    }
+                    catch (Exception error) when (error is HttpRequestException or IOException)
+                    {
+                        throw new CommandException($"{member}: {error.Message}", 1);
+                    }
+                    throw new CommandException($"{member}: the connection was closed", 1);
+                })
+                .GetAwaiter()
+                .GetResult()
         );
         return command;
     }

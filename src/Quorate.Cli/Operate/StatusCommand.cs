@@ -18,7 +18,7 @@ internal static class StatusCommand
         var command = new Command("status", "Show the status of a member and its cluster.") { json, verbose, safeToStop };
         var http = new HttpCommandOptions(command);
         command.SetAction(parsed =>
-            Interrupt.Run(async _ =>
+            Interrupt.RunUncancelable(async () =>
             {
                 var targets = http.Of(parsed);
                 bool passed = targets.Failures.Count == 0;

@@ -1,6 +1,7 @@
 using System.CommandLine;
 using System.Globalization;
 using Quorate.Cli.Data;
+using Quorate.Cli.Locking;
 using Quorate.Cli.Operate;
 using Quorate.Commands;
 
@@ -69,6 +70,11 @@ internal static class ShellCommand
                     break;
                 case var words:
                     code = Run(root, ShellWords.AsCommand(words));
+                    // Only Ctrl-C at the prompt's terminal is meant for the command alone.
+                    if (Interrupt.TakeLastSignal() is > 0 and var signal && (piped is not null || signal != Signals.Interrupt))
+                        return Interrupt.ExitCodeFor(signal);
+                    if (StandardStreams.Output.Failure.IsCompleted)
+                        return 1;
                     break;
             }
         }

@@ -90,7 +90,7 @@ internal static class BackupVerifyCommand
         }
         catch (Exception failure) when (failure is InvalidDataException or IOException)
         {
-            throw new CommandException($"{BackupInput.NameOf(file)}: {DataOutput.Sanitize(failure.Message)}", 1);
+            throw new CommandException($"{InputFile.NameOf(file)}: {DataOutput.Sanitize(failure.Message)}", 1);
         }
     }
 }

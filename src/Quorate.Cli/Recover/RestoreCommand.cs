@@ -76,9 +76,8 @@ internal static class RestoreCommand
         try
         {
             restore.Validate(); // before a pipe is consumed
-            using var input = BackupInput.Open(file);
-            using var copy = input.CanSeek ? null : BackupInput.Spool(input);
-            return restore.Run(copy ?? input);
+            using var input = BackupInput.OpenSeekable(file);
+            return restore.Run(input);
         }
         catch (StorageRefusal refusal)
         {
@@ -86,7 +85,7 @@ internal static class RestoreCommand
         }
         catch (InvalidDataException invalid)
         {
-            throw new CommandException($"{BackupInput.NameOf(file)}: {DataOutput.Sanitize(invalid.Message)}", 1);
+            throw new CommandException($"{InputFile.NameOf(file)}: {DataOutput.Sanitize(invalid.Message)}", 1);
         }
         catch (Exception failure) when (failure is DiskException or IOException or UnauthorizedAccessException)
         {

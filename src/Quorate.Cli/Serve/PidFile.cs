@@ -12,17 +12,30 @@ internal sealed class PidFile(string path) : IDisposable
         if (path.Length == 0)
             return null;
         string id = Environment.ProcessId.ToString(CultureInfo.InvariantCulture);
-        string part = path + "." + id;
         try
         {
-            File.WriteAllText(part, id + "\n");
-            File.Move(part, path, overwrite: true);
+            string target = FileTarget.RegularFileAt(path);
+            Replace(target, target + "." + id, id + "\n");
+            return new PidFile(target);
         }
-        catch (Exception error) when (error is IOException or UnauthorizedAccessException)
+        catch (Exception error) when (ResourceLimits.IsFileFailure(error))
         {
-            throw new CommandException($"--pid-file {path}: {error.Message}");
+            throw new CommandException($"--pid-file {path}: {ResourceLimits.Describe(error) ?? error.Message}");
         }
-        return new PidFile(path);
+    }
+
+    private static void Replace(string path, string temporary, string text)
+    {
+        try
+        {
+            File.WriteAllText(temporary, text);
+            File.Move(temporary, path, overwrite: true);
+        }
+        finally
+        {
+            if (File.Exists(temporary))
+                File.Delete(temporary);
+        }
     }
 
     public void Dispose()

@@ -37,10 +37,10 @@ internal static class Server
             options.Notices = given;
             var ended = await RunOnceAsync(options, interrupt);
             if (ended is null)
-                return 0;
+                return interrupt.ServerExitCode;
             bool beginsAnew = ended is DiskException { Failure: DiskFailure.OlderCopy } && !interrupt.Token.IsCancellationRequested;
             if (!beginsAnew)
-                return Program.Fail(ended.Message.ReplaceLineEndings(" "), 1);
+                return Program.Fail(ResourceLimits.Describe(ended) ?? ended.Message.ReplaceLineEndings(" "), 1);
         }
     }
 
@@ -161,9 +161,7 @@ internal static class Server
     private static void StopWhenInputCloses(Interrupt interrupt) =>
         new Thread(() =>
         {
-            byte[] drop = new byte[256];
-            using var input = Console.OpenStandardInput();
-            while (input.Read(drop) > 0) { }
+            while (Console.In.Read() >= 0) { }
             interrupt.Raise("the parent process exited");
         })
         {

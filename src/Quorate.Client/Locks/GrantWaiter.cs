@@ -56,6 +56,9 @@ internal class GrantWaiter(PartitionClient client, PrimitiveKind kind, string na
 
     public bool IsHeld => Volatile.Read(ref _end) == 0 && _lease is { IsAlive: true } && ClientClock.Micros() < HeldUntil;
 
+    /// <summary>Gets the time on the <see cref="ClientClock"/> at which the grant ends unless it is extended, or 0 if it has ended.</summary>
+    public long EndsAt => IsHeld ? Math.Clamp(_lease!.Until, 0, HeldUntil) : 0;
+
     /// <summary>Gets whether it has ended without being released, even if <see cref="Lost"/> has not fired yet.</summary>
     public bool IsLost => !IsHeld && !_wasReleased;
 

@@ -9,6 +9,9 @@ internal sealed class Lease(long until)
     private const long Expired = long.MinValue;
     private long _until = until;
 
+    /// <summary>Gets the time until which the lease has been extended.</summary>
+    public long Until => Interlocked.Read(ref _until);
+
     public bool IsAlive
     {
         get

@@ -1,5 +1,6 @@
 using System.Diagnostics;
 using System.Globalization;
+using System.Text;
 using Quorate.Runtime.Membership;
 using Quorate.Runtime.Signatures;
 
@@ -86,9 +87,10 @@ internal sealed class LocalCluster(int count, string directory, int zookeeperPor
     public Process Start(int index, params IReadOnlyList<string> under)
     {
         System.IO.Directory.CreateDirectory(directory);
-        string[] command = [.. under, Environment.ProcessPath!, .. Arguments(index)];
+        string[] command = [.. under, .. CommandProcess.Self, .. Arguments(index)];
         var start = new ProcessStartInfo(command[0], command[1..]);
         start.RedirectStandardInput = start.RedirectStandardOutput = start.RedirectStandardError = true;
+        start.StandardOutputEncoding = start.StandardErrorEncoding = Encoding.UTF8;
         // Per-member settings must not be inherited from the environment.
         foreach (string key in start.Environment.Keys.Where(IsPerMemberSetting).ToArray())
             start.Environment.Remove(key);

@@ -112,7 +112,8 @@ internal sealed class BackupBench(LocalBenchCluster members, int entries, int pa
     private async Task RunCommandAsync(string[] arguments, CancellationToken cancelled)
     {
         var clock = Stopwatch.StartNew();
-        var start = new ProcessStartInfo(Environment.ProcessPath!, arguments);
+        string[] line = [.. CommandProcess.Self, .. arguments];
+        var start = new ProcessStartInfo(line[0], line[1..]);
         start.RedirectStandardOutput = start.RedirectStandardError = true;
         using var process = Process.Start(start)!;
         using var stopping = cancelled.Register(process.Kill);

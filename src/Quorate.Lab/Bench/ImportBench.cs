@@ -55,7 +55,7 @@ internal sealed class ImportBench(string folder, int nodes, int members, bool is
         string[] files = [.. Enumerable.Range(0, members).Select(CreateServer)];
         if (!isJson)
             Console.WriteLine($"{"", -12}{"first write", 14}{"all servers", 14}{"peak memory per server", 26}");
-        string[] serve = [Environment.ProcessPath!, "serve", "--until-input-ends", "--import", "--zoo-cfg"];
+        string[] serve = [.. CommandProcess.Self, "serve", "--until-input-ends", "--import", "--zoo-cfg"];
         await MeasureAsync("Quorate", serve, files, cancelled);
         // ZooKeeper runs last, because it changes its files.
         if (ZooKeeperEnsemble.Missing() is { } missing)

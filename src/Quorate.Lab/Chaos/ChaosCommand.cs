@@ -13,6 +13,9 @@ namespace Quorate.Lab.Chaos;
 /// </summary>
 internal static class ChaosCommand
 {
+    /// <summary>The time that an interrupted run has to restart its members and check its history.</summary>
+    private static readonly TimeSpan s_checkTime = TimeSpan.FromMinutes(5);
+
     public static Command Create()
     {
         var seconds = new Option<double?>("--seconds")
@@ -86,28 +89,33 @@ internal static class ChaosCommand
                 Seconds = parsed.GetValue(seconds) ?? (parsed.GetValue(kills) is null ? 60 : double.MaxValue),
             };
             bool compare = parsed.GetValue(against) is not null;
-            return Interrupt.Run(cancelled => OnOneThread(() => Run(options, compare, parsed.GetValue(keep), cancelled)));
+            return Interrupt.Run(cancelled => OnOneThread(() => Run(options, compare, parsed.GetValue(keep), cancelled)), s_checkTime);
         });
         return command;
     }
 
     private static int Run(ChaosOptions options, bool against, bool keep, CancellationToken cancelled)
     {
-        Console.WriteLine($"seed {options.Seed}, {options.Nodes} members, data in {options.Directory}");
         var runs = new List<ChaosRun>();
-        RunCluster(new QuorateEnsemble(options.Nodes, Path.Combine(options.Directory, "quorate"), options.Protocol));
-        if (against && !cancelled.IsCancellationRequested)
-            RunCluster(new ZooKeeperEnsemble(options.Nodes, Path.Combine(options.Directory, "zookeeper")));
-        Report.Show(runs);
-        foreach (var run in runs)
-        foreach (var (promise, count, first) in run.Tally.Violations)
-            Console.WriteLine($"{run.Ensemble.Name} violates {promise} ({count} times), seed {options.Seed}: {Shortened(first)}");
-        bool broken = runs[0].Tally.Violations.Count > 0;
-        if (broken || keep)
+        bool IsBroken() => runs is [{ Tally.Violations.Count: > 0 }, ..];
+        try
+        {
+            Console.WriteLine($"seed {options.Seed}, {options.Nodes} members, data in {options.Directory}");
+            RunCluster(new QuorateEnsemble(options.Nodes, Path.Combine(options.Directory, "quorate"), options.Protocol));
+            if (against && !cancelled.IsCancellationRequested)
+                RunCluster(new ZooKeeperEnsemble(options.Nodes, Path.Combine(options.Directory, "zookeeper")));
+            Show(runs, options.Seed);
+        }
+        catch (OutputException) when (!IsBroken() && !keep && Directory.Exists(options.Directory))
+        {
+            Directory.Delete(options.Directory, recursive: true);
+            throw;
+        }
+        if (IsBroken() || keep)
             Console.WriteLine($"data and logs of every member are kept in {options.Directory}");
         else
             Directory.Delete(options.Directory, recursive: true);
-        return broken ? 1 : 0;
+        return IsBroken() ? 1 : 0;
 
         void RunCluster(Ensemble ensemble)
         {
@@ -116,6 +124,14 @@ internal static class ChaosCommand
             run.Run();
             ShowProgress("");
         }
+    }
+
+    private static void Show(List<ChaosRun> runs, ulong seed)
+    {
+        Report.Show(runs);
+        foreach (var run in runs)
+        foreach (var (promise, count, first) in run.Tally.Violations)
+            Console.WriteLine($"{run.Ensemble.Name} violates {promise} ({count} times), seed {seed}: {Shortened(first)}");
     }
 
     /// <summary>Truncates a violation, because a non-linearizable history has hundreds of lines.</summary>

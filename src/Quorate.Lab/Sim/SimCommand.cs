@@ -196,7 +196,7 @@ internal static class SimCommand
     {
         var timeline = picture is null ? null : new RunTimeline();
         SimOutcome outcome;
-        using (var log = new StreamWriter(Console.OpenStandardOutput(), bufferSize: 64 * 1024))
+        using (var log = new StreamWriter(StandardStreams.Output, bufferSize: 64 * 1024, leaveOpen: true))
         {
             log.WriteLine($"# {SimWorlds.NameOf(options)} world of seed {seed}");
             outcome = SimRun.Run(seed, options with { Line = log.WriteLine, Timeline = timeline });

@@ -213,7 +213,7 @@ internal sealed class MemoryMonitor(Member member)
         member.Notes.Log(
             LogEvent.NoMemory,
             Level == MemoryLevel.High ? 2 : 3,
-            $"{usage}: {EffectOf(Level)}. Delete data or raise memoryBudget"
+            $"{usage}: {EffectOf(Level)}. Delete data, or give the member more memory and a larger memoryBudget"
         );
     }
 }

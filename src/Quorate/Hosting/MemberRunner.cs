@@ -169,6 +169,8 @@ internal sealed class MemberRunner : IAsyncDisposable
                 throw new QuorateConfigurationException(directory.Describe(no, Options.SegmentBytes), error);
             if (error is StorageRefusal or NetworkException or RecordException)
                 throw new QuorateConfigurationException(error.Message.ReplaceLineEndings(" "), error);
+            if (error is OutOfMemoryException)
+                throw HeapLimit.Explain(error)!;
             throw;
         }
         Lifecycle.Opened(_disk!.BootId);
@@ -285,6 +287,7 @@ internal sealed class MemberRunner : IAsyncDisposable
     /// <summary>Runs on the event loop's thread as its last action.</summary>
     private void OnEnded(Exception? failure)
     {
+        failure = HeapLimit.Explain(failure);
         _kind.Ending(failure?.Message ?? "asked to");
         if (failure is not null)
             _turn!.Member.Dispose();

@@ -25,7 +25,7 @@ internal static class InProcessCommand
         (s_output.Capture.Value, s_error.Capture.Value) = (output, error);
         try
         {
-            int code = Program.Main(arguments);
+            int code = Program.Run(arguments);
             return new ProcessResult(code, output.ToString(), error.ToString());
         }
         finally

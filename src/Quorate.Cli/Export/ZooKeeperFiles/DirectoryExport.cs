@@ -134,7 +134,7 @@ internal sealed class DirectoryExport
                 parsed.GetValue(_storage) is { } level ? Enum.Parse<StorageLevel>(level, ignoreCase: true) : null
             );
         }
-        await using var backup = BackupInput.Spool(Stream.Null);
+        await using var backup = InputFile.CreateTemporary("the cluster's data", Stream.Null);
         await _client.RunAsync(parsed, async client =>
         {
             await ((ConnectedClient)client).CopyAsync(backup, commit: null, progress: null, interrupted);

@@ -47,7 +47,7 @@ internal sealed class QuorateEnsemble : Ensemble
 
     protected override IReadOnlyList<string> CommandOf(int index) =>
         [
-            Environment.ProcessPath!,
+            .. CommandProcess.Self,
             "serve",
             "--id",
             IdOf(index),

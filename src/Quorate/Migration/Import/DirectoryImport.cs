@@ -102,10 +102,7 @@ internal sealed class DirectoryImport(IDisk disk, QuorateOptions options, IEvent
         }
         catch (OutOfMemoryException)
         {
-            throw new StorageRefusal(
-                $"import: the data in {_settings.DataDir} does not fit into this process's heap of "
-                    + $"{MemoryLimits.Text(GC.GetGCMemoryInfo().TotalAvailableMemoryBytes)}. Give the member more memory"
-            );
+            throw new StorageRefusal("import: " + Hosting.HeapLimit.ExceededBy($"the data in {_settings.DataDir}"));
         }
     }
 

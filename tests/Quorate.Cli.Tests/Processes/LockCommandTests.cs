@@ -2,7 +2,7 @@ using System.Globalization;
 using System.Text.Json;
 using Quorate.Commands;
 
-namespace Quorate.Cli.Tests.Typed;
+namespace Quorate.Cli.Tests.Processes;
 
 /// <summary>Tests <c>quorate lock</c> with real commands against a real member.</summary>
 [Trait("Tier", "Slow")]

@@ -3,12 +3,19 @@ using System.Runtime.InteropServices;
 
 namespace Quorate.Commands;
 
-/// <summary>Sends signals to other processes by process ID.</summary>
+/// <summary>Names signals, sends them to other processes, and sets how this process reacts to them.</summary>
 internal static partial class Signals
 {
     public const int HangUp = 1;
-    public const int Term = 15;
+    public const int Interrupt = 2;
+    public const int Quit = 3;
     public const int Kill = 9;
+    public const int BrokenPipe = 13;
+    public const int Term = 15;
+    public const int FileTooLarge = 25;
+
+    private const nint SIG_DFL = 0;
+    private const nint SIG_IGN = 1;
 
     /// <summary>SIGSTOP, whose number differs between Linux and the BSD family, which includes macOS.</summary>
     public static int Stop => OperatingSystem.IsLinux() ? 19 : 17;
@@ -16,9 +23,25 @@ internal static partial class Signals
     /// <summary>SIGCONT.</summary>
     public static int Continue => OperatingSystem.IsLinux() ? 18 : 19;
 
+    /// <summary>SIGCHLD.</summary>
+    public static int ChildExited => OperatingSystem.IsLinux() ? 17 : 20;
+
+    /// <summary>Returns the exit code that a shell reports for a process that the signal has ended.</summary>
+    public static int ExitCodeOf(int signal) => 128 + signal;
+
+    public static void Ignore(int signal) => SetAction(signal, SIG_IGN);
+
+    public static void Restore(int signal) => SetAction(signal, SIG_DFL);
+
     /// <summary>Returns false if there is no such process. Windows has no signals, so only <see cref="Kill"/> can be sent there.</summary>
     public static bool Send(int pid, int signal) =>
         pid > 1 && (OperatingSystem.IsWindows() ? signal == Kill && Terminate(pid) : kill(pid, signal) == 0);
+
+    private static void SetAction(int number, nint action)
+    {
+        if (!OperatingSystem.IsWindows())
+            signal(number, action);
+    }
 
     private static bool Terminate(int pid)
     {
@@ -36,4 +59,7 @@ internal static partial class Signals
 
     [LibraryImport("libc", EntryPoint = "kill", SetLastError = true)]
     private static partial int kill(int pid, int signal);
+
+    [LibraryImport("libc")]
+    private static partial nint signal(int number, nint action);
 }

@@ -16,7 +16,7 @@ internal static class Output
             Console.Out.WriteLine(text);
             Interlocked.Add(ref s_lost, -lost);
         }
-        catch (IOException)
+        catch (Exception failure) when (failure is OutputException or IOException)
         {
             Interlocked.Increment(ref s_lost);
         }

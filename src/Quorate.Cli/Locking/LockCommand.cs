@@ -1,7 +1,8 @@
 using System.CommandLine;
+using Quorate.Cli.Data;
 using Quorate.Commands;
 
-namespace Quorate.Cli.Data;
+namespace Quorate.Cli.Locking;
 
 /// <summary>Implements <c>quorate lock</c>, which runs a command while holding a distributed lock.</summary>
 internal static class LockCommand
@@ -40,33 +41,35 @@ internal static class LockCommand
         };
         var options = new ClientCommandOptions(command, hasJson: false, hasGroup: true);
         command.SetAction(parsed =>
-            Interrupt.Run(cancelled =>
-            {
-                double? seconds = parsed.GetValue(wait);
-                if (seconds is not (null or (>= 0 and <= MaxSeconds)))
-                    throw new CommandException("--wait: must be a number of seconds");
-                return options.RunAsync(
-                    parsed,
-                    client =>
-                    {
-                        var wanted = options.GroupOf(parsed, client).GetLock(parsed.GetValue(name)!);
-                        return RunAsync(client, wanted, seconds, parsed.GetValue(words)!, cancelled);
-                    },
-                    Failed
+        {
+            double? seconds = parsed.GetValue(wait);
+            if (seconds is not (null or (>= 0 and <= MaxSeconds)))
+                throw new CommandException("--wait: must be a number of seconds");
+            // The command decides how long it runs after a signal.
+            using var interrupt = new Interrupt(Timeout.InfiniteTimeSpan);
+            Task<int> RunWith(QuorateClient client) =>
+                RunAsync(
+                    client,
+                    options.GroupOf(parsed, client).GetLock(parsed.GetValue(name)!),
+                    seconds,
+                    parsed.GetValue(words)!,
+                    interrupt
                 );
-            })
-        );
+            try
+            {
+                return options.RunAsync(parsed, RunWith, Failed).GetAwaiter().GetResult();
+            }
+            catch (OperationCanceledException) when (interrupt.Token.IsCancellationRequested)
+            {
+                return interrupt.ExitCode;
+            }
+        });
         return command;
     }
 
-    private static async Task<int> RunAsync(
-        QuorateClient client,
-        QuorateLock wanted,
-        double? seconds,
-        string[] words,
-        CancellationToken cancelled
-    )
+    private static async Task<int> RunAsync(QuorateClient client, QuorateLock wanted, double? seconds, string[] words, Interrupt interrupt)
     {
+        var cancelled = interrupt.Token;
         // A call with a token waits through any outage, so an unreachable cluster must be reported first.
         await client.ConnectAsync(CancellationToken.None).WaitAsync(cancelled);
         string name = wanted.Name;
@@ -76,9 +79,7 @@ internal static class LockCommand
         if (grant is null)
             return Program.Fail($"lock {name} is held by another client (see: quorate holder lock {name})", Taken);
         await using var held = grant;
-        int code = await LockedProcess.RunAsync(words, grant, cancelled);
-        return grant.IsHeld
-            ? code
-            : Program.Fail($"the command was killed because the lock {name} was lost; another client may hold it now", Lost);
+        int code = await LockedProcess.RunAsync(words, grant, interrupt);
+        return grant.IsHeld || code == Lost ? code : Program.Fail(LockGuard.LostMessage(name), Lost); // with Lost, the guard has reported it
     }
 }

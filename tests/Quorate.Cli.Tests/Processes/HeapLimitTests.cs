@@ -1,0 +1,39 @@
+namespace Quorate.Cli.Tests.Processes;
+
+[Trait("Tier", "Slow"), Trait("Platform", "Linux")]
+public sealed class HeapLimitTests
+{
+    [Fact]
+    public async Task Each_command_that_loads_too_much_data_names_the_heap_limit_and_the_remedy()
+    {
+        await using var cluster = await ProcessCluster.StartAsync(1);
+        await using (var client = QuorateClient.Create(cluster.Servers))
+        {
+            for (int key = 0; key < 60; key++)
+                await client.GetMap<int, byte[]>("m").SetAsync(key, new byte[900_000]);
+        }
+        using var bash = new Bash(cluster.Servers);
+        bash.Run("quorate backup all").AssertSuccess();
+        cluster[0].Stop(30);
+
+        foreach (
+            string command in new[]
+            {
+                "backup verify all",
+                "restore all --data restored",
+                "export --zookeeper-dir exported --backup all",
+                $"recover --yes --data {cluster[0].Data}",
+                $"serve --zookeeper 127.0.0.1:0 --http none --data {cluster[0].Data} --set segmentBytes={ClusterOptions.SmallSegmentBytes}",
+            }
+        )
+        {
+            var (code, output, error) = bash.Run("DOTNET_GCHeapHardLimit=0x3000000 quorate " + command);
+            Assert.True(code == 1, $"{command}: {code}\n{output}{error}");
+            Assert.StartsWith(
+                "quorate: the data does not fit into this process's heap limit of 48 MiB. Give the process more memory",
+                error
+            );
+            Assert.DoesNotContain("raise memoryBudget", output);
+        }
+    }
+}

@@ -1,0 +1,141 @@
+using System.Security.Cryptography;
+
+namespace Quorate.Cli.Tests.Processes;
+
+/// <summary>Runs commands with pipes, devices, links, terminals and closed descriptors (command-line.md §1, §2).</summary>
+[Trait("Tier", "Slow"), Trait("Platform", "Linux")]
+public sealed class StreamTests(StreamTests.Data data) : IClassFixture<StreamTests.Data>, IDisposable
+{
+    private readonly Bash _bash = new(data.Member.Servers);
+
+    [Theory]
+    [InlineData("export - --map big | head -c 1 >/dev/null", "Broken pipe")]
+    [InlineData("map list big | head -c 1 >/dev/null", "Broken pipe")]
+    [InlineData("map watch small | head -1 >/dev/null", "Broken pipe")]
+    [InlineData("subscribe silent | true", "Broken pipe")]
+    [InlineData("shell <<<$'map list big\\nmap put never k v' | true", "Broken pipe")]
+    [InlineData("map get small k >/dev/full", "No space left on device")]
+    [InlineData("status >&-", "Bad file descriptor")]
+    [FullData("backup - | head -c 1 >/dev/null", "Broken pipe")]
+    [FullData("backup - >&-", "Bad file descriptor")]
+    [FullData("--version <&- >&-", "Bad file descriptor")]
+    [FullData("settings >/dev/full", "No space left on device")]
+    [FullData("list --json >/dev/full", "No space left on device")]
+    public void Output_that_cannot_be_written_fails_the_command(string command, string reason) =>
+        Assert.Equal(
+            new ProcessResult(1, "", $"quorate: cannot write to standard output: {reason}\n"),
+            _bash.Run("timeout 20 quorate " + command)
+        );
+
+    [Theory]
+    [InlineData("2>/dev/full")]
+    [InlineData("2>&-")]
+    public void An_error_that_cannot_be_written_keeps_its_exit_code(string redirection) =>
+        Assert.Equal(3, _bash.Run("quorate map get small missing " + redirection).Code);
+
+    [Fact]
+    public void A_key_whose_line_cannot_be_printed_is_not_lost() =>
+        Assert.Matches(
+            "No space left on device.* its line .*127.0.0.1:7101",
+            _bash.Run("quorate keys new --id 1 --data d >/dev/full").Error
+        );
+
+    [Fact]
+    public void Text_is_UTF_8_in_any_locale()
+    {
+        const string Script = "export LC_ALL=en_US.ISO-8859-1; quorate shell <<<$'map put text 鍵 値\\nmap list text\\nmap get text 無'";
+        var (_, output, error) = _bash.Run(Script);
+        Assert.EndsWith("\n鍵\t値\n", output);
+        Assert.Contains("key 無 does not exist", error);
+    }
+
+    [Theory]
+    [InlineData("backup", "backup verify")]
+    [InlineData("export --map big", "load --dry-run --map copy")]
+    public void Pipes_descriptors_and_links_receive_the_data_and_stay_what_they_are(string write, string read) =>
+        _bash
+            .Run(
+                $"""
+                set -e
+                mkfifo pipe; timeout 20 quorate {read} pipe & quorate {write} pipe; test -p pipe; wait $!
+                quorate {write} >(quorate {read} -); wait $!
+                quorate {write} /dev/stdout >redirected; quorate {read} /dev/stdin <redirected
+                mkdir -p a/b; ln -s a/b short; ln -s ../target short/link
+                quorate {write} short/link; test -L short/link; quorate {read} <(cat a/target)
+                """
+            )
+            .AssertSuccess();
+
+    [Theory]
+    [InlineData("quorate backup /dev/full", 1, "cannot write to /dev/full: No space left on device")]
+    [InlineData("quorate export /dev/fd/7 --map small", 1, "cannot write to /dev/fd/7: it is closed")]
+    [InlineData("quorate load - <&-", 2, "cannot read standard input: it is closed")]
+    [InlineData("quorate load - </dev/null", 2, "Nothing was written")]
+    [InlineData("mkfifo bin/users; timeout 20 quorate user add ann --file bin/users <<<secret", 2, "not a regular file")]
+    [InlineData(
+        "mkfifo bin/pid; timeout 20 quorate serve --storage memory --zookeeper 127.0.0.1:0 --http none --pid-file bin/pid",
+        2,
+        "not a regular file"
+    )]
+    [FullData("quorate backup verify /dev/stdin <&-", 2, "it is closed")]
+    [FullData("quorate backup verify - </dev/null", 1, "standard input: ")]
+    [FullData("quorate backup bin", 1, "it is a directory")]
+    [FullData("ln -s loop bin/loop; quorate backup bin/loop", 1, "symbolic links")]
+    public void An_unusable_file_is_reported(string script, int code, string message) => AssertFailsCleanly(script, code, message);
+
+    [Theory]
+    [InlineData("quorate backup out")]
+    [InlineData("quorate export out --map big")]
+    [InlineData("quorate backup - 2>/dev/null | quorate restore - --data bin/d")]
+    public void A_file_size_limit_is_reported_and_leaves_no_file(string command) =>
+        AssertFailsCleanly($"export DOTNET_EnableWriteXorExecute=0; ulimit -f 100; {command}", 1, "ulimit -f");
+
+    [Theory]
+    [InlineData("quorate backup /dev/tty", "cannot be written to a terminal")]
+    [InlineData("quorate load -", "standard input is a terminal")]
+    public void Data_is_not_exchanged_with_a_terminal(string command, string message)
+    {
+        using var terminal = _bash.StartInTerminal(command);
+        Assert.Equal(2, terminal.WaitForExitCode(20));
+        Assert.Contains(message, terminal.Output);
+    }
+
+    [Fact]
+    public void A_prompt_is_visible_when_the_output_is_redirected()
+    {
+        using var terminal = _bash.StartInTerminal("quorate delete map small >out");
+        terminal.WaitForOutput("Continue?", 20);
+        terminal.WriteLine("no");
+        Assert.Equal(2, terminal.WaitForExitCode());
+    }
+
+    public void Dispose() => _bash.Dispose();
+
+    private void AssertFailsCleanly(string script, int code, string message)
+    {
+        var result = _bash.Run(script);
+        Assert.Contains(message, result.Error);
+        Assert.Equal(code, result.Code);
+        Assert.Empty(_bash.Files);
+    }
+
+    /// <summary>A member with the map "small", and the map "big", which is larger than the buffer of a pipe.</summary>
+    public sealed class Data : IAsyncLifetime
+    {
+        public ServedMember Member { get; } = new();
+
+        public async Task InitializeAsync()
+        {
+            await using var client = QuorateClient.Create(Member.Servers);
+            await client.GetMap<string, string>("small").SetAsync("k", "v");
+            for (int i = 0; i < 20; i++)
+                await client.GetMap<string, string>("big").SetAsync($"k{i}", RandomNumberGenerator.GetHexString(100_000));
+        }
+
+        public Task DisposeAsync()
+        {
+            Member.Dispose();
+            return Task.CompletedTask;
+        }
+    }
+}
