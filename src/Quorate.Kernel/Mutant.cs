@@ -322,6 +322,7 @@ enum Mutant
     PbftServingTimeTrusted,
     OutcomeForgottenLate,
     PbftAnswersWhoAskedLast,
+    PbftReadTagUnchecked,
     PbftSpeaksForOthers,
     PbftSilenceByFewer,
     PbftSilentInTurn,

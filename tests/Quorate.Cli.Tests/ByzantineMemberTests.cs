@@ -58,6 +58,7 @@ public sealed class ByzantineMemberTests
                 $"{mode}: {direct.Ops} operations, {direct.Errors} errors, the first {direct.FirstError}, other data {direct.SizeBreaches} times"
             );
         }
+        await WriteAndReadDirectlyAsync(keys, all);
         await CaughtAsync(members[1..]).WaitAsync(s_timeout); // it also sent false messages to the other members
         await Task.Run(() => SignBadly(group, all[1])).WaitAsync(s_timeout);
         Assert.True(
@@ -82,6 +83,17 @@ public sealed class ByzantineMemberTests
         clients[0].Create("/y", "{"u8); // flipping its last bit gives a z
         foreach (var client in clients)
             client.Dispose();
+    }
+
+    private static async Task WriteAndReadDirectlyAsync(string keys, Address[] servers)
+    {
+        await using var client = QuorateDirectClient.Create(new() { Servers = string.Join(',', servers), KeysFile = keys });
+        await client.CreateAsync("/public", "0"u8.ToArray());
+        for (int version = 1; version <= 20; version++)
+        {
+            Assert.Equal(version, await client.SetAsync("/public", new[] { (byte)version }, version - 1));
+            Assert.Equal([(byte)version], (await client.GetAsync("/public"))!.Data.ToArray());
+        }
     }
 
     private static LoadResult RunDirectLoad(KeyedGroup group, Address[] servers, LoadMode mode)
@@ -115,7 +127,7 @@ public sealed class ByzantineMemberTests
     private static void SignBadly(KeyedGroup group, Address server)
     {
         using var keys = new ClientKeys(group);
-        using var member = new DirectMember(server, keys, group, 1);
+        using var member = new DirectMember(server, keys, 1);
         byte[] body = new ClientOperation(1, DirectOperation.Open(10_000, 0), keys.Public).Encode();
         member.Send(new ClientRequest(new Envelope(EnvelopeKind.Direct, keys.Public.Number, Digest.Of(body), body, new byte[64]), false));
         member.Flush();

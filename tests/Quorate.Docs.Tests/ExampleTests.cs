@@ -12,11 +12,13 @@ namespace Quorate.Docs.Tests;
 /// <summary>Compiles and runs every C# block of the README, the manual and the package pages against a member in memory.</summary>
 public sealed partial class ExampleTests : IDisposable
 {
+    private const string DirectClientPage = "docs/direct-client.md";
     private static readonly TimeSpan s_timeout = TimeSpan.FromSeconds(60);
     private readonly TemporaryDirectory _data = new();
     private readonly CancellationTokenSource _stopping = new();
 
-    public static TheoryData<string> Places => [.. Example.All.Select(static example => example.ToString())];
+    public static TheoryData<string> Places =>
+        [.. Example.All.Where(static example => example.Page != DirectClientPage).Select(static example => example.ToString())];
 
     [Theory, MemberData(nameof(Places))]
     public async Task An_example_compiles_and_runs(string place)
@@ -38,6 +40,22 @@ public sealed partial class ExampleTests : IDisposable
 
         await ended.CancelAsync();
         await Assert.ThrowsAnyAsync<OperationCanceledException>(() => answering);
+    }
+
+    [Fact]
+    [Trait("Category", "Exclusive")]
+    public async Task The_example_of_the_direct_client_runs_against_four_processes()
+    {
+        await using var cluster = await ProcessCluster.StartAsync(4, new ClusterOptions { Protocol = "pbft" });
+        ExampleContext.Begin(null!, WebApplication.CreateEmptyBuilder(new()), _stopping);
+        var example = Example.All.Single(static found => found.Page == DirectClientPage);
+        await RunAsync(
+            example.Compile(code =>
+                Regex
+                    .Replace(code, @"[0-9.]+:2181[0-9.:,]*", cluster.Servers)
+                    .Replace("quorate-dev/group.keys", cluster[0].KeysFile, StringComparison.Ordinal)
+            )
+        );
     }
 
     [Fact]

@@ -81,6 +81,23 @@ public class DirectClientTests
         }
     }
 
+    /// <summary>An unordered read is not signed, so a party in transit could otherwise obtain authentic replies for another path.</summary>
+    [Fact]
+    public void A_tagged_read_whose_query_was_replaced_is_not_answered()
+    {
+        var cluster = new PbftCluster(new GroupRules { FastReads = true });
+        cluster.OpenSession().Create("/a", []);
+        var link = new DirectLink(cluster[1], cluster.KeyIssuer.New());
+        cluster.Network.Run(5);
+        link.Replies();
+        var intact = ClientRead.Tagged(1, DirectOperation.Of(DirectKind.Read, "/a"u8));
+        link.Post(intact);
+        link.Post(new ClientRead(intact.Client, intact.Number, DirectOperation.Of(DirectKind.Read, "/b"u8)));
+        cluster.Network.Run(5);
+        var reply = Assert.Single(link.Replies());
+        Assert.Equal((intact.Client, intact.Number), (reply.Client, reply.Sequence));
+    }
+
     /// <summary>
     /// An unordered read is anonymous, unsigned and only 40 bytes long. A member that answered a flood of them at once would send no
     /// heartbeat meanwhile.

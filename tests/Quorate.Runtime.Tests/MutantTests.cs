@@ -59,6 +59,7 @@ public class MutantTests
         [Mutant.PbftTakesBackInOrderOnly] = () =>
             new ByzantineMemberTests().A_silence_vote_is_withdrawn_in_any_order_that_the_primary_chooses(),
         [Mutant.PbftAnswersWhoAskedLast] = () => new DirectClientTests().Replaying_a_request_does_not_divert_its_answers(),
+        [Mutant.PbftReadTagUnchecked] = () => new DirectClientTests().A_tagged_read_whose_query_was_replaced_is_not_answered(),
         [Mutant.PbftSilenceByFewer] = () => new VouchingTests().Two_votes_of_four_do_not_end_a_session(),
         [Mutant.MessageToStranger] = () => new MessengerTests().A_member_that_does_not_support_messages_is_sent_none(),
         [Mutant.MessageBegunUntold] = () => new MessengerTests().A_new_subscriber_waits_a_limited_time_until_other_members_know_it(),

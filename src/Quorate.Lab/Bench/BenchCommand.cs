@@ -137,7 +137,7 @@ internal static class BenchCommand
             using var load = new DirectLoad(options, group);
             return load.Measure(cancelled);
         }
-        catch (Exception error) when (error is SocketException or IOException or UnauthorizedAccessException)
+        catch (Exception error) when (error is SocketException or IOException or UnauthorizedAccessException or ArgumentException)
         {
             throw new CommandException(error.Message, 1);
         }

@@ -1,8 +1,7 @@
-using System.Buffers.Binary;
 using System.Diagnostics;
 using System.Globalization;
 using System.Net.Sockets;
-using System.Text;
+using Quorate.Direct;
 using Quorate.Primitives.Tree;
 using Quorate.Protocols.Pbft;
 using Quorate.Runtime.Certified;
@@ -24,7 +23,6 @@ internal sealed class DirectLoad : IDisposable
         public ClientKeys Keys => keys;
         public PbftClient Core => core;
         public Outbox Outbox { get; } = new();
-        public (Envelope Plain, Envelope Signed)? Newest { get; set; }
         public long SentAt { get; set; }
         public DirectKind Asked { get; set; }
 
@@ -36,7 +34,6 @@ internal sealed class DirectLoad : IDisposable
     private readonly List<DirectMember> _members = [];
     private readonly Dictionary<ulong, LoadClient> _clients = [];
     private readonly ClientKeys _keys;
-    private readonly ByteWriter _operation = new(256);
     private readonly byte[] _payload;
     private readonly LatencyTable _latencies = new();
     private Prng _prng = new(1);
@@ -64,7 +61,7 @@ internal sealed class DirectLoad : IDisposable
         try
         {
             foreach (var server in options.Servers)
-                Try(() => _members.Add(new DirectMember(server, _keys, group, _members.Count + 1)));
+                Try(() => _members.Add(new DirectMember(server, _keys, _members.Count + 1)));
             if (_members.Count < _needed)
                 throw TooFew(null);
         }
@@ -73,13 +70,15 @@ internal sealed class DirectLoad : IDisposable
             Dispose();
             throw;
         }
-        var latest = group.Later.Count > 0 ? group.Later[^1] : new Electorate(0, 0, group.Formed.Configuration);
         for (int i = 0; i < options.Connections * options.Pipeline; i++)
         {
             var keys = new ClientKeys(group);
             _clients.Add(
                 keys.Public.Number,
-                new LoadClient(keys, new PbftClient(keys.Public, latest, 1, new PbftClientOptions { FastReads = group.Rules.FastReads }))
+                new LoadClient(
+                    keys,
+                    new PbftClient(keys.Public, group.LatestElectorate, 1, new PbftClientOptions { FastReads = group.Rules.FastReads })
+                )
             );
         }
     }
@@ -198,23 +197,13 @@ internal sealed class DirectLoad : IDisposable
             if (v.Kind != OutboxActionKind.Send)
                 continue;
             var to = v.To;
-            _members
-                .Find(m => m.Identity.Id == to)
-                ?.Send(v.Message is ClientRequest request ? Signed(loadClient, request) : (PbftMessage)v.Message!);
+            _members.Find(m => m.Identity.Id == to)?.Send(loadClient.Keys.Sign((PbftMessage)v.Message!));
         }
         loadClient.Outbox.Clear();
         if (loadClient.Core.IsBehind)
-            throw new IOException("the membership has changed: replace the keys file with the output of `quorate members keys`");
+            throw new IOException(DirectChannel.OutdatedKeys);
         if (answer is { } said)
             OnAnswer(loadClient, said);
-    }
-
-    /// <summary>Signs a request, and reuses the signature for all members.</summary>
-    private static ClientRequest Signed(LoadClient loadClient, ClientRequest request)
-    {
-        if (loadClient.Newest?.Plain != request.Envelope)
-            loadClient.Newest = (request.Envelope, loadClient.Keys.Sign(request.Envelope));
-        return new ClientRequest(loadClient.Newest!.Value.Signed, request.InFull);
     }
 
     private void OnAnswer(LoadClient loadClient, ReadOnlyMemory<byte> said)
@@ -228,7 +217,7 @@ internal sealed class DirectLoad : IDisposable
             return;
         }
         if (loadClient.Asked != DirectKind.Open)
-            CheckReply(loadClient, answer.Rest.Span);
+            CheckReply(loadClient, answer.Rest);
         if (loadClient.IsCreate)
             _creating--;
         loadClient.IsCreate = false;
@@ -243,11 +232,11 @@ internal sealed class DirectLoad : IDisposable
     }
 
     /// <summary>Counts wrong replies. NodeExists is not an error, nor is the failure of a request sent before the measurement.</summary>
-    private void CheckReply(LoadClient loadClient, ReadOnlySpan<byte> record)
+    private void CheckReply(LoadClient loadClient, ReadOnlyMemory<byte> record)
     {
         var asked = loadClient.Asked;
-        int error = asked == DirectKind.Read ? BinaryPrimitives.ReadInt32LittleEndian(record) : new TreeResult(record).Error;
-        if (asked == DirectKind.Read && error == TreeError.Ok && !record[(sizeof(int) + TreeStat.Size)..].SequenceEqual(_payload))
+        int error = asked == DirectKind.Read ? ZnodeResults.ReadError(record.Span) : new TreeResult(record.Span).Error;
+        if (asked == DirectKind.Read && error == TreeError.Ok && !ZnodeResults.ReadData(record).Span.SequenceEqual(_payload))
             _otherData++;
         if (error is 0 or TreeError.NodeExists || !_measuring || loadClient.SentAt < _from)
             return;
@@ -258,28 +247,16 @@ internal sealed class DirectLoad : IDisposable
 
     private byte[] Next(LoadClient loadClient)
     {
-        _operation.Clear();
         if (_prepared <= _options.Keys)
         {
-            Create(_prepared == 0 ? _options.Root : KeyOf(_prepared - 1));
+            string created = _prepared == 0 ? _options.Root : KeyOf(_prepared - 1);
             _prepared++;
             _creating++;
             loadClient.IsCreate = true;
-            return DirectOperation.Of(DirectKind.Write, _operation.Written);
+            return ZnodeOperations.Create(created, _payload, new ZnodeCreateOptions());
         }
-        byte[] path = Encoding.UTF8.GetBytes(KeyOf(_prng.Below(_options.Keys)));
-        if (_options.Mode == LoadMode.Get)
-            return DirectOperation.Of(DirectKind.Read, path);
-        TreeRequests.SetData(_operation, path, _payload, false, -1);
-        return DirectOperation.Of(DirectKind.Write, _operation.Written);
-    }
-
-    private void Create(string path)
-    {
-        TreeRequests.Create(_operation, TreeOp.Create, Encoding.UTF8.GetBytes(path), _payload, false);
-        TreeRequests.Acls(_operation, 1);
-        TreeRequests.Acl(_operation, TreePerms.All, "world"u8, "anyone"u8);
-        TreeRequests.CreateEnd(_operation, 0);
+        string path = KeyOf(_prng.Below(_options.Keys));
+        return _options.Mode == LoadMode.Get ? ZnodeOperations.Get(path) : ZnodeOperations.Set(path, _payload, null);
     }
 
     private void Send(LoadClient loadClient, byte[] operation)

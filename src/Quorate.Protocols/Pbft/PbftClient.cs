@@ -14,9 +14,29 @@ internal sealed class ClientRequest(Envelope envelope, bool inFull) : PbftMessag
 /// </summary>
 internal sealed class ClientRead(ulong client, long number, ReadOnlyMemory<byte> query) : PbftMessage
 {
+    /// <summary>In a read with a lower number, Client is a tag: a hash of the query, which the authenticated reply repeats.</summary>
+    private const long TaggedBelow = long.MinValue / 2;
+
     public ulong Client { get; } = client;
     public long Number { get; } = number;
     public ReadOnlyMemory<byte> Query { get; } = query;
+
+    /// <summary>Whether a member may answer the read. The query of a tagged read must match its tag (pbft.md §7.4).</summary>
+    public bool IsIntact
+    {
+        get
+        {
+            bool isTagged = Number < TaggedBelow;
+            Mutants.Swap(Mutant.PbftReadTagUnchecked, ref isTagged, false);
+            return !isTagged || Client == TagOf(Query.Span);
+        }
+    }
+
+    /// <summary>Creates a tagged read. A party in transit that could predict the nonce could obtain the replies in advance.</summary>
+    public static ClientRead Tagged(long nonce, ReadOnlyMemory<byte> query) =>
+        new(TagOf(query.Span), long.MinValue + (nonce & (-TaggedBelow - 1)), query);
+
+    private static ulong TagOf(ReadOnlySpan<byte> query) => Digest.Of(query).A;
 }
 
 /// <summary>
@@ -84,6 +104,9 @@ internal sealed class PbftClient(PublicKey key, Electorate members, long firstSe
     public long Sequence => _sequence;
     public bool IsIdle => _request is null && _read is null && _waiting.Count == 0;
 
+    /// <summary>The <see cref="Reply.Client"/> of the replies to the current request. The host must discard all others.</summary>
+    public ulong Addressee => _read?.Client ?? _origin;
+
     /// <summary>Whether the last result came from a fast read.</summary>
     public bool WasFastRead { get; private set; }
 
@@ -99,6 +122,15 @@ internal sealed class PbftClient(PublicKey key, Electorate members, long firstSe
         _waiting.Enqueue(new PendingOperation(proposal, operation, reads));
         if (_request is null && _read is null)
             SubmitNext(now, outbox);
+    }
+
+    /// <summary>Stops waiting for all submitted operations. One that was sent may still be executed, but not after a later one.</summary>
+    public void Abandon()
+    {
+        _waiting.Clear();
+        _request = null;
+        _read = null;
+        NextWake = Instant.Never;
     }
 
     /// <summary>Switches to a new electorate, discards earlier replies and resends the pending operation.</summary>
@@ -167,7 +199,9 @@ internal sealed class PbftClient(PublicKey key, Electorate members, long firstSe
     private void Read(Instant now, Outbox outbox)
     {
         Array.Clear(_replies);
-        _read = new ClientRead(_origin, --_reads, _current.Operation);
+        _read = options.TagsReads
+            ? ClientRead.Tagged(_current.Proposal, _current.Operation)
+            : new ClientRead(_origin, --_reads, _current.Operation);
         foreach (var m in _members.Voters)
             outbox.Send(m.Id, _read);
         NextWake = now.Micros + options.TimeoutMicros / 4;
@@ -264,4 +298,10 @@ internal sealed record PbftClientOptions
 
     /// <summary>Whether the group was created with <see cref="PbftOptions.FastReads"/>.</summary>
     public bool FastReads { get; init; }
+
+    /// <summary>
+    /// Whether fast reads are <see cref="ClientRead.Tagged"/>, with the proposal number as the nonce. The host must then choose that number
+    /// at random, and cannot share a connection among clients.
+    /// </summary>
+    public bool TagsReads { get; init; }
 }

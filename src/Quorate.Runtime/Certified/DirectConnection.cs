@@ -59,7 +59,7 @@ internal sealed class DirectConnection(CertifiedHost host, Connection connection
                 case ClientRequest { Envelope.Kind: EnvelopeKind.Direct } request:
                     came.Add(request);
                     return true;
-                case ClientRead read:
+                case ClientRead { IsIntact: true } read:
                     Send(host.Read(read, out int looked));
                     _looked += looked;
                     return true;

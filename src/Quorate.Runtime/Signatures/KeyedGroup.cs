@@ -58,6 +58,8 @@ public sealed class KeyedGroup
     /// <summary>Gets the newest configuration in the keys file.</summary>
     internal ClusterConfiguration Latest => Later.Count > 0 ? Later[^1].Configuration : Formed.Configuration;
 
+    internal Electorate LatestElectorate => Later.Count > 0 ? Later[^1] : new Electorate(0, 0, Formed.Configuration);
+
     /// <summary>
     /// Returns the domain that every signature covers (pbft.md §10), so that it is invalid in any other group, incarnation or partition.
     /// </summary>

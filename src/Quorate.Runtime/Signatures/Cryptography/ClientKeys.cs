@@ -3,17 +3,19 @@ using Quorate.Transport;
 
 namespace Quorate.Runtime.Signatures.Cryptography;
 
-/// <summary>The ephemeral signing key of a direct client, and the members' public keys from the group's keys file.</summary>
+/// <summary>The signing key of a direct client, and the members' public keys from the group's keys file.</summary>
 internal sealed class ClientKeys : IDisposable
 {
     private readonly KnownKeys _known = new();
     private readonly ThreadKeys _keys;
     private readonly SignedLinkKey _card;
     private readonly Digest _domain;
+    private (Envelope Plain, Envelope Signed)? _latest;
 
-    public ClientKeys(KeyedGroup group)
+    /// <param name="own">The client's key, or null to generate one.</param>
+    public ClientKeys(KeyedGroup group, MemberKey? own = null)
     {
-        var own = MemberKey.CreateEphemeral();
+        own ??= MemberKey.CreateEphemeral();
         Public = own.Public;
         foreach (var m in group.Latest.Members)
             _known.Add(new Signer(m.Id, m.Directory), m.Key);
@@ -27,7 +29,15 @@ internal sealed class ClientKeys : IDisposable
     /// <summary>Gets the signed link key that the client presents on every link.</summary>
     public ReadOnlySpan<byte> Card => _card.Encoded.Span;
 
-    public Envelope Sign(Envelope envelope) => SignatureClaims.Sign(envelope, _domain, digest => _keys.Sign(digest));
+    /// <summary>Signs an ordered request, once for all members and retries. Other messages need no signature.</summary>
+    public PbftMessage Sign(PbftMessage message)
+    {
+        if (message is not ClientRequest request)
+            return message;
+        if (_latest?.Plain != request.Envelope)
+            _latest = (request.Envelope, SignatureClaims.Sign(request.Envelope, _domain, digest => _keys.Sign(digest)));
+        return new ClientRequest(_latest!.Value.Signed, request.InFull);
+    }
 
     /// <summary>Derives the secret shared with a member, or returns <see langword="null"/> if no member signed the link key.</summary>
     public byte[]? SecretWith(CardQuery answerer) => _card.SecretWith(answerer);

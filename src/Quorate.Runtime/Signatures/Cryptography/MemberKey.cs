@@ -30,6 +30,12 @@ internal sealed class MemberKey
         return new MemberKey(pair.ExportPkcs8PrivateKeyPem());
     }
 
+    /// <summary>Copies a direct client's key. Throws <see cref="CryptographicException"/> unless it is a P-256 private key.</summary>
+    public static MemberKey Import(ECDsa pair) =>
+        new MemberKey(pair.ExportPkcs8PrivateKeyPem()) is var key && IsOnCurve(key.Public)
+            ? key
+            : throw new CryptographicException("the key is on another curve");
+
     public static string PathIn(string dataDirectory) => Path.Join(Path.GetFullPath(dataDirectory), FileName);
 
     /// <summary>Throws <see cref="StorageRefusal"/> if the directory already has a key.</summary>
