@@ -171,6 +171,9 @@ internal abstract class ScriptedLogCluster<TNode> : ILogEnvironment
             case "crash":
                 Node(words[1]).Crash(0);
                 break;
+            case "wipe":
+                Node(words[1]).Wipe(Node(words[1]).Directory + 1);
+                break;
             case "damage":
                 Damage(Node(words[1]), words[2].Split('-'));
                 break;
