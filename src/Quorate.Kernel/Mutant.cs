@@ -616,6 +616,14 @@ enum Mutant
     FollowShowsOlderPage,
     FollowListsFirst,
 
+    // Watches without gaps (design/watches.md)
+    FollowConfirmedBeforeInterest,
+    DroppedChangesStillClaimed,
+    HistoryLeftOutOfSnapshot,
+    InterestForgetsLastChange,
+    ResumedVersionRepeated,
+    ReplyPassesLateChanges,
+
     // Access, security settings and TLS (design/access.md)
     CertificateIsAnyUser,
     RevocationSkipsConnections,

@@ -99,6 +99,9 @@ internal static class Since
     /// <summary>A cluster can start from ZooKeeper's data.</summary>
     public const RulesLevel ZooKeeperImports = RulesLevel.V8;
 
+    /// <summary>A follow registers an interest, for which every replica keeps changes, also in its snapshots.</summary>
+    public const RulesLevel WatchInterests = RulesLevel.V9;
+
     /// <summary>A cluster can accept requests above the default size limit.</summary>
     public const RulesLevel LargeRequests = RulesLevel.V8;
 }

@@ -7,6 +7,8 @@ internal sealed partial class PartitionStateMachine : IMeasuredState
 
     public long ExpandedBytes => Store.LargeAnswers.Bytes;
 
+    public long HistoryBytes => HistorySnapshot.BytesOf(Store.History);
+
     public bool Compact() => tree.Compact() || Store.Compact();
 
     public void TrimBuffers(int max) => Store.TrimBuffers(max);

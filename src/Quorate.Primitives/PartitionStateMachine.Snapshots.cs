@@ -2,21 +2,38 @@ namespace Quorate.Primitives;
 
 /// <summary>
 /// Writes and restores snapshots of the tree and the row store. The store's slices begin with <see cref="RowStore.SliceMark"/>, which is
-/// never the number of a tree row.
+/// never the number of a tree row. The history of watches comes last (watches.md §4).
 /// </summary>
 internal sealed partial class PartitionStateMachine
 {
     private FrozenState? _snapshot;
+    private HistorySnapshot? _history;
+    private bool _areRowsWritten;
 
     public void BeginSnapshot(ByteWriter firstSlice)
     {
         AbandonSnapshot();
         _snapshot = new FrozenState(tree, Store, firstSlice);
+        bool hasHistory = Store.History.IsInSnapshots;
+        Mutants.Swap(Mutant.HistoryLeftOutOfSnapshot, ref hasHistory, false);
+        _history = hasHistory ? new HistorySnapshot(Store.History) : null;
+        _areRowsWritten = false;
     }
 
-    public bool WriteSnapshotSlice(int bytes, ByteWriter into) => _snapshot!.WriteSlice(bytes, into);
+    public bool WriteSnapshotSlice(int bytes, ByteWriter into)
+    {
+        if (!_areRowsWritten)
+            _areRowsWritten = _snapshot!.WriteSlice(bytes, into);
+        else if (_history?.WriteSlice(bytes, into) == true)
+            _history = null;
+        return _areRowsWritten && _history is null;
+    }
 
-    public void AbandonSnapshot() => _snapshot?.Abandon();
+    public void AbandonSnapshot()
+    {
+        _snapshot?.Abandon();
+        _history = null;
+    }
 
     public void BeginRestore()
     {
@@ -28,10 +45,10 @@ internal sealed partial class PartitionStateMachine
     public bool RestoreSlice(ReadOnlySpan<byte> slice)
     {
         var r = new ByteReader(slice);
-        while (r.Int32() == RowStore.SliceMark && r.Ok)
+        while (r.Int32() is (RowStore.SliceMark or HistorySnapshot.SliceMark) and var mark && r.Ok)
         {
             var piece = r.Sized();
-            if (r.Failed || !Store.RestoreSlice(piece))
+            if (r.Failed || !(mark == RowStore.SliceMark ? Store.RestoreSlice(piece) : HistorySnapshot.Restore(piece, Store.History)))
                 return false;
             if (r.AtEnd)
                 return true;

@@ -92,7 +92,7 @@ internal sealed partial class PartitionStateMachine(DataTree tree, RowStore spac
 
     public ulong Digest => unchecked(tree.Digest + Store.Digest);
 
-    public long EncodedBytes => tree.EncodedBytes + Store.EncodedBytes;
+    public long EncodedBytes => tree.EncodedBytes + Store.EncodedBytes + HistoryBytes;
 
     public long DataBytes => Store.DataBytes;
 

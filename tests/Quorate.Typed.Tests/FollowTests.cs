@@ -37,7 +37,6 @@ public class FollowTests
     {
         var cluster = new TypedCluster(3);
         var (writer, follower) = (cluster.Connect(cluster.Leader), cluster.Connect(cluster.Follower));
-        cluster.Connect(cluster.Leader).Follow(1); // so that this member also keeps recent changes
         follower.Follow(1);
         var (begin, _) = follower.AwaitFollowing(1);
         long first = writer.Changed(1, "M", ("a", "1"), ("b", "2"));
@@ -64,12 +63,12 @@ public class FollowTests
         var client = cluster.Connect();
         long before = client.Changed(1, "M", ("a", "1"));
         client.Changed(2, "M", ("a", "2"));
-        Assert.False(cluster[1].Recent.IsEnabled);
+        Assert.True(cluster[1].History.IsEmpty);
         client.Follow(1, version: before);
         var (version, resumes) = client.AwaitFollowing(1);
         Assert.False(resumes);
         Assert.True(version > before);
-        Assert.True(cluster[1].Recent.IsEnabled);
+        Assert.Equal(1, cluster[1].History.Interests);
     }
 
     /// <summary>The end of a session deletes more rows than one turn can, but a follow still sees them as one version.</summary>
@@ -168,48 +167,6 @@ public class FollowTests
         }
     }
 
-    /// <summary>
-    /// 1. A member with recent changes is isolated, and disconnects its clients. 2. It returns, and their follows resume. 3. It is isolated
-    /// again and misses so much that it installs a snapshot, so the follows must list again.
-    /// </summary>
-    [Fact, Trait("Tier", "Slow")]
-    public void A_member_keeps_recent_changes_across_an_outage_but_not_across_an_installed_snapshot()
-    {
-        var cluster = new TypedCluster(3, recentBytes: 32 * 1024 * 1024);
-        var away = cluster.Follower;
-        var writer = cluster.Connect(cluster.Leader);
-        cluster.Connect(away).Follow(1);
-        long seen = writer.Changed(1, "M", ("a", "1"));
-        long next = writer.Changed(2, "M", ("a", "2"));
-        int number = 2;
-        bool Pause(int writes)
-        {
-            foreach (var other in cluster.Members)
-            {
-                if (other == away)
-                    continue;
-                cluster.Network.Hold(away.Peers, other.Peers);
-                cluster.Network.Cut(away.Peers, other.Peers);
-            }
-            cluster.Network.Until(() => !away.Member.Sessions.Serving);
-            for (; writes > 0; writes--)
-                writer.Changed(++number, "M", ("b", new string('x', 200_000)));
-            foreach (var other in cluster.Members)
-                cluster.Network.Release(away.Peers, other.Peers);
-            cluster.Network.Until(() => away.Member.Sessions.Serving);
-            var client = cluster.Connect(away);
-            client.Follow(1, "a", "a\0", version: seen);
-            bool resumes = client.AwaitFollowing(1).Resumes;
-            if (resumes)
-                Assert.Equal($"{next} a=2.", client.AwaitEvent(1));
-            return resumes;
-        }
-        Assert.True(Pause(1));
-        Assert.DoesNotContain(away.Lines, l => l.Contains("installing a snapshot", StringComparison.Ordinal));
-        Assert.False(Pause(200));
-        Assert.Contains(away.Lines, l => l.Contains("installing a snapshot", StringComparison.Ordinal));
-    }
-
     [Fact]
     public void Ten_thousand_follows_of_one_row_are_notified_within_a_few_turns()
     {
@@ -233,22 +190,24 @@ public class FollowTests
     public void A_topic_resumes_at_a_member_that_had_no_follows()
     {
         var cluster = new TypedCluster(3);
-        var writer = cluster.Connect(cluster.Leader);
-        long subscribed = writer.Changed(1, "M", ("a", "1"));
-        long before = writer.Changed(2, "M", ("a", "2"));
-        writer.Command(3, 0, PrimitiveKind.Topic, "T", (byte)RecordOperation.Append, w =>
+        var (writer, first) = (cluster.Connect(cluster.Leader), cluster.Connect(cluster.Leader));
+        Subscribe(first, 0);
+        long subscribed = first.AwaitFollowing(1).Version;
+        writer.Command(1, 0, PrimitiveKind.Topic, "T", (byte)RecordOperation.Append, w =>
         {
             default(FenceMark).Write(w);
             w.Text("news");
         });
         cluster.Network.Run(20);
 
-        var subscriber = cluster.Connect(cluster.Follower);
-        foreach (long version in new[] { subscribed, before })
-        {
-            subscriber.Send(ClientFrame.Follow, w =>
+        var second = cluster.Connect(cluster.Follower);
+        Subscribe(second, subscribed);
+        Assert.Equal((subscribed, true), second.AwaitFollowing(1));
+        Assert.EndsWith("news.", second.AwaitEvent(1), StringComparison.Ordinal);
+
+        static void Subscribe(RawClient client, long version) => client.Send(ClientFrame.Follow, w =>
             {
-                w.Int64(version); // also serves as the id
+                w.Int64(1);
                 w.Int64(0);
                 w.Int64(version);
                 w.Byte((byte)PrimitiveKind.Topic);
@@ -256,8 +215,5 @@ public class FollowTests
                 w.Sized([]);
                 w.Sized([]);
             });
-            Assert.Equal((before, version == before), subscriber.AwaitFollowing(version));
-            Assert.EndsWith("news.", subscriber.AwaitEvent(version), StringComparison.Ordinal);
-        }
     }
 }

@@ -54,15 +54,19 @@ public class ManyFollowsTests
     [Fact]
     public void Changes_do_not_find_a_late_follow_until_it_has_caught_up()
     {
-        var (follows, found) = (new RowFollows(), new List<FollowedRange>());
-        var late = follows.Add(null!, 1, PrimitiveKind.Map, "M"u8, [], []);
+        var (follows, found) = (new RowFollows(new ChangeHistory(RowStoreLimits.Default)), new List<FollowedRange>());
+        var late = follows.Add(null!, 1, WholeMap(), 0);
+        follows.Resume(late);
         follows.Suspend(late);
         follows.Find(Change(1, 0), found);
         Assert.Empty(found);
-        var other = follows.Add(null!, 2, PrimitiveKind.Map, "M"u8, [], []);
+        var other = follows.Add(null!, 2, WholeMap(), 0);
+        follows.Resume(other);
         follows.Resume(late);
         follows.Find(Change(2, 0), found);
         Assert.Equal([other, late], Assert.Single(found).Follows);
+
+        static FollowedRange WholeMap() => new([(byte)PrimitiveKind.Map, .. "M"u8], [], []);
     }
 
     [Fact]
@@ -92,7 +96,6 @@ public class ManyFollowsTests
         const int Share = 96 * 1024;
         var recent = new RecentChanges();
         recent.Limit(Share);
-        recent.Begin(0);
         for (int version = 1; version <= 2_000_000 / valueBytes; version++)
         {
             Assert.True(recent.Has(recent.Add(Change(version, valueBytes))));

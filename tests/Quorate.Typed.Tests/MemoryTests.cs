@@ -117,7 +117,7 @@ public class MemoryTests
         for (byte id = 1; id <= 3; id++)
         {
             var limits = id == 3 ? Budget(4 * Mebibyte) : Budget();
-            cluster.Members.Add(new TypedMember(cluster.Network, id, 3, limits, true, 64 * 1024, null));
+            cluster.Members.Add(new TypedMember(cluster.Network, id, 3, limits, true, Primitives.RowStoreLimits.Default, null));
         }
         cluster.Network.Until(() => cluster.Members.TrueForAll(static m => m.Member.Serving));
         var client = cluster.Connect();
@@ -306,13 +306,13 @@ public class MemoryTests
     {
         var cluster = new TypedCluster(limits: Budget(clients: 2 * Mebibyte), recentBytes: 1024 * 1024);
         var (writer, follower) = (cluster.Connect(), cluster.Connect());
-        follower.Follow(1, name: "other");
+        follower.Follow(1, "other");
         long began = follower.AwaitFollowing(1).Version;
         for (int key = 0; key < 10; key++)
             Change(cluster, writer, key, new string('x', 20_000));
-        Assert.Equal(began, cluster[1].Recent.Since);
+        Assert.InRange(cluster[1].History.Primitives.Single().Since, 0, began);
         for (int key = 0; key < 10; key++)
             Change(cluster, writer, key, new string('x', 20_000));
-        Assert.True(cluster[1].Recent.Since > began);
+        Assert.True(cluster[1].History.Primitives.Single().Since > began);
     }
 }

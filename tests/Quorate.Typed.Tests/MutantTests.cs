@@ -23,6 +23,11 @@ public class MutantTests
         [Mutant.FollowGoesOnFromPart] = () => new FollowModelTests().A_follow_reports_only_states_that_existed(),
         [Mutant.TypedReplyPassesChanges] = () => new FollowTests().A_reply_is_sent_after_all_changes_that_it_shows(),
         [Mutant.FollowListsFirst] = () => new FollowModelTests().A_follow_reports_only_states_that_existed(),
+        [Mutant.FollowConfirmedBeforeInterest] = () =>
+            new WatchHistoryTests().A_follow_is_confirmed_only_when_other_replicas_keep_its_changes(),
+        [Mutant.HistoryLeftOutOfSnapshot] = () => new WatchHistoryTests().The_history_survives_an_installed_snapshot(),
+        [Mutant.InterestForgetsLastChange] = () => new WatchHistoryTests().A_client_finds_the_member_that_has_the_changes(),
+        [Mutant.ReplyPassesLateChanges] = () => new WatchHistoryTests().A_read_that_waited_for_a_lock_does_not_overtake_changes(),
         [Mutant.MemoryHasNoReserve] = () => new MemoryTests().A_full_member_refuses_data_and_still_reads_locks_and_deletes(),
         [Mutant.MemoryOfPeersIgnored] = () => new MemoryTests().One_full_replica_stops_writes_everywhere_for_as_long_as_it_is_reachable(),
         [Mutant.MemoryNeverCompacted] = () => new MemoryTests().Deleted_values_free_memory_for_values_of_any_other_size(),

@@ -138,6 +138,7 @@ internal static class MapCommand
         };
         var options = new ClientCommandOptions(command, hasGroup: true);
         var keyType = AddKeyType(command, RecordedType);
+        var positions = new WatchPositionOptions(command);
         command.SetAction(parsed =>
             options
                 .RunAsync(parsed, async client =>
@@ -152,7 +153,10 @@ internal static class MapCommand
                     );
                     return await Interrupt.FollowAsync(async interrupted =>
                     {
-                        await foreach (var change in map.Part(parsed.GetValue(prefix)!).WatchAsync(interrupted))
+                        var part = map.Part(parsed.GetValue(prefix)!);
+                        if (positions.AreGiven(parsed))
+                            return await positions.PrintEventsAsync(part, parsed, options.IsJson(parsed), interrupted);
+                        await foreach (var change in part.WatchAsync(interrupted))
                             if (options.IsJson(parsed))
                                 DataOutput.WriteLine(line => EntryJson.Write(line, change));
                             else

@@ -2,7 +2,7 @@ using Microsoft.Extensions.Logging;
 
 namespace Quorate.Cli.Data;
 
-/// <summary>Prints the client's errors, and the entries that a watch leaves out, to standard error.</summary>
+/// <summary>Prints the client's errors, and the entries and changes that a watch leaves out, to standard error.</summary>
 internal sealed class StandardErrorLog : ILoggerFactory, ILogger
 {
     public ILogger CreateLogger(string categoryName) => this;
@@ -22,7 +22,7 @@ internal sealed class StandardErrorLog : ILoggerFactory, ILogger
         Func<TState, Exception?, string> formatter
     )
     {
-        if (logLevel >= LogLevel.Error || eventId.Id == (int)LogEvent.ClientUnreadable)
+        if (logLevel >= LogLevel.Error || (LogEvent)eventId.Id is LogEvent.ClientUnreadable or LogEvent.ClientMissed)
             Console.Error.WriteLine("quorate: " + formatter(state, exception));
     }
 

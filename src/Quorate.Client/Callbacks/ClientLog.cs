@@ -2,9 +2,10 @@ using Microsoft.Extensions.Logging;
 
 namespace Quorate.Client;
 
-/// <summary>Passes a client's events to the application's logger, from any thread. Without a logger, errors go to standard error.</summary>
+/// <summary>Passes a client's events to the application's logger, from any thread. Without one, errors and gaps go to standard error.</summary>
 internal sealed class ClientLog(ILoggerFactory? factory) : IEventLog
 {
+    private const int Warning = 2;
     private const int Error = 3;
     private readonly ILogger? _logger = factory?.CreateLogger(QuorateClient.TelemetryName);
     private readonly CallbackQueue _queue = new("logger");
@@ -12,7 +13,7 @@ internal sealed class ClientLog(ILoggerFactory? factory) : IEventLog
 
     public void Log(LogEvent kind, int level, string text)
     {
-        if (_logger is null && level < Error)
+        if (_logger is null && level < (kind == LogEvent.ClientMissed ? Warning : Error))
             return;
         if (!_queue.TryPost(() => Write(kind, level, text)))
             Interlocked.Increment(ref _dropped);

@@ -68,6 +68,8 @@ internal sealed class PartitionClient
 
     public int Generation => _client.Identity.Generation;
 
+    public ulong ClusterId => _client.Identity.Id;
+
     public LossNotifier Losses => _client.Losses;
 
     /// <summary>Gets the connection that the next call depends on: that of its partition, or the root's while there is none.</summary>

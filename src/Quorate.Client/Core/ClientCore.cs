@@ -29,7 +29,7 @@ internal sealed class ClientCore : IConnectionOwner, ISessionOwner
         Commands = new CommandWindow(_channel, _timeouts);
         Queries = new QueryTracker(_channel, _timeouts, _reads);
         Waiters = new WaiterTracker(_channel, _timeouts, _reads, Commands, settings);
-        Follows = new FollowTracker(_channel, _timeouts, _reads, _dialer, log);
+        Follows = new FollowTracker(_channel, _timeouts, _reads, _dialer, log, reason => _session!.Disconnect(reason, isPlanned: true));
         Registrations = new RegistrationTracker(_channel, _timeouts, Commands);
         Routes = new GroupResolver(_channel, Queries, settings.SessionTimeoutMicros);
         Connects = new ConnectCalls(_channel, _timeouts);
@@ -228,6 +228,7 @@ internal sealed class ClientCore : IConnectionOwner, ISessionOwner
             MemberFrame.Refused => ReceiveRefusal(ref r),
             MemberFrame.Pong => _session.ReceivePong(ref r),
             MemberFrame.Following => Follows.ReceiveFollowing(ref r),
+            MemberFrame.Progress => Follows.ReceiveProgress(ref r),
             MemberFrame.Event => Follows.ReceiveEvent(ref r),
             _ => false,
         };

@@ -20,6 +20,12 @@ internal abstract class Follow(PrimitiveKind kind, byte[] name, byte[] from, byt
     private bool _hasChanges = true;
     private object? _history;
 
+    /// <summary>The number of changes of an incomplete version that have arrived since the member confirmed the follow.</summary>
+    private int _arrived;
+
+    /// <summary>The version of the cursor at the last report of progress.</summary>
+    private long _versionAtProgress;
+
     public PrimitiveKind Kind { get; } = kind;
     public byte[] Name { get; } = name;
     public byte[] From { get; } = from;
@@ -27,6 +33,12 @@ internal abstract class Follow(PrimitiveKind kind, byte[] name, byte[] from, byt
 
     /// <summary>Gets whether a <see cref="DataOperation"/> can list the rows. If not, <see cref="OnMissed"/> is called.</summary>
     public bool IsListable { get; init; } = true;
+
+    /// <summary>Gets whether a gap ends the follow with <see cref="OnMissed"/>. Otherwise it lists again and reports the differences.</summary>
+    public bool EndsAtGap { get; init; }
+
+    /// <summary>Gets the place after the last change that was reported. It is valid once the follow <see cref="HasBegun"/>.</summary>
+    public FollowCursor Cursor { get; private set; }
 
     /// <summary>Gets whether the initial rows have been reported.</summary>
     public bool HasBegun { get; private set; }
@@ -48,6 +60,9 @@ internal abstract class Follow(PrimitiveKind kind, byte[] name, byte[] from, byt
     /// <summary>Gets or sets whether any member has ever accepted the follow.</summary>
     internal bool WasAnswered { get; set; }
 
+    /// <summary>Gets or sets the number of members that the client has left since the last confirmation, to find the changes.</summary>
+    internal int MembersTried { get; set; }
+
     /// <summary>Gets or sets the key before which all rows have been listed, or null if the list is complete.</summary>
     internal byte[]? NextKeyToList { get; set; } = from;
 
@@ -62,11 +77,53 @@ internal abstract class Follow(PrimitiveKind kind, byte[] name, byte[] from, byt
     /// <summary>Reports that changes up to the given version were skipped. The caller must read the state by other means.</summary>
     protected internal virtual void OnMissed(long version) { }
 
+    /// <summary>Reports that the cursor of a follow that <see cref="EndsAtGap"/> has advanced without a change.</summary>
+    protected internal virtual void OnProgress() { }
+
     /// <summary>Reports that the members rejected the request. No further callbacks follow.</summary>
     protected internal abstract void OnRefused(string reason);
 
     /// <summary>Reports that the client's user lacks read permission. No further callbacks follow.</summary>
     protected internal virtual void OnNotAllowed(string reason) => OnRefused(reason);
+
+    /// <summary>Makes a new follow that <see cref="EndsAtGap"/> continue after the cursor of an earlier one, without a listing.</summary>
+    public void ResumeAfter(FollowCursor cursor)
+    {
+        Cursor = cursor;
+        _versionAtProgress = cursor.Version;
+        CompleteVersion = cursor.Through;
+        NextKeyToList = null;
+        HasBegun = true;
+        _hasChanges = false;
+    }
+
+    /// <summary>Gets what the follow has seen. A stored cursor asks for everything after its last change (watches.md §5).</summary>
+    internal FollowOrigin Origin =>
+        new(WasAnswered ? CompleteVersion : Math.Min(Cursor.Version, CompleteVersion), Cursor.Version, IsListable ? Cursor.Checksum : 0);
+
+    /// <summary>Handles the member's confirmation, after which it sends every change after the version.</summary>
+    internal void Confirm(long version, bool continues)
+    {
+        IsConfirmed = WasAnswered = true;
+        CompleteVersion = version;
+        MembersTried = _arrived = 0;
+        if (!continues)
+            Cursor = default;
+    }
+
+    /// <summary>Handles the member's report that all changes up to a version have been sent.</summary>
+    internal void ReceiveProgress(long version)
+    {
+        if (!IsConfirmed || !HasBegun || !EndsAtGap)
+            return;
+        bool isQuiet = Cursor.Version == _versionAtProgress;
+        _versionAtProgress = Cursor.Version;
+        if (version <= Cursor.Through)
+            return;
+        Cursor = Cursor with { Through = version };
+        if (isQuiet)
+            OnProgress();
+    }
 
     /// <summary>Begins again if the versions that it has seen belong to another history: every row is then reported once more.</summary>
     internal void EnterHistory(object history)
@@ -83,12 +140,21 @@ internal abstract class Follow(PrimitiveKind kind, byte[] name, byte[] from, byt
         ListNumber++;
     }
 
-    internal bool HasListed(ReadOnlySpan<byte> key) => NextKeyToList is null || key.SequenceCompareTo(NextKeyToList) < 0;
+    private bool HasListed(ReadOnlySpan<byte> key) => NextKeyToList is null || key.SequenceCompareTo(NextKeyToList) < 0;
 
     /// <summary>Handles a change. Changes of a partly received version may arrive again after a reconnect.</summary>
-    internal void Receive(ReadOnlySpan<byte> key, long version, bool exists, ReadOnlySpan<byte> value)
+    /// <param name="isLast">Whether it is the last change of its version.</param>
+    internal void Receive(ReadOnlySpan<byte> key, long version, bool exists, ReadOnlySpan<byte> value, bool isLast)
     {
-        if (!IsListable)
+        bool isRepeated = version == Cursor.Version && _arrived < Cursor.Received;
+        Mutants.Swap(Mutant.ResumedVersionRepeated, ref isRepeated, false);
+        _arrived = isLast ? 0 : _arrived + 1;
+        if (isRepeated)
+            return;
+        Cursor = new(version, _arrived, FollowOrigin.ChecksumOf(key, value), isLast ? version : version - 1);
+        if (!HasListed(key))
+            return;
+        if (!IsListable || (EndsAtGap && HasBegun))
         {
             _hasChanges = true;
             OnChange(key, version, exists, value);
@@ -136,6 +202,13 @@ internal abstract class Follow(PrimitiveKind kind, byte[] name, byte[] from, byt
             if (value is not null || existed)
                 Report(key, version, value is not null, value, existed);
         _differences.Clear();
+        if (EndsAtGap)
+        {
+            _rows.Clear(); // they are needed only to list again
+            _versionAtProgress = zxid;
+            Cursor = new(zxid, 0, 0, zxid);
+            OnProgress();
+        }
         ReportConsistent(zxid);
     }
 

@@ -4,7 +4,8 @@ namespace Quorate.Client.Core;
 /// Merges the <see cref="RowEvent"/> of one follow per partition into one sequence (keys.md §5). The existing rows of all partitions come
 /// first. After them, a partition's events pass only up to the end of a complete version, so every state consists of whole versions.
 /// </summary>
-internal sealed class FollowMerge(int partitions)
+/// <param name="isResumed">Whether the follows resume from cursors, and list nothing.</param>
+internal sealed class FollowMerge(int partitions, bool isResumed = false)
 {
     private const int KeptBytes = 4 * 1024;
 
@@ -13,8 +14,8 @@ internal sealed class FollowMerge(int partitions)
     /// <summary>For each partition, the number of held bytes that form whole versions.</summary>
     private readonly int[] _whole = new int[partitions];
 
-    private readonly bool[] _isListed = new bool[partitions];
-    private int _listing = partitions;
+    private readonly bool[] _isListed = [.. Enumerable.Repeat(isResumed, partitions)];
+    private int _listing = isResumed ? 0 : partitions;
 
     /// <summary>Gets the events that may be delivered. The caller clears it.</summary>
     public ByteWriter Output { get; } = new();
@@ -45,7 +46,7 @@ internal sealed class FollowMerge(int partitions)
     private void Hold(int partition, in RowEvent change)
     {
         change.Write(_held[partition]);
-        bool isWhole = change.Kind == RowEventKind.Complete;
+        bool isWhole = change.Kind is not (RowEventKind.Present or RowEventKind.Removed);
         Mutants.Swap(Mutant.FollowShowsPartOfVersion, ref isWhole, true);
         if (isWhole)
             _whole[partition] = _held[partition].Length;

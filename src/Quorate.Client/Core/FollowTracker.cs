@@ -7,9 +7,17 @@ namespace Quorate.Client.Core;
 /// Follows ranges of rows across reconnects (primitives.md §6). It subscribes first and then lists the rows page by page. A change to a row
 /// whose page has not arrived is dropped: that page will include it, because a member sends a reply after all changes that the reply
 /// reflects. After a reconnect it resumes from the last version that it received completely, even in the middle of a list. If the member no
-/// longer has those changes, it lists again and reports the differences.
+/// longer has those changes, it lists again and reports the differences, unless the follow ends at a gap.
 /// </summary>
-internal sealed class FollowTracker(SessionChannel channel, CallTimeouts timeouts, PendingReads reads, MemberDialer dialer, IEventLog log)
+/// <param name="leaveMember">Disconnects with a reason, so that the session continues at the next member.</param>
+internal sealed class FollowTracker(
+    SessionChannel channel,
+    CallTimeouts timeouts,
+    PendingReads reads,
+    MemberDialer dialer,
+    IEventLog log,
+    Action<string> leaveMember
+)
 {
     /// <summary>The maximum number of rows in a page. A member sends fewer if they are large.</summary>
     private const int PageRows = 4096;
@@ -124,6 +132,8 @@ internal sealed class FollowTracker(SessionChannel channel, CallTimeouts timeout
         w.Sized(follow.Name);
         w.Sized(follow.From);
         w.Sized(follow.To);
+        if (channel.Features.HasFlag(TypedFeatures.FollowOrigins))
+            follow.Origin.Write(w);
         channel.Send(w, frame);
     }
 
@@ -150,43 +160,68 @@ internal sealed class FollowTracker(SessionChannel channel, CallTimeouts timeout
         long id = r.Int64();
         long version = r.Int64();
         bool continues = r.Bool();
+        bool isElsewhere = !r.AtEnd && r.Bool();
         if (r.Failed)
             return false;
         channel.Observe(version);
         if (!_follows.TryGetValue(id, out var follow))
             return true;
-        follow.IsConfirmed = true;
-        follow.WasAnswered = true;
-        follow.ReplyVersionAtConfirmation = LastReplyVersion;
-        follow.CompleteVersion = version;
         Mutants.Swap(Mutant.FollowListsFirst, ref continues, true);
+        if (isElsewhere && ++follow.MembersTried < dialer.Servers.Count)
+            leaveMember("the member has loaded a snapshot without the changes that a watch needs"); // watches.md §4
+        else if (!continues && follow is { HasBegun: true, EndsAtGap: true })
+        {
+            Pause(follow);
+            follow.OnMissed(version);
+        }
+        else
+            Confirm(follow, version, continues);
+        return true;
+    }
+
+    private void Confirm(Follow follow, long version, bool continues)
+    {
+        follow.Confirm(version, continues);
+        follow.ReplyVersionAtConfirmation = LastReplyVersion;
         if (!continues && follow.HasBegun)
             LogGap(follow);
-        if (!continues && follow.IsListable)
+        if (!follow.IsListable)
+            follow.NextKeyToList = null;
+        else if (!continues)
         {
             follow.NextKeyToList = follow.From;
             follow.ListNumber++;
         }
-        if (!follow.IsListable)
-        {
-            follow.NextKeyToList = null;
-            timeouts.Stop(follow); // it has started, and now outlasts outages like a follow whose list is complete
-        }
         if (follow.NextKeyToList is not null)
+        {
             RequestPage(follow);
-        else if (!continues)
+            return;
+        }
+        timeouts.Stop(follow); // it has started, and now outlasts outages
+        if (!continues)
             follow.ReportGap(version);
-        return true;
     }
 
-    /// <summary>Logs that intermediate changes were missed, which callers are not otherwise told.</summary>
+    /// <summary>Logs that changes were missed, which callers are not otherwise told. Readers of logs and countdowns lose nothing.</summary>
     private void LogGap(Follow follow) =>
         log.Log(
             LogEvent.ClientMissed,
-            1,
+            follow.Kind is PrimitiveKind.Log or PrimitiveKind.Countdown ? 0 : 2,
             $"{dialer.Server} no longer has all changes to the {follow.Kind} \"{Encoding.UTF8.GetString(follow.Name)}\" since this "
                 + "client's last update; the client resumes from the current state, and intermediate changes are skipped"
         );
+
+    public bool ReceiveProgress(ref ByteReader r)
+    {
+        long version = r.Int64();
+        if (r.Failed)
+            return false;
+        channel.Observe(version);
+        LastReplyVersion = version;
+        foreach (var follow in _follows.Values.Where(static follow => follow.EndsAtGap).ToArray())
+            follow.ReceiveProgress(version);
+        return true;
+    }
 
     private void RequestPage(Follow follow)
     {
@@ -208,8 +243,7 @@ internal sealed class FollowTracker(SessionChannel channel, CallTimeouts timeout
         channel.Observe(version);
         if (!_follows.TryGetValue(id, out var follow))
             return true;
-        if (follow.HasListed(key))
-            follow.Receive(key, version, exists, value);
+        follow.Receive(key, version, exists, value, isLast);
         Mutants.Swap(Mutant.FollowGoesOnFromPart, ref isLast, true);
         if (!isLast)
             return true;

@@ -241,6 +241,7 @@ internal sealed class MemberSession(
         string addresses = r.Text();
         ulong cluster = ClusterIds.Read(ref r);
         bool canMultiplex = !r.AtEnd && r.Byte() != 0;
+        channel.Features = r.AtEnd ? default : (TypedFeatures)r.Byte();
         if (r.Failed || timeout <= 0 || session == 0)
             return false;
         if (TryLeaveOtherCluster(cluster, result, zxid, addresses))

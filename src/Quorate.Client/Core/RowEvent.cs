@@ -9,8 +9,11 @@ internal enum RowEventKind : byte
     /// <summary>The events so far form a complete snapshot at this version.</summary>
     Complete,
 
-    /// <summary>Changes up to this version were skipped, and the rows cannot be listed.</summary>
+    /// <summary>Changes up to this version were skipped, and the follow does not list the rows again.</summary>
     Missed,
+
+    /// <summary>The cursor has advanced without a change.</summary>
+    Progress,
 }
 
 /// <summary>One event of a follow, as stored in its buffer.</summary>
@@ -22,6 +25,12 @@ internal readonly ref struct RowEvent
     public ReadOnlySpan<byte> Key { get; init; }
     public ReadOnlySpan<byte> Value { get; init; }
 
+    /// <summary>Gets the cursor after this event. Only a follow that ends at a gap has one, from the end of its listing on.</summary>
+    public FollowCursor? Cursor { get; init; }
+
+    /// <summary>Gets the index of the partition to which the cursor belongs.</summary>
+    public int Partition { get; init; }
+
     public void Write(ByteWriter into)
     {
         into.Byte((byte)Kind);
@@ -29,10 +38,16 @@ internal readonly ref struct RowEvent
         into.Int64(Version);
         into.Sized(Key);
         into.Sized(Value);
+        into.Bool(Cursor.HasValue);
+        if (Cursor is not { } cursor)
+            return;
+        cursor.Write(into);
+        into.Int32(Partition);
     }
 
-    public static RowEvent Read(scoped ref ByteReader r) =>
-        new()
+    public static RowEvent Read(scoped ref ByteReader r)
+    {
+        var read = new RowEvent
         {
             Kind = (RowEventKind)r.Byte(),
             IsExisting = r.Bool(),
@@ -40,4 +55,6 @@ internal readonly ref struct RowEvent
             Key = r.Sized(),
             Value = r.Sized(),
         };
+        return r.Bool() ? read with { Cursor = FollowCursor.Read(ref r), Partition = r.Int32() } : read;
+    }
 }

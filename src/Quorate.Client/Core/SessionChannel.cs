@@ -32,6 +32,9 @@ internal sealed class SessionChannel(ClusterIdentity identity)
     public Connection? Connection { get; set; }
     public SessionPhase Phase { get; set; }
 
+    /// <summary>Gets or sets what the connected member has announced.</summary>
+    public TypedFeatures Features { get; set; }
+
     /// <summary>Gets or sets whether <see cref="ClientCore.Close"/> was called.</summary>
     public bool IsClosed { get; set; }
 

@@ -13,6 +13,11 @@ internal sealed partial class ConnectedMap<TKey, TValue>
     public override IAsyncEnumerable<MapChange<TKey, TValue>> WatchWithPreviousAsync(CancellationToken cancellationToken = default) =>
         WatchAsync(withPrevious: true, cancellationToken);
 
+    public override IAsyncEnumerable<WatchEvent<MapChange<TKey, TValue>>> WatchEventsAsync(
+        WatchPosition? after = null,
+        CancellationToken cancellationToken = default
+    ) => RowWatchRun<MapChange<TKey, TValue>>.WatchAsync(rows, range, after, ChangeOf, cancellationToken);
+
     private async IAsyncEnumerable<MapChange<TKey, TValue>> WatchAsync(
         bool withPrevious,
         [EnumeratorCancellation] CancellationToken cancellationToken
@@ -72,16 +77,20 @@ internal sealed partial class ConnectedMap<TKey, TValue>
         {
             var one = RowEvent.Read(ref r);
             isWhole = one.Kind == RowEventKind.Complete;
-            if (isWhole)
+            if (isWhole || ChangeOf(one) is not { } change)
                 continue;
-            if (!TryReadKey(one.Key, out var key))
-                continue;
-            var entry = one.Kind == RowEventKind.Present ? DecodeEntry(key, one.Version, one.Value) : null;
-            var previous = reported?.Exchange(one) is { } before ? DecodeEntry(key, before.Version, before.Value) : null;
-            changes.Add(new MapChange<TKey, TValue>(key, entry, one.IsExisting) { Previous = previous });
+            if (reported?.Exchange(one) is { } before)
+                change = change with { Previous = DecodeEntry(change.Key, before.Version, before.Value) };
+            changes.Add(change);
         }
         return isWhole;
     }
+
+    /// <summary>Decodes a change, or returns null if its key cannot be read.</summary>
+    private MapChange<TKey, TValue>? ChangeOf(in RowEvent change) =>
+        TryReadKey(change.Key, out var key)
+            ? new(key, change.Kind == RowEventKind.Present ? DecodeEntry(key, change.Version, change.Value) : null, change.IsExisting)
+            : null;
 
     /// <summary>Applies changes, and returns the last complete snapshot among them, if any.</summary>
     private IReadOnlyDictionary<TKey, TValue>? ReadStates(ByteWriter events, FollowedMap<TKey, TValue>.Builder entries)

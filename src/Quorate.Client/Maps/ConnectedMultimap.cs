@@ -119,6 +119,21 @@ internal sealed class ConnectedMultimap<TKey, TValue>(DataRows rows) : QuorateMu
         return WatchAsync(rows.ForKey(range.First), range, cancellationToken);
     }
 
+    public override IAsyncEnumerable<WatchEvent<MultimapChange<TKey, TValue>>> WatchEventsAsync(
+        WatchPosition? after = null,
+        CancellationToken cancellationToken = default
+    ) => RowWatchRun<MultimapChange<TKey, TValue>>.WatchAsync(rows, KeyRange.All, after, ChangeOf, cancellationToken);
+
+    public override IAsyncEnumerable<WatchEvent<MultimapChange<TKey, TValue>>> WatchKeyEventsAsync(
+        TKey key,
+        WatchPosition? after = null,
+        CancellationToken cancellationToken = default
+    )
+    {
+        var range = RangeOf(key);
+        return RowWatchRun<MultimapChange<TKey, TValue>>.WatchAsync(rows.ForKey(range.First), range, after, ChangeOf, cancellationToken);
+    }
+
     /// <summary>Gets the view and the range of a key's rows, and the key of the row that holds a pair.</summary>
     public (DataRows OfKey, KeyRange Range, byte[] Pair) Locate(TKey key, TValue value)
     {
@@ -131,9 +146,15 @@ internal sealed class ConnectedMultimap<TKey, TValue>(DataRows rows) : QuorateMu
             view,
             range,
             Read,
-            static change => new(change.Item.Key, change.Item.Value, change.Added, change.Existing),
+            PairChangeOf,
             cancellationToken
         );
+
+    private MultimapChange<TKey, TValue>? ChangeOf(in Core.RowEvent change) =>
+        ReportedRows.KeyChangeOf(change, Read, rows.Client) is { } pair ? PairChangeOf(pair) : null;
+
+    private static MultimapChange<TKey, TValue> PairChangeOf(SetChange<KeyValuePair<TKey, TValue>> change) =>
+        new(change.Item.Key, change.Item.Value, change.Added, change.Existing);
 
     private KeyRange RangeOf(TKey key)
     {

@@ -8,7 +8,12 @@ namespace Quorate.Client;
 internal sealed partial class ConnectedSet<T>
 {
     public override IAsyncEnumerable<SetChange<T>> WatchAsync(CancellationToken cancellationToken = default) =>
-        ReportedRows.WatchKeysAsync(rows, KeyRange.All, (key, _, _) => Items.Read(key), static change => change, cancellationToken);
+        ReportedRows.WatchKeysAsync(rows, KeyRange.All, ReadItem, static change => change, cancellationToken);
+
+    public override IAsyncEnumerable<WatchEvent<SetChange<T>>> WatchEventsAsync(
+        WatchPosition? after = null,
+        CancellationToken cancellationToken = default
+    ) => RowWatchRun<SetChange<T>>.WatchAsync(rows, KeyRange.All, after, ChangeOf, cancellationToken);
 
     public override async IAsyncEnumerable<IReadOnlySet<T>> FollowAsync(
         [EnumeratorCancellation] CancellationToken cancellationToken = default
@@ -20,6 +25,10 @@ internal sealed partial class ConnectedSet<T>
             if (ReadStates(await follow.TakeAsync(cancellationToken).ConfigureAwait(false), items) is { } state)
                 yield return state;
     }
+
+    private Decoded<T> ReadItem(ReadOnlySpan<byte> key, long version, ReadOnlySpan<byte> value) => Items.Read(key);
+
+    private SetChange<T>? ChangeOf(in RowEvent change) => ReportedRows.KeyChangeOf(change, ReadItem, rows.Client);
 
     /// <summary>Applies changes, and returns the last complete snapshot among them, if any.</summary>
     private ImmutableHashSet<T>? ReadStates(ByteWriter events, FollowedItems items)

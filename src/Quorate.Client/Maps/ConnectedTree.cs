@@ -32,9 +32,15 @@ internal sealed class ConnectedTree<T>(PartitionClient client, DataRows rows) : 
     }
 
     public override IAsyncEnumerable<MapChange<string, T>> WatchAsync(string path, CancellationToken cancellationToken = default) =>
-        new ConnectedMap<string, T>(client, rows, PathKeys.Instance, KeyRange.WithPrefix(PathKeys.Bytes(path))).WatchAsync(
-            cancellationToken
-        );
+        Subtree(path).WatchAsync(cancellationToken);
+
+    public override IAsyncEnumerable<WatchEvent<MapChange<string, T>>> WatchEventsAsync(
+        string path,
+        WatchPosition? after = null,
+        CancellationToken cancellationToken = default
+    ) => Subtree(path).WatchEventsAsync(after, cancellationToken);
+
+    private ConnectedMap<string, T> Subtree(string path) => new(client, rows, PathKeys.Instance, KeyRange.WithPrefix(PathKeys.Bytes(path)));
 
     public override async IAsyncEnumerable<Entry<string, T?>> ReadChildrenAsync(
         string path,

@@ -1,4 +1,5 @@
 using System.Buffers.Binary;
+using System.Runtime.CompilerServices;
 using Quorate.Wire;
 
 namespace Quorate.Client;
@@ -21,6 +22,15 @@ internal sealed class ConnectedVariable<T>(QuorateMap<string, T> map) : QuorateV
 
     public override IAsyncEnumerable<Versioned<T>?> FollowAsync(CancellationToken cancellationToken = default) =>
         map.FollowAsync("", cancellationToken);
+
+    public override async IAsyncEnumerable<WatchEvent<Versioned<T>>> WatchEventsAsync(
+        WatchPosition? after = null,
+        [EnumeratorCancellation] CancellationToken cancellationToken = default
+    )
+    {
+        await foreach (var next in map.WatchEventsAsync(after, cancellationToken).ConfigureAwait(false))
+            yield return new(next.Kind, next.Change?.Entry, next.Position) { GapReason = next.GapReason };
+    }
 
     public override Task<long> SetAsync(T value, CancellationToken cancellationToken = default) =>
         map.SetAsync("", value, cancellationToken);

@@ -23,8 +23,9 @@ public abstract partial class QuorateMap<TKey, TValue>
 
     /// <summary>Returns each existing entry, and then every change in order.</summary>
     /// <remarks>
-    /// The watch resumes after an outage. If the members no longer have the missed changes, the watch skips those changes. It reports only
-    /// the differences between the entries that it last reported and the current entries, including removals.
+    /// The watch resumes after an outage. If the members no longer have the missed changes, the watch logs a warning. It reports only
+    /// the differences between the entries that it last reported and the current entries, including removals. To be told of such a gap, use
+    /// <see cref="WatchEventsAsync"/>.
     /// </remarks>
     /// <param name="cancellationToken">A token that ends the stream.</param>
     /// <returns>An endless stream of changes.</returns>
@@ -40,6 +41,20 @@ public abstract partial class QuorateMap<TKey, TValue>
     /// <returns>An endless stream of changes.</returns>
     public virtual IAsyncEnumerable<MapChange<TKey, TValue>> WatchWithPreviousAsync(CancellationToken cancellationToken = default) =>
         throw new NotSupportedException();
+
+    /// <summary>Returns every change with a position from which a later watch can resume, and reports a gap if it cannot.</summary>
+    /// <remarks>
+    /// Without a position, the watch first reports each existing entry, and then <see cref="WatchEventKind.Synchronized"/>. With one, it
+    /// continues with the next change. After a <see cref="WatchEventKind.Gap"/>, it starts again with the existing entries.
+    /// </remarks>
+    /// <param name="after">The position of the last event that was processed, or <see langword="null"/> to start without one.</param>
+    /// <param name="cancellationToken">A token that ends the stream.</param>
+    /// <returns>An endless stream of events. Once the stream has started, it continues through outages.</returns>
+    /// <exception cref="ArgumentException">The position belongs to a watch of other data.</exception>
+    public virtual IAsyncEnumerable<WatchEvent<MapChange<TKey, TValue>>> WatchEventsAsync(
+        WatchPosition? after = null,
+        CancellationToken cancellationToken = default
+    ) => throw new NotSupportedException();
 }
 
 /// <summary>Describes a change to an entry of a map or tree.</summary>
@@ -65,6 +80,17 @@ public abstract partial class QuorateVariable<T>
     /// <returns>An endless stream of states. A state is <see langword="null"/> if the variable has no value.</returns>
     public virtual IAsyncEnumerable<Versioned<T>?> FollowAsync(CancellationToken cancellationToken = default) =>
         throw new NotSupportedException();
+
+    /// <summary>Returns the current value and every change, with positions and gaps. A deletion is a change that is null.</summary>
+    /// <remarks>It works like <see cref="QuorateMap{TKey, TValue}.WatchEventsAsync"/>.</remarks>
+    /// <param name="after">The position of the last event that was processed, or <see langword="null"/> to start without one.</param>
+    /// <param name="cancellationToken">A token that ends the stream.</param>
+    /// <returns>An endless stream of events. Once the stream has started, it continues through outages.</returns>
+    /// <exception cref="ArgumentException">The position belongs to a watch of other data.</exception>
+    public virtual IAsyncEnumerable<WatchEvent<Versioned<T>>> WatchEventsAsync(
+        WatchPosition? after = null,
+        CancellationToken cancellationToken = default
+    ) => throw new NotSupportedException();
 }
 
 public abstract partial class QuorateElection

@@ -76,6 +76,30 @@ public abstract class QuorateMultimap<TKey, TValue> : QuorateData<QuorateMultima
     /// <returns>An endless stream of changes. The additions and removals of one value alternate.</returns>
     public virtual IAsyncEnumerable<MultimapChange<TKey, TValue>> WatchAsync(TKey key, CancellationToken cancellationToken = default) =>
         throw new NotSupportedException();
+
+    /// <summary>Returns each existing pair and every addition and removal, with positions and gaps.</summary>
+    /// <remarks>It works like <see cref="QuorateMap{TKey, TValue}.WatchEventsAsync"/>.</remarks>
+    /// <param name="after">The position of the last event that was processed, or <see langword="null"/> to start without one.</param>
+    /// <param name="cancellationToken">A token that ends the stream.</param>
+    /// <returns>An endless stream of events. Once the stream has started, it continues through outages.</returns>
+    /// <exception cref="ArgumentException">The position belongs to a watch of other data.</exception>
+    public virtual IAsyncEnumerable<WatchEvent<MultimapChange<TKey, TValue>>> WatchEventsAsync(
+        WatchPosition? after = null,
+        CancellationToken cancellationToken = default
+    ) => throw new NotSupportedException();
+
+    /// <summary>Returns each existing value of a key and every addition and removal under it, with positions and gaps.</summary>
+    /// <remarks>It works like <see cref="QuorateMap{TKey, TValue}.WatchEventsAsync"/>.</remarks>
+    /// <param name="key">The key.</param>
+    /// <param name="after">The position of the last event that was processed, or <see langword="null"/> to start without one.</param>
+    /// <param name="cancellationToken">A token that ends the stream.</param>
+    /// <returns>An endless stream of events. Once the stream has started, it continues through outages.</returns>
+    /// <exception cref="ArgumentException">The position belongs to a watch of other data.</exception>
+    public virtual IAsyncEnumerable<WatchEvent<MultimapChange<TKey, TValue>>> WatchKeyEventsAsync(
+        TKey key,
+        WatchPosition? after = null,
+        CancellationToken cancellationToken = default
+    ) => throw new NotSupportedException();
 }
 
 /// <summary>Describes a change to a multimap.</summary>

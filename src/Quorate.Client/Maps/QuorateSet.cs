@@ -47,6 +47,17 @@ public abstract class QuorateSet<T> : QuorateData<QuorateSet<T>>
     /// <returns>An endless stream of changes. The additions and removals of one item alternate.</returns>
     public virtual IAsyncEnumerable<SetChange<T>> WatchAsync(CancellationToken cancellationToken = default) =>
         throw new NotSupportedException();
+
+    /// <summary>Returns each existing item and every addition and removal, with positions and gaps.</summary>
+    /// <remarks>It works like <see cref="QuorateMap{TKey, TValue}.WatchEventsAsync"/>.</remarks>
+    /// <param name="after">The position of the last event that was processed, or <see langword="null"/> to start without one.</param>
+    /// <param name="cancellationToken">A token that ends the stream.</param>
+    /// <returns>An endless stream of events. Once the stream has started, it continues through outages.</returns>
+    /// <exception cref="ArgumentException">The position belongs to a watch of other data.</exception>
+    public virtual IAsyncEnumerable<WatchEvent<SetChange<T>>> WatchEventsAsync(
+        WatchPosition? after = null,
+        CancellationToken cancellationToken = default
+    ) => throw new NotSupportedException();
 }
 
 /// <summary>Describes a change to a set.</summary>

@@ -49,4 +49,17 @@ public abstract class QuorateTree<T> : QuorateData<QuorateTree<T>>
     /// <param name="cancellationToken">A token that ends the stream.</param>
     public virtual IAsyncEnumerable<MapChange<string, T>> WatchAsync(string path, CancellationToken cancellationToken = default) =>
         throw new NotSupportedException();
+
+    /// <summary>Returns each existing value at or below a path and every change, with positions and gaps.</summary>
+    /// <remarks>It works like <see cref="QuorateMap{TKey, TValue}.WatchEventsAsync"/>.</remarks>
+    /// <param name="path">An absolute path, such as <c>/eu/berlin</c>.</param>
+    /// <param name="after">The position of the last event that was processed, or <see langword="null"/> to start without one.</param>
+    /// <param name="cancellationToken">A token that ends the stream.</param>
+    /// <returns>An endless stream of events. Once the stream has started, it continues through outages.</returns>
+    /// <exception cref="ArgumentException">The position belongs to a watch of other data.</exception>
+    public virtual IAsyncEnumerable<WatchEvent<MapChange<string, T>>> WatchEventsAsync(
+        string path,
+        WatchPosition? after = null,
+        CancellationToken cancellationToken = default
+    ) => throw new NotSupportedException();
 }

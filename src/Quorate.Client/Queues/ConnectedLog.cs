@@ -67,6 +67,29 @@ internal sealed class ConnectedLog<T>(PartitionClient client, DataRows rows) : Q
         }
     }
 
+    public override IAsyncEnumerable<WatchEvent<Message<T>>> WatchEventsAsync(
+        WatchPosition? after = null,
+        CancellationToken cancellationToken = default
+    )
+    {
+        uint subject = WatchPosition.SubjectOf(rows, KeyRange.All, after);
+        return WatchRun<Message<T>>.ChainAsync(() => new LogWatchRun<T>(rows, subject), after, cancellationToken);
+    }
+
+    /// <summary>Reads the last position that the log has issued, and the record at a position if it exists.</summary>
+    public async Task<(long Last, Message<T>? Record)> InspectAsync(long position, CancellationToken cancellationToken)
+    {
+        var view = rows.WithReads(ReadConsistency.Linearizable);
+        var last = new List<long>();
+        var records = new List<Message<T>>();
+        var only = new KeyRange(KeyOf(position), KeyOf(position + 1), false);
+        await RowPages.ReadPageAsync(view, s_last, true, 1, "read", ReadNumber, last, cancellationToken).ConfigureAwait(false);
+        await RowPages.ReadPageAsync(view, only, true, 1, "read", Read, records, cancellationToken).ConfigureAwait(false);
+        return (last.FirstOrDefault(), records.FirstOrDefault());
+    }
+
+    private static long ReadNumber(ReadOnlySpan<byte> key, long version, ReadOnlySpan<byte> value) => new ByteReader(value).Int64();
+
     private Message<T> Read(ReadOnlySpan<byte> key, long version, ReadOnlySpan<byte> value) =>
         Records.Read<T>(rows, BinaryPrimitives.ReadInt64BigEndian(key[1..]), value);
 
@@ -123,6 +146,11 @@ internal sealed class ConnectedTopic<T>(PartitionClient client, DataRows rows) :
         }
     }
 
+    public override IAsyncEnumerable<WatchEvent<Message<T>>> WatchEventsAsync(
+        WatchPosition? after = null,
+        CancellationToken cancellationToken = default
+    ) => RowWatchRun<Message<T>>.WatchAsync(rows, KeyRange.All, after, MessageOf, cancellationToken);
+
     private async IAsyncEnumerable<Message<T>> ReadAsync(
         IRowFollow follow,
         List<Message<T>> messages,
@@ -173,14 +201,15 @@ internal sealed class ConnectedTopic<T>(PartitionClient client, DataRows rows) :
     private void Read(ByteWriter events, List<Message<T>> messages)
     {
         for (var r = new ByteReader(events.Written); !r.AtEnd; )
-        {
-            var one = RowEvent.Read(ref r);
-            if (one.Kind != RowEventKind.Present)
-                continue;
-            long position = new ByteReader(one.Value).Int64();
-            messages.Add(Records.Read<T>(rows, position, one.Value[sizeof(long)..]));
-        }
+            if (MessageOf(RowEvent.Read(ref r)) is { } message)
+                messages.Add(message);
     }
+
+    /// <summary>Decodes a new message. The existing row holds one from before the subscription.</summary>
+    private Message<T>? MessageOf(in RowEvent change) =>
+        change is { Kind: RowEventKind.Present, IsExisting: false }
+            ? Records.Read<T>(rows, new ByteReader(change.Value).Int64(), change.Value[sizeof(long)..])
+            : null;
 }
 
 /// <summary>Appends and decodes the records of logs and topics.</summary>

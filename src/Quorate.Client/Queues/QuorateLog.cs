@@ -62,6 +62,20 @@ public abstract class QuorateTopic<T> : QuorateData<QuorateTopic<T>>
     /// </returns>
     public virtual Task<IAsyncEnumerable<Message<T>>> SubscribeAsync(CancellationToken cancellationToken = default) =>
         throw new NotSupportedException();
+
+    /// <summary>Returns the messages of an ordered topic with positions, from which a later subscriber can resume.</summary>
+    /// <remarks>
+    /// Without a position, and after a <see cref="WatchEventKind.Gap"/>, it returns the messages that follow
+    /// <see cref="WatchEventKind.Synchronized"/>. A quick topic does not support it.
+    /// </remarks>
+    /// <param name="after">The position of the last event that was processed, or <see langword="null"/> to start without one.</param>
+    /// <param name="cancellationToken">A token that ends the stream.</param>
+    /// <returns>An endless stream of events. Once the stream has started, it continues through outages.</returns>
+    /// <exception cref="ArgumentException">The position belongs to a watch of other data.</exception>
+    public virtual IAsyncEnumerable<WatchEvent<Message<T>>> WatchEventsAsync(
+        WatchPosition? after = null,
+        CancellationToken cancellationToken = default
+    ) => throw new NotSupportedException();
 }
 
 /// <summary>
@@ -76,6 +90,7 @@ public abstract class QuorateLog<T> : QuorateData<QuorateLog<T>>
     public virtual Task<long> AppendAsync(T value, CancellationToken cancellationToken = default) => throw new NotSupportedException();
 
     /// <summary>Reads the records starting at the specified position, and then waits for new records.</summary>
+    /// <remarks>A restored log issues positions again. To store a position outside the cluster, use <see cref="WatchEventsAsync"/>.</remarks>
     /// <param name="from">The position of the first record to read.</param>
     /// <param name="cancellationToken">A token that ends the stream.</param>
     /// <returns>
@@ -84,6 +99,20 @@ public abstract class QuorateLog<T> : QuorateData<QuorateLog<T>>
     /// <exception cref="QuorateClusterReplacedException">The cluster was replaced, so positions are no longer valid.</exception>
     public virtual IAsyncEnumerable<Message<T>> ReadAsync(long from, CancellationToken cancellationToken = default) =>
         throw new NotSupportedException();
+
+    /// <summary>Returns the records with positions that are recognized after a restore, and then waits for new records.</summary>
+    /// <remarks>
+    /// Without a position, it starts at the oldest record. A <see cref="WatchEventKind.Gap"/> reports that unread records were trimmed, or
+    /// that the data was replaced. In both cases the stream continues with the oldest record that the log has.
+    /// </remarks>
+    /// <param name="after">The position of the last event that was processed, or <see langword="null"/> to start without one.</param>
+    /// <param name="cancellationToken">A token that ends the stream.</param>
+    /// <returns>An endless stream of events. Once the stream has started, it continues through outages.</returns>
+    /// <exception cref="ArgumentException">The position belongs to a watch of other data.</exception>
+    public virtual IAsyncEnumerable<WatchEvent<Message<T>>> WatchEventsAsync(
+        WatchPosition? after = null,
+        CancellationToken cancellationToken = default
+    ) => throw new NotSupportedException();
 
     /// <summary>Gets a counter in which a group of consumers can store the position of the last record that the group processed.</summary>
     /// <remarks>Update the counter only while you hold a lock that the consumers in the group share.</remarks>

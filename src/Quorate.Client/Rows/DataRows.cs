@@ -150,7 +150,13 @@ internal sealed class DataRows(PartitionClient client, PrimitiveKind kind, strin
         (KeyLength == 0 || change.Condition == DataCondition.HasVersion ? change : change with { Version = KeyLength }).WriteAsList(into);
 
     /// <summary>Begins to follow rows. A fenced view follows them only as long as its fence passes.</summary>
-    public async ValueTask<IRowFollow> FollowAsync(KeyRange range, CancellationToken cancellationToken, bool isListed = true)
+    /// <param name="cursors">Makes the follow end at a gap. It resumes after these cursors, or lists the rows if there are none.</param>
+    public async ValueTask<IRowFollow> FollowAsync(
+        KeyRange range,
+        CancellationToken cancellationToken,
+        bool isListed = true,
+        IReadOnlyList<FollowCursor>? cursors = null
+    )
     {
         cancellationToken.ThrowIfCancellationRequested();
         await WithoutTimeout().RegisterFenceAsync(cancellationToken).ConfigureAwait(false);
@@ -158,11 +164,22 @@ internal sealed class DataRows(PartitionClient client, PrimitiveKind kind, strin
         if (parts.Length == 1)
             return Begin(0);
         await WithoutTimeout().CheckPartitionsAsync(cancellationToken).ConfigureAwait(false);
-        return new MergedFollow(parts.Length, Begin);
+        return new MergedFollow(parts.Length, Begin, isResumed: cursors is { Count: > 0 });
+
+        // The cursors of a group with another number of partitions are replaced by one from which no member can resume.
+        FollowStart? StartOf(int index) =>
+            cursors is null
+                ? null
+                : new FollowStart(
+                    index,
+                    cursors.Count == 0 ? null
+                        : cursors.Count == parts.Length ? cursors[index]
+                        : default(FollowCursor)
+                );
 
         FollowedRows Begin(int index)
         {
-            var follow = FollowedRows.Begin(parts[index], range, cancellationToken, isListed, parts.Length);
+            var follow = FollowedRows.Begin(parts[index], range, cancellationToken, isListed, parts.Length, StartOf(index));
             if (Generation != 0)
                 follow.LimitTo(this);
             if (IsFenced)

@@ -6,9 +6,14 @@ namespace Quorate.Client;
 /// <summary>A running follow of a range of rows.</summary>
 internal interface IRowFollow : IDisposable
 {
+    int Partitions { get; }
+
     /// <summary>Returns the <see cref="RowEvent"/> received since the last call. The buffer is valid until the next call.</summary>
     ValueTask<ByteWriter> TakeAsync(CancellationToken cancellationToken);
 }
+
+/// <summary>The index of a follow's partition, and the cursor after which it resumes, or null if it lists the rows.</summary>
+internal readonly record struct FollowStart(int Partition, FollowCursor? Cursor);
 
 /// <summary>
 /// Buffers the changes of a follow between the client's thread and the reader. When a slow reader exceeds its byte credit, the follow
@@ -42,6 +47,8 @@ internal sealed class FollowedRows : IRowFollow
         receiver.Rows = this;
     }
 
+    public int Partitions => 1;
+
     private int Credit { get; init; }
 
     /// <summary>Gets the bytes of the events that wait for the reader, and whether they have paused the follow.</summary>
@@ -56,12 +63,14 @@ internal sealed class FollowedRows : IRowFollow
 
     /// <summary>Starts a follow in one partition. With a cancellation token, it waits through outages of any length.</summary>
     /// <param name="partitions">The number of follows that share the credit.</param>
+    /// <param name="start">Where a follow that ends at a gap starts, or null for one that lists again.</param>
     public static FollowedRows Begin(
         DataRows view,
         KeyRange range,
         CancellationToken cancellationToken,
         bool isListed = true,
-        int partitions = 1
+        int partitions = 1,
+        FollowStart? start = null
     )
     {
         if (range.IsEmpty)
@@ -72,7 +81,11 @@ internal sealed class FollowedRows : IRowFollow
             WaitsIndefinitely = cancellationToken.CanBeCanceled,
             IsListable = isListed,
             KeySlot = view.KeySlot,
+            EndsAtGap = start is not null,
+            Partition = start?.Partition ?? 0,
         };
+        if (start?.Cursor is { } cursor)
+            receiver.ResumeAfter(cursor);
         var rows = new FollowedRows(view.Client, receiver) { Credit = Math.Max(TotalCredit / partitions, MinCredit) };
         if (!view.Client.TryPost(receiver, rows.Begin))
             rows.End(view.Client.Closed());
@@ -185,6 +198,8 @@ internal sealed class FollowedRows : IRowFollow
     {
         public FollowedRows Rows { get; set; } = null!;
 
+        public int Partition { get; init; }
+
         protected internal override void OnChange(ReadOnlySpan<byte> key, long version, bool exists, ReadOnlySpan<byte> value) =>
             Rows.Receive(
                 new RowEvent
@@ -194,6 +209,8 @@ internal sealed class FollowedRows : IRowFollow
                     Version = version,
                     Key = key,
                     Value = value,
+                    Cursor = EndsAtGap && HasBegun ? Cursor : null,
+                    Partition = Partition,
                 }
             );
 
@@ -202,6 +219,16 @@ internal sealed class FollowedRows : IRowFollow
 
         protected internal override void OnMissed(long version) =>
             Rows.Receive(new RowEvent { Kind = RowEventKind.Missed, Version = version });
+
+        protected internal override void OnProgress() =>
+            Rows.Receive(
+                new RowEvent
+                {
+                    Kind = RowEventKind.Progress,
+                    Cursor = Cursor,
+                    Partition = Partition,
+                }
+            );
 
         protected internal override void OnRefused(string reason) =>
             Rows.End(new InvalidOperationException($"The cluster rejected the watch: {reason}"));

@@ -4,7 +4,8 @@ namespace Quorate.Client;
 
 /// <summary>Follows a range in all partitions of a group that is partitioned by key (keys.md §5).</summary>
 /// <param name="begin">Starts the follow in the partition with an index.</param>
-internal sealed class MergedFollow(int partitions, Func<int, FollowedRows> begin) : IRowFollow
+/// <param name="isResumed">Whether the follows resume from cursors, and list nothing.</param>
+internal sealed class MergedFollow(int partitions, Func<int, FollowedRows> begin, bool isResumed) : IRowFollow
 {
     /// <summary>The number of partitions that are listed at a time. Each of them buffers whole pages.</summary>
     private const int MaxListing = 2;
@@ -12,7 +13,7 @@ internal sealed class MergedFollow(int partitions, Func<int, FollowedRows> begin
     /// <summary>The size after which a batch takes no further partition's events.</summary>
     private const int BatchBytes = 256 * 1024;
 
-    private readonly FollowMerge _merge = new(partitions);
+    private readonly FollowMerge _merge = new(partitions, isResumed);
     private readonly List<FollowedRows> _follows = [];
 
     /// <summary>The pending call of each partition. They stay pending between two calls of the reader, who uses one token.</summary>
@@ -20,6 +21,8 @@ internal sealed class MergedFollow(int partitions, Func<int, FollowedRows> begin
 
     /// <summary>The partition whose events are taken next, so that all get their turn.</summary>
     private int _next;
+
+    public int Partitions => partitions;
 
     public IReadOnlyList<FollowedRows> Parts => _follows;
 

@@ -56,12 +56,19 @@ internal sealed class ReportedRows
             bool exists = one.Kind == RowEventKind.Present;
             if (one.Kind == RowEventKind.Complete || Exchange(one).HasValue == exists)
                 continue;
-            var item = read(one.Key, one.Version, one.Value);
-            if (item.Error is { } unreadable)
-                client.LogSkipped(unreadable);
-            else
-                changes.Add(new(item.Value, exists, one.IsExisting));
+            if (KeyChangeOf(one, read, client) is { } change)
+                changes.Add(change);
         }
         return changes;
+    }
+
+    /// <summary>Decodes the addition or removal of a row. If the row cannot be read, it logs that and returns null.</summary>
+    public static SetChange<T>? KeyChangeOf<T>(in RowEvent change, RowReader<Decoded<T>> read, PartitionClient client)
+    {
+        var item = read(change.Key, change.Version, change.Value);
+        if (item.Error is not { } unreadable)
+            return new(item.Value, change.Kind == RowEventKind.Present, change.IsExisting);
+        client.LogSkipped(unreadable);
+        return null;
     }
 }

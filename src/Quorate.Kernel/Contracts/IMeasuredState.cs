@@ -18,6 +18,9 @@ internal interface IMeasuredState
     /// <summary>Gets the size of the keys and values of the typed primitives, without visiting rows.</summary>
     long DataBytes => 0;
 
+    /// <summary>Gets the bytes of a snapshot that are the history of watches, which does not count as data.</summary>
+    long HistoryBytes => 0;
+
     /// <summary>Gets the large results of small requests that a leader has prepared and not applied yet, in bytes.</summary>
     long ExpandedBytes => 0;
 

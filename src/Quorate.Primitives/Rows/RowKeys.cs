@@ -53,6 +53,13 @@ internal static class RowKeys
     /// <summary>Gets the prefix of the eviction records of maps with a size limit.</summary>
     public static ReadOnlySpan<byte> BoundedMaps => [Internal, BoundedMap];
 
+    private const byte Interest = 34;
+
+    /// <summary>Gets the prefix of the rows of interests (watches.md §2). The id of a primitive follows.</summary>
+    public static ReadOnlySpan<byte> Interests => [Internal, Interest];
+
+    public static bool IsInterest(ReadOnlySpan<byte> key) => key is [Internal, Interest, ..] && key.Length == 2 + sizeof(ulong);
+
     /// <summary>Gets the prefix of the rows that record the key families of maps, or of counter maps.</summary>
     public static ReadOnlySpan<byte> FamiliesOf(PrimitiveKind kind) =>
         kind == PrimitiveKind.CounterMap ? [Internal, CounterMapFamily] : [Internal, Family];

@@ -61,6 +61,8 @@ internal sealed partial class RowStore
         if (_rows.Find(RowKeys.RecoveredEpoch) is not 0 and var earlier)
             Remove(earlier, version);
         Insert(RowKeys.RecoveredEpoch, value, version, version, 0, RowFlags.None);
+        while (_rows.At(_rows.Seek(RowKeys.Interests)) is not 0 and var row && RowKeys.IsInterest(_rows.Key(row)))
+            Remove(row, version); // a follow may have seen changes that are lost (watches.md §5)
     }
 
     private void Skip()
@@ -169,6 +171,8 @@ internal sealed partial class RowStore
         if (end != default)
             _rows.SetExpiry(row, end);
         _digest += FingerprintOf(row);
+        if (RowKeys.IsInterest(key))
+            History.AddInterest(WatchInterests.IdIn(key), created, version);
         return row;
     }
 
@@ -202,25 +206,39 @@ internal sealed partial class RowStore
     {
         BeforeChange(row);
         _digest -= FingerprintOf(row);
-        NotifyWatcher(_rows.Key(row), version, isThere: false, default);
+        var key = _rows.Key(row);
+        if (RowKeys.IsInterest(key))
+            History.RemoveInterest(WatchInterests.IdIn(key));
+        NotifyWatcher(key, version, isThere: false, default);
         _rows.Remove(row);
     }
 
     private void NotifyWatcher(ReadOnlySpan<byte> full, long version, bool isThere, ReadOnlySpan<byte> value)
     {
-        if (Watcher is null || !RowKeys.TrySplit(full, out var kind, out var name, out var key))
+        if (!RowKeys.TrySplit(full, out var kind, out var name, out var key))
             return;
-        Watcher.Changed(
-            new RowChange
-            {
-                Kind = kind,
-                Name = name,
-                Key = key,
-                Version = version,
-                Exists = isThere,
-                Value = value,
-            }
-        );
+        var change = new RowChange
+        {
+            Kind = kind,
+            Name = name,
+            Key = key,
+            Version = version,
+            Exists = isThere,
+            Value = value,
+        };
+        if (History.Record(ref change, _rows) is { HasInterest: true } history)
+            SetLastChange(Interests.FindApplied(history.Id), version);
+        Watcher?.Changed(change);
+    }
+
+    /// <summary>Sets the version of an interest's row to that of its primitive's last change (watches.md §2).</summary>
+    private void SetLastChange(int interest, long version)
+    {
+        Mutants.Swap(Mutant.InterestForgetsLastChange, ref version, _rows[interest].Version);
+        BeforeChange(interest);
+        _digest -= FingerprintOf(interest);
+        _rows[interest].Version = version;
+        _digest += FingerprintOf(interest);
     }
 
     // ---- A session's rows: the number of its last command, and its unconfirmed responses (primitives.md §5)

@@ -51,6 +51,14 @@ internal sealed partial class RowStore
             End(context, FenceConfirmation.Number, 0, default, transaction);
             return;
         }
+        if (WatchInterests.IsRequest(request, out var ids))
+        {
+            _view.BeginCommand(context, default, default, 0, TtlStart(context));
+            RaiseLevel(Since.WatchInterests, context.Zxid);
+            Interests.Register(ids, _view);
+            End(context, WatchInterests.Number, 0, default, transaction);
+            return;
+        }
         bool isRequest = PrimitiveRequest.TryRead(request, out var command);
         long number = command.Number;
         if (!isRequest)

@@ -79,6 +79,7 @@ internal sealed partial class RowStore : IEncodedRows
         if (_bucketWatcher is not null)
             NotifyBucketWatcher();
         _rows.Clear();
+        History.Clear();
         _digest = _restoreDigest = 0;
         _restoreCount = 0;
         _restoreBegun = _restoreBad = _restoredBuckets = false;

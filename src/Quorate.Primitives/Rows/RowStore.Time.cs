@@ -26,10 +26,7 @@ internal sealed partial class RowStore
 
     private const int EndedBytes = 16;
 
-    // The layout of the running time row: the time, then each member's id and report since it was written.
-    private const int TimeBytes = 8;
-    private const int TimeReportBytes = 1 + 8;
-
+    private readonly TimeReports _timeReports = new();
     private (long Running, long Clock) _seen; // the logged value, and the local clock at that time; the clock is 0 after a reset
     private (long Running, long Clock) _asked; // this member's last request
     private (long Running, long Clock) _now;
@@ -135,11 +132,11 @@ internal sealed partial class RowStore
         if (!_hasLeader && before != written)
             now = written;
         else if (!_hasLeader)
-            now = Math.Clamp(Witnessed(context, asked), written, written + MaxStepMillis);
+            now = Math.Clamp(_timeReports.Witnessed(_rows, context, asked), written, written + MaxStepMillis);
         Mutants.Swap(Mutant.LifeByWallClock, ref now, context.TimeMillis);
         _timeTaken = context.Sequence;
         if (_hasLeader || before == written)
-            WriteTime(context, now); // otherwise, the time since that write is lost
+            _timeReports.WriteTime(_pending, now, now > written, context.Zxid); // otherwise, the time since that write is lost
         ExpireRows(context, now);
     }
 
@@ -202,47 +199,6 @@ internal sealed partial class RowStore
         _resumeEnds = _rows[row].ExpiresAt;
         _resumeKey.Clear();
         _resumeKey.Bytes(_rows.Key(row));
-    }
-
-    private void WriteTime(in PrepareContext context, long now)
-    {
-        int reports = now > WrittenRunning ? 0 : _timeReports.Count; // reports are valid only until the logged value advances
-        Span<byte> value = stackalloc byte[TimeBytes + reports * TimeReportBytes];
-        BinaryPrimitives.WriteInt64LittleEndian(value, now);
-        for (int i = 0; i < reports; i++)
-        {
-            var report = value[(TimeBytes + i * TimeReportBytes)..];
-            report[0] = _timeReports[i].Member;
-            BinaryPrimitives.WriteInt64LittleEndian(report[1..], _timeReports[i].Running);
-        }
-        _pending.Put(RowKeys.RunningTime, value, 0, RowFlags.None, default, context.Zxid);
-    }
-
-    private readonly List<(byte Member, long Running)> _timeReports = []; // for the current request
-
-    /// <summary>
-    /// Adds this report and returns the time that at least one correct member has reached. The Byzantine members alone can neither expire a
-    /// row nor keep it alive.
-    /// </summary>
-    private long Witnessed(in PrepareContext context, long asked)
-    {
-        _timeReports.Clear();
-        int witnesses = context.Witnesses;
-        Mutants.Swap(Mutant.LifeEndedByOneThatLies, ref witnesses, 1);
-        if (witnesses == 1)
-            return asked;
-        if (_rows.RunningTimeRow is not 0 and var row)
-            for (var stored = _rows.Value(row)[TimeBytes..]; stored.Length >= TimeReportBytes; stored = stored[TimeReportBytes..])
-                if (stored[0] != context.Member)
-                    _timeReports.Add((stored[0], BinaryPrimitives.ReadInt64LittleEndian(stored[1..])));
-        _timeReports.Add((context.Member, asked));
-        if (_timeReports.Count < witnesses)
-            return 0;
-        Span<long> counted = stackalloc long[_timeReports.Count];
-        for (int i = 0; i < counted.Length; i++)
-            counted[i] = _timeReports[i].Running;
-        counted.Sort();
-        return counted[^witnesses];
     }
 
     /// <summary>Checks whether a row has expired, given that a pending change may have renewed or deleted it.</summary>

@@ -32,6 +32,8 @@ internal sealed partial class RowStore
         _pending = new PendingRows(_rows);
         _locks = new RowLocks(new Rows(_rows, _pending, limits), _rows, _pending);
         Fences = new Fences(new Rows(_rows, _pending, limits), _locks);
+        History = new ChangeHistory(limits);
+        Interests = new WatchInterests(new Rows(_rows, _pending, limits));
         _memberView = new Rows(_rows, _pending, limits, _locks, Fences);
         _view = new Rows(_rows, _pending, limits, _locks, Fences)
         {
@@ -42,6 +44,10 @@ internal sealed partial class RowStore
     }
 
     public Fences Fences { get; }
+
+    public ChangeHistory History { get; }
+
+    public WatchInterests Interests { get; }
 
     public Groups.GroupChecks GroupChecks { get; } = new();
 
@@ -241,4 +247,7 @@ internal readonly ref struct RowChange
     /// <summary>Gets whether the row exists. A deleted row has no value.</summary>
     public bool Exists { get; init; }
     public ReadOnlySpan<byte> Value { get; init; }
+
+    /// <summary>Gets the position in <see cref="RecentChanges"/>, or null if the primitive has no history.</summary>
+    public long? Position { get; init; }
 }

@@ -17,6 +17,15 @@ internal sealed record RowStoreLimits
     /// <summary>Gets the number of fence marks that a partition keeps (primitives.md §4). The default takes about ten megabytes.</summary>
     public int FenceMarks { get; init; } = 100_000;
 
+    /// <summary>Gets the time to live of an interest (watches.md §2), in milliseconds.</summary>
+    public long InterestMillis { get; init; } = 70 * 60 * 1000;
+
+    /// <summary>Gets the most bytes of recent changes that a replica keeps (watches.md §3).</summary>
+    public long HistoryBytes { get; init; } = RecentChanges.MaxBytes;
+
+    /// <summary>Gets the bytes of recent changes that are dropped together.</summary>
+    public int HistorySegmentBytes { get; init; } = 1024 * 1024;
+
     /// <summary>Gets how long the root keeps a transaction's outcome after the last partition has finished it, in milliseconds.</summary>
     public long OutcomeMillis { get; init; } = 10 * 60 * 1000;
 

@@ -51,8 +51,14 @@ internal sealed class ClientMemory(MemoryLimits limits)
     /// <summary>The number of partitions that keep recent changes for follows.</summary>
     public int FollowedPartitions { get; set; }
 
-    /// <summary>Bytes of recent changes that each of them may keep.</summary>
-    public long RecentChangesEach => limits.RecentChanges / Math.Max(1, FollowedPartitions);
+    /// <summary>The number of interests (watches.md §2) that the member's partitions have, or that it has requested.</summary>
+    public long WatchInterests { get; set; }
+
+    public bool HasSpaceForInterest => WatchInterests < limits.WatchInterests;
+
+    /// <summary>Returns the bytes of recent changes that one partition may keep.</summary>
+    /// <param name="isCounted">Whether it is one of the <see cref="FollowedPartitions"/> already.</param>
+    public long RecentChangesEach(bool isCounted) => limits.RecentChanges / (FollowedPartitions + (isCounted ? 0 : 1));
 
     /// <summary>Returns whether so many bytes of watches are available to any connection.</summary>
     public bool HasSpace(long bytes) => Watches + bytes <= limits.Watches / 4 * 3;

@@ -56,6 +56,9 @@ internal sealed record MemoryLimits(long Data, long Clients)
     /// <summary>Bytes for the recent changes from which follows resume, in all partitions together.</summary>
     public long RecentChanges => Clients / 8;
 
+    /// <summary>The number of primitives with an interest (watches.md §2) in all partitions together. Each is charged 256 bytes.</summary>
+    public long WatchInterests => Data / 32 / 256;
+
     /// <summary>Bytes for messages that wait for subscribers.</summary>
     public long Messages => Clients / 8;
 

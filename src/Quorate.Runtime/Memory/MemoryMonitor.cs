@@ -167,7 +167,8 @@ internal sealed class MemoryMonitor(Member member)
     {
         sessions.Memory = this;
         long table = (long)sessions.SessionCount * MemoryLimits.SessionBytes;
-        long files = isInMemory ? CopiesInMemory * sessions.Machine.EncodedBytes : 0;
+        long history = (sessions.Machine as IMeasuredState)?.HistoryBytes ?? 0;
+        long files = isInMemory ? CopiesInMemory * (sessions.Machine.EncodedBytes - history) : 0;
         var use = new MemoryUse(table + files, table + files, table);
         if (sessions.Machine is IMeasuredState state)
             use += state.Memory;

@@ -249,6 +249,7 @@ internal sealed class ServedWorld : IMemberWorld
     {
         _checker.After(member, Schedule.NowMicros);
         _limitUser?.Observe(member);
+        Data.Interests.Observe(member, Limits is not null, Protocol);
         _falsePresence?.Inject(member, Schedule.NowMicros);
     }
 
@@ -403,9 +404,12 @@ internal sealed class ServedWorld : IMemberWorld
 
     /// <summary>
     /// Whether the root still logs the passage of time. It does so while it keeps the outcome of a transaction across partitions whose
-    /// client never received it, which takes ten minutes.
+    /// client never received it, which takes ten minutes, and while it keeps the interest of a follow.
     /// </summary>
-    private bool KeepsTime => _groups is not null && _members.Exists(static m => m is { Alive: true, Machine.Store.HasExpiringRows: true });
+    private bool KeepsTime =>
+        _members.Exists(m =>
+            m is { Alive: true, Machine.Store: { HasExpiringRows: true } store } && (_groups is not null || store.History.Interests > 0)
+        );
 
     /// <summary>Returns the additional time by which PBFT may delay the expiry of a session.</summary>
     private long MayBeHeldBack() =>

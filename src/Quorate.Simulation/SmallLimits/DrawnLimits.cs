@@ -37,6 +37,9 @@ internal sealed class DrawnLimits
             AbortsPerSession = (int)prng.Between(1, 4),
             FinishBytes = (int)prng.Between(1, 200),
             PageBytes = 32 << (int)prng.Below(5),
+            HistoryBytes = 256 << (int)(seed / 7 % 4),
+            HistorySegmentBytes = 128,
+            InterestMillis = seed % 2 == 0 ? 3_500 : RowStoreLimits.Default.InterestMillis,
         };
         Frames = new SessionOptions { StreamFrameBytes = 64 << (int)prng.Below(5), KeepAlivesPerFrame = 1 + (int)prng.Below(2) };
 

@@ -22,6 +22,7 @@ internal sealed class DataChecker
 
     public RowHistory Rows { get; } = new();
     public DataStats Stats { get; } = new();
+    public InterestObserver Interests { get; } = new();
     public int Operations => _asked.Count;
 
     public void Asked(SimDataOperation asked)

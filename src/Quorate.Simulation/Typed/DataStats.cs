@@ -28,6 +28,10 @@ internal sealed record DataStats
     public long Changes { get; set; }
     public long Wholes { get; set; }
 
+    /// <summary>Changes that watches with cursors received. <see cref="Gaps"/> counts the gaps that they reported.</summary>
+    public long WatchedChanges { get; set; }
+    public long Gaps { get; set; }
+
     /// <summary>Histories for which the linearizability search exceeded its budget.</summary>
     public int Undecided { get; set; }
 }

@@ -23,6 +23,14 @@ internal sealed class RowHistory
         return states[i];
     }
 
+    /// <summary>Returns the first state of a row after a version, or null if there is none yet.</summary>
+    public RowState? After(int row, long version)
+    {
+        var states = _rows[row];
+        int next = states.FindLastIndex(state => state.Version <= version) + 1;
+        return next < states.Count ? states[next] : null;
+    }
+
     /// <summary>Adds a state. Returns false if another member has already reported it.</summary>
     public bool Add(int row, in RowState state)
     {

@@ -56,6 +56,7 @@ internal sealed class TypedClient : ClientTurns, IServedClient, IEventLog
             _users.Add(new DataUser(world, this, data.Next()));
         _users.Add(new SharedLockUser(world, this, seed ^ 0x5EAD));
         _users.Add(_follower = new MapFollower(world, this, data.Next()));
+        _users.Add(new MapWatcher(world, this, seed ^ 0x3A7C));
         if (world.Kind == WorldKind.Revocations)
             _users.Add(new LockBreaker(world, this, seed ^ 0xB2EA));
         if (world.WatchesPeers)

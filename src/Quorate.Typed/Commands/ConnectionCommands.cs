@@ -164,6 +164,11 @@ internal sealed class ConnectionCommands(TypedConnection client)
             client.FenceWaits.OnApplied(zxid, r.Bytes(r.Remaining));
             return;
         }
+        if (number == WatchInterests.Number)
+        {
+            client.OnInterestsApplied((AnswerCode)r.Byte());
+            return;
+        }
         TurnParts.Complete(TimedOperation.TypedWrite, client.WriteSubmittedAt);
         var answer = Redact(number, r.Bytes(r.Remaining));
         if ((AnswerCode)answer[0] == AnswerCode.Unconfirmed)

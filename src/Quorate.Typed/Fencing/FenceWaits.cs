@@ -153,6 +153,8 @@ internal sealed class FenceWaits(FramedConnection client, ClientAccess access, I
     {
         if (frame == ClientFrame.Command)
             access.AuditPostponed(id, code, version);
+        else
+            version = 0; // the reply does not wait for the changes of follows, so it must not name a version (watches.md §1)
         ReleaseCharge();
         int start = client.BeginFrame(frame == ClientFrame.Command ? MemberFrame.Answer : MemberFrame.Reply, id, version);
         if (part >= 0)

@@ -1,5 +1,6 @@
 using System.Buffers.Binary;
 using System.Globalization;
+using Quorate.Primitives;
 using Quorate.Runtime.Memory;
 using Quorate.Wire;
 
@@ -10,7 +11,7 @@ namespace Quorate.Typed;
 /// slow reader, so it delays no other client: it later continues from <see cref="RecentChanges"/>, or lists the range again if those do
 /// not reach back far enough. Replies are sent after the changes that they reflect, so pages and changes arrive in one order.
 /// </summary>
-internal sealed class ConnectionFollows(FramedConnection client)
+internal sealed class ConnectionFollows
 {
     private const int MaxFollows = 64 * 1024;
 
@@ -23,7 +24,24 @@ internal sealed class ConnectionFollows(FramedConnection client)
 
     private readonly SortedDictionary<long, RowFollow> _follows = [];
     private readonly Queue<RowFollow> _late = new();
-    private readonly FollowFeed _feed = client.Frontend.Feed;
+    private readonly FramedConnection _client;
+    private readonly FollowFeed _feed;
+
+    /// <summary>Whether the client has shown that it knows <see cref="MemberFrame.Progress"/>.</summary>
+    private bool _acceptsProgress;
+
+    public ConnectionFollows(FramedConnection connection)
+    {
+        _client = connection;
+        _feed = connection.Frontend.Feed;
+        Interests = new InterestRequests(connection, OnInterestSettled);
+        connection.Frontend.HistoryKeeper.Add(this);
+    }
+
+    public InterestRequests Interests { get; }
+
+    /// <summary>Gets or sets the index in the list of <see cref="HistoryKeeper"/>.</summary>
+    public int ListIndex { get; set; }
 
     public bool IsLate => _late.Count > 0;
 
@@ -37,53 +55,121 @@ internal sealed class ConnectionFollows(FramedConnection client)
         var name = r.Sized();
         var from = r.Sized();
         var to = r.Sized();
+        FollowOrigin? origin = r.AtEnd ? null : FollowOrigin.Read(ref r);
         if (r.Failed || !r.AtEnd)
             return false;
         if (isIdInUse)
-            client.RefuseFrame(ClientFrame.Follow, id, AnswerCode.Invalid, "the ID is already used by a watch or follow");
+            _client.RefuseFrame(ClientFrame.Follow, id, AnswerCode.Invalid, "the ID is already used by a watch or follow");
         else if (_follows.Count == MaxFollows)
-            client.RefuseFrame(
+            _client.RefuseFrame(
                 ClientFrame.Follow,
                 id,
                 AnswerCode.Invalid,
                 string.Create(CultureInfo.InvariantCulture, $"a client may follow at most {MaxFollows:N0} ranges")
             );
-        else if (client.Charges.TryCharge(ClientFrame.Follow, id, kind, CostOf(name.Length, from.Length, to.Length)))
+        else if (_client.Charges.TryCharge(ClientFrame.Follow, id, kind, CostOf(name.Length, from.Length, to.Length)))
         {
-            long applied = client.Sessions.LastZxid;
-            _feed.KeepChanges(applied);
-            var follow = _feed.Follows.Add(this, id, kind, name, from.ToArray(), to.ToArray());
-            _follows.Add(id, follow);
-            client.Frontend.Metrics.Watches++;
-            bool continues = version >= _feed.Recent.Since && version <= applied;
-            bool resumesTopic = kind == PrimitiveKind.Topic && version > 0 && version <= applied; // from the oldest retained message
-            if (!continues)
-                version = resumesTopic ? _feed.Recent.Since : applied;
-            WriteFollowing(id, version, continues);
-            if (!continues && !resumesTopic)
-                return true;
-            long next = _feed.Recent.FirstAfter(version, follow.Range);
-            if (next < _feed.Recent.End)
-                MarkLate(follow, next);
-            SendLate();
+            var range = new FollowedRange([(byte)kind, .. name], from.ToArray(), to.ToArray());
+            Begin(_feed.Follows.Add(this, id, range, _client.Sessions.LastZxid), new FollowRequest(version, origin));
         }
         return true;
     }
+
+    /// <summary>Confirms a new follow, but not before other replicas keep its changes too (watches.md §1, InterestFirst).</summary>
+    private void Begin(RowFollow follow, FollowRequest request)
+    {
+        _follows.Add(follow.Id, follow);
+        follow.Request = request;
+        _acceptsProgress |= request.Origin is not null;
+        _client.Frontend.Metrics.Watches++;
+        _client.Sessions.OnFrontendWork();
+        bool requests = Interests.ShouldRequest(follow);
+        bool waits = requests && !follow.History.HasInterest;
+        Mutants.Swap(Mutant.FollowConfirmedBeforeInterest, ref waits, false);
+        if (!waits)
+            Confirm(follow, request);
+        if (requests)
+            Interests.Add(follow);
+        Interests.Submit();
+    }
+
+    private void OnInterestSettled(RowFollow follow)
+    {
+        if (follow.IsRemoved || follow.Request is not { } request)
+            return;
+        _client.BeginOutput();
+        Confirm(follow, request);
+        _client.FlushOutput();
+    }
+
+    /// <summary>Tells the client after which version it receives all changes, and starts to send them.</summary>
+    private void Confirm(RowFollow follow, FollowRequest request)
+    {
+        follow.Request = null;
+        _feed.Follows.Resume(follow);
+        long applied = _client.Sessions.LastZxid;
+        long start = Math.Max(request.Origin?.Earliest ?? request.Version, follow.History.Since);
+        bool hasVersion = request.Version > 0 && request.Version <= applied;
+        bool continues = hasVersion && start <= request.Version && SharesHistory(follow, request.Origin ?? default);
+        bool resumesTopic = hasVersion && follow.Range.Kind == PrimitiveKind.Topic && start <= applied; // from its oldest kept message
+        if (!continues && !resumesTopic)
+            start = applied;
+        bool isOmitted = request.Version >= follow.History.Omitted.After && request.Version < follow.History.Omitted.Through;
+        WriteFollowing(follow.Id, start, continues, request.Origin is null ? null : isOmitted);
+        if (start == applied)
+            return;
+        long next = _feed.Recent.FirstAfter(start, follow.Range);
+        if (next < _feed.Recent.End)
+            MarkLate(follow, next);
+        SendLate();
+    }
+
+    /// <summary>Checks that the last change which a follow has received was applied here too, if it is recent (watches.md §5).</summary>
+    private bool SharesHistory(RowFollow follow, FollowOrigin origin) =>
+        origin.Checksum == 0
+        || origin.LastChange <= follow.History.Since
+        || _feed.Recent.Contains(follow.Range, origin.LastChange, origin.Checksum);
 
     public void Remove(long id)
     {
         if (!_follows.Remove(id, out var follow))
             return;
-        client.Charges.Charge(-CostOf(follow.Range.Scope.Length - 1, follow.Range.From.Length, follow.Range.To.Length));
+        _client.Charges.Charge(-CostOf(follow.Range.Scope.Length - 1, follow.Range.From.Length, follow.Range.To.Length));
         _feed.Follows.Remove(follow);
-        client.Frontend.Metrics.Watches--;
+        _client.Frontend.Metrics.Watches--;
     }
 
     public void Close()
     {
-        client.Frontend.Metrics.Watches -= _follows.Count;
+        _client.Frontend.Metrics.Watches -= _follows.Count;
         foreach (var follow in _follows.Values)
             _feed.Follows.Remove(follow);
+        Interests.ReleaseReserved();
+        _client.Frontend.HistoryKeeper.Remove(this);
+    }
+
+    /// <summary>Requests the interests that are due, unless another follow has checked them in this sweep.</summary>
+    public void RenewInterests(long sweep)
+    {
+        foreach (var follow in _follows.Values)
+        {
+            if (follow.History.CheckedInSweep != sweep && Interests.ShouldRequest(follow))
+                Interests.Add(follow);
+            follow.History.CheckedInSweep = sweep;
+        }
+        Interests.Submit();
+    }
+
+    /// <summary>Tells the client that its follows have all changes up to the applied version, if that is so (watches.md §3).</summary>
+    public void SendProgress()
+    {
+        if (!_acceptsProgress || _follows.Count == 0 || IsLate || !_client.IsOpen || !_client.AcceptsFrames)
+            return;
+        _client.BeginOutput();
+        int start = TypedFrames.Begin(_client.Out, (byte)MemberFrame.Progress);
+        _client.Out.Int64(_client.Sessions.LastZxid);
+        _client.EndFrame(start);
+        _client.FlushOutput();
     }
 
     /// <summary>Sends a change, or marks the follow as late if the change cannot be written now.</summary>
@@ -92,33 +178,35 @@ internal sealed class ConnectionFollows(FramedConnection client)
     /// <param name="isLast">Whether this is the last change of its version in the range.</param>
     public void Notify(RowFollow follow, long position, ReadOnlySpan<byte> frame, bool isLast)
     {
-        if (!client.IsOpen)
+        if (!_client.IsOpen)
             return;
-        client.BeginOutput();
-        if (frame.IsEmpty || !client.AcceptsFrames || (frame.Length > LargeChangeBytes && client.Shares.Turns.IsOver))
+        _client.BeginOutput();
+        if (frame.IsEmpty || !_client.AcceptsFrames || (frame.Length > LargeChangeBytes && _client.Shares.Turns.IsOver))
         {
             MarkLate(follow, position);
             return;
         }
         Write(follow, frame, isLast);
-        client.FlushOutput();
+        _client.FlushOutput();
     }
 
     private void Write(RowFollow follow, ReadOnlySpan<byte> frame, bool isLast)
     {
-        var to = client.Out.Take(frame.Length);
+        var to = _client.Out.Take(frame.Length);
         frame.CopyTo(to);
         BinaryPrimitives.WriteInt64LittleEndian(to[RecentChanges.IdAt..], follow.Id);
         to[RecentChanges.LastAt] = isLast ? (byte)1 : (byte)0;
-        client.CountBytes(frame.Length);
-        client.Frontend.Metrics.Sent++;
+        _client.CountBytes(frame.Length);
+        _client.Frontend.Metrics.Sent++;
     }
 
-    private void WriteFollowing(long id, long version, bool continues)
+    private void WriteFollowing(long id, long version, bool continues, bool? isElsewhere = null)
     {
-        int start = client.BeginFrame(MemberFrame.Following, id, version);
-        client.Out.Bool(continues);
-        client.EndFrame(start);
+        int start = _client.BeginFrame(MemberFrame.Following, id, version);
+        _client.Out.Bool(continues);
+        if (isElsewhere is { } flag)
+            _client.Out.Bool(flag);
+        _client.EndFrame(start);
     }
 
     private void MarkLate(RowFollow follow, long next)
@@ -126,14 +214,14 @@ internal sealed class ConnectionFollows(FramedConnection client)
         follow.Next = next;
         _feed.Follows.Suspend(follow);
         _late.Enqueue(follow);
-        client.Shares.Backlog.Add(client);
+        _client.Shares.Backlog.Add(_client);
     }
 
     /// <summary>Sends the changes that late follows have missed. Must not be called while a version is half applied.</summary>
     /// <returns><see langword="true"/> if all follows have caught up with the applied version.</returns>
     public bool SendLate()
     {
-        while (client.IsOpen && _late.TryPeek(out var follow))
+        while (_client.IsOpen && _late.TryPeek(out var follow))
         {
             if (!follow.IsRemoved && !SendLate(follow))
                 return false;
@@ -147,16 +235,16 @@ internal sealed class ConnectionFollows(FramedConnection client)
     private bool SendLate(RowFollow follow)
     {
         var recent = _feed.Recent;
-        while (client.MayWriteFrames())
+        while (_client.MayWriteFrames())
         {
             if (!recent.Has(follow.Next))
             {
-                WriteFollowing(follow.Id, client.Sessions.LastZxid, false);
+                WriteFollowing(follow.Id, _client.Sessions.LastZxid, false);
                 return true;
             }
             int skips = SkipsPerStep;
             follow.Next = recent.Find(follow.Range, follow.Next, ref skips);
-            client.Shares.Turns.Spend((SkipsPerStep - skips) * SkipBytes);
+            _client.Shares.Turns.Spend((SkipsPerStep - skips) * SkipBytes);
             if (skips == 0)
                 continue;
             if (follow.Next == recent.End)

@@ -1,15 +1,18 @@
 using Quorate.Primitives;
-using Quorate.Primitives.Tree;
 using Quorate.Wire;
 
 namespace Quorate.Typed;
 
 /// <summary>A client's subscription to every change in a range of rows.</summary>
-internal sealed class RowFollow(ConnectionFollows client, long id, FollowedRange range)
+internal sealed class RowFollow(ConnectionFollows client, long id, FollowedRange range, PrimitiveHistory history)
 {
     public readonly ConnectionFollows Client = client;
     public readonly long Id = id;
+    public readonly PrimitiveHistory History = history;
     public FollowedRange Range = range;
+
+    /// <summary>What the client has asked for, until the member confirms the follow.</summary>
+    public FollowRequest? Request;
 
     /// <summary>The index in <see cref="FollowedRange.Follows"/>, or -1 while the follow is suspended.</summary>
     public int ListIndex = -1;
@@ -20,14 +23,12 @@ internal sealed class RowFollow(ConnectionFollows client, long id, FollowedRange
     public bool IsRemoved;
 }
 
-/// <summary>A range of keys in one primitive, with the follows on exactly that range.</summary>
-internal sealed class FollowedRange(byte[] scope, byte[] from, byte[] to)
-{
-    /// <summary>The kind and name of the primitive.</summary>
-    public readonly byte[] Scope = scope;
-    public readonly byte[] From = from;
-    public readonly byte[] To = to;
+/// <summary>The version after which a follow asks to start, and what it has seen, if its client reports that.</summary>
+internal sealed record FollowRequest(long Version, FollowOrigin? Origin);
 
+/// <summary>A range of keys in one primitive, with the follows on exactly that range.</summary>
+internal sealed class FollowedRange(byte[] scope, byte[] from, byte[] to) : ChangeRange(scope, from, to)
+{
     public readonly List<RowFollow> Follows = [];
 
     /// <summary>
@@ -35,14 +36,6 @@ internal sealed class FollowedRange(byte[] scope, byte[] from, byte[] to)
     /// the version, because only then is it known whether it is the last.
     /// </summary>
     public long Held = -1;
-
-    /// <summary>Gets a value indicating whether the range is a single key.</summary>
-    public bool IsKey { get; } = to.Length == from.Length + 1 && to[^1] == 0 && to.AsSpan().StartsWith(from);
-
-    /// <summary>Gets the hash under which <see cref="RecentChanges"/> records the last change of the row or primitive.</summary>
-    public ulong Hash => IsKey ? Hash64.Of(From, Hash64.Of(Scope, 0)) : Hash64.Of(Scope, 0);
-
-    public bool Contains(ReadOnlySpan<byte> key) => key.SequenceCompareTo(From) >= 0 && (To.Length == 0 || key.SequenceCompareTo(To) < 0);
 }
 
 /// <summary>Indexes the follows of one partition by range. Follows on equal ranges share one <see cref="FollowedRange"/>.</summary>
@@ -51,8 +44,13 @@ internal sealed class RowFollows
     private readonly Dictionary<byte[], Primitive> _primitives = new(ByteKeyComparer.Instance);
     private readonly Dictionary<byte[], Primitive>.AlternateLookup<ReadOnlySpan<byte>> _find;
     private readonly ByteWriter _scope = new(256);
+    private readonly ChangeHistory _history;
 
-    public RowFollows() => _find = _primitives.GetAlternateLookup<ReadOnlySpan<byte>>();
+    public RowFollows(ChangeHistory history)
+    {
+        _history = history;
+        _find = _primitives.GetAlternateLookup<ReadOnlySpan<byte>>();
+    }
 
     /// <summary>The followed keys and ranges of one primitive.</summary>
     private sealed class Primitive
@@ -63,12 +61,11 @@ internal sealed class RowFollows
 
     public int Count { get; private set; }
 
-    public RowFollow Add(ConnectionFollows client, long id, PrimitiveKind kind, ReadOnlySpan<byte> name, byte[] from, byte[] to)
+    /// <summary>Adds a follow, which changes find only after <see cref="Resume"/>.</summary>
+    public RowFollow Add(ConnectionFollows client, long id, FollowedRange range, long applied)
     {
-        var follow = new RowFollow(client, id, new FollowedRange(Scope(kind, name).ToArray(), from, to));
-        Resume(follow);
         Count++;
-        return follow;
+        return new RowFollow(client, id, range, _history.AddFollow(range.PrimitiveId, applied));
     }
 
     public void Remove(RowFollow follow)
@@ -77,6 +74,7 @@ internal sealed class RowFollows
             return;
         follow.IsRemoved = true;
         Count--;
+        _history.RemoveFollow(follow.History);
         Suspend(follow);
     }
 

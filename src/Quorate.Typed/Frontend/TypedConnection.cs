@@ -302,8 +302,8 @@ internal sealed class TypedConnection(TypedFrontend frontend, Connection connect
         _commands.WriteUnconfirmed(_confirmedInHello);
         Out.Text(Frontend.Cluster.ClientAddresses(IsSecure));
         ClusterIds.Write(Out, Frontend.Cluster.Id);
-        if (_shares.Multiplexing is { } port)
-            Out.Byte(port.Identity.Member);
+        Out.Byte(_shares.Multiplexing?.Identity.Member ?? 0);
+        Out.Byte((byte)TypedFeatures.FollowOrigins);
         EndFrame(start);
         Flush();
         if (_hold != Hold.None)
@@ -364,6 +364,8 @@ internal sealed class TypedConnection(TypedFrontend frontend, Connection connect
     }
 
     public override void OnSynced(long token) => _reads.OnSynced(token);
+
+    internal void OnInterestsApplied(AnswerCode code) => _reads.OnInterestsApplied(code);
 
     internal void OnAddressesChanged() => _presence?.SendAddresses();
 

@@ -24,7 +24,9 @@ internal sealed class TypedFrontend : IFrontend, IRowWatcher
         _sessions = sessions;
         Shares = shares;
         Cluster = cluster;
-        Feed = new(shares);
+        Feed = new(space.History);
+        HistoryKeeper = new(space, sessions, shares.Memory);
+        HistoryKeeper.ShareBudgets();
         PeerWatchers = new(cluster);
         space.Watcher = this;
         space.Fences.IsLocal = cluster.HasLock;
@@ -53,11 +55,7 @@ internal sealed class TypedFrontend : IFrontend, IRowWatcher
     /// <summary>Gets the connections that have requests waiting for rows which transactions have locked.</summary>
     internal List<LockWaits> LockWaits { get; } = [];
     internal FollowFeed Feed { get; }
-    internal RecentChanges Recent
-    {
-        get => Feed.Recent;
-        init => Feed.Recent = value;
-    }
+    internal HistoryKeeper HistoryKeeper { get; }
     internal PeerWatchers PeerWatchers { get; }
     internal RowWatches Watches { get; } = new();
 
@@ -93,19 +91,20 @@ internal sealed class TypedFrontend : IFrontend, IRowWatcher
     {
         while (_clients.Count > 0)
             _clients[^1].Disconnect(reason);
-        Feed.OnAllDisconnected();
+        HistoryKeeper.LeaveBudgets();
         Shares.Disconnects.Poll(_sessions.Now); // a member that stops does not poll its frontends again
     }
 
     public void Poll(Instant now)
     {
         if (!_sessions.IsApplying)
+        {
             Feed.CompleteVersion();
-        if (_sessions.Serving)
-            Feed.OnServing();
+            HistoryKeeper.Poll(now);
+        }
         for (int left = RemovalsPerTurn; left > 0 && _watchesToRemove.TryDequeue(out var watch); left--)
             Watches.Remove(watch);
-        if (LockWaits.Count > 0 && _sessions.Serving)
+        if (LockWaits.Count > 0 && _sessions.Serving && !_sessions.IsApplying)
             foreach (var waits in LockWaits.ToArray())
                 waits.Resume(now.Micros);
         if (Store.WasUsed)
@@ -124,7 +123,10 @@ internal sealed class TypedFrontend : IFrontend, IRowWatcher
     public long NextWake =>
         _watchesToRemove.Count > 0
             ? 0
-            : Math.Min(PeerWatchers.NextWake, LockWaits.Count > 0 ? LockWaits.Min(static waits => waits.Deadline) : Instant.Never);
+            : Math.Min(
+                Math.Min(PeerWatchers.NextWake, HistoryKeeper.NextWake),
+                LockWaits.Count > 0 ? LockWaits.Min(static waits => waits.Deadline) : Instant.Never
+            );
 
     public void WindowOpened()
     {

@@ -19,7 +19,10 @@ internal sealed class ConnectionReads(TypedConnection client)
     private ConnectionFollows? _follows;
 
     /// <summary>Gets a value indicating whether changes are held back until the client has read more of its output.</summary>
-    public bool HasLateChanges => _watches is { IsLate: true } || _follows is { IsLate: true };
+    public bool HasLateChanges => _watches is { IsLate: true } || HasLateFollows;
+
+    /// <summary>Gets a value indicating whether a reply would overtake changes that it reflects (watches.md §1).</summary>
+    public bool HasLateFollows => _follows is { IsLate: true };
 
     /// <returns><see langword="false"/> if the frame cannot be decoded.</returns>
     public bool Handle(ReadOnlySpan<byte> frame)
@@ -197,6 +200,8 @@ internal sealed class ConnectionReads(TypedConnection client)
         TurnParts.Complete(TimedOperation.TypedRead, since != 0 ? since : arrivedAt);
         return true;
     }
+
+    public void OnInterestsApplied(AnswerCode code) => _follows!.Interests.OnApplied(code);
 
     public void SendLateWatches() => _watches?.SendLate();
 

@@ -87,7 +87,7 @@ internal sealed class LockWaits(FramedConnection client, ConnectionCommands comm
                 Keep(entry);
             else if (entry.Command != 0)
                 client.RefuseFrame(ClientFrame.Command, entry.Command, AnswerCode.Locked, "");
-            else if (client.AcceptsFrames)
+            else if (MayReply())
                 reads.Answer(entry.Read, entry.Since, entry.Version);
             else
                 Refuse(entry, AnswerCode.Busy, "this client has not read its earlier responses");
@@ -96,6 +96,13 @@ internal sealed class LockWaits(FramedConnection client, ConnectionCommands comm
         client.FlushOutput();
         if (_entries.Count == 0)
             Clear();
+    }
+
+    private bool MayReply()
+    {
+        bool isLate = reads.HasLateFollows;
+        Mutants.Swap(Mutant.ReplyPassesLateChanges, ref isLate, false);
+        return client.AcceptsFrames && !isLate;
     }
 
     private bool IsBlocked(in Entry entry) =>

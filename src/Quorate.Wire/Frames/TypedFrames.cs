@@ -96,8 +96,8 @@ internal enum ClientFrame : byte
 
     /// <summary>
     /// Follows a key range until <see cref="Unwatch"/>. Int64 id; Int64 zxid as in <see cref="Ask"/>; Int64 version after which to start (0
-    /// for now); Byte kind; Text name; Sized first key; Sized exclusive end key (empty for no end). <see cref="MemberFrame.Following"/> is
-    /// sent at once, then one <see cref="MemberFrame.Event"/> per change, in log order.
+    /// for now); Byte kind; Text name; Sized first key; Sized exclusive end key (empty for no end). A <see cref="FollowOrigin"/> may
+    /// follow. The response is <see cref="MemberFrame.Following"/>, then one <see cref="MemberFrame.Event"/> per change, in log order.
     /// </summary>
     Follow = 8,
 
@@ -116,7 +116,8 @@ internal enum MemberFrame : byte
     /// password as two UInt64; Int32 timeout; Int64 zxid; Int64 number of the last command that took effect; Int32 count of unconfirmed
     /// answers, each with Int64 number, Int64 zxid and Sized answer; Text comma-separated client addresses of all members. The client
     /// resends commands above that last number. Commands below it without an answer never take effect. On failure the connection is closed.
-    /// Both forms continue with <see cref="ClusterIds"/>. On success, a member that can multiplex adds its id as a byte.
+    /// Both forms continue with <see cref="ClusterIds"/>. On success, a member adds its id as a byte, or 0 if it cannot multiplex,
+    /// and Byte <see cref="TypedFeatures"/>. Older members omit both, or the second.
     /// </summary>
     Welcome = 1,
 
@@ -144,6 +145,7 @@ internal enum MemberFrame : byte
     /// <summary>
     /// Int64 follow id; Int64 version after which all changes are sent; Bool whether that is the requested version. If it is not, the
     /// client must list the range, because the member no longer has those changes. The frame is sent again if a slow client misses changes.
+    /// The response to a request with a <see cref="FollowOrigin"/> ends with Bool whether another member may have the changes.
     /// </summary>
     Following = 8,
 
@@ -158,6 +160,22 @@ internal enum MemberFrame : byte
     /// <see cref="ChannelFrame"/> after it.
     /// </summary>
     Multiplexed = 10,
+
+    /// <summary>
+    /// Int64 version up to which all confirmed follows of the connection have received every change. It is sent only after a request with a
+    /// <see cref="FollowOrigin"/>.
+    /// </summary>
+    Progress = 20,
+}
+
+/// <summary>The optional parts of the protocol that a member announces in its Welcome.</summary>
+[Flags]
+internal enum TypedFeatures : byte
+{
+    None = 0,
+
+    /// <summary>The member accepts a <see cref="FollowOrigin"/>.</summary>
+    FollowOrigins = 1,
 }
 
 /// <summary>The result of a client's handshake.</summary>

@@ -30,7 +30,10 @@ public sealed partial class QuorateMember : IServed
     {
         _runner = new MemberRunner(this, options, logger);
         _starting = new(TryStart);
+        Logger = logger;
     }
+
+    internal ILogger Logger { get; }
 
     internal IReadOnlyList<CustomKind> CustomKinds
     {

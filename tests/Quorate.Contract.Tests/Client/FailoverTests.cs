@@ -14,7 +14,6 @@ public sealed class FailoverTests : IDisposable
     {
         await SharedCluster.CreateGroupsAsync(_cluster);
         string[] groups = ["default", SharedCluster.Group];
-        await Task.WhenAll(Enumerable.Range(0, 3).Select(BeginRememberingAsync));
         var leader = _cluster.Leader(60);
         var log = new ClientLog();
         await using var client = _cluster.Connect(options => (options.ConnectionString, options.LoggerFactory) = (leader.Address, log));
@@ -94,13 +93,6 @@ public sealed class FailoverTests : IDisposable
     {
         _timeout.Dispose();
         _cluster.Dispose();
-    }
-
-    /// <summary>A member remembers changes from the first time that a client follows anything there.</summary>
-    private async Task BeginRememberingAsync(int index)
-    {
-        await using var client = _cluster.Connect(options => options.ConnectionString = _cluster[index].Address);
-        await client.GetMap<int, int>("data").FollowAsync(Stop).FirstAsync(Stop);
     }
 
     /// <summary>Takes a lock and opens streams, and returns the work that runs while the member is killed.</summary>

@@ -19,6 +19,9 @@ public sealed class RememberedChangesTests(SingleMember member) : IClassFixture<
         await changes.NextAsync();
         await using var withPrevious = map.WatchWithPreviousAsync(stop).GetAsyncEnumerator(stop);
         var removed = (await withPrevious.NextAsync()).Entry!;
+        await using var events = map.WatchEventsAsync(null, stop).GetAsyncEnumerator(stop);
+        await events.NextAsync();
+        Assert.Equal(WatchEventKind.Synchronized, (await events.NextAsync()).Kind);
         await using var within = (await topic.SubscribeAsync(stop)).GetAsyncEnumerator(stop);
         await using var beyond = (await topic.SubscribeAsync(stop)).GetAsyncEnumerator(stop);
 
@@ -44,6 +47,11 @@ public sealed class RememberedChangesTests(SingleMember member) : IClassFixture<
         MapChange<string, byte[]>[] differences = [await changes.NextAsync(), await changes.NextAsync()];
         Assert.Contains(differences, change => change is { Key: "changed", Entry.Value: [2] });
         Assert.Contains(differences, change => change is { Key: "removed", Entry: null, Previous: null });
+
+        await log.WaitForAsync(2005, "Map");
+        Assert.Equal("large", (await events.NextAsync()).Change!.Key);
+        Assert.Equal(WatchGapReason.HistoryUnavailable, (await events.NextAsync()).GapReason);
+        Assert.True((await events.NextAsync()).Change!.Existing);
 
         Assert.Equal("large", (await withPrevious.NextAsync()).Key);
         differences = [await withPrevious.NextAsync(), await withPrevious.NextAsync()];

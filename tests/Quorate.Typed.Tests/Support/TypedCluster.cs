@@ -24,11 +24,18 @@ internal sealed class TypedCluster
         byte old = 0,
         int recentBytes = 64 * 1024,
         AccessGate? gate = null,
-        string release = ""
+        string release = "",
+        long interestMillis = 70 * 60 * 1000
     )
     {
+        var storeLimits = new RowStoreLimits
+        {
+            HistoryBytes = recentBytes,
+            HistorySegmentBytes = recentBytes / 16,
+            InterestMillis = interestMillis,
+        };
         for (byte id = 1; id <= members; id++)
-            Members.Add(new TypedMember(Network, id, members, limits ?? new ServingLimits(), id != old, recentBytes, gate, release));
+            Members.Add(new TypedMember(Network, id, members, limits ?? new ServingLimits(), id != old, storeLimits, gate, release));
         Network.Until(() => Members.TrueForAll(m => m.Member.Formed && m.Member.Sessions.Serving));
     }
 

@@ -38,18 +38,17 @@ internal sealed class TypedMember : ITurnHandler, INetwork, IEventLog, IRandomSo
         int members,
         ServingLimits limits,
         bool knowsTyped,
-        int recentBytes,
+        RowStoreLimits storeLimits,
         AccessGate? gate,
         string release = ""
     )
     {
         _gate = gate ?? new AccessGate();
         _hasRealPrimitives = gate is not null;
-        Machine = new(new DataTree(), new RowStore(_hasRealPrimitives ? PrimitiveKinds.All() : Primitives()));
+        Machine = new(new DataTree(), new RowStore(_hasRealPrimitives ? PrimitiveKinds.All() : Primitives(), storeLimits));
         Id = id;
         Limits = limits;
         _knowsTyped = knowsTyped;
-        Recent = new RecentChanges(recentBytes, recentBytes / 16);
         _random = new Prng(id);
         _peers = network.Open($"m{id}:1", new TurnStart(this));
         _clients = network.Open($"m{id}:2181", this);
@@ -94,8 +93,8 @@ internal sealed class TypedMember : ITurnHandler, INetwork, IEventLog, IRandomSo
     public string Address => _clients.Address;
     public bool Alive => _clients.Alive;
 
-    /// <summary>Gets the buffer of recent changes, which is small enough for tests to overflow.</summary>
-    internal RecentChanges Recent { get; }
+    /// <summary>Gets the recent changes, whose buffer is small enough for tests to overflow.</summary>
+    internal ChangeHistory History => Machine.Store.History;
 
     /// <summary>Gets the level and the text of each log line.</summary>
     public List<string> Lines { get; } = [];
@@ -161,11 +160,7 @@ internal sealed class TypedMember : ITurnHandler, INetwork, IEventLog, IRandomSo
             },
             this
         );
-        Frontend = new TypedFrontend(Machine.Store, sessions, ZooKeeper.Shares, new ClusterView(member, this))
-        {
-            Recent = Recent,
-            Gate = _gate,
-        };
+        Frontend = new TypedFrontend(Machine.Store, sessions, ZooKeeper.Shares, new ClusterView(member, this)) { Gate = _gate };
         return new ClientPort(
             ZooKeeper,
             sessions,

@@ -30,6 +30,18 @@ internal static class EntryJson
         JsonText.WriteValue(writer, entry.Value);
     }
 
+    /// <summary>Gets the name of an event that is not a change.</summary>
+    public static string NameOf(WatchEventKind kind) => kind.ToString().ToLowerInvariant();
+
+    public static string NameOf(WatchGapReason reason) => JsonNamingPolicy.CamelCase.ConvertName(reason.ToString());
+
+    /// <summary>Writes the reason of a gap, and nothing for other events.</summary>
+    public static void Write(Utf8JsonWriter writer, WatchGapReason reason)
+    {
+        if (reason != WatchGapReason.None)
+            writer.WriteString("reason", NameOf(reason));
+    }
+
     /// <summary>A removed entry has neither version nor value.</summary>
     public static void Write(Utf8JsonWriter writer, MapChange<string, byte[]> change)
     {

@@ -1,3 +1,4 @@
+using System.Runtime.CompilerServices;
 using System.Text;
 using Microsoft.AspNetCore.Http;
 using Microsoft.Extensions.DependencyInjection;
@@ -10,6 +11,7 @@ namespace Quorate.Http.Data;
 /// <summary>
 /// Streams a map's changes as server-sent events: "put" and "remove" for entries, and "whole" whenever the events so far form a consistent
 /// snapshot. Existing entries come first, so a client that reconnects can tell at the first "whole" which entries were removed.
+/// With positions, the events are those of <see cref="QuorateMap{TKey, TValue}.WatchEventsAsync"/>, and each id is a position.
 /// </summary>
 internal sealed class MapWatch(MemberClient member, DataRequestRunner answers)
 {
@@ -20,6 +22,9 @@ internal sealed class MapWatch(MemberClient member, DataRequestRunner answers)
 
     /// <summary>The keep-alive interval. Without it, a silently broken connection would never be detected.</summary>
     private static readonly TimeSpan s_keepAliveInterval = TimeSpan.FromSeconds(15);
+
+    /// <summary>The size from which events are sent although more are ready.</summary>
+    private const int SendBytes = 64 * 1024;
 
     public Task HandleAsync(HttpContext context) => answers.RunAsync(context, StreamAsync, SendRetryAsync);
 
@@ -41,6 +46,7 @@ internal sealed class MapWatch(MemberClient member, DataRequestRunner answers)
         // An outage or a missing permission is reported now. Once the watch has started, it continues through outages of any length.
         var map = await MapApi.OpenAsync(context, member, path.Name).ConfigureAwait(false);
         var range = map.RangeOf(prefix);
+        var events = WantsPositions(context.Request, out var after) ? WithPositions(map, range, after) : WithVersionsAsync(map, range);
         if (map.Rows.Client.Group.Layout is not null || HttpCaller.Of(context).Kind == CallerKind.User)
             await map.Rows.CheckPartitionsAsync(default).ConfigureAwait(false);
         context.Response.ContentType = ContentType;
@@ -51,10 +57,9 @@ internal sealed class MapWatch(MemberClient member, DataRequestRunner answers)
         // Without this, application shutdown would wait for the stream to end.
         var stopping = context.RequestServices?.GetService<IHostApplicationLifetime>()?.ApplicationStopping ?? CancellationToken.None;
         using var either = CancellationTokenSource.CreateLinkedTokenSource(context.RequestAborted, stopping);
-        using var rows = await map.Rows.FollowAsync(range, either.Token).ConfigureAwait(false);
         try
         {
-            await StreamAsync(context, map, rows, either.Token).ConfigureAwait(false);
+            await SendAsync(context.Response.Body, events, either).ConfigureAwait(false);
         }
         catch (OperationCanceledException) when (stopping.IsCancellationRequested)
         {
@@ -62,25 +67,75 @@ internal sealed class MapWatch(MemberClient member, DataRequestRunner answers)
         }
     }
 
-    private static async Task StreamAsync(HttpContext context, TextMap map, IRowFollow rows, CancellationToken stop)
+    /// <summary>An EventSource that reconnects keeps its URL, so its Last-Event-ID takes precedence over the query.</summary>
+    private static bool WantsPositions(HttpRequest request, out WatchPosition? after)
     {
-        var next = rows.TakeAsync(stop).AsTask();
-        while (true)
+        after = null;
+        string positions = request.Query["positions"].ToString();
+        if (positions is not ("" or "true" or "false"))
+            throw new FormatException($"positions: '{positions}' is not allowed; it must be true or false");
+        if (positions != "true" && !request.Query.ContainsKey("after"))
+            return false;
+        string text = request.Headers["Last-Event-ID"].ToString() is { Length: > 0 } last ? last : request.Query["after"].ToString();
+        return text.Length == 0 || WatchPosition.TryParse(text, out after)
+            ? true
+            : throw new FormatException("after or Last-Event-ID is not a position; send the complete id of an event");
+    }
+
+    /// <summary>Sends the events that are ready in one write, and a comment while there are none.</summary>
+    private static async Task SendAsync(Stream body, IAsyncEnumerable<byte[]> source, CancellationTokenSource stop)
+    {
+        var events = source.GetAsyncEnumerator(stop.Token);
+        var next = events.MoveNextAsync().AsTask();
+        try
         {
-            byte[] events = ":\n\n"u8.ToArray(); // a comment
-            try
+            while (true)
             {
-                events = EventsOf(map, await next.WaitAsync(s_keepAliveInterval, stop).ConfigureAwait(false));
-                next = rows.TakeAsync(stop).AsTask();
+                using var ready = new MemoryStream();
+                await ((Task)next).WaitAsync(s_keepAliveInterval, stop.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+                stop.Token.ThrowIfCancellationRequested();
+                if (!next.IsCompleted)
+                    ready.Write(":\n\n"u8);
+                else if (!next.IsCompletedSuccessfully)
+                    await next.ConfigureAwait(false);
+                for (; next.IsCompletedSuccessfully && ready.Length < SendBytes; next = events.MoveNextAsync().AsTask())
+                    ready.Write(events.Current);
+                await body.WriteAsync(ready.GetBuffer().AsMemory(0, (int)ready.Length), stop.Token).ConfigureAwait(false);
+                await body.FlushAsync(stop.Token).ConfigureAwait(false);
             }
-            catch (TimeoutException)
-            {
-                stop.ThrowIfCancellationRequested(); // nothing has happened meanwhile: the comment is sent
-            }
-            await context.Response.Body.WriteAsync(events, stop).ConfigureAwait(false);
-            await context.Response.Body.FlushAsync(stop).ConfigureAwait(false);
+        }
+        finally
+        {
+            await stop.CancelAsync().ConfigureAwait(false); // an enumerator cannot be disposed during a call
+            await ((Task)next).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            await events.DisposeAsync().ConfigureAwait(false);
         }
     }
+
+    private static async IAsyncEnumerable<byte[]> WithVersionsAsync(
+        TextMap map,
+        KeyRange range,
+        [EnumeratorCancellation] CancellationToken cancellationToken = default
+    )
+    {
+        using var rows = await map.Rows.FollowAsync(range, cancellationToken).ConfigureAwait(false);
+        while (true)
+            yield return EventsOf(map, await rows.TakeAsync(cancellationToken).ConfigureAwait(false));
+    }
+
+    private static IAsyncEnumerable<byte[]> WithPositions(TextMap map, KeyRange range, WatchPosition? after) =>
+        RowWatchRun<EncodedChange>
+            .WatchAsync(map.Rows, range, after, (in change) => new(NameOf(change.Kind), DataOf(map, change)), CancellationToken.None)
+            .Select(static next =>
+                Encode(
+                    next.Position.ToString(),
+                    next.Change?.Name ?? EntryJson.NameOf(next.Kind),
+                    next.Change?.Data ?? EntryJson.Line(json => EntryJson.Write(json, next.GapReason))
+                )
+            );
+
+    private static byte[] Encode(string id, string name, byte[] data) =>
+        [.. Encoding.UTF8.GetBytes($"id: {id}\nevent: {name}\ndata: "), .. data, .. "\n\n"u8];
 
     private static byte[] EventsOf(TextMap map, ByteWriter changed)
     {
@@ -88,10 +143,7 @@ internal sealed class MapWatch(MemberClient member, DataRequestRunner answers)
         for (var r = new ByteReader(changed.Written); !r.AtEnd; )
         {
             var one = RowEvent.Read(ref r);
-            string version = EntryJson.VersionOf(one.Version);
-            events.Write(Encoding.UTF8.GetBytes($"id: {version}\nevent: {NameOf(one.Kind)}\ndata: "));
-            events.Write(DataOf(map, one, version));
-            events.Write("\n\n"u8);
+            events.Write(Encode(EntryJson.VersionOf(one.Version), NameOf(one.Kind), DataOf(map, one)));
         }
         return events.ToArray();
     }
@@ -104,8 +156,9 @@ internal sealed class MapWatch(MemberClient member, DataRequestRunner answers)
             _ => "whole",
         };
 
-    private static byte[] DataOf(TextMap map, in RowEvent changed, string version)
+    private static byte[] DataOf(TextMap map, in RowEvent changed)
     {
+        string version = EntryJson.VersionOf(changed.Version);
         string? key = null;
         string? field = "key";
         if (changed.Kind is RowEventKind.Present or RowEventKind.Removed && !map.Rows.ReadKey(map.Keys, changed.Key).TryGet(out key))
@@ -123,4 +176,7 @@ internal sealed class MapWatch(MemberClient member, DataRequestRunner answers)
                 JsonText.WriteValue(json, value);
         });
     }
+
+    /// <summary>The name and the data of the event for a change.</summary>
+    private sealed record EncodedChange(string Name, byte[] Data);
 }

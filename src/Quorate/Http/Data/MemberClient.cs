@@ -79,6 +79,7 @@ internal sealed class MemberClient(QuorateMember member) : IAsyncDisposable
             ConnectionString = ToConnectAddress(address),
             ClientName = "HTTP of " + address,
             IsHidden = true,
+            LoggerFactory = new MemberClientLog(member.Logger),
             Tls = hasPlainPort ? null : MemberRunner.Of(member).Tls!.AsClient(),
         };
         if (password is not null)

@@ -1,13 +1,12 @@
 using System.Buffers.Binary;
 using System.Numerics;
-using Quorate.Primitives;
 using Quorate.Primitives.Tree;
 using Quorate.Wire;
 
-namespace Quorate.Typed;
+namespace Quorate.Primitives;
 
 /// <summary>
-/// Keeps the recent changes of all primitives in a partition, as a contiguous sequence that ends at the applied version (primitives.md §6).
+/// Keeps the changes that a <see cref="ChangeHistory"/> records, in log order, and drops the oldest ones at its limit (watches.md §3).
 /// Each change is stored as its Event frame, so it is encoded once for all followers. A position consists of a segment number and an
 /// offset, and positions only grow.
 /// </summary>
@@ -45,14 +44,21 @@ internal sealed class RecentChanges(long maxBytes = RecentChanges.MaxBytes, int 
     {
         public readonly ByteWriter Bytes = new(capacity);
         public long FirstVersion;
-        public long LastVersion;
+
+        /// <summary>Whether a snapshot may still read it, so that it must not be reused.</summary>
+        public bool IsShared;
     }
 
-    /// <summary>Gets a value indicating whether changes are kept. That begins with the first follow.</summary>
-    public bool IsEnabled { get; private set; }
+    /// <summary>Gets the callback that receives the primitive's id and the version of each change that is dropped.</summary>
+    public Action<ulong, long>? OnDropped { get; init; }
 
-    /// <summary>Gets the version after which every change is available.</summary>
-    public long Since { get; private set; }
+    /// <summary>Gets the size of all changes that were ever added.</summary>
+    public long AddedBytes { get; private set; }
+
+    /// <summary>Gets the size of the changes that are kept.</summary>
+    public long UsedBytes { get; private set; }
+
+    public long Capacity => Math.Min(maxBytes, _limit);
 
     /// <summary>Gets the position after the last change.</summary>
     public long End => _next == _first ? _next << OffsetBits : ((_next - 1) << OffsetBits) + Newest.Bytes.Length;
@@ -62,19 +68,6 @@ internal sealed class RecentChanges(long maxBytes = RecentChanges.MaxBytes, int 
     private int SegmentBytes => (int)Math.Min(segmentBytes, Math.Max(MinSegmentBytes, _limit / 4));
 
     private Segment Newest => Of(_next - 1);
-
-    /// <summary>Starts keeping the changes after the specified version.</summary>
-    public void Begin(long version)
-    {
-        if (IsEnabled)
-            return;
-        IsEnabled = true;
-        Since = version;
-        if (_segments.Length > 0)
-            return;
-        _segments = new Segment[(int)BitOperations.RoundUpToPowerOf2((uint)(maxBytes / segmentBytes) + 1)];
-        ResizeTable();
-    }
 
     /// <summary>A new table assumes that the newest change may have touched any row.</summary>
     private void ResizeTable()
@@ -86,12 +79,14 @@ internal sealed class RecentChanges(long maxBytes = RecentChanges.MaxBytes, int 
         Array.Fill(_lastPositions, _newestPosition);
     }
 
-    /// <summary>Discards all changes, because the state is about to be replaced.</summary>
+    /// <summary>Discards all changes without reporting them, and releases the memory.</summary>
     public void Clear()
     {
-        while (_first < _next)
-            Drop();
-        IsEnabled = false;
+        _first = _next;
+        _bytes = UsedBytes = 0;
+        _segments = [];
+        _lastPositions = [];
+        _free.Clear();
     }
 
     /// <summary>Keeps at most the specified number of bytes from now on, but always one segment of the usual size.</summary>
@@ -116,16 +111,15 @@ internal sealed class RecentChanges(long maxBytes = RecentChanges.MaxBytes, int 
         int length = HeaderBytes + 1 + change.Name.Length + KeyAt + 4 + change.Key.Length + 1 + 4 + change.Value.Length;
         if (_next == _first || Newest.Bytes.Length + length > Newest.Bytes.Capacity)
             AddSegment(length, change.Version);
-        var segment = Newest;
-        segment.LastVersion = change.Version;
-        var w = segment.Bytes;
+        var w = Newest.Bytes;
+        AddedBytes += length;
+        UsedBytes += length;
         long position = End;
         w.Int32(length);
         w.Int32(1 + change.Name.Length);
-        int scope = w.Length;
         w.Byte((byte)change.Kind);
         w.Bytes(change.Name);
-        ulong hash = Hash64.Of(w.Written[scope..], 0);
+        ulong hash = PrimitiveHistory.IdOf(change.Kind, change.Name);
         int frame = TypedFrames.Begin(w, (byte)MemberFrame.Event);
         w.Int64(0);
         w.Int64(change.Version);
@@ -140,8 +134,13 @@ internal sealed class RecentChanges(long maxBytes = RecentChanges.MaxBytes, int 
 
     private void AddSegment(int length, long version)
     {
+        if (_segments.Length == 0)
+        {
+            _segments = new Segment[(int)BitOperations.RoundUpToPowerOf2((uint)(maxBytes / segmentBytes) + 1)];
+            ResizeTable();
+        }
         int bytes = Math.Max(length, SegmentBytes);
-        while (_first < _next && (_bytes + bytes > Math.Min(maxBytes, _limit) || _next - _first == _segments.Length))
+        while (_first < _next && (_bytes + bytes > Capacity || _next - _first == _segments.Length))
             Drop();
         if (bytes > SegmentBytes || !_free.TryDequeue(out var segment))
             segment = new Segment(bytes);
@@ -155,10 +154,48 @@ internal sealed class RecentChanges(long maxBytes = RecentChanges.MaxBytes, int 
         var segment = Of(_first);
         _segments[_first++ & (_segments.Length - 1)] = null!;
         _bytes -= segment.Bytes.Capacity;
-        Since = segment.LastVersion; // the next segment may hold more of this version, but no longer all of it
+        UsedBytes -= segment.Bytes.Length;
+        for (var r = new ByteReader(segment.Bytes.Written); !r.AtEnd; )
+        {
+            var change = ReadChange(ref r);
+            OnDropped?.Invoke(PrimitiveHistory.IdOf(change.Kind, change.Name), change.Version);
+        }
+        if (segment.IsShared || segment.Bytes.Capacity != SegmentBytes || _free.Count > 0)
+            return;
         segment.Bytes.Clear();
-        if (segment.Bytes.Capacity == SegmentBytes && _free.Count == 0)
-            _free.Enqueue(segment);
+        _free.Enqueue(segment);
+    }
+
+    /// <summary>Returns the present entries, for <see cref="ReadChange"/>. Their bytes never change afterward.</summary>
+    public Queue<ReadOnlyMemory<byte>> Freeze()
+    {
+        var entries = new Queue<ReadOnlyMemory<byte>>();
+        for (long number = _first; number < _next; number++)
+        {
+            var segment = Of(number);
+            segment.IsShared = true;
+            entries.Enqueue(segment.Bytes.Array.AsMemory(0, segment.Bytes.Length));
+        }
+        return entries;
+    }
+
+    /// <summary>Decodes the next entry of a segment.</summary>
+    public static RowChange ReadChange(scoped ref ByteReader r)
+    {
+        r.Int32();
+        var scope = r.Sized();
+        r.Bytes(VersionAt);
+        long version = r.Int64();
+        r.Bool();
+        return new RowChange
+        {
+            Kind = (PrimitiveKind)scope[0],
+            Name = scope[1..],
+            Version = version,
+            Key = r.Sized(),
+            Exists = r.Bool(),
+            Value = r.Sized(),
+        };
     }
 
     // ---- Reading
@@ -175,9 +212,9 @@ internal sealed class RecentChanges(long maxBytes = RecentChanges.MaxBytes, int 
     public static long VersionOf(ReadOnlySpan<byte> frame) => BinaryPrimitives.ReadInt64LittleEndian(frame[VersionAt..]);
 
     /// <summary>Returns the position of the first change after a version, or <see cref="End"/> if the range has none.</summary>
-    public long FirstAfter(long version, FollowedRange range)
+    public long FirstAfter(long version, ChangeRange range)
     {
-        long last = LastOf(range.Hash);
+        long last = LastOf(range);
         if (last < 0 || !Has(last) || VersionOf(FrameAt(last)) <= version)
             return End;
         long segment = _next - 1;
@@ -191,7 +228,7 @@ internal sealed class RecentChanges(long maxBytes = RecentChanges.MaxBytes, int 
 
     /// <summary>Returns the position of the next change in a range, that at which the search stopped, or <see cref="End"/>.</summary>
     /// <param name="skips">The number of changes that may be skipped. It is reduced by those that were.</param>
-    public long Find(FollowedRange range, long position, ref int skips)
+    public long Find(ChangeRange range, long position, ref int skips)
     {
         for (position = Normalize(position); position < End; )
         {
@@ -206,8 +243,27 @@ internal sealed class RecentChanges(long maxBytes = RecentChanges.MaxBytes, int 
         return position;
     }
 
+    /// <summary>Determines whether a range has a change with the specified version and <see cref="FollowOrigin.ChecksumOf"/>.</summary>
+    public bool Contains(ChangeRange range, long version, uint checksum)
+    {
+        long last = LastOf(range);
+        if (last >= 0 && Has(last) && VersionOf(FrameAt(last)) == version && Matches(range, last, checksum))
+            return true;
+        for (long at = FirstAfter(version - 1, range); at < End && VersionOf(FrameAt(at)) == version; at = After(at))
+            if (Matches(range, at, checksum))
+                return true;
+        return false;
+    }
+
+    private bool Matches(ChangeRange range, long position, uint checksum)
+    {
+        var r = new ByteReader(EntryAt(position));
+        var change = ReadChange(ref r);
+        return IsInRange(range, EntryAt(position)) && FollowOrigin.ChecksumOf(change.Key, change.Value) == checksum;
+    }
+
     /// <summary>Determines whether a change is the last one of its version in a range.</summary>
-    public bool EndsVersion(FollowedRange range, long position)
+    public bool EndsVersion(ChangeRange range, long position)
     {
         long version = VersionOf(FrameAt(position));
         for (position = After(position); position < End && VersionOf(FrameAt(position)) == version; position = After(position))
@@ -216,7 +272,7 @@ internal sealed class RecentChanges(long maxBytes = RecentChanges.MaxBytes, int 
         return true;
     }
 
-    private static bool IsInRange(FollowedRange range, ReadOnlySpan<byte> entry)
+    private static bool IsInRange(ChangeRange range, ReadOnlySpan<byte> entry)
     {
         int scope = ScopeLength(entry);
         if (!entry.Slice(HeaderBytes, scope).SequenceEqual(range.Scope))
@@ -243,6 +299,9 @@ internal sealed class RecentChanges(long maxBytes = RecentChanges.MaxBytes, int 
     private static int ScopeLength(ReadOnlySpan<byte> entry) => BinaryPrimitives.ReadInt32LittleEndian(entry[4..]);
 
     private Segment Of(long number) => _segments[number & (_segments.Length - 1)];
+
+    /// <summary>Returns a position after which the range has no change, or -1.</summary>
+    private long LastOf(ChangeRange range) => _lastPositions.Length == 0 ? -1 : LastOf(range.Hash);
 
     private ref long LastOf(ulong hash) => ref _lastPositions[hash & (ulong)(_lastPositions.Length - 1)];
 }

@@ -1,0 +1,90 @@
+using Quorate.Primitives;
+using Quorate.Runtime.Frontends;
+using Quorate.Runtime.Memory;
+
+namespace Quorate.Typed;
+
+/// <summary>
+/// Runs the background work for the history of one partition: keeps it within the member's budgets, has interests renewed, and has clients
+/// told how far their follows have come (watches.md §2, §3).
+/// </summary>
+internal sealed class HistoryKeeper(RowStore store, ISessions sessions, ClientMemory memory)
+{
+    private readonly ChangeHistory _history = store.History;
+    private readonly List<ConnectionFollows> _clients = [];
+    private long _sweepAt = Instant.Never;
+    private long _sweeps;
+    private long _progressAtBytes;
+    private bool _isCounted;
+    private int _countedInterests;
+
+    /// <summary>Gets the connections whose requests for interests wait for the write window.</summary>
+    public Queue<InterestRequests> AwaitingWindow { get; } = new();
+
+    public long NextWake => _sweepAt;
+
+    public void Add(ConnectionFollows client)
+    {
+        client.ListIndex = _clients.Count;
+        _clients.Add(client);
+    }
+
+    public void Remove(ConnectionFollows client)
+    {
+        var last = _clients[^1];
+        _clients[client.ListIndex] = last;
+        last.ListIndex = client.ListIndex;
+        _clients.RemoveAt(_clients.Count - 1);
+    }
+
+    /// <summary>Runs the work that is due. The applied version must be complete.</summary>
+    public void Poll(Instant now)
+    {
+        ShareBudgets();
+        while (AwaitingWindow.Count > 0 && sessions.WindowOpen)
+            AwaitingWindow.Dequeue().OnWindowOpened();
+        if (_history.IsEmpty)
+        {
+            _sweepAt = Instant.Never;
+            return;
+        }
+        if (now.Micros >= _sweepAt)
+            Sweep();
+        if (now.Micros >= _sweepAt || _sweepAt == Instant.Never)
+            _sweepAt = now.Micros + store.Interests.SweepMillis * Instant.MicrosPerMilli;
+        _history.SavesDiskSpace |= sessions.Serving && !sessions.HasDiskSpace; // until the next sweep, so that it does not alternate
+        if (_history.Recent.AddedBytes - _progressAtBytes < _history.Recent.Capacity / 4)
+            return;
+        _progressAtBytes = _history.Recent.AddedBytes;
+        foreach (var client in _clients.ToArray())
+            client.SendProgress();
+    }
+
+    /// <summary>Counts this partition in the member's budgets. Those that have a history divide the memory for it evenly.</summary>
+    public void ShareBudgets()
+    {
+        Count(!_history.IsEmpty, _history.Interests);
+        _history.Recent.Limit(memory.RecentChangesEach(_isCounted));
+    }
+
+    /// <summary>Leaves the member's budgets until the next poll, because the partition may be about to close.</summary>
+    public void LeaveBudgets() => Count(false, 0);
+
+    private void Count(bool hasHistory, int interests)
+    {
+        if (hasHistory != _isCounted)
+            memory.FollowedPartitions += hasHistory ? 1 : -1;
+        memory.WatchInterests += interests - _countedInterests;
+        _isCounted = hasHistory;
+        _countedInterests = interests;
+    }
+
+    private void Sweep()
+    {
+        _sweeps++;
+        _history.Sweep();
+        _history.SavesDiskSpace = false;
+        foreach (var client in _clients.ToArray())
+            client.RenewInterests(_sweeps);
+    }
+}
