@@ -28,6 +28,9 @@ public class MutantTests
         [Mutant.HistoryLeftOutOfSnapshot] = () => new WatchHistoryTests().The_history_survives_an_installed_snapshot(),
         [Mutant.InterestForgetsLastChange] = () => new WatchHistoryTests().A_client_finds_the_member_that_has_the_changes(),
         [Mutant.ReplyPassesLateChanges] = () => new WatchHistoryTests().A_read_that_waited_for_a_lock_does_not_overtake_changes(),
+        [Mutant.DroppedChangesStillClaimed] = () =>
+            new WatchHistoryTests().Only_watched_data_is_recorded_and_a_busy_map_does_not_end_the_history_of_a_quiet_one(),
+        [Mutant.ResumedVersionRepeated] = () => new WatchHistoryTests().A_cursor_inside_a_version_resumes_with_the_next_change(),
         [Mutant.MemoryHasNoReserve] = () => new MemoryTests().A_full_member_refuses_data_and_still_reads_locks_and_deletes(),
         [Mutant.MemoryOfPeersIgnored] = () => new MemoryTests().One_full_replica_stops_writes_everywhere_for_as_long_as_it_is_reachable(),
         [Mutant.MemoryNeverCompacted] = () => new MemoryTests().Deleted_values_free_memory_for_values_of_any_other_size(),

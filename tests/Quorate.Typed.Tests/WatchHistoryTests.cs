@@ -42,11 +42,11 @@ public class WatchHistoryTests
         Assert.False(Resumes(cluster, cluster[1], busy, "busy"));
     }
 
-    /// <summary>One sweep takes half a second instead of a minute.</summary>
+    /// <summary>One sweep takes ten seconds instead of a minute.</summary>
     [Fact, Trait("Tier", "Slow")]
     public void An_interest_lasts_as_long_as_its_follow_and_for_sixty_sweeps_after_it()
     {
-        const long SweepMillis = 500;
+        const long SweepMillis = 10_000;
         var cluster = new TypedCluster(interestMillis: 70 * SweepMillis);
         var client = new CuttingClient(cluster, 1);
         var watch = Begin(cluster, client);
@@ -54,15 +54,15 @@ public class WatchHistoryTests
         long changed = Write(writer, "a", "1");
         for (int sweep = 0; sweep < 150; sweep++)
         {
-            cluster.Network.Run(SweepMillis);
+            Pass(cluster, SweepMillis);
             Assert.Equal(1, cluster[1].History.Interests);
         }
         Assert.True(Resumes(cluster, cluster[1], changed - 1));
         client.Core.Follows.Pause(watch);
 
-        cluster.Network.Run(60 * SweepMillis);
+        Pass(cluster, 60 * SweepMillis);
         Assert.Equal(1, cluster[1].History.Interests);
-        cluster.Network.Run(11 * SweepMillis);
+        Pass(cluster, 11 * SweepMillis);
         Assert.True(cluster[1].History.IsEmpty);
         Assert.Equal(0, cluster[1].History.Recent.Bytes);
         Assert.Equal(0, cluster[1].ZooKeeper.Shares.Memory.WatchInterests);
@@ -228,6 +228,16 @@ public class WatchHistoryTests
         });
         cluster.Network.Until(() => reader.Received.Count == 61);
         Assert.DoesNotContain(reader.Received[..^1], frame => frame.Kind == MemberFrame.Reply);
+    }
+
+    /// <summary>Lets time pass with a turn every 100 ms.</summary>
+    private static void Pass(TypedCluster cluster, long millis)
+    {
+        for (; millis > 0; millis -= 100)
+        {
+            cluster.Network.Sleep(99);
+            cluster.Network.Run(1);
+        }
     }
 
     private void Prepare(RawClient client, TransactionId id)

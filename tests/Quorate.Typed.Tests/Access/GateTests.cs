@@ -94,6 +94,18 @@ public class GateTests
     }
 
     [Fact]
+    public void A_user_who_may_only_read_gets_an_interest_without_an_audit_line()
+    {
+        var cluster = new GateCluster();
+        cluster.Users.With("ann", Proof.Password, ("orders", Right.Read));
+        var typed = cluster.Typed("ann");
+        Assert.Equal(AnswerCode.Done, typed.Watch(PrimitiveKind.Map, "orders", follows: true).Code);
+        Assert.Empty(cluster.Audit.Lines);
+        Assert.Equal(AnswerCode.NotAllowed, typed.Watch(PrimitiveKind.Map, "prices", follows: true).Code);
+        Assert.Equal(1, cluster.Cluster[1].History.Interests);
+    }
+
+    [Fact]
     public void More_permissions_apply_without_closing_the_connection()
     {
         var cluster = new GateCluster();
