@@ -165,7 +165,7 @@ internal enum MemberFrame : byte
     /// Int64 version up to which all confirmed follows of the connection have received every change. It is sent only after a request with a
     /// <see cref="FollowOrigin"/>.
     /// </summary>
-    Progress = 20,
+    Progress = 11,
 }
 
 /// <summary>The optional parts of the protocol that a member announces in its Welcome.</summary>
