@@ -344,6 +344,20 @@ tests:
           - labels: '{alertname="QuorateJournalDamaged",job="quorate-a"}'
             value: 1
 
+  - name: QuorateHistoryConflict
+    interval: 1m
+    input_series:
+      - series: 'quorate_history_conflicts{job="quorate-a",id="1"}'
+        values: 0x19 1x20
+      - series: 'quorate_history_conflicts{job="quorate-b",id="1"}'
+        values: 0x40
+    promql_expr_test:
+      - expr: group by (alertname, job, namespace, cluster) (ALERTS{alertstate="firing"})
+        eval_time: 20m
+        exp_samples:
+          - labels: '{alertname="QuorateHistoryConflict",job="quorate-a"}'
+            value: 1
+
   - name: QuorateSnapshotsFailing
     interval: 1m
     input_series:

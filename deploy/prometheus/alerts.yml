@@ -149,6 +149,14 @@ groups:
           summary: 'Member {{ $labels.id }} has {{ $value }} damaged log entries that no leader has repaired.'
           runbook: docs/monitoring.md#quoratejournaldamaged
 
+      - alert: QuorateHistoryConflict
+        expr: quorate_history_conflicts > 0
+        labels:
+          severity: critical
+        annotations:
+          summary: 'The history of {{ $value }} log(s) at member {{ $labels.id }} conflicts with that of another member.'
+          runbook: docs/monitoring.md#quoratehistoryconflict
+
       - alert: QuorateSnapshotsFailing
         expr: increase(quorate_snapshots_failed_total[3m]) > 0
         for: 5m

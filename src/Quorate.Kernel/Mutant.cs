@@ -165,6 +165,23 @@ enum Mutant
     LearnerTrustsOlderCopy,
     LearnerIsNoWitness,
     OnlyRootQuorumAsked,
+    ProgressOnlyAnnounced,
+    OlderCopyKeepsVoting,
+    OlderCopyForgottenAtRestart,
+
+    // Verified histories (history.md)
+    HistoryHashesBallots,
+    HistoryNotInSnapshot,
+    HistoryForgottenAtRestart,
+    RememberedEntriesReplaced,
+    HistoryReportedLate,
+    UnconfirmedHistoryPrevails,
+    OneAccuserStopsPbft,
+    ConflictForgottenAtRestart,
+    ConflictingCopyDiscarded,
+    StoppedReplicaMovedAway,
+    HistoryComparedAcrossRollbacks,
+    AcceptedLossRemembered,
 
     // Large clusters (sessions.md §4.3, partitions.md §3.4)
     WindowIgnoresMembers,

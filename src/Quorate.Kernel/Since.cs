@@ -96,6 +96,9 @@ internal static class Since
     /// <summary>The root's configuration stores ZooKeeper's server lines, which reconfig changes.</summary>
     public const RulesLevel Reconfig = RulesLevel.V8;
 
+    /// <summary>A member reports the position of its journal before each acknowledgment.</summary>
+    public const RulesLevel JournalProgress = RulesLevel.V9;
+
     /// <summary>A cluster can start from ZooKeeper's data.</summary>
     public const RulesLevel ZooKeeperImports = RulesLevel.V8;
 

@@ -14,6 +14,7 @@ internal sealed partial class Member : IMeshHandler
     {
         _linked!.Set(peer, directory, run);
         _facts?.OnLinkUp(peer, directory, run); // first, because its directory facts decide whether the rest is trusted
+        Progress?.OnLinkUp(peer);
         _bootstrap?.OnLinkUp(peer, directory);
         _kind.OnLinkUp(_now, peer, directory, run);
     }
@@ -21,6 +22,7 @@ internal sealed partial class Member : IMeshHandler
     public void OnLinkDown(ReplicaId peer)
     {
         _bootstrap?.OnLinkDown(peer);
+        _staleDirectories?.SaveProgress(peer);
         _memory?.OnReport(peer, Runtime.Memory.MemoryLevel.Normal);
         _kind.OnLinkDown(_now, peer);
     }
@@ -44,6 +46,8 @@ internal sealed partial class Member : IMeshHandler
                 _memory?.OnReport(from.Id, fact.Memory);
                 _kind.OnFacts(from.Id, fact);
                 return true;
+            case FrameKind.JournalProgress when _staleDirectories is not null:
+                return _staleDirectories.OnProgress(from.Id, body);
             case FrameKind.Protocol or FrameKind.Session or FrameKind.Partition when _staleDirectories?.IsOlder(from.Id) == true:
                 return true;
             default:

@@ -10,6 +10,7 @@ internal sealed partial class Member
 {
     private RulesMonitor? _rules;
     private Health.HealthMonitor? _health;
+    private History.HistoryMonitor? _history;
     private MemoryMonitor? _memory;
     private Groups.DecisionHold? _hold;
     private Reconfigurer? _reconfigurer;
@@ -39,6 +40,9 @@ internal sealed partial class Member
 
     /// <summary>Gets the readiness of this member and its view of the cluster's redundancy.</summary>
     public Health.HealthMonitor Health => _health ??= new Health.HealthMonitor(this);
+
+    /// <summary>Gets the comparison of this member's logs with those of the other replicas.</summary>
+    public History.HistoryMonitor History => _history ??= new(this);
 
     public DiskSpaceMonitor DiskSpace => Root.DiskSpace;
     public MemoryMonitor Memory => _memory!;

@@ -65,6 +65,12 @@ internal sealed partial class Member : IBootstrapStore, IDisposable
 
     public StaleDirectoryDetector StaleDirectories => _staleDirectories!;
 
+    /// <summary>Gets a value indicating whether peers have recognized this member's data directory as an older copy.</summary>
+    public bool HasOlderCopy => _staleDirectories is { IsStale: true };
+
+    /// <inheritdoc cref="PeerFrames.Progress"/>
+    public JournalProgress? Progress { get; private set; }
+
     /// <summary>Gets the root's replica, or <see langword="null"/> before bootstrap.</summary>
     public ReplicaHost? Host => _kind.Host;
 
@@ -135,6 +141,7 @@ internal sealed partial class Member : IBootstrapStore, IDisposable
 
     private void StartBootstrap(BootstrapRecord? stored)
     {
+        Progress = _store!.Journal.IsInMemory ? null : new JournalProgress(this);
         _import = new ImportFormation(_options, Disk, _store!, _mesh!, Notes);
         _bootstrap = new ClusterBootstrap(_options, _store!.Identity.Directory, _mesh!, this, Notes, _import);
         _bootstrap.Start(stored, _wasFormed, _options.Group?.Formed);
@@ -144,7 +151,15 @@ internal sealed partial class Member : IBootstrapStore, IDisposable
 
     private void StartFacts(PeerFact own)
     {
-        _facts = new PeerFacts(_mesh!, own with { Labels = _options.Labels, HttpLogin = _options.HttpLogin });
+        _facts = new PeerFacts(
+            _mesh!,
+            own with
+            {
+                Labels = _options.Labels,
+                HttpLogin = _options.HttpLogin,
+                MappedAtStart = _store!.Mapped?.WrittenAtStart ?? 0,
+            }
+        );
         _facts.StaleDirectories = _staleDirectories = new StaleDirectoryDetector(
             _kind.State as SessionHost,
             _store!,
@@ -202,7 +217,7 @@ internal sealed partial class Member : IBootstrapStore, IDisposable
         else
         {
             _kind.BeginTurn(now);
-            _unsaved = _staleDirectories?.Poll(now, host, _kind.Newest);
+            _unsaved = _staleDirectories?.Poll(now, host, _kind.Newest, hasConflict: _history?.ConflictCount > 0);
             if (_unsaved is not null)
                 return Instant.Never; // an older copy
             _kind.Poll(now);
@@ -249,6 +264,8 @@ internal sealed partial class Member : IBootstrapStore, IDisposable
         if (_closing)
             return;
         _closing = true;
+        _history?.Save();
+        _staleDirectories?.SaveProgress();
         _kind.Stop();
         _store!.BeginClose();
     }
@@ -301,7 +318,7 @@ internal sealed partial class Member : IBootstrapStore, IDisposable
     {
         var core = _options.Protocol.MakeCore();
         var codec = _options.Protocol.MakeCodec();
-        var frames = new PeerFrames(_mesh!);
+        var frames = new PeerFrames(_mesh!) { Progress = Progress };
         return core is PbftCore signing
             ? new CertifiedHost(signing, codec, Network, frames, _store!, Sessions, Notes, _options.Signatures!, _options.Group!)
             {

@@ -64,7 +64,8 @@ internal sealed partial class Partition
 
     public bool OnBulkBegin(BodyPart header)
     {
-        Host?.OnBulkBegin(header.Now, linked.Named(header.From), header.Bytes, header.Length);
+        if (History?.AcceptsSnapshot(header.From.Id) != false)
+            Host?.OnBulkBegin(header.Now, linked.Named(header.From), header.Bytes, header.Length);
         return true;
     }
 

@@ -46,6 +46,9 @@ internal sealed partial class Partition(
     /// <summary>Gets the replica, or null before bootstrap.</summary>
     public ReplicaHost? Host { get; private set; }
 
+    /// <summary>Gets or sets the verifier of the replica's history, which exists once the replica has started.</summary>
+    public History.HistoryVerifier? History { get; set; }
+
     public ReplicaStatus Status => Host?.Status ?? default;
 
     /// <inheritdoc cref="IMeasuredState.DataBytes"/>
@@ -224,7 +227,7 @@ internal sealed partial class Partition(
     /// <summary>Handles a frame. Returns false if it is malformed.</summary>
     public bool OnFrame(Instant now, in Sender sender, FrameKind kind, ReadOnlySpan<byte> body)
     {
-        if (Host is null)
+        if (Host is null || History?.Ignores(sender.Id) == true)
             return true;
         bool isRead = true;
         var from = linked.Named(sender);

@@ -61,6 +61,9 @@ internal sealed partial class MemberStore : IDisposable
     /// <summary>Gets the number of the newest durable batch. It only increases, even across restarts.</summary>
     public ulong Written => Journal.DurableNumber;
 
+    /// <summary>Gets the number of the newest batch that recovery found, before it wrote its own.</summary>
+    public ulong WrittenAtStart => Journal.RecoveredNumber;
+
     /// <summary>Gets the time at which the store must be polled even without a wakeup.</summary>
     public long NextWake =>
         _disk is MemoryDisk { HasDone: true }
@@ -181,6 +184,7 @@ internal sealed partial class MemberStore : IDisposable
         IdentityWriter.SaveSeen();
         SaveAssignments();
         _gossipGroups?.Poll(now);
+        _history?.Poll(now);
         Journal.Poll(now);
         Mapped?.Poll(now);
         TakeCompletions(); // a sync that ran inline on the event loop has already finished
@@ -190,6 +194,7 @@ internal sealed partial class MemberStore : IDisposable
     /// <summary>Starts a clean shutdown (§1.6). The caller keeps polling until <see cref="IsClosed"/>.</summary>
     public void BeginClose()
     {
+        _history?.SubmitIfIdle();
         Journal.BeginClose();
         Mapped?.BeginClose();
     }
@@ -201,6 +206,7 @@ internal sealed partial class MemberStore : IDisposable
         && !IdentityWriter.IsSaving
         && _savingAssignments is null
         && _gossipGroups is not { IsSaving: true }
+        && _history is not { IsSaving: true }
         && Mapped is not { IsClosed: false };
 
     /// <summary>
@@ -269,6 +275,7 @@ internal sealed partial class MemberStore : IDisposable
                 && !IdentityWriter.Complete(work)
                 && !CompleteAssignments(work)
                 && _gossipGroups?.Complete(work, _now) != true
+                && _history?.Complete(work, _now) != true
             )
                 Snapshots.Complete(work);
         }

@@ -12,6 +12,7 @@ namespace Quorate.Storage;
 /// DATA/disk/DIRECTORY-ID/NUMBER.segment       the ring (§1)
 /// DATA/disk/DIRECTORY-ID/seats                the replica assignments (partitions.md §4)
 /// DATA/disk/DIRECTORY-ID/gossip               names of the gossip groups, for a start without a quorum
+/// DATA/disk/DIRECTORY-ID/history              the hashes of the applied logs, and their conflicts (history.md §2.3)
 /// DATA/disk/DIRECTORY-ID/reserve              disk space for the next snapshot (§3.3)
 /// DATA/disk/DIRECTORY-ID/pN-INDEX-TERM.snapshot             a local snapshot
 /// DATA/disk/DIRECTORY-ID/pN-INDEX-TERM.installed.snapshot   a snapshot received from a leader (§4.4)
@@ -50,6 +51,8 @@ internal static class StorePaths
     public static string Assignments(string folder) => Path.Join(folder, "seats");
 
     public static string GossipGroups(string folder) => Path.Join(folder, "gossip");
+
+    public static string History(string folder) => Path.Join(folder, "history");
 
     public static string Folder(string root, ulong directory) => Path.Join(root, directory.ToString("x16", CultureInfo.InvariantCulture));
 

@@ -61,6 +61,15 @@ internal enum FrameKind : byte
 
     /// <summary>A reconfig request for the leader, or its answer. It is sent only from <see cref="Since.Reconfig"/> on.</summary>
     Reconfig = 29,
+
+    /// <summary>The hashes of a replica's log: Int32 partition, then a report (history.md §3). Older releases ignore it.</summary>
+    History = 30,
+
+    /// <summary>
+    /// The newest durable batch of the sender's journal, and of its journal at level mapped, as two UInt64. It is sent only to members that
+    /// announced <see cref="Since.JournalProgress"/>.
+    /// </summary>
+    JournalProgress = 31,
 }
 
 /// <summary>The result of parsing a frame.</summary>

@@ -42,7 +42,8 @@ public sealed class ByzantineMemberTests
             node
         );
         _sessions.Begin(four);
-        _state = new CertifiedState(_sessions, new PbftOptions())
+        var history = new History.ReplicaHistory(new PbftCore(new PbftOptions()), new LogMap(), node);
+        _state = new CertifiedState(_sessions, new PbftOptions(), history)
         {
             Approved = (_, _, _) => { },
             Ordered = _ => { },

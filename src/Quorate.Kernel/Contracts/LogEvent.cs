@@ -132,6 +132,9 @@ internal enum LogEvent
     /// <summary>The import of ZooKeeper's data reports its progress, a warning about the data, or a failure.</summary>
     Import = 1442,
 
+    /// <summary>Replicas have applied different entries at the same index of a log, or such a conflict has ended.</summary>
+    HistoryConflict = 1452,
+
     /// <summary>The event loop stalled, or is spinning without work.</summary>
     SlowTurn = 1500,
 

@@ -39,7 +39,7 @@ internal sealed partial class CertifiedHost
         GiveUpWriting();
         _writing = new Stored(_state.Snapshot, _state.SnapshotParts, [], default);
         _writingBehind = LastTicket;
-        _writer = _store.Snapshots.BeginWrite(Partition, _writing.Identity);
+        _writer = _store.Snapshots.BeginWrite(Partition, _writing.Identity, History.Encode());
         _state.Freeze();
     }
 

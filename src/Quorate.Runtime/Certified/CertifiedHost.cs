@@ -59,7 +59,7 @@ internal sealed partial class CertifiedHost : ReplicaHost, IEntryTarget
         _group = group;
         _self = new Sender(sessions.Self, store.Identity.Directory);
         store.Journal.Partition(Partition).AppendsMayWait = true; // a quorum already holds each decision before it is logged
-        _state = new CertifiedState(sessions, core.Options)
+        _state = new CertifiedState(sessions, core.Options, History)
         {
             Approved = OnApproval,
             Ordered = OnOrdered,

@@ -1,4 +1,5 @@
 using Quorate.Protocols.Pbft;
+using Quorate.Runtime.History;
 using Quorate.Runtime.Sessions;
 using Voters = Quorate.Protocols.Pbft.Membership;
 
@@ -9,7 +10,7 @@ namespace Quorate.Runtime.Certified;
 /// and membership approvals. At checkpoints, it computes the digests that a quorum certifies. Certificates and signatures differ between
 /// members and never enter the state.
 /// </summary>
-internal sealed class CertifiedState(SessionHost sessions, PbftOptions options)
+internal sealed class CertifiedState(SessionHost sessions, PbftOptions options, ReplicaHistory history)
 {
     /// <summary>The parts that precede those of the state machine: membership, sessions and direct clients.</summary>
     private const int OwnParts = 3;
@@ -52,7 +53,8 @@ internal sealed class CertifiedState(SessionHost sessions, PbftOptions options)
         var decision = Decision.Read(entry.Payload.ToArray());
         Invariant.That(decision?.Slot == entry.Index, "DecisionReadable", $"the entry at {entry.Index} is no decision of this slot");
         sessions.BeginEntry(entry.Index, entry.Term);
-        _bytes += decision!.Batch.Bytes.Length;
+        history.Add(entry.Term, EntryKind.Command, decision!.Batch.Digest.A);
+        _bytes += decision.Batch.Bytes.Length;
         foreach (var envelope in decision.Batch.Envelopes)
         {
             if (envelope.Kind == EnvelopeKind.Request)

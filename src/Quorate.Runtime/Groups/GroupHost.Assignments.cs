@@ -90,6 +90,8 @@ internal sealed partial class GroupHost
                 when isFounder && !hasReportedOver && assignment is { State: AssignmentState.Offered } && IsWritten(p.Number):
                 Report(now, GroupOperation.Ready, p.Number, directory);
                 break;
+            case GroupState.Listed when hasLeft && MustKeep(p.Number):
+                break;
             case GroupState.Listed when hasLeft || (assignment is null && joins):
                 if (assignment is { State: not AssignmentState.Over })
                     End(assignment, "this member's replica has moved to another member");
@@ -125,6 +127,14 @@ internal sealed partial class GroupHost
             Write(store, assignment with { FirstBatch = firstBatch });
         else
             _reconcileAt = Math.Min(_reconcileAt, now.Micros + ClearMicros);
+    }
+
+    /// <summary>Determines whether a history conflict has stopped a replica, whose data is then kept (history.md §4).</summary>
+    private bool MustKeep(int partition)
+    {
+        bool isStopped = Find(partition) is { History.IsStopped: true };
+        Mutants.Swap(Mutant.StoppedReplicaMovedAway, ref isStopped, false);
+        return isStopped;
     }
 
     private bool IsUnknown(int partition) => Find(partition) is null && FindClosed(partition) is null;

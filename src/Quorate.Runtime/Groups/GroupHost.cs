@@ -362,7 +362,10 @@ internal sealed partial class GroupHost
         var options = _member.Options;
         var mesh = _member.Mesh;
         var linked = _stores.LinkedOf(store).ForPartition();
-        var frames = new PeerFrames(mesh, assignment.Partition, assignment.Incarnation);
+        var frames = new PeerFrames(mesh, assignment.Partition, assignment.Incarnation)
+        {
+            Progress = store.Journal.IsInMemory ? null : _member.Progress,
+        };
         var machine = _io.Frontends.CreatePartitionMachine();
         var settings = options.Sessions with
         {
@@ -409,6 +412,7 @@ internal sealed partial class GroupHost
         Span<byte> seed = stackalloc byte[8];
         _io.Seed.Fill(seed);
         partition.Begin(now, host, BitConverter.ToUInt64(seed), assignment.Formed);
+        _member.History.Attach(partition);
         _open.Add(partition);
         foreach (var each in All)
             each.Host!.BufferBytes = _member.PartitionLimits.BufferBytes(All.Count);

@@ -88,6 +88,8 @@ internal sealed class ClusterSurvey(Member member)
     {
         if (m.Id != Self && !member.Mesh.IsUp(m.Id))
             return ReplicaCondition.Unreachable;
+        if (member.History.IsExcluded(0, m.Id))
+            return ReplicaCondition.Conflicting;
         ulong directory = m.Id == Self ? member.Store.Identity.Directory : member.Linked.DirectoryOf(m.Id);
         if (!m.Voter || m.Directory != directory || member.StaleDirectories.IsOlder(m.Id))
             return ReplicaCondition.WithoutVote;
@@ -104,6 +106,8 @@ internal sealed class ClusterSurvey(Member member)
 #endif
         if (member.Groups!.CloseReasonOf(m.Id, partition) is not null)
             return ReplicaCondition.Closed;
+        if (member.History.IsExcluded(partition, m.Id))
+            return ReplicaCondition.Conflicting;
         var report = ReportOf(m.Id);
         var replica = report?.Find(partition);
         if (!m.Voter || m.Directory != (replica?.Directory ?? DirectoryOf(m.Id, group)))

@@ -85,6 +85,7 @@ internal sealed record GroupHealth(GroupRow Row, int MayFail, string UnsafeToSto
         {
             ReplicaCondition.Behind => "is catching up in",
             ReplicaCondition.WithoutVote => "has no vote in",
+            ReplicaCondition.Conflicting => "has a conflicting history in",
             ReplicaCondition.Closed => "has closed its replica of",
             _ => "is missing from",
         };

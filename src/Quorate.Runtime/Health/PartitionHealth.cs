@@ -15,6 +15,9 @@ internal enum ReplicaCondition : byte
     /// <summary>Its replica is closed after a failure (partitions.md §5.1).</summary>
     Closed,
 
+    /// <summary>Its history conflicts with that of other replicas, and has not prevailed (history.md §4).</summary>
+    Conflicting,
+
     /// <summary>There is no link to the member.</summary>
     Unreachable,
 }

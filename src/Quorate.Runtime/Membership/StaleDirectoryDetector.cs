@@ -10,11 +10,12 @@ namespace Quorate.Runtime.Membership;
 /// §6.5). Such a member has lost promises that others rely on. docs/backup.md lists the cases in which a copy goes undetected.
 /// <code>
 /// 1. Each member announces its directory's run number, its process nonce, its earlier starts, and its journal position at startup and now.
+///    <see cref="JournalProgress"/> also reports the position before each acknowledgment.
 /// 2. Peers persist and acknowledge this. A peer that has seen a later state reports the directory as stale and ignores the member.
 /// 3. A starting member does not participate until every quorum that includes it has a peer that acknowledged it, or until the start
 ///    timeout expires.
-/// 4. A stale member does not participate. If the others form a quorum, it discards its directory. Otherwise it waits and logs what the
-///    operator can do.
+/// 4. A stale member does not participate, even after a restart. If the others form a quorum, it discards its directory, unless that holds
+///    a conflicting history. Otherwise it waits and logs what the operator can do.
 /// </code>
 /// </summary>
 /// <remarks>Register groups have no <paramref name="sessions"/>.</remarks>
@@ -43,8 +44,7 @@ internal sealed class StaleDirectoryDetector(
     private const long AdviceDelayMicros = 5_000_000;
 
     private readonly ReplicaId _self = store.Identity.Self;
-    private readonly ulong _writtenAtStart = store.Written;
-    private readonly Peer[] _peers = new Peer[256];
+    private readonly Peer[] _peers = WithSavedWitnesses(store.History.Witnesses);
     private long _began = Instant.Never;
     private long _nextAnnounce;
     private long _olderSince = Instant.Never;
@@ -79,6 +79,12 @@ internal sealed class StaleDirectoryDetector(
 
         /// <summary>The time at which the peer's position was last persisted.</summary>
         public long SavedAt;
+
+        /// <summary>The newest batches that the last accepted process has reported as durable, in its two journals.</summary>
+        public (ulong Written, ulong Mapped) Progress;
+
+        /// <summary>The position that <see cref="SaveProgress(ReplicaId)"/> last persisted for that process.</summary>
+        public ulong SavedWritten;
     }
 
     /// <summary>
@@ -89,6 +95,9 @@ internal sealed class StaleDirectoryDetector(
 
     /// <summary>Gets a value indicating whether enough peers have checked the directory for the core to start.</summary>
     public bool MayBegin { get; private set; }
+
+    /// <summary>Gets a value indicating whether enough peers have seen a newer state of this member's directory.</summary>
+    public bool IsStale => _olderSince != Instant.Never;
 
     public long NextWake =>
         _changed ? 0
@@ -126,7 +135,7 @@ internal sealed class StaleDirectoryDetector(
     private PeerFacts Facts => facts;
 
     /// <summary>Gets the facts that this member announces about its directory.</summary>
-    public DirectoryFact Own => new(store.Identity.Run, _writtenAtStart, store.Written, MayBegin, _olderSince != Instant.Never);
+    public DirectoryFact Own => new(store.Identity.Run, store.WrittenAtStart, store.Written, MayBegin, IsStale);
 
     /// <summary>Gets the starts before this one, or none if the peer has already accepted this start.</summary>
     public ReadOnlySpan<DirectoryStart> EarlierStartsFor(ReplicaId peer) =>
@@ -149,27 +158,63 @@ internal sealed class StaleDirectoryDetector(
     {
         if (facts.Of(from.Id) is not { Directory.Run: not 0 } fact)
             return; // release 0.1.0 sends no directory facts
-        CheckPeer(from, fact.Directory, fact.ProcessNonce, fact.EarlierStarts, now);
+        CheckPeer(from, fact, now);
         if (fact.Ack.ProcessNonce != ownNonce || fact.Ack.Run != store.Identity.Run)
             return; // absent, or meant for an earlier process
-        _peers[from.Id.Value].OfThis = fact.Ack.IsOlder ? AckState.Older : AckState.Known;
+
+        // An objection stands although the copy has since written enough batches to pass the peer's check.
+        ref var ofThis = ref _peers[from.Id.Value].OfThis;
+        bool hasObjected = ofThis == AckState.Older && store.History.Witnesses.AsSpan().Contains(from.Id.Value);
+        ofThis = fact.Ack.IsOlder || hasObjected ? AckState.Older : AckState.Known;
+    }
+
+    /// <summary>Handles a frame of <see cref="JournalProgress"/>. Returns false if it is malformed.</summary>
+    public bool OnProgress(ReplicaId from, ReadOnlySpan<byte> body)
+    {
+        var r = new ByteReader(body);
+        var progress = (r.UInt64(), r.UInt64());
+        if (r.Ok && !_peers[from.Value].IsOlder)
+            _peers[from.Value].Progress = progress;
+        return r.Ok;
+    }
+
+    /// <summary>Persists the last position that a peer has reported, because its process may have ended.</summary>
+    public void SaveProgress(ReplicaId peer)
+    {
+        ref var p = ref _peers[peer.Value];
+        if (p.Progress.Written > p.SavedWritten && store.Identity.Seen.Of(peer) is { } known)
+        {
+            p.SavedWritten = Math.Max(known.Written, p.Progress.Written);
+            store.Identity.Seen.Set(known with { Written = p.SavedWritten }, save: true);
+        }
+    }
+
+    /// <summary>Persists the positions of all peers, because this member stops.</summary>
+    public void SaveProgress()
+    {
+        for (byte id = 1; id < 255; id++)
+            SaveProgress(new ReplicaId(id));
     }
 
     /// <summary>
     /// Announces changes, and starts the core once the directory is known to be current. If it is stale and the others form a quorum,
     /// discards it and returns the error that stops the member.
     /// </summary>
-    public DiskException? Poll(Instant now, ReplicaHost host, ClusterConfiguration configuration)
+    /// <param name="hasConflict">Whether a replica of this member knows of a history conflict, so that its data must be kept.</param>
+    public DiskException? Poll(Instant now, ReplicaHost host, ClusterConfiguration configuration, bool hasConflict)
     {
         _now = now.Micros;
         if (_began == Instant.Never)
             _began = now.Micros;
         Know(configuration);
         bool begun = MayBegin;
-        bool older = _olderSince != Instant.Never;
-        if (CheckSelf(now, configuration) && !MayBegin)
+        bool older = IsStale;
+        Mutants.Swap(Mutant.ConflictingCopyDiscarded, ref hasConflict, false);
+        if (CheckSelf(now, configuration, hasConflict) && !MayBegin)
             MayBegin = HasAsked(now, configuration);
-        _changed |= begun != MayBegin || older != (_olderSince != Instant.Never);
+        _changed |= begun != MayBegin || older != IsStale;
+        if (sessions is null)
+            host.Suspend(IsStale); // the verifiers of their histories suspend all other replicas
         Announce(now, configuration);
         if (_discards)
             return DiscardDirectory();
@@ -218,18 +263,32 @@ internal sealed class StaleDirectoryDetector(
         return new DiskException(KnownByDirectory ? DiskFailure.Broken : DiskFailure.OlderCopy, line);
     }
 
-    private void CheckPeer(in Sender from, in DirectoryFact fact, ulong nonce, DirectoryStart[] earlier, Instant now)
+    private static Peer[] WithSavedWitnesses(byte[] witnesses)
+    {
+        var peers = new Peer[256];
+        Mutants.Swap(Mutant.OlderCopyForgottenAtRestart, ref witnesses, []);
+        foreach (byte id in witnesses)
+            peers[id].OfThis = AckState.Older;
+        return peers;
+    }
+
+    private void CheckPeer(in Sender from, in PeerFact announced, Instant now)
     {
         ref var p = ref _peers[from.Id.Value];
+        var (fact, nonce) = (announced.Directory, announced.ProcessNonce);
+        if (nonce != p.ProcessNonce)
+            SaveProgress(from.Id);
         var known = store.Identity.Seen.Of(from.Id);
         bool same = known is { } k && k.Directory == from.Directory;
+        if (known is not null && !same)
+            p.OfThis = AckState.None; // its earlier directory has answered
         bool sameProcess = same && known!.Value.Run == fact.Run && known.Value.Incarnation == nonce;
         var applied = sessions?.Table.PositionOf(from.Id.Value) ?? default; // covers starts that happened while this member was down
         bool older =
             Votes
             && (
                 (applied.Directory == from.Directory && applied.Run > fact.Run)
-                || (same && !sameProcess && IsBehind(fact, earlier, known!.Value))
+                || (same && !sameProcess && IsBehind(announced, known!.Value, p.Progress.Mapped))
             );
         Mutants.Swap(Mutant.OlderCopyBelieved, ref older, false);
         Mutants.Swap(Mutant.CopiesKnownByRunsAlone, ref older, same && fact.Run < known!.Value.Run);
@@ -248,22 +307,28 @@ internal sealed class StaleDirectoryDetector(
         if (save)
             p.SavedAt = now.Micros;
         store.Identity.Seen.Set(new SeenDirectory(from.Id, from.Directory, fact.Run, nonce, fact.Written), save);
-        if (!sameProcess)
-            p.Owed = store.Identity.Seen.Version;
+        if (sameProcess)
+            return;
+        p.Owed = store.Identity.Seen.Version;
+        p.Progress = default;
+        p.SavedWritten = 0;
     }
 
     /// <summary>
     /// Determines whether a start is stale. A valid start follows the known one and has everything that was durable before. A copy can
     /// reach a higher run number through a reboot or repeated starts, so the number of starts and their processes are compared too.
     /// </summary>
-    private static bool IsBehind(in DirectoryFact fact, DirectoryStart[] earlier, in SeenDirectory known)
+    private static bool IsBehind(in PeerFact announced, in SeenDirectory known, ulong knownMapped)
     {
+        var fact = announced.Directory;
+        bool keepsMapped = fact.Run / DirectoryIds.OneLoss == known.Run / DirectoryIds.OneLoss;
         var starts = known.Run % DirectoryIds.OneLoss;
         var process = known.Incarnation;
         return fact.Run <= known.Run
             || fact.Run % DirectoryIds.OneLoss <= starts
             || fact.WrittenAtStart < known.Written
-            || Array.Exists(earlier, start => start.Count == starts && start.ProcessNonce != process);
+            || (keepsMapped && announced.MappedAtStart < knownMapped)
+            || Array.Exists(announced.EarlierStarts, start => start.Count == starts && start.ProcessNonce != process);
     }
 
     private void LogStaleChange(ReplicaId peer, bool older) =>
@@ -277,14 +342,17 @@ internal sealed class StaleDirectoryDetector(
         );
 
     /// <summary>Returns false while this member's directory is stale.</summary>
-    private bool CheckSelf(Instant now, ClusterConfiguration configuration)
+    private bool CheckSelf(Instant now, ClusterConfiguration configuration, bool hasConflict)
     {
-        var (count, witness) = Witnesses(configuration);
-        if (count < QuorumSystem.Witnesses(configuration))
+        byte[] witnesses = Witnesses(configuration);
+        bool isStale = witnesses.Length > 0 && witnesses.Length >= QuorumSystem.Witnesses(configuration);
+        store.History.SetWitnesses(isStale ? witnesses : []);
+        if (!isStale)
         {
             _olderSince = Instant.Never;
             return true;
         }
+        var witness = new ReplicaId(witnesses[0]);
         if (_olderSince == Instant.Never)
             _olderSince = now.Micros;
         if (!_staleLogged)
@@ -295,7 +363,7 @@ internal sealed class StaleDirectoryDetector(
                     + "copy lacks votes that this member cast later, so this member does not participate in the cluster"
             );
         _staleLogged = true;
-        if (now.Micros - _olderSince < ConfirmMicros)
+        if (now.Micros - _olderSince < ConfirmMicros || hasConflict)
             return false;
         if (Membership.HasQuorum(configuration, new IntactPeers(this)))
             _discards = true;
@@ -314,12 +382,12 @@ internal sealed class StaleDirectoryDetector(
     }
 
     /// <summary>
-    /// Counts the peers that have seen a newer directory of this member. A peer that is itself stale does not count, because all members
+    /// Lists the peers that have seen a newer directory of this member. A peer that is itself stale does not count, because all members
     /// may have been restored together.
     /// </summary>
-    private (int Count, ReplicaId First) Witnesses(ClusterConfiguration configuration)
+    private byte[] Witnesses(ClusterConfiguration configuration)
     {
-        var found = (Count: 0, First: ReplicaId.None);
+        byte[] found = [];
         bool trustsLearners = configuration.Rule.Kind != QuorumKind.Byzantine; // there, only the number of faulty voters is bounded
         Mutants.Swap(Mutant.LearnerIsNoWitness, ref trustsLearners, false);
         foreach (var m in configuration.Members)
@@ -328,8 +396,7 @@ internal sealed class StaleDirectoryDetector(
                 continue;
             if (m.Id == _self || _peers[m.Id.Value] is not { OfThis: AckState.Older, IsOlder: false })
                 continue;
-            if (found.Count++ == 0)
-                found.First = m.Id;
+            found = [.. found, m.Id.Value];
         }
         return found;
     }

@@ -20,6 +20,9 @@ internal sealed class CoreDriver(IProtocolCore core, PartitionLog log, IEventLog
 
     public bool CheckInvariants { get; set; }
 
+    /// <inheritdoc cref="ReplicaHost.Suspend"/>
+    public bool IsSuspended { get; set; }
+
     /// <summary>Gets the recovered state while the core waits to be started with it.</summary>
     public Recovered? PendingStart { get; private set; }
 

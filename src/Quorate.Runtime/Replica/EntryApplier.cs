@@ -1,3 +1,4 @@
+using Quorate.Runtime.History;
 using Quorate.Storage;
 
 namespace Quorate.Runtime.Replica;
@@ -15,7 +16,7 @@ internal interface IApplyObserver
 /// Applies decided entries to the state, in order and within a budget per turn. Entries that are no longer in memory are read in the
 /// background, so that a turn never waits for the disk (DESIGN §4).
 /// </summary>
-internal sealed class EntryApplier(CoreDriver driver, PartitionLog log, IReplicaState state)
+internal sealed class EntryApplier(CoreDriver driver, PartitionLog log, IReplicaState state, ReplicaHistory history)
 {
     /// <summary>The entries that one turn applies at most, so that a long catch-up does not hold up heartbeats.</summary>
     public const int TurnEntries = 5_000;
@@ -35,8 +36,8 @@ internal sealed class EntryApplier(CoreDriver driver, PartitionLog log, IReplica
     /// <summary>The entry that is being applied over several turns.</summary>
     private (long Index, ulong Term, EntryKind Kind, uint Checksum) _unfinished;
 
-    /// <summary>Gets or sets the receiver of the entries. In a Byzantine group, it is not the state itself.</summary>
-    public IEntryTarget Target { get; set; } = state;
+    /// <summary>Gets or sets a receiver of the entries other than the state, as in a Byzantine group. It adds them to the history.</summary>
+    public IEntryTarget? Target { get; set; }
 
     public IApplyObserver? Observer { get; set; }
 
@@ -74,11 +75,13 @@ internal sealed class EntryApplier(CoreDriver driver, PartitionLog log, IReplica
     public int ApplyDelivered(int max)
     {
         int count = 0;
-        while (count < max && AppliedBytes < _applyUpTo && _state.AppliedIndex < DeliveredIndex)
+        while (count < max && AppliedBytes < _applyUpTo && _state.AppliedIndex < DeliveredIndex && !driver.IsSuspended)
         {
             if (!TryNext(out var entry))
                 break;
-            Target.Apply(entry);
+            if (Target is null)
+                history.Add(entry.Term, entry.Kind, LogHistory.ContentOf(entry));
+            (Target ?? _state).Apply(entry);
             AppliedBytes += entry.Payload.Length;
             if (_state.IsBusy)
             {

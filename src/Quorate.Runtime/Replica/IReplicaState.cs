@@ -45,6 +45,9 @@ internal interface IReplicaState : IEntryTarget
     /// <summary>Reports that the core's timer fired. Its heartbeats follow whatever is sent in this call.</summary>
     void OnCoreWoke() { }
 
+    /// <summary>Reports that the replica was suspended or resumed. No client may be served while it is suspended.</summary>
+    void OnSuspended(bool isSuspended) { }
+
     /// <summary>Moves what may be proposed now into <see cref="Proposals"/>.</summary>
     void TakeProposals() { }
 

@@ -93,6 +93,20 @@ internal sealed class IncomingSnapshots(
         }
     }
 
+    /// <summary>Gives up all transfers, so that none is installed.</summary>
+    public void FailAll()
+    {
+        foreach (var transfer in _receiving)
+        {
+            if (transfer is null)
+                continue;
+            Abandon(transfer.From.Id);
+            _storing.Add(transfer);
+        }
+        while (_storing.Count > 0)
+            OnFailed(_storing[0].Identity);
+    }
+
     /// <summary>Passes the failure notices that are due to the core.</summary>
     public void NotifyFailures()
     {

@@ -1,3 +1,4 @@
+using Quorate.Runtime.History;
 using Quorate.Storage;
 
 namespace Quorate.Runtime.Replica;
@@ -12,6 +13,7 @@ internal sealed class LogCompactor(
     PartitionLog log,
     int partition,
     IReplicaState state,
+    ReplicaHistory history,
     IEventLog eventLog
 )
 {
@@ -214,7 +216,7 @@ internal sealed class LogCompactor(
             return;
         }
         var snapshot = new SnapshotIdentity(state.AppliedIndex, state.AppliedTerm, state.Digest);
-        _writer = store.Snapshots.BeginWrite(partition, snapshot);
+        _writer = store.Snapshots.BeginWrite(partition, snapshot, history.Encode());
         _hasAllSlices = false;
         Peak.OnSnapshotBegun();
         state.BeginSnapshot(_slice, _machineSlice);

@@ -18,8 +18,13 @@ internal sealed class PeerFrames(Mesh mesh, int partition = 0, uint incarnation 
 
     public int Partition => partition;
 
+    /// <summary>Gets the reporter whose frame precedes protocol messages, or <see langword="null"/> if nothing is stored.</summary>
+    public Membership.JournalProgress? Progress { get; init; }
+
     public ByteWriter? Begin(ReplicaId to, FrameKind kind)
     {
+        if (kind == FrameKind.Protocol)
+            Progress?.SendIfAdvanced(to);
         if (partition == 0)
             return mesh.Begin(to, kind);
         var w = mesh.Begin(to, FrameKind.Partition);

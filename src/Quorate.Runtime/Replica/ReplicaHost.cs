@@ -1,4 +1,5 @@
 using System.Runtime.InteropServices;
+using Quorate.Runtime.History;
 using Quorate.Storage;
 
 namespace Quorate.Runtime.Replica;
@@ -55,14 +56,17 @@ internal class ReplicaHost
         _eventLog = eventLog;
         _driver = new CoreDriver(core, _log, eventLog);
         _sender = new PeerSender(_driver, codec, mesh, _log);
-        _applier = new EntryApplier(_driver, _log, state);
-        _compactor = new LogCompactor(_driver, store, _log, mesh.Partition, state, eventLog);
+        History = new ReplicaHistory(core, _log.Map, eventLog);
+        _applier = new EntryApplier(_driver, _log, state, History);
+        _compactor = new LogCompactor(_driver, store, _log, mesh.Partition, state, History, eventLog);
         _outgoing = new OutgoingSnapshots(_driver, _sender, codec, mesh, store, _log, state, eventLog);
         _incoming = new IncomingSnapshots(_driver, codec, _chunks, store, mesh.Partition, state);
     }
 
     public IProtocolCore Core => _driver.Core;
     public MemberStore Store => _store;
+    public ReplicaHistory History { get; }
+    public bool IsSuspended => _driver.IsSuspended;
     public ReplicaStatus Status => _driver.Status;
     public long AppliedBytes => _applier.AppliedBytes;
     public long Unapplied => _applier.Unapplied;
@@ -142,11 +146,12 @@ internal class ReplicaHost
         {
             if (IsBusy)
                 return Now.Micros;
+            bool canApply = Unapplied > 0 && !_applier.WaitsForDisk && !IsSuspended;
             if (!Begun)
-                return _applier.WaitsForDisk || Unapplied == 0 ? _store.NextWake : Now.Micros;
-            if ((Unapplied > 0 && !_applier.WaitsForDisk) || SnapshotWantsTurn || !_driver.Outbox.IsEmpty || _sender.HasUndelivered)
+                return canApply ? Now.Micros : _store.NextWake;
+            if (canApply || SnapshotWantsTurn || !_driver.Outbox.IsEmpty || _sender.HasUndelivered)
                 return Now.Micros;
-            return Math.Min(Math.Min(Core.NextWake, _state.NextWake), _store.NextWake);
+            return Math.Min(Math.Min(Core.NextWake, IsSuspended ? Instant.Never : _state.NextWake), _store.NextWake);
         }
     }
 
@@ -204,6 +209,22 @@ internal class ReplicaHost
         StartCoreWhenReady(now);
     }
 
+    /// <summary>
+    /// Suspends or resumes the replica (history.md §4). While it is suspended, its core exchanges no messages, as in a network partition,
+    /// and its state and snapshots do not change.
+    /// </summary>
+    public void Suspend(bool isSuspended)
+    {
+        if (isSuspended == IsSuspended)
+            return;
+        _driver.IsSuspended = isSuspended;
+        NeedsPoll = true;
+        _state.OnSuspended(isSuspended);
+        _incoming.FailAll();
+        foreach (var peer in Begun ? Core.Configuration.Members : [])
+            _sender.MarkUndelivered(peer.Id);
+    }
+
     private void StartCoreWhenReady(Instant now)
     {
         if (_driver.PendingStart is { } recovered && Unapplied == 0 && !Held)
@@ -224,7 +245,7 @@ internal class ReplicaHost
     public bool OnFrame(Instant now, in Sender from, ReadOnlySpan<byte> body)
     {
         Now = now;
-        if (!Begun)
+        if (!Begun || IsSuspended)
             return true;
         if (_codec.Decode(body, _chunks, default) is not { } message)
             return false;
@@ -278,8 +299,12 @@ internal class ReplicaHost
     }
 
     /// <summary>Accepts the loss of damaged entries (storage.md §2.4). The answer is called once that is durable or refused.</summary>
-    public void AcceptLoss(Instant now, long[] indexes, Action<AnswerKind, string?> answer) =>
+    public void AcceptLoss(Instant now, long[] indexes, Action<AnswerKind, string?> answer)
+    {
+        if (Status.Marked > 0)
+            History.RaiseAcceptedLosses(History.AcceptedLosses + 1); // before the election that the loss allows
         Notify(now, new AcceptLoss(_operators.Register(answer), indexes));
+    }
 
     /// <summary>Collects the protocol's own status details for operators.</summary>
     public virtual void Notify(CoreMetrics metrics) => (Core as ICoreMetricsSource)?.CollectMetrics(metrics);
@@ -310,13 +335,15 @@ internal class ReplicaHost
                 return;
         }
         TakeDurable();
-        TakeSnapshotEvents();
+        if (!IsSuspended)
+            TakeSnapshotEvents();
         _compactor.CheckDiskSpace();
         if (_driver.WakeIfDue(now))
             _state.OnCoreWoke(); // before what the core sends
         Act();
         TurnParts.Enter(TurnPart.Snapshot);
-        PollSnapshot();
+        if (!IsSuspended || SnapshotWantsTurn)
+            PollSnapshot();
         TurnParts.Enter(TurnPart.Protocol);
         _state.OnStatus(Status);
         _state.EndTurn();
@@ -356,7 +383,7 @@ internal class ReplicaHost
     private void ProposeAll()
     {
         _state.OnStatus(Status);
-        if (!IsBusy)
+        if (!IsBusy && !IsSuspended)
             _state.TakeProposals();
         // Prepared commands go first. After a transfer or configuration change they would be refused (sessions.md §2.4).
         if (_state.Proposals.Count > 0)
@@ -380,6 +407,8 @@ internal class ReplicaHost
     private protected bool ProcessOutbox()
     {
         var outbox = _driver.Outbox;
+        if (History.Refuses(outbox.Actions))
+            outbox.Clear();
         if (outbox.IsEmpty)
             return false;
         bool sent = false;
@@ -410,7 +439,7 @@ internal class ReplicaHost
                 case OutboxActionKind.Answer:
                     TakeAnswer(action);
                     break;
-                case OutboxActionKind.Ask:
+                case OutboxActionKind.Ask when !IsSuspended:
                     Asks?.Invoke(action.Result);
                     break;
                 case OutboxActionKind.Note:
@@ -484,7 +513,7 @@ internal class ReplicaHost
 
     /// <summary>Sends or queues a message. Returns true if the link must be flushed.</summary>
     private protected virtual bool Send(ReplicaId to, ProtocolMessage message) =>
-        message is BodyMessage body ? SendBody(to, body) : _sender.Send(to, message);
+        !IsSuspended && (message is BodyMessage body ? SendBody(to, body) : _sender.Send(to, message));
 
     private protected virtual bool SendBody(ReplicaId to, BodyMessage message) => _outgoing.Send(to, message);
 
@@ -560,6 +589,7 @@ internal class ReplicaHost
         _eventLog.Log(LogEvent.Snapshot, 1, $"installing a snapshot at index {body.Snapshot.Index}");
         _compactor.OnInstalling();
         _state.BeginInstall();
+        History.Restore(body.Snapshot, _store.Snapshots.TrailerOf(body));
         _applier.Reset(body.Snapshot.Index);
         if (InstallsInSlices)
             _installing = new SnapshotRestore(_state, _store, body);
@@ -584,7 +614,9 @@ internal class ReplicaHost
 
     private ConfigurationAt RestoreAtStart(in SnapshotIdentity snapshot)
     {
-        var configuration = Restore(_store.Snapshots.Newest(Partition));
+        var body = _store.Snapshots.Newest(Partition);
+        var configuration = Restore(body);
+        History.Restore(snapshot, _store.Snapshots.TrailerOf(body));
         _state.EndInstall(snapshot, configuration);
         return configuration;
     }

@@ -56,8 +56,8 @@ internal sealed class ServingGate(SessionContext context, SessionClients clients
     public void Update()
     {
         SampleProof();
-        bool serves = !_suspended && MayServe();
-        IsSilent = !serves && Serving && MayBeSilent();
+        bool serves = !_suspended && !context.IsHistoryInDoubt && MayServe();
+        IsSilent = !serves && Serving && !context.IsHistoryInDoubt && MayBeSilent();
         if (IsSilent)
             DisconnectEndangered();
         if (serves == Serving || IsSilent)
@@ -143,7 +143,8 @@ internal sealed class ServingGate(SessionContext context, SessionClients clients
     }
 
     private string DescribeCause() =>
-        !context.IsConfigured ? "this member's data directory is not listed in the last configuration that it applied"
+        context.IsHistoryInDoubt ? "this member's history may differ from that of the others"
+        : !context.IsConfigured ? "this member's data directory is not listed in the last configuration that it applied"
         : !HasProof ? "no contact with a leader that has a quorum"
         : _suspended ? "a snapshot is being installed"
         : context.LowSpace ? "the disk of this member is full, so it cannot store new entries"

@@ -38,6 +38,9 @@ internal sealed class SessionContext(
     public bool LowSpace { get; set; }
     public bool MayPrepare { get; set; } = true;
 
+    /// <summary>Gets or sets a value indicating whether the replica may not serve, because its history may be wrong.</summary>
+    public bool IsHistoryInDoubt { get; set; }
+
     public long NowMicros => Time.Now.Micros;
     public long WallMillis => Time.Now.WallMillis;
 

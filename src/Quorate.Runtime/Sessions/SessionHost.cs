@@ -451,6 +451,8 @@ internal sealed class SessionHost : ISessions, IReplicaState
 
     void IReplicaState.TakeProposals() => ProposeRequests();
 
+    void IReplicaState.OnSuspended(bool isSuspended) => _context.IsHistoryInDoubt = isSuspended;
+
     void IReplicaState.OnCoreWoke() => _leader.OnCoreWoke();
 
     bool IReplicaState.HasClients => Table.Sessions.Count > 0;

@@ -126,6 +126,7 @@ internal sealed class SessionMember(IFrontendFactory frontends) : IMemberKind
     public void Begin(Instant now, ReplicaHost host, ulong seed, ClusterConfiguration formed)
     {
         _partition!.Begin(now, host, seed, formed);
+        _member!.History.Attach(_partition);
         UpdatePeers();
     }
 
@@ -188,7 +189,8 @@ internal sealed class SessionMember(IFrontendFactory frontends) : IMemberKind
         if (_groups is { All.Count: > 0 })
             _member!.StaleDirectories.HoldsPartitions = true;
         Fences?.Poll(now);
-        _member!.Health.Poll(now);
+        _member!.History.Poll(now);
+        _member.Health.Poll(now);
         _member.Hold.Poll(now);
         if (_peers is { HasBegun: false })
             BeginWatching(now);
@@ -215,6 +217,7 @@ internal sealed class SessionMember(IFrontendFactory frontends) : IMemberKind
 
     public void OnLinkUp(Instant now, ReplicaId peer, ulong directory, ulong run)
     {
+        _member!.History.OnLinkUp(peer, directory, run); // first, so that the peer compares before it handles anything else
         Partition.OnLinkUp(now, peer, directory, run);
         _groups?.OnLinkUp(now, peer, directory, run);
         _notifier!.OnLinkUp(peer); // also before bootstrap, because the link outlasts it
@@ -245,6 +248,7 @@ internal sealed class SessionMember(IFrontendFactory frontends) : IMemberKind
             FrameKind.Fences => Fences is null || Fences.OnFrame(now, from.Id, body),
             FrameKind.DecisionHold => _groups is null || _member!.Hold.OnFrame(from.Id, body),
             FrameKind.Reconfig => Host is null || _member!.Reconfigurer.OnFrame(from.Id, body),
+            FrameKind.History => _member!.History.OnFrame(from.Id, body),
             FrameKind.Load => _loads!.OnFrame(from, body, Partition.Status.Commit),
             FrameKind.Peers => _peers is null || _peers.OnFrame(now, from, body),
             FrameKind.Messages => _messages is null || _messages.OnFrame(from.Id, body),

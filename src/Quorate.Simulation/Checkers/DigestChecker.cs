@@ -8,13 +8,16 @@ internal sealed class DigestChecker
     private readonly Dictionary<long, (ulong Digest, int Member)> _seen = [];
     private readonly Dictionary<long, (ulong Term, uint Checksum, int Member)> _entries = [];
 
+    /// <summary>Gets or sets a value indicating whether a test has made replicas differ on purpose (history.md).</summary>
+    public bool AllowsConflicts { get; set; }
+
     /// <summary>Checks StateMachineSafety: no two replicas apply different entries at the same index.</summary>
     public void Applied(long index, ulong term, uint checksum, int member)
     {
         ref var other = ref CollectionsMarshal.GetValueRefOrAddDefault(_entries, index, out bool isKnown);
         if (!isKnown)
             other = (term, checksum, member);
-        else if (other.Term != term || other.Checksum != checksum)
+        else if (!AllowsConflicts && (other.Term != term || other.Checksum != checksum))
             throw new BreachException(
                 "StateMachineSafety",
                 $"n{member} applies ({term}, {checksum:x8}) at {index}, where n{other.Member} applied ({other.Term}, {other.Checksum:x8})"
@@ -33,7 +36,7 @@ internal sealed class DigestChecker
         ref var other = ref CollectionsMarshal.GetValueRefOrAddDefault(_seen, index, out bool isKnown);
         if (!isKnown)
             other = (digest, member);
-        else if (other.Digest != digest)
+        else if (!AllowsConflicts && other.Digest != digest)
             throw new BreachException("ReplicasEqual", $"n{other.Member} and n{member} differ at index {index}");
     }
 }

@@ -25,7 +25,7 @@ internal sealed class MemberChecker(Trace trace, DigestChecker digests)
             member.ShownRole = (status.Role, status.Term);
             timeline.Begins("n" + member.Number, Picture.TimelineSpanKind.Role, micros, $"{status.Role} of term {status.Term}");
         }
-        if (status.Role == Role.Leader && status.Term != member.LedTerm)
+        if (status.Role == Role.Leader && status.Term != member.LedTerm && !digests.AllowsConflicts)
         {
             member.LedTerm = status.Term;
             if (!_leaders.TryAdd(status.Term, member.Number) && _leaders[status.Term] != member.Number)

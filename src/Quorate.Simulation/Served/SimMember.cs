@@ -276,6 +276,8 @@ internal sealed class SimMember : SimMachine, IFrontendFactory, IApplyObserver
         }
         ObservePartitions();
         SeeBroken();
+        if (member.History.ConflictCount > 0 && !_world.Digests.AllowsConflicts)
+            throw new BreachException("NoFalseConflict", $"n{Number}: {string.Join("; ", member.History.Describe())}");
         _world.OnTurn(this);
         if (_retiringUntil != 0)
             wake = Math.Min(wake, _closingUntil != 0 ? _closingUntil : Math.Min(_retiringUntil, now.Micros + 10_000));

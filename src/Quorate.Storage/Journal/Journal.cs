@@ -82,6 +82,9 @@ internal sealed class Journal
     /// <summary>Gets the number of the highest synced batch.</summary>
     internal ulong DurableNumber => _writer.DurableNumber;
 
+    /// <summary>Gets the number of the highest batch that recovery found.</summary>
+    internal ulong RecoveredNumber { get; private set; }
+
     /// <summary>Gets the time at which the journal must next be polled.</summary>
     internal long NextWake => _failed is null ? _writer.NextWake : Instant.Never;
 
@@ -148,6 +151,7 @@ internal sealed class Journal
         Ring.Load(recovery, liveBytes);
         Damage = recovery.Damage;
         _writer.Load(recovery);
+        RecoveredNumber = recovery.Highest;
         return opening;
     }
 

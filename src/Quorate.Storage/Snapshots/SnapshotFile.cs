@@ -23,6 +23,9 @@ internal sealed class SnapshotFile(
     /// <summary>Gets the configuration in effect at its position.</summary>
     public ConfigurationAt? Configuration { get; init; }
 
+    /// <inheritdoc cref="SnapshotWriter.Trailer"/>
+    public byte[]? Trailer { get; init; }
+
     /// <summary>Gets or sets the number of streams and restores that are reading it.</summary>
     public int Pins { get; set; }
 
@@ -35,6 +38,9 @@ internal sealed class SnapshotFile(
 /// <summary>The result of verifying a snapshot file with reads that bypass the page cache.</summary>
 internal readonly record struct SnapshotCheck(bool IsIntact, long BadOffset, long Bytes, ConfigurationAt? Configuration)
 {
+    /// <inheritdoc cref="SnapshotWriter.Trailer"/>
+    public byte[]? Trailer { get; init; }
+
     /// <summary>Reads every block past the page cache, in order, up to the last one (storage.md §4.3, §4.5).</summary>
     public static SnapshotCheck Of(IDiskFile file, int partition, in SnapshotIdentity identity, IDisk? throttling = null)
     {
@@ -57,7 +63,7 @@ internal readonly record struct SnapshotCheck(bool IsIntact, long BadOffset, lon
                 continue;
             var counts = SnapshotFormat.ReadCounts(block.AsSpan(SnapshotFormat.HeadBytes, content));
             bool whole = content == SnapshotFormat.LastContentBytes && counts.Blocks == number && counts.Digest == identity.Digest;
-            return new(whole, whole ? 0 : at - bytes, at, configuration);
+            return new(whole, whole ? 0 : at - bytes, at, configuration) { Trailer = SnapshotFormat.ReadTrailer(block.AsSpan(0, bytes)) };
         }
         return new(false, at, 0, null);
     }

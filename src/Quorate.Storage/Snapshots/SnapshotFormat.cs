@@ -5,6 +5,7 @@ namespace Quorate.Storage;
 /// <summary>
 /// The format of a snapshot file (storage.md §4.2). The content of all blocks except the last is one stream of appends, each prefixed with
 /// an Int32 length; the first append is the configuration. The last block holds the numbers of blocks, rows and appends, and the digest.
+/// Its padding begins with a trailer, prefixed with an Int32 length, which earlier releases ignore and leave empty (history.md §2.2).
 /// Blocks are at most 1 MiB, with this layout:
 /// <code>
 /// magic (8) | format (2) | last (1) | 0 | CRC-32C of the block (4) | partition (4) | content bytes (4) | position: index, term, digest (24) | block number (8) | content | zeros up to 4 KiB
@@ -16,14 +17,25 @@ internal static class SnapshotFormat
     public const int BlockBytes = Limits.SnapshotBlockBytes;
     public const int ContentBytes = BlockBytes - HeadBytes;
     public const int LastContentBytes = 32;
+    public const int MaxTrailerBytes = Limits.BlockBytes - HeadBytes - LastContentBytes - sizeof(int);
     private const ulong Magic = 0x3150_414E_5352_5551; // "QURSNAP1"
     private const ushort FormatNumber = 1;
 
     /// <summary>Adds the header, padding and checksum to a block, and returns its length in the file.</summary>
-    public static int Seal(Span<byte> block, int content, int partition, in SnapshotIdentity identity, long number, bool last)
+    public static int Seal(
+        Span<byte> block,
+        int content,
+        int partition,
+        in SnapshotIdentity identity,
+        long number,
+        bool last,
+        ReadOnlySpan<byte> trailer = default
+    )
     {
         int length = BatchHeader.RoundUp(HeadBytes + content);
         block[(HeadBytes + content)..length].Clear();
+        if (!trailer.IsEmpty)
+            WriteTrailer(block[(HeadBytes + content)..length], trailer);
         var head = block[..HeadBytes];
         head.Clear();
         BinaryPrimitives.WriteUInt64LittleEndian(head, Magic);
@@ -103,6 +115,15 @@ internal static class SnapshotFormat
 
     public static (long Blocks, ulong Digest) ReadCounts(ReadOnlySpan<byte> content) =>
         (BinaryPrimitives.ReadInt64LittleEndian(content), BinaryPrimitives.ReadUInt64LittleEndian(content[24..]));
+
+    /// <summary>Reads the trailer of a verified last block.</summary>
+    public static byte[] ReadTrailer(ReadOnlySpan<byte> block) => new ByteReader(block[(HeadBytes + LastContentBytes)..]).Sized().ToArray();
+
+    private static void WriteTrailer(Span<byte> padding, ReadOnlySpan<byte> trailer)
+    {
+        BinaryPrimitives.WriteInt32LittleEndian(padding, trailer.Length);
+        trailer.CopyTo(padding[sizeof(int)..]);
+    }
 
     public static byte[] EncodeConfiguration(ConfigurationAt? at)
     {

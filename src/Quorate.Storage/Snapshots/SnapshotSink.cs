@@ -86,6 +86,9 @@ internal sealed class SnapshotWriter : SnapshotSink
     /// <summary>Gets or sets whether a follower or the memory budget waits for the snapshot.</summary>
     public bool IsUrgent { get; set; }
 
+    /// <summary>Gets the bytes that follow the snapshot's content, at most <see cref="SnapshotFormat.MaxTrailerBytes"/>.</summary>
+    public byte[] Trailer { get; init; } = [];
+
     /// <summary>Appends a copy of a slice.</summary>
     public void Append(ReadOnlySpan<byte> slice)
     {
@@ -139,7 +142,7 @@ internal sealed class SnapshotWriter : SnapshotSink
 
     private void Flush(bool last)
     {
-        Queue(_block, SnapshotFormat.Seal(_block, _content, Partition, Identity, _blocks, last));
+        Queue(_block, SnapshotFormat.Seal(_block, _content, Partition, Identity, _blocks, last, last ? Trailer : default));
         _blocks++;
         _block = last ? [] : Store.TakeBlock(_content == SnapshotFormat.ContentBytes ? SnapshotFormat.BlockBytes : MinBlockBytes);
         _content = 0;

@@ -116,7 +116,11 @@ internal sealed partial class SnapshotStore
             );
             return null;
         }
-        return new SnapshotFile(0, c.Partition, identity, c.Path, c.Installed, c.File, check.Bytes) { Configuration = check.Configuration };
+        return new SnapshotFile(0, c.Partition, identity, c.Path, c.Installed, c.File, check.Bytes)
+        {
+            Configuration = check.Configuration,
+            Trailer = check.Trailer,
+        };
     }
 
     private void Use(SnapshotFile chosen, PartitionLog log, RecoveryOpening opening)
@@ -132,6 +136,7 @@ internal sealed partial class SnapshotStore
         )
         {
             Configuration = chosen.Configuration,
+            Trailer = chosen.Trailer,
         };
         _files.Add(file);
         var at = file.Identity;

@@ -57,13 +57,14 @@ internal sealed partial class SnapshotStore
     }
 
     /// <summary>Starts a snapshot at a position, including the configuration in effect there.</summary>
-    public SnapshotWriter BeginWrite(int partition, SnapshotIdentity identity)
+    public SnapshotWriter BeginWrite(int partition, SnapshotIdentity identity, byte[]? trailer = null)
     {
         var log = _journal.Partition(partition);
         var writer = new SnapshotWriter(this, partition, identity, log.Facts.ConfigurationAtMost(identity.Index))
         {
             PartPath = StorePaths.Snapshot(_folder, partition, identity, installed: false) + StorePaths.Part,
             WrittenMark = log.WrittenMark,
+            Trailer = trailer ?? [],
             Existing = _files.Find(f =>
                 f.Partition == partition
                 && !f.Retired
@@ -212,6 +213,9 @@ internal sealed partial class SnapshotStore
     /// <summary>Gets the configuration stored in a snapshot, or null if it has none or no longer exists.</summary>
     public ConfigurationAt? ConfigurationOf(int partition, in BodyHandle body) =>
         FileOf(body) is { } f && f.Partition == partition ? f.Configuration : null;
+
+    /// <summary>Gets the trailer of a snapshot, which is empty if it has none.</summary>
+    public ReadOnlySpan<byte> TrailerOf(in BodyHandle body) => FileOf(body)?.Trailer;
 
     /// <summary>Gets whether a snapshot is being written or the reserve is growing.</summary>
     public bool IsBusy => _sinks.Count > 0 || _growing is not null;
@@ -401,6 +405,7 @@ internal sealed partial class SnapshotStore
         var file = new SnapshotFile(_nextToken++, sink.Partition, sink.Identity, work.Path, !own, sink.File!, sink.Total)
         {
             Configuration = work.Check.Configuration,
+            Trailer = work.Check.Trailer,
         };
         _files.Add(file);
         if (own)

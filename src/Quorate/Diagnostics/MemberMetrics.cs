@@ -17,6 +17,8 @@ internal sealed record MemberMetrics : LoopMetrics
 
     /// <summary>Whether new sessions can be opened.</summary>
     public bool AcceptsClients { get; init; }
+    public int HistoryConflicts { get; init; }
+    public int StoppedByConflicts { get; init; }
     public int Damaged { get; init; }
     public long DamagedHighest { get; init; }
 

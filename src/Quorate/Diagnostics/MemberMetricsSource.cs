@@ -58,6 +58,8 @@ internal sealed class MemberMetricsSource(Member member, MemberFrontends fronten
                 WritesRefused = formed && !(sessions.HasDiskSpace && sessions.HasMemory),
                 Memory = MemoryMetrics.Of(member.Memory, frontends.Frontend.Shares.Memory),
                 AcceptsClients = member.Serving && sessions.AcceptsSessions,
+                HistoryConflicts = member.History.ConflictCount,
+                StoppedByConflicts = member.History.StoppedCount,
                 Damaged = status.Marked,
                 DamagedHighest = status.MarkedHighest,
                 Repaired = _repaired,

@@ -13,6 +13,7 @@ public sealed record MemberStatus
     private readonly string? _whyNotSafeToStop;
     private readonly string? _waitingFor;
     private readonly IReadOnlyList<int>? _withoutVote;
+    private readonly IReadOnlyList<string>? _historyConflicts;
 
     /// <summary>Gets the member's ID.</summary>
     public required int Id { get; init; }
@@ -96,6 +97,15 @@ public sealed record MemberStatus
     {
         get => _resourceWarnings ?? [];
         init => _resourceWarnings = value;
+    }
+
+    /// <summary>
+    /// Gets a description and the remedy for each conflict between the history of a log at this member and at another member.
+    /// </summary>
+    public IReadOnlyList<string> HistoryConflicts
+    {
+        get => _historyConflicts ?? [];
+        init => _historyConflicts = value;
     }
 
     /// <summary>Gets the time at which the first of this member's certificates expires, or <see langword="null"/> without TLS.</summary>

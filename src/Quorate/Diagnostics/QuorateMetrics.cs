@@ -61,6 +61,16 @@ public sealed class QuorateMetrics : IDisposable
             true,
             f => f.Repaired
         ),
+        new(
+            "quorate.history.conflicts",
+            "{replica}",
+            "replicas of this member whose history conflicts with that of another member",
+            false,
+            f => f.HistoryConflicts
+        ),
+        new("quorate.history.stopped", "{replica}", "replicas of this member that a history conflict has stopped", false, f =>
+            f.StoppedByConflicts
+        ),
         new("quorate.stream.window", "By", "size of the client writes that this member has accepted but not yet applied", false, f =>
             f.WindowBytes
         ),

@@ -51,6 +51,8 @@ internal static class ClusterSummary
     {
         string found = missing.Length > 0 ? $"; {Missing(s, missing)}" : "";
         string damage = s.Damaged > 0 ? $"; {Text(s.Damaged)} entries of this member's log are damaged" : "";
+        if (s.HistoryConflicts.Count > 0)
+            return ListFormat.JoinTruncated(s.HistoryConflicts, "; ") + found + damage;
         if (s.Change.Length > 0)
             return $"this member is not serving: {s.Change}{found}{damage}";
         bool tooFew = s.MayFail < 0;
@@ -72,6 +74,8 @@ internal static class ClusterSummary
 
     private static IEnumerable<string> Problems(MemberStatus s, MemberView[] missing)
     {
+        if (s.HistoryConflicts.Count > 0)
+            yield return ListFormat.JoinTruncated(s.HistoryConflicts, "; ");
         if (missing.Length > 0)
             yield return Missing(s, missing) + Tolerance(s);
         if (FullDisks(s) is { } full)

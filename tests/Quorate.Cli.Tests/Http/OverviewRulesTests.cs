@@ -64,6 +64,7 @@ public class OverviewRulesTests
         ["disk-slow"] = WithLoad(new(-1, -1, 0, "") { SlowSyncMicros = 900_000 }),
         ["certificate"] = WithLoad(new(-1, -1, 0, "") { CertificateDueMillis = Now }),
         ["memory"] = s_healthy with { MemoryWarnings = ["the memory budget of member 2 is used up"] },
+        ["history-conflict"] = s_healthy with { Serving = false, Leader = 0, HistoryConflicts = ["history conflict"] },
         ["damaged"] = s_healthy with { Damaged = 1 },
         ["backup-failed"] = s_healthy with { BackupFailure = "no space" },
         ["without-vote"] = s_healthy with { WithoutVote = [3] },

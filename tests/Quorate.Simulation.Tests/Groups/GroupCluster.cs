@@ -43,6 +43,7 @@ internal sealed class GroupCluster : IMemberWorld
     public SimFabric Fabric { get; }
     public DigestChecker Digests { get; } = new();
     public string Protocol { get; init; } = "raft";
+    public ServedKeys? Keys { get; private set; }
     public long SnapshotBytes { get; init; } = 64 * 1024;
     public long TrailingBytes { get; init; } = 32 * 1024;
     public long RecentBytes { get; init; } = 128 * 1024;
@@ -80,6 +81,8 @@ internal sealed class GroupCluster : IMemberWorld
     /// <summary>Starts all members and the operator's client.</summary>
     public void Start()
     {
+        if (Protocol == "pbft")
+            (Keys = new ServedKeys(_seeds.Next(), Schedule)).Give(_members);
         foreach (var member in _members)
             member.Start();
         _operator = new GroupOperator(Fabric, _members.ConvertAll(static m => m.ClientAddress), NewClock());
@@ -95,6 +98,20 @@ internal sealed class GroupCluster : IMemberWorld
         foreach (var p in Group!.Partitions)
             _clients.Add(new PartitionWriter(Fabric, servers, NewClock(), p.Number) { Concurrency = 1 });
         Until(() => _clients.TrueForAll(static c => c.Written > 0), "every partition serves");
+    }
+
+    /// <summary>Creates a client that writes to a partition, through any member or through one only.</summary>
+    public PartitionWriter NewWriter(int partition, SimMember? at = null) =>
+        new(Fabric, at is null ? _members.ConvertAll(static m => m.ClientAddress) : [at.ClientAddress], NewClock(), partition);
+
+    /// <summary>Cuts a client off from all members.</summary>
+    public void Isolate(PartitionWriter client) => _members.ForEach(member => Fabric.Block(client.Network.Number, member.Network.Number));
+
+    /// <summary>Ends the checks that all replicas are equal, because the test gives a log two histories.</summary>
+    public void AllowConflicts()
+    {
+        foreach (var digests in _digests.Values.Append(Digests))
+            digests.AllowsConflicts = true;
     }
 
     public void Delete() => _operator!.Delete(Name);
@@ -311,7 +328,7 @@ internal sealed class GroupCluster : IMemberWorld
                 .Where(static m => m.Alive)
                 .Select(static m =>
                     $"; n{m.Number} {m.Disk.UsedBytes} bytes, {m.Store!.Journal.Segments}, "
-                    + string.Join(", ", m.Member.Groups!.All.Select(Describe))
+                    + string.Join(", ", (m.Member.Groups?.All ?? []).Prepend(m.Member.FindPartition(0)!).Select(Describe))
                 )
         );
 

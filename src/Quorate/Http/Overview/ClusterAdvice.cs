@@ -28,9 +28,11 @@ internal static class ClusterAdvice
         MemberView[] missing = [.. s.Members.Where(static m => !m.Linked)];
         if (s.Role == "forming")
             return [Forming(missing)];
+        var absent = missing.Select(m => Missing(s, m));
+        if (s.HistoryConflicts.Count > 0)
+            return absent.Prepend(HistoryConflict(s)).Concat(s.Serving ? OfReplicas(s).Concat(GroupAdvice.Of(s)) : []);
         if (snapshot.SpareVoters < 0)
             return [NoQuorum(s, missing)];
-        var absent = missing.Select(m => Missing(s, m));
         return s.Serving ? absent.Concat(OfReplicas(s)).Concat(GroupAdvice.Of(s)) : absent.Prepend(NotServing(s, missing));
     }
 
@@ -48,6 +50,18 @@ internal static class ClusterAdvice
                         "To use it again, add it through a member of the cluster.",
                         $"quorate members add {s.Id} {s.Peer} --http HOST:PORT"
                     ),
+            ]
+        );
+
+    private static Advice HistoryConflict(MemberStatus s) =>
+        new(
+            "history-conflict",
+            Error,
+            "Replicas have conflicting histories",
+            "troubleshooting.md#history-conflicts",
+            [
+                new("Do not delete any data directory. Each history may hold acknowledged writes that the other lacks."),
+                .. s.HistoryConflicts.Select(static text => new AdviceStep($"{Capitalize(text)}.")),
             ]
         );
 

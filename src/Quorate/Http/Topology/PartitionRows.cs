@@ -80,6 +80,7 @@ internal sealed class PartitionRows(Member member)
         health.ConditionOf(id) switch
         {
             null => ReplicaRole.Learner,
+            ReplicaCondition.Conflicting => ReplicaRole.Closed,
             ReplicaCondition.WithoutVote => ReplicaRole.NoVote,
             _ when !health.HasLeader => id == Self ? ReplicaRole.Waiting : ReplicaRole.Unknown,
             _ when member.Options.Protocol.Name == "totem" => ReplicaRole.Peer,
@@ -92,7 +93,7 @@ internal sealed class PartitionRows(Member member)
         {
             null => member.Groups!.CloseReasonOf(id, health.Number) is null ? ReplicaRole.Learner : ReplicaRole.Closed,
             ReplicaCondition.Unreachable => ReplicaRole.Missing,
-            ReplicaCondition.Closed => ReplicaRole.Closed,
+            ReplicaCondition.Closed or ReplicaCondition.Conflicting => ReplicaRole.Closed,
             ReplicaCondition.WithoutVote => ReplicaRole.NoVote,
             _ when health.IsUnavailable => ReplicaRole.Waiting,
             ReplicaCondition.Behind => ReplicaRole.Behind,

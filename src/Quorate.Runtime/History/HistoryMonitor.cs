@@ -1,0 +1,129 @@
+using Quorate.Storage;
+
+namespace Quorate.Runtime.History;
+
+/// <summary>Drives the verifiers of a member's replicas, saves their records, and logs their conflicts (history.md).</summary>
+internal sealed class HistoryMonitor(Member member)
+{
+    private const long PollMicros = 100_000;
+    private const long SaveMicros = 1_000_000;
+
+    /// <summary>How long a verdict must stand before it is logged. The first reports of a conflict often change it.</summary>
+    private const long LogMicros = 1_000_000;
+
+    private string[] _previous = [];
+    private string[] _logged = [];
+    private long _nextPoll;
+    private long _nextSave;
+    private long _nextLog;
+    private bool _hadOlderCopy;
+
+    /// <summary>Gets the number of this member's replicas that know of a conflict.</summary>
+    public int ConflictCount { get; private set; }
+
+    /// <summary>Gets the number of those replicas that have stopped.</summary>
+    public int StoppedCount { get; private set; }
+
+    private int PartitionCount => member.Host is null ? 0 : 1 + (member.Groups?.All.Count ?? 0);
+
+    /// <summary>Starts to verify a replica. It must be called before the replica handles a frame.</summary>
+    public void Attach(Partition partition)
+    {
+        partition.History = new HistoryVerifier(member, partition);
+        partition.History.Start(member.Store.History.RecordOf(partition.Number));
+        RequestPoll();
+    }
+
+    /// <summary>Makes the current turn send reports and save records.</summary>
+    public void RequestPoll() => _nextPoll = 0;
+
+    /// <inheritdoc cref="HistoryVerifier.IsExcluded"/>
+    public bool IsExcluded(int partition, ReplicaId id) => member.FindPartition(partition)?.History?.IsExcluded(id) == true;
+
+    /// <summary>Describes the conflicts and their remedies.</summary>
+    public string[] Describe()
+    {
+        var conflicts = new List<HistoryConflict>();
+        for (int i = 0; i < PartitionCount; i++)
+            if (PartitionAt(i).History is { Verdict: not HistoryVerdict.None } verifier)
+                conflicts.Add(verifier.Conflict);
+        return conflicts.Count == 0 ? [] : ConflictMessages.Of(member, conflicts);
+    }
+
+    public void OnLinkUp(ReplicaId peer, ulong directory, ulong run)
+    {
+        for (int i = 0; i < PartitionCount; i++)
+            PartitionAt(i).History!.OnLinkUp(peer, PartitionAt(i).Linked.NameOf(directory, run));
+    }
+
+    /// <summary>Handles a report. Returns false if it is malformed.</summary>
+    public bool OnFrame(ReplicaId from, ReadOnlySpan<byte> body)
+    {
+        var r = new ByteReader(body);
+        int number = r.Int32();
+        if (HistoryReport.Read(ref r) is not { } report)
+            return false;
+        member.FindPartition(number)?.History?.OnReport(from, report);
+        return true;
+    }
+
+    /// <summary>Runs at the end of a turn. It needs no timer, because a member with peers wakes several times per second.</summary>
+    public void Poll(Instant now)
+    {
+        if (now.Micros < _nextPoll && _hadOlderCopy == member.HasOlderCopy)
+            return;
+        _hadOlderCopy = member.HasOlderCopy;
+        ConflictCount = StoppedCount = 0;
+        bool mustSave = now.Micros >= _nextSave;
+        for (int i = 0; i < PartitionCount; i++)
+        {
+            var verifier = PartitionAt(i).History!;
+            verifier.Poll(now);
+            ConflictCount += verifier.Verdict == HistoryVerdict.None ? 0 : 1;
+            StoppedCount += verifier.IsStopped ? 1 : 0;
+            mustSave |= verifier.HasUnsavedNews && IsUnsaved(PartitionAt(i));
+        }
+        _nextPoll = now.Micros + PollMicros;
+        if (mustSave && Save())
+            _nextSave = now.Micros + SaveMicros;
+        if (now.Micros >= _nextLog && ConflictCount + _previous.Length > 0)
+            Log(now);
+    }
+
+    /// <summary>Saves the records that have changed. Returns false if there are none.</summary>
+    public bool Save()
+    {
+        bool isAnySaved = false;
+        for (int i = 0; i < PartitionCount; i++)
+        {
+            if (PartitionAt(i) is var partition && !IsUnsaved(partition))
+                continue;
+            member.Store.History.SetRecord(partition.Number, partition.History!.Save());
+            isAnySaved = true;
+        }
+        if (isAnySaved && member.Groups is { } groups)
+            RemoveEnded(groups);
+        return isAnySaved;
+    }
+
+    private void RemoveEnded(Groups.GroupHost groups) =>
+        member.Store.History.RemoveRecords(number => number != 0 && groups.FindAssignment(number) is not { State: AssignmentState.Begun });
+
+    private static bool IsUnsaved(Partition partition) => partition.History!.IsUnsaved && !partition.Host!.Store.Journal.IsInMemory;
+
+    private Partition PartitionAt(int place) => place == 0 ? member.FindPartition(0)! : member.Groups!.All[place - 1];
+
+    private void Log(Instant now)
+    {
+        _nextLog = now.Micros + LogMicros;
+        string[] present = Describe();
+        string[] stable = [.. present.Where(_previous.Contains)];
+        foreach (string text in stable.Where(text => !_logged.Contains(text)))
+            member.Notes.Log(LogEvent.HistoryConflict, 3, text);
+        if (present.Length == 0 && _logged.Length > 0)
+            member.Notes.Log(LogEvent.HistoryConflict, 1, "the history conflict has ended");
+        if (stable.Length > 0 || present.Length == 0)
+            _logged = stable;
+        _previous = present;
+    }
+}

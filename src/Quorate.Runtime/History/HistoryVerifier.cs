@@ -1,0 +1,268 @@
+using Quorate.Protocols.PrimaryBackup;
+using Quorate.Runtime.Replica;
+using Quorate.Storage;
+using Quorate.Transport;
+
+namespace Quorate.Runtime.History;
+
+/// <summary>Exchanges reports for one replica, and suspends it while its history may be wrong (history.md §3, §4).</summary>
+internal sealed class HistoryVerifier(Member member, Partition partition)
+{
+    private const long ReportMicros = 1_000_000;
+    private const int ConflictBytes = 17;
+
+    private readonly ReplicaHost _host = partition.Host!;
+    private readonly ReplicaHistory _own = partition.Host!.History;
+    private readonly List<PeerHistory> _peers = [];
+    private long _nextReport;
+    private long _savedIndex;
+    private bool _hasConflict;
+    private bool _hasQuorum;
+    private bool _isOlderCopy;
+    private bool _mayRollBack;
+
+    public HistoryVerdict Verdict { get; private set; }
+
+    /// <summary>Gets a value indicating whether a conflict has stopped the replica.</summary>
+    public bool IsStopped => Verdict is HistoryVerdict.Outvoted or HistoryVerdict.Undecided;
+
+    /// <summary>Gets a value indicating whether something must be saved without delay.</summary>
+    public bool HasUnsavedNews { get; private set; }
+
+    /// <summary>Gets a value indicating whether the saved record is outdated. A replica without peers needs none.</summary>
+    public bool IsUnsaved => (HasUnsavedNews || _savedIndex != _own.Known.Index) && (_peers.Count > 0 || _savedIndex > 0);
+
+    /// <summary>Gets the conflict for operators. It is valid unless the verdict is <see cref="HistoryVerdict.None"/>.</summary>
+    public HistoryConflict Conflict =>
+        new(
+            partition.Number,
+            Verdict,
+            _peers.Select(static p => p.ConflictAt).Append(_own.RefusedAt).Where(static index => index > 0).Min(),
+            [.. _peers.Where(static p => p.ConflictAt > 0).Select(static p => p.Id).Order()]
+        );
+
+    private ulong Directory => partition.Sessions.Directory;
+
+    private ClusterConfiguration Configuration =>
+        _host.Begun && _host.Core.Configuration is { Members.Length: > 0 } latest ? latest : _host.Recorded!.Configuration;
+
+    /// <summary>Determines whether a member's replica is known to be on the wrong side of a conflict, or on an undecided one.</summary>
+    public bool IsExcluded(ReplicaId id) =>
+        id == member.Options.Self ? IsStopped : Verdict is HistoryVerdict.Prevails or HistoryVerdict.Undecided && Find(id)?.ConflictAt > 0;
+
+    /// <summary>Determines whether the frames and snapshots of a peer must be dropped.</summary>
+    public bool Ignores(ReplicaId peer) => _hasConflict && !member.Options.Protocol.Keyed && Find(peer)?.ConflictAt > 0;
+
+    /// <summary>Determines whether a peer's snapshot may replace the state.</summary>
+    public bool AcceptsSnapshot(ReplicaId peer)
+    {
+        FollowView();
+        return !_host.IsSuspended && !Ignores(peer);
+    }
+
+    /// <summary>Starts from the record that <see cref="Save"/> returned in an earlier process, which may be empty.</summary>
+    public void Start(ReadOnlySpan<byte> saved)
+    {
+        var r = new ByteReader(saved);
+        bool isOwn = r.UInt64() == Directory;
+        ulong acceptedLosses = r.UInt64();
+        if (isOwn && LogHistory.Read(ref r) is { } history)
+        {
+            _own.Remember(history, acceptedLosses);
+            _savedIndex = history.Index;
+            ReadConflicts(ref r);
+        }
+        _own.Changed = OnOwnChange;
+        Judge();
+    }
+
+    /// <summary>Encodes the history and the conflicts for the next process.</summary>
+    public byte[] Save()
+    {
+        var w = new ByteWriter(512);
+        w.UInt64(Directory);
+        w.UInt64(_own.AcceptedLosses);
+        _own.Known.Write(w);
+        var conflicting = _peers.FindAll(static p => p.ConflictAt > 0);
+        w.Int32(conflicting.Count);
+        foreach (var peer in conflicting)
+        {
+            w.Byte(peer.Id.Value);
+            w.UInt64(peer.Directory);
+            w.Int64(peer.ConflictAt);
+        }
+        _savedIndex = _own.Known.Index;
+        HasUnsavedNews = false;
+        return w.Written.ToArray();
+    }
+
+    /// <summary>Sends a report before any other frame of the replica uses the link.</summary>
+    /// <param name="store">The directory id of the peer's store at the partition's storage level.</param>
+    public void OnLinkUp(ReplicaId id, ulong store)
+    {
+        if ((Configuration.Find(id) is null ? Find(id) : Add(id)) is not { } peer)
+            return;
+        if (ReplicaAssignment.IncarnationOf(peer.Directory, store) is null)
+            Update(peer, store, static (peer, store, _) => peer.Reset(store));
+        peer.NeedsLandmarks = true;
+#if MUTANTS
+        if (Mutants.On(Mutant.HistoryReportedLate))
+        {
+            _nextReport = member.Now.Micros + ReportMicros;
+            peer.NeedsLandmarks = false;
+            return;
+        }
+#endif
+        Send(peer);
+    }
+
+    public void OnReport(ReplicaId from, HistoryReport report)
+    {
+        _own.RaiseAcceptedLosses(report.AcceptedLosses);
+        var peer = Add(from);
+        Update(peer, report, static (peer, report, own) => peer.Take(report, own));
+        if (peer.NeedsLandmarks)
+            Send(peer);
+    }
+
+    /// <summary>Follows the configuration, and sends the reports that are due.</summary>
+    public void Poll(Instant now)
+    {
+        var configuration = Configuration;
+        foreach (var m in configuration.Members)
+            if (m.Id != member.Options.Self)
+                Add(m.Id);
+        FollowView();
+        Judge();
+        bool isDue = now.Micros >= _nextReport;
+        for (int i = _peers.Count - 1; i >= 0; i--)
+        {
+            var peer = _peers[i];
+            if (peer.NeedsLandmarks || (isDue && peer.Latest is not null && peer.SentIndex != _own.Known.Index))
+                Send(peer);
+            if (configuration.Find(peer.Id) is null && (peer.ConflictAt == 0 || (!IsStopped && !member.Mesh.IsUp(peer.Id))))
+                Remove(peer);
+        }
+        if (isDue)
+            _nextReport = now.Micros + ReportMicros;
+    }
+
+    private void ReadConflicts(ref ByteReader r)
+    {
+        for (int left = r.Count(ConflictBytes); left > 0; left--)
+        {
+            var peer = Add(new ReplicaId(r.Byte()));
+            peer.Reset(r.UInt64());
+            long index = r.Int64();
+            bool remains = index > _own.Known.Origin; // otherwise the partition was recovered from this replica
+            Mutants.Swap(Mutant.ConflictForgottenAtRestart, ref remains, false);
+            peer.ConflictAt = remains ? index : 0;
+            _hasConflict |= remains;
+        }
+    }
+
+    private PeerHistory? Find(ReplicaId id)
+    {
+        foreach (var peer in _peers)
+            if (peer.Id == id)
+                return peer;
+        return null;
+    }
+
+    private PeerHistory Add(ReplicaId id)
+    {
+        if (Find(id) is { } known)
+            return known;
+        _peers.Add(new PeerHistory(id));
+        return _peers[^1];
+    }
+
+    private void Remove(PeerHistory peer)
+    {
+        Update(peer, 0UL, static (peer, none, _) => peer.Reset(none));
+        _peers.Remove(peer);
+    }
+
+    /// <summary>Changes what is known about a peer, and draws the conclusions before the next frame is handled.</summary>
+    private void Update<T>(PeerHistory peer, T with, Action<PeerHistory, T, ReplicaHistory> change)
+    {
+        long before = peer.ConflictAt;
+        change(peer, with, _own);
+        if (peer.ConflictAt != before)
+            OnNews();
+        Judge();
+    }
+
+    /// <summary>Compares again when a primary-backup replica learns whether its entries can be rolled back.</summary>
+    private void FollowView()
+    {
+        if (_mayRollBack == _own.MayRollBack)
+            return;
+        _mayRollBack = !_mayRollBack;
+        OnOwnChange();
+    }
+
+    private void OnOwnChange()
+    {
+        foreach (var peer in _peers)
+            peer.CompareAgain(_own);
+        OnNews();
+        Judge();
+    }
+
+    /// <summary>Makes the next poll report to all peers that take part, and save the record.</summary>
+    private void OnNews()
+    {
+        _hasConflict = _peers.Exists(static p => p.ConflictAt > 0);
+        foreach (var peer in _peers)
+            peer.NeedsLandmarks |= peer.Latest is not null;
+        HasUnsavedNews = true;
+        member.History.RequestPoll();
+    }
+
+    private void Judge()
+    {
+        bool isOlderCopy = member.HasOlderCopy;
+        var (verdict, hasQuorum) = _hasConflict ? JudgeConflicts(isOlderCopy) : default;
+        if (_own.RefusedAt > 0 && verdict != HistoryVerdict.Outvoted)
+            verdict = HistoryVerdict.Undecided;
+        if ((verdict, hasQuorum, isOlderCopy) == (Verdict, _hasQuorum, _isOlderCopy))
+            return;
+        (Verdict, _hasQuorum, _isOlderCopy) = (verdict, hasQuorum, isOlderCopy);
+        Mutants.Swap(Mutant.OlderCopyKeepsVoting, ref isOlderCopy, false);
+        _host.Suspend(IsStopped || isOlderCopy);
+        OnNews();
+    }
+
+    private (HistoryVerdict, bool HasQuorum) JudgeConflicts(bool isOlderCopy)
+    {
+        var configuration = Configuration;
+        if (_host.Core is PrimaryBackupCore) // its only voter may be a primary that has removed the replicas that it ignores
+            configuration = new ClusterConfiguration(configuration.Members.Select(static m => m with { Voter = true }));
+        var self = isOlderCopy ? default : (member.Options.Self, Directory);
+        var judge = new ConflictJudge(configuration, self, _peers, id =>
+            !member.Options.Protocol.Keyed && member.StaleDirectories.IsOlder(id)
+        );
+        return (judge.Verdict, judge.HasQuorum);
+    }
+
+    private void Send(PeerHistory peer)
+    {
+        if (member.Mesh.Begin(peer.Id, FrameKind.History) is not { } w)
+            return;
+        var traits =
+            If(peer.NeedsLandmarks, ReportTraits.HasLandmarks)
+            | If(peer.WithLandmarks is null, ReportTraits.WantsLandmarks)
+            | If(_own.IsRemembered, ReportTraits.IsRemembered)
+            | If(_own.MayRollBack, ReportTraits.MayRollBack)
+            | If(_hasQuorum, ReportTraits.HasQuorum)
+            | If(_isOlderCopy, ReportTraits.IsOlderCopy);
+        w.Int32(partition.Number);
+        new HistoryReport(Directory, traits, _own.AcceptedLosses, peer.ConflictAt, _own.Known).Write(w);
+        member.Mesh.End(peer.Id);
+        peer.NeedsLandmarks = false;
+        peer.SentIndex = _own.Known.Index;
+
+        static ReportTraits If(bool holds, ReportTraits trait) => holds ? trait : ReportTraits.None;
+    }
+}

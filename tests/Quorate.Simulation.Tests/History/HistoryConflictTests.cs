@@ -1,0 +1,275 @@
+using Quorate.Runtime.Health;
+using Quorate.Runtime.History;
+using Quorate.Simulation.Served;
+using Quorate.Transport;
+using Quorate.Wire;
+
+namespace Quorate.Simulation.Tests.History;
+
+/// <summary>Tests the invariants of history.md §1 on logs with two histories, and after the losses that are no conflict.</summary>
+[Trait("Tier", "Slow")]
+public class HistoryConflictTests
+{
+    [Theory, InlineData("raft"), InlineData("zab"), InlineData("multi-paxos"), InlineData("totem")]
+    public void Members_that_cannot_tell_which_history_is_right_all_stop_and_keep_their_data(string protocol)
+    {
+        var fork = new ForkedCluster(protocol);
+        fork.Copy(restarts: true);
+        var stored = fork.WriteFirstHistory();
+        fork.WriteSecondHistory();
+        ulong copy = fork.Copied[0].Directory;
+
+        fork.First.Start();
+        fork.RunWithoutFirst();
+        AssertAllStopped(fork, fork.Members);
+        Assert.All(fork.Members, member => Assert.True(fork.HasLogged(member, "quorate recover --data DIR")));
+        Assert.Equal(stored, fork.StoredAt(fork.First));
+
+        // The other two are a quorum again, and know of the conflict only from their directories.
+        foreach (var member in fork.Members)
+            member.Kill();
+        fork.StartOthers();
+        fork.RunWithoutFirst();
+        AssertAllStopped(fork, fork.Members.Skip(1));
+        Assert.Equal(copy, fork.Copied[0].Directory);
+    }
+
+    [Theory, InlineData("raft", null), InlineData("multi-paxos", null), InlineData("totem", null), InlineData("pbft", null)]
+    [InlineData("zab", GroupRow.Mapped), InlineData(GroupRow.PrimaryBackup, GroupRow.Disk)]
+    [FullData("raft", GroupRow.Disk), FullData("multi-paxos", GroupRow.Disk)]
+    public void An_outvoted_replica_stops_until_its_directory_is_replaced(string protocol, string? storage)
+    {
+        var fork = new ForkedCluster(protocol, storage);
+        fork.Copy(restarts: false);
+        var stored = fork.WriteFirstHistory();
+        fork.WriteSecondHistory(writes: 8);
+
+        fork.First.Start();
+        fork.RunWithoutFirst();
+        AssertOutvoted(fork, stored);
+        Assert.True(fork.HasLogged(fork.First, protocol == "pbft" ? "replace member 1" : "stop member 1, move its data directory away"));
+        Assert.Equal(0, ClusterHealth.Of(fork.Last.Member).MayFail);
+        if (protocol == "pbft")
+            return; // a new key is needed
+
+        fork.First.Kill();
+        fork.First.Disk = new SimDisk(11);
+        fork.First.Start();
+        fork.Cluster.Until(() => fork.Members.All(m => fork.Serves(m) && m.Member.History.ConflictCount == 0), "the conflict has ended");
+    }
+
+    [Theory, InlineData("raft", null), InlineData("totem", null), InlineData(GroupRow.PrimaryBackup, GroupRow.Disk)]
+    [FullData("zab", GroupRow.Disk), FullData("multi-paxos", GroupRow.Mapped)]
+    public void No_snapshot_replaces_a_conflicting_history(string protocol, string? storage)
+    {
+        var fork = new ForkedCluster(protocol, storage);
+        fork.Copy(restarts: false);
+        var stored = fork.WriteFirstHistory();
+        fork.WriteSecondHistory(writes: 100, valueBytes: 4_000);
+        Assert.All(fork.Members.Skip(1), member => Assert.True(fork.StoredAt(member).Snapshot > stored.Last));
+        foreach (var member in fork.Members.Skip(1))
+            member.Kill();
+        foreach (var member in fork.Members.Skip(1))
+            ForgetHistory(member);
+        fork.WriteSecondHistory(writes: 1);
+
+        fork.First.Start();
+        fork.RunWithoutFirst();
+        AssertOutvoted(fork, stored);
+    }
+
+    [Fact]
+    public void A_stopped_replica_keeps_its_data_when_the_catalog_moves_it_away()
+    {
+        var fork = new ForkedCluster("raft", GroupRow.Disk);
+        fork.Copy(restarts: false);
+        var stored = fork.WriteFirstHistory();
+        fork.WriteSecondHistory();
+        fork.First.Start();
+        fork.Cluster.Until(() => fork.VerdictAt(fork.First) == HistoryVerdict.Outvoted, "member 1 is outvoted");
+
+        fork.Cluster.Add();
+        var id = new ReplicaId(1);
+        fork.Cluster.Until(
+            () =>
+            {
+                fork.Members.FirstOrDefault(static m => m.Member.Sessions.Leading)?.Member.Groups!.Drains.DrainForRemoval(id);
+                return !fork.Cluster.Group!.Partitions[0].Names(id);
+            },
+            "the replica has moved",
+            stepMicros: 200_000
+        );
+        fork.RunWithoutFirst();
+        Assert.NotNull(fork.ReplicaAt(fork.First));
+        Assert.Equal(stored, fork.StoredAt(fork.First));
+    }
+
+    /// <summary>The leader's entries precede its report, as if the histories had separated after the members compared them.</summary>
+    [Theory, InlineData("raft"), InlineData("zab")]
+    public void A_restarted_replica_refuses_to_replace_the_entries_that_it_has_applied(string protocol)
+    {
+        var fork = new ForkedCluster(protocol);
+        fork.Copy(restarts: false);
+        var stored = fork.WriteFirstHistory();
+        bool hearsReports = true;
+        foreach (var member in fork.Members)
+            member.FrameFilter = (_, kind, body) => kind == FrameKind.History && !hearsReports ? ToNoPartition(body) : null;
+        fork.WriteSecondHistory(writes: 5);
+
+        hearsReports = false;
+        fork.First.Start();
+        fork.Cluster.Until(() => fork.VerdictAt(fork.First) != HistoryVerdict.None || fork.Serves(fork.First), "member 1 has a leader");
+        Assert.Equal(stored, fork.StoredAt(fork.First));
+        hearsReports = true;
+        foreach (var member in fork.Members.Skip(1))
+            fork.Cluster.Fabric.Cut(member.Network.Number, fork.First.Network.Number);
+        fork.RunWithoutFirst();
+        AssertOutvoted(fork, stored);
+    }
+
+    /// <summary>
+    /// Both histories use the same term, so Raft takes one log for a prefix of the other. The leader's later entries end sessions that the
+    /// other state does not have.
+    /// </summary>
+    [Fact]
+    public void A_replica_that_remembers_nothing_stops_before_it_applies_entries_of_the_other_history()
+    {
+        var fork = new ForkedCluster("raft");
+        fork.Copy(restarts: true);
+        var stored = fork.WriteFirstHistory();
+        fork.WriteSecondHistory();
+        fork.Writer.Close();
+        fork.Cluster.Run(500_000);
+        Assert.Equal(stored.Term, fork.StoredAt(fork.Last).Term);
+
+        ForgetHistory(fork.First);
+        fork.First.Start();
+        fork.RunWithoutFirst();
+        AssertAllStopped(fork, [fork.First, fork.Last]);
+        Assert.InRange(fork.First.AppliedIndex, 1, stored.Last);
+    }
+
+    [Fact]
+    public void A_lying_member_stops_no_pbft_replica()
+    {
+        var fork = new ForkedCluster("pbft");
+        fork.Cluster.AllowConflicts();
+        string liar = fork.Last.PeerAddress.Split(':')[0] + ":";
+        fork.First.Kill();
+        fork.First.FrameFilter = (from, kind, body) => kind == FrameKind.History && from.StartsWith(liar) ? Falsify(body) : null;
+        fork.Members[1].Kill(); // no quorum can confirm member 1 without the liar
+        fork.First.Start();
+        fork.Write(20);
+        fork.Cluster.Run(ForkedCluster.DetectionMicros);
+        Assert.True(fork.Serves(fork.First));
+
+        fork.Members[1].Start();
+        fork.Cluster.Until(() => fork.HasLogged(fork.First, "replace member 4"), "member 1 names the liar");
+        fork.Write(5);
+        Assert.All(fork.Members, member => Assert.True(fork.Serves(member)));
+    }
+
+    [Theory, InlineData(true), InlineData(false)]
+    public void Writes_that_an_asynchronous_failover_loses_are_no_conflict(bool restarts)
+    {
+        var fork = new ForkedCluster(GroupRow.PrimaryBackup, GroupRow.Disk, isAsynchronous: true);
+        var primary = fork.Members.Single(m => fork.ReplicaAt(m)!.Status.Role == Role.Leader);
+        var others = fork.Members.Where(m => m != primary).ToList();
+        var local = fork.Cluster.NewWriter(fork.Writer.Partition, primary);
+        local.Concurrency = 1;
+        fork.Cluster.Until(() => local.Written > 5, "a client writes at the primary");
+        fork.Cluster.AllowConflicts();
+        others.ForEach(other => fork.Cluster.Fabric.Block(primary.Network.Number, other.Network.Number));
+        fork.Cluster.Run(1_500_000);
+        local.Concurrency = 0;
+        fork.Cluster.Isolate(local);
+        if (restarts)
+            primary.Kill();
+        fork.Write(50);
+
+        fork.Cluster.Fabric.Heal();
+        if (restarts)
+            primary.Start();
+        fork.Cluster.Until(
+            () =>
+            {
+                Assert.All(fork.Members, member => Assert.Equal(0, member.Member.History.ConflictCount));
+                return fork.Members.All(fork.Serves);
+            },
+            "the former primary serves"
+        );
+        Assert.DoesNotContain(fork.Cluster.LogLines, line => line.Contains("history conflict"));
+    }
+
+    [Fact]
+    public void Entries_that_multi_paxos_decides_again_under_a_later_ballot_are_no_conflict()
+    {
+        var fork = new ForkedCluster("multi-paxos");
+        for (int round = 0; round < 6; round++)
+        {
+            (fork.Writer.PauseMicros, fork.Writer.Concurrency) = (0, 4);
+            fork.Cluster.Run(20_000);
+            var leader = fork.Members.Single(static m => m.Member.Sessions.Leading);
+            leader.PausedUntil = fork.Cluster.Schedule.NowMicros + 600_000;
+            fork.Writer.Concurrency = 0;
+            fork.Cluster.Run(2_000_000);
+        }
+        Assert.All(fork.Members, member => Assert.True(fork.Serves(member)));
+    }
+
+    [Fact]
+    public void An_idle_cluster_sends_no_reports_and_does_not_write_its_history()
+    {
+        var fork = new ForkedCluster("raft", GroupRow.Disk);
+        int reports = 0;
+        fork.Last.Kill();
+        fork.Last.FrameFilter = (_, kind, _) =>
+        {
+            reports += kind == FrameKind.History ? 1 : 0;
+            return null;
+        };
+        fork.Last.Start();
+        for (long before = -1; before != Applied(); fork.Cluster.Run(20_000_000))
+            before = Applied();
+        Assert.NotEqual(0, reports);
+        reports = 0;
+        fork.Last.Disk.Delete(HistoryPath(fork.Last));
+        fork.Cluster.Run(5_000_000);
+        Assert.Equal(0, reports);
+        Assert.DoesNotContain(fork.Last.Disk.Paths, static path => path.EndsWith("/history"));
+
+        long Applied() => fork.Last.AppliedIndex + fork.ReplicaAt(fork.Last)!.Sessions.AppliedIndex;
+    }
+
+    private static void AssertAllStopped(ForkedCluster fork, IEnumerable<SimMember> members) =>
+        Assert.All(members, member => Assert.Equal((HistoryVerdict.Undecided, false), (fork.VerdictAt(member), fork.Serves(member))));
+
+    private static void AssertOutvoted(ForkedCluster fork, (long, ulong, long) stored)
+    {
+        Assert.Equal(HistoryVerdict.Outvoted, fork.VerdictAt(fork.First));
+        Assert.Equal(stored, fork.StoredAt(fork.First));
+        Assert.All(fork.Members.Skip(1), m => Assert.Equal((HistoryVerdict.Prevails, true), (fork.VerdictAt(m), fork.Serves(m))));
+        fork.Write(1);
+    }
+
+    private static string HistoryPath(SimMember member) => member.Disk.Paths.Single(static path => path.EndsWith("/history"));
+
+    /// <summary>Leaves a stopped member with the directory of an earlier release.</summary>
+    private static void ForgetHistory(SimMember member) => member.Disk.Delete(HistoryPath(member));
+
+    private static byte[] ToNoPartition(ReadOnlySpan<byte> body) => [0xFF, 0xFF, 0, 0, .. body[sizeof(int)..]];
+
+    /// <summary>Replaces a report by one of another history, which claims a conflict and a quorum.</summary>
+    private static byte[] Falsify(ReadOnlySpan<byte> body)
+    {
+        var r = new ByteReader(body[sizeof(int)..]);
+        var report = HistoryReport.Read(ref r)!;
+        var forged = new LogHistory(0, 0);
+        while (forged.Index < report.History.Index)
+            forged.Add(1, EntryKind.Command, 42);
+        var w = new ByteWriter();
+        w.Int32(0);
+        (report with { History = forged, ConflictAt = 1, Traits = report.Traits | ReportTraits.HasQuorum }).Write(w);
+        return w.Written.ToArray();
+    }
+}
