@@ -15,4 +15,15 @@ internal static class ProposalIds
     public static bool IsOfState(long id) => id < Command;
 
     public static bool IsOfOperator(long id) => id > Command;
+
+    /// <summary>Passes an answer of the core to the owner of its proposal.</summary>
+    public static void RouteAnswer(in OutboxAction v, IReplicaState state, OperatorRequests operators)
+    {
+        // A refusal would leave the pending changes of a transaction that is in no log.
+        Invariant.That(v.Proposal != Command, "PreparedNeverRefused", $"a prepared command was answered {v.Answer}: {v.Text}");
+        if (IsOfState(v.Proposal))
+            state.OnAnswer(v.Proposal, v.Answer, v.A, v.Result);
+        else if (IsOfOperator(v.Proposal))
+            operators.Answer(v.Proposal, v.Answer, v.Text);
+    }
 }

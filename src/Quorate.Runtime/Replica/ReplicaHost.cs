@@ -30,12 +30,8 @@ internal class ReplicaHost
     private readonly OutgoingSnapshots _outgoing;
     private readonly IncomingSnapshots _incoming;
     private readonly OperatorRequests _operators = new();
+    private readonly HeldSends _held;
     private SnapshotRestore? _installing;
-
-    private readonly List<HeldSend> _held = [];
-
-    /// <summary>A message that may be sent only after a write is durable.</summary>
-    private readonly record struct HeldSend(ReplicaId To, ProtocolMessage Message, Ticket After);
 
     public ReplicaHost(
         IProtocolCore core,
@@ -56,6 +52,7 @@ internal class ReplicaHost
         _eventLog = eventLog;
         _driver = new CoreDriver(core, _log, eventLog);
         _sender = new PeerSender(_driver, codec, mesh, _log);
+        _held = new HeldSends(Send);
         History = new ReplicaHistory(core, _log.Map, eventLog);
         _applier = new EntryApplier(_driver, _log, state, History);
         _compactor = new LogCompactor(_driver, store, _log, mesh.Partition, state, History, eventLog);
@@ -209,10 +206,7 @@ internal class ReplicaHost
         StartCoreWhenReady(now);
     }
 
-    /// <summary>
-    /// Suspends or resumes the replica (history.md §4). While it is suspended, its core exchanges no messages, as in a network partition,
-    /// and its state and snapshots do not change.
-    /// </summary>
+    /// <summary>Suspends or resumes the replica. Meanwhile, its core exchanges no messages and its state is fixed (history.md §4).</summary>
     public void Suspend(bool isSuspended)
     {
         if (isSuspended == IsSuspended)
@@ -287,7 +281,7 @@ internal class ReplicaHost
     /// <summary>Drops the messages held for a peer's old link, because they may claim reports that only that link carried.</summary>
     public virtual void DropHeld(ReplicaId peer)
     {
-        _held.RemoveAll(held => held.To == peer);
+        _held.Drop(peer);
         _sender.Delayed.Drop(peer);
     }
 
@@ -427,7 +421,7 @@ internal class ReplicaHost
                     sent |= Send(action.To, action.Message!);
                     break;
                 case OutboxActionKind.Send:
-                    _held.Add(new HeldSend(action.To, action.Message!, action.Ticket));
+                    _held.Add(action.To, action.Message!, action.Ticket);
                     MakeReady(action.Message!);
                     break;
                 case OutboxActionKind.Deliver:
@@ -437,7 +431,7 @@ internal class ReplicaHost
                     Install(action.Body);
                     break;
                 case OutboxActionKind.Answer:
-                    TakeAnswer(action);
+                    ProposalIds.RouteAnswer(action, _state, _operators);
                     break;
                 case OutboxActionKind.Ask when !IsSuspended:
                     Asks?.Invoke(action.Result);
@@ -452,16 +446,6 @@ internal class ReplicaHost
         return sent && hasMoreWork;
     }
 
-    private void TakeAnswer(in OutboxAction v)
-    {
-        // A refusal would leave the pending changes of a transaction that is in no log.
-        Invariant.That(v.Proposal != ProposalIds.Command, "PreparedNeverRefused", $"a prepared command was answered {v.Answer}: {v.Text}");
-        if (ProposalIds.IsOfState(v.Proposal))
-            _state.OnAnswer(v.Proposal, v.Answer, v.A, v.Result);
-        else if (ProposalIds.IsOfOperator(v.Proposal))
-            _operators.Answer(v.Proposal, v.Answer, v.Text);
-    }
-
     /// <summary>
     /// Reports durable writes to the core and sends the messages that waited for them. This is always a separate input, never part of
     /// Persist (DESIGN §3, Tickets).
@@ -472,18 +456,7 @@ internal class ReplicaHost
         if (durable <= Durable)
             return false;
         Durable = durable;
-        int kept = 0;
-        bool sent = false;
-        for (int i = 0; i < _held.Count; i++)
-        {
-            var held = _held[i];
-            if (held.After <= durable)
-                sent |= Send(held.To, held.Message);
-            else
-                _held[kept++] = held;
-        }
-        _held.RemoveRange(kept, _held.Count - kept);
-        if (sent)
+        if (_held.Release(durable))
             FlushPeers();
         _driver.ReportDurable(durable);
         return true;

@@ -154,17 +154,17 @@ public class HistoryConflictTests
     {
         var fork = new ForkedCluster("pbft");
         fork.Cluster.AllowConflicts();
-        string liar = fork.Last.PeerAddress.Split(':')[0] + ":";
+        string faulty = fork.Last.PeerAddress.Split(':')[0] + ":";
         fork.First.Kill();
-        fork.First.FrameFilter = (from, kind, body) => kind == FrameKind.History && from.StartsWith(liar) ? Falsify(body) : null;
-        fork.Members[1].Kill(); // no quorum can confirm member 1 without the liar
+        fork.First.FrameFilter = (from, kind, body) => kind == FrameKind.History && from.StartsWith(faulty) ? Falsify(body) : null;
+        fork.Members[1].Kill(); // no quorum can confirm member 1 without member 4
         fork.First.Start();
         fork.Write(20);
         fork.Cluster.Run(ForkedCluster.DetectionMicros);
         Assert.True(fork.Serves(fork.First));
 
         fork.Members[1].Start();
-        fork.Cluster.Until(() => fork.HasLogged(fork.First, "replace member 4"), "member 1 names the liar");
+        fork.Cluster.Until(() => fork.HasLogged(fork.First, "replace member 4"), "member 1 names member 4");
         fork.Write(5);
         Assert.All(fork.Members, member => Assert.True(fork.Serves(member)));
     }
