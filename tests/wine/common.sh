@@ -1,0 +1,9 @@
+# shellcheck shell=bash
+# The environment of the scripts in this folder. The Wine prefix belongs to this checkout.
+root=$(CDPATH='' cd -- "$(dirname -- "${BASH_SOURCE[0]}")/../.." && pwd)
+export WINEPREFIX=$root/.build/wine WINEDEBUG=${WINEDEBUG:--all} LC_ALL=C.UTF-8
+# Wine would otherwise offer to download a browser engine, and add entries to the desktop's menu.
+export WINEDLLOVERRIDES='mshtml=;winemenubuilder.exe='
+# The programs must find .NET for Windows in its default location, and not the one for Linux.
+unset DOTNET_ROOT DOTNET_ROOT_X64 DISPLAY WAYLAND_DISPLAY
+installation="$WINEPREFIX/drive_c/Program Files/dotnet"
