@@ -1,4 +1,5 @@
 using System.Net;
+using Microsoft.AspNetCore.Connections;
 using Microsoft.AspNetCore.Hosting.Server;
 using Microsoft.AspNetCore.Hosting.Server.Features;
 using Microsoft.AspNetCore.Http;
@@ -10,6 +11,7 @@ using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Logging.Abstractions;
 using Microsoft.Extensions.Options;
 using Quorate.Http;
+using Quorate.Transport.Sockets;
 using Quorate.Wire.Tls;
 
 namespace Quorate.Cli.Http;
@@ -61,7 +63,9 @@ internal sealed class HttpServer(KestrelServer server, ServiceProvider services)
         else
             options.ListenLocalhost(address.Port, Configure);
         var transport = new SocketTransportOptions { MaxReadBufferSize = ReadBufferBytes };
-        var sockets = new SocketTransportFactory(Options.Create(transport), NullLoggerFactory.Instance);
+        IConnectionListenerFactory sockets = Acceptor.TrustsFramework
+            ? new SocketTransportFactory(Options.Create(transport), NullLoggerFactory.Instance)
+            : new GuardedSocketTransport(transport);
         var server = new KestrelServer(Options.Create(options), sockets, NullLoggerFactory.Instance);
         var http = new HttpServer(server, services);
         try

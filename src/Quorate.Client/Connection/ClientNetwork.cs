@@ -321,10 +321,10 @@ internal sealed class ClientConnection : Connection
         while (++_candidate < _candidates.Length)
         {
             var endPoint = _candidates[_candidate];
-            Socket = new Socket(endPoint.AddressFamily, SocketType.Stream, ProtocolType.Tcp) { Blocking = false, NoDelay = true };
-            LimitUnsent(Socket);
             try
             {
+                Socket = new Socket(endPoint.AddressFamily, SocketType.Stream, ProtocolType.Tcp) { Blocking = false, NoDelay = true };
+                LimitUnsent(Socket);
                 IsConnecting = true;
                 Socket.Connect(endPoint);
                 return;

@@ -79,9 +79,10 @@ internal static class Endpoints
         SocketException? last = null;
         foreach (var endPoint in candidates)
         {
-            var socket = new Socket(endPoint.AddressFamily, SocketType.Stream, ProtocolType.Tcp);
+            Socket? socket = null;
             try
             {
+                socket = new Socket(endPoint.AddressFamily, SocketType.Stream, ProtocolType.Tcp);
                 socket.Bind(endPoint);
                 socket.Listen(SocketNetwork.Backlog);
                 socket.Blocking = false;
@@ -89,10 +90,19 @@ internal static class Endpoints
             }
             catch (SocketException failed)
             {
-                socket.Dispose();
+                socket?.Dispose();
                 last = failed;
             }
         }
         throw new NetworkException($"cannot listen on {address}: {last!.Message}", last);
+    }
+
+    /// <summary>Closes a listening socket, and frees its port although a child process may have a copy of it between fork and exec.</summary>
+    public static void StopListening(Socket listener)
+    {
+        // Only Linux lets a listener be shut down. Windows does not copy it.
+        if (OperatingSystem.IsLinux() && !listener.SafeHandle.IsClosed)
+            _ = Libc.shutdown((int)listener.SafeHandle.DangerousGetHandle(), Libc.SHUT_RD);
+        listener.Dispose();
     }
 }

@@ -37,7 +37,7 @@ internal sealed class ManagedNetwork(IEventLog eventLog) : SocketNetwork(eventLo
             if (connection.Connecting)
                 _errors.Add(socket);
         }
-        Socket.Select(_reads, _writes, _errors, timeoutMillis < 0 ? -1 : timeoutMillis * 1000);
+        Socket.Select(_reads, _writes, _errors, timeoutMillis < 0 ? -1 : Math.Min(timeoutMillis, int.MaxValue / 1000) * 1000);
     }
 
     protected override void ReadReady()
@@ -110,37 +110,37 @@ internal sealed class ManagedNetwork(IEventLog eventLog) : SocketNetwork(eventLo
     {
         for (int i = 0; i < AcceptsPerTurn && (i == 0 || listener.Socket.Poll(0, SelectMode.SelectRead)); i++)
         {
-            Socket socket;
-            try
-            {
-                socket = listener.Socket.Accept();
-            }
-            catch (SocketException failed)
-            {
-                if (
-                    failed.SocketErrorCode
-                    is SocketError.WouldBlock
-                        or SocketError.ConnectionAborted
-                        or SocketError.ConnectionReset
-                        or SocketError.Interrupted
-                )
-                    return;
-                LogThrottled($"cannot accept connections for {AcceptPauseMicros / 1000} ms: {failed.Message}");
-                listener.ResumeAt = Now + AcceptPauseMicros;
+            if (TryAccept(listener) is not var (socket, remote))
                 return;
-            }
-            socket.Blocking = false;
-            socket.NoDelay = true;
-            var connection = new ManagedConnection(this, socket)
-            {
-                Number = NextNumber(),
-                RemoteAddress = Endpoints.Text(socket.RemoteEndPoint),
-            };
+            var connection = new ManagedConnection(this, socket) { Number = NextNumber(), RemoteAddress = remote };
             Remember(connection);
             Own(socket, connection);
             connection.BeginTls = listener.BeginTls;
             Accepted(connection, listener.Accept);
         }
+    }
+
+    /// <summary>Accepts and configures a socket, or returns null. On macOS, each step can fail if the peer has reset the connection.</summary>
+    private (Socket Socket, string Remote)? TryAccept(SocketListener listener)
+    {
+        Socket? socket = null;
+        try
+        {
+            socket = listener.Socket.Accept();
+            socket.Blocking = false;
+            socket.NoDelay = true;
+            return (socket, Endpoints.Text(socket.RemoteEndPoint));
+        }
+        catch (Exception failed) when (socket is null ? Acceptor.IsLostConnection(failed) : failed is SocketException)
+        {
+            socket?.Dispose();
+        }
+        catch (SocketException failed)
+        {
+            LogThrottled($"cannot accept connections for {AcceptPauseMicros / 1000} ms: {failed.Message}");
+            listener.ResumeAt = Now + AcceptPauseMicros;
+        }
+        return null;
     }
 }
 
@@ -239,8 +239,10 @@ internal sealed class ManagedConnection(ManagedNetwork network, Socket? socket) 
 
     private void Drop()
     {
-        _network.Disown(Socket!);
-        Socket!.Dispose();
+        if (Socket is null)
+            return;
+        _network.Disown(Socket);
+        Socket.Dispose();
         Socket = null;
     }
 
@@ -249,10 +251,10 @@ internal sealed class ManagedConnection(ManagedNetwork network, Socket? socket) 
         while (++_candidate < _candidates!.Length)
         {
             var endPoint = _candidates[_candidate];
-            Socket = new Socket(endPoint.AddressFamily, SocketType.Stream, ProtocolType.Tcp) { Blocking = false, NoDelay = true };
-            _network.Own(Socket, this);
             try
             {
+                Socket = new Socket(endPoint.AddressFamily, SocketType.Stream, ProtocolType.Tcp) { Blocking = false, NoDelay = true };
+                _network.Own(Socket, this);
                 Socket.Connect(endPoint);
                 return;
             }

@@ -71,9 +71,13 @@ internal abstract class SocketNetwork(IEventLog eventLog, Wakeup wakeup) : INetw
     /// <summary>Gets the time of the last turn, in microseconds.</summary>
     protected long Now { get; private set; } = BootClock.Micros();
 
+    /// <summary>Gets whether this process uses the code for Linux. With the switch, tests run the code for macOS on Linux.</summary>
+    public static bool UsesEpoll { get; } =
+        OperatingSystem.IsLinux() && !(AppContext.TryGetSwitch("Quorate.UsePortableNetwork", out bool portable) && portable);
+
     /// <summary>Creates the epoll network on Linux, and the portable one elsewhere.</summary>
     public static SocketNetwork ForThisPlatform(IEventLog eventLog) =>
-        OperatingSystem.IsLinux() ? new EpollNetwork(eventLog) : new ManagedNetwork(eventLog);
+        UsesEpoll ? new EpollNetwork(eventLog) : new ManagedNetwork(eventLog);
 
     /// <summary>Runs an action on the event loop at the start of its next turn. Any thread may call it.</summary>
     public void Post(Action query)
@@ -143,7 +147,7 @@ internal abstract class SocketNetwork(IEventLog eventLog, Wakeup wakeup) : INetw
     public virtual void Dispose()
     {
         foreach (var listener in Listeners)
-            listener.Socket.Dispose();
+            Endpoints.StopListening(listener.Socket);
         _secure?.Dispose();
         Wakeup.Dispose();
         GC.SuppressFinalize(this);

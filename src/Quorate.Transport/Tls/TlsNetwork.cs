@@ -31,7 +31,7 @@ internal sealed class TlsNetwork(SocketNetwork network, Certificates certificate
         var socket = Endpoints.Listen(address);
         network.Tap?.Listening(accept);
         var side = network.Secure;
-        side.End.Register(socket.Dispose);
+        side.End.Register(() => Endpoints.StopListening(socket));
         _ = Task.Run(() => AcceptAllAsync(socket, accept, side));
         return Endpoints.Text(socket.LocalEndPoint);
     }
@@ -76,16 +76,16 @@ internal sealed class TlsNetwork(SocketNetwork network, Certificates certificate
             await places.WaitAsync().ConfigureAwait(false);
             try
             {
-                var socket = await listener.AcceptAsync(side.End).ConfigureAwait(false);
+                var socket = await Acceptor.AcceptAsync(listener, side.End).ConfigureAwait(false);
                 _ = Task.Run(() => HandshakeAsync(socket, accept, side, places));
                 continue;
             }
-            catch (SocketException failed)
+            catch (SocketException failed) when (!side.End.IsCancellationRequested)
             {
                 notes.Log("", "cannot accept connections: " + failed.Message);
                 await Task.Delay(PauseMillis).ConfigureAwait(false);
             }
-            catch (Exception over) when (over is OperationCanceledException or ObjectDisposedException)
+            catch (Exception over) when (over is OperationCanceledException or ObjectDisposedException or SocketException)
             {
                 return; // the network ended
             }
@@ -164,9 +164,10 @@ internal sealed class TlsNetwork(SocketNetwork network, Certificates certificate
 
     private async Task<(SslStream? Stream, string Why)> TryAsync(string host, IPEndPoint endPoint, CancellationToken timeout)
     {
-        var socket = new Socket(endPoint.AddressFamily, SocketType.Stream, ProtocolType.Tcp) { NoDelay = true };
+        Socket? socket = null;
         try
         {
+            socket = new Socket(endPoint.AddressFamily, SocketType.Stream, ProtocolType.Tcp) { NoDelay = true };
             await socket.ConnectAsync(endPoint, timeout).ConfigureAwait(false);
             var stream = await TlsHandshake.ConnectAsync(socket, host, certificates.Current, timeout).ConfigureAwait(false);
             string? name = IPAddress.TryParse(host, out _) ? null : host;
@@ -180,7 +181,7 @@ internal sealed class TlsNetwork(SocketNetwork network, Certificates certificate
         }
         catch (Exception failed) when (failed is SocketException or OperationCanceledException)
         {
-            socket.Dispose();
+            socket?.Dispose();
             return (
                 null,
                 failed is SocketException { SocketErrorCode: SocketError.ConnectionRefused } ? "connection refused"

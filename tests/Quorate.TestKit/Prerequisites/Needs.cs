@@ -36,6 +36,8 @@ public enum Needs
     /// <summary>Network and mount namespaces, and the tools that the tests use in them.</summary>
     Namespaces = (1 << 15) | Root,
     SparkAndFlink = 1 << 16,
+    Gcc = 1 << 20,
+    Wine = 1 << 21,
 }
 
 /// <summary>A fact that is skipped if a prerequisite is missing. With CI=true, it runs and fails instead.</summary>
