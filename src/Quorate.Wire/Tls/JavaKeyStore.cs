@@ -65,7 +65,7 @@ internal sealed class JavaKeyStore
                 continue;
             }
             if (WithKey(chain[0], key) is { } own)
-                all.AddRange(chain.Skip(1).Prepend(own).ToArray());
+                all.AddRange(chain.Skip(1).Prepend(KeyStores.WithStoredKey(own)).ToArray());
             else
                 reason = "only RSA and EC keys are supported";
             CryptographicOperations.ZeroMemory(key);

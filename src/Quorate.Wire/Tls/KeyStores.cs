@@ -10,6 +10,13 @@ internal static class KeyStores
     public static X509Certificate2Collection ReadKeys(string path, byte[] bytes, string password) =>
         JavaKeyStore.Matches(bytes) ? new JavaKeyStore(path, bytes, password).ReadKeys() : ReadPkcs12(path, bytes, password);
 
+    /// <summary>
+    /// Prepares a certificate whose key exists only in memory, which Windows cannot present. Loading a PKCS#12 file already stores its
+    /// keys, and Windows refuses to export those.
+    /// </summary>
+    public static X509Certificate2 WithStoredKey(X509Certificate2 certificate) =>
+        OperatingSystem.IsWindows() ? X509CertificateLoader.LoadPkcs12(certificate.Export(X509ContentType.Pkcs12), null) : certificate;
+
     /// <summary>Returns the trusted certificates of a trust store, and adds the CAs that it leaves out to a collection.</summary>
     public static X509Certificate2Collection ReadTrusted(TlsFiles files, byte[] bytes, X509Certificate2Collection ignored)
     {

@@ -118,9 +118,6 @@ internal sealed class TlsIdentity
     private static SslStreamCertificateContext ContextOf(X509Certificate2 own, X509Certificate2Collection all)
     {
         var others = new X509Certificate2Collection(all.Where(c => c != own).ToArray());
-        // Windows cannot present a certificate whose key is not in a store.
-        if (OperatingSystem.IsWindows())
-            own = X509CertificateLoader.LoadPkcs12(own.Export(X509ContentType.Pkcs12), null);
         return SslStreamCertificateContext.Create(own, others, offline: true);
     }
 
@@ -132,7 +129,7 @@ internal sealed class TlsIdentity
             if (!IsPem(bytes))
                 return KeyStores.ReadKeys(files.Certificate, bytes, files.Password);
             var chain = new X509Certificate2Collection();
-            chain.Insert(0, ReadPem(files, chain));
+            chain.Insert(0, KeyStores.WithStoredKey(ReadPem(files, chain)));
             return chain;
         }
         catch (Exception error) when (error is CryptographicException or ArgumentException)

@@ -3,6 +3,7 @@ using Quorate.Wire.Tls;
 namespace Quorate.Transport.Tests.Sockets;
 
 /// <summary>Certificates are reloaded once their files stop changing. An unusable file leaves the previous certificate in use.</summary>
+[Trait("Platform", "NotWine")]
 public sealed class CertificatesTests : IDisposable
 {
     private readonly Authority _authority = new();
