@@ -32,6 +32,9 @@ internal static class StorePaths
     public static string Root(StorageOptions options) =>
         Path.Join(options.DataDirectory, options.Level == StorageLevel.Mapped ? "mapped" : "disk");
 
+    /// <summary>Determines whether a path names an entry of a directory. Path.GetDirectoryName would change its separators.</summary>
+    public static bool IsIn(string directory, string path) => path == Path.Join(directory, Path.GetFileName(path));
+
     public static string Identity(string root) => Path.Join(root, "identity");
 
     /// <summary>Gets the path of a successor store's identity.</summary>

@@ -1,7 +1,6 @@
 namespace Quorate.Storage.Tests;
 
 /// <summary>Counts the work and memory that storage needs beside the writes themselves.</summary>
-[Trait("Platform", "Linux")]
 public class FootprintTests
 {
     [Fact]

@@ -39,7 +39,6 @@ public class LevelTests
 
     /// <summary>A single member that starts at another level has an empty state, so it must report where its data is.</summary>
     [Theory, InlineData(StorageLevel.Memory), InlineData(StorageLevel.Mapped)]
-    [Trait("Platform", "Linux")]
     public void A_start_at_another_level_warns_that_the_existing_data_is_not_used(object other)
     {
         using var member = new TestMember(StorageLevel.Disk, simulated: true);

@@ -1,7 +1,6 @@
 namespace Quorate.Storage.Tests;
 
 /// <summary>The heap that the logs of one journal may need (storage.md §3.4).</summary>
-[Trait("Platform", "Linux")]
 public sealed class LogLimitTests
 {
     private const long Limit = 1024 * 1024;

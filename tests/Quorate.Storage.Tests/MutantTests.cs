@@ -6,7 +6,6 @@ namespace Quorate.Storage.Tests;
 /// lists the rule that each bug breaks.
 /// </summary>
 [Trait("Category", "Mutants")]
-[Trait("Platform", "Linux")]
 public class MutantTests
 {
     private static readonly Dictionary<Mutant, Action> s_scenarios = new()

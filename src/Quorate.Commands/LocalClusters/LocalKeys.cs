@@ -1,6 +1,7 @@
 using Quorate.Runtime;
 using Quorate.Runtime.Signatures;
 using Quorate.Shell;
+using Quorate.Storage.FileSystem;
 
 namespace Quorate.Commands;
 
@@ -33,7 +34,7 @@ internal static class LocalKeys
         string part = file + ".part";
         var members = Enumerable.Range(0, count).Select(i => CreateMember(i + 1, dataOf(i), storage, addressOf(i)));
         File.WriteAllLines(part, rules.Concat(members));
-        File.Move(part, file);
+        FileNames.Move(part, file, overwrite: false);
     }
 
     /// <summary>Creates the key and directory of one member, and returns its line for the keys file.</summary>

@@ -159,13 +159,14 @@ internal sealed partial class SimDisk
         return _strayBy == 0 ? -1 : Math.Max(0, offset + _strayBy);
     }
 
-    private SimFile Find(string path) => _names.TryGetValue(path, out var file) ? file : throw new ArgumentException($"no file {path}");
+    private SimFile Find(string path) =>
+        _names.TryGetValue(Canonical(path), out var file) ? file : throw new ArgumentException($"no file {path}");
 
     /// <summary>Returns whether a subdirectory has no file with this extension, without counting as an operation.</summary>
     public bool HasBareDirectory(string parent, string ending) =>
         _directories.Keys.Any(directory =>
-            Path.GetDirectoryName(directory) == parent
-            && !_names.Keys.Any(path => Path.GetDirectoryName(path) == directory && path.EndsWith(ending, StringComparison.Ordinal))
+            Directory(directory) == Canonical(parent)
+            && !_names.Keys.Any(path => Directory(path) == directory && path.EndsWith(ending, StringComparison.Ordinal))
         );
 
     private void ReserveSpace(string path, SimFile file, long end)

@@ -38,30 +38,34 @@ internal sealed partial class SimDisk(ulong seed) : IDisk
 
     public string[] List(string directory)
     {
+        directory = Canonical(directory);
         Step(SimDiskOp.Name, directory);
         return NamesIn(directory, _names.Keys);
     }
 
     public string[] ListDirectories(string directory)
     {
+        directory = Canonical(directory);
         Step(SimDiskOp.Name, directory);
         return NamesIn(directory, _directories.Keys);
     }
 
     private static string[] NamesIn(string directory, IEnumerable<string> paths) =>
-        [.. paths.Where(path => Path.GetDirectoryName(path) == directory).Select(path => Path.GetFileName(path))];
+        [.. paths.Where(path => Directory(path) == directory).Select(path => Path.GetFileName(path))];
 
     public void CreateDirectory(string directory)
     {
+        directory = Canonical(directory);
         Step(SimDiskOp.Name, directory);
-        for (string? d = directory; !string.IsNullOrEmpty(d) && !_directories.ContainsKey(d); d = Path.GetDirectoryName(d))
-            _directories.Add(d, Path.GetDirectoryName(d) is null or "/" or "");
+        for (string d = directory; d.Length > 0 && !_directories.ContainsKey(d); d = Directory(d))
+            _directories.Add(d, Directory(d) is "/" or "");
     }
 
-    public bool Exists(string path) => _names.ContainsKey(path);
+    public bool Exists(string path) => _names.ContainsKey(Canonical(path));
 
     public IDiskFile Open(string path, bool create)
     {
+        path = Canonical(path);
         Step(create && !_names.ContainsKey(path) ? SimDiskOp.Name | SimDiskOp.Change : SimDiskOp.Name, path);
         if (!_names.TryGetValue(path, out var file))
         {
@@ -75,6 +79,8 @@ internal sealed partial class SimDisk(ulong seed) : IDisk
 
     public void Rename(string from, string to)
     {
+        from = Canonical(from);
+        to = Canonical(to);
         Step(SimDiskOp.Name | SimDiskOp.Change, from);
         if (!_names.TryGetValue(from, out var file))
             throw new DiskException(DiskFailure.NotFound, $"{from}: no such file");
@@ -83,6 +89,7 @@ internal sealed partial class SimDisk(ulong seed) : IDisk
 
     public void Delete(string path)
     {
+        path = Canonical(path);
         Step(SimDiskOp.Name | SimDiskOp.Change, path);
         if (!_names.ContainsKey(path))
             throw new DiskException(DiskFailure.NotFound, $"{path}: no such file");
@@ -91,6 +98,7 @@ internal sealed partial class SimDisk(ulong seed) : IDisk
 
     public void SyncDirectory(string directory)
     {
+        directory = Canonical(directory);
         Step(SimDiskOp.Sync, directory);
         var rest = new List<NameChange>();
         foreach (var change in _unsyncedNames)
@@ -103,12 +111,13 @@ internal sealed partial class SimDisk(ulong seed) : IDisk
         _unsyncedNames.Clear();
         _unsyncedNames.AddRange(rest);
         foreach (string child in _directories.Keys.ToArray())
-            if (Path.GetDirectoryName(child) == directory)
+            if (Directory(child) == directory)
                 _directories[child] = true;
     }
 
     public IDisposable Lock(string directory)
     {
+        directory = Canonical(directory);
         if (!_locks.Add(directory))
             throw new DiskException(DiskFailure.Locked, $"{directory} is in use by another process");
         return new HeldLock(this, directory, _generation);
@@ -210,7 +219,11 @@ internal sealed partial class SimDisk(ulong seed) : IDisk
             names[change.Added] = change.File!;
     }
 
-    private static string Directory(string path) => Path.GetDirectoryName(path) ?? "";
+    /// <summary>Returns a path with slashes, the form in which this disk stores it, so that a seed gives the same run on Windows.</summary>
+    public static string Canonical(string path) => path.Replace(Path.DirectorySeparatorChar, '/');
+
+    /// <summary>Returns the canonical path of the parent directory, or an empty string if there is none.</summary>
+    public static string Directory(string path) => Canonical(Path.GetDirectoryName(path) ?? "");
 
     /// <summary>A file lock that a process holds.</summary>
     private sealed class HeldLock(SimDisk disk, string directory, long generation) : IDisposable

@@ -171,7 +171,7 @@ internal static class DiskDamage
 
     private static Harm InIdentity(SimDisk disk, string folder, ref Prng chance, bool both)
     {
-        string file = Path.GetDirectoryName(folder) + "/identity";
+        string file = SimDisk.Directory(folder) + "/identity";
         if (!disk.Paths.Contains(file))
             return Harm.None;
         int slot = (int)chance.Below(2);

@@ -41,7 +41,7 @@ internal sealed class AtomicFile : IDisposable
     {
         DurableSync.File(Stream);
         Stream.Dispose();
-        File.Move(_temporary, _path, overwrite);
+        FileNames.Move(_temporary, _path, overwrite);
         try
         {
             DurableSync.Directory(Path.GetDirectoryName(_path)!);

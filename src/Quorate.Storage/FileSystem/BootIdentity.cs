@@ -6,6 +6,8 @@ namespace Quorate.Storage.FileSystem;
 /// <summary>Identifies the current boot of the machine. The result does not change when the machine sleeps.</summary>
 internal static unsafe partial class BootIdentity
 {
+    private const int SystemTimeOfDay = 3;
+
     /// <summary>Returns the boot id on Linux, and elsewhere the time of the boot, to the minute.</summary>
     public static string Read()
     {
@@ -26,13 +28,27 @@ internal static unsafe partial class BootIdentity
             if (sysctlbyname("kern.boottime", time, &size, null, 0) == 0)
                 return DateTime.UnixEpoch.AddSeconds(time[0]);
         }
-        return DateTime.UtcNow - TimeSpan.FromMilliseconds(OperatingSystem.IsWindows() ? GetTickCount64() : Environment.TickCount64);
+        // Setting the clock moves the boot time of Windows. The bias is the sum of these moves.
+        if (OperatingSystem.IsWindows() && NtQuerySystemInformation(SystemTimeOfDay, out var day, sizeof(TimeOfDay), out _) == 0)
+            return DateTime.FromFileTimeUtc(day.BootTime - day.BootTimeBias);
+        return DateTime.UtcNow - TimeSpan.FromMilliseconds(Environment.TickCount64);
     }
 
     [LibraryImport("libc", StringMarshalling = StringMarshalling.Utf8)]
     private static partial int sysctlbyname(string name, void* value, nuint* size, void* newValue, nuint newSize);
 
-    [LibraryImport("kernel32")]
+    [LibraryImport("ntdll")]
     [DefaultDllImportSearchPaths(DllImportSearchPath.System32)]
-    private static partial long GetTickCount64();
+    private static partial int NtQuerySystemInformation(int kind, out TimeOfDay information, int length, out int returned);
+
+    /// <summary>SYSTEM_TIMEOFDAY_INFORMATION.</summary>
+    [StructLayout(LayoutKind.Explicit, Size = 48)]
+    private readonly struct TimeOfDay
+    {
+        [FieldOffset(0)]
+        public readonly long BootTime;
+
+        [FieldOffset(32)]
+        public readonly long BootTimeBias;
+    }
 }

@@ -29,11 +29,14 @@ internal static partial class DurableSync
             throw new IOException("fsync: " + Marshal.GetPInvokeErrorMessage(error), error);
     }
 
-    /// <summary>Makes the names in a directory durable. Throws <see cref="DiskException"/>. Windows has no such call.</summary>
+    /// <summary>Makes the names in a directory durable. Throws <see cref="DiskException"/>.</summary>
     public static void Directory(string directory)
     {
         if (OperatingSystem.IsWindows())
+        {
+            PortableFile.Guarded(directory, () => FlushDirectory(directory));
             return;
+        }
         int closeOnExec =
             OperatingSystem.IsLinux() ? Libc.O_CLOEXEC
             : OperatingSystem.IsMacOS() ? MacCloseOnExec
@@ -45,6 +48,38 @@ internal static partial class DurableSync
         // Some file systems cannot sync a directory, and say so with one of these errors. PostgreSQL ignores the same two.
         if (Sync(handle) is not (0 or Libc.EINVAL or EBADF) and var error)
             throw Libc.Error(directory, "fsync", error);
+    }
+
+    /// <summary>
+    /// NTFS flushes a directory that is open for writing. Other file systems may refuse, and so may an access list that allows only the
+    /// creation of files. The names then become durable in the order of the file system's journal.
+    /// </summary>
+    private static void FlushDirectory(string directory)
+    {
+        const FileOptions backupSemantics = (FileOptions)0x02000000;
+        const int InvalidFunction = 1,
+            AccessDenied = 5,
+            SharingViolation = 32,
+            NotSupported = 50,
+            InvalidParameter = 87;
+        try
+        {
+            using var handle = System.IO.File.OpenHandle(
+                directory,
+                FileMode.Open,
+                FileAccess.Write,
+                FileShare.ReadWrite | FileShare.Delete,
+                backupSemantics
+            );
+            RandomAccess.FlushToDisk(handle);
+        }
+        catch (Exception refused)
+            when (refused is IOException or UnauthorizedAccessException
+                && (refused.HResult & 0xffff) is InvalidFunction or AccessDenied or SharingViolation or NotSupported or InvalidParameter
+            )
+        {
+            return;
+        }
     }
 
     /// <summary>Returns 0 or the error. On macOS only F_FULLFSYNC reaches the medium; fsync serves where that is not supported.</summary>

@@ -8,6 +8,7 @@ internal sealed class FileDisk : IDisk, IDisposable
 {
     /// <summary>The event loop may sync inline while syncs take less than this (DESIGN §4).</summary>
     private const double FastSyncMicros = 500;
+    private const string LockName = "lock";
     private readonly Queue<DiskWork> _done = new();
     private readonly object _gate = new();
     private readonly Action _wakeup;
@@ -61,7 +62,7 @@ internal sealed class FileDisk : IDisk, IDisposable
     public void Rename(string from, string to)
     {
         if (!_linux)
-            PortableFile.Guarded(from, () => File.Move(from, to, overwrite: true));
+            PortableFile.Guarded(from, () => FileNames.Move(from, to, overwrite: true));
         else if (Libc.rename(from, to) != 0)
             throw Libc.LastError(from, "rename");
     }
@@ -69,7 +70,7 @@ internal sealed class FileDisk : IDisk, IDisposable
     public void Delete(string path)
     {
         if (!_linux)
-            PortableFile.Guarded(path, () => File.Delete(path));
+            PortableFile.Guarded(path, () => FileNames.Delete(path));
         else if (Libc.unlink(path) != 0)
             throw Libc.LastError(path, "unlink");
     }
@@ -78,9 +79,9 @@ internal sealed class FileDisk : IDisk, IDisposable
 
     public IDisposable Lock(string directory)
     {
-        string path = Path.Join(directory, "lock");
+        string path = Path.Join(directory, LockName);
         if (!_linux)
-            return LockPortable(path);
+            return LockPortable(directory, path);
         int fd = Libc.open(path, Libc.O_RDWR | Libc.O_CREAT | Libc.O_CLOEXEC, (int)PrivateFiles.FileMode);
         if (fd < 0)
             throw Libc.LastError(path, "open");
@@ -91,6 +92,23 @@ internal sealed class FileDisk : IDisk, IDisposable
         throw error == Libc.EAGAIN
             ? new DiskException(DiskFailure.Locked, $"{directory} is in use by another process")
             : Libc.Error(path, "flock", error);
+    }
+
+    /// <summary>Deletes a directory with its contents. Throws <see cref="DiskException"/> if another process holds its lock.</summary>
+    public void DeleteUnlessLocked(string directory)
+    {
+        // Windows cannot delete the lock file while it is held. For the same reason, it is safe to delete it afterward.
+        string? last = OperatingSystem.IsWindows() ? LockName : null;
+        using (Lock(directory))
+        {
+            foreach (string name in ListDirectories(directory))
+                Directory.Delete(Path.Join(directory, name), recursive: true);
+            foreach (string name in List(directory).Where(name => name != last))
+                Delete(Path.Join(directory, name));
+        }
+        if (last is not null)
+            File.Delete(Path.Join(directory, last));
+        Directory.Delete(directory);
     }
 
     public void Submit(DiskQueue queue, DiskWork work)
@@ -138,17 +156,17 @@ internal sealed class FileDisk : IDisk, IDisposable
         return names;
     }
 
-    private static FileStream LockPortable(string path)
+    private static FileStream LockPortable(string directory, string path)
     {
         try
         {
             return new FileStream(path, FileMode.OpenOrCreate, FileAccess.ReadWrite, FileShare.None);
         }
-        catch (IOException e)
+        catch (IOException e) when (FileNames.IsInUse(e))
         {
-            throw new DiskException(DiskFailure.Locked, $"{path} is locked by another process", e);
+            throw new DiskException(DiskFailure.Locked, $"{directory} is in use by another process", e);
         }
-        catch (UnauthorizedAccessException e)
+        catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
             throw PortableFile.Error(path, e);
         }

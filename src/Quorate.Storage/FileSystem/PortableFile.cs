@@ -87,12 +87,18 @@ internal sealed class PortableFile : IDiskFile
             {
                 FileNotFoundException or DirectoryNotFoundException => DiskFailure.NotFound,
                 UnauthorizedAccessException => DiskFailure.Denied,
-                IOException io when (io.HResult & 0xffff) is 28 or 112 or 39 => DiskFailure.Full,
+                IOException when IsFull(e.HResult) => DiskFailure.Full,
                 _ => DiskFailure.Broken,
             },
             $"{path}: {e.Message}",
             e
         );
+
+    /// <summary>Recognizes a full disk and an exceeded quota, by the error of Windows, or by ENOSPC and EDQUOT.</summary>
+    private static bool IsFull(int error) =>
+        OperatingSystem.IsWindows()
+            ? (error & 0xffff) is 39 or 112 or 1295
+            : error == 28 || error == (OperatingSystem.IsLinux() ? 122 : 69);
 
     public static void Guarded(string path, Action action) => Guarded(path, () =>
         {

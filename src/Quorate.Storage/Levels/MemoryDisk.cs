@@ -20,7 +20,7 @@ internal sealed class MemoryDisk : IDisk
     public string[] ListDirectories(string directory) => NamesIn(directory, _directories);
 
     private static string[] NamesIn(string directory, IEnumerable<string> paths) =>
-        [.. paths.Where(path => Path.GetDirectoryName(path) == directory).Select(path => Path.GetFileName(path))];
+        [.. paths.Where(path => StorePaths.IsIn(directory, path)).Select(path => Path.GetFileName(path))];
 
     public void CreateDirectory(string directory) => _directories.Add(directory);
 

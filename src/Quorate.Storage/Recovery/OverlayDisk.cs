@@ -17,7 +17,7 @@ internal sealed class OverlayDisk(IDisk disk) : IDisk, IDisposable
         var names = new SortedSet<string>(disk.List(directory), StringComparer.Ordinal);
         foreach (var (path, file) in _changed)
         {
-            if (Path.GetDirectoryName(path) != directory)
+            if (!StorePaths.IsIn(directory, path))
                 continue;
             if (file is null)
                 names.Remove(Path.GetFileName(path));
@@ -30,7 +30,7 @@ internal sealed class OverlayDisk(IDisk disk) : IDisk, IDisposable
     public string[] ListDirectories(string directory) =>
         [
             .. disk.ListDirectories(directory)
-                .Concat(_directories.Where(d => Path.GetDirectoryName(d) == directory).Select(d => Path.GetFileName(d)))
+                .Concat(_directories.Where(d => StorePaths.IsIn(directory, d)).Select(d => Path.GetFileName(d)))
                 .Distinct()
                 .Order(StringComparer.Ordinal),
         ];

@@ -79,8 +79,7 @@ internal sealed class NewDirectory
             {
                 if (disk is null || !_isNew)
                     return;
-                using var held = disk.Lock(_root);
-                Directory.Delete(_root, recursive: true);
+                disk.DeleteUnlessLocked(_root);
             }
             if (_hadData || !Directory.Exists(_data))
                 return;

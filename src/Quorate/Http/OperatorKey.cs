@@ -47,7 +47,7 @@ internal sealed class OperatorKey(string directory)
             System.IO.File.Delete(part);
             using (var file = new FileStream(part, options))
                 file.Write(Encoding.ASCII.GetBytes(made + "\n"));
-            System.IO.File.Move(part, File, overwrite: true);
+            FileNames.Move(part, File, overwrite: true);
             return made;
         }
     }

@@ -8,7 +8,6 @@ namespace Quorate.Storage.Tests;
 /// Compares storage with v0.1.0.gz, the data directory that release 0.1.0 wrote for the steps in <see cref="WriteDirectory"/>. When a format gets
 /// a new number, the test of identical bytes is removed, but the test that reads the directory stays.
 /// </summary>
-[Trait("Platform", "Linux")]
 public class FrozenDirectoryTests
 {
     [Fact]

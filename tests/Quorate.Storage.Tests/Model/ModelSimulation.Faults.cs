@@ -19,7 +19,7 @@ public sealed partial class ModelSimulation
         _lastRun;
     private byte[] _key = [];
 
-    private string Folder => StorePaths.Folder("/data/disk", _directory);
+    private string Folder => SimDisk.Canonical(StorePaths.Folder("/data/disk", _directory));
 
     private void FailSoon()
     {
@@ -199,7 +199,7 @@ public sealed partial class ModelSimulation
         var all = new List<BatchHeader>();
         foreach (string path in _disk.Paths.ToArray())
         {
-            if (Path.GetDirectoryName(path) != Folder || !StorePaths.TrySegmentNumber(Path.GetFileName(path), out ulong segment))
+            if (SimDisk.Directory(path) != Folder || !StorePaths.TrySegmentNumber(Path.GetFileName(path), out ulong segment))
                 continue;
             var bytes = _disk.Peek(path);
             for (int at = 0; at + BatchHeader.FixedBytes <= bytes.Length; at += Limits.BlockBytes)

@@ -3,7 +3,6 @@ using System.Runtime.CompilerServices;
 namespace Quorate.Storage.Tests;
 
 /// <summary>Runs <see cref="ModelSimulation"/> with many seeds. QUORATE_STORAGE_SEEDS=FROM..TO selects other seeds.</summary>
-[Trait("Platform", "Linux")]
 public class ModelTests
 {
     /// <summary>The cores also write local records (docs/decisions/0051).</summary>

@@ -4,7 +4,6 @@ using static Quorate.Storage.Tests.JournalSetup;
 namespace Quorate.Storage.Tests;
 
 /// <summary>Checks how recovery handles torn, damaged and missing batches, and how failed writes stop the member (storage.md §2).</summary>
-[Trait("Platform", "Linux")]
 public class DamageTests
 {
     [Fact]

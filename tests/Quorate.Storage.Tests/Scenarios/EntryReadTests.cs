@@ -6,7 +6,6 @@ namespace Quorate.Storage.Tests;
 /// <summary>
 /// Entries that are only on disk are fetched in the background, and always match the log at the time of the read (DESIGN §4).
 /// </summary>
-[Trait("Platform", "Linux")]
 public class EntryReadTests
 {
     [Theory]

@@ -3,7 +3,6 @@ using Quorate.Simulation;
 namespace Quorate.Storage.Tests;
 
 /// <summary>Interrupts the first start at every disk operation (storage.md §6.1).</summary>
-[Trait("Platform", "Linux")]
 public class FirstStartTests
 {
     [Fact]

@@ -1,7 +1,6 @@
 namespace Quorate.Storage.Tests;
 
 /// <summary>A full disk is not a failed write (storage.md §3).</summary>
-[Trait("Platform", "Linux")]
 public class FullDiskTests
 {
     [Fact]
@@ -72,6 +71,7 @@ public class FullDiskTests
     }
 
     [TmpfsFact]
+    [Trait("Platform", "Linux")]
     [Trait("Tier", "Slow")]
     public void A_full_tmpfs_is_reported_delays_ordinary_writes_and_recovers_automatically()
     {

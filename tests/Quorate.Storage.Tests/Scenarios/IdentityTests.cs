@@ -3,7 +3,6 @@ using Quorate.Simulation;
 namespace Quorate.Storage.Tests;
 
 /// <summary>Checks the identity file, and which data directories are refused (storage.md §6.1, §7).</summary>
-[Trait("Platform", "Linux")]
 public class IdentityTests
 {
     [Fact]

@@ -1,7 +1,6 @@
 namespace Quorate.Storage.Tests;
 
 /// <summary>A store takes back a partition that it gave up (partitions.md §4.3).</summary>
-[Trait("Platform", "Linux")]
 public class IncarnationTests
 {
     private const int Partition = 5;

@@ -4,7 +4,6 @@ using static Quorate.Storage.Tests.JournalSetup;
 namespace Quorate.Storage.Tests;
 
 /// <summary>Checks the journal as a ring of segments that all partitions share (storage.md §1).</summary>
-[Trait("Platform", "Linux")]
 public class JournalTests
 {
     [Fact]

@@ -1,7 +1,6 @@
 namespace Quorate.Storage.Tests;
 
 /// <summary>A replica knows its share of a group's keys after a restart, without the catalog (keys.md §3).</summary>
-[Trait("Platform", "Linux")]
 public class KeyShareTests
 {
     [Theory, InlineData(1), InlineData(2), InlineData(3)]

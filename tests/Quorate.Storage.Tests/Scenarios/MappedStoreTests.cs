@@ -3,7 +3,6 @@ using Quorate.Simulation;
 namespace Quorate.Storage.Tests;
 
 /// <summary>Checks the companion store at level mapped (storage.md §5, partitions.md §4.6).</summary>
-[Trait("Platform", "Linux")]
 public class MappedStoreTests
 {
     private const int Partition = 7;

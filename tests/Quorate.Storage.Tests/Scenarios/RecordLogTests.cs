@@ -4,7 +4,6 @@ using static Quorate.Storage.Tests.JournalSetup;
 namespace Quorate.Storage.Tests;
 
 /// <summary>Local records share the batches and tickets of their log, but no peer can repair them (docs/decisions/0051).</summary>
-[Trait("Platform", "Linux")]
 public class RecordLogTests
 {
     [Fact]

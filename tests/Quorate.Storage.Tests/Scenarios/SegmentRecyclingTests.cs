@@ -6,7 +6,6 @@ namespace Quorate.Storage.Tests;
 /// <summary>
 /// Checks how recovery finds headers, and that freeing a segment neither loses nor restores data (storage.md §1.3, §1.5).
 /// </summary>
-[Trait("Platform", "Linux")]
 public class SegmentRecyclingTests
 {
     [Fact]

@@ -4,7 +4,6 @@ using static Quorate.Storage.Tests.JournalSetup;
 namespace Quorate.Storage.Tests;
 
 /// <summary>Checks when a snapshot counts as stored, and what an interrupted install may leave (storage.md §4.3, §4.4).</summary>
-[Trait("Platform", "Linux")]
 public class SnapshotPublishingTests
 {
     [Fact]

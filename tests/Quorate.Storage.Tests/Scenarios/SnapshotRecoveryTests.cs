@@ -4,7 +4,6 @@ using static Quorate.Storage.Tests.JournalSetup;
 namespace Quorate.Storage.Tests;
 
 /// <summary>Checks which snapshot recovery uses, and how it handles damaged ones (storage.md §4).</summary>
-[Trait("Platform", "Linux")]
 public class SnapshotRecoveryTests
 {
     [Theory]

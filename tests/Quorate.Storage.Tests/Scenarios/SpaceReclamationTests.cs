@@ -3,7 +3,6 @@ using static Quorate.Storage.Tests.JournalSetup;
 namespace Quorate.Storage.Tests;
 
 /// <summary>Checks which logs are moved, which take a snapshot, and how large the reserve must be (storage.md §3.2, §3.3).</summary>
-[Trait("Platform", "Linux")]
 public class SpaceReclamationTests
 {
     /// <summary>Writes to one busy partition while the others keep their logs. Returns the bytes of journal per byte of payload.</summary>

@@ -3,7 +3,6 @@ using static Quorate.Storage.Tests.JournalSetup;
 namespace Quorate.Storage.Tests;
 
 /// <summary>Checks staged entries, switches and stamps across restarts (storage.md §1.4).</summary>
-[Trait("Platform", "Linux")]
 public class StagedEntryTests
 {
     private static Entry Of(string text) => new(EntryKind.Command, Payload.Of(System.Text.Encoding.UTF8.GetBytes(text)));

@@ -4,7 +4,6 @@ using static Quorate.Storage.Tests.JournalSetup;
 namespace Quorate.Storage.Tests;
 
 /// <summary>Checks which batches recovery discards as torn, and which it reports as damaged (storage.md §2.1 to §2.4).</summary>
-[Trait("Platform", "Linux")]
 public class TornBatchTests
 {
     /// <summary>Writes 41 intact entries, and entry 42 in a torn last batch.</summary>

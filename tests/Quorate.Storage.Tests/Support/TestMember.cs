@@ -216,7 +216,7 @@ internal sealed class TestMember : IDisposable
         Gather();
     }
 
-    public string Folder => Path.GetDirectoryName(Sim!.Paths.First(p => p.EndsWith(".segment", StringComparison.Ordinal)))!;
+    public string Folder => SimDisk.Directory(Sim!.Paths.First(p => p.EndsWith(".segment", StringComparison.Ordinal)));
 
     public void Dispose()
     {

@@ -23,7 +23,7 @@ internal static class RecordKeys
             made.Write(key);
             DurableSync.File(made);
         }
-        File.Move(part, file);
+        FileNames.Move(part, file, overwrite: false);
         return key;
     }
 

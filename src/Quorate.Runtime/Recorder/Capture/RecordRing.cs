@@ -256,7 +256,7 @@ internal sealed class RecordRing : IDisposable
         {
             var (oldest, size) = _segments[0];
             string path = Path.Join(_directory, RecordFormat.NameOf(oldest));
-            File.Delete(path);
+            FileNames.Delete(path);
             _segments.RemoveAt(0);
             _total -= size;
         }

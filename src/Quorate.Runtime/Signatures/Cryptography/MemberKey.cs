@@ -63,7 +63,7 @@ internal sealed class MemberKey
                 file.Write(System.Text.Encoding.ASCII.GetBytes(pem));
                 DurableSync.File(file);
             }
-            File.Move(part, path, overwrite: false);
+            FileNames.Move(part, path, overwrite: false);
             DurableSync.Directory(Path.GetDirectoryName(path)!);
         }
         catch (Exception no) when (no is DiskException or IOException or UnauthorizedAccessException)

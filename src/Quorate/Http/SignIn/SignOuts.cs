@@ -77,7 +77,7 @@ internal sealed class SignOuts(string directory)
                 file.Write(Encoding.UTF8.GetBytes(text));
                 file.Flush(flushToDisk: true);
             }
-            File.Move(_path + ".part", _path, overwrite: true);
+            FileNames.Move(_path + ".part", _path, overwrite: true);
             return true;
         }
         catch (Exception error) when (error is IOException or UnauthorizedAccessException)
