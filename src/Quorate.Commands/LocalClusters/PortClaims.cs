@@ -1,5 +1,6 @@
 using System.Net;
 using System.Net.Sockets;
+using Quorate.Doors;
 
 namespace Quorate.Commands;
 
@@ -27,13 +28,12 @@ internal static class PortClaims
         return null;
     }
 
-    private static bool TryClaim(int at, int count)
+    internal static bool TryClaim(int at, int count)
     {
         var claims = new List<Socket>();
-        for (int port = at; port < at + count && Bound(SocketType.Dgram, port) is { } claim; port++)
+        for (int port = at; port < at + count && Reserve(port) is { } claim; port++)
         {
-            using var free = Bound(SocketType.Stream, port);
-            if (free is not null)
+            if (Listening.Validate("port", new Address("127.0.0.1", port)) is null)
                 claims.Add(claim);
             else
                 claim.Dispose();
@@ -48,10 +48,10 @@ internal static class PortClaims
         return true;
     }
 
-    /// <summary>Returns a bound socket, or null if the port is in use.</summary>
-    private static Socket? Bound(SocketType type, int port)
+    /// <summary>Returns a bound UDP socket, or null if the port is reserved.</summary>
+    private static Socket? Reserve(int port)
     {
-        var socket = new Socket(AddressFamily.InterNetwork, type, ProtocolType.Unspecified);
+        var socket = new Socket(AddressFamily.InterNetwork, SocketType.Dgram, ProtocolType.Udp);
         try
         {
             socket.Bind(new IPEndPoint(IPAddress.Loopback, port));

@@ -1,5 +1,6 @@
 using System.ComponentModel;
 using System.Net;
+using System.Net.NetworkInformation;
 using System.Net.Sockets;
 
 namespace Quorate.Doors;
@@ -42,8 +43,34 @@ public static class Listening
         }
     }
 
+    /// <summary>Determines whether two listeners would compete for the same connections.</summary>
+    internal static bool Overlap(IPEndPoint wanted, IPEndPoint existing) =>
+        wanted.Port == existing.Port
+        && wanted.AddressFamily == existing.AddressFamily
+        && (wanted.Address.Equals(existing.Address) || IsWildcard(wanted.Address) || IsWildcard(existing.Address));
+
+    private static bool IsWildcard(IPAddress address) => address.Equals(IPAddress.Any) || address.Equals(IPAddress.IPv6Any);
+
+    /// <summary>Windows and macOS can bind 127.0.0.1 while another process listens on 0.0.0.0, and the reverse. Linux refuses that.</summary>
+    private static bool HasOverlappingListener(IPEndPoint endPoint)
+    {
+        if (!OperatingSystem.IsWindows() && !OperatingSystem.IsMacOS())
+            return false;
+        try
+        {
+            return IPGlobalProperties.GetIPGlobalProperties().GetActiveTcpListeners().Any(existing => Overlap(endPoint, existing));
+        }
+        catch (NetworkInformationException)
+        {
+            return false; // a sandbox may hide the table, and binding still detects a listener on the same address
+        }
+    }
+
     private static string? Try(string setting, Address address, IPEndPoint endPoint)
     {
+        string inUse = $"{setting}: {address} is in use by another process";
+        if (HasOverlappingListener(endPoint))
+            return inUse;
         try
         {
             using var socket = new Socket(endPoint.AddressFamily, SocketType.Stream, ProtocolType.Tcp);
@@ -54,9 +81,12 @@ public static class Listening
         {
             return error.SocketErrorCode switch
             {
-                SocketError.AddressAlreadyInUse => $"{setting}: {address} is in use by another process",
+                SocketError.AddressAlreadyInUse => inUse,
                 SocketError.AddressNotAvailable => $"{setting}: {address} is not an address of this machine; use a local address, "
                     + $"or 0.0.0.0:{endPoint.Port} for all addresses",
+                SocketError.AccessDenied when OperatingSystem.IsWindows() =>
+                    $"{setting}: {address} is reserved by another process or by Windows; use another port "
+                        + "(netsh interface ipv4 show excludedportrange tcp lists the reserved ranges)",
                 SocketError.AccessDenied => $"{setting}: this user may not listen on {address}; use a port of 1024 or higher",
                 _ => $"{setting}: cannot listen on {address}: {error.Message}",
             };
