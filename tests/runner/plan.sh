@@ -15,6 +15,8 @@ longest_first=(Simulation Packages)
 native_threads=" Browser=4 Cli=6 Contract=8 Interop=5 "
 # The projects that need a build of an earlier release.
 release_projects=" Packages Upgrade "
+# The projects whose tests also run on .NET for Windows, under Wine (tests/wine).
+declare -A wine_projects=([quick]="" [all]=" Smoke " [full]=" Smoke Storage Transport Client ")
 # In --full, each class of these projects is a job of its own, so that an interrupted run loses little.
 divided_projects=" Interop Simulation "
 # These classes of those projects take so long that each of their tests is a job.
@@ -89,6 +91,15 @@ plan_classes() {
     done
 }
 
+uses_wine() { [[ ${wine_projects[$tier]} == *" $(name_of "$1") "* ]]; }
+
+# plan_wine PROJECT NAME: prints the jobs that run a project under Wine. They leave repetition to Linux.
+plan_wine() {
+    local dll=.build/windows/${1##*/}/${1##*/}.dll filter='Tier!=Full&Platform!=Linux&Platform!=NotWine'
+    ! uses_trait "$1" Category Exclusive || echo "timed $2.Wine.Exclusive wine $dll $filter&Category=Exclusive"
+    echo "timed $2.Wine wine $dll $filter&Category!=Exclusive"
+}
+
 # Prints one line per job: LANE JOB BUILD DLL [FILTER]. BUILD is the further build that the job needs, or "-".
 plan_project() {
     local project=$1 name lane=timed needs=- dll filter rest
@@ -103,6 +114,7 @@ plan_project() {
         all) filter='Tier!=Full&' ;;
         full) filter= ;;
     esac
+    ! uses_trait "$project" Platform Windows || filter+='Platform!=Windows&'
     rest=$filter
     if [ "$tier" = full ] && [[ $divided_projects == *" $name "* ]]; then
         plan_classes $lane "$name" $needs "$dll"
@@ -120,6 +132,7 @@ plan_project() {
     if [ "$tier" != quick ] && uses_trait "$project" Category Mutants; then
         echo "$lane $name.Mutants mutants ${dll/bin/bin/mutants} ${filter}Category=Mutants"
     fi
+    ! uses_wine "$project" || plan_wine "$project" "$name"
 }
 
 # Writes the jobs of this run to $results/plan.

@@ -7,7 +7,7 @@ install_packages() {
     local package missing=() packages=(xz-utils) options=(-q -y --no-install-recommends)
     if [ "$tier" != quick ]; then
         packages+=(zookeeper zookeeper-bin default-jdk-headless python3-kazoo python3-pure-sasl strace faketime postgresql)
-        packages+=(chromium-headless-shell prometheus docker-compose systemd iproute2 curl gcc libc6-dev)
+        packages+=(chromium-headless-shell prometheus docker-compose systemd iproute2 curl gcc libc6-dev wine wine64 zip)
         command -v npm >/dev/null || packages+=(npm)
     fi
     for package in "${packages[@]}"; do
@@ -126,6 +126,17 @@ build_native() {
     DOTNET_gcServer=0 DOTNET_gcConcurrent=0 DOTNET_GCgen0size=10000000 \
         dotnet publish src/Quorate.Cli -c Release -v quiet -nologo -maxCpuCount:1 -o "${native_command%/*}" \
         -p:AheadFor=linux-x64 -p:Native=true -p:NativeDebugSymbols=false -p:RunAnalyzers=false 8>&-
+}
+
+has_wine() { [ "$(uname -m)" = x86_64 ] && command -v wine >/dev/null; }
+
+build_wine() {
+    local project with_wine=()
+    has_wine || return 0
+    for project in "${projects[@]}"; do
+        ! uses_wine "$project" || with_wine+=("$project")
+    done
+    tests/wine/install "${with_wine[@]}" 6>&- 8>&-
 }
 
 # Runs build_NAME for each of these names that a queued job needs.

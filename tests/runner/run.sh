@@ -17,6 +17,11 @@ execute() {
         [ -s "$dotnet8" ] || { echo "[SKIP] needs the ASP.NET Core 8 runtime, or micromamba to install it"; return 77; }
         settings+=("RunConfiguration.DotNetHostPath=$(<"$dotnet8")")
     fi
+    if [[ $dll == .build/windows/* ]]; then
+        has_wine || { echo "[SKIP] needs Wine on x64 (Debian packages wine and wine64)"; return 77; }
+        settings+=("RunConfiguration.DotNetHostPath=$PWD/tests/wine/testhost")
+        seconds=1200
+    fi
     [[ -z $NATIVE_COMMAND || ! $native_threads =~ \ $job=([0-9]+) ]] || settings+=("xUnit.MaxParallelThreads=${BASH_REMATCH[1]}")
     [[ $job != *.Exclusive ]] || settings+=(xUnit.ParallelizeTestCollections=false)
     timeout -k 10 $seconds dotnet test "$dll" ${filter:+--filter "$filter"} --results-directory "$results" \
@@ -100,7 +105,7 @@ run_jobs() {
     rm -f "$native_command"
     build_if_needed native &
     compiler=$!
-    build_if_needed mutants releases
+    build_if_needed mutants releases wine
     (use_idle_time; work cpu) &
     (use_idle_time; work cpu) &
     wait $compiler

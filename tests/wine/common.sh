@@ -6,4 +6,6 @@ export WINEPREFIX=$root/.build/wine WINEDEBUG=${WINEDEBUG:--all} LC_ALL=C.UTF-8
 export WINEDLLOVERRIDES='mshtml=;winemenubuilder.exe='
 # The programs must find .NET for Windows in its default location, and not the one for Linux.
 unset DOTNET_ROOT DOTNET_ROOT_X64 DISPLAY WAYLAND_DISPLAY
+# The larger amounts of ./test --full would take hours here.
+unset QUORATE_FULL
 installation="$WINEPREFIX/drive_c/Program Files/dotnet"

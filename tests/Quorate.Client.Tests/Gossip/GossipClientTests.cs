@@ -68,6 +68,7 @@ public sealed class GossipClientTests
     }
 
     [Fact]
+    [Trait("Platform", "NotWine")]
     public async Task A_gossip_connection_uses_the_callers_TLS_options()
     {
         using var authority = new Authority();

@@ -60,6 +60,7 @@ public sealed class SharedConnectionTests
     }
 
     [Fact]
+    [Trait("Platform", "NotWine")]
     public async Task Channels_have_the_identity_and_address_of_their_socket_and_are_revoked_with_their_user()
     {
         using var authority = new Authority();

@@ -2,6 +2,7 @@ namespace Quorate.Client.Tests.Tls;
 
 /// <summary>Tests what happens to locks, entries and streams when the users of a real member change.</summary>
 [Trait("Tier", "Slow")]
+[Trait("Platform", "NotWine")]
 public sealed class RevocationTests
 {
     private static readonly TimeSpan s_limit = TimeSpan.FromSeconds(60);

@@ -2,6 +2,7 @@ namespace Quorate.Client.Tests.Tls;
 
 /// <summary>Tests how the calls that are in progress end when their user is removed or loses a permission.</summary>
 [Trait("Tier", "Slow")]
+[Trait("Platform", "NotWine")]
 public sealed class RevokedCallTests
 {
     private static readonly TimeSpan s_limit = TimeSpan.FromSeconds(60);

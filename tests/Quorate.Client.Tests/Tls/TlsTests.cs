@@ -1,6 +1,7 @@
 namespace Quorate.Client.Tests.Tls;
 
 /// <summary>Connects typed clients with valid and invalid certificates to the TLS port of a real member.</summary>
+[Trait("Platform", "NotWine")]
 public sealed class TlsTests : IAsyncLifetime
 {
     private readonly Authority _authority = new();

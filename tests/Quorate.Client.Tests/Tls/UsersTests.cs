@@ -5,6 +5,7 @@ using Quorate.Typed;
 namespace Quorate.Client.Tests.Tls;
 
 /// <summary>Tests the authentication and the permissions of typed clients against a real member.</summary>
+[Trait("Platform", "NotWine")]
 public sealed class UsersTests : IAsyncLifetime
 {
     private static readonly string s_secret = SecureMember.Secret;
