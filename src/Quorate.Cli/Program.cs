@@ -113,11 +113,14 @@ internal static class Program
     }
 
     /// <summary>Runs one command, and turns any exception into one line and an exit code.</summary>
-    internal static int Run(Command root, string[] args)
+    internal static int Run(Command root, string[] args) => Guard(() => Invoke(root, args));
+
+    /// <inheritdoc cref="Run"/>
+    internal static int Guard(Func<int> command)
     {
         try
         {
-            return Invoke(root, args);
+            return command();
         }
         catch (CommandException error)
         {

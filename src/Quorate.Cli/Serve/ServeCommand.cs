@@ -63,9 +63,14 @@ internal static class ServeCommand
             Description = "Stop when standard input is closed; for members that run as child processes",
             Hidden = true,
         };
+        var service = Flag.Optional<string?>(
+            ServiceMode.Option,
+            "DIR",
+            "Run as a Windows service, with this working directory; the log is written to quorate.log there"
+        );
         foreach (var (_, option) in flags)
             command.Options.Add(option);
-        foreach (var option in new Option[] { label, import, parent })
+        foreach (var option in new Option[] { label, import, service, parent })
             command.Options.Add(option);
         var sources = new ZooCfgOptions(command);
         command.SetAction(parsed =>
@@ -77,8 +82,10 @@ internal static class ServeCommand
                 given = given.Append(new GivenSetting(labels.Name, string.Join(',', said), label.Name));
             if (parsed.GetValue(import))
                 given = given.Append(new GivenSetting("import", "true", import.Name));
-            var settings = sources.Load(parsed, given).Valid();
-            return Server.Run(settings, parsed.GetValue(parent));
+            QuorateOptions Load() => sources.Load(parsed, given).Valid();
+            return parsed.GetValue(service) is { } directory
+                ? ServiceMode.Run(directory, interrupt => Server.Run(Load(), interrupt))
+                : Server.Run(Load(), parsed.GetValue(parent));
         });
         return command;
     }

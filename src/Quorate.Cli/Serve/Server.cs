@@ -26,8 +26,10 @@ internal static class Server
         using var interrupt = new Interrupt();
         if (untilInputEnds)
             StopWhenInputCloses(interrupt);
-        return RunAsync(options, interrupt).GetAwaiter().GetResult();
+        return Run(options, interrupt);
     }
+
+    public static int Run(QuorateOptions options, Interrupt interrupt) => RunAsync(options, interrupt).GetAwaiter().GetResult();
 
     private static async Task<int> RunAsync(QuorateOptions options, Interrupt interrupt)
     {

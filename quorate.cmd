@@ -1,0 +1,24 @@
+@echo off
+rem Builds the command if a source has changed since the last build, and runs it. It is the counterpart of ./quorate for Windows.
+setlocal
+set "build_folder=%~dp0.build\command"
+
+rem robocopy keeps a copy of the sources, and exits with 0 only if that copy was up to date.
+robocopy "%~dp0src" "%build_folder%\src" /MIR /XD bin obj /XF packages.lock.json /R:0 >nul
+if errorlevel 1 del "%build_folder%\built" 2>nul
+robocopy "%~dp0." "%build_folder%\settings" Directory.* global.json /R:0 >nul
+if errorlevel 1 del "%build_folder%\built" 2>nul
+if exist "%build_folder%\built" goto run
+
+>&2 echo quorate: building
+call dotnet publish "%~dp0src\Quorate.Cli\Quorate.Cli.csproj" -c Release -o "%build_folder%\app" -p:RunAnalyzers=false -v quiet -nologo 1>&2
+if not "%errorlevel%"=="0" goto failed
+>"%build_folder%\built" echo built
+
+:run
+"%build_folder%\app\Quorate.Cli.exe" %*
+exit /b %errorlevel%
+
+:failed
+>&2 echo quorate: the build failed. It needs the .NET 10 SDK on the PATH, and cannot replace the files of a running member.
+exit /b 1
