@@ -87,8 +87,8 @@ jobs:
         include:
           - os: macos-latest
             projects: Smoke Kernel Protocols Primitives Storage Transport ZooKeeper Runtime Typed
-          - os: windows-latest # Runtime and Typed use the simulated disk, which understands only Unix paths
-            projects: Smoke Kernel Protocols Primitives Storage Transport ZooKeeper
+          - os: windows-latest
+            projects: Smoke Kernel Protocols Primitives Storage Transport ZooKeeper Client
     runs-on: ${{ matrix.os }}
     timeout-minutes: 60
     steps:
@@ -106,3 +106,6 @@ jobs:
             dotnet test "tests/Quorate.$project.Tests" -c Release --no-build --filter 'Tier!=Slow&Tier!=Full&Platform!=Linux' || code=1
           done
           exit $code
+      - name: Build and start quorate.cmd
+        if: runner.os == 'Windows'
+        run: .\quorate.cmd --version
