@@ -171,9 +171,9 @@ internal sealed partial class MemberStore
         return
         [
             .. disk.ListDirectories(beside)
-                .Select(name => Path.Join(beside, name))
+                .Select(name => StorePaths.Join(beside, name))
                 .Append(beside)
-                .SelectMany(folder => disk.List(folder).Select(file => Path.Join(folder, file))),
+                .SelectMany(folder => disk.List(folder).Select(file => StorePaths.Join(folder, file))),
         ];
     }
 }

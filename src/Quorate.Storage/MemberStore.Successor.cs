@@ -85,7 +85,7 @@ internal sealed partial class MemberStore
             foreach (string file in MappedFiles(disk, root, Path.GetFileName(folder)))
                 disk.Delete(file);
         foreach (string name in directory == 0 ? [] : disk.List(folder))
-            disk.Delete(Path.Join(folder, name));
+            disk.Delete(StorePaths.Join(folder, name));
         disk.Delete(path);
     }
 

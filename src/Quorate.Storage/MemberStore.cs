@@ -241,8 +241,8 @@ internal sealed partial class MemberStore : IDisposable
         {
             if (name == own || _disk.Exists(StorePaths.FormerIdentity(_root, name)))
                 continue;
-            string folder = Path.Join(_root, name);
-            string[] files = [.. _disk.List(folder).Select(file => Path.Join(folder, file))];
+            string folder = StorePaths.Join(_root, name);
+            string[] files = [.. _disk.List(folder).Select(file => StorePaths.Join(folder, file))];
             if (files.Length == 0)
                 continue;
             foreach (string file in MappedFiles(_disk, _root, name).Concat(files))
@@ -312,7 +312,7 @@ internal sealed partial class MemberStore : IDisposable
         {
             // Without an identity, the owner and the promises of existing segments and snapshots are unknown (§6.1).
             foreach (string name in disk.ListDirectories(root))
-                if (disk.List(Path.Join(root, name)).Length > 0)
+                if (disk.List(StorePaths.Join(root, name)).Length > 0)
                     throw new StorageRefusal(
                         $"{root} holds a journal but no identity; restore {StorePaths.Identity(root)}, or empty {options.DataDirectory}"
                     );

@@ -29,13 +29,19 @@ internal static class StorePaths
     public const string InstalledSuffix = ".installed.snapshot";
     public const string ReserveName = "reserve";
 
+    /// <summary>Appends a name to a directory. A Unix path keeps its slashes on Windows, so simulations print the same there.</summary>
+    public static string Join(string directory, string name) =>
+        directory is ['/', .., not '/'] ? $"{directory}/{name}" : Path.Join(directory, name);
+
     public static string Root(StorageOptions options) =>
-        Path.Join(options.DataDirectory, options.Level == StorageLevel.Mapped ? "mapped" : "disk");
+        Join(options.DataDirectory, options.Level == StorageLevel.Mapped ? "mapped" : "disk");
 
     /// <summary>Determines whether a path names an entry of a directory. Path.GetDirectoryName would change its separators.</summary>
-    public static bool IsIn(string directory, string path) => path == Path.Join(directory, Path.GetFileName(path));
+    public static bool IsIn(string directory, string path) =>
+        Path.TrimEndingDirectorySeparator(path.AsSpan()[..^Path.GetFileName(path.AsSpan()).Length])
+            .SequenceEqual(Path.TrimEndingDirectorySeparator(directory.AsSpan()));
 
-    public static string Identity(string root) => Path.Join(root, "identity");
+    public static string Identity(string root) => Join(root, "identity");
 
     /// <summary>Gets the path of a successor store's identity.</summary>
     public static string NextIdentity(string root) => Identity(root) + ".next";
@@ -44,23 +50,23 @@ internal static class StorePaths
     public static string FormerIdentity(string root, string folderName) => Identity(root) + "." + folderName;
 
     /// <summary>Gets the root of the companion store at level mapped.</summary>
-    public static string MappedRoot(string root, string folderName) => Path.Join(root + ".mapped", folderName);
+    public static string MappedRoot(string root, string folderName) => Join(root + ".mapped", folderName);
 
-    public static string MappedMark(string folder) => Path.Join(folder, "mapped");
+    public static string MappedMark(string folder) => Join(folder, "mapped");
 
     /// <summary>Gets the path that builds up to commit c0e576c5 used for the companion store's marker.</summary>
-    public static string FormerMappedMark(string root) => Path.Join(root, "mapped");
+    public static string FormerMappedMark(string root) => Join(root, "mapped");
 
-    public static string Assignments(string folder) => Path.Join(folder, "seats");
+    public static string Assignments(string folder) => Join(folder, "seats");
 
-    public static string GossipGroups(string folder) => Path.Join(folder, "gossip");
+    public static string GossipGroups(string folder) => Join(folder, "gossip");
 
-    public static string History(string folder) => Path.Join(folder, "history");
+    public static string History(string folder) => Join(folder, "history");
 
-    public static string Folder(string root, ulong directory) => Path.Join(root, directory.ToString("x16", CultureInfo.InvariantCulture));
+    public static string Folder(string root, ulong directory) => Join(root, directory.ToString("x16", CultureInfo.InvariantCulture));
 
     public static string Segment(string folder, ulong number) =>
-        Path.Join(folder, number.ToString("x16", CultureInfo.InvariantCulture) + SegmentSuffix);
+        Join(folder, number.ToString("x16", CultureInfo.InvariantCulture) + SegmentSuffix);
 
     public static bool TrySegmentNumber(string name, out ulong number)
     {
@@ -71,7 +77,7 @@ internal static class StorePaths
     }
 
     public static string Snapshot(string folder, int partition, in SnapshotIdentity identity, bool installed) =>
-        Path.Join(
+        Join(
             folder,
             string.Create(
                 CultureInfo.InvariantCulture,

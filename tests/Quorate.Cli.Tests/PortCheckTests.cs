@@ -15,7 +15,7 @@ public sealed class PortCheckTests
     public void Listeners_overlap_if_a_connection_could_reach_either(string wanted, string existing, bool overlap) =>
         Assert.Equal(overlap, Listening.Overlap(IPEndPoint.Parse(wanted), IPEndPoint.Parse(existing)));
 
-    /// <summary>A probe can share a port with a closed connection only with SO_REUSEADDR, and only then can a member share it with the probe.</summary>
+    /// <summary>Only with SO_REUSEADDR can a probe share a port, with a closed connection or with the member that follows it.</summary>
     [Fact]
     public void A_port_can_be_claimed_while_a_closed_connection_lingers_but_not_while_it_has_a_listener()
     {

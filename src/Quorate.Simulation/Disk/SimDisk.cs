@@ -219,8 +219,8 @@ internal sealed partial class SimDisk(ulong seed) : IDisk
             names[change.Added] = change.File!;
     }
 
-    /// <summary>Returns a path with slashes, the form in which this disk stores it, so that a seed gives the same run on Windows.</summary>
-    public static string Canonical(string path) => path.Replace(Path.DirectorySeparatorChar, '/');
+    /// <summary>Returns a path with slashes, the form in which this disk stores it on every system.</summary>
+    private static string Canonical(string path) => path.Replace(Path.DirectorySeparatorChar, '/');
 
     /// <summary>Returns the canonical path of the parent directory, or an empty string if there is none.</summary>
     public static string Directory(string path) => Canonical(Path.GetDirectoryName(path) ?? "");

@@ -12,7 +12,7 @@ internal static unsafe partial class BootIdentity
     public static string Read()
     {
         const string file = "/proc/sys/kernel/random/boot_id";
-        if (File.Exists(file))
+        if (OperatingSystem.IsLinux() && File.Exists(file))
             return File.ReadAllText(file).Trim();
         long minute = BootTime().Ticks / TimeSpan.TicksPerMinute * TimeSpan.TicksPerMinute;
         return new DateTime(minute, DateTimeKind.Utc).ToString("O", CultureInfo.InvariantCulture);

@@ -53,7 +53,7 @@ internal sealed partial class JournalRecovery(IDisk disk, StorageOptions options
         {
             if (!StorePaths.TrySegmentNumber(name, out ulong number))
                 continue;
-            string path = Path.Join(folder, name);
+            string path = StorePaths.Join(folder, name);
             var file = disk.Open(path, create: false);
             _segments.Add(new Segment(number, path, file, (int)Math.Min(int.MaxValue, Math.Max(file.Length, options.SegmentBytes))));
         }

@@ -14,7 +14,7 @@ internal sealed partial class SnapshotStore
     {
         foreach (string name in _disk.List(_folder))
         {
-            string path = Path.Join(_folder, name);
+            string path = StorePaths.Join(_folder, name);
             if (name.EndsWith(StorePaths.Part, StringComparison.Ordinal))
                 _disk.Delete(path);
             else if (name == StorePaths.ReserveName)

@@ -335,7 +335,7 @@ internal sealed partial class SnapshotStore
         sink.FromReserve = TakeReserve(sink is SnapshotWriter);
         _disk.Submit(
             DiskQueue.Background,
-            new OpenSnapshotWork(sink, sink.PartPath, sink.FromReserve ? Path.Join(_folder, StorePaths.ReserveName) : null)
+            new OpenSnapshotWork(sink, sink.PartPath, sink.FromReserve ? StorePaths.Join(_folder, StorePaths.ReserveName) : null)
         );
     }
 

@@ -117,7 +117,7 @@ internal sealed class PurgeSnapshotsWork(string folder, int partition) : DiskWor
     {
         foreach (string name in disk.List(folder))
             if (StorePaths.TrySnapshot(name, out int of, out _, out _, out _) && of == partition)
-                disk.Delete(Path.Join(folder, name));
+                disk.Delete(StorePaths.Join(folder, name));
         disk.SyncDirectory(folder);
     }
 }
@@ -133,7 +133,7 @@ internal sealed class GrowReserveWork(string folder, FormerSnapshot? former, IDi
 
     public override void Run(IDisk disk)
     {
-        string path = System.IO.Path.Join(folder, StorePaths.ReserveName);
+        string path = StorePaths.Join(folder, StorePaths.ReserveName);
         if (former is { } f)
         {
             disk.Rename(f.Path, path);

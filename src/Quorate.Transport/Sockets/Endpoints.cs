@@ -97,7 +97,7 @@ internal static class Endpoints
         throw new NetworkException($"cannot listen on {address}: {last!.Message}", last);
     }
 
-    /// <summary>Closes a listening socket, and frees its port although a child process may have a copy of it between fork and exec.</summary>
+    /// <summary>Closes a listening socket, and frees its port although a starting child process may have a copy of it.</summary>
     public static void StopListening(Socket listener)
     {
         // Only Linux lets a listener be shut down. Windows does not copy it.

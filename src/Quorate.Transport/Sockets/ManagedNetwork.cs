@@ -120,7 +120,7 @@ internal sealed class ManagedNetwork(IEventLog eventLog) : SocketNetwork(eventLo
         }
     }
 
-    /// <summary>Accepts and configures a socket, or returns null. On macOS, each step can fail if the peer has reset the connection.</summary>
+    /// <summary>Accepts and configures a socket, or returns null. On macOS, each step can fail after a reset.</summary>
     private (Socket Socket, string Remote)? TryAccept(SocketListener listener)
     {
         Socket? socket = null;

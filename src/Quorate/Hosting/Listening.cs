@@ -51,31 +51,41 @@ public static class Listening
 
     private static bool IsWildcard(IPAddress address) => address.Equals(IPAddress.Any) || address.Equals(IPAddress.IPv6Any);
 
-    /// <summary>Windows and macOS can bind 127.0.0.1 while another process listens on 0.0.0.0, and the reverse. Linux refuses that.</summary>
-    private static bool HasOverlappingListener(IPEndPoint endPoint)
+    /// <summary>Windows and macOS can bind 127.0.0.1 while another process listens on 0.0.0.0, and the reverse.</summary>
+    private static bool HasOverlappingListener(IPEndPoint wanted)
     {
         if (!OperatingSystem.IsWindows() && !OperatingSystem.IsMacOS())
             return false;
+        var (any, loopback) =
+            wanted.AddressFamily == AddressFamily.InterNetwork
+                ? (IPAddress.Any, IPAddress.Loopback)
+                : (IPAddress.IPv6Any, IPAddress.IPv6Loopback);
         try
         {
-            return IPGlobalProperties.GetIPGlobalProperties().GetActiveTcpListeners().Any(existing => Overlap(endPoint, existing));
+            Probe(new IPEndPoint(IsWildcard(wanted.Address) ? loopback : any, wanted.Port));
+            return false;
         }
-        catch (NetworkInformationException)
+        catch (SocketException)
         {
-            return false; // a sandbox may hide the table, and binding still detects a listener on the same address
+            // The wildcard can also be unavailable because of a listener on a third address, which is no conflict.
+            return IPGlobalProperties.GetIPGlobalProperties().GetActiveTcpListeners().Any(existing => Overlap(wanted, existing));
         }
+    }
+
+    /// <summary>Binds without listening, which would accept the connections of early clients and then reset them.</summary>
+    private static void Probe(IPEndPoint endPoint)
+    {
+        using var socket = new Socket(endPoint.AddressFamily, SocketType.Stream, ProtocolType.Tcp);
+        socket.Bind(endPoint);
     }
 
     private static string? Try(string setting, Address address, IPEndPoint endPoint)
     {
         string inUse = $"{setting}: {address} is in use by another process";
-        if (HasOverlappingListener(endPoint))
-            return inUse;
         try
         {
-            using var socket = new Socket(endPoint.AddressFamily, SocketType.Stream, ProtocolType.Tcp);
-            socket.Bind(endPoint); // without Listen, which would accept the connections of early clients and then reset them
-            return null;
+            Probe(endPoint);
+            return HasOverlappingListener(endPoint) ? inUse : null;
         }
         catch (SocketException error)
         {

@@ -19,7 +19,7 @@ public sealed partial class ModelSimulation
         _lastRun;
     private byte[] _key = [];
 
-    private string Folder => SimDisk.Canonical(StorePaths.Folder("/data/disk", _directory));
+    private string Folder => StorePaths.Folder("/data/disk", _directory);
 
     private void FailSoon()
     {
