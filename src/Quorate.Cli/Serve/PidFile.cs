@@ -1,5 +1,6 @@
 using System.Globalization;
 using Quorate.Commands;
+using Quorate.Storage.FileSystem;
 
 namespace Quorate.Cli.Serve;
 
@@ -29,7 +30,7 @@ internal sealed class PidFile(string path) : IDisposable
         try
         {
             File.WriteAllText(temporary, text);
-            File.Move(temporary, path, overwrite: true);
+            FileNames.Move(temporary, path, overwrite: true);
         }
         finally
         {
