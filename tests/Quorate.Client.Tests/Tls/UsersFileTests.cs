@@ -35,6 +35,7 @@ public sealed class UsersFileTests : IDisposable, IEventLog
     }
 
     [Fact]
+    [Trait("Platform", "Linux")]
     public void A_change_behind_symbolic_links_is_read()
     {
         Write("one/users", "ann certificate");
