@@ -115,7 +115,7 @@ internal static class Program
     /// <summary>Runs one command, and turns any exception into one line and an exit code.</summary>
     internal static int Run(Command root, string[] args) => Guard(() => Invoke(root, args));
 
-    /// <inheritdoc cref="Run"/>
+    /// <summary>Turns any exception of a command into one line and an exit code.</summary>
     internal static int Guard(Func<int> command)
     {
         try
