@@ -140,6 +140,22 @@ tests:
           - labels: '{alertname="QuorateQuorumLost",job="quorate-a"}'
             value: 1
 
+  - name: QuorateClusterConflict
+    interval: 1m
+    input_series:
+      - series: 'quorate_cluster_conflict{job="quorate-a",id="1"}'
+        values: 1x40
+      - series: 'quorate_cluster_conflict{job="quorate-a",id="2"}'
+        values: 0x40
+      - series: 'quorate_cluster_conflict{job="quorate-b",id="1"}'
+        values: 0x40
+    promql_expr_test:
+      - expr: group by (alertname, job, namespace, cluster) (ALERTS{alertstate="firing"})
+        eval_time: 20m
+        exp_samples:
+          - labels: '{alertname="QuorateClusterConflict",job="quorate-a"}'
+            value: 1
+
   - name: QuorateMemberNotServing
     interval: 1m
     input_series:

@@ -46,6 +46,15 @@ groups:
           summary: 'No member serves clients: the cluster has no quorum or no leader.'
           runbook: docs/monitoring.md#quoratequorumlost
 
+      - alert: QuorateClusterConflict
+        expr: max by (job, namespace, cluster) (quorate_cluster_conflict) == 1
+        for: 30s
+        labels:
+          severity: critical
+        annotations:
+          summary: 'Members of two clusters answer in one member list, and both clusters may grant the same lock.'
+          runbook: docs/monitoring.md#quorateclusterconflict
+
       - alert: QuorateMemberNotServing
         expr: quorate_status_level == 2
         for: 2m

@@ -107,4 +107,7 @@ internal static class Since
 
     /// <summary>A cluster can accept requests above the default size limit.</summary>
     public const RulesLevel LargeRequests = RulesLevel.V8;
+
+    /// <summary>Members report to each other with which members they are linked.</summary>
+    public const RulesLevel LinkReports = RulesLevel.V9;
 }

@@ -13,7 +13,9 @@ internal sealed partial class Member : IMeshHandler
     public void OnLinkUp(ReplicaId peer, ulong directory, ulong run, long link)
     {
         _linked!.Set(peer, directory, run);
-        _facts?.OnLinkUp(peer, directory, run); // first, because its directory facts decide whether the rest is trusted
+        _links?.OnLinkUp(peer);
+        _otherClusters?.OnLinkUp(peer);
+        _facts?.OnLinkUp(peer, directory, run); // before the root, because its directory facts decide whether the rest is trusted
         Progress?.OnLinkUp(peer);
         _bootstrap?.OnLinkUp(peer, directory);
         _kind.OnLinkUp(_now, peer, directory, run);
@@ -34,9 +36,9 @@ internal sealed partial class Member : IMeshHandler
         switch (kind)
         {
             case FrameKind.Formation when _bootstrap is not null && !IsRemovalNotice(body):
-                if (Formed)
-                    Reconfigurer.OnAnnounced(from.Id);
-                return _bootstrap.OnFrame(from, body, _kind.Configuration);
+                return OnBootstrapFrame(from, body);
+            case FrameKind.Links when _links is not null:
+                return _links.OnFrame(from.Id, body);
             case FrameKind.Facts when _facts is not null:
                 if (!_facts.OnFrame(from, body))
                     return false;
@@ -53,6 +55,21 @@ internal sealed partial class Member : IMeshHandler
             default:
                 return _kind.OnFrame(_now, from, kind, body);
         }
+    }
+
+    private bool OnBootstrapFrame(in Sender from, ReadOnlySpan<byte> body)
+    {
+        if (Formed)
+        {
+            // An emptied member must join the cluster that has replaced this one (storage.md §6.6).
+            bool isReplaced = !Serving && _otherClusters!.HasSuccessor;
+            Mutants.Swap(Mutant.OldClusterAdmitsEmptyMembers, ref isReplaced, false);
+            if (isReplaced)
+                return true;
+            Reconfigurer.OnAnnounced(from.Id);
+            _joiners!.OnAnnounced(from.Id);
+        }
+        return _bootstrap!.OnFrame(from, body, _kind.Configuration);
     }
 
     private static bool IsRemovalNotice(ReadOnlySpan<byte> body) => !body.IsEmpty && (BootstrapFrame)body[0] == BootstrapFrame.Removed;
@@ -77,4 +94,8 @@ internal sealed partial class Member : IMeshHandler
     public string? DescribeQuorum(ReplicaId peer) => VoterReachability.With(peer, _kind.Configuration, _options.Self, _mesh!);
 
     public bool Admits(ReplicaId peer, ulong directory) => _kind.Admits(peer, directory);
+
+    public ClusterClaim Describe(ClusterClaim claim) => _otherClusters?.Describe(claim) ?? claim;
+
+    public void OnOtherCluster(ReplicaId dialed, string address, ClusterClaim claim) => _otherClusters?.OnAnswer(dialed, address, claim);
 }

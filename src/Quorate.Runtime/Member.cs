@@ -30,6 +30,9 @@ internal sealed partial class Member : IBootstrapStore, IDisposable
     private ImportFormation? _import;
     private PeerFacts? _facts;
     private StaleDirectoryDetector? _staleDirectories;
+    private OtherClusters? _otherClusters;
+    private WaitingJoiners? _joiners;
+    private Health.PeerLinks? _links;
     private Instant _now;
     private long _wakeAsked;
     private DiskException? _unsaved;
@@ -70,6 +73,26 @@ internal sealed partial class Member : IBootstrapStore, IDisposable
 
     /// <inheritdoc cref="PeerFrames.Progress"/>
     public JournalProgress? Progress { get; private set; }
+
+    public Health.PeerLinks Links => _links!;
+
+    /// <inheritdoc cref="OtherClusters.Conflict"/>
+    public string ClusterConflict => _otherClusters?.Conflict ?? "";
+
+    /// <summary>Gets the root's configuration. Until the member serves, its log may have a newer one than it has applied.</summary>
+    public ClusterConfiguration KnownConfiguration => Host is null || _kind.Serving ? _kind.Configuration : _kind.Newest;
+
+    /// <summary>Gets the directory id of this member or a linked one, or 0 if the member is unreachable.</summary>
+    public ulong DirectoryOf(ReplicaId id) =>
+        id == _options.Self ? Store.Identity.Directory
+        : Mesh.IsUp(id) ? Linked.DirectoryOf(id)
+        : 0;
+
+    /// <summary>Describes the members that wait to be added, which may be this one, and the missing links between members.</summary>
+    public IEnumerable<string> MembershipWarnings() =>
+        _bootstrap?.NotAdmitted is { } waiting ? [waiting]
+        : _bootstrap is not null && Formed ? _joiners!.Warnings().Concat(Links.Warnings())
+        : [];
 
     /// <summary>Gets the root's replica, or <see langword="null"/> before bootstrap.</summary>
     public ReplicaHost? Host => _kind.Host;
@@ -144,6 +167,9 @@ internal sealed partial class Member : IBootstrapStore, IDisposable
         Progress = _store!.Journal.IsInMemory ? null : new JournalProgress(this);
         _import = new ImportFormation(_options, Disk, _store!, _mesh!, Notes);
         _bootstrap = new ClusterBootstrap(_options, _store!.Identity.Directory, _mesh!, this, Notes, _import);
+        _otherClusters = new OtherClusters(this, _bootstrap, _kind as SessionMember, _now);
+        _joiners = new WaitingJoiners(this);
+        _links = new Health.PeerLinks(this, _otherClusters);
         _bootstrap.Start(stored, _wasFormed, _options.Group?.Formed);
         if (_unsaved is { } unsaved)
             throw unsaved;
@@ -211,11 +237,13 @@ internal sealed partial class Member : IBootstrapStore, IDisposable
             _bootstrap?.Poll(now);
         if (_unsaved is not null)
             return Instant.Never; // the caller checks Failed
+        _links?.Poll(now);
         BeginWhenFormed();
         if (Host is not { } host)
             _store!.Poll(now);
         else
         {
+            _otherClusters?.Poll(now);
             _kind.BeginTurn(now);
             _unsaved = _staleDirectories?.Poll(now, host, _kind.Newest, hasConflict: _history?.ConflictCount > 0);
             if (_unsaved is not null)
@@ -235,6 +263,8 @@ internal sealed partial class Member : IBootstrapStore, IDisposable
             long wake = Math.Min(_mesh!.NextWake, _kind.NextWake);
             if (_bootstrap is not null)
                 wake = Math.Min(wake, Math.Min(_bootstrap.NextWake, _import!.NextWake(_now)));
+            if (_links is not null)
+                wake = Math.Min(wake, Math.Min(_links.NextWake, _otherClusters!.NextWake));
             if (Host is not null && _staleDirectories is not null)
                 wake = Math.Min(wake, _staleDirectories.NextWake);
             if (_memory is not null)

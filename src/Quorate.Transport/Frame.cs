@@ -70,6 +70,9 @@ internal enum FrameKind : byte
     /// announced <see cref="Since.JournalProgress"/>.
     /// </summary>
     JournalProgress = 31,
+
+    /// <summary>The sender's cluster, and the members with which it is linked in both directions. Older releases ignore it.</summary>
+    Links = 32,
 }
 
 /// <summary>The result of parsing a frame.</summary>

@@ -35,7 +35,7 @@ internal readonly record struct HandshakeMessage(
 )
 {
     /// <summary>"QRM1", which distinguishes members from other clients of the port.</summary>
-    private const uint Magic = 0x314D5251;
+    public const uint Magic = 0x314D5251;
 
     public void Write(ByteWriter into, FrameKind kind)
     {
@@ -84,27 +84,7 @@ internal readonly record struct HandshakeMessage(
         return reader.Ok && reader.AtEnd && id.Value is > 0 and < 255;
     }
 
-    public static void WriteRefusal(ByteWriter into, ushort format, RefusalReason reason, string text)
-    {
-        int start = Frame.Begin(into, FrameKind.Refusal);
-        into.UInt32(Magic);
-        into.UInt16(format);
-        into.Byte((byte)reason);
-        WriteText(into, text);
-        Frame.End(into, start);
-    }
-
-    public static bool TryReadRefusal(ReadOnlySpan<byte> body, out RefusalReason reason, out string text)
-    {
-        var reader = new ByteReader(body);
-        uint magic = reader.UInt32();
-        reader.UInt16();
-        reason = (RefusalReason)reader.Byte();
-        text = ReadText(ref reader);
-        return reader.Ok && magic == Magic;
-    }
-
-    private static void WriteText(ByteWriter into, string text)
+    public static void WriteText(ByteWriter into, string text)
     {
         Span<byte> utf8 = stackalloc byte[LinkLimits.MaxTextBytes];
         Encoding.UTF8.TryGetBytes(text, utf8, out int length);
@@ -112,7 +92,7 @@ internal readonly record struct HandshakeMessage(
     }
 
     /// <summary>Reads untrusted text that may be logged. Text with control characters is dropped.</summary>
-    private static string ReadText(ref ByteReader reader)
+    public static string ReadText(ref ByteReader reader)
     {
         var bytes = reader.Sized();
         if (bytes.Length > LinkLimits.MaxTextBytes)

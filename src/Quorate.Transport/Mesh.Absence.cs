@@ -1,6 +1,6 @@
 namespace Quorate.Transport;
 
-// Tracks and logs which members are unreachable, and why.
+// Tracks which members are unreachable, and why.
 internal sealed partial class Mesh
 {
     /// <summary>
@@ -22,6 +22,9 @@ internal sealed partial class Mesh
     /// <summary>Returns why the link to a member is down, or an empty string if it is up or the reason is unknown.</summary>
     public string DownReason(ReplicaId id) => _byId[id.Value] is { IsEstablished: false } peer ? peer.DownReason : "";
 
+    /// <summary>Determines whether a dial to a member has succeeded or failed since the start.</summary>
+    public bool HasDialed(ReplicaId id) => _byId[id.Value] is not { WasUp: false, Address: not null, DownReason.Length: 0 };
+
     private static string NameOf(ReplicaId id) => $"member {id.Value}";
 
     /// <summary>Records why the link is down. The reason is logged if the outage lasts.</summary>
@@ -29,52 +32,5 @@ internal sealed partial class Mesh
     {
         peer.DownReason = LinkReasons.Normalize(reason);
         peer.DownAddress = peer.Address ?? "";
-    }
-
-    /// <summary>
-    /// Logs an outage that lasts longer than a reconnect, and logs it again when its reason changes. Before the cluster exists, bootstrap
-    /// reports the missing members instead.
-    /// </summary>
-    private void PollAbsence(Peer peer)
-    {
-        if (peer.IsEstablished || peer.Listed.Length == 0 || _identity.ClusterId == 0)
-            return;
-        if (peer.DownAt == Instant.Never)
-            peer.DownAt = _now;
-        long due = peer.DownAt + (peer.WasUp ? LinkLimits.GoneMicros : LinkLimits.AbsentMicros);
-        if (_now < due)
-            WakeAt(due);
-        else if (peer.DownReason.Length > 0 && _handler.DescribeQuorum(peer.Id) is { } attendance)
-        {
-            string what =
-                !peer.WasUp ? "cannot be reached"
-                : peer.LoggedGone ? "is still gone"
-                : "is gone";
-            string line = $"{peer.Name} ({peer.DownAddress}) {what}: {peer.DownReason}{Suffix(attendance)}";
-            if (_eventLog.Log(LogEvent.MemberGone, 2, peer.Name, $"{peer.DownAddress}: {peer.DownReason}", line))
-                peer.LoggedGone = true;
-        }
-    }
-
-    private static string Suffix(string? attendance) => string.IsNullOrEmpty(attendance) ? "" : "; " + attendance;
-
-    private void OnReconnected(Peer peer)
-    {
-        if (peer.LoggedGone)
-        {
-            string what = peer.WasUp ? $"is back after {(_now - peer.DownAt + 500_000) / 1_000_000} s" : "is now reachable";
-            _eventLog.Log(
-                LogEvent.MemberLinked,
-                1,
-                peer.Name,
-                what,
-                $"{peer.Name} ({peer.Address}) {what}{Suffix(_handler.DescribeQuorum(peer.Id))}"
-            );
-        }
-        _eventLog.Forget(peer.Name);
-        peer.WasUp = true;
-        peer.LoggedGone = false;
-        peer.DownAt = Instant.Never;
-        peer.DownReason = "";
     }
 }

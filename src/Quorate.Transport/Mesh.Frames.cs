@@ -101,7 +101,8 @@ internal sealed partial class Mesh
             WakeAt(pending.Deadline);
         if (peer.Out == null)
             WakeAt(peer.RedialAt);
-        PollAbsence(peer);
+        if (_identity.ClusterId != 0) // until then, bootstrap reports the missing members
+            WakeAt(_outages.Poll(peer, _now));
         if (!peer.IsEstablished)
             return;
         if (peer.PongOwed != 0)

@@ -90,12 +90,7 @@ internal sealed partial class Mesh
     /// <summary>Checks that the expected member responded. Otherwise logs the mismatch and schedules a redial.</summary>
     private bool IsExpected(Peer peer, in HandshakeMessage theirs)
     {
-        string? wrong =
-            theirs.Format > _identity.FormatNumber
-                ? $"uses format {theirs.Format}, but this member supports at most {_identity.FormatNumber}"
-            : theirs.Id != peer.Id ? $"was expected at {peer.Address}, but {NameOf(theirs.Id)} answered: the member lists differ"
-            : OtherCluster(theirs) ? OtherClusterText(theirs)
-            : null;
+        string? wrong = HandshakeRules.ValidateWelcome(_identity, peer, theirs);
         if (wrong != null)
             RefuseAnswer(peer, wrong);
         return wrong == null;
@@ -119,13 +114,15 @@ internal sealed partial class Mesh
     {
         var peer = link.Peer;
         link.Stage = LinkStage.Established;
+        link.Cluster = theirs.Cluster;
         link.Directory = theirs.Directory;
         link.Run = theirs.Run;
         peer.Http = theirs.Http;
         peer.Failures = 0;
         peer.PingAt = _now + LinkLimits.PingMicros;
         peer.UnansweredSince = Instant.Never;
-        OnReconnected(peer);
+        LinkChanges++;
+        _outages.OnReconnected(peer, _now);
         _nextWake = Peer.Soon;
         NotifyUp(peer);
     }
@@ -133,10 +130,12 @@ internal sealed partial class Mesh
     internal void RefusedByPeer(OutgoingLink link, ReadOnlySpan<byte> body)
     {
         var peer = link.Peer;
-        if (HandshakeMessage.TryReadRefusal(body, out _, out string text))
+        if (Refusal.Read(body, peer.Id) is var (_, text, claim))
         {
             Refused(peer.Name, $"refuses this member: {text}");
             SetDownReason(peer, $"it refuses this member: {text}");
+            if (HandshakeRules.AreDifferentClusters(_identity.ClusterId, claim.Cluster))
+                _handler.OnOtherCluster(peer.Id, peer.DownAddress, claim);
         }
         RedialSlowly(peer);
         _nextWake = Peer.Soon;
@@ -148,11 +147,22 @@ internal sealed partial class Mesh
         _eventLog.Log(2, about, reason);
     }
 
-    private bool OtherCluster(in HandshakeMessage theirs) =>
-        theirs.Cluster != 0 && _identity.ClusterId != 0 && theirs.Cluster != _identity.ClusterId;
+    private bool IsOfOtherCluster(Peer peer)
+    {
+        bool isOther =
+            HandshakeRules.AreDifferentClusters(_identity.ClusterId, peer.Cluster)
+            || HandshakeRules.AreDifferentClusters(_identity.ClusterId, peer.Out?.Cluster ?? 0);
+        Mutants.Swap(Mutant.LinksOutliveJoining, ref isOther, false);
+        return isOther;
+    }
 
-    private string OtherClusterText(in HandshakeMessage theirs) =>
-        $"belongs to cluster {theirs.Cluster:x16}, but {NameOf(_identity.Self)} belongs to cluster {_identity.ClusterId:x16}";
+    private void Disconnect(Peer peer)
+    {
+        if (peer.In is not null)
+            BreakOffIncoming(peer.In);
+        if (peer.Out is not null)
+            BreakOutgoing(peer.Out, null);
+    }
 
     private IncomingLink? Accept(Connection connection)
     {
@@ -198,9 +208,14 @@ internal sealed partial class Mesh
 
     private void Refuse(IncomingLink link, RefusalReason reason, string text)
     {
-        string about = link.RemoteHandshake.Id.IsNone ? Host(link.Connection) : NameOf(link.RemoteHandshake.Id);
-        Refused(about, "was refused: " + text);
-        HandshakeMessage.WriteRefusal(link.Connection.Output, _identity.FormatNumber, reason, text);
+        var theirs = link.RemoteHandshake;
+        Refused(theirs.Id.IsNone ? Host(link.Connection) : NameOf(theirs.Id), "was refused: " + text);
+        if (HandshakeRules.AreDifferentClusters(_identity.ClusterId, theirs.Cluster))
+            _handler.OnOtherCluster(ReplicaId.None, theirs.Address, new ClusterClaim(theirs.Id, theirs.Cluster));
+        new Refusal(reason, text, _handler.Describe(new ClusterClaim(_identity.Self, _identity.ClusterId))).Write(
+            link.Connection.Output,
+            _identity.FormatNumber
+        );
         link.Connection.Flush();
         Forget(link);
         link.Connection.Close();
@@ -221,8 +236,11 @@ internal sealed partial class Mesh
             BreakIncoming(link, null); // an older dial of the same run that was accepted late
             return;
         }
+        if (RefuseCopy(link, peer))
+            return;
         if (peer.In != null)
             BreakOffIncoming(peer.In);
+        LinkChanges++;
         _pendingHandshakes.Remove(link);
         link.Connection.Urgent = true;
         link.Stage = LinkStage.Established;
@@ -240,39 +258,38 @@ internal sealed partial class Mesh
         DialBack(peer, theirs);
     }
 
+    /// <summary>
+    /// Closes the connection of a new process while an earlier one with the same directory id is still sending. That is either a fast
+    /// restart or a second process on a copy of the directory. The member's address is dialed again, and the process there wins.
+    /// </summary>
+    private bool RefuseCopy(IncomingLink link, Peer peer)
+    {
+        var theirs = link.RemoteHandshake;
+        bool hasRival = HandshakeRules.FindRival(peer, theirs, _now)?.Sender.Directory == theirs.Directory;
+        Mutants.Swap(Mutant.CopyDisplacesOriginal, ref hasRival, false);
+        if (!hasRival)
+            return false;
+        if (peer.DoubtedRun == theirs.Run && peer.IsEstablished)
+            Refuse(link, RefusalReason.DuplicateId, HandshakeRules.DescribeDuplicate(_identity, peer.Id, isCopy: true));
+        else
+            BreakIncoming(link, null);
+        if (peer.DoubtedRun != theirs.Run)
+            DialBack(peer, theirs);
+        peer.DoubtedRun = theirs.Run;
+        return true;
+    }
+
     private (RefusalReason Reason, string Text) ValidateHandshake(in HandshakeMessage theirs)
     {
-        if (theirs.Format > _identity.FormatNumber)
-            return (
-                RefusalReason.NewerFormat,
-                $"it uses format {theirs.Format}, but {NameOf(_identity.Self)} supports at most {_identity.FormatNumber}"
-            );
-        if (theirs.Id == _identity.Self)
-            return (
-                RefusalReason.DuplicateId,
-                theirs.Directory == _identity.Directory
-                    ? "it dialed its own address"
-                    : $"it has the same id as {NameOf(_identity.Self)} but a different data directory"
-            );
-        if (theirs.Target != _identity.Self)
-            return (
-                RefusalReason.WrongTarget,
-                $"it dialed {NameOf(theirs.Target)}, but reached {NameOf(_identity.Self)}: the member lists differ"
-            );
-        if (OtherCluster(theirs))
-            return (RefusalReason.OtherCluster, "it " + OtherClusterText(theirs));
+        if (HandshakeRules.ValidateHello(_identity, theirs) is { Reason: not 0 } refusal)
+            return refusal;
         // A wiped member returns with a new directory id. If the former directory is still sending, the id is a duplicate.
-        if (
-            _byId[theirs.Id.Value]?.In is { } other
+        return
+            HandshakeRules.FindRival(_byId[theirs.Id.Value], theirs, _now) is { } other
             && other.Sender.Directory != theirs.Directory
-            && _now - other.LastReceivedAt < LinkLimits.DuplicateMicros
             && _handler.Admits(theirs.Id, other.Sender.Directory)
-        )
-            return (
-                RefusalReason.DuplicateId,
-                $"a second {NameOf(theirs.Id)}, with a different data directory, is already connected to {NameOf(_identity.Self)}"
-            );
-        return default;
+            ? (RefusalReason.DuplicateId, HandshakeRules.DescribeDuplicate(_identity, theirs.Id, isCopy: false))
+            : default;
     }
 
     /// <summary>
@@ -355,6 +372,7 @@ internal sealed partial class Mesh
         peer.UnansweredSince = Instant.Never;
         if (!wasEstablished)
             return;
+        LinkChanges++;
         NotifyDown(peer);
         peer.Sending.Fail(null);
     }
@@ -400,6 +418,7 @@ internal sealed partial class Mesh
         link.Seal?.Dispose();
         var peer = link.Peer!;
         peer.In = null;
+        LinkChanges++;
         peer.PongOwed = 0;
         if (peer.OldUntil != 0)
             peer.PingDue = true; // the pong may be lost with it

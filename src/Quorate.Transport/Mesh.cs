@@ -12,6 +12,7 @@ internal sealed partial class Mesh
     private readonly INetwork _network;
     private readonly IMeshHandler _handler;
     private readonly DeduplicatingLog _eventLog;
+    private readonly OutageLog _outages;
     private readonly ILinkKeys? _keys;
     private readonly Peer?[] _byId = new Peer?[256];
     private readonly List<Peer> _peers = []; // sorted by id
@@ -29,6 +30,7 @@ internal sealed partial class Mesh
         Invariant.That(identity.Self.Value is > 0 and < 255, "MeshIdentity", "the member id must be 1 to 254");
         _network = network;
         _eventLog = new DeduplicatingLog(eventLog);
+        _outages = new OutageLog(_eventLog, handler);
         _identity = identity;
         _handler = handler;
         _keys = keys;
@@ -99,8 +101,38 @@ internal sealed partial class Mesh
     private string[] AddressesOf(ReplicaId id, IReadOnlyList<(ReplicaId Id, string Address)> peers) =>
         id == _identity.Self ? [] : [.. peers.Where(p => p.Id == id).Select(p => p.Address)];
 
-    /// <summary>Sets the cluster id after bootstrap. Existing links stay, because their peers had no cluster or this one.</summary>
-    public void Formed(ulong clusterId) => _identity = _identity with { ClusterId = clusterId };
+    /// <summary>Gets a counter that grows whenever one direction of a link is established or breaks.</summary>
+    public long LinkChanges { get; private set; }
+
+    /// <summary>
+    /// Sets the cluster id after bootstrap, and closes the links to other clusters. A peer without an address can learn the id only from a
+    /// handshake, so its link is closed too.
+    /// </summary>
+    public void Formed(ulong clusterId)
+    {
+        _identity = _identity with { ClusterId = clusterId };
+        foreach (var peer in _peers)
+            if (IsOfOtherCluster(peer) || peer is { Address: null, In.RemoteHandshake.Cluster: 0 })
+                Disconnect(peer);
+    }
+
+    /// <summary>Records the cluster that a peer has joined since its handshake, and closes its links if that is another cluster.</summary>
+    public void OnJoined(ReplicaId id, ulong clusterId)
+    {
+        var peer = _byId[id.Value]!;
+        peer.In!.RemoteHandshake = peer.In.RemoteHandshake with { Cluster = clusterId };
+        if (IsOfOtherCluster(peer))
+            Disconnect(peer);
+    }
+
+    /// <summary>Gets the cluster of a connected peer, or 0 if it has none or is not connected.</summary>
+    public ulong ClusterOf(ReplicaId peer) => _byId[peer.Value]?.Cluster ?? 0;
+
+    /// <summary>Gets the address that a peer advertises on its incoming link, or <see langword="null"/> if it has no such link.</summary>
+    public string? AdvertisedBy(ReplicaId peer) => _byId[peer.Value]?.In?.RemoteHandshake.Address;
+
+    /// <summary>Determines whether both directions of the link to a peer are established.</summary>
+    public bool IsUpBothWays(ReplicaId peer) => _byId[peer.Value] is { IsEstablished: true, In: not null };
 
     /// <summary>Determines whether the outgoing link to a peer is established.</summary>
     public bool IsUp(ReplicaId peer) => _byId[peer.Value] is { IsEstablished: true };

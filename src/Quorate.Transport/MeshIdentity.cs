@@ -54,6 +54,17 @@ internal interface IMeshHandler
     /// key.
     /// </summary>
     bool Admits(ReplicaId peer, ulong directory) => true;
+
+    /// <summary>Completes the claim that accompanies a refusal.</summary>
+    ClusterClaim Describe(ClusterClaim claim) => claim;
+
+    /// <summary>Called whenever a member of another cluster refuses a dial, or is refused. The claim is not authenticated.</summary>
+    /// <param name="dialed">The listed member at whose address it answered, or none if it has dialed this member.</param>
+    /// <param name="address">The address that was dialed, or that it advertises.</param>
+    void OnOtherCluster(ReplicaId dialed, string address, ClusterClaim claim)
+    {
+        // Optional.
+    }
 }
 
 /// <summary>The source of a bulk transfer, for data that is larger than a frame.</summary>

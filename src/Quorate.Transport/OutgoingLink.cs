@@ -14,7 +14,8 @@ internal sealed class OutgoingLink(Mesh mesh, Peer peer, long number, long deadl
     public Connection? Connection;
     public LinkStage Stage = LinkStage.Connecting;
 
-    // The peer's directory id and run, from its response.
+    // The peer's cluster, directory id and run, from its response.
+    public ulong Cluster;
     public ulong Directory;
     public ulong Run;
 

@@ -22,6 +22,12 @@ internal sealed class Peer(ReplicaId id)
     public IncomingLink? In;
     public bool IsEstablished => Out is { Stage: LinkStage.Established };
 
+    /// <summary>Gets the cluster that either direction of its link has named, or 0.</summary>
+    public ulong Cluster => In is { RemoteHandshake.Cluster: not 0 and var named } ? named : Out?.Cluster ?? 0;
+
+    /// <summary>The run of the process that last connected while another process with the same directory was connected.</summary>
+    public ulong? DoubtedRun;
+
     /// <summary>The time of the next dial. <see cref="Soon"/> means at the next poll.</summary>
     public long RedialAt = Instant.Never;
     public int Failures;

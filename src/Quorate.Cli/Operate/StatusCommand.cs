@@ -27,6 +27,7 @@ internal static class StatusCommand
                     throw new CommandException("--safe-to-stop checks one member at a time: give --servers or --http a single address");
                 foreach (var (server, reason) in targets.Failures)
                     Program.Fail($"{server}: {reason}");
+                var clusters = new SortedSet<string>(StringComparer.Ordinal);
                 foreach (var place in targets.Addresses)
                 {
                     try
@@ -38,7 +39,9 @@ internal static class StatusCommand
                             Console.WriteLine(StatusText.SafeToStop(status));
                         else
                             Show(status, parsed.GetValue(verbose));
-                        passed &= asksStop ? status.SafeToStop == true : status.Serving;
+                        passed &= asksStop ? status.SafeToStop == true : status is { Serving: true, ClusterConflict.Length: 0 };
+                        if (status.Role != "forming")
+                            clusters.Add(status.Cluster);
                     }
                     catch (CommandException silent) when (targets.Addresses.Count > 1)
                     {
@@ -46,6 +49,8 @@ internal static class StatusCommand
                         Program.Fail(silent.Message); // continue with the other members
                     }
                 }
+                if (clusters.Count > 1)
+                    return Program.Fail($"these members belong to different clusters: {string.Join(", ", clusters)}", 1);
                 return passed ? 0 : 1;
             })
         );

@@ -126,10 +126,35 @@ internal static class RecoverCommand
             throw new CommandException("--also and --begin-empty apply only to a new cluster, and cannot be used with --group");
         using var wakeup = new AutoResetEvent(false);
         using var disk = new FileDisk(() => wakeup.Set());
-        using var survivors = new OtherSurvivors();
-        var notes = new WarningLog();
+        foreach (string directory in request.Also.Prepend(request.Data))
+            UnfinishedMarker.OfRestore(directory).ThrowIfSet();
         var options = Survivor.Find(disk, request.Data, request.Level);
         using var held = MemberStore.Hold(disk, options);
+        var marker = UnfinishedMarker.OfRecovery(request.Data);
+        try
+        {
+            // An interrupted recovery of partitions needs no marker: they still have no quorum, and the status says so.
+            if (request is { Yes: true, Group: null })
+                marker.Set(disk);
+            return Recover(request, options, marker, disk, wakeup);
+        }
+        catch
+        {
+            marker.Undo(disk);
+            throw;
+        }
+    }
+
+    private static int Recover(
+        RecoveryRequest request,
+        StorageOptions options,
+        UnfinishedMarker marker,
+        FileDisk disk,
+        AutoResetEvent wakeup
+    )
+    {
+        using var survivors = new OtherSurvivors();
+        var notes = new WarningLog();
         using var survivor = Read(disk, options, notes);
         foreach (string directory in request.Also)
             survivors.Add(disk, directory, survivor, notes);
@@ -151,10 +176,14 @@ internal static class RecoverCommand
             throw new CommandException(missing);
         Console.WriteLine(RecoverText.Consequences(survivor, request.Above));
         if (!request.Yes)
+        {
             UserConfirmation.Require("", "nothing was changed");
+            marker.Set(disk);
+        }
         using var cluster = new NewCluster(survivor, disk, new SystemSeed(), notes, request.Above);
         while (!cluster.Poll(BootClock.Now()))
             wakeup.WaitOne(10);
+        marker.Clear(disk);
         Console.WriteLine(RecoverText.Done(survivor, cluster));
         return 0;
     }

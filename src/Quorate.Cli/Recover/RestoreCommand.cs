@@ -76,8 +76,7 @@ internal static class RestoreCommand
         try
         {
             restore.Validate(); // before a pipe is consumed
-            using var input = BackupInput.OpenSeekable(file);
-            return restore.Run(input);
+            return restore.Run(() => BackupInput.OpenSeekable(file));
         }
         catch (StorageRefusal refusal)
         {

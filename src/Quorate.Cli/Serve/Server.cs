@@ -87,6 +87,7 @@ internal static class Server
             if (monitoring is not null)
                 await monitoring.StartAsync();
             await Task.WhenAny(member.Ready, member.Ended, interrupted);
+            await Task.WhenAny(events.FlushAsync(), member.Ended, interrupted); // the ready line follows the log of the start
             if (member.Ready.IsCompleted && !stop.IsCancellationRequested)
                 log.Ready(ReadyLine(options, member, httpServer) + monitoring?.Bound);
             await Task.WhenAny(member.Ended, interrupted);

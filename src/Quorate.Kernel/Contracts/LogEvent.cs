@@ -72,6 +72,9 @@ internal enum LogEvent
     /// <summary>The cluster uses a feature that a member's release does not support.</summary>
     MemberOutdated = 1203,
 
+    /// <summary>Members of another cluster answer in this member's list, or have stopped answering.</summary>
+    ClusterConflict = 1223,
+
     /// <summary>A session expired.</summary>
     SessionExpired = 1300,
 

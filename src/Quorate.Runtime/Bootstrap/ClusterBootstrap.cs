@@ -32,6 +32,9 @@ internal sealed record BootstrapRecord(
     /// <summary>Gets a value indicating whether the cluster uses large log entries (<see cref="RequestLimit"/>).</summary>
     public bool LargeRequests { get; init; }
 
+    /// <summary>Gets the cluster that a restore or a recovery came from, if any. Older releases ignore it.</summary>
+    public ClusterOrigin? Origin { get; init; }
+
     public byte[] Encode()
     {
         var w = new ByteWriter(256);
@@ -49,6 +52,7 @@ internal sealed record BootstrapRecord(
         if (Rules.Length > 0)
             w.Text(Rules);
         Import?.Write(w);
+        Origin?.Write(w);
         return w.Written.ToArray();
     }
 
@@ -65,12 +69,14 @@ internal sealed record BootstrapRecord(
         string protocol = format == FormatRaft ? Raft : r.Text();
         string rules = format == FormatWithRules ? r.Text() : "";
         var import = (flags & ImportFlag) == 0 ? null : ImportedState.Read(ref r);
+        var origin = r.AtEnd ? null : ClusterOrigin.Read(ref r);
         if (!r.Ok || configuration is null || configuration.Members.Any(static m => m.Id.Value is 0 or byte.MaxValue))
             return null;
         return new BootstrapRecord(number, configuration, protocol, rules)
         {
             LargeRequests = (flags & LargeRequestsFlag) != 0,
             Import = import,
+            Origin = origin,
         };
     }
 
@@ -83,7 +89,8 @@ internal sealed record BootstrapRecord(
         get
         {
             var print = new Fingerprint();
-            print.Add((this with { LargeRequests = false }).Encode()); // a restored cluster chooses it after its id
+            // A restored cluster chooses its request limit after its id, and older releases must compute the same id without the origin.
+            print.Add((this with { LargeRequests = false, Origin = null }).Encode());
             return print.Value | 1;
         }
     }
@@ -123,6 +130,9 @@ internal sealed class ClusterBootstrap(
     ImportFormation import
 )
 {
+    /// <summary>The polls after which a member reports that an existing cluster has not sent its record.</summary>
+    private const int AdmissionPolls = 20;
+
     private readonly ReplicaId _self = options.Self;
     private readonly string _protocol = options.Protocol.Name;
     private readonly (ReplicaId Id, string Address)[] _listed =
@@ -136,6 +146,8 @@ internal sealed class ClusterBootstrap(
     private string _missing = "";
     private bool _mismatchLogged;
     private int _polls;
+    private int _pollsUnadmitted;
+    private bool _isAdmitted;
 
     private struct PeerState
     {
@@ -174,6 +186,17 @@ internal sealed class ClusterBootstrap(
 
     /// <summary>Gets the final record, or <see langword="null"/> until this member knows that all members have synced it.</summary>
     public BootstrapRecord? Formed { get; private set; }
+
+    /// <summary>Gets what to do if a listed member belongs to a cluster that does not admit this member, or null.</summary>
+    public string? NotAdmitted =>
+        Formed is null && _pollsUnadmitted >= AdmissionPolls && FormedPeer is { IsNone: false, Value: var peer }
+            ? $"member {peer} belongs to an existing cluster, which has not admitted this member. If this member is new, run "
+                + $"`quorate members add {_self.Value} {mesh.Identity.Address}` at that cluster. "
+                + $"Otherwise, check that member {peer} can reach this address"
+            : null;
+
+    /// <summary>Gets a listed member that is connected and belongs to a cluster, or none.</summary>
+    private ReplicaId FormedPeer => Array.Find(_listed, m => mesh.ClusterOf(m.Id) != 0).Id;
 
     public long NextWake => Formed is null ? _next : Instant.Never;
 
@@ -221,6 +244,9 @@ internal sealed class ClusterBootstrap(
         foreach (var (id, _) in _listed)
             if (id != _self)
                 Announce(id);
+        _pollsUnadmitted = FormedPeer.IsNone || _isAdmitted ? 0 : _pollsUnadmitted + 1;
+        if (_pollsUnadmitted == AdmissionPolls)
+            eventLog.Log(LogEvent.Waiting, 2, NotAdmitted!);
         if (_listed.Length > Limits.MaxVoters)
         {
             if (++_polls == 10)
@@ -229,7 +255,7 @@ internal sealed class ClusterBootstrap(
         }
         if (_listed.Length > 0 && _listed[0].Id == _self)
             Propose();
-        if (Formed is null && ++_polls % 10 == 0)
+        if (Formed is null && FormedPeer.IsNone && ++_polls % 10 == 0)
             LogMissingMembers();
     }
 
@@ -361,7 +387,7 @@ internal sealed class ClusterBootstrap(
                 address
             );
         }
-        if (present < (WithQuorum ? _listed.Length / 2 + 1 : _listed.Length))
+        if (present < (WithQuorum && !MayClusterExist() ? _listed.Length / 2 + 1 : _listed.Length))
             return;
         var configuration = Configure(members);
         if (!import.Choice.TryChoose(configuration, out var imported))
@@ -372,6 +398,14 @@ internal sealed class ClusterBootstrap(
         foreach (var (id, _) in _listed)
             if (id != _self && !_peers[id.Value].Accepted)
                 SendList(id, BootstrapFrame.Offer, _offer!);
+    }
+
+    /// <summary>Determines whether a listed member belongs to a cluster, or has not been asked yet.</summary>
+    private bool MayClusterExist()
+    {
+        bool mayExist = !FormedPeer.IsNone || !Array.TrueForAll(_listed, m => mesh.HasDialed(m.Id));
+        Mutants.Swap(Mutant.FormedBesideExistingCluster, ref mayExist, false);
+        return mayExist;
     }
 
     private ClusterConfiguration Configure(ConfiguredMember[] voters) => _servers.Describe(options.Quorums.ApplyTo(voters));
@@ -445,6 +479,7 @@ internal sealed class ClusterBootstrap(
     {
         if (Formed is not null || BootstrapRecord.Decode(bytes) is not { } list)
             return;
+        _isAdmitted = true;
         if (list.ValidateProtocol(_protocol) is not null)
         {
             if (!_mismatchLogged)

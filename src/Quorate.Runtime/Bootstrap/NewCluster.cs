@@ -37,7 +37,11 @@ internal sealed class NewCluster : IDisposable
         // An empty catalog needs the new epochs too: the first group may have been created after this copy was taken.
         if (survivor.Groups is { } groups)
             RecoverGroups(groups);
-        var formed = new BootstrapRecord(1, Configuration, survivor.Protocol) { LargeRequests = survivor.LargeRequests };
+        var formed = new BootstrapRecord(1, Configuration, survivor.Protocol)
+        {
+            LargeRequests = survivor.LargeRequests,
+            Origin = ClusterOrigin.Of(survivor.ClusterId, survivor.Configuration),
+        };
         _store.Identity.Save(formed.ClusterId, formed.Encode(), formed: true);
         ClusterId = formed.ClusterId;
     }

@@ -378,6 +378,7 @@ internal sealed partial class GroupHost
         {
             Share = _window,
             Time = _member.Sessions.Time,
+            Veto = _member.Sessions.Veto,
             Bulkhead = bulkhead,
             Signal = bulkhead.Signal,
         };

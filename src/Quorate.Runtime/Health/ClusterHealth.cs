@@ -38,9 +38,22 @@ internal sealed record ClusterHealth(
         if (!member.Serving)
             return "this member is not serving, so it cannot determine whether it is safe to stop";
         string quorum = root.Needs(member.Options.Self) ? "the other voters are not a quorum" : "";
-        return ListFormat.JoinTruncated(
-            [.. groups.Select(static g => g.UnsafeToStopReason).Prepend(quorum).Where(static reason => reason.Length > 0)],
-            "; "
-        );
+        string[] reasons = [.. groups.Select(static g => g.UnsafeToStopReason).Prepend(quorum).Where(static reason => reason.Length > 0)];
+        return reasons.Length > 0
+            ? ListFormat.JoinTruncated(reasons, "; ")
+            : FindBrokenLinks(member, groups.SelectMany(static g => g.Partitions).Prepend(root));
+    }
+
+    private static string FindBrokenLinks(Member member, IEnumerable<PartitionHealth> partitions)
+    {
+        var self = member.Options.Self;
+        string[] broken =
+        [
+            .. member.Links.BrokenPairs().Where(pair => pair.First != self && pair.Second != self).Select(PeerLinks.Describe),
+        ];
+        Mutants.Swap(Mutant.SafeToStopIgnoresBrokenLinks, ref broken, []);
+        return broken.Length == 0 || partitions.All(p => p.IsConnectedWithout(self, member.Links.AreLinked))
+            ? ""
+            : "the other voters are not a connected quorum: " + ListFormat.JoinTruncated(broken, "; ");
     }
 }

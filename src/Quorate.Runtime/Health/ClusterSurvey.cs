@@ -15,10 +15,16 @@ internal sealed class ClusterSurvey(Member member)
     /// <summary>Determines whether a member is this one, or is linked and has introduced itself.</summary>
     public bool IsReachable(ReplicaId id) => id == Self || (member.Mesh.IsUp(id) && member.Facts.HasAnnounced(id));
 
+    /// <summary>Determines whether a member runs on an older copy of its directory (storage.md §6.5).</summary>
+    public bool HasOlderCopy(ReplicaId id) =>
+        id == Self
+            ? member.HasOlderCopy
+            : member.Mesh.IsUp(id) && (member.StaleDirectories.IsOlder(id) || member.Facts.Of(id) is { Directory.IsOlder: true });
+
     /// <summary>Surveys the root. Every member holds it, so no reports are needed.</summary>
     public PartitionHealth OfRoot()
     {
-        var configuration = member.Sessions.Configuration;
+        var configuration = member.KnownConfiguration;
         return new PartitionHealth(0, configuration, member.Serving, [.. DueVotes(configuration).Select(m => (m.Id, InRoot(m)))]);
     }
 
@@ -86,12 +92,12 @@ internal sealed class ClusterSurvey(Member member)
 
     private ReplicaCondition InRoot(ConfiguredMember m)
     {
-        if (m.Id != Self && !member.Mesh.IsUp(m.Id))
+        ulong directory = member.DirectoryOf(m.Id);
+        if (directory == 0)
             return ReplicaCondition.Unreachable;
         if (member.History.IsExcluded(0, m.Id))
             return ReplicaCondition.Conflicting;
-        ulong directory = m.Id == Self ? member.Store.Identity.Directory : member.Linked.DirectoryOf(m.Id);
-        if (!m.Voter || m.Directory != directory || member.StaleDirectories.IsOlder(m.Id))
+        if (!m.Voter || m.Directory != directory || HasOlderCopy(m.Id))
             return ReplicaCondition.WithoutVote;
         return member.DiskSpace.IsFull(m.Id) ? ReplicaCondition.Behind : ReplicaCondition.Current;
     }

@@ -18,6 +18,8 @@ internal sealed class HealthMonitor(Member member)
 
     public ClusterSurvey Survey { get; } = new(member);
     public Readiness Readiness { get; } = new(member);
+
+    public QuorumMonitor Quorum { get; } = new(member);
     public EmptiedPartitions Emptied { get; } = new(member.Notes);
 
     /// <summary>Gets what this member last reported.</summary>
@@ -26,6 +28,7 @@ internal sealed class HealthMonitor(Member member)
     /// <summary>Runs at the end of a turn. It needs no timer, because a member with groups wakes several times per second.</summary>
     public void Poll(Instant now)
     {
+        Quorum.Poll(now);
         if (member.Groups is { } groups && (groups.All.Count > 0 || groups.Catalog.Version != 0))
         {
             if (now.Micros < _next)

@@ -72,6 +72,22 @@ internal sealed record PartitionHealth(
         return needs;
     }
 
+    /// <summary>Determines whether the other current voters include a quorum whose members all reach each other.</summary>
+    public bool IsConnectedWithout(ReplicaId member, Func<ReplicaId, ReplicaId, bool> areLinked)
+    {
+        if (OneIsEnough || !Counts(member))
+            return true;
+        ReplicaId[] others = [.. Replicas.Where(r => r.Id != member && r.Condition == ReplicaCondition.Current).Select(static r => r.Id)];
+        // There are at most nine voters, so every subset is tried.
+        for (int subset = (1 << others.Length) - 1; subset > 0; subset--)
+        {
+            ReplicaId[] chosen = [.. others.Where((_, i) => (subset >> i & 1) != 0)];
+            if (chosen.All(a => chosen.All(b => a == b || areLinked(a, b))) && Tolerance(chosen.Contains) >= 0)
+                return true;
+        }
+        return false;
+    }
+
     private bool Counts(ReplicaId member) => ConditionOf(member) is ReplicaCondition.Current or ReplicaCondition.Behind;
 
     private int Tolerance(Func<ReplicaId, bool> isAvailable) =>

@@ -17,6 +17,9 @@ internal sealed class Readiness(Member member)
     /// <summary>How long a partition that has enough voters may take to elect a leader before it is no longer awaited.</summary>
     public const long ElectionMicros = 10_000_000;
 
+    /// <summary>How long links with the running members are awaited. It exceeds the 30 s for which Kubernetes caches DNS answers.</summary>
+    public const long AllLinksMicros = 40_000_000;
+
     private const long LogIntervalMicros = 10_000_000;
 
     private readonly HashSet<int> _complete = [];
@@ -29,7 +32,10 @@ internal sealed class Readiness(Member member)
     public bool HasCaughtUp { get; private set; }
 
     /// <summary>Gets what the member is still waiting for, or an empty string.</summary>
-    public string WaitingFor => !HasCaughtUp && member.Formed && member.Sessions.Table.HoldBack is not null ? OldLocks : _waitingFor;
+    public string WaitingFor =>
+        !HasCaughtUp && member.Formed && member.Sessions.Table.HoldBack is not null
+            ? OldLocks
+            : member.Sessions.Veto.WaitingFor ?? _waitingFor;
 
     private ClusterSurvey Survey => member.Health.Survey;
 
@@ -56,6 +62,10 @@ internal sealed class Readiness(Member member)
         Mutants.Swap(Mutant.ReadyWithoutRootVote, ref isReturning, false);
         if (isReturning)
             yield return "this member's vote in the cluster";
+        bool awaitsLinks = now.Micros - _servingSince < AllLinksMicros;
+        Mutants.Swap(Mutant.ReadyWithoutLinks, ref awaitsLinks, false);
+        if (awaitsLinks && root.Members.Select(static m => m.Id).Where(LacksLink).ToArray() is { Length: > 0 } running)
+            yield return $"links in both directions with {ListFormat.Members(running)}";
         if (member.Groups is not { Catalog.Groups.Count: > 0 } groups)
             yield break;
         if (now.Micros - _servingSince < LinkMicros && Array.Find(root.Members, m => !Survey.IsReachable(m.Id)) is { } unlinked)
@@ -71,6 +81,8 @@ internal sealed class Readiness(Member member)
                 yield return $"this member's data and vote in {ListFormat.Partitions(awaited)} of group {group.Name}";
         }
     }
+
+    private bool LacksLink(ReplicaId id) => id != member.Options.Self && !member.Mesh.IsUpBothWays(id) && member.Links.IsAlive(id);
 
     private bool IsAwaited(Instant now, GroupRow group, GroupPartition partition)
     {
@@ -91,7 +103,10 @@ internal sealed class Readiness(Member member)
             _complete.Add(partition.Number);
         if (condition is not (ReplicaCondition.Behind or ReplicaCondition.WithoutVote))
             return false;
-        if (health.HasLeader)
+        // A leader that still replays its log serves no client, so it is in no report.
+        bool isReplaying = member.Groups!.Find(partition.Number) is { Sessions.IsCatchingUp: true };
+        Mutants.Swap(Mutant.ReadyWhileReplaying, ref isReplaying, false);
+        if (health.HasLeader || isReplaying)
             _leaderSeenAt[partition.Number] = now.Micros;
         // Elections and short link failures interrupt the catch-up. They must not end the wait.
         bool hadLeader = _leaderSeenAt.TryGetValue(partition.Number, out long seenAt);

@@ -24,7 +24,7 @@ internal sealed class Membership(SessionHost sessions, IEventLog eventLog, Windo
     private const long RetryMicros = 250_000;
 
     private readonly ulong[] _linked = new ulong[256];
-    private QuorumMonitor? _watch;
+
     private long _next;
     private long _votesSince = -1;
     private bool _asked;
@@ -101,17 +101,10 @@ internal sealed class Membership(SessionHost sessions, IEventLog eventLog, Windo
     public void OnLinkDown(ReplicaId peer) => _linked[peer.Value] = 0;
 
     public long NextWake =>
-        IsDecidedElsewhere ? Instant.Never
-        : sessions.Leading && sessions.Configuration.Rule.Kind != QuorumKind.Byzantine ? _next
-        : _watch?.NextWake ?? Instant.Never;
+        !IsDecidedElsewhere && sessions.Leading && sessions.Configuration.Rule.Kind != QuorumKind.Byzantine ? _next : Instant.Never;
 
     public void Poll(Instant now)
     {
-        if (IsRoot)
-            (_watch ??= new QuorumMonitor(sessions, store, eventLog, _linked)).Poll(
-                now,
-                leaderless: !sessions.Serving && Host is { Status.Leader.IsNone: true }
-            );
         ForgetOldDirectories();
         if (sessions.Configuration.Rule.Kind == QuorumKind.Byzantine)
             return; // operators replace lost members there (pbft.md §17 H6)

@@ -30,6 +30,10 @@ internal static class VoterReachability
     public static string? With(ReplicaId peer, ClusterConfiguration configuration, ReplicaId self, Mesh mesh) =>
         configuration.Members.Length > 0 && configuration.Find(peer) is null ? null : Of(configuration, self, mesh);
 
+    /// <summary>Determines whether the linked voters that have their data are a quorum.</summary>
+    public static bool HasQuorum(Member member) =>
+        Health.FailureTolerance.Of(member.KnownConfiguration, id => member.KnownConfiguration.IsVoter(id, member.DirectoryOf(id))) >= 0;
+
     /// <summary>Counts the linked voters, including this member.</summary>
     public static int CountReachable(ClusterConfiguration configuration, ReplicaId self, Mesh mesh)
     {

@@ -40,11 +40,16 @@ public sealed class RegisterMember : IMemberKind
 
     private ReplicaId Self => _member!.Options.Self;
 
-    /// <summary>Gets a member's directory id, or 0 if it is unreachable.</summary>
-    private ulong DirectoryOf(ReplicaId id) =>
-        id == Self ? _member!.Store.Identity.Directory
-        : _member!.Mesh.IsUp(id) ? _member.Linked.DirectoryOf(id)
-        : 0;
+    /// <summary>Gets what to do if so many voters came back without their records that no majority is left, or an empty string.</summary>
+    internal string QuorumLoss =>
+        Group is { LossLogged: true }
+        && Health.FailureTolerance.Of(Configuration, id =>
+            _member!.DirectoryOf(id) is var now && (now == 0 || Configuration.Names(id, now))
+        ) < 0
+            ? "the quorum is permanently lost: too many voters came back without their records. If an old disk still exists, "
+                + "start its member with it. Otherwise, start all members with empty data directories, "
+                + "and write the registers again"
+            : "";
 
     ReplicaHost? IMemberKind.Host => _host;
     IReplicaState IMemberKind.State => Registers;
@@ -65,7 +70,7 @@ public sealed class RegisterMember : IMemberKind
                 if (!m.Voter)
                     continue;
                 voters++;
-                if (DirectoryOf(m.Id) is var directory and not 0 && directory == m.Directory)
+                if (_member!.DirectoryOf(m.Id) is var directory and not 0 && directory == m.Directory)
                     here++;
             }
             return here > voters / 2;
@@ -122,7 +127,7 @@ public sealed class RegisterMember : IMemberKind
         var next =
             change == MembershipChange.Remove
                 ? Configuration.Without(id)
-                : Configuration.With(new ConfiguredMember(id, DirectoryOf(id), false, address, Returning: true));
+                : Configuration.With(new ConfiguredMember(id, _member!.DirectoryOf(id), false, address, Returning: true));
         _host!.Ask(ProposalKind.Configuration, next, default, (outcome, reason) => answer(ChangeOutcome.ErrorOf(outcome, reason)));
     }
 

@@ -57,6 +57,13 @@ internal sealed class RecoveryHoldBack(SessionContext context, MemberStreams str
                 ? context.ExpiryMicros - holdBack.TouchedAt
                 : 0;
 
+    /// <summary>Starts the hold-back again if it has not ended, because another cluster may have granted locks until now.</summary>
+    public void Restart()
+    {
+        context.Table.HoldBack?.TouchedAt = context.ExpiryMicros;
+        _waitedWithoutLeader = 0;
+    }
+
     private long Duration(Session holdBack) =>
         Math.Max(holdBack.TimeoutMillis, context.Options.MaxTimeoutMillis) * Instant.MicrosPerMilli + 2 * streams.LongestServing;
 }

@@ -25,6 +25,9 @@ internal sealed class ServingGate(SessionContext context, SessionClients clients
     /// <summary>Gets a value indicating whether clients stay connected but are neither read nor answered.</summary>
     public bool IsSilent { get; private set; }
 
+    /// <summary>Gets a value indicating whether the replica has a leader, but has not caught up with it since its start.</summary>
+    public bool IsCatchingUp => !_caughtUpOnce && HasProof;
+
     public string NotServingReason =>
         context.Mesh.Partition == 0 ? ClosingReasons.NotServing : $"partition {context.Mesh.Partition} is not serving at this member";
 
@@ -109,17 +112,13 @@ internal sealed class ServingGate(SessionContext context, SessionClients clients
         if (Mutants.On(Mutant.ServedWithoutBeingNamed))
             return HasProof && AppliedRecently();
 #endif
-        return HasProof && context.IsConfigured && AppliedRecently() && holdBack.AdmitsClients();
+        return HasProof && IsFitToServe();
     }
 
     /// <summary>Returns whether only the proof is missing, and it may still arrive.</summary>
-    private bool MayBeSilent() =>
-        !_suspended
-        && !HasProof
-        && context.NowMicros < ProvenUntil + SilentMicros
-        && context.IsConfigured
-        && AppliedRecently()
-        && holdBack.AdmitsClients();
+    private bool MayBeSilent() => !_suspended && !HasProof && context.NowMicros < ProvenUntil + SilentMicros && IsFitToServe();
+
+    private bool IsFitToServe() => context.IsConfigured && AppliedRecently() && holdBack.AdmitsClients() && context.Veto.WaitingFor is null;
 
     /// <summary>
     /// Disconnects clients whose sessions could expire during the silence. A session expires its timeout plus twice ServeWithoutLeader
@@ -145,6 +144,7 @@ internal sealed class ServingGate(SessionContext context, SessionClients clients
     private string DescribeCause() =>
         context.IsHistoryInDoubt ? "this member's history may differ from that of the others"
         : !context.IsConfigured ? "this member's data directory is not listed in the last configuration that it applied"
+        : context.Veto.WaitingFor is { } awaited ? $"waiting for {awaited}"
         : !HasProof ? "no contact with a leader that has a quorum"
         : _suspended ? "a snapshot is being installed"
         : context.LowSpace ? "the disk of this member is full, so it cannot store new entries"
@@ -165,13 +165,24 @@ internal sealed class ServingGate(SessionContext context, SessionClients clients
         _proofs[_proofCount++] = (context.NowMicros, context.Status.ProvenCommit);
     }
 
+    /// <summary>
+    /// Determines whether the entry that opened the current term is applied. Until that entry commits, the leader's commit index may be as
+    /// old as its snapshot, so it proves nothing. The cores that order requests give no proof before then.
+    /// </summary>
+    private bool HasOpenedTerm()
+    {
+        ulong needed = context.Status.OrdersRequests ? 1 : Math.Max(1, context.Status.Term);
+        Mutants.Swap(Mutant.ServedBeforeTermIsOpen, ref needed, 1UL);
+        return context.Table.OpenedTerm >= needed || context.Table.Settings.Length > 0;
+    }
+
     private bool AppliedRecently()
     {
         long applied = context.AppliedIndex;
         long proven = context.Status.ProvenCommit;
         if (!_caughtUpOnce)
         {
-            _caughtUpOnce = _proofCount > 0 && applied >= proven && (context.Table.OpenedTerm > 0 || context.Table.Settings.Length > 0);
+            _caughtUpOnce = _proofCount > 0 && applied >= proven && HasOpenedTerm();
             return _caughtUpOnce;
         }
         Mutants.Swap(Mutant.ApplyLagIgnored, ref proven, applied);

@@ -32,6 +32,8 @@ internal sealed class SessionContext(
     public SessionTable Table { get; } = new();
     public IFrontend Frontend { get; set; } = NoFrontend.Instance;
     public TurnTime Time { get; set; } = new();
+
+    public ServingVeto Veto { get; set; } = new();
     public WorkSignal Signal { get; set; } = new();
     public ClusterConfiguration Configuration { get; set; } = ClusterConfiguration.None;
     public long AppliedIndex { get; set; }

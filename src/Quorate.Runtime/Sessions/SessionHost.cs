@@ -104,6 +104,13 @@ internal sealed class SessionHost : ISessions, IReplicaState
 
     public Instant Now => Time.Now;
 
+    /// <summary>Gets the veto on serving. Other partitions share the root's instance.</summary>
+    public ServingVeto Veto
+    {
+        get => _context.Veto;
+        init => _context.Veto = value;
+    }
+
     /// <inheritdoc cref="RequestWindow.Share"/>
     public WindowShare? Share
     {
@@ -138,6 +145,13 @@ internal sealed class SessionHost : ISessions, IReplicaState
     public bool Leading => _prepare.IsOpen || (OrdersRequests && _context.Status.Leader == Self);
     public bool Alone => _context.IsAlone;
     public bool Serving => _gate.Serving;
+
+    /// <inheritdoc cref="ServingGate.IsCatchingUp"/>
+    public bool IsCatchingUp => _gate.IsCatchingUp;
+
+    /// <inheritdoc cref="RecoveryHoldBack.Restart"/>
+    public void RestartHoldBack() => _holdBack.Restart();
+
     public string NotServingReason => _gate.NotServingReason;
 
     public bool IsSilent

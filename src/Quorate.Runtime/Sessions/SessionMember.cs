@@ -211,6 +211,7 @@ internal sealed class SessionMember(IFrontendFactory frontends) : IMemberKind
                 wake = Math.Min(wake, Math.Min(_peers.NextWake, _messages!.NextWake));
             if (Host is null)
                 return wake;
+            wake = Math.Min(wake, _member!.Health.Quorum.NextWake);
             return Math.Min(Math.Min(wake, _diskSpace!.NextWake), Math.Min(Partition.NextWake(0), _notifier!.NextWake));
         }
     }

@@ -33,6 +33,9 @@ internal interface IMemberWorld
     /// <summary>The quorum system.</summary>
     QuorumChoice Quorums => QuorumChoice.Majority;
 
+    /// <summary>Whether a majority of the listed members is enough to bootstrap.</summary>
+    bool FormWithQuorum => false;
+
     /// <summary>Whether members and clients announce their presence and watch each other.</summary>
     bool WatchesPeers => false;
 

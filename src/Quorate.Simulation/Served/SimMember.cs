@@ -360,6 +360,7 @@ internal sealed class SimMember : SimMachine, IFrontendFactory, IApplyObserver
             Release = _world.WatchesPeers ? "sim" : "",
             Protocol = GroupProtocol.Find(_world.Protocol, Agreement)!,
             Quorums = _world.Quorums,
+            FormWithQuorum = _world.FormWithQuorum,
             Peers = FrameFilter is null ? null : new PeerTap(Network, FrameFilter),
             Sessions = FrameLimits with
             {

@@ -8,7 +8,7 @@ namespace Quorate.Backups;
 
 /// <summary>
 /// Creates the data directory of a new cluster's first member from a backup (backup-format.md §3). It throws <see cref="StorageRefusal"/>
-/// for unsuitable settings and directories, and <see cref="InvalidDataException"/> for an unusable backup, before it writes anything.
+/// for unsuitable settings and directories, and <see cref="InvalidDataException"/> for an unusable backup, and then leaves nothing behind.
 /// </summary>
 /// <param name="settings">The valid settings with which the member will run.</param>
 internal sealed class ClusterRestore(QuorateOptions settings)
@@ -56,10 +56,43 @@ internal sealed class ClusterRestore(QuorateOptions settings)
         Target.EnsureEmpty();
     }
 
+    /// <summary>Restores a stream that is already open, and leaves it open.</summary>
+    public (BackupContents Contents, ulong ClusterId) Run(Stream backup) => Run(() => backup, leaveOpen: true);
+
     /// <summary>Reads a seekable stream twice: to verify it, and to restore it. Returns its contents and the new cluster's id.</summary>
-    public (BackupContents Contents, ulong ClusterId) Run(Stream backup)
+    /// <param name="open">Provides the stream once the directory is marked, which may take long.</param>
+    /// <param name="leaveOpen">Whether the caller disposes of the stream.</param>
+    public (BackupContents Contents, ulong ClusterId) Run(Func<Stream> open, bool leaveOpen = false)
     {
         Validate();
+        using var disk = new FileDisk(static () => { });
+        Target.Marker.Set(disk);
+        var held = disk.Lock(Target.Data);
+        bool hasBegun = false;
+        try
+        {
+            var backup = open();
+            using var owned = leaveOpen ? null : backup;
+            var contents = Verify(backup);
+            backup.Position = 0;
+            Target.Begin(disk);
+            hasBegun = true;
+            ulong cluster;
+            using (var store = new RestoredStore(this, contents))
+                cluster = store.Write(new BackupLoader(backup));
+            Target.Complete(disk);
+            return (contents, cluster);
+        }
+        finally
+        {
+            held.Dispose();
+            if (!hasBegun)
+                Target.Marker.Undo(disk);
+        }
+    }
+
+    private BackupContents Verify(Stream backup)
+    {
         var contents = BackupContents.Verify(backup);
         string protocol = ProtocolFor(contents);
         if (GroupProtocol.Find(protocol, new AgreementOptions())!.Keyed)
@@ -69,15 +102,6 @@ internal sealed class ClusterRestore(QuorateOptions settings)
             );
         if (settings.Protocol != BootstrapRecord.Raft && settings.Protocol != protocol)
             throw new StorageRefusal($"protocol: the restored cluster uses {protocol}, not {settings.Protocol}. Change the setting");
-        backup.Position = 0;
-        using var disk = new FileDisk(static () => { });
-        disk.CreateDirectory(Target.Data);
-        using var held = disk.Lock(Target.Data);
-        Target.Begin(disk);
-        ulong cluster;
-        using (var store = new RestoredStore(this, contents))
-            cluster = store.Write(new BackupLoader(backup));
-        Target.Complete(disk);
-        return (contents, cluster);
+        return contents;
     }
 }

@@ -21,8 +21,6 @@ internal sealed class FirstStart(IDisk disk, RestoreDirectory directory) : IDisp
     public static FirstStart? Begin(IDisk disk, QuorateOptions options)
     {
         var directory = new RestoreDirectory(options.Data);
-        if (File.Exists(directory.Incomplete))
-            throw new StorageRefusal($"the restore into {directory.Data} has not finished. Wait for it, or run `quorate restore` again");
         if (File.Exists(directory.Done))
             DeleteSeeds(disk, directory); // the first start may have been killed
         if (!File.Exists(directory.Pending))

@@ -1,3 +1,4 @@
+using Quorate.Hosting;
 using Quorate.Runtime.Bootstrap;
 using Quorate.Storage;
 using Quorate.Storage.FileSystem;
@@ -24,7 +25,9 @@ internal sealed class RestoreDirectory(string data)
     public string Data { get; } = Path.GetFullPath(data);
 
     /// <summary>Gets the marker of a restore that is running or was interrupted.</summary>
-    public string Incomplete => Path.Join(Data, "restore.incomplete");
+    public UnfinishedMarker Marker { get; } = UnfinishedMarker.OfRestore(data);
+
+    public string Incomplete => Marker.FilePath;
 
     /// <summary>Gets the marker of a complete restore that no member has served yet. It lists the seeds.</summary>
     public string Pending => Path.Join(Data, "restore.pending");
@@ -59,25 +62,25 @@ internal sealed class RestoreDirectory(string data)
         IdentityFile.Inspect(disk, Data, StorageLevel.Disk) ?? IdentityFile.Inspect(disk, Data, StorageLevel.Mapped);
 
     /// <summary>Throws <see cref="StorageRefusal"/> unless the directory is missing, empty, or left by an interrupted restore.</summary>
-    public void EnsureEmpty()
+    public void EnsureEmpty() => EnsureEmpty(wasInterrupted: File.Exists(Incomplete));
+
+    private void EnsureEmpty(bool wasInterrupted)
     {
         if (!Directory.Exists(Data))
             return;
-        string[] remains = File.Exists(Incomplete) ? [Path.GetFileName(Incomplete), .. s_folders] : [];
+        string[] remains = wasInterrupted ? s_folders : [];
         foreach (string name in new DirectoryInfo(Data).EnumerateFileSystemInfos().Select(static entry => entry.Name))
         {
-            if (name is "lost+found" or "lock" || remains.Contains(name))
+            if (name is "lost+found" or "lock" || name == Path.GetFileName(Incomplete) || remains.Contains(name))
                 continue;
             throw new StorageRefusal($"{Data} is not empty: it contains {name}. Move its contents away, or choose another directory");
         }
     }
 
-    /// <summary>Marks the directory as incomplete, and removes what an earlier attempt wrote. The caller holds its lock.</summary>
+    /// <summary>Removes what an earlier attempt wrote. The caller has marked the directory, and holds its lock.</summary>
     public void Begin(IDisk disk)
     {
-        EnsureEmpty();
-        disk.Open(Incomplete, create: true).Dispose();
-        disk.SyncDirectory(Data);
+        EnsureEmpty(wasInterrupted: !Marker.IsOwn);
         foreach (string folder in s_folders.Select(name => Path.Join(Data, name)).Where(Directory.Exists))
             Directory.Delete(folder, recursive: true);
         disk.CreateDirectory(Seeds);

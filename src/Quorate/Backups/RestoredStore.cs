@@ -44,7 +44,7 @@ internal sealed class RestoredStore : IEventLog, IDisposable
     /// <summary>Writes everything and closes the store. Returns the id of the new cluster.</summary>
     public ulong Write(BackupLoader loader)
     {
-        var formed = Open();
+        var formed = Open(ClusterOrigin.Of(loader.Header.ClusterId, loader.Root.Sessions.Configuration));
         if (_restore.AsRaft)
             loader.Root.Sessions.Table.ForgetOrderedState();
         uint usedEpoch = RecoveryEpochs.EpochOf(_restore.Above);
@@ -81,7 +81,7 @@ internal sealed class RestoredStore : IEventLog, IDisposable
             _diskFailure ??= text;
     }
 
-    private BootstrapRecord Open()
+    private BootstrapRecord Open(ClusterOrigin origin)
     {
         var settings = _restore.Settings;
         var protocol = _restore.ProtocolFor(_contents);
@@ -107,7 +107,7 @@ internal sealed class RestoredStore : IEventLog, IDisposable
             .Parse(settings.Quorums, EnsembleSettings.VotersOf(settings), out _)!
             .ApplyTo([.. members.Select(static m => new ConfiguredMember(new ReplicaId(m.Id), 0, true, m.Address))]);
         listed = ServerAgreement.Describe(listed, EnsembleSettings.Of(settings), settings.Compatibility.ConfigVersion);
-        var formed = new BootstrapRecord(1, NewCluster.WithOnlyVoter(listed, Self, Store.Identity.Directory), protocol);
+        var formed = new BootstrapRecord(1, NewCluster.WithOnlyVoter(listed, Self, Store.Identity.Directory), protocol) { Origin = origin };
         Store.Identity.Save(formed.ClusterId, formed.Encode(), formed: true);
         return formed;
     }

@@ -36,7 +36,12 @@ internal sealed class EventLogWriter(ILogger logger, int member)
     public async Task DrainAsync(EventLogQueue events)
     {
         await foreach (var logged in events.Reader.ReadAllAsync().ConfigureAwait(false))
-            Write(logged);
+        {
+            if (logged.Reached is { } reached)
+                reached.SetResult();
+            else
+                Write(logged);
+        }
         if (events.Dropped > 0)
             Write(
                 new TimedLogEvent(

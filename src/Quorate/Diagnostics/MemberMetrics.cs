@@ -81,6 +81,9 @@ internal sealed record MemberMetrics : LoopMetrics
     /// <summary>Gets how many members may fail while everything keeps serving; updated once a second.</summary>
     public int ClusterMayFail { get; init; } = -1;
     public bool SafeToStop { get; init; }
+
+    /// <summary>Gets whether members of another cluster answer in the member list.</summary>
+    public bool HasClusterConflict { get; init; }
     public long EmptiedPartitions { get; init; }
 
     public long UptimeMicros { get; init; }

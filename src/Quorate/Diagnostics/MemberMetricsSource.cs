@@ -85,6 +85,7 @@ internal sealed class MemberMetricsSource(Member member, MemberFrontends fronten
                 DataBytes = tree.DataBytes,
                 Frames = member.Mesh.FramesSent,
                 Refusals = member.Mesh.Refusals,
+                HasClusterConflict = member.ClusterConflict.Length > 0,
                 PeerBytes = member.Peers?.SentBytes ?? 0,
                 Messages = member.Messages?.Passed ?? 0,
                 MessagesLost = member.Messages?.Lost ?? 0,

@@ -12,6 +12,9 @@ public sealed record MemberStatus
     // Null when read from the JSON of an older release.
     private readonly string? _whyNotSafeToStop;
     private readonly string? _waitingFor;
+    private readonly string? _quorumLoss;
+    private readonly string? _clusterConflict;
+    private readonly IReadOnlyList<string>? _membershipWarnings;
     private readonly IReadOnlyList<int>? _withoutVote;
     private readonly IReadOnlyList<string>? _historyConflicts;
 
@@ -80,6 +83,27 @@ public sealed record MemberStatus
     {
         get => _waitingFor ?? "";
         init => _waitingFor = value;
+    }
+
+    /// <summary>Gets why the cluster has permanently lost its quorum and what to do next, or an empty string.</summary>
+    public string QuorumLoss
+    {
+        get => _quorumLoss ?? "";
+        init => _quorumLoss = value;
+    }
+
+    /// <summary>Gets which members of another cluster answer in this member's list and what to do about it, or an empty string.</summary>
+    public string ClusterConflict
+    {
+        get => _clusterConflict ?? "";
+        init => _clusterConflict = value;
+    }
+
+    /// <summary>Gets warnings about members that were started but never added, that do not reach each other, or that stay away.</summary>
+    public IReadOnlyList<string> MembershipWarnings
+    {
+        get => _membershipWarnings ?? [];
+        init => _membershipWarnings = value;
     }
 
     private readonly IReadOnlyList<string>? _memoryWarnings;

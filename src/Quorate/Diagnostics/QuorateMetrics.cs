@@ -98,6 +98,9 @@ public sealed class QuorateMetrics : IDisposable
             false,
             f => f.ClusterMayFail
         ),
+        new("quorate.cluster.conflict", "", "1 while members of another cluster answer in the member list", false, f =>
+            f.HasClusterConflict ? 1 : 0
+        ),
         new("quorate.member.safe_to_stop", "", "1 while this member can stop without making any group unavailable", false, f =>
             f.SafeToStop ? 1 : 0
         ),

@@ -180,6 +180,10 @@ internal sealed class MemberRunner : IAsyncDisposable
 
     private void Open()
     {
+        UnfinishedMarker.OfRestore(Options.Data).ThrowIfSet();
+        UnfinishedMarker.OfRecovery(Options.Data).ThrowIfSet();
+        if (!Options.Compatibility.Import)
+            UnfinishedMarker.OfImport(Options.Data).ThrowIfSet();
         _network = SocketNetwork.ForThisPlatform(EventLog);
         _disk = new FileDisk(_network.Wakeup.Signal);
         Import = new ImportStart(_disk, Options, EventLog).Run(ImportCancellation);

@@ -148,6 +148,8 @@ public abstract class PumpedGroup<TMember> : IServed, IRunnable, IMetricsSource
             Peer = member.PeerAddress,
             UptimeSeconds = _runner.UptimeSeconds,
             Version = QuorateVersion.Text,
+            ClusterConflict = member.ClusterConflict,
+            MembershipWarnings = [.. member.MembershipWarnings()],
             Members = [],
         };
     }

@@ -186,7 +186,7 @@ public sealed partial class QuorateMember : IServed
     public async Task<MemberStatus> StatusAsync(CancellationToken cancellationToken = default)
     {
         var (status, configuration) = await QueryAsync(
-                member => (Describe(member), member.Formed ? member.Sessions.Configuration : null),
+                member => (Describe(member), member.Formed ? member.KnownConfiguration : null),
                 cancellationToken
             )
             .ConfigureAwait(false);
@@ -439,6 +439,9 @@ public sealed partial class QuorateMember : IServed
             Members = MemberViews.Of(member, Http),
             Groups = GroupViews.Of(member, health),
             WaitingFor = member.Health.Readiness.WaitingFor,
+            QuorumLoss = member.Health.Quorum.Loss,
+            ClusterConflict = member.ClusterConflict,
+            MembershipWarnings = [.. member.MembershipWarnings().Append(member.Health.Quorum.Absence).OfType<string>()],
             ClusterMayFail = health.MayFail,
             SafeToStop = health.IsSafeToStop,
             WhyNotSafeToStop = health.UnsafeToStopReason,
@@ -467,6 +470,8 @@ public sealed partial class QuorateMember : IServed
             return "no cluster is formed yet";
         if (member.Status.OrdersRequests || !member.Status.Leader.IsNone)
             return null;
+        if (member.Health.Quorum.Loss is { Length: > 0 } loss)
+            return loss;
         var present = member.Sessions.Configuration;
         var self = member.Options.Self;
         if (present.Find(self) is null)

@@ -119,6 +119,7 @@ public sealed class RegisterGroup(QuorateOptions options, ILogger logger)
                 },
             Epoch = Kind.Group?.Epoch.Number ?? 0,
             Change = Kind.Activity,
+            QuorumLoss = Kind.QuorumLoss,
             Applied = state.AppliedIndex,
             Nodes = Kind.Count,
             DataBytes = state.Table.Bytes,

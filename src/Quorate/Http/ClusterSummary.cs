@@ -1,5 +1,6 @@
 using System.Globalization;
 using Quorate.Runtime.Health;
+using Quorate.Runtime.Membership;
 
 namespace Quorate.Http;
 
@@ -16,12 +17,12 @@ internal static class ClusterSummary
         if (s.Role == "removed")
             return (Error, "this member was removed from the cluster: stop it, or add it again");
         if (s.Role == "forming")
-            return Forming(s);
+            return s.MembershipWarnings is [var notAdmitted] ? (Warning, WithResources(s, notAdmitted)) : Forming(s);
         var missing = s.Members.Where(m => !m.Linked).ToArray();
         if (IsRingAlone(s))
             return RingAlone(s, missing);
         if (!s.Serving)
-            return (Error, WithResources(s, NotServing(s, missing)));
+            return (Error, WithResources(s, string.Join("; ", MembershipProblems(s).Prepend(NotServing(s, missing)))));
         string[] troubles = [.. Problems(s, missing)];
         if (troubles.Length > 0)
             return (Warning, string.Join("; ", troubles));
@@ -53,19 +54,44 @@ internal static class ClusterSummary
         string damage = s.Damaged > 0 ? $"; {Text(s.Damaged)} entries of this member's log are damaged" : "";
         if (s.HistoryConflicts.Count > 0)
             return ListFormat.JoinTruncated(s.HistoryConflicts, "; ") + found + damage;
+        if (s.ClusterConflict.Length > 0)
+            return $"this member is not serving, and {s.ClusterConflict}";
+        if (s.QuorumLoss.Length > 0)
+            return s.QuorumLoss + found + damage;
         if (s.Change.Length > 0)
             return $"this member is not serving: {s.Change}{found}{damage}";
         bool tooFew = s.MayFail < 0;
-        if (s.Leader == 0 && s.Term > 0)
-            return (tooFew ? $"no leader: {Needed(s)}" : "no leader: an election is under way") + found + damage;
+        if (s.Leader == 0 && NoLeader(s, tooFew) is { } reason)
+            return $"no leader: {reason}{found}{damage}";
         if (tooFew)
             return $"this member is not serving: {Needed(s)}{found}{damage}";
         if (s.WaitingFor == Runtime.Health.Readiness.OldLocks)
             return $"the cluster was restored or recovered, and waits for {s.WaitingFor}: do not restart this member{found}{damage}";
+        if (s.WaitingFor is OtherClusters.Locks or OtherClusters.FirstAnswers)
+            return $"this member is not serving yet: it waits for {s.WaitingFor}{found}{damage}";
+        if (s is { Role: "standalone", Commit: var commit } && commit <= s.Applied)
+            return $"this member is not serving yet: it is replaying its log{damage}";
         return s.Commit > s.Applied
             ? $"this member is not serving yet: it is {Text(s.Commit - s.Applied)} entries behind{found}{damage}"
             : $"this member is not serving: it has no contact with a leader that has a quorum{found}{damage}";
     }
+
+    /// <summary>Explains why there is no leader. It mentions an election only if nothing is known that could prevent one.</summary>
+    private static string? NoLeader(MemberStatus s, bool tooFew)
+    {
+        MemberView[] emptied = [.. s.Members.Where(m => m.Voter && s.WithoutVote.Contains(m.Id))];
+        if (emptied.Length > 0)
+            return $"{DescribeMembers(emptied)} came back without current data and cannot vote"
+                + (s.VotersNeeded is null ? "" : $"; {Needed(s)} with their data");
+        return s.Term == 0 ? null
+            : tooFew ? Needed(s)
+            : s.Damaged > 0
+                ? "damaged entries can prevent one. Start all members, and only as a last resort run `quorate members accept-loss`"
+            : "an election is under way";
+    }
+
+    private static IEnumerable<string> MembershipProblems(MemberStatus s) =>
+        s.MembershipWarnings.Count == 0 ? [] : [ListFormat.JoinTruncated(s.MembershipWarnings, "; ")];
 
     private static string Needed(MemberStatus s) =>
         s.VotersNeeded is { } needed
@@ -76,8 +102,12 @@ internal static class ClusterSummary
     {
         if (s.HistoryConflicts.Count > 0)
             yield return ListFormat.JoinTruncated(s.HistoryConflicts, "; ");
+        if (s.ClusterConflict.Length > 0)
+            yield return s.ClusterConflict;
         if (missing.Length > 0)
             yield return Missing(s, missing) + Tolerance(s);
+        foreach (string problem in MembershipProblems(s))
+            yield return problem;
         if (FullDisks(s) is { } full)
             yield return full;
         foreach (string warning in s.MemoryWarnings.Concat(s.ResourceWarnings))

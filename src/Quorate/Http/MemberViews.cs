@@ -13,7 +13,7 @@ internal static class MemberViews
     public static IReadOnlyList<MemberView> Of(Member member, string ownHttp)
     {
         var configured = member.Formed
-            ? member.Sessions.Configuration.Members
+            ? member.KnownConfiguration.Members
             : [.. member.Options.Members.Select(m => new ConfiguredMember(m.Id, 0, true, m.Address))];
         return [.. configured.Select(m => m.Id == member.Options.Self ? ForSelf(member, m, ownHttp) : ForPeer(member, m))];
     }

@@ -113,6 +113,15 @@ public class ClusterSummaryTests
         AssertSummary("error", "no leader: an election is under way", Leaderless(View(1), View(2), View(3)));
         AssertSummary(
             "error",
+            "no leader: member 2 came back without current data and cannot vote; 2 of 3 voters must be running with their data; "
+                + "member 3 is missing since 18:15:33 UTC",
+            Leaderless(View(1), View(2), View(3, linked: false)) with
+            {
+                WithoutVote = [2],
+            }
+        );
+        AssertSummary(
+            "error",
             "no leader: too few voters can be reached; members 2 and 3 are missing since 18:15:33 UTC",
             Leaderless(View(1), View(2, linked: false), View(3, linked: false)) with
             {
@@ -122,7 +131,8 @@ public class ClusterSummaryTests
         );
         AssertSummary(
             "error",
-            "no leader: an election is under way; 3 entries of this member's log are damaged",
+            "no leader: damaged entries can prevent one. Start all members, and only as a last resort run `quorate members accept-loss`; "
+                + "3 entries of this member's log are damaged",
             Leaderless(View(1), View(2), View(3)) with
             {
                 Damaged = 3,

@@ -54,6 +54,33 @@ public sealed class ImportStartTests
     }
 
     [Fact]
+    public async Task A_directory_is_marked_during_an_import_and_is_then_not_served_without_it()
+    {
+        await using var cluster = SampleData.CreateCluster();
+        SampleServer.Write(cluster.PathOf("1"));
+        var options = Importing(cluster, 1, "");
+        string marker = Path.Join(options.Data, "import.incomplete");
+        var log = new MarkerLog(marker);
+        using (var disk = new Storage.FileSystem.FileDisk(static () => { }))
+            new DirectoryImport(disk, options, log, CancellationToken.None).Run();
+        Assert.True(log.WasMarked);
+        Assert.False(File.Exists(marker));
+
+        File.WriteAllText(marker, ""); // as after a kill
+        Restores.AssertStartFails(cluster, new QuorateOptions { Data = options.Data, ZooKeeper = "127.0.0.1:0" }, "the import into");
+
+        await cluster.WaitUntilReadyAsync(cluster.Start(options));
+        Assert.False(File.Exists(marker));
+    }
+
+    private sealed class MarkerLog(string marker) : IEventLog
+    {
+        public bool WasMarked { get; private set; }
+
+        public void Log(LogEvent kind, int level, string text) => WasMarked |= text.StartsWith("importing") && File.Exists(marker);
+    }
+
+    [Fact]
     public async Task An_imported_cluster_supports_groups_backups_and_new_members()
     {
         await using var cluster = SampleData.CreateCluster();

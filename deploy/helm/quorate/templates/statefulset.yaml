@@ -15,6 +15,8 @@ spec:
     start: 1
   # The default policy would deadlock: the first member needs the others to become ready.
   podManagementPolicy: Parallel
+  # A replaced pod has a new address, and DNS caches keep the old one for 30 s.
+  minReadySeconds: 35
   selector:
     matchLabels: {{- include "quorate.selector" . | nindent 6 }}
   template:

@@ -1,4 +1,5 @@
 using Quorate.Runtime.Health;
+using Quorate.Runtime.Membership;
 using static Quorate.Http.ClusterSummary;
 
 namespace Quorate.Http.Overview;
@@ -27,10 +28,14 @@ internal static class ClusterAdvice
         var s = snapshot.Status;
         MemberView[] missing = [.. s.Members.Where(static m => !m.Linked)];
         if (s.Role == "forming")
-            return [Forming(missing)];
-        var absent = missing.Select(m => Missing(s, m));
+            return [s.MembershipWarnings.Count > 0 ? Membership(s) : Forming(missing)];
+        var absent = missing.Select(m => Missing(s, m)).Concat(s.MembershipWarnings.Count > 0 ? [Membership(s)] : []);
         if (s.HistoryConflicts.Count > 0)
             return absent.Prepend(HistoryConflict(s)).Concat(s.Serving ? OfReplicas(s).Concat(GroupAdvice.Of(s)) : []);
+        if (s.ClusterConflict.Length > 0)
+            return [Conflict(s)];
+        if (s.QuorumLoss.Length > 0)
+            return [DataLost(s)];
         if (snapshot.SpareVoters < 0)
             return [NoQuorum(s, missing)];
         return s.Serving ? absent.Concat(OfReplicas(s)).Concat(GroupAdvice.Of(s)) : absent.Prepend(NotServing(s, missing));
@@ -80,6 +85,36 @@ internal static class ClusterAdvice
                         + "data directory of any other member."
                 ),
             ]
+        );
+
+    private static Advice Conflict(MemberStatus s) =>
+        new(
+            "two-clusters",
+            s.Serving ? Warning : Error,
+            "Two clusters answer in one member list",
+            "backup.md#two-clusters-in-one-member-list",
+            [
+                new($"{Capitalize(s.ClusterConflict)}."),
+                new("Copy a data directory before you empty it. It may hold writes that the other cluster lacks."),
+            ]
+        );
+
+    private static Advice Membership(MemberStatus s) =>
+        new(
+            "membership",
+            Warning,
+            "Not all running members are connected to the cluster",
+            Problems,
+            [.. s.MembershipWarnings.Select(static warning => new AdviceStep($"{Capitalize(warning)}."))]
+        );
+
+    private static Advice DataLost(MemberStatus s) =>
+        new(
+            "data-lost",
+            Error,
+            "The quorum is permanently lost: too many members came back without their data",
+            LostMachines,
+            [new("Do not empty any data directory. If a member's old disk still exists, start that member with it."), LastResort(s)]
         );
 
     private static Advice NoQuorum(MemberStatus s, MemberView[] missing) =>
@@ -167,6 +202,8 @@ internal static class ClusterAdvice
             return "the host name does not resolve. Repair DNS, or correct the address in --members.";
         if (Has("certificate") || Has("TLS"))
             return "TLS fails. All members need valid certificates from a CA that the others trust.";
+        if (Has("a second member"))
+            return "two processes use this member's ID. Stop one of them, and never start a member on a copy of a data directory.";
         if (Has("refuses") || Has("cluster"))
             return "the link is refused. Compare the cluster ID, data directory and member list on both sides. Their logs give the reason.";
         return "check that the process is running and reachable. If it has stopped, start it with its usual command.";
@@ -176,19 +213,14 @@ internal static class ClusterAdvice
     {
         if (s.WaitingFor == Readiness.OldLocks)
             return OldLocks();
-        if (s.Leader == 0 && s.Members.Count(m => m.Voter && !s.WithoutVote.Contains(m.Id)) < s.VotersNeeded)
-        {
-            return new Advice(
-                "data-lost",
-                Error,
-                "Too many members came back without their data",
-                LostMachines,
-                [new("Do not empty any data directory. If a member's old disk still exists, start that member with it."), LastResort(s)]
-            );
-        }
         string wait =
             IsRingAlone(s) ? "The members are forming a new ring, which usually takes a few seconds."
             : s.Change.Length > 0 ? $"{Capitalize(s.Change)}."
+            : s.WaitingFor == OtherClusters.Locks ? $"The member waits for {s.WaitingFor}, which takes 40 s by default."
+            : s.Leader == 0 && s.WithoutVote.Count > 0
+                ? "Members that came back without their data cannot vote. Do not empty any data directory."
+            : s.Leader == 0 && s.Damaged > 0
+                ? "Damaged entries can prevent a leader. Start all members, so that one with an intact log leads."
             : s.Leader == 0 ? "Enough voters are connected. An election usually takes a few seconds."
             : "The member serves again when it has caught up with a leader that has a quorum. Clients can use the other members meanwhile.";
         string check = missing.Length > 0 ? "bring back the missing members, and check" : "check";

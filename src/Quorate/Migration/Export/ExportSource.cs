@@ -27,6 +27,7 @@ internal sealed record ExportSource(
     /// </summary>
     public static ExportSource ReadMember(IDisk disk, string directory, StorageLevel? level)
     {
+        Hosting.UnfinishedMarker.OfRestore(directory).ThrowIfSet();
         var options = Survivor.Find(disk, directory, level);
         using var held = Hold(disk, options);
         var machine = new PartitionStateMachine(views: CatalogedViews.Instance);

@@ -1,5 +1,6 @@
 using System.Diagnostics;
 using Quorate.Doors;
+using Quorate.Hosting;
 using Quorate.Migration.Files;
 using Quorate.Runtime.Bootstrap;
 using Quorate.Runtime.Memory;
@@ -25,9 +26,26 @@ internal sealed class DirectoryImport(IDisk disk, QuorateOptions options, IEvent
 
     public ImportedState Run()
     {
+        EnsureStopped();
+        var marker = UnfinishedMarker.OfImport(_data);
+        marker.Set(disk);
+        try
+        {
+            var state = Import();
+            marker.Clear(disk);
+            return state;
+        }
+        catch
+        {
+            marker.Undo(disk);
+            throw;
+        }
+    }
+
+    private ImportedState Import()
+    {
         var dataDir = _settings.DataDir;
         var dataLogDir = _settings.DataLogDir;
-        EnsureStopped();
         using var held = LockAndClean();
         ulong signature = ImportReceipt.SignatureOf(dataDir, dataLogDir);
         var state =

@@ -1,0 +1,185 @@
+using System.Globalization;
+using Quorate.Protocols.Quorums;
+using Quorate.Storage;
+
+namespace Quorate.Runtime.Health;
+
+/// <summary>
+/// Logs and describes what to do when no leader can be elected, because voters returned without their data (storage.md §5) or remain
+/// unreachable. The advice matters, because the operator may be about to delete the last copy.
+/// </summary>
+internal sealed class QuorumMonitor(Member member)
+{
+    /// <summary>
+    /// How long there must be no leader before the quorum is reported lost. The known configuration may be outdated, and a leader would
+    /// bring the newer one.
+    /// </summary>
+    private const long LostMicros = 5_000_000;
+
+    /// <summary>How long voters must be unreachable before advice is given.</summary>
+    private const long AwayMicros = 60_000_000;
+
+    private Lasting _lost = new(LostMicros);
+    private Lasting _away = new(AwayMicros);
+    private bool _lostLogged;
+    private bool _awayLogged;
+
+    public long NextWake => Math.Min(_lost.NextWake, _away.NextWake);
+
+    /// <summary>
+    /// Gets why the quorum is permanently lost and the next step, or an empty string. A member without data knows only the initial
+    /// configuration, so it cannot tell while a voter is unreachable.
+    /// </summary>
+    public string Loss =>
+        _lost.HasLasted && (HoldsData || Voters.All(IsReachable))
+            ? $"the quorum is permanently lost: {Named(Voters.Where(IsUnusable))} came back without current data, and the remaining voters "
+                + $"are too few. Do not empty any data directory. {NextStep}"
+            : "";
+
+    /// <summary>Gets what to do if too many voters have been unreachable for a long time, or <see langword="null"/>.</summary>
+    public string? Absence =>
+        _away.HasLasted && !IsInMemory && !IsByzantine
+            ? "start the missing members. If they are permanently lost, so is the quorum: only then run "
+                + "`quorate recover --data DIR` at the stopped member that has the newest data"
+            : null;
+
+    private ClusterConfiguration Configuration
+    {
+        get
+        {
+            var known = member.KnownConfiguration;
+            Mutants.Swap(Mutant.LossJudgedByAppliedConfiguration, ref known, member.Sessions.Configuration);
+            return known;
+        }
+    }
+
+    private IEnumerable<ConfiguredMember> Voters => Configuration.Members.Where(static m => m.Voter);
+
+    private IEnumerable<ConfiguredMember> OtherVoters => Voters.Where(m => m.Id != member.Options.Self);
+
+    private bool HoldsData => Configuration.IsVoter(member.Options.Self, member.Store.Identity.Directory);
+
+    private bool IsInMemory => member.Store.Identity.Level == StorageLevel.Memory;
+
+    private bool IsByzantine => Configuration.Rule.Kind == QuorumKind.Byzantine;
+
+    private string NextStep
+    {
+        get
+        {
+            if (IsInMemory)
+                return "The data is in memory only. To start over, stop all members and then start them again";
+            string intact = Named(Voters.Where(m => !IsUnusable(m)));
+            return "If the newest disk of such a member still exists, start the member with it. Otherwise, "
+                + (
+                    IsByzantine || intact.Length == 0
+                        ? "restore a backup"
+                        : $"stop the member that has the newest data ({intact}), and run `quorate recover --data DIR` there"
+                );
+        }
+    }
+
+    public void Poll(Instant now)
+    {
+        // Some protocols follow a member before it has won, so knowing a leader is not enough.
+        bool isLeaderless =
+            !member.Serving && now.Micros >= member.Status.MayServeUntilMicros && !member.Links.MayHaveQuorum(member.Status.Leader);
+        bool isLost = _lost.Update(now, isLeaderless && !HasQuorum(static (monitor, m) => !monitor.IsUnusable(m)));
+        if (isLost && !_lostLogged && !HasQuorum(static (monitor, m) => !monitor.HasLost(m)))
+        {
+            _lostLogged = true;
+            member.Notes.Log(LogEvent.GroupLost, 3, TextOfLoss());
+        }
+        bool isAway = _away.Update(now, isLeaderless && !isLost && !HasQuorum(static (monitor, m) => monitor.IsReachable(m)));
+        if (isAway && !_awayLogged)
+            member.Notes.Log(LogEvent.Waiting, 2, TextOfAbsence());
+        _awayLogged = isLeaderless && (_awayLogged || isAway);
+    }
+
+    private bool HasQuorum(Func<QuorumMonitor, ConfiguredMember, bool> counts) =>
+        Membership.Membership.HasQuorum(Configuration, new Counted(this, counts));
+
+    private bool IsReachable(ConfiguredMember m) => member.DirectoryOf(m.Id) != 0;
+
+    /// <summary>Determines whether a member returned with a different directory than the recorded one.</summary>
+    private bool HasLost(ConfiguredMember m) => member.DirectoryOf(m.Id) is not 0 and var now && m.Directory != 0 && now != m.Directory;
+
+    private bool IsUnusable(ConfiguredMember m) => HasLost(m) || member.Health.Survey.HasOlderCopy(m.Id);
+
+    private string TextOfLoss()
+    {
+        string gone = Named(OtherVoters.Where(HasLost));
+        string here = Named(OtherVoters.Where(m => member.DirectoryOf(m.Id) == m.Directory));
+        if (!HoldsData)
+        {
+            string advice =
+                here.Length == 0
+                    ? "Do not empty any other data directory"
+                    : $"The data is still at {here}: do not empty the data directory there. The log output there says what to do next";
+            return $"group lost: this member{(gone.Length == 0 ? "" : " and " + gone)} came back without data, and the remaining voters "
+                + $"are not a quorum. {advice}";
+        }
+        int left = Configuration.VoterCount - OtherVoters.Count(HasLost);
+        string begin =
+            $"group lost: {gone} came back without data, and only {left} of {Configuration.VoterCount} voters "
+            + $"{(left == 1 ? "has" : "have")} data. This member still holds the data up to entry {Last}: ";
+        return begin
+            + (
+                IsInMemory
+                    ? "it is in memory only (storage level 'memory') and cannot be recovered. To start over, stop all "
+                        + "members and then start them again"
+                    : $"copy {member.Store.DataDirectory} before you do anything else. If you still have the old disk "
+                        + $"of a member that lost its data, restore that disk and start the member. Otherwise, {RecoveryAdvice}"
+            );
+    }
+
+    private string TextOfAbsence()
+    {
+        var away = OtherVoters.Where(m => !IsReachable(m)).ToList();
+        return $"there is no leader: {Named(away, withAddress: true)} cannot be reached, which leaves "
+            + $"{Configuration.VoterCount - away.Count} of {Configuration.VoterCount} voters, too few for a quorum. "
+            + "Start the missing members. "
+            + (
+                HoldsData && !IsInMemory
+                    ? $"This member holds the data up to entry {Last}. Do the following only if the missing members are permanently lost: "
+                        + $"copy {member.Store.DataDirectory}, then {RecoveryAdvice}"
+                    : ""
+            );
+    }
+
+    private string RecoveryAdvice =>
+        IsByzantine
+            ? "replace the lost members: quorate members approve"
+            : $"stop this member and form a new cluster from its data: quorate recover --data {member.Store.DataDirectory}";
+
+    private string Last => member.Store.Journal.Partition(0).Map.Last.ToString(CultureInfo.InvariantCulture);
+
+    private static string Named(IEnumerable<ConfiguredMember> members, bool withAddress = false)
+    {
+        var names = members
+            .Select(m => m.Id.Value.ToString(CultureInfo.InvariantCulture) + (withAddress ? $" ({m.Address})" : ""))
+            .ToList();
+        return names.Count == 0 ? "" : (names.Count == 1 ? "member " : "members ") + string.Join(", ", names);
+    }
+
+    private readonly struct Counted(QuorumMonitor monitor, Func<QuorumMonitor, ConfiguredMember, bool> counts) : IVoterValues
+    {
+        public long ValueOf(ConfiguredMember voter) => counts(monitor, voter) ? 1 : 0;
+    }
+
+    /// <summary>Tracks whether a condition has held without interruption for some time.</summary>
+    private struct Lasting(long micros)
+    {
+        private long _due = Instant.Never;
+
+        public bool HasLasted { get; private set; }
+
+        public readonly long NextWake => HasLasted ? Instant.Never : _due;
+
+        public bool Update(Instant now, bool holds)
+        {
+            _due = holds ? Math.Min(_due, now.Micros + micros) : Instant.Never;
+            return HasLasted = now.Micros >= _due;
+        }
+    }
+}

@@ -1,0 +1,58 @@
+namespace Quorate.Transport;
+
+/// <summary>Decides whether a handshake may become a link, and words the refusals. README.md lists the rules.</summary>
+internal static class HandshakeRules
+{
+    public static bool AreDifferentClusters(ulong first, ulong second) => first != 0 && second != 0 && first != second;
+
+    /// <summary>Returns why a member refuses a hello, or the default value if its identity allows the link.</summary>
+    public static (RefusalReason Reason, string Text) ValidateHello(MeshIdentity own, in HandshakeMessage theirs)
+    {
+        int self = own.Self.Value;
+        if (theirs.Format > own.FormatNumber)
+            return (RefusalReason.NewerFormat, $"it uses format {theirs.Format}, but member {self} supports at most {own.FormatNumber}");
+        if (theirs.Id == own.Self)
+            return (
+                RefusalReason.DuplicateId,
+                theirs.Directory == own.Directory
+                    ? "it dialed its own address"
+                    : $"it has the same id as member {self} but a different data directory"
+            );
+        if (theirs.Target != own.Self)
+            return (
+                RefusalReason.WrongTarget,
+                $"it dialed member {theirs.Target.Value}, but reached member {self}: the member lists differ"
+            );
+        return AreDifferentClusters(own.ClusterId, theirs.Cluster)
+            ? (RefusalReason.OtherCluster, "it " + DescribeClusters(own, theirs))
+            : default;
+    }
+
+    /// <summary>Returns why a response is not that of the dialed member, or <see langword="null"/>.</summary>
+    public static string? ValidateWelcome(MeshIdentity own, Peer peer, in HandshakeMessage theirs) =>
+        theirs.Format > own.FormatNumber ? $"uses format {theirs.Format}, but this member supports at most {own.FormatNumber}"
+        : theirs.Id != peer.Id ? $"was expected at {peer.Address}, but member {theirs.Id.Value} answered: the member lists differ"
+        : AreDifferentClusters(own.ClusterId, theirs.Cluster) ? DescribeClusters(own, theirs)
+        : null;
+
+    /// <summary>
+    /// Finds the incoming link of another process with the same member id that has sent recently. There is no such rival if the new process
+    /// is the one that answers at the member's address.
+    /// </summary>
+    public static IncomingLink? FindRival(Peer? peer, in HandshakeMessage theirs, long now)
+    {
+        if (peer?.In is not { } other || now - other.LastReceivedAt >= LinkLimits.DuplicateMicros)
+            return null;
+        var process = (theirs.Directory, theirs.Run);
+        bool isDialed = peer.IsEstablished && (peer.Out!.Directory, peer.Out.Run) == process;
+        return isDialed || (other.Sender.Directory, other.Run) == process ? null : other;
+    }
+
+    public static string DescribeDuplicate(MeshIdentity own, ReplicaId id, bool isCopy) =>
+        $"a second member {id.Value}, with {(isCopy ? "a copy of the same" : "a different")} data directory, "
+        + $"is already connected to member {own.Self.Value}";
+
+    /// <summary>The text ends with the own cluster id, which <see cref="Refusal"/> relies on for the refusals of older releases.</summary>
+    private static string DescribeClusters(MeshIdentity own, in HandshakeMessage theirs) =>
+        $"belongs to cluster {theirs.Cluster:x16}, but member {own.Self.Value} belongs to cluster {own.ClusterId:x16}";
+}

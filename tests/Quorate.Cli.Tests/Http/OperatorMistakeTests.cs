@@ -1,0 +1,74 @@
+namespace Quorate.Cli.Tests.Http;
+
+/// <summary>Tests what the status of real members says after an operator's mistake.</summary>
+[Trait("Tier", "Slow")]
+public sealed class OperatorMistakeTests
+{
+    [Fact]
+    public async Task The_loss_of_a_majority_is_never_called_an_election()
+    {
+        await using var cluster = await EmbeddedCluster.StartAsync(3);
+        await cluster[2].StopAsync();
+        await cluster[3].StopAsync();
+        await cluster.WaitForStatusAsync(1, static s => s is { Serving: false, Leader: 0 });
+        foreach (int id in new[] { 2, 3 })
+        {
+            Directory.Delete(cluster[id].Options.Data, recursive: true);
+            cluster.Start(cluster[id].Options);
+        }
+
+        foreach (int id in new[] { 1, 2, 3 })
+        {
+            var status = await cluster.WaitForStatusAsync(id, static s =>
+            {
+                Assert.DoesNotContain("election", s.Summary);
+                return s.QuorumLoss.Length > 0;
+            });
+            Assert.Matches("^the quorum is permanently lost: members 2, 3 .*quorate recover", status.Summary);
+        }
+    }
+
+    [Fact]
+    public async Task A_member_that_was_never_added_and_its_cluster_name_the_command()
+    {
+        await using var cluster = new EmbeddedCluster();
+        string list = EmbeddedCluster.MemberList(1, 2);
+        await cluster.WaitUntilReadyAsync(cluster.Start(cluster.Options("1", 1, list.Split(',')[0])));
+
+        cluster.Start(cluster.Options("2", 2, list));
+
+        foreach (int id in new[] { 1, 2 })
+            await cluster.WaitForStatusAsync(id, s => s.Summary.Contains($"`quorate members add 2 {list.Split('=')[^1]}`"));
+    }
+
+    [Fact]
+    public async Task The_status_of_members_of_two_clusters_fails()
+    {
+        await using var first = await ProcessCluster.StartAsync(1);
+        await using var second = await ProcessCluster.StartAsync(1);
+
+        var result = TestedCommand.Run("status", "--servers", $"{first.Servers},{second.Servers}");
+
+        Assert.Equal(1, result.Code);
+        Assert.Contains("these members belong to different clusters", result.Error);
+    }
+
+    [Fact]
+    public async Task Flushing_the_log_waits_for_the_events_before_it_and_never_for_a_full_queue()
+    {
+        var events = new Hosting.EventLogQueue();
+        var logger = new Microsoft.Extensions.Logging.Testing.FakeLogger();
+        events.Log(LogEvent.Started, 1, "first");
+        var flushed = events.FlushAsync();
+        for (int i = 2; i < Hosting.EventLogQueue.Capacity; i++)
+            events.Log(LogEvent.Protocol, 1, "later");
+
+        Assert.True(events.FlushAsync().IsCompleted);
+        Assert.False(flushed.IsCompleted);
+        events.End();
+        await new Hosting.EventLogWriter(logger, 1).DrainAsync(events);
+
+        Assert.True(flushed.IsCompleted);
+        Assert.Equal(Hosting.EventLogQueue.Capacity - 1, logger.Collector.Count);
+    }
+}

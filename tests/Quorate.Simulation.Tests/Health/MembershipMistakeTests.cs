@@ -1,0 +1,123 @@
+using Quorate.Runtime.Health;
+using Quorate.Runtime.Membership;
+using static Quorate.Simulation.Tests.Health.MaintenanceSimulation;
+
+namespace Quorate.Simulation.Tests.Health;
+
+/// <summary>Tests members that were never added, were copied or emptied, or do not reach each other.</summary>
+[Trait("Tier", "Slow")]
+public class MembershipMistakeTests
+{
+    [Theory, InlineData(true), InlineData(false)]
+    public void Members_that_were_never_added_name_the_command(bool isListed)
+    {
+        var cluster = new OperatedCluster(3);
+        cluster.List(1, 1);
+        cluster.StartReady(1);
+        cluster.Kill(1);
+        cluster.List(1, isListed ? [] : [1]);
+        cluster.Start();
+
+        string command = $"`quorate members add 2 {cluster[2].PeerAddress}`";
+        bool Advises(int id) =>
+            cluster[id].Member.MembershipWarnings().Any(w => w.Contains(command))
+            && cluster.LogLines.Exists(line => line.Contains($" n{id} ") && line.Contains(command));
+        cluster.Until(() => Advises(1) && Advises(2), "both sides name the command");
+        cluster.Change(MembershipChange.Add, 2);
+
+        cluster.Until(() => IsReady(cluster[2]), "the member has joined");
+        Assert.False(Advises(1) || Advises(2));
+    }
+
+    [Theory, InlineData("raft"), InlineData("zab"), FullData("multi-paxos"), FullData("totem")]
+    public void All_members_name_the_loss_of_a_majority(string protocol)
+    {
+        var cluster = new OperatedCluster(3, protocol);
+        cluster.StartReady();
+        cluster.Kill(2, 3);
+        cluster.Wipe(2, 3);
+        cluster.Start(2);
+        cluster.Keep(() => cluster[1].Member.Health.Quorum.Loss == "", "AbsenceIsNoLoss", 10_000_000);
+
+        cluster.Start(3);
+
+        cluster.Until(() => cluster.Members.All(static m => m.Member.Health.Quorum.Loss != ""), "all members name the loss");
+        Assert.All(cluster.Members, static m =>
+            Assert.Matches("permanently lost: members 2, 3 .*member 1.*quorate recover", m.Member.Health.Quorum.Loss)
+        );
+    }
+
+    [Fact]
+    public void A_restarted_survivor_judges_the_loss_by_the_configuration_in_its_log()
+    {
+        var cluster = new OperatedCluster(2);
+        cluster.List(1, 1);
+        cluster.StartReady(1);
+        cluster.Change(MembershipChange.Add, 2);
+        cluster.StartReady(2);
+        cluster.Change(MembershipChange.Promote, 2);
+        cluster.Kill();
+        cluster.Start(1);
+        cluster.Until(() => cluster[1].Member.Health.Quorum.Absence is not null, "the member advises on the absence", 70_000_000);
+        cluster.Wipe(2);
+
+        cluster.Start(2);
+
+        cluster.Until(() => cluster[1].Member.Health.Quorum.Loss != "", "the survivor names the loss");
+    }
+
+    [Fact]
+    public void A_second_process_on_a_copy_of_a_directory_does_not_displace_the_member()
+    {
+        var cluster = new OperatedCluster(3);
+        cluster.StartReady();
+        cluster.Run(2_000_000);
+        ulong directory = cluster[2].Directory;
+
+        cluster.AddTwin(2, cluster[2].Disk.Copy(7)).Start();
+
+        cluster.Keep(() => cluster.Members.All(IsReady), "OriginalKeepsServing", 10_000_000);
+        Assert.Equal(directory, cluster[2].Member.Store.Identity.Directory);
+        Assert.Contains(cluster.LogLines, static line => line.Contains("a second member 2, with a copy of the same data directory"));
+    }
+
+    /// <summary>The restarted follower and the other follower cannot reach each other, as with an outdated DNS answer.</summary>
+    [Theory, InlineData(true), InlineData(false)]
+    public void A_missing_link_delays_readiness_for_a_bounded_time_and_makes_the_leader_unsafe_to_stop(bool heals)
+    {
+        var cluster = new OperatedCluster(3);
+        cluster.StartReady();
+        var leader = cluster.Members.Single(static m => m.Member.Sessions.Leading);
+        int[] followers = [.. cluster.Members.Where(m => m != leader).Select(static m => m.Number)];
+        var restarted = cluster[followers[0]];
+        cluster.Kill(restarted.Number);
+        cluster.Separate(cluster[followers[0]], cluster[followers[1]]);
+        cluster.Start(restarted.Number);
+        cluster.Until(() => restarted.Member.Serving, "the follower serves");
+
+        cluster.Keep(() => !IsReady(restarted), "ReadyHasLinks", heals ? 10_000_000 : Readiness.AllLinksMicros - 10_000);
+        Assert.Contains("not a connected quorum", ClusterHealth.Of(leader.Member).UnsafeToStopReason);
+
+        Assert.Contains("do not reach each other", Assert.Single(leader.Member.MembershipWarnings()));
+        if (heals)
+            cluster.Fabric.Heal();
+
+        cluster.Until(() => IsReady(restarted) && ClusterHealth.Of(leader.Member).IsSafeToStop == heals, "the wait ends", 3_000_000);
+    }
+
+    [Fact]
+    public void A_member_is_safe_to_stop_if_some_quorum_of_the_others_is_connected()
+    {
+        var cluster = new OperatedCluster(5);
+        cluster.StartReady();
+        int leader = cluster.Members.Single(static m => m.Member.Sessions.Leading).Number;
+        int[] others = [.. Enumerable.Range(1, 5).Where(id => id != leader)];
+
+        cluster.Separate(cluster[others[0]], cluster[others[1]]);
+        cluster.Until(() => cluster[leader].Member.MembershipWarnings().Any(), "the leader knows of the missing link");
+        Assert.True(ClusterHealth.Of(cluster[leader].Member).IsSafeToStop);
+        cluster.Separate(cluster[others[2]], cluster[others[3]]);
+
+        cluster.Until(() => !ClusterHealth.Of(cluster[leader].Member).IsSafeToStop, "no three of the others reach each other");
+    }
+}
