@@ -139,13 +139,21 @@ public abstract class DirectClientTests(PbftProcesses pbft)
     public async Task A_canceled_write_cannot_take_effect_after_the_next_call()
     {
         var held = new TaskCompletionSource<PbftMessage>(TaskCreationOptions.RunContinuationsAsynchronously);
+        var isFenced = new TaskCompletionSource();
+        bool readWasFirst = false;
         using var ports = pbft.InFrontOfAll(c =>
             c.Serve(request =>
             {
                 if (KindOf(request) == DirectKind.Write)
+                {
                     held.TrySetResult(request);
-                else
-                    c.Send(c.Forward(request));
+                    return;
+                }
+                if (request is ClientRead && !isFenced.Task.IsCompleted)
+                    readWasFirst = true;
+                if (held.Task.IsCompleted && ReplyTo(request, []).Sequence > ReplyTo(held.Task.Result, []).Sequence)
+                    isFenced.TrySetResult();
+                c.Send(c.Forward(request));
             })
         );
         await using var client = pbft.Connect(ports.Servers);
@@ -156,6 +164,7 @@ public abstract class DirectClientTests(PbftProcesses pbft)
         await cancellation.CancelAsync();
         Assert.Equal(cancellation.Token, (await Assert.ThrowsAnyAsync<OperationCanceledException>(() => write)).CancellationToken);
         Assert.Null(await client.GetAsync(path));
+        Assert.False(readWasFirst, "an unordered read preceded the request that prevents the write");
 
         using var keys = new Runtime.Signatures.Cryptography.ClientKeys(pbft.Group);
         using var primary = new Lab.Bench.DirectMember(new Address("127.0.0.1", pbft.Cluster.Leader().Port), keys, 1);
@@ -373,6 +382,24 @@ public sealed class OrderedDirectClientTests(PbftProcesses pbft) : DirectClientT
 [Trait("Category", "Exclusive")]
 public sealed class FastReadDirectClientTests(FastReadProcesses pbft) : DirectClientTests(pbft), IClassFixture<FastReadProcesses>
 {
+    [Fact]
+    public async Task Members_answer_a_read_without_ordering_it()
+    {
+        using var ports = Pbft.InFrontOfAll(static c =>
+            c.Serve(request =>
+            {
+                if (request is ClientRead)
+                    c.Send(c.Forward(request));
+            })
+        );
+        var options = Pbft.Options(ports.Servers);
+        options.OperationTimeout = TimeSpan.FromMilliseconds(300);
+        await using var client = QuorateDirectClient.Create(options);
+        await using var writer = Pbft.Connect();
+        string path = await writer.CreateAsync(Pbft.NewPath(), new byte[1]);
+        await Wait.UntilAsync(async () => await Record.ExceptionAsync(() => client.GetAsync(path)) is null);
+    }
+
     [Fact]
     public async Task An_outdated_keys_file_is_reported()
     {

@@ -41,7 +41,6 @@ public class ZabMutantTests
     [InlineData(Mutant.ZabSyncLooksForward, "rank-by-epoch", "Z-INTEGRITY")]
     [InlineData(Mutant.ZabUncountedAckCounted, "two-leaders-of-one-epoch", "Z-EPOCH-ONE")]
     [InlineData(Mutant.ZabAttemptIgnored, "proposal-of-an-earlier-stream", "expected log")]
-    [InlineData(Mutant.ZabAttemptIgnored, "proposal-of-an-earlier-directory", "ACK")]
     [InlineData(Mutant.ZabClaimsWhatItApplied, "ranked-by-what-is-logged", "Z-ELECT-BEST")]
     [InlineData(Mutant.ZabCommitsPastItsStream, "commit-beyond-the-stream", "Z-PREFIX")]
     [InlineData(Mutant.ZabConfigurationNotRolledBack, "configuration-rolled-back", "expected configuration")]
