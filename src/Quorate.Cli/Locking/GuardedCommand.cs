@@ -64,7 +64,6 @@ internal sealed class GuardedCommand
 
     private int StartOnUnix(string[] words, string pipeHandle, Action changed)
     {
-        Signals.Restore(Signals.ChildExited); // if it is ignored, the system discards exit codes
         int id = UnixProcesses.Start(words, int.Parse(pipeHandle, CultureInfo.InvariantCulture));
         UnixProcesses.LeaveSession();
         Watch(

@@ -46,8 +46,8 @@ internal sealed class LockedProcess : IDisposable
         interrupt.Token.ThrowIfCancellationRequested();
         using var guard = holder.StartGuard(words);
         await holder.RenewUntilExitAsync(guard);
-        // If a signal has ended the guard, this process has adopted the command.
-        if (strays is not null && guard.ExitCode > Signals.ExitCodeOf(0))
+        // If the guard has failed or was killed, this process has adopted the command.
+        if (strays is not null && guard.ExitCode is not (0 or LockCommand.Lost))
             LockGuard.Kill(strays);
         return guard.ExitCode;
     }

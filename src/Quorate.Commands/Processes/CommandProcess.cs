@@ -14,6 +14,7 @@ internal static class CommandProcess
     /// <summary>Runs the main function of the process.</summary>
     public static int Run(Func<int> main)
     {
+        Signals.Restore(Signals.ChildExited); // if the parent ignores it, the runtime never learns that a child has exited
         StandardStreams.Install();
         Signals.Ignore(Signals.FileTooLarge); // the write fails instead, and the command reports it and cleans up
         string outOfMemory = "quorate: " + HeapLimit.Exceeded;

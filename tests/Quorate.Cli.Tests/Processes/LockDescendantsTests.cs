@@ -99,6 +99,10 @@ public sealed class LockDescendantsTests(ServedMember member) : IClassFixture<Se
     }
 
     [Fact]
+    public void The_exit_code_arrives_although_the_parent_ignores_SIGCHLD() =>
+        Assert.Equal(4, _bash.Run($"trap '' CHLD; exec quorate lock {_lock} -- sh -c 'exit 4'").Code);
+
+    [Fact]
     public void An_interactive_command_reads_the_terminal_and_obeys_job_control()
     {
         using var bash = new Bash(member.Servers);
