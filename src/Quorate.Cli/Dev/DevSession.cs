@@ -107,8 +107,8 @@ internal sealed class DevSession(LocalCluster cluster, Demo? demo)
     {
         var ended = process.WaitForExitAsync(CancellationToken.None);
         await ended.WaitAsync(ending).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        if (!ended.IsCompleted)
-            Signals.Send(process.Id, Signals.Term);
+        if (!ended.IsCompleted && !Signals.Send(process.Id, Signals.Term))
+            process.StandardInput.Close(); // Windows has no SIGTERM, but a member also stops at the end of its input
         await ended.WaitAsync(s_grace, CancellationToken.None).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         if (!ended.IsCompleted)
             Signals.Send(process.Id, Signals.Kill);
