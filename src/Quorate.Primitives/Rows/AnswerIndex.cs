@@ -15,11 +15,25 @@ internal sealed class AnswerIndex
     /// <summary>The capacity up to which neither a queue nor the dictionary is made smaller.</summary>
     private const int SmallCapacity = 32;
 
+    // The memory of a response in a queue, of a slot of the dictionary, and of a queue with the header of its array.
+    private const int AnswerBytes = 12;
+    private const int SlotBytes = 28;
+    private const int QueueBytes = 32 + 24;
+
     private readonly Dictionary<long, SessionAnswers> _sessions = [];
 
     /// <summary>The queue that was used last. Only this one may be empty: a session that confirms usually adds a response next.</summary>
     private SessionAnswers? _current;
     private long _currentSession;
+
+    /// <summary>The capacity of all queues but the current one.</summary>
+    private long _otherCapacity;
+
+    /// <summary>Gets the memory of the queues and the dictionary, including their unused capacity.</summary>
+    public long MemoryBytes =>
+        (_otherCapacity + (_current?.Capacity ?? 0)) * AnswerBytes
+        + (long)_sessions.Count * QueueBytes
+        + (long)_sessions.EnsureCapacity(0) * SlotBytes;
 
     /// <summary>Gets the responses of a session. The span is valid until the index changes.</summary>
     public ReadOnlySpan<KeptAnswer> Of(long session) =>
@@ -43,6 +57,7 @@ internal sealed class AnswerIndex
         _sessions.Clear();
         _sessions.TrimExcess();
         _current = null;
+        _otherCapacity = 0;
     }
 
     private SessionAnswers Select(long session)
@@ -55,10 +70,15 @@ internal sealed class AnswerIndex
             if (_sessions.EnsureCapacity(0) > 8 * _sessions.Count + SmallCapacity)
                 _sessions.TrimExcess();
         }
-        else
-            _current?.Trim();
+        else if (_current is not null)
+        {
+            _current.Trim();
+            _otherCapacity += _current.Capacity;
+        }
         _currentSession = session;
-        return _current = CollectionsMarshal.GetValueRefOrAddDefault(_sessions, session, out _) ??= new SessionAnswers();
+        _current = CollectionsMarshal.GetValueRefOrAddDefault(_sessions, session, out _) ??= new SessionAnswers();
+        _otherCapacity -= _current.Capacity;
+        return _current;
     }
 
     /// <summary>Counts the responses with a lower number. Numbers compare as they do in keys, without a sign.</summary>
@@ -87,6 +107,8 @@ internal sealed class AnswerIndex
         private KeptAnswer[] _items = [];
         private int _first;
         private int _count;
+
+        public int Capacity => _items.Length;
 
         public Span<KeptAnswer> All => _items.AsSpan(_first, _count);
 

@@ -89,7 +89,7 @@ internal sealed class RowTable : IMeasuredState
     public MemoryUse Memory =>
         new(
             (long)Count * RowMemory + _bytes.Live,
-            (long)Limit * SlotMemory + (long)Math.Max(Limit, _indexed) * IndexMemory + _bytes.Held,
+            (long)Limit * SlotMemory + (long)Math.Max(Limit, _indexed) * IndexMemory + _bytes.Held + (_answers?.MemoryBytes ?? 0),
             _coordination
         );
 
