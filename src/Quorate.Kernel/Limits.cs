@@ -30,6 +30,12 @@ internal static class Limits
     /// <summary>Bytes of journal space, including headers and padding, that the entries kept for slow followers may occupy.</summary>
     public const long TrailingJournalBytes = 64L * 1024 * 1024;
 
+    /// <summary>Payload bytes of log that are kept for a member that is catching up, beside three times the snapshot (links.md §6).</summary>
+    public const long CatchUpBytes = 256L * 1024 * 1024;
+
+    /// <summary>Microseconds for which a member that is catching up may be silent before the log is no longer kept for it.</summary>
+    public const long CatchUpSilenceMicros = 10_000_000;
+
     /// <summary>Maximum bytes of a snapshot waiting to be written to disk (storage.md §4.2).</summary>
     public const long SnapshotUnwrittenBytes = 4L * 1024 * 1024;
 
@@ -84,7 +90,7 @@ internal static class Limits
     /// <summary>Maximum bytes queued for one peer. Further frames are dropped and reported as undelivered.</summary>
     public const long MaxPeerQueueBytes = 32L * 1024 * 1024;
 
-    /// <summary>Size of one chunk of a bulk transfer, in bytes.</summary>
+    /// <summary>Maximum size of one chunk of a bulk transfer, in bytes.</summary>
     public const int BulkChunkBytes = 256 * 1024;
 
     /// <summary>Maximum size of a client request in bytes, like ZooKeeper's jute.maxbuffer.</summary>

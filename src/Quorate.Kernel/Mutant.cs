@@ -747,6 +747,16 @@ enum Mutant
     TreeKeptTooShort,
     TreeOldForNew,
 
+    // Slow links (links.md)
+    LinkWindowIgnoresDelay,
+    MeshFramesWhole,
+    ClientFramesWhole,
+    MovingConnectionLeft,
+    LockWaitsBehindUpload,
+    ReleaseOvertakesFencedWrite,
+    OvertakenRequestResent,
+    CatchUpLogDropped,
+
     // Messages between clients (src/Quorate.Runtime/Messages/README.md)
     MessageToStranger,
     MessageBegunUntold,

@@ -74,6 +74,15 @@ internal sealed partial class Member : IMeshHandler
 
     private static bool IsRemovalNotice(ReadOnlySpan<byte> body) => !body.IsEmpty && (BootstrapFrame)body[0] == BootstrapFrame.Removed;
 
+    public bool AcceptsPieces(ReplicaId peer) => _facts?.Has(peer, MemberFeatures.Of(Since.FramePieces)) == true;
+
+    /// <summary>Only the protocols without a trusted leader fetch with timeouts, and they run only in the root.</summary>
+    public void OnArriving(ReplicaId peer)
+    {
+        if (!_closing && _unsaved is null && Status.OrdersRequests)
+            Host!.Notify(_now, new Arriving(peer));
+    }
+
     public void OnBulkBegin(Sender from, ReadOnlySpan<byte> header, long length)
     {
         if (_staleDirectories?.IsOlder(from.Id) == true)

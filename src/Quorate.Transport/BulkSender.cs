@@ -11,7 +11,7 @@ internal enum BulkStep : byte
 
 /// <summary>
 /// Sends bulk transfers to one peer, one at a time. A chunk is added only while little else is unsent, so a heartbeat waits for at most one
-/// chunk. Sending also pauses while the peer has much unread data (<see cref="LinkPace"/>) or the confirmation window is full, which
+/// chunk. Sending also pauses while the peer has much unread data (<see cref="Wire.LinkPace"/>) or the confirmation window is full, which
 /// protects a receiver with a slow disk.
 /// </summary>
 internal sealed class BulkSender
@@ -44,7 +44,7 @@ internal sealed class BulkSender
         }
         if (_ended)
             return Instant.Never;
-        if (connection.Unsent >= LinkLimits.BulkBelowBytes || link.Pace.IsFull)
+        if (connection.Unsent >= LinkLimits.BulkBelowBytes || link.IsBusy)
             return LinkLimits.BulkRetryMicros;
         var source = _current!;
         if (_offset < source.Length)
@@ -126,7 +126,7 @@ internal sealed class BulkSender
         var output = link.Connection!.Output;
         int start = Start(output, BulkStep.Bytes);
         output.Int64(_offset);
-        int wanted = (int)Math.Min(Limits.BulkChunkBytes, source.Length - _offset);
+        int wanted = (int)Math.Min(link.Pace.PieceBytes, source.Length - _offset);
         int head = output.Length;
         int read = source.Read(_offset, output.Take(wanted));
         later = read == 0;

@@ -73,6 +73,12 @@ internal enum FrameKind : byte
 
     /// <summary>The sender's cluster, and the members with which it is linked in both directions. Older releases ignore it.</summary>
     Links = 32,
+
+    /// <summary>
+    /// The next bytes of a stream of frames, each an Int32 length, its kind and its body (links.md §3). Only the mesh itself sends it, and
+    /// only to members that announced <see cref="Since.FramePieces"/>.
+    /// </summary>
+    Piece = 36,
 }
 
 /// <summary>The result of parsing a frame.</summary>

@@ -1,3 +1,5 @@
+using Quorate.Wire;
+
 namespace Quorate.Transport;
 
 /// <summary>An accepted connection. Once its handshake is accepted, it carries all frames from that peer.</summary>
@@ -25,6 +27,65 @@ internal sealed class IncomingLink(Mesh mesh, Connection connection) : IConnecti
     public bool HasReceived;
     public long LastReceivedAt;
 
+    /// <summary>The pieces whose frame is not complete yet.</summary>
+    public readonly ByteWriter Pieces = new();
+
+    /// <summary>Whether a part of something large arrived since the last notice, and when the next notice may be given.</summary>
+    public bool IsArriving;
+    public long NextNoticeAt;
+
+    /// <summary>Whether a complete frame arrived since the last notice.</summary>
+    public bool HasCompletedFrame;
+
+    /// <summary>The number of the last ping that arrived.</summary>
+    public ulong LastPing;
+
+    /// <summary>Delivers the frames that a piece completes. Returns false if one of them is invalid.</summary>
+    public bool TakePiece(ReadOnlySpan<byte> piece)
+    {
+        Pieces.Bytes(piece);
+        int used = 0;
+        bool broken = false;
+        while (
+            Stage == LinkStage.Established
+            && TypedFrames.Next(Pieces.Written[used..], out broken, Limits.MaxFrameBytes) is { IsEmpty: false } frame
+        )
+        {
+            used += sizeof(int) + frame.Length;
+            var kind = (FrameKind)frame[0];
+            if (kind is (>= FrameKind.Ping and <= FrameKind.SealedWelcome) or FrameKind.Piece)
+                return false;
+            mesh.Deliver(this, kind, frame[1..]);
+        }
+        if (used > 0)
+            Pieces.Consume(used);
+        return !broken;
+    }
+
+    /// <summary>
+    /// Returns true at intervals while something large is arriving. A frame that was not sent in pieces holds up the peer's pings and
+    /// pongs. The last pong is then repeated, and none is expected, so that neither end closes a link on which bytes are moving.
+    /// </summary>
+    public bool NoticeArrival(long now)
+    {
+        if (!IsArriving || now < NextNoticeAt)
+        {
+            if (Pieces.Length == 0 && now - NextNoticeAt > LinkLimits.PingMicros)
+                Pieces.Release();
+            return false;
+        }
+        if (!HasCompletedFrame && Peer is { IsEstablished: true } peer)
+        {
+            peer.Out!.SendNumber(FrameKind.Pong, LastPing);
+            if (peer.UnansweredSince != Instant.Never)
+                peer.UnansweredSince = now;
+        }
+        HasReceived = true;
+        IsArriving = HasCompletedFrame = false;
+        NextNoticeAt = now + LinkLimits.ArrivalNoticeMicros;
+        return true;
+    }
+
     public void OnConnected(Connection connection) { }
 
     public int OnBytes(Connection connection, ReadOnlySpan<byte> bytes)
@@ -36,13 +97,18 @@ internal sealed class IncomingLink(Mesh mesh, Connection connection) : IConnecti
             int limit = established ? Limits.MaxFrameBytes : LinkLimits.MaxHandshakeBytes;
             var result = Frame.Read(bytes[consumed..], limit, out var kind, out var body, out int size);
             if (result == FrameReadResult.Incomplete)
+            {
+                IsArriving |= established && consumed == 0;
                 return consumed;
+            }
             if (result != FrameReadResult.Complete)
             {
                 mesh.Reject(this, DescribeError(result, established));
                 break;
             }
             consumed += size;
+            if (size > LinkLimits.SmallBytes)
+                Peer?.Out?.Pace.Received(size);
             if (Seal is not null && !mesh.TryOpen(this, kind, ref body))
                 break;
             if (Stage == LinkStage.Established)

@@ -48,22 +48,20 @@ internal static class LinkLimits
     /// <summary>Microseconds after which a link that lost only its incoming direction is reported up again.</summary>
     public const long HalfLinkMicros = 500_000;
 
-    /// <summary>Bytes written to a link between two pings that measure how far the peer has read.</summary>
-    public const int MarkBytes = 128 * 1024;
-
-    /// <summary>The initial window of unread bytes, above which large messages wait, and the bounds within which it adapts.</summary>
-    public const long FirstWindowBytes = 512 * 1024;
-    public const long MinWindowBytes = 256 * 1024;
-    public const long MaxWindowBytes = 8L * 1024 * 1024;
-
-    /// <summary>The window grows if the peer reads what was sent within this many microseconds.</summary>
-    public const long SoonReadMicros = 30_000;
+    /// <summary>The unread bytes above which large messages wait, while nothing is known about the link.</summary>
+    public const int MinWindowBytes = 8 * 1024;
 
     /// <summary>
-    /// The window shrinks if reading takes this many microseconds. A proof of serving needs two round trips, so four such delays must fit
-    /// in <see cref="Limits.ServeWithoutLeaderMicros"/>.
+    /// Microseconds for which a heartbeat may wait behind large messages. A proof of serving needs two round trips, so four such delays
+    /// must fit well within <see cref="Limits.ServeWithoutLeaderMicros"/>.
     /// </summary>
-    public const long SlowReadMicros = 80_000;
+    public const long QueueMicros = 60_000;
+
+    /// <summary>The size up to which the entries or requests of one partition overtake the large ones of another.</summary>
+    public const int SmallBytes = 1024;
+
+    /// <summary>Microseconds between the notices that a large message is still arriving.</summary>
+    public const long ArrivalNoticeMicros = 50_000;
 
     /// <summary>No bulk chunk is added while this many bytes are unsent, so urgent frames wait for at most one chunk.</summary>
     public const int BulkBelowBytes = 64 * 1024;

@@ -6,25 +6,25 @@ internal sealed partial class Mesh
     internal void Deliver(IncomingLink link, FrameKind kind, ReadOnlySpan<byte> body)
     {
         var peer = link.Peer!;
-        link.HasReceived = true;
+        link.HasReceived = link.HasCompletedFrame = true;
+        link.IsArriving |= kind is FrameKind.Piece or FrameKind.Bulk;
         FramesReceived++;
         switch (kind)
         {
             case FrameKind.Ping:
                 if (!TryReadNumber(body, out ulong asked))
                     break;
-                if (peer.IsEstablished)
-                    SendNumber(peer, FrameKind.Pong, asked);
-                else
-                    peer.PongOwed = asked;
+                link.LastPing = peer.PongOwed = asked;
+                peer.SendOwedPong();
                 return;
             case FrameKind.Pong:
                 if (!TryReadNumber(body, out ulong answered) || answered > peer.Pings)
                     break;
-                peer.UnansweredSince = answered == peer.Pings || !peer.IsEstablished ? Instant.Never : _now;
-                if (answered >= peer.OldUntil)
-                    peer.OldUntil = 0;
-                peer.Out?.Pace.Answered(answered, Math.Max(_turn, _now));
+                peer.OnPong(answered, _now, _turn);
+                return;
+            case FrameKind.Piece:
+                if (!link.TakePiece(body))
+                    break;
                 return;
             case FrameKind.Bulk:
                 if (!peer.Receiving.Take(From(link, peer), body, _handler))
@@ -73,6 +73,8 @@ internal sealed partial class Mesh
     {
         if (peer.In is not { } link)
             return;
+        if (link.NoticeArrival(_now))
+            _handler.OnArriving(peer.Id);
         link.LastReceivedAt = link.HasReceived ? _now : link.LastReceivedAt + late;
         link.HasReceived = false;
         if (_now - link.LastReceivedAt >= LinkLimits.SilentMicros)
@@ -105,11 +107,7 @@ internal sealed partial class Mesh
             WakeAt(_outages.Poll(peer, _now));
         if (!peer.IsEstablished)
             return;
-        if (peer.PongOwed != 0)
-        {
-            SendNumber(peer, FrameKind.Pong, peer.PongOwed);
-            peer.PongOwed = 0;
-        }
+        peer.SendOwedPong();
         if (peer.UnansweredSince != Instant.Never)
             peer.UnansweredSince += late;
         if (peer.UnansweredSince != Instant.Never && _now - peer.UnansweredSince >= LinkLimits.PongMicros && peer.In != null)
@@ -119,7 +117,10 @@ internal sealed partial class Mesh
             return;
         }
         if (peer.PingDue || _now >= peer.PingAt)
+        {
+            peer.Out!.Held.Trim();
             Ping(peer);
+        }
         WakeAt(peer.PingAt);
         if (peer.NotifiedUp)
             return;
@@ -145,10 +146,8 @@ internal sealed partial class Mesh
             peer.Sending.Fail(null);
             return;
         }
-        long again = peer.Sending.Poll(peer.Out!);
+        long again = peer.SendChunks(_now, _turn);
         if (again != Instant.Never)
             WakeAt(_now + again);
-        if (peer.Out is { Stage: LinkStage.Established, Pace.WantsMark: true })
-            Ping(peer);
     }
 }

@@ -119,6 +119,7 @@ internal sealed partial class Mesh
         link.Run = theirs.Run;
         peer.Http = theirs.Http;
         peer.Failures = 0;
+        peer.HasRestartedHandshake = false;
         peer.PingAt = _now + LinkLimits.PingMicros;
         peer.UnansweredSince = Instant.Never;
         LinkChanges++;
@@ -314,6 +315,10 @@ internal sealed partial class Mesh
         {
             if (_now - (dial.Deadline - LinkLimits.DialMicros) < LinkLimits.MinRedialMicros)
                 return;
+            // On a long link, two members would otherwise abandon their handshakes forever, each on receiving the other's hello.
+            if (dial.Stage == LinkStage.Handshaking && peer.HasRestartedHandshake)
+                return;
+            peer.HasRestartedHandshake |= dial.Stage == LinkStage.Handshaking;
             DropOutgoing(peer);
         }
         peer.Failures = 0;

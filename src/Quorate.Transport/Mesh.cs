@@ -141,10 +141,18 @@ internal sealed partial class Mesh
     public string HttpOf(ReplicaId peer) => _byId[peer.Value]?.Http ?? "";
 
     /// <summary>Gets the number of bytes queued for a peer.</summary>
-    public int Unsent(ReplicaId peer) => _byId[peer.Value]?.Out?.Connection?.Unsent ?? 0;
+    public int Unsent(ReplicaId peer) =>
+        _byId[peer.Value]?.Out is { Connection: { } connection } link ? connection.Unsent + link.Held.Bytes : 0;
 
     /// <summary>Determines whether a peer has so much unread data that large messages would delay heartbeats and votes.</summary>
-    public bool IsBusy(ReplicaId peer) => _byId[peer.Value]?.Out is { Stage: LinkStage.Established } link && link.Pace.IsFull;
+    public bool IsBusy(ReplicaId peer) => _byId[peer.Value]?.Out is { Stage: LinkStage.Established, IsBusy: true };
+
+    /// <summary>Determines whether a message of <see cref="LinkLimits.SmallBytes"/> may be sent, which a busy link allows, too.</summary>
+    public bool AcceptsSmall(ReplicaId peer) => _byId[peer.Value]?.Out is not { } link || link.Pace.Unread < 2 * link.Pace.Share;
+
+    /// <summary>Determines whether the frame for which <see cref="EndPaced"/> returned a position can still be overtaken.</summary>
+    public bool IsHolding(ReplicaId peer, long position) =>
+        _byId[peer.Value]?.Out?.Held is { } held && position > held.Taken && position <= held.Taken + held.Bytes;
 
     /// <summary>Records the start time of a turn, from which round trips are measured.</summary>
     public void BeginTurn(Instant now) => _turn = now.Micros;
@@ -157,7 +165,7 @@ internal sealed partial class Mesh
     public ByteWriter? Begin(ReplicaId to, FrameKind kind)
     {
         var link = _byId[to.Value]?.Out;
-        if (link is not { Stage: LinkStage.Established } || link.Connection!.Unsent > Limits.MaxPeerQueueBytes)
+        if (link is not { Stage: LinkStage.Established } || link.Connection!.Unsent + link.Held.Bytes > Limits.MaxPeerQueueBytes)
             return null;
         Invariant.That(link.FrameStart < 0, "OneFrameAtATime", "the previous frame was not ended");
         Invariant.That(kind is < FrameKind.Ping or > FrameKind.SealedWelcome, "FrameKindOfOthers", "the kind is reserved for the mesh");
@@ -169,12 +177,34 @@ internal sealed partial class Mesh
     public void End(ReplicaId to)
     {
         var link = _byId[to.Value]!.Out!;
-        link.End(link.FrameStart);
-        link.FrameStart = -1;
-        link.Connection!.Flush();
+        link.EndOpenFrame();
         FramesSent++;
-        if (link.Pace.WantsMark)
+        if (link.Pace.WantsProbe)
             Ping(link.Peer);
+    }
+
+    /// <summary>
+    /// Completes a frame that later frames may overtake (links.md §3). If it does not fit into the link's window, it is sent in pieces.
+    /// </summary>
+    /// <param name="to">The peer.</param>
+    /// <param name="keepsOrder">Whether even a small frame must follow the earlier ones that are still held.</param>
+    /// <returns>A position for <see cref="IsHolding"/>.</returns>
+    public long EndPaced(ReplicaId to, bool keepsOrder = false)
+    {
+        var link = _byId[to.Value]!.Out!;
+        int bytes = link.Connection!.Output.Length - link.FrameStart;
+        bool passes = (bytes <= 2 * LinkLimits.SmallBytes && !keepsOrder) || (link.Held.Bytes == 0 && link.Pace.Fits(bytes));
+        Mutants.Swap(Mutant.MeshFramesWhole, ref passes, true);
+        if (passes || (link.Held.Bytes == 0 && !_handler.AcceptsPieces(to)))
+        {
+            End(to);
+            return 0;
+        }
+        link.HoldOpenFrame();
+        FramesSent++;
+        long position = link.Held.Taken + link.Held.Bytes;
+        link.Peer.SendPieces(_now, _turn);
+        return position;
     }
 
     /// <summary>Discards the unfinished frame.</summary>
@@ -210,17 +240,7 @@ internal sealed partial class Mesh
     public void AfterGap()
     {
         foreach (var peer in _peers)
-        {
-            if (peer.Address == null)
-                continue;
-            if (peer.IsEstablished)
-                peer.OldUntil = Ping(peer);
-            else
-            {
-                peer.OldUntil = peer.Pings + 1;
-                peer.PingDue = true;
-            }
-        }
+            peer.AfterGap(_now, _turn);
     }
 
     /// <summary>Dials, pings, checks timeouts and sends bulk chunks. Call it last in the turn, so that urgent frames go first.</summary>
@@ -259,25 +279,7 @@ internal sealed partial class Mesh
         return peer;
     }
 
-    private ulong Ping(Peer peer)
-    {
-        peer.PingDue = false;
-        peer.PingAt = _now + LinkLimits.PingMicros;
-        if (peer.UnansweredSince == Instant.Never)
-            peer.UnansweredSince = _now;
-        SendNumber(peer, FrameKind.Ping, ++peer.Pings);
-        peer.Out!.Pace.Marked(peer.Pings, Math.Max(_turn, _now));
-        return peer.Pings;
-    }
-
-    private void SendNumber(Peer peer, FrameKind kind, ulong number)
-    {
-        var connection = peer.Out!.Connection!;
-        int start = Frame.Begin(connection.Output, kind);
-        connection.Output.UInt64(number);
-        peer.Out.End(start);
-        connection.Flush();
-    }
+    private void Ping(Peer peer) => peer.Ping(_now, _turn);
 
     private static bool TryReadNumber(ReadOnlySpan<byte> body, out ulong number) =>
         BinaryPrimitives.TryReadUInt64LittleEndian(body, out number) && body.Length == 8;

@@ -31,6 +31,12 @@ internal interface IMeshHandler
     /// <summary>Handles a complete, verified frame. Returning false reports it as malformed, and closes the link.</summary>
     bool OnFrame(Sender from, FrameKind kind, ReadOnlySpan<byte> body);
 
+    /// <summary>Called at intervals while a large frame or a bulk transfer from a peer is arriving.</summary>
+    void OnArriving(ReplicaId peer) { }
+
+    /// <summary>Determines whether a peer understands <see cref="FrameKind.Piece"/>.</summary>
+    bool AcceptsPieces(ReplicaId peer) => false;
+
     /// <summary>Called when a bulk transfer starts. Each sender has at most one at a time.</summary>
     void OnBulkBegin(Sender from, ReadOnlySpan<byte> header, long length);
 

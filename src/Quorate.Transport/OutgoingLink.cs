@@ -1,3 +1,5 @@
+using Quorate.Wire;
+
 namespace Quorate.Transport;
 
 /// <summary>A dialed connection. It carries all frames to one peer, and receives only the handshake response.</summary>
@@ -30,7 +32,46 @@ internal sealed class OutgoingLink(Mesh mesh, Peer peer, long number, long deadl
     public int FrameStart = -1;
 
     /// <summary>How far the peer has read.</summary>
-    public readonly LinkPace Pace = new();
+    public readonly LinkPace Pace = new(new LinkWindow(LinkLimits.MinWindowBytes, LinkLimits.QueueMicros));
+
+    /// <summary>The frames that wait to be sent in pieces.</summary>
+    public readonly HeldFrames Held = new();
+
+    /// <summary>Gets whether large messages must wait until the peer has read more.</summary>
+    public bool IsBusy => Held.Bytes > 0 || Pace.IsFull;
+
+    public void EndOpenFrame()
+    {
+        End(FrameStart);
+        FrameStart = -1;
+        Connection!.Flush();
+    }
+
+    public void SendNumber(FrameKind kind, ulong number)
+    {
+        int start = Frame.Begin(Connection!.Output, kind);
+        Connection.Output.UInt64(number);
+        End(start);
+        Connection.Flush();
+    }
+
+    /// <summary>Moves the open frame from the output to <see cref="Held"/>.</summary>
+    public void HoldOpenFrame()
+    {
+        var output = Connection!.Output;
+        int lengthAt = FrameStart + Frame.HeaderBytes - sizeof(int);
+        output.PatchInt32(lengthAt, output.Length - FrameStart - Frame.HeaderBytes);
+        Held.Add(output.Written[lengthAt..]);
+        output.Length = FrameStart;
+        FrameStart = -1;
+    }
+
+    public void SendPiece()
+    {
+        int start = Frame.Begin(Connection!.Output, FrameKind.Piece);
+        Connection.Output.Bytes(Held.Take(Pace.PieceBytes));
+        End(start);
+    }
 
     /// <summary>Completes the frame that starts at the specified offset.</summary>
     public void End(int start)

@@ -32,6 +32,9 @@ internal sealed class Peer(ReplicaId id)
     public long RedialAt = Instant.Never;
     public int Failures;
 
+    /// <summary>Whether a handshake was abandoned for a new dial since the link was last established.</summary>
+    public bool HasRestartedHandshake;
+
     // Why the link is down and which address was dialed. The reason is empty if the link is up or it is unknown.
     public string DownReason = "";
     public string DownAddress = "";
@@ -70,6 +73,77 @@ internal sealed class Peer(ReplicaId id)
 
     /// <summary>A deadline that has always passed.</summary>
     public const long Soon = 0;
+
+    /// <summary>Sends a ping. Its round trip counts from the start of the turn, if that is later than the last poll.</summary>
+    public ulong Ping(long now, long turn)
+    {
+        PingDue = false;
+        PingAt = now + LinkLimits.PingMicros;
+        if (UnansweredSince == Instant.Never)
+            UnansweredSince = now;
+        Out!.SendNumber(FrameKind.Ping, ++Pings);
+        Out.Pace.OnProbe(Pings, Math.Max(turn, now));
+        return Pings;
+    }
+
+    public void SendOwedPong()
+    {
+        if (PongOwed == 0 || !IsEstablished)
+            return;
+        Out!.SendNumber(FrameKind.Pong, PongOwed);
+        PongOwed = 0;
+    }
+
+    public void OnPong(ulong answered, long now, long turn)
+    {
+        UnansweredSince = answered == Pings || !IsEstablished ? Instant.Never : now;
+        if (answered >= OldUntil)
+            OldUntil = 0;
+        if (!IsEstablished)
+            return;
+        Out!.Pace.OnReceipt(answered, Math.Max(turn, now));
+        SendPieces(now, turn);
+    }
+
+    /// <summary>Marks frames as old until a new ping has been answered.</summary>
+    public void AfterGap(long now, long turn)
+    {
+        if (Address == null)
+            return;
+        if (IsEstablished)
+            OldUntil = Ping(now, turn);
+        else
+            (OldUntil, PingDue) = (Pings + 1, true);
+    }
+
+    /// <summary>Sends as many pieces of the held frames as the window allows.</summary>
+    public void SendPieces(long now, long turn)
+    {
+        var link = Out!;
+        while (link.Held.Bytes > 0 && !link.Pace.IsFull)
+        {
+            link.SendPiece();
+            Ping(now, turn);
+        }
+        if (link.Pace.WantsProbe)
+            Ping(now, turn);
+    }
+
+    /// <summary>Sends as many bulk chunks as the window allows. Returns the microseconds until the next attempt, or Never.</summary>
+    public long SendChunks(long now, long turn)
+    {
+        var link = Out!;
+        while (true)
+        {
+            long before = link.Pace.Written;
+            long again = Sending.Poll(link);
+            if (link is { Stage: LinkStage.Established, Pace.WantsProbe: true })
+                Ping(now, turn);
+            bool hasSent = again == LinkLimits.BulkPaceMicros && link.Pace.Written > before;
+            if (!hasSent || link.Connection!.Unsent >= LinkLimits.BulkBelowBytes || Sending.Idle)
+                return again;
+        }
+    }
 }
 
 /// <summary>The state of one direction of a link.</summary>

@@ -77,11 +77,11 @@ public class MeshBulkTests
     {
         var (network, members) = SimulatedNetwork.CreateWithThreeMembers(5, WithKeys);
         network.Run(Second);
-        var body = new Body(3_000_001, "slow", laterEach: 3);
+        var body = new Body(300_001, "slow", laterEach: 3);
         members[0].Mesh.QueueBulk(new ReplicaId(2), body);
         network.Run(5 * Second);
         Assert.True(body.Delivered);
-        Assert.Equal([(1, true, 3_000_001L)], members[1].BodyEnds.Select(end => ((int)end.From, end.Whole, end.Length)));
+        Assert.Equal([(1, true, 300_001L)], members[1].BodyEnds.Select(end => ((int)end.From, end.Whole, end.Length)));
         CheckBytes(members[1].Bodies[1].Written);
     }
 

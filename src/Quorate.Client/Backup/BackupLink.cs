@@ -36,9 +36,11 @@ internal sealed class BackupLink(string address) : IAsyncDisposable
     /// <summary>Gets the members of the cluster. An address is empty if this member does not know it.</summary>
     public List<(int Id, string Address)> Members { get; } = [];
 
+    private int TimeoutMillis => Member == 0 ? ConnectMillis : ResponseMillis;
+
     public async Task OpenAsync(QuorateClientOptions options, CancellationToken cancellationToken)
     {
-        await GuardAsync(token => ConnectAsync(options, token), ConnectMillis, cancellationToken).ConfigureAwait(false);
+        await GuardAsync(timeout => ConnectAsync(options, timeout.Token), ConnectMillis, cancellationToken).ConfigureAwait(false);
         await RequestAsync(
                 BackupFrame.Hello,
                 w =>
@@ -79,7 +81,7 @@ internal sealed class BackupLink(string address) : IAsyncDisposable
             int start = TypedFrames.Begin(_buffer, (byte)kind);
             fields?.Invoke(_buffer);
             TypedFrames.End(_buffer, start);
-            await GuardAsync(ExchangeAsync, Member == 0 ? ConnectMillis : ResponseMillis, cancellationToken).ConfigureAwait(false);
+            await GuardAsync(ExchangeAsync, TimeoutMillis, cancellationToken).ConfigureAwait(false);
             return Decode(decode);
         }
         finally
@@ -110,8 +112,10 @@ internal sealed class BackupLink(string address) : IAsyncDisposable
             _stream = await TlsHandshake.ConnectAsync(_stream, host, tls, cancellationToken).ConfigureAwait(false);
     }
 
-    private async Task ExchangeAsync(CancellationToken cancellationToken)
+    /// <summary>Sends the request and reads its response. The timeout starts again whenever a part of the response arrives.</summary>
+    private async Task ExchangeAsync(CancellationTokenSource timeout)
     {
+        var cancellationToken = timeout.Token;
         await _stream.WriteAsync(_buffer.Array.AsMemory(0, _buffer.Length), cancellationToken).ConfigureAwait(false);
         await _stream.ReadExactlyAsync(_buffer.Array.AsMemory(0, sizeof(int)), cancellationToken).ConfigureAwait(false);
         int length = BinaryPrimitives.ReadInt32LittleEndian(_buffer.Array);
@@ -119,7 +123,11 @@ internal sealed class BackupLink(string address) : IAsyncDisposable
             throw new IOException("the response is not a frame");
         _buffer.Clear();
         _buffer.Take(length);
-        await _stream.ReadExactlyAsync(_buffer.Array.AsMemory(0, length), cancellationToken).ConfigureAwait(false);
+        for (int read = 0; read < length; )
+        {
+            timeout.CancelAfter(TimeoutMillis);
+            read += await _stream.ReadAtLeastAsync(_buffer.Array.AsMemory(read..length), 1, true, cancellationToken).ConfigureAwait(false);
+        }
     }
 
     private T Decode<T>(BackupDecoder<T> decode)
@@ -135,7 +143,7 @@ internal sealed class BackupLink(string address) : IAsyncDisposable
     }
 
     /// <summary>Runs network I/O with a timeout. A failure is final, because a late response would be mistaken for the next one.</summary>
-    private async Task GuardAsync(Func<CancellationToken, Task> io, int millis, CancellationToken cancellationToken)
+    private async Task GuardAsync(Func<CancellationTokenSource, Task> io, int millis, CancellationToken cancellationToken)
     {
         if (_failure is not null)
             throw Unavailable(_failure);
@@ -143,7 +151,7 @@ internal sealed class BackupLink(string address) : IAsyncDisposable
         timeout.CancelAfter(millis);
         try
         {
-            await io(timeout.Token).ConfigureAwait(false);
+            await io(timeout).ConfigureAwait(false);
         }
         catch (Exception failed)
             when (failed

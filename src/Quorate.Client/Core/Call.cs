@@ -39,6 +39,9 @@ internal abstract class Call
     /// <summary>Gets whether the call is fenced by a grant that is known to be over. Such a command is not sent again.</summary>
     protected internal virtual bool HasFenceEnded => false;
 
+    /// <summary>Adds the names of the locks that fence the call. Their releases must not overtake it.</summary>
+    protected internal virtual void ListFences(HashSet<string> locks) { }
+
     /// <summary>Reports that no member could be reached. The call had no effect and never will.</summary>
     protected internal abstract void OnUnavailable(string reason);
 
@@ -119,7 +122,13 @@ internal abstract class Command(PrimitiveKind kind, byte[] name, byte operation)
     /// <summary>Gets whether no caller would repeat this command, so that it stays queued while the members refuse the login.</summary>
     internal virtual bool OutlastsRefusedLogin => false;
 
+    /// <summary>Gets or sets the size of the command's frame when it was last sent.</summary>
+    internal int FrameBytes { get; set; }
+
     internal virtual void Write(ByteWriter into) { }
+
+    /// <summary>Reports that the command has got its <see cref="Number"/>.</summary>
+    internal virtual void OnNumbered() { }
 
     internal abstract void OnAnswer(AnswerCode code, ref ByteReader rest);
 

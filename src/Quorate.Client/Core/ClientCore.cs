@@ -13,6 +13,8 @@ internal sealed class ClientCore : IConnectionOwner, ISessionOwner
     private readonly MemberDialer _dialer;
     private readonly MemberSession _session;
     private bool _isBroken;
+    private bool _isInPiece;
+    private bool _haveReadsFilledLink;
     private readonly CallTimeouts _timeouts;
     private readonly PendingReads _reads = new();
     private readonly AddressQuery? _addresses;
@@ -146,6 +148,14 @@ internal sealed class ClientCore : IConnectionOwner, ISessionOwner
 
     private int ReceiveFrames(Connection connection, ReadOnlySpan<byte> bytes)
     {
+        if (connection == _channel.Connection)
+            _session.OnProgress();
+        int used = ReceiveWholeFrames(connection, bytes);
+        return connection == _channel.Connection ? used : bytes.Length;
+    }
+
+    private int ReceiveWholeFrames(Connection connection, ReadOnlySpan<byte> bytes)
+    {
         int used = 0;
         while (connection == _channel.Connection)
         {
@@ -158,7 +168,7 @@ internal sealed class ClientCore : IConnectionOwner, ISessionOwner
             if (!Receive(frame))
                 _session.Disconnect(ClientLimits.UnreadableFrame);
         }
-        return connection == _channel.Connection ? used : bytes.Length;
+        return used;
     }
 
     void IConnectionOwner.OnClosed(Connection connection, string reason)
@@ -223,15 +233,34 @@ internal sealed class ClientCore : IConnectionOwner, ISessionOwner
         return kind switch
         {
             MemberFrame.Answer => ReceiveAnswer(ref r),
-            MemberFrame.Reply => ReceiveReply(ref r),
+            MemberFrame.Reply => ReceiveReply(ref r, followsEvents: true),
+            (MemberFrame)PacingFrame.UrgentReply => ReceiveReply(ref r, followsEvents: false),
             MemberFrame.Change => Waiters.ReceiveChange(ref r),
             MemberFrame.Refused => ReceiveRefusal(ref r),
             MemberFrame.Pong => _session.ReceivePong(ref r),
             MemberFrame.Following => Follows.ReceiveFollowing(ref r),
             MemberFrame.Progress => Follows.ReceiveProgress(ref r),
             MemberFrame.Event => Follows.ReceiveEvent(ref r),
-            _ => false,
+            _ => _channel.Pacing is { } pacing && ReceivePacing(pacing, (PacingFrame)kind, ref r),
         };
+    }
+
+    private bool ReceivePacing(PacedFrames pacing, PacingFrame kind, ref ByteReader r)
+    {
+        if (_isInPiece || !pacing.Receive(kind, ref r, _channel.Now))
+            return false;
+        if (kind == PacingFrame.Probe)
+            _channel.Connection!.Flush();
+        if (kind != PacingFrame.Piece)
+            return true;
+        _isInPiece = true;
+        int used = ReceiveWholeFrames(_channel.Connection!, pacing.Received.Written);
+        _isInPiece = false;
+        if (used == pacing.Received.Length)
+            pacing.Received.Release();
+        else if (used > 0)
+            pacing.Received.Consume(used);
+        return true;
     }
 
     private bool ReceiveAnswer(ref ByteReader r)
@@ -247,18 +276,16 @@ internal sealed class ClientCore : IConnectionOwner, ISessionOwner
         return true;
     }
 
-    private bool ReceiveReply(ref ByteReader r)
+    private bool ReceiveReply(ref ByteReader r, bool followsEvents)
     {
         long id = r.Int64();
         long zxid = r.Int64();
         var code = (AnswerCode)r.Byte();
         if (r.Failed)
             return false;
-        if (zxid > 0)
-        {
+        if (zxid > 0 && followsEvents) // without a version, the reply does not depend on the log
             Follows.LastReplyVersion = zxid;
-            _channel.Observe(zxid); // otherwise the reply does not depend on the log
-        }
+        _channel.Observe(zxid);
         return Queries.TryComplete(id, code, ref r) || Follows.ReceivePage(id, zxid, code, ref r);
     }
 
@@ -277,7 +304,7 @@ internal sealed class ClientCore : IConnectionOwner, ISessionOwner
         if (frame is not (ClientFrame.Ask or ClientFrame.Watch or ClientFrame.Follow))
             return true;
         if (code == AnswerCode.Busy)
-            _reads.Enqueue(id);
+            _reads.Enqueue(id, isUrgent: frame == ClientFrame.Watch);
         else if (!Queries.TryRefuse(id, code, reason) && !Waiters.TryRefuseWatch(id, code, reason))
             Follows.OnRefused(id, code, reason);
         return true;
@@ -289,15 +316,30 @@ internal sealed class ClientCore : IConnectionOwner, ISessionOwner
 
     private void SendRequests()
     {
+        Commands.ContinueUpload();
         if (_backoffUntil > _channel.Now)
             return;
-        while (_reads.Count > 0 && _channel.HasCapacity)
+        while (_reads.Urgent.Count > 0 && _channel.HasUrgentCapacity)
+            SendRead(_reads.Urgent.Dequeue());
+
+        // Reads and commands take turns on a link that is always full.
+        if (_haveReadsFilledLink && _channel.HasCapacity)
         {
-            long id = _reads.Dequeue();
-            if (!Queries.TrySend(id) && !Waiters.TrySendWatch(id))
-                Follows.Send(id);
+            _haveReadsFilledLink = false;
+            Commands.SendQueued();
+        }
+        while (_reads.Ordinary.Count > 0 && _channel.HasCapacity)
+        {
+            SendRead(_reads.Ordinary.Dequeue());
+            _haveReadsFilledLink = !_channel.HasCapacity;
         }
         Commands.SendQueued();
+    }
+
+    private void SendRead(long id)
+    {
+        if (!Queries.TrySend(id) && !Waiters.TrySendWatch(id))
+            Follows.Send(id);
     }
 
     private long ComputeNextWake()

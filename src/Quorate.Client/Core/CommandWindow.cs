@@ -1,3 +1,4 @@
+using System.Text;
 using Quorate.Wire;
 
 namespace Quorate.Client.Core;
@@ -5,7 +6,8 @@ namespace Quorate.Client.Core;
 /// <summary>
 /// Sends commands so that each takes effect at most once (primitives.md §5). A command gets its number when it is first sent. After a
 /// reconnect nothing is sent until the member's Welcome has reported the last number that took effect, and only commands with higher
-/// numbers are sent again.
+/// numbers are sent again. A command that is sent in pieces gets its number after the last piece, so that the commands of locks can overtake
+/// it (links.md §4).
 /// </summary>
 internal sealed class CommandWindow(SessionChannel channel, CallTimeouts timeouts)
 {
@@ -17,11 +19,18 @@ internal sealed class CommandWindow(SessionChannel channel, CallTimeouts timeout
     /// <summary>The value of <see cref="AnsweredThrough"/> that was last sent to a member.</summary>
     private long _acknowledged;
 
+    /// <summary>The command whose pieces are being sent. It precedes all of <see cref="_unsent"/>.</summary>
+    private Command? _uploading;
+
+    private bool _mayHaveUrgent;
+
     /// <summary>Gets the number up to which all answers have been received.</summary>
     public long AnsweredThrough => _firstInFlight - 1;
 
     /// <summary>Gets whether a command is queued and the window has a free slot for it.</summary>
-    public bool CanSend => _unsent.Count > 0 && _nextNumber - _firstInFlight < ClientLimits.MaxOpenCommands;
+    public bool CanSend => (_unsent.Count > 0 || _uploading is not null) && HasSlot;
+
+    private bool HasSlot => _nextNumber - _firstInFlight < ClientLimits.MaxOpenCommands;
 
     /// <summary>Gets the time at which the client counts as idle and acknowledges its last answers.</summary>
     public long IdleAt { get; private set; } = Instant.Never;
@@ -39,7 +48,7 @@ internal sealed class CommandWindow(SessionChannel channel, CallTimeouts timeout
             return;
         }
         timeouts.Start(command);
-        _unsent.Enqueue(command); // its fence was held when it was called, so it goes ahead of that grant's release
+        Append(command); // its fence was held when it was called, so it goes ahead of that grant's release
     }
 
     /// <summary>Queues a command without starting a timeout, or refuses it if its fence has ended.</summary>
@@ -48,12 +57,13 @@ internal sealed class CommandWindow(SessionChannel channel, CallTimeouts timeout
         if (command.HasFenceEnded)
             Refuse(command, AnswerCode.Fenced, "");
         else
-            _unsent.Enqueue(command);
+            Append(command);
     }
 
     /// <summary>Drops the commands that were canceled while queued, so that they do not accumulate during an outage.</summary>
     public void DropAbandoned()
     {
+        RequeueUpload();
         for (int left = _unsent.Count; left > 0; left--)
             if (_unsent.Dequeue() is { IsWanted: true } command)
                 _unsent.Enqueue(command);
@@ -62,24 +72,36 @@ internal sealed class CommandWindow(SessionChannel channel, CallTimeouts timeout
     public void SendQueued()
     {
         while (CanSend && channel.HasCapacity)
-        {
-            var command = _unsent.Dequeue();
-            if (!command.IsWanted)
-                continue;
-            if (channel.IsOutdated(command))
-            {
-                Fail(command, "");
-                continue;
-            }
-            command.Number = _nextNumber++;
-            Slot(command.Number) = command;
-            Write(command);
-        }
+            Send(_unsent.Dequeue(), isUrgent: false);
+        _mayHaveUrgent &= _unsent.Count > 0;
+        bool overtakes = _mayHaveUrgent && channel.Pacing is not null && HasSlot;
+        Mutants.Swap(Mutant.LockWaitsBehindUpload, ref overtakes, false);
+        if (overtakes)
+            SendUrgent();
         if (IdleAt > channel.Now)
             return;
         IdleAt = Instant.Never;
         if (AnsweredThrough - _acknowledged > ClientLimits.MaxIdleAnswers)
             Enqueue(new Acknowledgment());
+    }
+
+    /// <summary>Sends further pieces, and submits their command after the last one. The pieces of a canceled command are discarded.</summary>
+    public void ContinueUpload()
+    {
+        channel.SendPieces();
+        if (_uploading is not { } command)
+            return;
+        bool isWanted = command.IsWanted;
+        if (isWanted && (channel.Pacing!.HeldBytes > 0 || !HasSlot))
+            return;
+        channel.Pacing!.DropHeld();
+        (_uploading, channel.IsUploading) = (null, false);
+        if (isWanted)
+            AssignNumber(command);
+        var w = channel.Begin((ClientFrame)PacingFrame.Submit, out int frame);
+        w.Int64(command.Number);
+        w.Int64(AnsweredThrough);
+        channel.Send(w, frame);
     }
 
     public void OnAnswer(long number, long zxid, AnswerCode code, ref ByteReader rest)
@@ -119,15 +141,20 @@ internal sealed class CommandWindow(SessionChannel channel, CallTimeouts timeout
         if (r.Failed)
             return false;
         Mutants.Swap(Mutant.UnansweredSentAnew, ref lastApplied, long.MaxValue);
+        List<Command> delayed = [];
         for (long number = _firstInFlight; number < _nextNumber; number++)
         {
             if (Slot(number) is not { } command)
                 continue;
-            if (number > lastApplied && sessionContinues && command is { IsWanted: true, HasFenceEnded: false })
-                Write(command);
+            bool isResent = number > lastApplied && sessionContinues && command is { IsWanted: true, HasFenceEnded: false };
+            if (isResent && delayed.Count == 0 && channel.Pacing?.Fits(command.FrameBytes, channel.Now) != false)
+                channel.Send(Encode(command, number, out int frame), frame);
+            else if (isResent)
+                delayed.Add(Take(number)!);
             else if (Take(number) is { IsWanted: true })
                 Renumber(command); // it has no answer, so it never took effect
         }
+        Prepend(delayed);
 
         // Refuse the commands whose fences ended while they waited for a connection.
         for (int left = _unsent.Count; left > 0; left--)
@@ -173,6 +200,7 @@ internal sealed class CommandWindow(SessionChannel channel, CallTimeouts timeout
 
     public void Close()
     {
+        RequeueUpload();
         FailInFlight("the client was disposed before a response was received");
         foreach (var command in _unsent)
             if (command.IsWanted)
@@ -207,26 +235,107 @@ internal sealed class CommandWindow(SessionChannel channel, CallTimeouts timeout
         Complete(command, 0, code, ref rest);
     }
 
-    private void Write(Command command)
+    private void Append(Command command)
+    {
+        _unsent.Enqueue(command);
+        _mayHaveUrgent |= PacedFrames.IsUrgent(command.Kind);
+    }
+
+    /// <summary>Puts commands that never took effect back at the head of the queue. They will get new numbers.</summary>
+    private void Prepend(List<Command> commands)
+    {
+        int later = _unsent.Count;
+        foreach (var command in commands)
+        {
+            command.Number = 0;
+            Append(command);
+        }
+        for (; later > 0; later--)
+            _unsent.Enqueue(_unsent.Dequeue());
+    }
+
+    private void RequeueUpload()
+    {
+        if (_uploading is { } command)
+            Prepend([command]);
+        _uploading = null;
+    }
+
+    /// <summary>Sends the commands of locks ahead of those that wait for the link, but not ahead of one that the same lock fences.</summary>
+    private void SendUrgent()
+    {
+        HashSet<string> fences = [];
+        List<Command> urgent = [];
+        long slots = ClientLimits.MaxOpenCommands - (_nextNumber - _firstInFlight);
+        _mayHaveUrgent = false;
+        if (_uploading is { IsWanted: true })
+            _uploading.ListFences(fences);
+        for (int left = _unsent.Count; left > 0; left--)
+        {
+            var command = _unsent.Dequeue();
+            Mutants.Run(Mutant.ReleaseOvertakesFencedWrite, () => fences.Clear());
+            if (!command.IsWanted)
+                continue;
+            if (PacedFrames.IsUrgent(command.Kind) && urgent.Count < slots && !fences.Contains(Encoding.UTF8.GetString(command.Name)))
+                urgent.Add(command);
+            else
+            {
+                command.ListFences(fences);
+                Append(command);
+            }
+        }
+        foreach (var command in urgent)
+            Send(command, isUrgent: true);
+    }
+
+    private void Send(Command command, bool isUrgent)
+    {
+        if (!command.IsWanted)
+            return;
+        if (channel.IsOutdated(command))
+        {
+            Fail(command, "");
+            return;
+        }
+        var w = Encode(command, _nextNumber, out int frame);
+        if (w.Length - frame - sizeof(int) is > TypedFrames.MaxBytes and var bytes)
+        {
+            // A member would close the connection, and the retries of this command would block all later ones.
+            w.Length = frame;
+            Refuse(command, AnswerCode.Invalid, $"the request has {bytes} bytes, but a member accepts at most {TypedFrames.MaxBytes}");
+        }
+        else if (!isUrgent && channel.TrySendInPieces(w, frame))
+        {
+            (_uploading, channel.IsUploading) = (command, true);
+            ContinueUpload();
+        }
+        else
+        {
+            AssignNumber(command);
+            channel.Send(w, frame);
+        }
+    }
+
+    private void AssignNumber(Command command)
+    {
+        command.Number = _nextNumber++;
+        Slot(command.Number) = command;
+        command.OnNumbered();
+    }
+
+    private ByteWriter Encode(Command command, long number, out int frame)
     {
         _acknowledged = AnsweredThrough;
         IdleAt = channel.Now + ClientLimits.IdleMicros;
-        var w = channel.Begin(ClientFrame.Command, out int frame);
-        w.Int64(command.Number);
+        var w = channel.Begin(ClientFrame.Command, out frame);
+        w.Int64(number);
         w.Int64(_acknowledged);
         w.Byte((byte)command.Kind);
         w.Sized(command.Name);
         w.Byte(command.Operation);
         command.Write(w);
-        if (w.Length - frame - sizeof(int) is > TypedFrames.MaxBytes and var bytes)
-        {
-            // A member would close the connection, and the retries of this command would block all later ones.
-            w.Length = frame;
-            Take(command.Number);
-            Refuse(command, AnswerCode.Invalid, $"the request has {bytes} bytes, but a member accepts at most {TypedFrames.MaxBytes}");
-            return;
-        }
-        channel.Send(w, frame);
+        command.FrameBytes = w.Length - frame;
+        return w;
     }
 
     private ref Command? Slot(long number) => ref _inFlight[number & (ClientLimits.MaxOpenCommands - 1)];

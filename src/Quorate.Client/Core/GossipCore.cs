@@ -41,6 +41,10 @@ internal abstract class GossipCall(GossipFrame kind, byte[] arguments)
 internal sealed class GossipCore(INetwork network, ClientSettings settings, string group) : IConnectionOwner
 {
     private const long ConnectMicros = 2_000_000;
+
+    /// <summary>The time that a request gets for each byte ahead of it, which suffices at 1 Mbit/s.</summary>
+    private const long MicrosPerByte = 8;
+
     private readonly MemberDialer _dialer = new(network, settings);
     private readonly SortedDictionary<long, GossipCall> _unsent = [];
     private readonly SortedDictionary<long, GossipCall> _sent = [];
@@ -49,6 +53,12 @@ internal sealed class GossipCore(INetwork network, ClientSettings settings, stri
     private long _id;
     private long _handshakeDeadline;
     private long _clockRequestedAt = Instant.Never;
+    private long _sentBytes;
+    private long _receivedAt;
+
+    /// <summary>The time until which the connection counts as working, because bytes have arrived or may still be on their way.</summary>
+    private long _movingUntil;
+
     private ulong _cluster;
     private RulesLevel _memberLevel;
 
@@ -68,7 +78,7 @@ internal sealed class GossipCore(INetwork network, ClientSettings settings, stri
     private long ResponseDeadline =>
         _connection is null ? Instant.Never
         : !IsServed ? _handshakeDeadline
-        : WaitingSince is not Instant.Never and var since ? since + ResponseTimeout
+        : WaitingSince is not Instant.Never and var since ? Math.Max(since, _movingUntil) + ResponseTimeout
         : Instant.Never;
 
     private long WaitingSince => Math.Min(_clockRequestedAt, _sent.Count > 0 ? _sent.First().Value.SentAt : Instant.Never);
@@ -106,9 +116,9 @@ internal sealed class GossipCore(INetwork network, ClientSettings settings, stri
             Dial();
         SendWaiting();
         long next =
-            _unsent.Count == 0 || _clockRequestedAt != Instant.Never ? Instant.Never
-            : IsServed ? _now + ClientLimits.FullBufferRetryMicros
-            : Math.Min(_unsent.Values.Min(static call => call.Deadline), _connection is null ? _dialer.DialAt : Instant.Never);
+            _unsent.Count == 0 || IsServed
+                ? Instant.Never
+                : Math.Min(_unsent.Values.Min(static call => call.Deadline), _connection is null ? _dialer.DialAt : Instant.Never);
         NextWake = Math.Min(next, ResponseDeadline);
     }
 
@@ -138,6 +148,8 @@ internal sealed class GossipCore(INetwork network, ClientSettings settings, stri
 
     int IConnectionOwner.OnBytes(Connection connection, ReadOnlySpan<byte> bytes)
     {
+        if (connection == _connection)
+            _movingUntil = Math.Max(_movingUntil, _receivedAt = _now);
         int used = 0;
         while (connection == _connection)
         {
@@ -176,7 +188,7 @@ internal sealed class GossipCore(INetwork network, ClientSettings settings, stri
 
     private void SendWaiting()
     {
-        while (IsServed && _unsent.Count > 0 && _clockRequestedAt == Instant.Never && _connection!.Unsent < ClientLimits.MaxUnsentBytes)
+        while (IsServed && _unsent.Count > 0 && _clockRequestedAt == Instant.Never && _sentBytes < ClientLimits.MaxUnsentBytes)
         {
             var call = _unsent.First().Value;
             if (!call.MayRepeat && _clock is { } clock && _now - clock.Local > ResponseTimeout)
@@ -214,6 +226,11 @@ internal sealed class GossipCore(INetwork network, ClientSettings settings, stri
         _unsent.Remove(call.Id);
         _sent.Add(call.Id, call);
         call.SentAt = _now;
+        _sentBytes += call.Arguments.Length;
+
+        // A write's deadline is fixed when it is sent, so it must allow for the transfer in advance.
+        long transfer = Math.Min(_sentBytes * MicrosPerByte, settings.SessionTimeoutMicros - ResponseTimeout);
+        _movingUntil = Math.Max(_movingUntil, Math.Max(WaitingSince, _receivedAt) + transfer);
         var w = _connection!.Output;
         var clock = call.MayRepeat ? null : _clock;
         int frame = TypedFrames.Begin(w, (byte)((byte)call.Kind | (clock is null ? 0 : GossipWire.HasDeadline)));
@@ -246,6 +263,7 @@ internal sealed class GossipCore(INetwork network, ClientSettings settings, stri
         else if (_sent.Remove(id, out var call))
         {
             _dialer.Failures = 0;
+            _sentBytes -= call.Arguments.Length;
             if (!call.IsCanceled)
                 call.OnReply(code, ref r);
         }
@@ -288,6 +306,7 @@ internal sealed class GossipCore(INetwork network, ClientSettings settings, stri
         _connection?.Abort();
         _connection = null;
         IsServed = false;
+        _sentBytes = _movingUntil = 0;
         LastError = $"{_dialer.Server}: {reason}";
         _clockRequestedAt = Instant.Never;
         _dialer.ScheduleRetry(_now, failed: true);

@@ -53,6 +53,12 @@ internal sealed class MemberSession(
     /// <summary>The time at which the last answered ping or Hello was sent. The leader heard of the session after that.</summary>
     private long _confirmedAt;
 
+    /// <summary>The time of the first ping that a member failed to answer since one was last answered.</summary>
+    private long _stalledSince = Instant.Never;
+
+    /// <summary>The connection's unsent bytes when the response deadline was last set.</summary>
+    private int _unsent;
+
     private long _helloSentAt;
     private long _pingSentAt;
     private long _pingNumber;
@@ -125,8 +131,37 @@ internal sealed class MemberSession(
             Stop();
         if (channel.Phase == SessionPhase.Disconnected && dialer.DialAt <= channel.Now)
             Dial(receiver);
-        if (_responseDeadline <= channel.Now)
-            Disconnect(channel.IsServed ? "the member stopped responding" : "the connection timed out");
+        if (_responseDeadline <= channel.Now && channel.IsServed && channel.Connection!.Unsent < _unsent - ClientLimits.MaxUnsentBytes / 4)
+            OnProgress();
+        if (_responseDeadline > channel.Now)
+            return;
+        if (channel.IsServed)
+            LeaveStalledMember();
+        else
+            Disconnect("the connection timed out");
+    }
+
+    /// <summary>
+    /// Gives the member more time, because bytes are moving. This never confirms the session (links.md §1). Without pacing, the Pong may be
+    /// behind more data than can arrive in time, so the client still leaves while another connection can save the session.
+    /// </summary>
+    public void OnProgress()
+    {
+        bool isWaiting = _responseDeadline != Instant.Never;
+        Mutants.Swap(Mutant.MovingConnectionLeft, ref isWaiting, false);
+        if (!isWaiting)
+            return;
+        long latest = channel is { IsServed: true, Pacing: null } ? LostAt - ResponseTimeout : Instant.Never;
+        _responseDeadline = Math.Max(_responseDeadline, Math.Min(channel.Now + ResponseTimeout, latest));
+        _unsent = channel.Connection!.Unsent;
+    }
+
+    /// <summary>Consecutive connections that answer no ping are one outage. Otherwise a call that stalls each would never end.</summary>
+    private void LeaveStalledMember()
+    {
+        Disconnect("the member stopped responding");
+        channel.UnservedSince = Math.Min(channel.UnservedSince, _stalledSince);
+        _stalledSince = Math.Min(_stalledSince, _pingSentAt);
     }
 
     /// <summary>
@@ -161,6 +196,7 @@ internal sealed class MemberSession(
         var connection = channel.Connection;
         channel.Connection = null;
         connection?.Abort();
+        channel.StopPacing();
         bool wasServed = channel.IsServed;
         bool hasEnded = channel.Phase == SessionPhase.Ending && _isEndConfirmed;
         LastError = $"{dialer.Server}: {reason}";
@@ -189,6 +225,7 @@ internal sealed class MemberSession(
     {
         channel.Phase = SessionPhase.Handshake;
         _helloSentAt = channel.Now;
+        OnProgress();
         var w = channel.Connection!.Output;
         w.Bytes(IsRoot ? TypedFrames.Magic : TypedFrames.PartitionMagic);
         if (!IsRoot)
@@ -265,6 +302,8 @@ internal sealed class MemberSession(
             return true;
         }
         LearnAddresses(addresses, cluster);
+        if (channel.Features.HasFlag(TypedFeatures.Pacing))
+            channel.StartPacing();
         if (!BeginServing(answers, lastApplied))
             return false;
         if (channel.Connection is ChannelConnection shared)
@@ -314,7 +353,7 @@ internal sealed class MemberSession(
         dialer.Failures = 0;
         _confirmedAt = _pingSentAt;
         _pingAt = NextPing;
-        _responseDeadline = Instant.Never;
+        _responseDeadline = _stalledSince = Instant.Never;
         return true;
     }
 #if MUTANTS
@@ -424,6 +463,7 @@ internal sealed class MemberSession(
         var w = channel.Begin(ClientFrame.Ping, out int frame);
         w.Int64(_pingNumber);
         channel.Send(w, frame);
+        _unsent = channel.Connection!.Unsent;
     }
 
     private void SendBye()
@@ -458,6 +498,7 @@ internal sealed class MemberSession(
     {
         channel.Connection?.Abort();
         channel.Connection = null;
+        channel.StopPacing();
         channel.Phase = SessionPhase.Stopped;
         _responseDeadline = _pingAt = _closeDeadline = Instant.Never;
         Id = 0;

@@ -33,7 +33,7 @@ internal sealed class QueryTracker(SessionChannel channel, CallTimeouts timeouts
             query.OnUnavailable("");
             return;
         }
-        query.Id = reads.EnqueueNew();
+        query.Id = reads.EnqueueNew(PacedFrames.IsUrgent(query.Kind));
         query.IsSent = false;
         _byId.Add(query.Id, query);
         _inOrder.AddLast(query.PendingNode ??= new LinkedListNode<Query>(query));
@@ -54,7 +54,7 @@ internal sealed class QueryTracker(SessionChannel channel, CallTimeouts timeouts
     {
         CarriesMessages = false;
         foreach (var query in _inOrder)
-            reads.Enqueue(query.Id);
+            reads.Enqueue(query.Id, PacedFrames.IsUrgent(query.Kind));
     }
 
     /// <summary>Sends a query, or fails it if it is outdated. Returns false if the id is not that of a pending query.</summary>
@@ -126,6 +126,7 @@ internal sealed class QueryTracker(SessionChannel channel, CallTimeouts timeouts
         if (query.ProbesMember)
             ProbeAt = Math.Min(ProbeAt, channel.Now + ProbeMicros);
         CarriesMessages |= query.Kind == MessageLimits.Kind;
-        channel.Send(w, frame);
+        if (PacedFrames.IsUrgent(query.Kind) || !channel.TrySendInPieces(w, frame))
+            channel.Send(w, frame);
     }
 }

@@ -49,8 +49,37 @@ internal sealed class SessionChannel(ClusterIdentity identity)
 
     public bool IsServed => Phase == SessionPhase.Serving;
 
-    /// <summary>Gets whether the connection's send buffer accepts more requests.</summary>
-    public bool HasCapacity => Connection!.Unsent < ClientLimits.MaxUnsentBytes;
+    /// <summary>Gets the pacing of the connection, or null if its member does not offer it (links.md §4).</summary>
+    public PacedFrames? Pacing { get; private set; }
+
+    /// <summary>Gets or sets whether a command is being sent in pieces, and is not submitted yet.</summary>
+    public bool IsUploading { get; set; }
+
+    /// <summary>Gets whether the connection accepts more requests.</summary>
+    public bool HasCapacity => HasUrgentCapacity && !IsUploading && Pacing is not { HasCapacity: false };
+
+    /// <summary>Gets whether the connection accepts requests that overtake the others.</summary>
+    public bool HasUrgentCapacity => Connection!.Unsent < (Pacing is null ? ClientLimits.MaxUnsentBytes : 2 * LinkWindow.MaxBytes);
+
+    public void StartPacing()
+    {
+        Pacing = new PacedFrames(Connection!);
+        Pacing.Enable();
+        Connection!.Flush();
+    }
+
+    public void StopPacing()
+    {
+        Pacing?.Close();
+        Pacing = null;
+        IsUploading = false;
+    }
+
+    public void SendPieces()
+    {
+        if (Pacing?.SendPieces(Now) == true)
+            Connection!.Flush();
+    }
 
     public void Observe(long zxid) => Zxid = Math.Max(Zxid, zxid);
 
@@ -74,7 +103,21 @@ internal sealed class SessionChannel(ClusterIdentity identity)
     public void Send(ByteWriter w, int frame)
     {
         TypedFrames.End(w, frame);
+        Pacing?.Count(w.Length - frame, Now);
         Connection!.Flush();
+    }
+
+    /// <summary>Sends a request in pieces if it is too large for the link at the moment. Returns false if it does not need that.</summary>
+    public bool TrySendInPieces(ByteWriter w, int frame)
+    {
+        bool fits = Pacing?.Fits(w.Length - frame, Now) != false;
+        Mutants.Swap(Mutant.ClientFramesWhole, ref fits, true);
+        if (fits)
+            return false;
+        TypedFrames.End(w, frame);
+        Pacing!.Hold(frame, Now);
+        Connection!.Flush();
+        return true;
     }
 
     /// <summary>Cancels a watch or a follow. Both end with their connection, so nothing is sent while no member serves.</summary>

@@ -146,7 +146,7 @@ internal sealed class WaiterTracker(
     public void RequeueWatches()
     {
         foreach (long id in _watches.Keys)
-            reads.Enqueue(id);
+            reads.Enqueue(id, isUrgent: true);
     }
 
     public bool TrySendWatch(long id)
@@ -262,9 +262,8 @@ internal sealed class WaiterTracker(
         commands.Enqueue(waiter.CurrentCommand);
     }
 
-    private void WriteJoin(Waiter waiter, long number, ByteWriter into)
+    private void WriteJoin(Waiter waiter, ByteWriter into)
     {
-        waiter.JoinNumber = number;
         waiter.SentAt = channel.Now;
         waiter.WriteJoin(into, settings.Name);
     }
@@ -302,7 +301,7 @@ internal sealed class WaiterTracker(
                     Leave(waiter);
                 else
                 {
-                    waiter.WatchId = reads.EnqueueNew();
+                    waiter.WatchId = reads.EnqueueNew(isUrgent: true);
                     _watches.Add(waiter.WatchId, waiter);
                 }
                 break;
@@ -343,7 +342,7 @@ internal sealed class WaiterTracker(
         }
         if (waiter.Kind == PrimitiveKind.Election)
         {
-            waiter.WatchId = reads.EnqueueNew();
+            waiter.WatchId = reads.EnqueueNew(isUrgent: true);
             _watches.Add(waiter.WatchId, waiter);
         }
         waiter.OnGranted();
@@ -402,7 +401,11 @@ internal sealed class WaiterTracker(
 
         protected internal override bool HasFenceEnded => waiter.HasFenceEnded;
 
-        internal override void Write(ByteWriter into) => tracker.WriteJoin(waiter, Number, into);
+        protected internal override void ListFences(HashSet<string> locks) => waiter.ListFences(locks);
+
+        internal override void Write(ByteWriter into) => tracker.WriteJoin(waiter, into);
+
+        internal override void OnNumbered() => waiter.JoinNumber = Number;
 
         internal override void OnAnswer(AnswerCode code, ref ByteReader rest)
         {

@@ -5,6 +5,12 @@ internal abstract class ProtocolMessage
 {
     /// <summary>Gets the log entries that the sender's codec copies into the message. The range is empty if Last is below First.</summary>
     public virtual (long First, long Last) Range => (1, 0);
+
+    /// <summary>Gets whether later messages may overtake this one on a slow link (links.md §3).</summary>
+    public virtual bool MayBeOvertaken => Range is var (first, last) && last >= first;
+
+    /// <summary>Gets whether this is a heartbeat whose receiver would report a loss if it overtook the entries sent before it.</summary>
+    public virtual bool NamesSentEntries => false;
 }
 
 /// <summary>Identifies the sender of a message: a peer, or the host (<see cref="ReplicaId.None"/>).</summary>
@@ -60,12 +66,20 @@ internal sealed class Applied(long index) : HostMessage
 
 /// <summary>
 /// Reports that a snapshot is complete, synced and verified, so the log up to it may be discarded. KeepFrom is the lowest index that the
-/// journal can afford to keep, or 0 for no limit. Small writes occupy entire blocks, so payload sizes alone do not bound the log.
+/// journal can afford to keep, or 0 for no limit. Small writes occupy entire blocks, so payload sizes alone do not bound the log. HoldAfter
+/// is the lowest index after which the log may be kept for a peer that is catching up from a snapshot (links.md §6).
 /// </summary>
-internal sealed class SnapshotStored(SnapshotIdentity snapshot, long keepFrom = 0) : HostMessage
+internal sealed class SnapshotStored(SnapshotIdentity snapshot, long keepFrom = 0, long holdAfter = long.MaxValue) : HostMessage
 {
+    public long HoldAfter { get; } = holdAfter;
     public SnapshotIdentity Snapshot { get; } = snapshot;
     public long KeepFrom { get; } = keepFrom;
+}
+
+/// <summary>Reports that a large message or a snapshot from a peer is arriving, so a request to that peer has not timed out.</summary>
+internal sealed class Arriving(ReplicaId from) : HostMessage
+{
+    public ReplicaId From { get; } = from;
 }
 
 /// <summary>Reports that a snapshot could not be created, so the log must be kept.</summary>

@@ -34,6 +34,9 @@ internal abstract class PeerWindow(ReplicaId id, ulong directory)
     /// <summary>The index of the snapshot that was sent last.</summary>
     public long SnapshotIndex;
 
+    /// <summary>Whether the peer was sent a snapshot, and has not reached any snapshot that the leader has stored since.</summary>
+    public bool IsCatchingUp;
+
     /// <summary>Whether the peer has not confirmed that snapshot yet.</summary>
     public abstract bool IsReceivingSnapshot { get; }
 
@@ -83,6 +86,8 @@ internal abstract class PeerWindow(ReplicaId id, ulong directory)
         if (covered > 0)
             Flights.RemoveRange(0, covered);
     }
+
+    public void OnSnapshotSent(long index) => (SnapshotIndex, IsCatchingUp) = (index, true);
 
     /// <summary>Empties the window. Both counters must be reset together (raft.md §6.2).</summary>
     public void ClearFlights()

@@ -89,19 +89,33 @@ internal abstract class ReplicaState(ReadRounds reads)
     /// to a limit, the entries that follow a snapshot in transit; otherwise its receiver would need one after another (raft.md §11.7).
     /// That includes a peer that has installed the previous snapshot and still fetches those entries, unless the host keeps no log at all.
     /// </summary>
-    public void Compact(in SnapshotIdentity stored, long keepFrom, long trailingBytes, IEnumerable<PeerWindow> responsive, Outbox outbox)
+    /// <remarks>Within the host's <see cref="SnapshotStored.HoldAfter"/>, it keeps all that such a peer still needs (links.md §6).</remarks>
+    public void Compact<T>(SnapshotStored report, long trailingBytes, T[] peers, Func<T, bool> isResponsive, Outbox outbox)
+        where T : PeerWindow
     {
+        var (stored, keepFrom) = (report.Snapshot, report.KeepFrom);
         long previous = Snapshot.Index;
         bool keepsAfterPrevious = previous > 0 && previous < stored.Index && keepFrom <= stored.Index;
         Snapshot = stored;
         long begin = Math.Max(Log.TrailingBegin(stored.Index, trailingBytes), Math.Min(keepFrom - 1, stored.Index));
         long bound = Log.TrailingBegin(stored.Index, 4 * trailingBytes);
-        foreach (var p in responsive)
+        foreach (var p in peers.Where(isResponsive))
         {
             if (p.IsReceivingSnapshot)
                 begin = Math.Max(bound, Math.Min(begin, p.SnapshotIndex));
             else if (keepsAfterPrevious && p.SnapshotIndex == previous && p.Match >= bound)
                 begin = Math.Min(begin, p.Match);
+        }
+        foreach (var p in peers)
+        {
+            long needed = Math.Max(p.SnapshotIndex, p.Match);
+            p.IsCatchingUp &= p.Match < stored.Index;
+            if (
+                p.IsCatchingUp
+                && needed >= Math.Max(report.HoldAfter, Log.BeginIndex)
+                && CountedNow - p.Contact < Limits.CatchUpSilenceMicros
+            )
+                begin = Math.Min(begin, needed);
         }
         if (begin > Log.BeginIndex)
             Log.BeginAt(begin);

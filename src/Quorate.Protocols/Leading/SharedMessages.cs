@@ -63,6 +63,7 @@ internal abstract class AppendMessage : ProtocolMessage
     public long First => PrevIndex + 1;
     public int Count => (int)(Last - PrevIndex);
     public override (long First, long Last) Range => (First, Last);
+    public override bool NamesSentEntries => Count == 0;
 
     public EntryRead Write(ByteWriter w, byte kind, IEntrySource entries)
     {

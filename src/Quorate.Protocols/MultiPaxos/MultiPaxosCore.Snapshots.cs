@@ -10,8 +10,9 @@ internal sealed partial class MultiPaxosCore
 {
     // ---- Compaction
 
-    private void OnSnapshotStored(in SnapshotIdentity snapshot, long keepFrom)
+    private void OnSnapshotStored(SnapshotStored m)
     {
+        var snapshot = m.Snapshot;
         if (S.IsSuperseded(snapshot) || S.BaseLost)
             return;
         Invariant.That(
@@ -20,7 +21,7 @@ internal sealed partial class MultiPaxosCore
             $"snapshot ({snapshot.Index}, {snapshot.Term}) is not of this log"
         );
         Rules.Reached(Rule.LogBeginsLater);
-        S.Compact(snapshot, keepFrom, _options.TrailingBytes, S.Peers.Where(HasRecentContact), _out);
+        S.Compact(m, _options.TrailingBytes, S.Peers, HasRecentContact, _out);
         S.ForgetConfigurations();
     }
 
@@ -32,7 +33,7 @@ internal sealed partial class MultiPaxosCore
         Rules.Reached(Rule.StateSent);
         StopStreaming(p);
         p.State = PeerMode.Snapshot;
-        p.SnapshotIndex = S.Snapshot.Index;
+        p.OnSnapshotSent(S.Snapshot.Index);
         _out.Send(p.Id, new Install(S.Promised, S.ConfigurationAsOf(S.Snapshot.Index), new BodyHandle(S.Snapshot, 0, 0)));
         _out.Log("snapshot to, at", p.Id.Value, S.Snapshot.Index);
     }

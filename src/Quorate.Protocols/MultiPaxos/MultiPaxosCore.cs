@@ -240,7 +240,7 @@ internal sealed partial class MultiPaxosCore(MultiPaxosOptions options) : IProto
                 S.Applied = Math.Max(S.Applied, Math.Min(m.Index, S.Chosen));
                 break;
             case SnapshotStored m:
-                OnSnapshotStored(m.Snapshot, m.KeepFrom);
+                OnSnapshotStored(m);
                 break;
             case SnapshotFailed:
                 _out.Log("snapshot failed: the log stays");

@@ -171,6 +171,7 @@ internal sealed class Accept : MultiPaxosMessage
     public long First => Behind + 1;
     public int Count => (int)(Last - Behind);
     public override (long First, long Last) Range => (First, Last);
+    public override bool NamesSentEntries => Count == 0 && Behind > 0;
 }
 
 /// <summary>

@@ -99,7 +99,10 @@ internal sealed partial class PbftCore
             ahead |= p.LastStatus?.Decided >= next;
         Mutants.Swap(Mutant.PbftDarkUntilCheckpoint, ref ahead, S.Low >= next);
         if (!ahead && !S.StateLost)
+        {
+            S.FetchBegan = 0;
             return;
+        }
         bool HasNext(PbftPeer p) => p.LastStatus is { } s && s.First <= next && s.Decided >= next;
         // A Byzantine member may falsely report that it has every decision. Request a snapshot once all peers that report it were asked
         // twice, which happens quickly if only Byzantine members do (seed 501650).
@@ -113,8 +116,43 @@ internal sealed partial class PbftCore
         }
         Rules.Reached(Rule.PbftDecisionsFetched);
         S.FetchUntil = S.CountedNow + FetchTimeout / 4;
+        S.FetchSource = peer.Signer.Id;
+        if (S.FetchBegan == 0)
+            S.FetchBegan = S.CountedNow;
+        else
+            S.FetchAllowance = Math.Min(2 * Math.Max(S.FetchAllowance, S.CountedNow - S.FetchBegan), 2 * _options.MaxTimeoutMicros);
         _out.Send(peer.Signer.Id, new GetDecisions(next));
     }
+
+    /// <summary>
+    /// Extends the requests to a peer whose reply is arriving over a slow link. A Byzantine peer could send slowly on purpose, so the
+    /// extension is bounded (links.md §6).
+    /// </summary>
+    private void OnArriving(ReplicaId from)
+    {
+        long until = S.CountedNow + FetchTimeout / 2;
+        long allowance = S.FetchAllowance > 0 ? S.FetchAllowance : _options.MaxTimeoutMicros;
+        if (from == S.FetchSource && S.FetchBegan != 0 && S.CountedNow - S.FetchBegan < allowance)
+            S.FetchUntil = Math.Max(S.FetchUntil, until);
+        if (S.Transfer is not { Parts: not null } t || S.CountedNow - t.Verified > 2 * _options.MaxTimeoutMicros)
+            return;
+        for (int part = 0; part < t.Held.Length; part++)
+            if (!t.Held[part] && S.CountedNow < t.Until[part] && S.Peers[t.Asked[part]].Signer.Id == from)
+                (t.Until[part], t.Moved) = (until, S.CountedNow);
+    }
+
+    /// <summary>
+    /// Determines whether a voter gets no new batches, because it is catching up from a snapshot and the others are a quorum without it.
+    /// It would otherwise receive each batch twice. If the others do not decide a slot, it is sent the batch after all (links.md §6).
+    /// </summary>
+    private bool IsLeftToCatchUp(Signer voter) =>
+        S.Peer(voter) is { } peer
+        && IsFarBehind(peer)
+        && 1 + S.Peers.Count(p => !IsFarBehind(p) && S.Electorate.IndexOf(p.Signer) >= 0 && S.CountedNow - p.LastContact < S.Timeout / 2)
+            >= S.Electorate.Quorum;
+
+    private bool IsFarBehind(PbftPeer peer) =>
+        peer.LastStatus?.Decided < (peer.FetchedSnapshot > 0 ? S.Log.Last - _options.Window : S.Log.BeginIndex);
 
     private PbftPeer? NextPeer(Predicate<PbftPeer> fits)
     {
@@ -164,7 +202,9 @@ internal sealed partial class PbftCore
         if (S.Log.Last == before && S.Mark.Count == marked)
             return;
         S.FetchedNothing = 0;
-        S.FetchUntil = 0;
+        if (S.FetchBegan != 0)
+            S.FetchAllowance = Math.Clamp(4 * (S.CountedNow - S.FetchBegan), FetchTimeout, 2 * _options.MaxTimeoutMicros);
+        S.FetchUntil = S.FetchBegan = 0;
         S.WantsState = S.StateLost;
         DecayTimeout();
         ExtendLog();

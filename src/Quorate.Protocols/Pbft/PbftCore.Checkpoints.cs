@@ -218,6 +218,7 @@ internal sealed partial class PbftCore
             return;
         S.Stored = m.Snapshot;
         S.KeepFrom = m.KeepFrom;
+        S.HoldAfter = m.HoldAfter;
         BeginLog();
     }
 
@@ -238,6 +239,15 @@ internal sealed partial class PbftCore
         S.Offered = S.Stable;
         S.OfferedParts = StateList.RootOf(S.StoredParts) == S.Stable?.State.Snapshot ? S.StoredParts : [];
         long begin = Math.Max(S.Log.TrailingBegin(S.Snapshot.Index, _options.TrailingBytes), Math.Min(S.KeepFrom - 1, S.Snapshot.Index));
+        foreach (var p in S.Peers)
+        {
+            long needed = Math.Max(p.FetchedSnapshot, p.LastStatus?.Decided ?? 0);
+            if (needed >= S.Snapshot.Index)
+                p.FetchedSnapshot = 0;
+            bool isCatchingUp = p.FetchedSnapshot > 0 && S.CountedNow - p.LastContact < Limits.CatchUpSilenceMicros;
+            if (isCatchingUp && needed >= Math.Max(S.HoldAfter, S.Log.BeginIndex))
+                begin = Math.Min(begin, needed);
+        }
         if (begin > S.Log.BeginIndex)
             S.Log.BeginAt(begin);
         S.Mark.RemoveAll(d => d.Index <= S.Log.BeginIndex);

@@ -238,6 +238,10 @@ internal sealed partial class PbftCore
     private void ResendVotes(PbftPeer peer, Status m)
     {
         uint mine = 1U << S.VoterIndex;
+        bool isLeftOut = S.IsPrimary && IsFarBehind(peer) && S.CountedNow - S.DecidedSince >= _options.HeartbeatMicros;
+        for (long n = S.Log.Last + 1; isLeftOut && S.Find(n) is { Order: { } order, Batch: { } batch } open; n++)
+            if (S.CountedNow - open.Since >= _options.HeartbeatMicros)
+                _out.Send(peer.Signer.Id, new Assignment(order, batch));
         for (int i = 0; i < Status.MaxSlots; i++)
         {
             long n = m.Decided + 1 + i;

@@ -34,6 +34,7 @@ internal sealed partial class PbftCore
             || !MayServe(peer, _options.MaxDecisionBytes)
         )
             return;
+        peer.FetchedSnapshot = m.Slot;
         _out.Send(peer.Signer.Id, new StatePart(m.Part, new BodyHandle(IdentityOf(offered.State), 0, 0)));
     }
 
@@ -58,9 +59,13 @@ internal sealed partial class PbftCore
             return;
         if (!S.WantsState || (!S.StateLost && m.State.SnapshotSlot < Missing))
             return;
+        if (S.Transfer is { LookedUp: true } running && S.CountedNow - running.Moved < FetchTimeout && IsOffered(running.Slot))
+            return; // starting again would discard its parts
         Rules.Reached(Rule.PbftTransferBegan);
         S.Transfer = new StateTransfer(m) { Moved = S.CountedNow };
     }
+
+    private bool IsOffered(long slot) => Array.Exists(S.Peers, p => p.LastStatus?.Snapshot == slot);
 
     private void OnStateList(StateList m)
     {
@@ -70,7 +75,7 @@ internal sealed partial class PbftCore
         t.Held = new bool[m.Parts.Length];
         t.Asked = new int[m.Parts.Length];
         t.Until = new long[m.Parts.Length];
-        t.Moved = S.CountedNow;
+        t.Moved = t.Verified = S.CountedNow;
         _out.Send(S.Self.Id, m); // the host replies with the parts that exist locally (PartsHeld)
     }
 
@@ -104,7 +109,7 @@ internal sealed partial class PbftCore
             t.Held[m.Part] = true;
             t.Token = m.Body.Token;
             t.Bytes += m.Body.Bytes;
-            t.Moved = S.CountedNow;
+            t.Moved = t.Verified = S.CountedNow;
         }
         PollTransfer();
     }
@@ -193,6 +198,7 @@ internal sealed partial class PbftCore
         S.StateLost = false;
         S.WantsState = false;
         S.FetchedNothing = 0;
+        S.FetchBegan = 0;
         S.Queues.Clear();
         foreach (var p in S.Proposals)
             _out.Answer(p.Proposal, AnswerKind.Unknown);

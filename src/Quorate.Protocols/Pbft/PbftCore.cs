@@ -269,6 +269,9 @@ internal sealed partial class PbftCore : IProtocolCore
             case SnapshotFailed:
                 _out.Log("snapshot failed: the log stays");
                 break;
+            case Arriving m:
+                OnArriving(m.From);
+                break;
             case PartsHeld m:
                 OnPartsHeld(m);
                 break;
@@ -308,6 +311,8 @@ internal sealed partial class PbftCore : IProtocolCore
     {
         foreach (var voter in S.Electorate.Voters)
         {
+            if (message is Assignment && IsLeftToCatchUp(voter))
+                continue;
             var ticket = after;
             Mutants.Swap(Mutant.PbftCountsUndurableSelf, ref ticket, voter == S.Self ? Ticket.None : after);
             _out.Send(voter.Id, message, ticket);

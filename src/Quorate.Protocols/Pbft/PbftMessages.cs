@@ -8,12 +8,14 @@ internal sealed class Assignment(Signed<PrePrepare> order, Batch batch) : PbftMe
 {
     public Signed<PrePrepare> Order { get; } = order;
     public Batch Batch { get; } = batch;
+    public override bool MayBeOvertaken => true;
 }
 
 /// <summary>Envelopes to be ordered. A member sends them to the primary, and to all members after a delay (pbft.md §17 H8).</summary>
 internal sealed class Request(Envelope[] envelopes) : PbftMessage
 {
     public Envelope[] Envelopes { get; } = envelopes;
+    public override bool MayBeOvertaken => true;
 }
 
 /// <summary>What a member has received for an undecided slot: the batch, and one bit per voter for each phase.</summary>
@@ -88,6 +90,7 @@ internal sealed class Body(long slot, Batch batch) : PbftMessage
 {
     public long Slot { get; } = slot;
     public Batch Batch { get; } = batch;
+    public override bool MayBeOvertaken => true;
 }
 
 /// <summary>Requests the decisions starting at a slot.</summary>

@@ -24,6 +24,9 @@ internal sealed class PbftPeer(Signer who)
     /// <summary>The payload bytes served to the peer since the last heartbeat.</summary>
     public long Served;
 
+    /// <summary>The slot of the snapshot whose parts the peer has fetched, or 0 once it has caught up.</summary>
+    public long FetchedSnapshot;
+
     public PbftPeer Copy() => (PbftPeer)MemberwiseClone();
 }
 
@@ -52,6 +55,9 @@ internal sealed class StateTransfer(StableCheckpoint target)
 
     /// <summary>The counted time of the last progress.</summary>
     public long Moved;
+
+    /// <summary>The counted time at which a verified part, or the list, last arrived.</summary>
+    public long Verified;
 
     public StateTransfer Copy()
     {
@@ -93,6 +99,9 @@ internal sealed class PbftState
     public SnapshotIdentity Stored;
     public Digest[] StoredParts = [];
     public long KeepFrom;
+
+    /// <summary>The host's <see cref="SnapshotStored.HoldAfter"/> for that snapshot.</summary>
+    public long HoldAfter = long.MaxValue;
 
     /// <summary>The newest stable checkpoint; null before the first one.</summary>
     public StableCheckpoint? Stable;
@@ -235,6 +244,13 @@ internal sealed class PbftState
 
     /// <summary>The fetch deadline, the number of consecutive failed fetches, and Log.Last at the previous heartbeat.</summary>
     public long FetchUntil;
+
+    /// <summary>The peer that was last asked for decisions, and when the missing one was first requested, or 0.</summary>
+    public ReplicaId FetchSource;
+    public long FetchBegan;
+
+    /// <summary>For how long after that time a reply may keep arriving, or 0 before any fetch was timed.</summary>
+    public long FetchAllowance;
     public int FetchedNothing;
     public long DecidedAtHeartbeat = -1;
 

@@ -10,13 +10,14 @@ internal sealed partial class PrimaryBackupCore
 {
     // ---- Compaction
 
-    private void OnSnapshotStored(in SnapshotIdentity snapshot, long keepFrom)
+    private void OnSnapshotStored(SnapshotStored m)
     {
+        var snapshot = m.Snapshot;
         if (S.IsSuperseded(snapshot) || S.NeedsState)
             return;
         bool sound = snapshot.Index <= S.Commit && S.Log.Matches(snapshot.Index, snapshot.Term);
         Invariant.That(sound, "SnapshotSound", $"snapshot ({snapshot.Index}, {snapshot.Term}) is not of this log");
-        S.Compact(snapshot, keepFrom, _options.TrailingBytes, S.Peers.Where(HasRecentContact), _out);
+        S.Compact(m, _options.TrailingBytes, S.Peers, HasRecentContact, _out);
     }
 
     // ---- Sender
@@ -39,7 +40,7 @@ internal sealed partial class PrimaryBackupCore
     {
         p.State = ProgressState.Snapshot;
         p.ClearFlights();
-        p.SnapshotIndex = S.Snapshot.Index;
+        p.OnSnapshotSent(S.Snapshot.Index);
         _out.Send(p.Id, new InstallSnapshot(S.Term, new BodyHandle(S.Snapshot, 0, 0)));
         Rules.Reached(Rule.BackupSnapshotSent);
         _out.Log("snapshot to, at", p.Id.Value, S.Snapshot.Index);

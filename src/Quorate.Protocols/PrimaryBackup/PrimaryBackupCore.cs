@@ -235,7 +235,7 @@ internal sealed partial class PrimaryBackupCore(PrimaryBackupOptions options) : 
                 S.Applied = Math.Max(S.Applied, Math.Min(m.Index, S.Commit));
                 break;
             case SnapshotStored m:
-                OnSnapshotStored(m.Snapshot, m.KeepFrom);
+                OnSnapshotStored(m);
                 break;
             case SnapshotFailed:
                 _out.Log("snapshot failed: the log stays");

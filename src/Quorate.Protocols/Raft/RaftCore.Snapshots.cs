@@ -10,8 +10,9 @@ internal sealed partial class RaftCore
 {
     // ---- Compaction
 
-    private void OnSnapshotStored(in SnapshotIdentity snapshot, long keepFrom)
+    private void OnSnapshotStored(SnapshotStored m)
     {
+        var snapshot = m.Snapshot;
         if (S.IsSuperseded(snapshot) || S.BaseLost)
             return;
         Invariant.That(
@@ -21,7 +22,7 @@ internal sealed partial class RaftCore
         );
         Rules.Reached(Rule.LogCompacted);
         Rules.Reached(Rule.LogHeldForAStream, Array.Exists(S.Peers, p => p.State == ProgressState.Snapshot));
-        S.Compact(snapshot, keepFrom, _options.TrailingBytes, S.Peers.Where(HasRecentContact), _out);
+        S.Compact(m, _options.TrailingBytes, S.Peers, HasRecentContact, _out);
         S.ForgetConfigurations();
     }
 
@@ -33,7 +34,7 @@ internal sealed partial class RaftCore
         p.State = ProgressState.Snapshot;
         p.ClearFlights();
         Rules.Reached(Rule.SnapshotSent);
-        p.SnapshotIndex = S.Snapshot.Index;
+        p.OnSnapshotSent(S.Snapshot.Index);
         _out.Send(p.Id, new InstallSnapshot(S.Term, S.ConfigurationAsOf(S.Snapshot.Index), new BodyHandle(S.Snapshot, 0, 0)));
         _out.Log("snapshot to, at", p.Id.Value, S.Snapshot.Index);
     }

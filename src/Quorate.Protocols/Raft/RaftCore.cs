@@ -232,7 +232,7 @@ internal sealed partial class RaftCore(RaftOptions options) : IProtocolCore
                 S.Applied = Math.Max(S.Applied, Math.Min(m.Index, S.Commit));
                 break;
             case SnapshotStored m:
-                OnSnapshotStored(m.Snapshot, m.KeepFrom);
+                OnSnapshotStored(m);
                 break;
             case SnapshotFailed:
                 _out.Log("snapshot failed: the log stays");

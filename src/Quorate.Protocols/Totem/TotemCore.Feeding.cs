@@ -6,18 +6,37 @@ namespace Quorate.Protocols.Totem;
 /// </summary>
 internal sealed partial class TotemCore
 {
+    /// <summary>A member that lacks no more than this may always join the ring.</summary>
+    private const long NearBytes = 128 * 1024;
+
     private void OnKnock(in RingEvent e)
     {
         if (Ring.State.Peer(e.Peer) is not { } peer)
             return;
         bool votes = Ring.MayVote(peer);
-        bool far = IsOpen && peer.Greeting is { } greeting && MissingBytes(greeting.Claim) > _options.FarBehindBytes;
+        bool far = IsOpen && peer.Greeting is { } greeting && IsFarBehind(greeting.Claim);
         // Until then, this member may not know the voters.
         bool settled = S.Epoch != 0 || Ring.State.CountedNow - Ring.State.InstalledAt > _options.ConsensusMicros;
         if (e.Better && votes && !far && settled)
             Ring.Admit(e.Peer);
         else if (e.Asks)
             Ring.Answer(e.Peer, feeds: IsOpen && (far || !votes) && IsNamed(peer.Id, peer.Directory));
+    }
+
+    /// <summary>
+    /// Determines whether a member should catch up outside the ring. Over a slow link, fetching even a moderate backlog would delay the
+    /// token, and each new ring would abandon the fetch. Such a member must first reach where this log ended a moment ago (links.md §6).
+    /// </summary>
+    private bool IsFarBehind(LogClaim claim)
+    {
+        long age = Ring.State.CountedNow - S.SampledAt;
+        if (age >= _options.ProbeMicros)
+        {
+            S.RecentLast = age < 3 * _options.ProbeMicros ? S.SampledLast : S.Commit;
+            (S.SampledAt, S.SampledLast) = (Ring.State.CountedNow, S.Commit);
+        }
+        long missing = MissingBytes(claim);
+        return missing > _options.FarBehindBytes || (missing > NearBytes && claim.Last < S.RecentLast);
     }
 
     /// <summary>Returns the payload bytes missing from a log that ends at the given claim.</summary>
@@ -41,7 +60,7 @@ internal sealed partial class TotemCore
         if (at >= 0 && S.Fetchers[at].Request is var last && last.Run == m.Run && last.Number >= m.Number)
             return;
         ForgetFetcher(from.Id);
-        S.Fetchers.Add(new Fetcher(from.Id, m));
+        S.Fetchers.Add(new Fetcher(from.Id, m) { AskedAt = Ring.State.CountedNow });
     }
 
     private void ForgetFetcher(ReplicaId id) => S.Fetchers.RemoveAll(f => f.Id == id);
@@ -61,7 +80,7 @@ internal sealed partial class TotemCore
         S.FeedDeadline = Instant.Never;
         for (int i = 0; i < S.Fetchers.Count; i++)
             if (S.Fetchers[i].Undelivered)
-                S.Fetchers[i] = new Fetcher(S.Fetchers[i].Id, S.Fetchers[i].Request);
+                S.Fetchers[i] = S.Fetchers[i] with { Answered = false, Snapshot = 0, Undelivered = false };
     }
 
     private void Feed()

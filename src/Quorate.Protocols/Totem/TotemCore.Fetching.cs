@@ -36,7 +36,7 @@ internal sealed partial class TotemCore
     {
         long prev = S.Staged?.Last ?? S.FetchPrev;
         (S.Staged ?? S.Log).TryTermOf(prev, out ulong prevTerm);
-        S.FetchDeadline = Ring.State.CountedNow + _options.FetchMicros;
+        AwaitSupply(_options.FetchMicros);
         _out.Send(
             S.Source,
             new Fetch
@@ -50,6 +50,8 @@ internal sealed partial class TotemCore
             }
         );
     }
+
+    private void AwaitSupply(long micros) => (S.FetchWaitMicros, S.FetchDeadline) = (micros, Ring.State.CountedNow + micros);
 
     /// <summary>Switches source after a timeout or link failure. A ring member tries the next; an outsider waits for an offer.</summary>
     private void FetchElsewhere()
@@ -90,7 +92,7 @@ internal sealed partial class TotemCore
         if (m.SnapshotComes)
         {
             // A snapshot takes longer; a broken link ends the wait early.
-            S.FetchDeadline = Ring.State.CountedNow + 60 * _options.FetchMicros;
+            AwaitSupply(60 * _options.FetchMicros);
             return;
         }
         if (m.Matches)

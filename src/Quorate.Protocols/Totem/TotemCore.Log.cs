@@ -71,7 +71,9 @@ internal sealed partial class TotemCore
         foreach (ref readonly var e in entries.Span)
             S.AheadBytes += e.Payload.Length;
         // A quorum has these entries, whereas undecided ones may exist only here.
-        while (S.AheadBytes > _options.AheadBytes && S.Ahead[0] is var oldest && oldest.First + oldest.Entries.Length - 1 <= S.Decided)
+        // A member that fetches over the same link would receive dropped entries twice, and might never catch up (links.md §6).
+        long limit = S.Source.IsNone ? _options.AheadBytes : 7 * _options.AheadBytes;
+        while (S.AheadBytes > limit && S.Ahead[0] is var oldest && oldest.First + oldest.Entries.Length - 1 <= S.Decided)
             DropAhead();
     }
 

@@ -3,8 +3,9 @@ namespace Quorate.Protocols.Totem;
 /// <summary>Compacts the log and installs snapshots, which the host creates, stores and streams.</summary>
 internal sealed partial class TotemCore
 {
-    private void OnSnapshotStored(in SnapshotIdentity snapshot, long keepFrom)
+    private void OnSnapshotStored(SnapshotStored m)
     {
+        var snapshot = m.Snapshot;
         // Superseded by an installed snapshot, or taken from an unusable state.
         if (snapshot.Index <= S.Snapshot.Index || S.BaseLost)
             return;
@@ -14,20 +15,28 @@ internal sealed partial class TotemCore
             $"snapshot ({snapshot.Index}, {snapshot.Term}) is not of this log"
         );
         S.Snapshot = snapshot;
-        Compact(keepFrom);
+        Compact(m.KeepFrom, m.HoldAfter);
     }
 
     /// <summary>
     /// Compacts the log, keeping TrailingBytes before the snapshot for lagging members. It also keeps the entries that follow a snapshot in
-    /// transit, because the receiver might otherwise never catch up.
+    /// transit, and those that a member is fetching, because it might otherwise never catch up (links.md §6).
     /// </summary>
-    private void Compact(long keepFrom)
+    private void Compact(long keepFrom, long holdAfter)
     {
         long begin = Math.Max(S.Log.TrailingBegin(S.Snapshot.Index, _options.TrailingBytes), Math.Min(keepFrom - 1, S.Snapshot.Index));
         long bound = S.Log.TrailingBegin(S.Snapshot.Index, 4 * _options.TrailingBytes);
         foreach (var f in S.Fetchers)
             if (f.Snapshot > 0)
                 begin = Math.Max(bound, Math.Min(begin, f.Snapshot));
+        foreach (var f in S.Fetchers)
+        {
+            // A member sends no request while its snapshot or a large entry is on its way.
+            long needed = f.Snapshot > 0 ? f.Snapshot : f.Request.Prev;
+            bool isFetching = f.Snapshot > 0 || Ring.State.CountedNow - f.AskedAt < 3 * Limits.CatchUpSilenceMicros;
+            if (isFetching && needed >= Math.Max(holdAfter, S.Log.BeginIndex))
+                begin = Math.Min(begin, needed);
+        }
         if (begin > S.Log.BeginIndex)
             S.Log.BeginAt(begin);
         while (S.Configurations.Count > 1 && S.Configurations[1].Index <= S.Log.BeginIndex)

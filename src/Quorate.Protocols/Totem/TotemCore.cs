@@ -229,7 +229,11 @@ internal sealed partial class TotemCore : IProtocolCore
                 S.Applied = Math.Max(S.Applied, Math.Min(m.Index, S.Commit));
                 break;
             case SnapshotStored m:
-                OnSnapshotStored(m.Snapshot, m.KeepFrom);
+                OnSnapshotStored(m);
+                break;
+            case Arriving m:
+                if (m.From == S.Source)
+                    S.FetchDeadline = Math.Max(S.FetchDeadline, Ring.State.CountedNow + S.FetchWaitMicros);
                 break;
             case SnapshotFailed:
                 _out.Log("snapshot failed: the log stays");

@@ -15,7 +15,11 @@ internal readonly record struct WaitingRead(long Proposal, long Visit);
 /// A peer that is fetching from this member: its last request, the delivery state of the reply, and any snapshot in transit. The reply is
 /// deferred until there is data to send.
 /// </summary>
-internal sealed record Fetcher(ReplicaId Id, Fetch Request, bool Answered = false, long Snapshot = 0, bool Undelivered = false);
+internal sealed record Fetcher(ReplicaId Id, Fetch Request, bool Answered = false, long Snapshot = 0, bool Undelivered = false)
+{
+    /// <summary>Gets the counted time at which the request arrived.</summary>
+    public long AskedAt { get; init; }
+}
 
 /// <summary>
 /// The log state of a replica, in addition to its <see cref="RingState"/>. The adopted epoch is the term of the last entry, so one record
@@ -112,7 +116,15 @@ internal sealed class TotemState
     public LogMap? Staged;
     public List<ConfigurationAt> StagedConfigurations = [];
     public long FetchDeadline = Instant.Never;
+
+    /// <summary>How long the source of the current fetch may send nothing.</summary>
+    public long FetchWaitMicros;
     public List<Fetcher> Fetchers = [];
+
+    /// <summary>The commit index at the counted time of the last sample, and at the sample before it.</summary>
+    public long SampledAt;
+    public long SampledLast;
+    public long RecentLast;
 
     /// <summary>The time at which undelivered replies are retried.</summary>
     public long FeedDeadline = Instant.Never;

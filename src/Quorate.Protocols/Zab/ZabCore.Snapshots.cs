@@ -8,8 +8,9 @@ internal sealed partial class ZabCore
 {
     // ---- Compaction
 
-    private void OnSnapshotStored(in SnapshotIdentity snapshot, long keepFrom)
+    private void OnSnapshotStored(SnapshotStored m)
     {
+        var snapshot = m.Snapshot;
         if (S.IsSuperseded(snapshot) || S.BaseLost)
             return;
         Invariant.That(
@@ -18,7 +19,7 @@ internal sealed partial class ZabCore
             $"snapshot ({snapshot.Index}, {snapshot.Term}) is not of this log"
         ); // ZOOKEEPER-1558
         Rules.Reached(Rule.ZabLogCompacted);
-        S.Compact(snapshot, keepFrom, _options.TrailingBytes, S.Learners.Where(HasRecentContact), _out);
+        S.Compact(m, _options.TrailingBytes, S.Learners, HasRecentContact, _out);
         S.ForgetConfigurations();
     }
 
@@ -30,7 +31,7 @@ internal sealed partial class ZabCore
         Rules.Reached(Rule.ZabSyncedBySnap);
         p.State = LearnerState.Snapshot;
         p.ClearFlights();
-        p.SnapshotIndex = S.Snapshot.Index;
+        p.OnSnapshotSent(S.Snapshot.Index);
         _out.Send(p.Id, new Snap(S.Accepted, S.ConfigurationAsOf(S.Snapshot.Index), new BodyHandle(S.Snapshot, 0, 0)));
         _out.Log("snapshot to, at", p.Id.Value, S.Snapshot.Index);
     }

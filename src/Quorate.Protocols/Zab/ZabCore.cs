@@ -261,7 +261,7 @@ internal sealed partial class ZabCore(ZabOptions options, IElection? election = 
                 S.Applied = Math.Max(S.Applied, Math.Min(m.Index, S.Commit));
                 break;
             case SnapshotStored m:
-                OnSnapshotStored(m.Snapshot, m.KeepFrom);
+                OnSnapshotStored(m);
                 break;
             case SnapshotFailed:
                 _out.Log("snapshot failed: the log stays");

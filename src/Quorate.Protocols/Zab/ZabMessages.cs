@@ -145,6 +145,8 @@ internal sealed class Ping : StreamMessage
 {
     /// <summary>The last index sent in the stream, or 0 if not reported. A learner that has not reached it has lost a message.</summary>
     public required long Sent { get; init; }
+
+    public override bool NamesSentEntries => Sent > 0;
 }
 
 /// <summary>

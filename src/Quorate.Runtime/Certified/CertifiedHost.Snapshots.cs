@@ -12,12 +12,17 @@ namespace Quorate.Runtime.Certified;
 /// </summary>
 internal sealed partial class CertifiedHost
 {
+    /// <summary>The time after the last part within which a member that is still fetching requests the next one.</summary>
+    private const long NextPartMicros = 1_000_000;
+
     private readonly Queue<HostMessage> _notifications = new(); // passed to the core at the next poll
     private SnapshotWriter? _writer;
     private Ticket _writingBehind; // makes the log durable up to the snapshot
     private Stored _writing;
     private Stored _stored;
     private bool _finished;
+    private int _partsInFlight;
+    private long _servesUntil;
 
     /// <summary>A snapshot file and the offsets of its parts.</summary>
     private readonly record struct Stored(SnapshotIdentity Identity, Digest[] Parts, List<(long At, int Length)> Extents, BodyHandle Body);
@@ -26,6 +31,9 @@ internal sealed partial class CertifiedHost
         _writer is { } w && !_state.IsWritten && w.Unwritten < Limits.SnapshotUnwrittenBytes;
 
     public override bool SnapshotUnderWay => _writer is not null || _incoming is not null;
+
+    /// <summary>Gets whether a peer is fetching the stored snapshot. Storing a newer one would make it start again (links.md §6).</summary>
+    private bool IsServingStored => (_partsInFlight > 0 || Now.Micros < _servesUntil) && Compactor.MayHoldAfter(_stored.Identity.Index);
 
     public override void AskSnapshot(Action<string> answer) =>
         answer("snapshots cannot be requested in this group: all members take them at the same positions, when the log has grown enough");
@@ -64,7 +72,7 @@ internal sealed partial class CertifiedHost
         }
         if (_core.Certified.Index > _writing.Identity.Index)
             GiveUpWriting(); // a newer snapshot is certified
-        else if (_state.IsWritten && _core.Certified == _writing.Identity && _writingBehind <= Durable)
+        else if (_state.IsWritten && _core.Certified == _writing.Identity && _writingBehind <= Durable && !IsServingStored)
         {
             _finished = true;
             _writer.Finish(CertifiedState.PartCount);
@@ -109,7 +117,7 @@ internal sealed partial class CertifiedHost
     {
         _stored = stored;
         Receive(Sender.Host, new SnapshotParts(stored.Identity.Index, stored.Parts));
-        Receive(Sender.Host, new SnapshotStored(stored.Identity, KeepFrom(stored.Identity)));
+        Receive(Sender.Host, Compactor.Stored(stored.Identity));
     }
 
     // ---- Restoring
@@ -156,26 +164,30 @@ internal sealed partial class CertifiedHost
             return false;
         var header = new ByteWriter(64);
         s_messages.Encode(message, header);
-        _mesh.QueueBulk(to, new PartSource(header.Written.ToArray(), read));
+        _partsInFlight++;
+        _mesh.QueueBulk(to, new PartSource(header.Written.ToArray(), read, OnPartDone));
         return true;
     }
 
-    private sealed class PartSource(byte[] header, SliceRead read) : IBulkSource
+    private void OnPartDone() => (_partsInFlight, _servesUntil) = (_partsInFlight - 1, Now.Micros + NextPartMicros);
+}
+
+/// <summary>Supplies one part of a stored snapshot to a bulk transfer.</summary>
+internal sealed class PartSource(byte[] header, SliceRead read, Action onDone) : IBulkSource
+{
+    public ReadOnlySpan<byte> Header => header;
+    public long Length => read.Bytes.Length;
+
+    public int Read(long offset, Span<byte> into)
     {
-        public ReadOnlySpan<byte> Header => header;
-        public long Length => read.Bytes.Length;
-
-        public int Read(long offset, Span<byte> into)
-        {
-            if (!read.Done)
-                return 0;
-            if (read.Gone)
-                return -1;
-            int count = (int)Math.Min(into.Length, read.Bytes.Length - offset);
-            read.Bytes.AsSpan((int)offset, count).CopyTo(into);
-            return count;
-        }
-
-        public void Done(bool delivered) { }
+        if (!read.Done)
+            return 0;
+        if (read.Gone)
+            return -1;
+        int count = (int)Math.Min(into.Length, read.Bytes.Length - offset);
+        read.Bytes.AsSpan((int)offset, count).CopyTo(into);
+        return count;
     }
+
+    public void Done(bool delivered) => onDone();
 }

@@ -8,10 +8,10 @@ namespace Quorate.Runtime.Certified;
 /// </summary>
 internal sealed partial class CertifiedHost
 {
-    private readonly Arriving?[] _arriving = new Arriving?[256];
+    private readonly ArrivingPart?[] _arriving = new ArrivingPart?[256];
     private Incoming? _incoming;
 
-    private sealed record Arriving(Sender From, StatePart Part, ByteWriter Bytes);
+    private sealed record ArrivingPart(Sender From, StatePart Part, ByteWriter Bytes);
 
     private sealed record Incoming(SnapshotIdentity Identity, Digest[] List, byte[]?[] Parts)
     {
@@ -60,7 +60,7 @@ internal sealed partial class CertifiedHost
             && file.Identity.Index == part.Slot
             && length <= Limits.MaxStatePartBytes;
         _arriving[from.Id.Value] = wanted
-            ? new Arriving(from, (StatePart)_codec.Decode(header, _chunks, default)!, new ByteWriter())
+            ? new ArrivingPart(from, (StatePart)_codec.Decode(header, _chunks, default)!, new ByteWriter())
             : null;
     }
 

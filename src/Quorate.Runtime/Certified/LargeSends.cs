@@ -8,10 +8,11 @@ namespace Quorate.Runtime.Certified;
 /// </summary>
 internal sealed class LargeSends
 {
-    private const int LargeBytes = 32 * 1024;
+    private const int LargeBytes = 4 * 1024;
 
     private readonly List<Waiting> _waiting = [];
     private readonly long[] _bytes = new long[256]; // by member
+    private readonly Dictionary<ReplicaId, Name> _lastSent = []; // it may still be on its way
 
     private readonly record struct Name(View View, long Slot, Digest Digest, int Count);
 
@@ -25,12 +26,17 @@ internal sealed class LargeSends
     /// </summary>
     public bool Takes(ReplicaId to, ProtocolMessage message, bool busy)
     {
-        if (!busy && _bytes[to.Value] == 0)
-            return false;
         var bytes = BytesOf(message);
         if (bytes < LargeBytes)
             return false;
         var name = NameOf(message);
+        if (!busy && _bytes[to.Value] == 0)
+        {
+            _lastSent[to] = name;
+            return false;
+        }
+        if (_lastSent.GetValueOrDefault(to) == name)
+            return true;
         foreach (var w in _waiting)
             if (w.To == to && w.Name == name)
                 return true;
@@ -50,6 +56,7 @@ internal sealed class LargeSends
                 continue;
             to = _waiting[i].To;
             message = _waiting[i].Message;
+            _lastSent[to] = _waiting[i].Name;
             _bytes[to.Value] -= _waiting[i].Bytes;
             _waiting.RemoveAt(i);
             return true;
@@ -64,6 +71,7 @@ internal sealed class LargeSends
     {
         _waiting.RemoveAll(w => w.To == to);
         _bytes[to.Value] = 0;
+        _lastSent.Remove(to);
     }
 
     private static long BytesOf(ProtocolMessage message) =>

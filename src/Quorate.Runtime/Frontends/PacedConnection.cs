@@ -60,6 +60,8 @@ internal abstract class PacedConnection(ClientResources shares, Connection conne
     /// <summary>The estimated cost of a connection's first turn.</summary>
     private const int UnknownCost = 64 * 1024;
 
+    private const int LargeRequestBytes = 16 * 1024;
+
     private protected readonly ClientResources _shares = shares;
     private protected readonly Connection _connection = connection;
     private protected readonly ISessions _sessions = sessions;
@@ -101,15 +103,18 @@ internal abstract class PacedConnection(ClientResources shares, Connection conne
     /// <summary>Gets the unread bytes from earlier turns.</summary>
     internal long LeftBytes => _stage == Stage.Gone ? 0 : _left;
 
-    internal bool HoldsOutput => _stage != Stage.Gone && (_connection.Unsent > 0 || IsBehind || (_hold & Hold.Output) != 0);
+    internal bool HoldsOutput => _stage != Stage.Gone && (Unsent > 0 || IsBehind || (_hold & Hold.Output) != 0);
 
     /// <summary>Gets the memory that is held until the client reads.</summary>
-    internal long UnreadBytes => _stage == Stage.Gone ? 0 : _connection.Unsent + BehindBytes + KeptBytes;
+    internal long UnreadBytes => _stage == Stage.Gone ? 0 : Unsent + BehindBytes + KeptBytes;
 
     // ---- Frontend hooks
 
     /// <summary>Gets whether output was deferred. <see cref="CatchUp"/> is called when the client has read enough.</summary>
     private protected virtual bool IsBehind => false;
+
+    /// <summary>Gets the size of the responses that wait for a slow link outside the connection's output (links.md §4).</summary>
+    private protected virtual int HeldBytes => 0;
 
     /// <summary>Gets the size of the deferred output that is already encoded.</summary>
     private protected virtual long BehindBytes => 0;
@@ -196,6 +201,18 @@ internal abstract class PacedConnection(ClientResources shares, Connection conne
             Disconnect(2, Memory.ClientMemory.InputFull);
     }
 
+    /// <summary>
+    /// Keeps the session alive while a large request is arriving, because the client's pings wait behind it (links.md §5). Call it before
+    /// <see cref="HoldInput"/>. Returns whether that is the case.
+    /// </summary>
+    private protected bool TouchIfArriving(int unhandledBytes)
+    {
+        bool isArriving = unhandledBytes > Math.Max(_unhandled, LargeRequestBytes) && _hold == Hold.None && _stage == Stage.Open;
+        if (isArriving)
+            _sessions.Touch(this);
+        return isArriving;
+    }
+
     /// <summary>Gives the waiting connection its turn. Returns its estimated cost.</summary>
     internal int GrantTurn()
     {
@@ -246,7 +263,7 @@ internal abstract class PacedConnection(ClientResources shares, Connection conne
     {
         if (BudgetUsed)
             _connection.Again();
-        else if (!HasOutputCapacity)
+        else if (!HasUrgentCapacity)
         {
             Pause(Hold.Output);
             _shares.Backlog.Add(this);
@@ -338,10 +355,17 @@ internal abstract class PacedConnection(ClientResources shares, Connection conne
 
     // ---- Unread output
 
-    private protected bool HasOutputCapacity => _connection.Unsent <= _shares.Backlog.CapacityPerConnection && !_shares.Backlog.IsFlooded;
+    private protected bool HasOutputCapacity => HasCapacityBeside(Unsent);
 
-    /// <summary>Gets whether at most half of the capacity is in use. The margin makes the connection resume in large steps.</summary>
-    private bool HasRead => _connection.Unsent <= _shares.Backlog.CapacityPerConnection / 2;
+    /// <summary>Gets whether there is capacity for output that overtakes the held responses.</summary>
+    private protected bool HasUrgentCapacity => HasCapacityBeside(_connection.Unsent);
+
+    private int Unsent => _connection.Unsent + HeldBytes;
+
+    private bool HasCapacityBeside(int unsent) => unsent <= _shares.Backlog.CapacityPerConnection && !_shares.Backlog.IsFlooded;
+
+    /// <summary>Checks that at most half of the capacity is in use. The margin makes the connection resume in large steps.</summary>
+    private bool HasRead(int unsent) => unsent <= _shares.Backlog.CapacityPerConnection / 2;
 
     /// <summary>
     /// Checks a client that has unread output: resumes it if it is reading, and disconnects it if it has stalled for too long.
@@ -366,9 +390,9 @@ internal abstract class PacedConnection(ClientResources shares, Connection conne
         {
             Disconnect(2, ClosingReasons.EventBacklog, string.Create(CultureInfo.InvariantCulture, $": {events:N0} bytes are pending"));
         }
-        else if (HasRead)
+        else if (HasRead(_connection.Unsent))
         {
-            if (IsBehind)
+            if (IsBehind && HasRead(Unsent))
                 CatchUp();
             Release(Hold.Output);
         }
@@ -385,7 +409,7 @@ internal abstract class PacedConnection(ClientResources shares, Connection conne
     /// </summary>
     private void TrackReadProgress()
     {
-        int unread = _connection.Unsent;
+        int unread = Unsent;
         if (unread < _unread || _unread == 0)
         {
             ReadAt = _shares.Now;
@@ -399,11 +423,11 @@ internal abstract class PacedConnection(ClientResources shares, Connection conne
     {
         if (_input > 0 && _unhandled + ParkedBytes < _input)
             HoldInput(_unhandled); // parked requests were answered
-        if (_stage == Stage.Gone || _connection.Output.Length == 0)
+        if (_stage == Stage.Gone || _connection.Output.Length + HeldBytes == 0)
             return;
         if (_unread == 0)
             ReadAt = _shares.Now;
-        _unread = _connection.Unsent;
+        _unread = Unsent;
         _shares.Backlog.Add(this);
         if (_waitsToSend)
             return;

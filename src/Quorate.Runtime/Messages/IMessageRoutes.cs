@@ -32,7 +32,7 @@ internal sealed class MeshRoutes(Mesh mesh, FailureDetectorHost peers) : IMessag
 
     public ByteWriter? Begin(ReplicaId to) => mesh.Unsent(to) > MaxBytes ? null : mesh.Begin(to, FrameKind.Messages);
 
-    public void End(ReplicaId to) => mesh.End(to);
+    public void End(ReplicaId to) => mesh.EndPaced(to, keepsOrder: true);
 
     public ReplicaId MemberOf(ulong client) => peers.MemberOf(client);
 

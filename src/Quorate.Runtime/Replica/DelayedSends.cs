@@ -1,4 +1,5 @@
 using Quorate.Storage;
+using Quorate.Transport;
 
 namespace Quorate.Runtime.Replica;
 
@@ -7,7 +8,9 @@ namespace Quorate.Runtime.Replica;
 /// and entries for other peers overtake them (DESIGN §4). A few reads run in the background at a time. Messages to one peer keep their
 /// order, and the core's in-flight limits bound the queue.
 /// </summary>
-internal sealed class DelayedSends(PartitionLog log)
+/// <param name="log">The log that has the entries.</param>
+/// <param name="mesh">The links, or null if they never send a message in pieces.</param>
+internal sealed class DelayedSends(PartitionLog log, PeerFrames? mesh = null)
 {
     private const int MaxConcurrentFetches = 4;
 
@@ -24,6 +27,9 @@ internal sealed class DelayedSends(PartitionLog log)
 
         /// <summary>Whether its entries must be read from the disk.</summary>
         public bool Reads = reads;
+
+        /// <summary>Its position among the frames that the link sends in pieces, or 0 if it was not passed to the link yet.</summary>
+        public long Position;
     }
 
     public bool Any => _waiting.Count > 0;
@@ -66,7 +72,30 @@ internal sealed class DelayedSends(PartitionLog log)
     public bool HoldsUp(ReplicaId to, ProtocolMessage message)
     {
         var (first, last) = message.Range;
-        return last >= first && (Has(to) || IsBusy(to));
+        return last >= first && (Has(to) || IsBusyFor(to, message));
+    }
+
+    /// <summary>Determines whether messages wait for a peer, and the core has yet to be told.</summary>
+    public bool IsUnreported(ReplicaId to) =>
+        _pendingNotifications.Count > 0 && _pendingNotifications.Contains(to) && !_notified.Contains(to) && Has(to);
+
+    /// <summary>Keeps a message with entries at the head of the queue while the link sends it in pieces (links.md §3).</summary>
+    public void OnSent(ReplicaId to, ProtocolMessage message, long position)
+    {
+        if (position == 0 || message.Range.Last < message.Range.First || !mesh!.IsHolding(to, position))
+            return;
+        _waiting.Insert(0, new Waiting(to, message, reads: false) { Position = position });
+        if (!_pendingNotifications.Contains(to))
+            _pendingNotifications.Add(to);
+    }
+
+    /// <summary>Small entries, such as those of locks, do not wait for the large ones of another partition.</summary>
+    private bool IsBusyFor(ReplicaId to, ProtocolMessage message)
+    {
+        if (!IsBusy(to))
+            return false;
+        var (first, last) = message.Range;
+        return last > log.Map.Last || log.Map.BytesOf(first, last) > LinkLimits.SmallBytes || mesh?.AcceptsSmall(to) != true;
     }
 
     /// <summary>Queues a message with entries. If <paramref name="reads"/> is set, they must be read from the disk first.</summary>
@@ -95,8 +124,14 @@ internal sealed class DelayedSends(PartitionLog log)
         for (int i = 0; i < _waiting.Count; i++)
         {
             var first = _waiting[i];
+            if (first.Position != 0)
+            {
+                if (!mesh!.IsHolding(first.To, first.Position))
+                    Remove(i--);
+                continue;
+            }
             int at = Array.IndexOf(_owners, first);
-            if ((first.Reads && (at < 0 || _fetches[at].IsReading)) || !IsFirst(i) || IsBusy(first.To))
+            if ((first.Reads && (at < 0 || _fetches[at].IsReading)) || !IsFirst(i) || IsBusyFor(first.To, first.Message))
                 continue;
             if (!first.Reads && !log.HasInMemory(first.Message.Range.First, first.Message.Range.Last))
             {

@@ -94,9 +94,22 @@ internal sealed class LogCompactor(
         log.WantedFirst = 0;
     }
 
-    /// <summary>Returns the first log index to keep. On a full disk, no log is kept for lagging followers.</summary>
-    public long KeepFrom(in SnapshotIdentity snapshot) =>
-        _isLowOnSpace ? snapshot.Index + 1 : Math.Max(_keepFrom, log.FirstWithin(Limits.TrailingJournalBytes));
+    /// <summary>Tells the core how much of the log it may keep. On a full disk, no log is kept for lagging followers.</summary>
+    public SnapshotStored Stored(in SnapshotIdentity snapshot) =>
+        Stored(snapshot, _isLowOnSpace ? snapshot.Index + 1 : Math.Max(_keepFrom, log.FirstWithin(Limits.TrailingJournalBytes)));
+
+    /// <summary>Determines whether the log after an index may be kept for a peer that is catching up.</summary>
+    public bool MayHoldAfter(long index) => index >= HoldAfter(log.Map.Last);
+
+    /// <summary>Returns the lowest index after which the log may be kept for a peer that is catching up (links.md §6).</summary>
+    private long HoldAfter(long snapshotIndex)
+    {
+        bool holds = !_isLowOnSpace;
+        Mutants.Swap(Mutant.CatchUpLogDropped, ref holds, false);
+        return holds ? log.HoldLimit(snapshotIndex, store.Snapshots.Newest(partition).Bytes) : long.MaxValue;
+    }
+
+    private SnapshotStored Stored(in SnapshotIdentity snapshot, long keepFrom) => new(snapshot, keepFrom, HoldAfter(snapshot.Index));
 
     /// <summary>Tells the state, the operator and the core when the disk fills up or has free space again.</summary>
     public void CheckDiskSpace()
@@ -196,7 +209,7 @@ internal sealed class LogCompactor(
         long keepFrom = log.ShouldDropTrailing ? newest.Index + 1 : _keepFrom;
         log.ShouldDropTrailing = false;
         if (newest.Index > log.Map.BeginIndex)
-            driver.Notify(new SnapshotStored(newest, keepFrom));
+            driver.Notify(Stored(newest, keepFrom));
     }
 
     private bool IsDue(long deliveredIndex) =>

@@ -48,6 +48,12 @@ internal sealed class PeerFrames(Mesh mesh, int partition = 0, uint incarnation 
 
     public void End(ReplicaId to) => mesh.End(to);
 
+    public long EndPaced(ReplicaId to) => mesh.EndPaced(to);
+
+    public bool IsHolding(ReplicaId peer, long position) => mesh.IsHolding(peer, position);
+
+    public bool AcceptsSmall(ReplicaId peer) => mesh.AcceptsSmall(peer);
+
     public void Cancel(ReplicaId to) => mesh.Cancel(to);
 
     public bool IsUp(ReplicaId peer) => mesh.IsUp(peer);

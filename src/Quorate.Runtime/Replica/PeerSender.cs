@@ -12,7 +12,7 @@ internal sealed class PeerSender(CoreDriver driver, IProtocolCodec codec, PeerFr
     private readonly List<ReplicaId> _undelivered = [];
 
     /// <summary>Gets the messages that wait for the disk or for a congested link.</summary>
-    public DelayedSends Delayed { get; } = new(log) { IsBusy = mesh.IsBusy };
+    public DelayedSends Delayed { get; } = new(log, mesh) { IsBusy = mesh.IsBusy };
 
     /// <summary>Gets a value indicating whether <see cref="NotifyUndelivered"/> has something to report.</summary>
     public bool HasUndelivered => _undelivered.Count > 0;
@@ -20,6 +20,8 @@ internal sealed class PeerSender(CoreDriver driver, IProtocolCodec codec, PeerFr
     /// <summary>Sends or queues a message. Returns true if the link must be flushed.</summary>
     public bool Send(ReplicaId to, ProtocolMessage message)
     {
+        if (Delayed.IsUnreported(to) && message.NamesSentEntries)
+            return false; // the core sends another heartbeat when it learns of the delay
         if (!Delayed.HoldsUp(to, message))
             return Write(to, message, log);
         Delayed.Add(to, message, reads: false);
@@ -70,6 +72,9 @@ internal sealed class PeerSender(CoreDriver driver, IProtocolCodec codec, PeerFr
         }
         switch (codec.Encode(message, entries, w))
         {
+            case EntryRead.Here when message.MayBeOvertaken:
+                Delayed.OnSent(to, message, mesh.EndPaced(to));
+                return true;
             case EntryRead.Here:
                 mesh.End(to);
                 return true;

@@ -521,7 +521,7 @@ internal class ReplicaHost
 
     public virtual long BulkBacklog(ReplicaId from) => _incoming.BacklogOf(from);
 
-    private protected long KeepFrom(in SnapshotIdentity snapshot) => _compactor.KeepFrom(snapshot);
+    private protected LogCompactor Compactor => _compactor;
 
     private protected virtual void PollSnapshot()
     {
@@ -539,7 +539,7 @@ internal class ReplicaHost
                 case SnapshotEventKind.Stored:
                     _compactor.OnStored(e.Identity);
                     _outgoing.WithdrawWaiting();
-                    _driver.Notify(new SnapshotStored(e.Identity, KeepFrom(e.Identity)));
+                    _driver.Notify(_compactor.Stored(e.Identity));
                     break;
                 case SnapshotEventKind.Failed:
                     _compactor.OnFailed(e.Reason);

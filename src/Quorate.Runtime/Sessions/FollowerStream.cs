@@ -11,6 +11,8 @@ internal sealed class FollowerStream(SessionContext context, RequestWindow windo
     private long _channelStart; // frames up to this one went to another leader, term or link
     private long _nextToSend = 1;
     private bool _channelKnown; // the current leader has said, on the current link, what it received
+    private long _heldPosition; // of the last frame, if the link sends it in pieces
+    private long _overtakers; // frames up to this one may have overtaken requests, so their echo shows no loss
 
     /// <summary>Gets the latest frame that the leader has echoed.</summary>
     public long FrameEchoed { get; private set; }
@@ -25,6 +27,7 @@ internal sealed class FollowerStream(SessionContext context, RequestWindow windo
     public void Restart()
     {
         _channelKnown = false;
+        _heldPosition = 0;
         _channelStart = FrameEchoed = reports.FramesSent;
         ReportedUpTo = 0;
     }
@@ -47,6 +50,8 @@ internal sealed class FollowerStream(SessionContext context, RequestWindow windo
             reports.OnLeaderEcho(heartbeat.ReportEcho);
         RewindIfLost(heartbeat);
         SendReport(from.Id);
+        if (IsHeld(from.Id))
+            _overtakers = reports.FramesSent;
         Send();
     }
 
@@ -67,6 +72,9 @@ internal sealed class FollowerStream(SessionContext context, RequestWindow windo
             return;
         }
         bool lost = received + 1 < _nextToSend && heartbeat.Echo >= window[received + 1].SentIn;
+        bool mayBeLate = heartbeat.Echo <= _overtakers;
+        Mutants.Swap(Mutant.OvertakenRequestResent, ref mayBeLate, false);
+        lost &= !mayBeLate;
         Rules.Reached(Rule.NumbersSentAgain, heartbeat.Echo > _channelStart && lost);
         if (heartbeat.Echo <= _channelStart)
             return;
@@ -84,17 +92,22 @@ internal sealed class FollowerStream(SessionContext context, RequestWindow windo
         if (_nextToSend < window.FirstNumber)
             _nextToSend = window.FirstNumber;
         // Stops while the link is busy, so that acknowledgements and reports do not queue behind a whole window.
-        while (_nextToSend < window.NextNumber && !context.Mesh.IsBusy(leader))
+        while (_nextToSend < window.NextNumber && !IsHeld(leader))
         {
+            bool isBusy = context.Mesh.IsBusy(leader);
+            if (isBusy && (window[_nextToSend].Length > LinkLimits.SmallBytes || !context.Mesh.AcceptsSmall(leader)))
+                return;
             var w = context.Mesh.Begin(leader, FrameKind.Session);
             if (w is null)
                 return; // the link is full or down; a later turn tries again
-            WriteFrame(w);
-            context.Mesh.End(leader);
+            WriteFrame(w, isBusy ? Math.Min(LinkLimits.SmallBytes, context.Options.StreamFrameBytes) : context.Options.StreamFrameBytes);
+            _heldPosition = context.Mesh.EndPaced(leader);
         }
     }
 
-    private void WriteFrame(ByteWriter w)
+    private bool IsHeld(ReplicaId leader) => _heldPosition != 0 && context.Mesh.IsHolding(leader, _heldPosition);
+
+    private void WriteFrame(ByteWriter w, int maxBytes)
     {
         long frame = reports.NextFrame();
         w.Byte((byte)SessionFrame.Stream);
@@ -105,10 +118,7 @@ internal sealed class FollowerStream(SessionContext context, RequestWindow windo
         int countAt = w.Length;
         int count = 0;
         w.Int32(0);
-        while (
-            _nextToSend < window.NextNumber
-            && (count == 0 || w.Length - countAt + window[_nextToSend].Length <= context.Options.StreamFrameBytes)
-        )
+        while (_nextToSend < window.NextNumber && (count == 0 || w.Length - countAt + window[_nextToSend].Length <= maxBytes))
         {
             ref var slot = ref window[_nextToSend++];
             window.EmptyIfAbandoned(ref slot);

@@ -17,6 +17,7 @@ internal sealed class SimFabric(Schedule schedule, ulong seed, Trace trace)
     private readonly List<Wire> _wires = [];
     private readonly List<(int From, int To)> _blocked = [];
     private readonly List<(int From, int To, Delay Delay)> _slow = [];
+    private readonly List<Bottleneck> _bottlenecks = [];
     private Prng _prng = new(seed);
 
     public Schedule Schedule { get; } = schedule;
@@ -58,6 +59,21 @@ internal sealed class SimFabric(Schedule schedule, ulong seed, Trace trace)
         _slow.Add((from, to, delay));
     }
 
+    /// <summary>Limits the rate at which a machine receives, or sends. All its connections share one queue without a limit.</summary>
+    /// <remarks>Only the traffic with the machines numbered below <paramref name="others"/> is limited.</remarks>
+    public void Throttle(int machine, bool isInbound, long bytesPerSecond, int others) =>
+        _bottlenecks.Add(new(machine, isInbound, bytesPerSecond, others));
+
+    /// <summary>Queues bytes at the bottlenecks on their way, and returns the time at which they have passed.</summary>
+    internal long Transmit(int from, int to, int bytes)
+    {
+        long at = Schedule.NowMicros;
+        foreach (var link in _bottlenecks)
+            if (link.Carries(from, to))
+                at = link.FreeAt = Math.Max(at, link.FreeAt) + bytes * 1_000_000L / link.BytesPerSecond;
+        return at;
+    }
+
     public void Unblock(int from, int to)
     {
         _blocked.Remove((from, to));
@@ -69,6 +85,7 @@ internal sealed class SimFabric(Schedule schedule, ulong seed, Trace trace)
     {
         _blocked.Clear();
         _slow.Clear();
+        _bottlenecks.Clear();
         Resume();
     }
 
@@ -96,7 +113,20 @@ internal sealed class SimFabric(Schedule schedule, ulong seed, Trace trace)
     }
 
     /// <summary>Chooses how many of the bytes arrive together.</summary>
-    internal int Piece(int bytes) => bytes > 1 && _prng.Chance(Chop) ? 1 + (int)_prng.Below(bytes - 1) : bytes;
+    internal int Piece(int from, int to, int bytes)
+    {
+        foreach (var link in _bottlenecks)
+            if (link.Carries(from, to))
+                bytes = (int)Math.Min(bytes, link.BytesPerSecond / 100);
+        return bytes > 1 && _prng.Chance(Chop) ? 1 + (int)_prng.Below(bytes - 1) : bytes;
+    }
+
+    private sealed record Bottleneck(int Machine, bool IsInbound, long BytesPerSecond, int Others)
+    {
+        public bool Carries(int from, int to) => IsInbound ? to == Machine && from < Others : from == Machine && to < Others;
+
+        public long FreeAt { get; set; }
+    }
 
     internal void Connect(SimConnection dialer, string address)
     {

@@ -87,7 +87,7 @@ internal sealed class Pipe(SimFabric fabric, SimConnection from, SimConnection t
     {
         while (bytes.Length > 0)
         {
-            int n = fabric.Piece(bytes.Length);
+            int n = fabric.Piece(from.Home.Number, to.Home.Number, bytes.Length);
             Outstanding += n;
             Launch(new Piece(bytes[..n].ToArray(), null));
             bytes = bytes[n..];
@@ -137,7 +137,8 @@ internal sealed class Pipe(SimFabric fabric, SimConnection from, SimConnection t
     private void Launch(Piece piece)
     {
         long drawn = Draw(piece);
-        long at = Math.Max(_lastArrival, fabric.Schedule.NowMicros + fabric.DelayOf(from.Home.Number, to.Home.Number));
+        long sent = fabric.Transmit(from.Home.Number, to.Home.Number, piece.Bytes.Length);
+        long at = Math.Max(_lastArrival, sent + fabric.DelayOf(from.Home.Number, to.Home.Number));
         _lastArrival = at;
         fabric.Schedule.At(at, () =>
         {

@@ -62,6 +62,9 @@ internal sealed class Journal
     public long ExcessBytes => IsInMemory ? Math.Max(0, _cache.Bytes - 2 * _limit.Bytes) : 0;
 
     /// <summary>Gets whether the cache is the only copy of the log (level memory). Nothing is then written or recovered.</summary>
+    /// <summary>Gets the most bytes that one log may hold before its newest snapshot.</summary>
+    internal long MaxLogBytes => IsInMemory ? _limit.Bytes : long.MaxValue;
+
     internal bool IsInMemory => Options.Level == StorageLevel.Memory;
 
     internal StorageOptions Options { get; }

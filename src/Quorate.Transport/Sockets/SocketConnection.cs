@@ -41,7 +41,7 @@ internal abstract class SocketConnection(SocketNetwork network) : Connection
     public bool IsLate;
     public long ReadIn;
 
-    /// <summary>The number of sweeps since the connection started closing.</summary>
+    /// <summary>The number of sweeps for which a closing connection has sent nothing.</summary>
     public int ClosingSweeps;
 
     /// <summary>The reason for a failure that the owner has not been notified of yet.</summary>
@@ -289,7 +289,7 @@ internal abstract class SocketConnection(SocketNetwork network) : Connection
                 return;
             }
             if (sent > 0)
-                _sent += sent;
+                (_sent, ClosingSweeps) = (_sent + sent, 0);
             if (_sent < Output.Length)
             {
                 // Moving the rest to the front only when it is the smaller half keeps the cost of a long queue linear.

@@ -43,13 +43,11 @@ internal sealed class ConnectionCommands(TypedConnection client)
     }
 
     /// <returns><see langword="false"/> if the frame violates the protocol.</returns>
-    public bool Handle(ref ByteReader r)
+    public bool Handle(long number, long confirmed, ref ByteReader r)
     {
         var request = client.Frontend.Request;
         request.Clear();
         request.Int32(PrimitiveRequest.MarkerOf(client.Frontend.Cluster.Rules.Level));
-        long number = r.Int64();
-        long confirmed = r.Int64();
         if (r.Failed || client.IsEndingSession || number <= LastNumber || confirmed >= number)
             return false;
         LastNumber = number;

@@ -192,12 +192,12 @@ internal sealed class ConnectionFollows
 
     private void Write(RowFollow follow, ReadOnlySpan<byte> frame, bool isLast)
     {
+        int start = _client.Out.Length;
         var to = _client.Out.Take(frame.Length);
         frame.CopyTo(to);
         BinaryPrimitives.WriteInt64LittleEndian(to[RecentChanges.IdAt..], follow.Id);
         to[RecentChanges.LastAt] = isLast ? (byte)1 : (byte)0;
-        _client.CountBytes(frame.Length);
-        _client.Frontend.Metrics.Sent++;
+        _client.EndFrame(start);
     }
 
     private void WriteFollowing(long id, long version, bool continues, bool? isElsewhere = null)

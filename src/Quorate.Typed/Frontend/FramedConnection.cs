@@ -9,6 +9,12 @@ namespace Quorate.Typed;
 /// </summary>
 internal abstract class FramedConnection : PacedConnection
 {
+    /// <summary>An answer up to this size overtakes held responses. The answers of locks are smaller.</summary>
+    private const int UrgentAnswerBytes = 1024;
+
+    /// <summary>Smaller urgent frames are not counted, so that a client with only small writes is sent no probes.</summary>
+    private const int UncountedBytes = 128;
+
     private protected FramedConnection(TypedFrontend frontend, Connection connection, ISessions sessions)
         : base(frontend.Shares, connection, sessions)
     {
@@ -31,13 +37,35 @@ internal abstract class FramedConnection : PacedConnection
     /// <summary>Gets a value indicating whether the client has read enough of its output for more to be written.</summary>
     internal bool AcceptsFrames => HasOutputCapacity;
 
+    /// <summary>Gets a value indicating whether a frame that overtakes held responses may be written.</summary>
+    internal bool AcceptsUrgentFrames => HasUrgentCapacity;
+
+    /// <summary>Gets the pacing of the output, or null if the client has not turned it on (links.md §4).</summary>
+    internal PacedFrames? Pacing { get; private protected set; }
+
+    /// <summary>Gets or sets whether work waits until the client has read more of the held responses.</summary>
+    private protected bool WaitsForLink { get; set; }
+
+    private protected override int HeldBytes => Pacing?.HeldBytes ?? 0;
+
+    private protected override int ParkedBytes => Pacing?.Received.Length ?? 0;
+
     /// <summary>Starts this turn's accounting. Call it before writing frames outside the handling of input.</summary>
     internal void BeginOutput() => BeginTurn();
 
     internal void FlushOutput() => Flush();
 
     /// <summary>Checks whether this turn's budget allows more work. If not, the connection is called again when it can continue.</summary>
-    internal bool MayWriteFrames() => MayContinue();
+    internal bool MayWriteFrames()
+    {
+        if (HeldBytes == 0 || HasOutputCapacity)
+            return MayContinue();
+        WaitsForLink = true; // the connection is still read, for its receipts, pings and locks
+        return false;
+    }
+
+    /// <summary>Like <see cref="MayWriteFrames"/>, for frames that overtake held responses.</summary>
+    internal bool MayWriteUrgentFrames() => MayContinue();
 
     internal void CountRequest() => _turnRequests++;
 
@@ -65,7 +93,34 @@ internal abstract class FramedConnection : PacedConnection
         TypedFrames.End(Out, start);
         Spend(Out.Length - start);
         Frontend.Metrics.Sent++;
+        if (Pacing is { } pacing)
+            Pace(pacing, start);
     }
+
+    private void Pace(PacedFrames pacing, int start)
+    {
+        int bytes = Out.Length - start;
+        bool isUrgent = IsUrgent(Out.Written[(start + sizeof(int))..]);
+        if (isUrgent && bytes <= UncountedBytes)
+            return;
+        long now = _sessions.Now.Micros;
+        bool passes = isUrgent || pacing.Fits(bytes, now);
+        Mutants.Swap(Mutant.ClientFramesWhole, ref passes, true);
+        if (passes)
+            pacing.Count(bytes, now);
+        else
+            pacing.Hold(start, now);
+    }
+
+    /// <summary>Determines whether a frame may overtake others. Replies and the frames of follows keep their order (primitives.md §6).</summary>
+    private static bool IsUrgent(ReadOnlySpan<byte> frame) =>
+        (MemberFrame)frame[0] switch
+        {
+            MemberFrame.Answer => frame.Length <= UrgentAnswerBytes,
+            MemberFrame.Refused => (ClientFrame)frame[1] is ClientFrame.Command or ClientFrame.Ask or ClientFrame.Watch,
+            MemberFrame.Pong or MemberFrame.Change or MemberFrame.Closing or (MemberFrame)PacingFrame.UrgentReply => true,
+            _ => false,
+        };
 
     internal void RefuseFrame(ClientFrame frame, long id, AnswerCode code, string reason)
     {
@@ -97,6 +152,8 @@ internal abstract class FramedConnection : PacedConnection
             base.Disconnect(level, reason, detail);
             return;
         }
+        if (reason == ClosingReasons.SessionRevoked)
+            Pacing?.SendAll();
         WriteClosing(reason);
         Refuse(level, reason, detail);
     }

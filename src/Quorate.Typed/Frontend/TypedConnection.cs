@@ -103,6 +103,7 @@ internal sealed class TypedConnection(TypedFrontend frontend, Connection connect
             Pause(Hold.Handshake);
         if (Access.MustPause(bytes.Length - used))
             Pause(Hold.Handshake);
+        TouchIfArriving(bytes.Length - used);
         HoldInput(bytes.Length - used);
         _turnGranted = false;
         Flush();
@@ -136,7 +137,8 @@ internal sealed class TypedConnection(TypedFrontend frontend, Connection connect
             return false;
         consumed = 4 + frame.Length;
         _turnRequests++;
-        Frontend.Metrics.Received++;
+        if ((PacingFrame)frame[0] < PacingFrame.Piece)
+            Frontend.Metrics.Received++;
         return true;
     }
 
@@ -158,12 +160,52 @@ internal sealed class TypedConnection(TypedFrontend frontend, Connection connect
         {
             ClientFrame.Hello => HandleHello(ref r),
             ClientFrame.Login => HandleLogin(ref r),
-            ClientFrame.Command => _commands.Handle(ref r),
+            ClientFrame.Command => _commands.Handle(r.Int64(), r.Int64(), ref r),
             ClientFrame.Ask or ClientFrame.Watch or ClientFrame.Unwatch or ClientFrame.Follow => _reads.Handle(frame),
             ClientFrame.Ping => HandlePing(ref r),
             ClientFrame.Bye => HandleBye(ref r),
+            >= (ClientFrame)PacingFrame.Piece and <= (ClientFrame)PacingFrame.Submit => HandlePacing((PacingFrame)kind, ref r),
             _ => false,
         };
+    }
+
+    private bool HandlePacing(PacingFrame kind, ref ByteReader r)
+    {
+        var pacing = Pacing ??= new PacedFrames(_connection);
+        long now = _sessions.Now.Micros;
+        if (kind == PacingFrame.Submit)
+            return HandleSubmit(pacing.Received, ref r);
+        if (!pacing.Receive(kind, ref r, now))
+            return false;
+        pacing.SendPieces(now);
+        return kind != PacingFrame.Piece || HandlePiece(pacing.Received);
+    }
+
+    /// <summary>Handles a read as soon as all its pieces have arrived. A client sends one request in pieces at a time.</summary>
+    private bool HandlePiece(ByteWriter pieces)
+    {
+        var frame = TypedFrames.Next(pieces.Written, out bool broken);
+        if (frame.IsEmpty || pieces.Length > sizeof(int) + frame.Length)
+            return frame.IsEmpty && !broken;
+        if ((ClientFrame)frame[0] != ClientFrame.Ask)
+            return (ClientFrame)frame[0] == ClientFrame.Command;
+        pieces.Release();
+        Frontend.Metrics.Received++;
+        return _reads.Handle(frame);
+    }
+
+    private bool HandleSubmit(ByteWriter pieces, ref ByteReader r)
+    {
+        long number = r.Int64();
+        long confirmed = r.Int64();
+        var frame = TypedFrames.Next(pieces.Written, out _);
+        pieces.Release();
+        if (r.Failed || !r.AtEnd || number == 0)
+            return r.Ok && r.AtEnd;
+        var command = new ByteReader(frame);
+        command.Bytes(1 + 2 * sizeof(long));
+        Frontend.Metrics.Received++;
+        return _commands.Handle(number, confirmed, ref command);
     }
 
     private bool HandleLogin(ref ByteReader r)
@@ -303,7 +345,7 @@ internal sealed class TypedConnection(TypedFrontend frontend, Connection connect
         Out.Text(Frontend.Cluster.ClientAddresses(IsSecure));
         ClusterIds.Write(Out, Frontend.Cluster.Id);
         Out.Byte(_shares.Multiplexing?.Identity.Member ?? 0);
-        Out.Byte((byte)TypedFeatures.FollowOrigins);
+        Out.Byte((byte)(TypedFeatures.FollowOrigins | TypedFeatures.Pacing));
         EndFrame(start);
         Flush();
         if (_hold != Hold.None)
@@ -369,14 +411,19 @@ internal sealed class TypedConnection(TypedFrontend frontend, Connection connect
 
     internal void OnAddressesChanged() => _presence?.SendAddresses();
 
-    private protected override bool IsBehind => _messages is { IsLate: true } || _reads.HasLateChanges;
+    private protected override bool IsBehind => WaitsForLink || _messages is { IsLate: true } || _reads.HasLateChanges;
 
     /// <summary>Defers the work to <see cref="OnBytes"/>, because rows must not be read while a version is half applied.</summary>
-    private protected override void CatchUp() => _connection.Again();
+    private protected override void CatchUp()
+    {
+        WaitsForLink = false;
+        _connection.Again();
+    }
 
     private protected override void OnLeft()
     {
         Access.Leave();
+        Pacing?.Close();
         _presence?.Close();
         _messages?.Close();
         _lockWaits?.Clear();

@@ -66,6 +66,6 @@ internal sealed class MemberGossipHost(Member member, ICatalog catalog) : IGossi
         w.Text(group);
         w.UInt32(epoch);
         w.Bytes(message);
-        member.Mesh.End(to);
+        member.Mesh.EndPaced(to, keepsOrder: true);
     }
 }

@@ -11,7 +11,14 @@ namespace Quorate.Typed;
 /// </summary>
 internal sealed class ConnectionReads(TypedConnection client)
 {
+    /// <summary>A larger reply is not urgent, whatever it is about.</summary>
+    private const int UrgentReplyBytes = 32 * 1024;
+
     private readonly WaitingReads _waiting = new();
+
+    /// <summary>The waiting reads of a paced connection that concern locks. They do not wait for its held responses.</summary>
+    private WaitingReads? _urgent;
+
     private long _token;
     private long _synced;
     private long _requestedInTurn = -1;
@@ -23,6 +30,10 @@ internal sealed class ConnectionReads(TypedConnection client)
 
     /// <summary>Gets a value indicating whether a reply would overtake changes that it reflects (watches.md §1).</summary>
     public bool HasLateFollows => _follows is { IsLate: true };
+
+    private bool IsAnyWaiting => !_waiting.IsEmpty || _urgent is { IsEmpty: false };
+
+    private int WaitingCapacity => _waiting.Capacity + (_urgent?.Capacity ?? 0);
 
     /// <returns><see langword="false"/> if the frame cannot be decoded.</returns>
     public bool Handle(ReadOnlySpan<byte> frame)
@@ -37,22 +48,33 @@ internal sealed class ConnectionReads(TypedConnection client)
         if (kind != ClientFrame.Unwatch && !Authorize(kind, id, r))
             return true;
         // An Unwatch must not overtake the Watch that it ends.
-        bool waits = newest || zxid > client.Sessions.LastZxid || (kind == ClientFrame.Unwatch && !_waiting.IsEmpty);
+        bool waits = newest || zxid > client.Sessions.LastZxid || (kind == ClientFrame.Unwatch && IsAnyWaiting);
         Mutants.Swap(Mutant.TypedReadOfOldState, ref waits, false);
-        if (!waits)
+        var asked = kind == ClientFrame.Ask ? (PrimitiveKind)r.Byte() : default;
+        bool isUrgent = client.Pacing is not null && (kind == ClientFrame.Watch || PacedFrames.IsUrgent(asked));
+        if (!waits && (isUrgent || kind == ClientFrame.Unwatch || asked == MessageLimits.Kind || !WaitsForLink()))
             return Answer(frame, arrivedAt: client.Sessions.Now.Micros);
-        if (_waiting.Bytes + frame.Length > client.Shares.Limits.MaxParkedBytes && !_waiting.IsEmpty && kind != ClientFrame.Unwatch)
+        Park(isUrgent ? _urgent ??= new() : _waiting, frame, id, needsIndex: waits);
+        return true;
+    }
+
+    /// <summary>A paced connection is read while its output is full, so its replies must wait for capacity and for late follows.</summary>
+    private bool WaitsForLink() => client.Pacing is not null && (_follows?.SendLate() == false || !client.MayWriteFrames());
+
+    private void Park(WaitingReads queue, ReadOnlySpan<byte> frame, long id, bool needsIndex)
+    {
+        var kind = (ClientFrame)frame[0];
+        if (queue.Bytes + frame.Length > client.Shares.Limits.MaxParkedBytes && !queue.IsEmpty && kind != ClientFrame.Unwatch)
             client.RefuseFrame(kind, id, AnswerCode.Busy, "too many reads of this client are already waiting");
-        else if (client.Charges.ChargeWaiting(_waiting.GrowthFor(frame.Length)))
+        else if (client.Charges.ChargeWaiting(queue.GrowthFor(frame.Length)))
         {
-            _waiting.Add(RequestReadIndex(), client.Sessions.Now.Micros, frame);
-            client.Charges.ReadBytes = _waiting.Capacity;
+            queue.Add(needsIndex ? RequestReadIndex() : _synced, client.Sessions.Now.Micros, frame);
+            client.Charges.ReadBytes = WaitingCapacity;
         }
         else if (kind == ClientFrame.Unwatch)
             client.Disconnect(2, ClientMemory.InputFull); // an Unwatch cannot be refused
         else
             client.RefuseFrame(kind, id, AnswerCode.Busy, ClientMemory.InputFull);
-        return true;
     }
 
     /// <summary>Authorizes an Ask, Watch or Follow frame, and sends the refusal if there is one.</summary>
@@ -122,16 +144,23 @@ internal sealed class ConnectionReads(TypedConnection client)
     /// <summary>Answers the reads whose read index has been applied, as far as the turn's budget allows. Late follows go first.</summary>
     public void AnswerWaiting()
     {
-        while (_follows?.SendLate() != false && client.IsOpen && !_waiting.IsEmpty && _waiting.Token <= _synced && client.MayWriteFrames())
-        {
-            client.CountRequest();
-            if (!Answer(_waiting.Frame, arrivedAt: _waiting.ArrivedAt))
-                client.Reject(ClosingReasons.Undecodable, "");
-            _waiting.RemoveFirst(keepsBuffer: !client.Shares.Memory.IsInputScarce);
-            client.Charges.ReadBytes = _waiting.Capacity;
-            if (_waiting.IsEmpty)
-                client.Charges.ChargeWaiting();
-        }
+        while (_urgent is { } urgent && IsDue(urgent) && client.MayWriteUrgentFrames())
+            AnswerFirst(urgent);
+        while (_follows?.SendLate() != false && IsDue(_waiting) && client.MayWriteFrames())
+            AnswerFirst(_waiting);
+    }
+
+    private bool IsDue(WaitingReads queue) => client.IsOpen && !queue.IsEmpty && queue.Token <= _synced;
+
+    private void AnswerFirst(WaitingReads queue)
+    {
+        client.CountRequest();
+        if (!Answer(queue.Frame, arrivedAt: queue.ArrivedAt))
+            client.Reject(ClosingReasons.Undecodable, "");
+        queue.RemoveFirst(keepsBuffer: !client.Shares.Memory.IsInputScarce);
+        client.Charges.ReadBytes = WaitingCapacity;
+        if (queue.IsEmpty)
+            client.Charges.ChargeWaiting();
     }
 
     /// <summary>Answers a read from the applied state.</summary>
@@ -196,6 +225,8 @@ internal sealed class ConnectionReads(TypedConnection client)
             client.LockWaits.AddRead(key, frame, since != 0 ? since : client.Sessions.Now.Micros, firstVersion);
             return true;
         }
+        if (client.Pacing is not null && PacedFrames.IsUrgent(asked) && client.Out.Length - start <= UrgentReplyBytes)
+            client.Out.Array[start + sizeof(int)] = (byte)PacingFrame.UrgentReply;
         client.EndFrame(start);
         TurnParts.Complete(TimedOperation.TypedRead, since != 0 ? since : arrivedAt);
         return true;

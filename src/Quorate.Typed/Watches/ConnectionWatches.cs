@@ -64,7 +64,7 @@ internal sealed class ConnectionWatches(FramedConnection client)
         if (!client.IsOpen || watch.IsLate)
             return;
         client.BeginOutput();
-        if (client.AcceptsFrames)
+        if (client.AcceptsUrgentFrames)
         {
             Write(watch.Id, change.Version, change.Exists, change.Version, change.Value);
             client.FlushOutput();
@@ -82,7 +82,7 @@ internal sealed class ConnectionWatches(FramedConnection client)
     /// <summary>Sends the current state of each late watch, as far as the turn's budget allows.</summary>
     public void SendLate()
     {
-        while (client.IsOpen && _late.Count > 0 && client.MayWriteFrames())
+        while (client.IsOpen && _late.Count > 0 && client.MayWriteUrgentFrames())
         {
             var watch = _late.Dequeue();
             if (watch.IsRemoved)

@@ -48,6 +48,9 @@ internal abstract class Multiplexer(bool isMember, SpareBuffers spare) : IConnec
 
     public SpareBuffers Spare => spare;
 
+    /// <summary>Gets the window that the paced sessions of all channels share.</summary>
+    public LinkWindow Link { get; } = LinkWindow.ForClient();
+
     /// <summary>Gets the position in the socket's output up to which it was sent.</summary>
     public long Sent => Written - Socket.Unsent;
 

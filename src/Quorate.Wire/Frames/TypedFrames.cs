@@ -176,6 +176,9 @@ internal enum TypedFeatures : byte
 
     /// <summary>The member accepts a <see cref="FollowOrigin"/>.</summary>
     FollowOrigins = 1,
+
+    /// <summary>The member accepts each <see cref="PacingFrame"/>.</summary>
+    Pacing = 2,
 }
 
 /// <summary>The result of a client's handshake.</summary>

@@ -20,6 +20,7 @@ internal sealed class ZooKeeperConnection : ReplyingConnection
     private readonly ConnectionIdentities _identities;
     private readonly ConnectionAudit? _audit;
     private bool _inputEnded; // nothing is read after a close or an unknown operation
+    private long _pingDueAt = Instant.Never; // while a large request is arriving
 
     // An idle connection needs none of these, so each is created on first use.
     private ConnectionHandshake? _handshake;
@@ -92,10 +93,26 @@ internal sealed class ZooKeeperConnection : ReplyingConnection
         if (Mutants.On(Mutant.TouchBehindHandshake) && _stage == Stage.Handshaking && used < bytes.Length)
             _sessions.Touch(this);
 #endif
+        if (TouchIfArriving(bytes.Length - used))
+            AnswerPendingPing();
         HoldInput(bytes.Length - used);
         _turnGranted = false;
         Flush();
         return _stage >= Stage.Ending || _inputEnded ? bytes.Length : used;
+    }
+
+    /// <summary>
+    /// Sends the reply to a ping that the client cannot send, because it is still sending a large request. Without any reply, it would
+    /// disconnect after two thirds of its timeout (links.md §5).
+    /// </summary>
+    private void AnswerPendingPing()
+    {
+        long now = _sessions.Now.Micros;
+        if (_pingDueAt > now && _pingDueAt != Instant.Never)
+            return;
+        if (_pingDueAt <= now)
+            Reply(ReservedXid.Ping, ErrorCode.Ok);
+        _pingDueAt = now + _timeout * Instant.MicrosPerMilli / 6;
     }
 
     private protected override void OnLeft()
@@ -211,6 +228,7 @@ internal sealed class ZooKeeperConnection : ReplyingConnection
         if (!Dispatch(bytes.Slice(4, length)))
             return 0;
         _turnRequests++;
+        _pingDueAt = Instant.Never;
         return 4 + length;
     }
 

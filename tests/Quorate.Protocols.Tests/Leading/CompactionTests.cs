@@ -30,7 +30,13 @@ public sealed class CompactionTests
             Match = match,
         };
 
-        state.Compact(new SnapshotIdentity(Stored, 1, 0), keepFrom, Trailing, [peer], new Outbox());
+        state.Compact<PeerWindow>(
+            new SnapshotStored(new SnapshotIdentity(Stored, 1, 0), keepFrom),
+            Trailing,
+            [peer],
+            static _ => true,
+            new Outbox()
+        );
 
         Assert.Equal(begin, state.Log.BeginIndex);
     }

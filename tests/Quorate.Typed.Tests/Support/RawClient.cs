@@ -120,7 +120,7 @@ internal sealed class RawClient : IConnectionOwner
         }
         Addresses = r.Text();
         Assert.NotEqual(0UL, ClusterIds.Read(ref r));
-        Assert.Equal((0, TypedFeatures.FollowOrigins), (r.Byte(), (TypedFeatures)r.Byte()));
+        Assert.Equal((0, TypedFeatures.FollowOrigins | TypedFeatures.Pacing), (r.Byte(), (TypedFeatures)r.Byte()));
         Assert.True(r.Ok && r.AtEnd);
         return verdict;
     }
