@@ -18,7 +18,7 @@ internal sealed class ReplicaHistory(IProtocolCore core, LogMap log, IEventLog e
     /// <summary>Gets a counter that rises whenever an operator accepts a loss at any replica (history.md §5).</summary>
     public ulong AcceptedLosses { get; private set; }
 
-    /// <summary>Gets the index of a remembered entry that the core tried to replace, or 0. No later write of the core is performed.</summary>
+    /// <summary>Gets the index of a remembered entry that the core tried to replace, or 0. All its later actions are dropped.</summary>
     public long RefusedAt { get; private set; }
 
     /// <summary>Gets or sets the callback for a change of <see cref="Known"/> that peers must learn of at once.</summary>

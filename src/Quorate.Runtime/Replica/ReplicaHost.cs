@@ -206,7 +206,7 @@ internal class ReplicaHost
         StartCoreWhenReady(now);
     }
 
-    /// <summary>Suspends or resumes the replica. Meanwhile, its core exchanges no messages and its state is fixed (history.md §4).</summary>
+    /// <summary>Suspends or resumes the replica. Meanwhile, it exchanges no messages and applies nothing (history.md §4).</summary>
     public void Suspend(bool isSuspended)
     {
         if (isSuspended == IsSuspended)

@@ -62,7 +62,7 @@ public sealed class OlderCopyTests
             MoveAway(member);
             await member.StartUntilReadyAsync();
         }
-        await cluster.RepeatAsync("groups", "quorate recover --data DIR --group orders");
+        await cluster.RepeatAsync("groups --json", "quorate recover --data DIR --group orders");
         witness.Terminate();
         Commands.Run($"recover --data {witness.Data} --group orders --yes").Expect(0);
         await AssertFirstHistoryAsync(cluster, "orders", start: [witness]);

@@ -74,9 +74,11 @@ internal sealed class ForkedCluster
 
     /// <summary>Stops the last member, and copies the directories of the members in between.</summary>
     /// <param name="restarts">Whether they restart meanwhile, so that member 1 can recognize the copies even after its own restart.</param>
-    public void Copy(bool restarts)
+    /// <param name="idleMicros">The time before the copy, in which the root can end the sessions of the last member.</param>
+    public void Copy(bool restarts, long idleMicros = 0)
     {
         Last.Kill();
+        Cluster.Run(idleMicros);
         Write(1);
         Cluster.Run(100_000);
         _copies = Array.ConvertAll(Copied, static member => member.Disk.Copy(7));

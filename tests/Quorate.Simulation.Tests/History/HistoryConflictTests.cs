@@ -82,11 +82,12 @@ public class HistoryConflictTests
     public void A_stopped_replica_keeps_its_data_when_the_catalog_moves_it_away()
     {
         var fork = new ForkedCluster("raft", GroupRow.Disk);
-        fork.Copy(restarts: false);
+        fork.Copy(restarts: false, idleMicros: 25_000_000);
         var stored = fork.WriteFirstHistory();
         fork.WriteSecondHistory();
         fork.First.Start();
         fork.Cluster.Until(() => fork.VerdictAt(fork.First) == HistoryVerdict.Outvoted, "member 1 is outvoted");
+        fork.Cluster.Until(() => fork.First.Member.Serving, "member 1 follows the catalog");
 
         fork.Cluster.Add();
         var id = new ReplicaId(1);
