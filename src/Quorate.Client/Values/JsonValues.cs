@@ -70,6 +70,19 @@ internal sealed class JsonValues(JsonSerializerOptions options, bool allowsLoss 
         }
     }
 
+    /// <summary>Builds a type's contract before its first use. Returns false if that fails, which the first use then reports.</summary>
+    public bool TryPrepare<T>()
+    {
+        try
+        {
+            return TypeOf<T>().Complete is not null;
+        }
+        catch (Exception invalid) when (invalid is InvalidOperationException or NotSupportedException or ArgumentException)
+        {
+            return false;
+        }
+    }
+
     public T Read<T>(ReadOnlySpan<byte> json) => Read(json, TypeOf<T>(), out _);
 
     /// <summary>Compares items, apart from members that differ between two readings of one item, such as a new Guid by default.</summary>

@@ -36,6 +36,7 @@ internal sealed class CustomKind<TRequest, TAnswer>(string name, CustomPrimitive
 {
     public override CustomFunction Function()
     {
+        CustomValues.Prepare<TRequest, TAnswer>();
         var thread = new CustomPrimitiveThread($"primitive {Name}");
         return (request, rows) => Invoke(thread, request, rows);
     }

@@ -93,4 +93,15 @@ internal static class CustomValues
     }
 
     public static T Read<T>(byte[] value) => typeof(T) == typeof(byte[]) ? (T)(object)value : s_json.Read<T>(value);
+
+    /// <summary>Builds two JSON contracts and compiles the serializer, which can take longer than a request's time limit.</summary>
+    public static void Prepare<TRequest, TAnswer>()
+    {
+        if (s_json.TryPrepare<Sample>())
+            Read<Sample>(Write(new Sample("", [0])));
+        s_json.TryPrepare<TRequest>();
+        s_json.TryPrepare<TAnswer>();
+    }
+
+    private sealed record Sample(string Text, List<long> Numbers);
 }
