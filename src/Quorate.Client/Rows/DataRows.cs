@@ -248,7 +248,24 @@ internal sealed class DataRows(PartitionClient client, PrimitiveKind kind, strin
     }
 
     public ValueTask<bool> ChangeAsync(DataCall call, string verb, CancellationToken cancellationToken) =>
-        RunAsync(call, DataOperation.Change, verb, cancellationToken);
+        HasUnusualFamily(call)
+            ? CheckFamilyFirstAsync(call, verb, cancellationToken)
+            : RunAsync(call, DataOperation.Change, verb, cancellationToken);
+
+    /// <summary>Determines whether a write to a map that may be partitioned by key must be checked first (keys.md §8).</summary>
+    private bool HasUnusualFamily(DataCall call) =>
+        call.Family.IsKnown
+        && kind == PrimitiveKind.Map
+        && !client.IsRoot
+        && client.Session is not { IsByKey: false }
+        && !client.Group.Families.IsUsual(name, call.Family)
+        && !Blocking.IsActive;
+
+    private async ValueTask<bool> CheckFamilyFirstAsync(DataCall call, string verb, CancellationToken cancellationToken)
+    {
+        await client.Group.Families.CheckAsync(this, call.Family, cancellationToken).ConfigureAwait(false);
+        return await RunAsync(call, DataOperation.Change, verb, cancellationToken).ConfigureAwait(false);
+    }
 
     /// <summary>Determines whether a row exists.</summary>
     public async Task<bool> ContainsRowAsync(byte[] key, CancellationToken cancellationToken)
@@ -293,9 +310,15 @@ internal sealed class DataRows(PartitionClient client, PrimitiveKind kind, strin
     public FormatException UnreadableKey(ReadOnlySpan<byte> key, FormatException cause) =>
         new(
             $"Cannot read the key 0x{Convert.ToHexString(key[..Math.Min(key.Length, 64)])} of {this}: {cause.Message}. "
-                + "The key was written with another key type.",
+                + "The key was written with another key type."
+                + (kind == PrimitiveKind.Map ? $" If it is a stray key, run: {MapCommand("remove", key)}" : ""),
             cause
         );
+
+    /// <summary>Gets the command that lists or removes keys of any type.</summary>
+    private string MapCommand(string verb, ReadOnlySpan<byte> key) =>
+        $"quorate map {verb} \"{name}\" {(key.IsEmpty ? "" : Convert.ToHexString(key) + " ")}--key-type bytes"
+        + (client.IsRoot ? "" : $" --group {client.GroupName}");
 
     /// <summary>Removes a range of rows in as many steps as needed, and returns their number.</summary>
     public Task<long> RemoveAsync(byte[] first, byte[] last, string verb, CancellationToken cancellationToken) =>
@@ -311,6 +334,12 @@ internal sealed class DataRows(PartitionClient client, PrimitiveKind kind, strin
             AnswerCode.Invalid when kind is PrimitiveKind.Groups or PrimitiveKind.Sessions => new InvalidOperationException(
                 RefusalTexts.RewordPhrases(RefusalTexts.Reword(reason))
             ),
+            AnswerCode.Invalid when client.Group.Layout is not null && RefusalTexts.FamiliesIn(reason) is [var stored, var given] =>
+                new InvalidOperationException(
+                    $"The cluster rejected the request for {this}: In this key's partition, the keys are of type {stored}, but this key is "
+                        + $"of type {given}. Use the same key type. If {given} is the right type, remove the keys of type {stored}."
+                        + (kind == PrimitiveKind.Map ? $" To find them, run: {MapCommand("list", default)}" : "")
+                ),
             AnswerCode.Invalid => new InvalidOperationException(
                 $"The cluster rejected the request for {this}: {RefusalTexts.Reword(reason)}"
             ),

@@ -10,6 +10,8 @@ internal static class RefusalTexts
 {
     private const string NotSupported = "The cluster does not support this operation yet. Finish upgrading all members.";
 
+    private const string OtherFamily = "its keys are of type *, and this key is of type *. Use the same key type, or delete the map first";
+
     /// <summary>Each replicated text, in which <c>*</c> stands for a name or a number, and the format string that replaces it.</summary>
     internal static readonly (string Pattern, string Format)[] Table =
     [
@@ -29,10 +31,7 @@ internal static class RefusalTexts
         ),
         ("data has no such command", NotSupported),
         ("data has no such read", NotSupported),
-        (
-            "its keys are of type *, and this key is of type *. Use the same key type, or delete the map first",
-            "The map's keys are of type {0}, but this key is of type {1}. Use the same key type, or delete the map first."
-        ),
+        (OtherFamily, "The map's keys are of type {0}, but this key is of type {1}. Use the same key type, or delete the map first."),
         ("only a number of 8 bytes can be added", "The amount to add must be a 64-bit integer."),
         (
             "this is no request to a primitive: it needs a kind, a name of 1 to 512 bytes without a zero, and an operation",
@@ -341,6 +340,9 @@ internal static class RefusalTexts
             return char.ToUpperInvariant(reason[0]) + reason[1..subject] + rest;
         return Find(reason) ?? reason;
     }
+
+    /// <summary>Gets the stored and the given key family if that is what a text refuses, and otherwise <see langword="null"/>.</summary>
+    public static object[]? FamiliesIn(string reason) => Match(("*" + OtherFamily).Split('*'), reason) is { } values ? values[1..] : null;
 
     private static string? Find(string text)
     {

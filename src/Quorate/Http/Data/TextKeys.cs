@@ -42,6 +42,20 @@ internal sealed class TextKeys(KeyFamily family) : KeyFormat<string>(family)
             : throw new FormatException($"'{type}' is not a key type. Use {Types}");
     }
 
+    /// <summary>Determines whether a string can be read as a key of a family.</summary>
+    public static bool IsKey(KeyFamily family, string text)
+    {
+        try
+        {
+            Of(family).BytesOf(text);
+            return true;
+        }
+        catch (FormatException)
+        {
+            return false;
+        }
+    }
+
     public override void Write(string key, ByteWriter into)
     {
         string[] texts = _parts.Length == 1 ? [key] : ElementsOf(key);

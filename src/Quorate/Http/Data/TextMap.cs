@@ -24,7 +24,7 @@ internal sealed record TextMap(DataRows Rows, KeyFormat<string> Keys)
     {
         var rows = (group as ConnectedGroup ?? ((ConnectedClient)group).DefaultGroup).RowsOf(PrimitiveKind.Map, name);
         var named = keyType.Length > 0 ? TextKeys.Of(keyType) : null;
-        var (recorded, isText) = await KeyFamilyQuery.RunAsync(rows, key, named is not null, cancellationToken).ConfigureAwait(false);
+        var (recorded, isText) = await KeyFamilyQuery.RunAsync(rows, key, named, cancellationToken).ConfigureAwait(false);
         if (named is { Family.IsKnown: true } && recorded.IsKnown && named.Family != recorded)
             throw new FormatException($"the keys of {rows} are of type {recorded}, not {named.Family}: omit {option}");
         if (named is null && !recorded.IsKnown && !isText)
