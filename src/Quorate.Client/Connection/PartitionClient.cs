@@ -75,6 +75,22 @@ internal sealed class PartitionClient
     /// <summary>Gets the connection that the next call depends on: that of its partition, or the root's while there is none.</summary>
     public PartitionSession Serving => _session is { HasEnded: false } session ? session : _client.Root;
 
+    /// <summary>Gets the partition that the next call is likely to go to. Any thread may ask.</summary>
+    public Destination Destination
+    {
+        get
+        {
+            var session = _session;
+            int number =
+                session is { HasEnded: false } ? session.Partition
+                : Group.Route?.Group is { } row ? NumberIn(row)
+                : -1;
+            if (session is not { HasEnded: false })
+                session = _client.Find(number);
+            return new(Group.Name, number, session is { HasEnded: false } ? session.UnservedMicros : _client.Root.UnservedMicros + 1);
+        }
+    }
+
     public ValueFormat Values => _client.Values;
 
     public ReadConsistency Reads => _client.Reads;
@@ -97,6 +113,8 @@ internal sealed class PartitionClient
             if (isDirect && keyed != this)
                 return keyed.TryPost(call, work);
         }
+        if (call is not Follow) // a follow that has begun continues through outages
+            CallGate.Current?.Admit(this);
         call.Router = this;
         if (isDirect && _session is { HasEnded: false } session && MayUse(session, call))
             return TryPost(session, work);

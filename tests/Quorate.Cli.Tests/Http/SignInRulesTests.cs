@@ -23,6 +23,20 @@ public sealed class SignInRulesTests : IDisposable
     public void Dispose() => _directory.Dispose();
 
     [Fact]
+    public async Task A_user_whose_requests_all_wait_out_an_outage_does_not_shut_out_another()
+    {
+        await using var clients = new UserClients<MemoryStream>(_ => new MemoryStream(), _time);
+        bool isDown = false;
+        var first = clients.Rent(UserOf("0"), () => isDown);
+        for (int i = 1; i < UserClients<MemoryStream>.MaxClients; i++)
+            clients.Rent(UserOf($"{i}"));
+        Assert.Throws<QuorateUnavailableException>(() => clients.Rent(UserOf("new")));
+        isDown = true;
+        clients.Rent(UserOf("new"));
+        Assert.False(first.Client.CanRead);
+    }
+
+    [Fact]
     public void A_token_is_valid_unchanged_and_until_it_expires()
     {
         var (token, expires) = Restart().Issue(UserOf("ann"));

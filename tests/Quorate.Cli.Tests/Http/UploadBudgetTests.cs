@@ -20,7 +20,7 @@ public sealed class UploadBudgetTests
     [Fact]
     public async Task Bodies_fill_the_budget_exactly_and_only_small_ones_go_beyond_it()
     {
-        var (uploads, answered) = (new Uploads(Budget), new TaskCompletionSource());
+        var (uploads, answered) = (new Uploads(Budget, new(1)), new TaskCompletionSource());
         var first = PutAsync(uploads, Budget / 2, answered.Task);
         Assert.Equal(503, await PutAsync(uploads, Budget / 2 + 1, Task.CompletedTask));
         var second = PutAsync(uploads, Budget / 2, answered.Task);

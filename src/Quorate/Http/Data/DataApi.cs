@@ -17,16 +17,23 @@ internal sealed class DataApi
 
     private const int MaxLockWaits = 128;
 
+    /// <summary>How many lock waits, and how many renewals and releases, may wait for partitions that are down.</summary>
+    private const int MaxStalledLocks = 32;
+
     public DataApi(QuorateMember served)
     {
         var member = new MemberClient(served);
         var memory = served.Memory;
-        var uploads = new Uploads(memory.HttpBodies);
-        var answers = new DataRequestRunner(MaxConcurrentRequests);
-        var maps = new MapApi(member, answers, new MapWatch(member, new DataRequestRunner(memory.HttpStreams)));
+        var slots = new RequestSlots(MaxConcurrentRequests) { MaxStalled = MaxConcurrentRequests, MaxStalledBytes = memory.HttpBodies };
+        var uploads = new Uploads(memory.HttpBodies, slots);
+        var answers = new DataRequestRunner(slots);
+        var streams = new RequestSlots(memory.HttpStreams) { MaxStalled = Math.Max(1, memory.HttpStreams / 4) };
+        var waits = new RequestSlots(MaxLockWaits) { MaxStalled = MaxStalledLocks, StallsAfter = TimeSpan.MaxValue };
+        var leases = new RequestSlots(MaxConcurrentRequests) { MaxStalled = MaxStalledLocks };
+        var maps = new MapApi(member, answers, new MapWatch(member, new DataRequestRunner(streams)));
         var mapAnswer = uploads.Wrap(maps.HandleAsync, MapApi.MaxBodyBytes);
         var primitives = new PrimitiveApi(member);
-        var locks = new LockApi(member, answers, new DataRequestRunner(MaxLockWaits));
+        var locks = new LockApi(member, answers, new DataRequestRunner(waits), new DataRequestRunner(leases));
         Routes =
         [
             new("/api/maps/" + HttpRoute.CatchAll, mapAnswer) { DisplayPathOverride = "/api/maps/NAME/KEY" },

@@ -4,24 +4,27 @@ using Quorate.Client;
 namespace Quorate.Http.Data;
 
 /// <summary>Runs data request handlers with a concurrency limit, which bounds their memory, and maps exceptions to status codes.</summary>
-internal sealed class DataRequestRunner(int max)
+internal sealed class DataRequestRunner(RequestSlots slots)
 {
-    private int _running;
+    public DataRequestRunner(int max)
+        : this(new RequestSlots(max)) { }
 
     public RequestDelegate Wrap(RequestDelegate answer) => context => RunAsync(context, answer);
 
     /// <param name="unavailable">Sends a response with the reason instead of a 503; null to send the 503.</param>
     public async Task RunAsync(HttpContext context, RequestDelegate answer, Func<HttpContext, string, Task>? unavailable = null)
     {
+        using var slot = slots.TryTake(context);
+        CallGate.Current = slot;
         try
         {
-            if (Interlocked.Increment(ref _running) <= max)
+            if (slot is not null)
                 await answer(context).ConfigureAwait(false);
             else
                 await RefuseAsync(
                         context,
                         503,
-                        $"too many concurrent requests (limit {max}); nothing was changed, so try again",
+                        $"too many concurrent requests (limit {slots.Max}); nothing was changed, so try again",
                         unavailable
                     )
                     .ConfigureAwait(false);
@@ -46,10 +49,6 @@ internal sealed class DataRequestRunner(int max)
         catch (Exception error) when (StatusCodeOf(error) is { } code)
         {
             await RefuseAsync(context, code, error.Message.ReplaceLineEndings(" "), unavailable).ConfigureAwait(false);
-        }
-        finally
-        {
-            Interlocked.Decrement(ref _running);
         }
     }
 

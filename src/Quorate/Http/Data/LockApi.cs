@@ -8,16 +8,19 @@ namespace Quorate.Http.Data;
 /// The HTTP API for locks (docs/http.md). POST acquires a lease and returns a fencing token, with which PUT renews and DELETE releases it.
 /// The lease is replicated, so any member can handle each request.
 /// </summary>
-internal sealed class LockApi(MemberClient member, DataRequestRunner answers, DataRequestRunner waits)
+internal sealed class LockApi(MemberClient member, DataRequestRunner answers, DataRequestRunner waits, DataRequestRunner leases)
 {
     private static readonly TimeSpan s_defaultLease = TimeSpan.FromSeconds(30);
     private static readonly TimeSpan s_maxWait = TimeSpan.FromMinutes(1);
 
-    /// <summary>Dispatches a request. Acquisitions may wait, so they have a separate concurrency limit.</summary>
+    /// <summary>Dispatches a request. Acquisitions may wait, and reads must not crowd out renewals, so each has its own limit.</summary>
     public Task HandleAsync(HttpContext context) =>
-        HttpMethods.IsPost(context.Request.Method)
-            ? waits.RunAsync(context, AcquireAsync)
-            : answers.RunAsync(context, DispatchImmediateAsync);
+        context.Request.Method.ToUpperInvariant() switch
+        {
+            "POST" => waits.RunAsync(context, AcquireAsync),
+            "PUT" or "DELETE" => leases.RunAsync(context, HandleImmediateAsync),
+            _ => answers.RunAsync(context, DispatchImmediateAsync),
+        };
 
     private Task DispatchImmediateAsync(HttpContext context) =>
         context.Request.Method is "GET" or "HEAD" && DataPath.Of(context) is { Key: "requests" } path

@@ -27,7 +27,10 @@ internal sealed class MemberClient(QuorateMember member) : IAsyncDisposable
         {
             if (HttpCaller.Of(context) is not { Kind: CallerKind.User, User: var user })
                 return _client ??= Connect(UsersFile.Member, member.InternalPassword);
-            var lease = (_userClients ??= CreateUserClients(member.Users!)).Rent(user);
+            var lease = (_userClients ??= CreateUserClients(member.Users!)).Rent(
+                user,
+                CallGate.Current is RequestSlots.Slot slot ? slot.IsInOutage : null
+            );
             context.Response.RegisterForDispose(lease);
             return lease.Client;
         }

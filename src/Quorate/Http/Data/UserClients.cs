@@ -15,19 +15,21 @@ internal sealed class UserClients<TClient>(Func<User, TClient> connect, TimeProv
     private readonly List<Entry> _entries = [];
 
     /// <summary>Gets the user's client, which is kept until the returned lease is disposed or the user is revoked.</summary>
+    /// <param name="user">The user.</param>
+    /// <param name="isInOutage">Tells whether the request waits for a partition that is down. If all do, the client can be closed.</param>
     /// <exception cref="QuorateUnavailableException">Too many other users have requests in progress.</exception>
-    public Lease Rent(User user)
+    public Lease Rent(User user, Func<bool>? isInOutage = null)
     {
         lock (_lock)
         {
             var entry = _entries.Find(known => known.User.Name == user.Name && known.User.Secret == user.Secret) ?? Add(user);
-            entry.Requests++;
+            var request = entry.Requests.AddLast(isInOutage);
             return new Lease(entry.Client, () =>
             {
                 lock (_lock)
                 {
-                    entry.Requests = entry.Requests - 1;
-                    entry.LastUse = time.GetUtcNow();
+                    entry.Requests.Remove(request);
+                    entry.LastUse = time.GetTimestamp();
                 }
             });
         }
@@ -36,14 +38,10 @@ internal sealed class UserClients<TClient>(Func<User, TClient> connect, TimeProv
     /// <summary>Closes idle clients, and the clients of users that were removed or have a new password.</summary>
     public void Sweep(Func<string, User?> findUser)
     {
-        var idleSince = time.GetUtcNow().AddMinutes(-IdleMinutes);
+        bool IsIdle(Entry entry) => entry.Requests.Count == 0 && time.GetElapsedTime(entry.LastUse).TotalMinutes >= IdleMinutes;
         lock (_lock)
         {
-            _entries
-                .FindAll(entry =>
-                    findUser(entry.User.Name)?.Secret != entry.User.Secret || (entry.Requests == 0 && entry.LastUse <= idleSince)
-                )
-                .ForEach(Close);
+            _entries.FindAll(entry => findUser(entry.User.Name)?.Secret != entry.User.Secret || IsIdle(entry)).ForEach(Close);
         }
     }
 
@@ -58,7 +56,8 @@ internal sealed class UserClients<TClient>(Func<User, TClient> connect, TimeProv
         if (_entries.Count == MaxClients)
         {
             Close(
-                _entries.Where(static entry => entry.Requests == 0).MinBy(static entry => entry.LastUse)
+                _entries.Where(static entry => entry.Requests.Count == 0).MinBy(static entry => entry.LastUse)
+                    ?? _entries.Find(static entry => entry.Requests.All(static isInOutage => isInOutage?.Invoke() == true))
                     ?? throw new QuorateUnavailableException(
                         $"too many users have requests in progress (limit {MaxClients}); nothing was changed, so try again"
                     )
@@ -88,7 +87,7 @@ internal sealed class UserClients<TClient>(Func<User, TClient> connect, TimeProv
     {
         public User User => user;
         public TClient Client => client;
-        public int Requests { get; set; }
-        public DateTimeOffset LastUse { get; set; }
+        public LinkedList<Func<bool>?> Requests { get; } = [];
+        public long LastUse { get; set; }
     }
 }
