@@ -12,8 +12,7 @@ public static class QuorateRateLimiterExtensions
     /// <summary>Creates a rate limiter whose token bucket is shared by all instances of the application.</summary>
     /// <remarks>
     /// Use the limiter with the rate limiting middleware or Polly. During an outage, <c>AcquireAsync</c> throws
-    /// <see cref="QuorateUnavailableException"/>. The clocks of the application's machines should agree to within a fraction of the
-    /// replenishment period.
+    /// <see cref="QuorateUnavailableException"/>.
     /// </remarks>
     /// <param name="group">The client or group that stores the bucket.</param>
     /// <param name="name">The name of the bucket.</param>

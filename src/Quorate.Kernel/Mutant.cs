@@ -461,6 +461,8 @@ enum Mutant
     DataConditionOfApplied,
     DataOwnerKept,
     DataCheckPassed,
+    TokensAddedTwice,
+    EvictedTagForgotten,
     TransactionKeepsPart,
     FenceNotRaised,
     FenceDroppedUnheard,
@@ -468,6 +470,7 @@ enum Mutant
     LifeSetBackByLeader,
     LifeEndedByOneThatLies,
     LifeWaitsForWallClocks,
+    ZnodeExpiresByLogTime,
 
     // Transactions that span partitions (design/transactions.md)
     DecidedAfterNever,
@@ -692,6 +695,9 @@ enum Mutant
     RevokedPulseEchoed,
     RevokedAttaches,
     RevokedNotInSnapshot,
+    RevokedWaiterGranted,
+    RevokedWaiterStays,
+    RevokedHolderRemoved,
 
     // Groups partitioned by key (keys.md)
     OlderClientRoutesByName,

@@ -90,6 +90,15 @@ internal static class Since
     /// <summary>A write to a map can evict other entries to stay within a size limit.</summary>
     public const RulesLevel BoundedMaps = RulesLevel.V7;
 
+    /// <summary>Eviction keeps HybridCache's tag invalidations.</summary>
+    public const RulesLevel TagMarkers = RulesLevel.V9;
+
+    /// <summary>One write takes tokens from a bucket.</summary>
+    public const RulesLevel TokenBuckets = RulesLevel.V9;
+
+    /// <summary>A revoked session leaves the wait queues, and is granted nothing.</summary>
+    public const RulesLevel RevokedWaiters = RulesLevel.V9;
+
     /// <summary>The sasl and x509 ACL schemes exist.</summary>
     public const RulesLevel AclSchemes = RulesLevel.V8;
 

@@ -109,7 +109,9 @@ internal sealed partial class PartitionStateMachine(DataTree tree, RowStore spac
 
     public void RecordRecovery(uint epoch) => Store.RecordRecovery(epoch);
 
-    public void CollectSweep(long timeMillis, int max, List<byte[]> requests) => tree.CollectSweep(timeMillis, max, requests);
+    public bool HasAgingData => tree.HasAgingData;
+
+    public void CollectSweep(ExpiryTest hasExpired, int max, List<byte[]> requests) => tree.CollectSweep(hasExpired, max, requests);
 
     public bool HasDue(long clockMillis) => Store.HasDue(clockMillis);
 

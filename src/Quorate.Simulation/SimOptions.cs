@@ -78,6 +78,9 @@ internal sealed record SimOptions
     /// </summary>
     public bool Varied { get; init; }
 
+    /// <summary>Whether a typed simulation also has <see cref="Typed.AdapterUsers"/>. It gives each seed a different run.</summary>
+    public bool HasAdapters { get; init; }
+
     /// <summary>The number of partitions in a scale simulation.</summary>
     public int Partitions { get; init; } = Scale.ScaleWorld.DefaultPartitions;
 

@@ -4,11 +4,10 @@ using System.Threading.RateLimiting;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.RateLimiting;
 using Microsoft.Extensions.DependencyInjection;
-using Xunit.Abstractions;
 
 namespace Quorate.AspNetCore.Tests;
 
-public class RateLimiterTests(Instances instances, ITestOutputHelper output) : IClassFixture<Instances>
+public class RateLimiterTests(Instances instances) : IClassFixture<Instances>
 {
     /// <summary>Returns the options of a bucket that is not replenished while a test runs.</summary>
     private static TokenBucketRateLimiterOptions Slow(int tokens, int queue = 0) =>
@@ -31,25 +30,88 @@ public class RateLimiterTests(Instances instances, ITestOutputHelper output) : I
                 .Range(0, 12)
                 .Select(async i =>
                 {
-                    while (true)
-                    {
-                        try
-                        {
-                            using var lease = await limiters[i % 3].AcquireAsync();
-                            if (!lease.IsAcquired)
-                                return;
-                            Interlocked.Increment(ref granted);
-                        }
-                        catch (QuorateUnavailableException lost)
-                            when (lost.Message.Contains("too many instances", StringComparison.Ordinal))
-                        {
-                            output.WriteLine(lost.Message); // this limiter lost every race for a second, took nothing, and tries again
-                        }
-                    }
+                    while ((await limiters[i % 3].AcquireAsync()).IsAcquired)
+                        Interlocked.Increment(ref granted);
                 })
         );
         Assert.Equal(200, granted);
         Assert.Equal(granted, limiters.Sum(l => l.GetStatistics()!.TotalSuccessfulLeases));
+    }
+
+    [Fact, Trait("Tier", "Slow")]
+    public async Task A_distant_instance_gets_tokens_while_a_near_one_keeps_taking_them()
+    {
+        var options = new TokenBucketRateLimiterOptions
+        {
+            TokenLimit = 900,
+            TokensPerPeriod = 900,
+            ReplenishmentPeriod = TimeSpan.FromSeconds(1),
+        };
+        await using var relay = new Relay(instances.ConnectionString) { Delay = TimeSpan.FromMilliseconds(25) };
+        await using var client = QuorateClient.Create(relay.Address);
+        await client.GetCounter("connected").GetAsync();
+        await using var distant = client.GetRateLimiter("distant", options);
+        await using var near = instances.Member.GetRateLimiter("distant", options);
+        var taking = TakeAsync();
+        while (!taking.IsCompleted)
+        {
+            await near.AcquireAsync();
+            await Task.WhenAny(taking, Task.Delay(3));
+        }
+        await taking;
+
+        async Task TakeAsync()
+        {
+            for (int i = 0; i < 10; i++)
+                Assert.True((await distant.AcquireAsync()).IsAcquired);
+        }
+    }
+
+    /// <summary>An instance of release 0.2.0 reads the entry's 16 bytes, and replaces them if the version is unchanged.</summary>
+    [Fact]
+    public async Task Instances_that_use_compare_and_set_share_the_bucket_exactly()
+    {
+        var map = instances.Member.GetMap<string, byte[]>("rate-limiters");
+        await using var limiter = instances.Member.GetRateLimiter("mixed", Slow(100));
+        Assert.True((await limiter.AcquireAsync()).IsAcquired);
+        async Task<int> TakeAsBeforeAsync()
+        {
+            int taken = 0;
+            while (await map.GetAsync("mixed") is { Value.Length: 16 } entry && BitConverter.ToInt64(entry.Value) is > 0 and var left)
+                if (await map.TryUpdateAsync("mixed", [.. BitConverter.GetBytes(left - 1), .. entry.Value[8..]], entry.Version) is not null)
+                    taken++;
+            return taken;
+        }
+        var older = TakeAsBeforeAsync();
+        int granted = 1;
+        while ((await limiter.AcquireAsync()).IsAcquired)
+            granted++;
+        Assert.Equal(100, granted + await older);
+    }
+
+    [Fact]
+    public async Task A_bucket_that_a_clock_has_filled_far_ahead_is_still_replenished()
+    {
+        byte[] ahead = [.. new byte[8], .. BitConverter.GetBytes(DateTimeOffset.UtcNow.AddHours(2).UtcTicks)];
+        await instances.Member.GetMap<string, byte[]>("rate-limiters").SetAsync("ahead", ahead);
+        var options = Slow(1_000, queue: 1);
+        options.ReplenishmentPeriod = TimeSpan.FromMilliseconds(10);
+        await using var limiter = instances.Member.GetRateLimiter("ahead", options);
+        Assert.True((await limiter.AcquireAsync().AsTask().WaitAsync(Wait.Timeout)).IsAcquired);
+    }
+
+    [Theory, NewestRelease, Trait("Tier", "Slow")]
+    public async Task A_limiter_counts_exactly_with_a_member_of_the_newest_release(string release)
+    {
+        await using var cluster = await ProcessCluster.StartAsync(
+            1,
+            new ClusterOptions { Program = EarlierRelease.Named(release).Command }
+        );
+        await using var client = QuorateClient.Create(cluster.Servers);
+        await client.GetMap<string, byte[]>("warm-up").TryAddAsync("key", [1]);
+        await using var limiter = client.GetRateLimiter("old", Slow(5));
+        for (int i = 0; i < 7; i++)
+            Assert.Equal(i < 5, (await limiter.AcquireAsync()).IsAcquired);
     }
 
     [Fact]

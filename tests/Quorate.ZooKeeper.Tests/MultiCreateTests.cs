@@ -70,7 +70,7 @@ public sealed class MultiCreateTests
         client.Create("/n/child");
         client.Delete("/n/child");
         var due = new List<byte[]>();
-        server.Tree.CollectSweep(0, 10, due);
+        server.Tree.CollectSweep((_, _, _) => false, 10, due);
         Assert.Single(due);
     }
 

@@ -14,7 +14,7 @@ longest_first=(Simulation Packages)
 # The projects that start so many processes that the native command pays off, and how many classes then run at once.
 native_threads=" Browser=4 Cli=6 Contract=8 Interop=5 "
 # The projects that need a build of an earlier release.
-release_projects=" Packages Upgrade "
+release_projects=" AspNetCore Packages Upgrade "
 # The projects whose tests also run on .NET for Windows, under Wine (tests/wine).
 declare -A wine_projects=([quick]="" [all]=" Smoke " [full]=" Smoke Storage Transport Client ")
 # In --full, each class of these projects is a job of its own, so that an interrupted run loses little.

@@ -1,78 +1,117 @@
-using System.Buffers.Binary;
 using System.Threading.RateLimiting;
 using Quorate.Client;
+using Quorate.Wire;
 
 namespace Quorate.AspNetCore;
 
 /// <summary>
-/// The tokens that all instances have left, as an entry of a map: their number, and the time up to which the bucket was filled. That time
-/// only moves forward, so each period counts once whichever instance's clock reports it first. The entry expires when the bucket must be
-/// full, and a missing entry is a full bucket, so a wrong clock can block it for no longer than that.
+/// The tokens that all instances have left, as an entry of a map (primitives.md §18). The entry expires when the bucket must be full, and
+/// a missing entry is a full bucket.
 /// </summary>
 internal sealed class SharedBucket(QuorateMap<string, byte[]> map, string name, TokenBucketRateLimiterOptions options)
 {
-    private const int Length = 2 * sizeof(long);
+    /// <summary>How long compare-and-set is used after the members have refused <see cref="DataOperation.TakeTokens"/>.</summary>
+    private const long FallbackMicros = 30_000_000;
+
     private static readonly TimeSpan s_maxRefillTime = TimeSpan.FromDays(365);
-    private readonly long _periodTicks = options.ReplenishmentPeriod.Ticks;
+    private readonly TokenBucket _bucket = new(options.TokenLimit, options.TokensPerPeriod, options.ReplenishmentPeriod.Ticks);
     private volatile Entry<string, byte[]>? _known;
     private long _knownAt;
+    private long _fallsBackUntil;
+    private long _clockOrigin = DateTimeOffset.UtcNow.UtcTicks - MonotonicTicks;
 
     /// <summary>Gets the tokens as of the last answer of the cluster, with those that were added since.</summary>
-    public long Tokens => Fill(_known, Now).Tokens;
+    public long Tokens => _bucket.Fill(StateOf(_known), Now).Tokens;
 
     /// <summary>Gets the time since the cluster last answered.</summary>
     public TimeSpan Age => TimeSpan.FromMicroseconds(ClientClock.Micros() - Volatile.Read(ref _knownAt));
 
-    private static long Now => DateTimeOffset.UtcNow.UtcTicks;
+    private static long MonotonicTicks => ClientClock.Micros() * TimeSpan.TicksPerMicrosecond;
+
+    /// <summary>Gets the bucket's time. It starts at the wall clock, runs monotonically, and catches up with other instances.</summary>
+    private long Now => Volatile.Read(ref _clockOrigin) + MonotonicTicks;
+
+    private TimeSpan TimeToLive => TimeToAdd(_bucket.Limit);
 
     /// <summary>Gets the time until the bucket has this many tokens. It is negative if the bucket already has them.</summary>
-    public TimeSpan TimeUntil(long tokens)
+    public TimeSpan TimeUntil(long tokens) =>
+        StateOf(_known) is var (stored, filled)
+            ? TimeSpan.FromTicks(Math.Min(filled + TimeToAdd(tokens - stored).Ticks - Now, TimeToLive.Ticks))
+            : -Age;
+
+    /// <summary>Takes tokens atomically, and returns their number.</summary>
+    public async Task<long> TakeAsync(TokenRequest request)
     {
-        if (_known is not { Value.Length: Length } entry)
-            return -Age;
-        var (stored, filled) = Decode(entry.Value);
-        return TimeSpan.FromTicks(Math.Min(filled + TimeToAdd(tokens - stored).Ticks - Now, TimeToAdd(options.TokenLimit).Ticks));
+        bool hasOperation = ClientClock.Micros() >= Volatile.Read(ref _fallsBackUntil);
+        if (request.Needed != 0 && hasOperation && map is ConnectedMap<string, byte[]> connected)
+        {
+            try
+            {
+                return await TakeAtLeaderAsync(connected, request).ConfigureAwait(false);
+            }
+            catch (InvalidOperationException refused) when (refused is not ObjectDisposedException)
+            {
+                // A member runs an older release. Any other reason also refuses the conditional write, which reports it.
+                Volatile.Write(ref _fallsBackUntil, ClientClock.Micros() + FallbackMicros);
+            }
+        }
+        return await CompareAndSetAsync(request).ConfigureAwait(false);
     }
 
-    /// <summary>Takes tokens atomically.</summary>
-    /// <param name="choose">Returns how many to take of those that there are; a negative number returns tokens. It may run again.</param>
-    /// <returns>The number that was taken.</returns>
-    public async Task<long> TakeAsync(Func<long, long> choose)
+    private static BucketState? StateOf(Entry<string, byte[]>? entry) => BucketState.Read(entry?.Value);
+
+    private async Task<long> TakeAtLeaderAsync(ConnectedMap<string, byte[]> connected, TokenRequest request)
+    {
+        var call = connected.Rows.Begin();
+        call.Change(
+            new DataChange
+            {
+                Action = DataAction.Set,
+                Version = connected.Family.Code,
+                Key = connected.FindKey(name),
+                TtlMillis = TimesToLive.Millis(TimeToLive),
+            }
+        );
+        _bucket.Write(call.Arguments);
+        call.Arguments.Int64(Now);
+        request.Write(call.Arguments);
+        await connected.Rows.RunAsync(call, DataOperation.TakeTokens, "take_tokens", CancellationToken.None).ConfigureAwait(false);
+        var r = new ByteReader(call.Bytes.Written);
+        long taken = r.Int64();
+        Remember(new(name, r.Sized().ToArray(), call.EndWithVersion()));
+        return taken;
+    }
+
+    /// <summary>Takes tokens as release 0.2.0 does. A distant instance can lose every race, and then times out.</summary>
+    private async Task<long> CompareAndSetAsync(TokenRequest request)
     {
         long until = ClientClock.Micros() + (long)BlockingMap.DefaultTimeout.TotalMicroseconds;
         var entry = _known; // the write fails if this is outdated
         for (bool isFresh = false; ; isFresh = true)
         {
-            var (tokens, filled) = Fill(entry, Now);
-            long taken = choose(tokens);
-            if (taken == 0 ? isFresh : await TryWriteAsync(entry, tokens - taken, filled).ConfigureAwait(false))
+            var (taken, after) = _bucket.Take(StateOf(entry), Now, request);
+            if (taken == 0 ? isFresh : await TryWriteAsync(entry, after.ToBytes()).ConfigureAwait(false))
                 return taken;
             if (isFresh && ClientClock.Micros() > until)
                 throw new QuorateUnavailableException(
-                    $"The rate limiter \"{name}\" timed out, because too many instances are taking tokens at once. Try again."
+                    $"The rate limiter \"{name}\" timed out, because too many instances are taking tokens at once. "
+                        + "Try again, and upgrade all members."
                 );
             entry = await map.GetAsync(name).ConfigureAwait(false);
             Remember(entry);
         }
     }
 
-    private static (long Tokens, long Filled) Decode(byte[] row) =>
-        (BinaryPrimitives.ReadInt64LittleEndian(row), BinaryPrimitives.ReadInt64LittleEndian(row.AsSpan(sizeof(long))));
-
     private TimeSpan TimeToAdd(long tokens) =>
         TimeSpan.FromTicks(
-            (long)Math.Min(s_maxRefillTime.Ticks, Math.Ceiling(Math.Max(tokens, 0) / (double)options.TokensPerPeriod) * _periodTicks)
+            (long)Math.Min(s_maxRefillTime.Ticks, Math.Ceiling(Math.Max(tokens, 0) / (double)_bucket.TokensPerPeriod) * _bucket.PeriodTicks)
         );
 
-    private async Task<bool> TryWriteAsync(Entry<string, byte[]>? before, long tokens, long filled)
+    private async Task<bool> TryWriteAsync(Entry<string, byte[]>? before, byte[] row)
     {
-        byte[] row = new byte[Length];
-        BinaryPrimitives.WriteInt64LittleEndian(row, Math.Min(tokens, options.TokenLimit));
-        BinaryPrimitives.WriteInt64LittleEndian(row.AsSpan(sizeof(long)), filled);
-        var ttl = TimeToAdd(options.TokenLimit);
         var writing =
-            before is null ? map.TryAddAsync(name, row, ttl)
-            : map is ConnectedMap<string, byte[]> connected ? connected.TryUpdateAsync(name, row, before.Version, ttl)
+            before is null ? map.TryAddAsync(name, row, TimeToLive)
+            : map is ConnectedMap<string, byte[]> connected ? connected.TryUpdateAsync(name, row, before.Version, TimeToLive)
             : map.TryUpdateAsync(name, row, before.Version);
         if (await writing.ConfigureAwait(false) is not { } version)
             return false;
@@ -82,17 +121,9 @@ internal sealed class SharedBucket(QuorateMap<string, byte[]> map, string name, 
 
     private void Remember(Entry<string, byte[]>? entry)
     {
+        if (StateOf(entry) is { FilledTicks: var filled } && filled > Now)
+            Volatile.Write(ref _clockOrigin, filled - MonotonicTicks);
         _known = entry;
         Volatile.Write(ref _knownAt, ClientClock.Micros());
-    }
-
-    private (long Tokens, long Filled) Fill(Entry<string, byte[]>? entry, long now)
-    {
-        if (entry is not { Value.Length: Length })
-            return (options.TokenLimit, now);
-        var (tokens, filled) = Decode(entry.Value);
-        long periods = Math.Max(0, (now - filled) / _periodTicks);
-        long more = periods >= options.TokenLimit ? options.TokenLimit : periods * options.TokensPerPeriod;
-        return (Math.Min(options.TokenLimit, tokens + more), filled + periods * _periodTicks);
     }
 }

@@ -1,6 +1,7 @@
 using System.Diagnostics.CodeAnalysis;
 using System.Threading.RateLimiting;
 using Quorate.Client;
+using Quorate.Wire;
 
 namespace Quorate.AspNetCore;
 
@@ -81,7 +82,7 @@ internal sealed class TokenSupply(SharedBucket bucket, TokenBucketRateLimiterOpt
             _isReturning = false;
         }
         if (held > 0)
-            await ((Task)bucket.TakeAsync(_ => -held)).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            await ((Task)bucket.TakeAsync(new(-held, []))).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
     }
 
     /// <summary>Answers from the held tokens, or from a recent answer of the cluster. Returns null if the cluster must be asked.</summary>
@@ -110,12 +111,13 @@ internal sealed class TokenSupply(SharedBucket bucket, TokenBucketRateLimiterOpt
             own = _held;
             _held = 0;
             ahead = _prefetch;
-            others = [.. _wanted];
+            others = [.. _wanted.Take(TokenRequest.MaxOthers)];
             _fetchedAt = now;
         }
         try
         {
-            own += await bucket.TakeAsync(there => Choose(there, Math.Max(tokens - own, 0), others, ahead)).ConfigureAwait(false);
+            var request = new TokenRequest(Math.Max(tokens - own, 0), others, (int)ahead, _refillsFast ? 0 : ExactReserve);
+            own += await bucket.TakeAsync(request).ConfigureAwait(false);
             if (own < tokens)
                 return false;
             own -= tokens;
@@ -125,17 +127,6 @@ internal sealed class TokenSupply(SharedBucket bucket, TokenBucketRateLimiterOpt
         {
             Keep(own);
         }
-    }
-
-    /// <summary>Chooses how many tokens to take: those of this request, of the waiting ones that fit, and some ahead.</summary>
-    private long Choose(long there, long needed, int[] others, long ahead)
-    {
-        if (needed > there || needed == 0)
-            return 0;
-        foreach (int other in others)
-            if (needed + other <= there)
-                needed += other;
-        return needed + Math.Clamp((there - needed - (_refillsFast ? 0 : ExactReserve)) / 16, 0, ahead);
     }
 
     private async Task ReturnLaterAsync()

@@ -151,14 +151,20 @@ internal interface INumberingMachine
     void SkipNumbers(int count);
 }
 
+/// <summary>Determines whether data has outlived its time to live, given the zxid and the log time of its last change.</summary>
+internal delegate bool ExpiryTest(long zxid, long timeMillis, long ttlMillis);
+
 /// <summary>
 /// A state machine with data that expires, such as container and TTL nodes. Only the leader polls it, and proposes the results as ordinary
 /// requests of session 0.
 /// </summary>
 internal interface ISweepingMachine
 {
-    /// <summary>Adds at most <paramref name="max"/> requests for what is due at this log time.</summary>
-    void CollectSweep(long timeMillis, int max, List<byte[]> requests);
+    /// <summary>Gets whether any data expires by its age, so that <see cref="CollectSweep"/> needs the ages of changes.</summary>
+    bool HasAgingData { get; }
+
+    /// <summary>Adds at most <paramref name="max"/> requests for what is due.</summary>
+    void CollectSweep(ExpiryTest hasExpired, int max, List<byte[]> requests);
 
     /// <summary>
     /// Determines whether there is unprepared work that cannot wait for the next sweep: a waiter blocked by an ended session, or an expired

@@ -87,7 +87,7 @@ internal sealed partial class WaitQueue
     {
         bool waits = TryFindSuccessor(head, rows, out var row);
         head.Successor = default;
-        if (!waits)
+        if (!waits || RevokedWaiters.MustSkip(row, rows))
             return;
         RemoveEntry(ref head, row, rows);
         rows.Put(WaitQueueKeys.FirstPosition, row.Key);

@@ -198,9 +198,9 @@ internal sealed partial class WaitQueue(PrimitiveKind kind) : IPrimitive
             long weight = WeightOf(entry.Permits, entry.Shared);
             bool neverFits = weight > head.Capacity;
             Mutants.Swap(Mutant.LineHeavyWaitsForever, ref neverFits, false);
-            if (neverFits)
+            if (neverFits || RevokedWaiters.MustSkip(row, rows))
             {
-                // The capacity fell below its weight, so it would block the queue forever.
+                // It would block the queue: forever if the capacity fell below its weight, or until its revoked session ends.
                 head.Waiting--;
                 rows.Delete(place.Value);
                 rows.Delete(place.Key);

@@ -1,3 +1,5 @@
+using Quorate.Wire;
+
 namespace Quorate.Primitives.Maps;
 
 /// <summary>Evicts entries so that a write keeps its map within a size limit (primitives.md §17).</summary>
@@ -9,6 +11,9 @@ internal sealed class BoundedMaps(Rows own)
 
     /// <summary>The number of entries from which one is evicted.</summary>
     public const int SampleSize = 16;
+
+    /// <summary>Tag markers are evicted first while they take more than this fraction of the limit, and otherwise last.</summary>
+    private const int MarkerShare = 4;
 
     /// <summary>The kind and the zero byte around the name in a full key.</summary>
     private const int ScopeBytes = 2;
@@ -31,33 +36,85 @@ internal sealed class BoundedMaps(Rows own)
         var applied = map.Applied.Sizes!.Of(map.Scope);
         long appliedSize = applied.Bytes + applied.Rows * (EntryBytes - ScopeBytes);
         long growth = SizeOf(map, key, value) - (map.TryGet(key, out var old) ? SizeOf(map, key, old.Value) : 0);
+        bool keepsTags = map.Level >= Since.TagMarkers;
+        bool hadMarkers = own.TryGet(TagMarkers.RecordKeyOf(map), out var stored);
+        var markers = TagMarkers.Read(stored.Value);
+        long markerGrowth = keepsTags && TagMarkers.IsMarker(key) ? growth : 0;
         bool fits = true;
         while (appliedSize + (net - appliedNet) + growth > limit)
         {
             fits = map.HasBudget;
-            if (!fits || !TryChoose(map, key, ref cursor, out var victim))
+            if (!fits)
                 break;
-            net -= SizeOf(map, victim.Key, victim.Value);
+            Row victim = default;
+            bool prefersMarker = markers.Bytes + markerGrowth > limit / MarkerShare;
+            bool isMarker = prefersMarker && TryChoose(map, key, Sample.Markers, ref markers.Cursor, out victim);
+            if (!isMarker && !TryChoose(map, key, keepsTags ? Sample.Others : Sample.All, ref cursor, out victim))
+            {
+                isMarker = keepsTags && TryChoose(map, key, Sample.Markers, ref markers.Cursor, out victim);
+                if (!isMarker)
+                    break;
+            }
+            long size = SizeOf(map, victim.Key, victim.Value);
+            if (isMarker)
+                markers.OnEvicted(victim.Value, size);
+            else if (prefersMarker)
+                markers.Bytes = 0; // they have expired or were removed
+            net -= size;
             map.Delete(victim.Key);
         }
         _record.Clear();
         _record.Int64(fits ? net + growth : net);
         _record.Bytes(cursor);
         own.Put(map.Name, _record.Written);
+        markers.Bytes += fits ? markerGrowth : 0;
+        if (hadMarkers || markers.Bytes != 0 || !markers.Floor.IsEmpty)
+            Store(map, markers, stored.Value);
         return fits;
     }
 
+    /// <summary>Gets what a read of a missing marker returns, if the map has ever evicted one.</summary>
+    public bool TryGetMarkerFloor(Rows map, out Row floor)
+    {
+        own.BeginInternal(map, RowKeys.BoundedMaps);
+        own.TryGet(TagMarkers.RecordKeyOf(map), out var record);
+        floor = new Row { Value = TagMarkers.Read(record.Value).Floor, Version = record.Version };
+        return map.Kind == PrimitiveKind.Map && !floor.Value.IsEmpty;
+    }
+
+    private void Store(Rows map, in TagMarkers markers, ReadOnlySpan<byte> stored)
+    {
+        _record.Clear();
+        markers.Write(_record);
+        if (!_record.Written.SequenceEqual(stored))
+            own.Put(TagMarkers.RecordKeyOf(map), _record.Written);
+    }
+
     /// <summary>Samples the entries after the cursor, wrapping around once. Returns false if there is none but the kept one.</summary>
-    private static bool TryChoose(Rows map, scoped ReadOnlySpan<byte> kept, scoped ref ReadOnlySpan<byte> cursor, out Row victim)
+    private static bool TryChoose(
+        Rows map,
+        scoped ReadOnlySpan<byte> kept,
+        Sample sample,
+        scoped ref ReadOnlySpan<byte> cursor,
+        out Row victim
+    )
     {
         Row oldest = default;
         Row idlest = default;
+        var first = sample == Sample.Markers ? TagMarkers.Prefix : default;
         var start = cursor;
         int count = 0;
         for (int pass = 0; pass < 2; pass++)
         {
-            for (var scan = map.Scan(pass == 0 ? start : default); count < SampleSize && scan.TryNext(out var row); )
+            for (var scan = map.Scan(pass == 0 && !start.IsEmpty ? start : first); count < SampleSize && scan.TryNext(out var row); )
             {
+                if (sample == Sample.Others && TagMarkers.IsMarker(row.Key))
+                {
+                    scan = map.Scan(TagMarkers.End);
+                    continue;
+                }
+                if (sample == Sample.Markers && !TagMarkers.IsMarker(row.Key))
+                    break;
                 map.ThrowIfLocked(row);
                 bool isAfter = row.Key.SequenceCompareTo(start) > 0;
                 if (pass == 1 && isAfter)
@@ -77,4 +134,11 @@ internal sealed class BoundedMaps(Rows own)
 
     /// <summary>Gets when a row with a time to live was last written or renewed. A renewal does not change the version.</summary>
     private static (long RunningMillis, long Version) LastUseOf(in Row row) => (row.ExpiresAt - row.TtlMillis, row.Version);
+
+    private enum Sample
+    {
+        All,
+        Markers,
+        Others,
+    }
 }

@@ -32,7 +32,7 @@ internal sealed partial class KeyedData
 
     private static AnswerCode Get(ReadOnlySpan<byte> key, Rows rows, ByteWriter answer)
     {
-        if (!rows.TryGet(key, out var row))
+        if (!rows.TryGet(key, out var row) && !(TagMarkers.IsMarker(key) && rows.BoundedMaps.TryGetMarkerFloor(rows, out row)))
             return AnswerCode.No;
         answer.Int64(row.Version);
         answer.Sized(row.Value);

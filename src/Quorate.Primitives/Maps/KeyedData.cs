@@ -30,6 +30,11 @@ internal sealed partial class KeyedData : IPrimitive
                 rows,
                 answer
             ),
+            DataOperation.TakeTokens when rows.Level >= Since.TokenBuckets && rows.Kind == PrimitiveKind.Map => TakeTokens(
+                ref arguments,
+                rows,
+                answer
+            ),
             DataOperation.Mark => answer.Refuse("there is no grant to mark"),
             _ => answer.Refuse("data has no such command"),
         };
@@ -90,6 +95,27 @@ internal sealed partial class KeyedData : IPrimitive
         if (!rows.BoundedMaps.TryMakeSpace(rows, change.Key, change.Value, limit))
             return AnswerCode.No;
         Put(change, change.Value, rows);
+        return AnswerCode.Done;
+    }
+
+    private static AnswerCode TakeTokens(ref ByteReader r, Rows rows, ByteWriter answer)
+    {
+        int count = r.Int32();
+        var change = DataChange.Read(ref r);
+        var bucket = TokenBucket.Read(ref r);
+        long nowTicks = r.Int64();
+        var request = TokenRequest.Read(ref r);
+        if (count != 1 || change is not { Action: DataAction.Set, Condition: DataCondition.Always } || !bucket.IsValid || !request.IsValid)
+            return answer.Refuse("Taking tokens sets one entry without a condition, and needs a positive limit, rate and period.");
+        if ((Validate(change) ?? AdmitKey(change, rows)) is { } refusal)
+            return answer.Refuse(refusal);
+        rows.TryGet(change.Key, out var row);
+        var (taken, after) = bucket.Take(BucketState.Read(row.Value), nowTicks, request);
+        byte[] value = after.ToBytes();
+        if (taken != 0)
+            Put(change, value, rows);
+        answer.Int64(taken);
+        answer.Sized(value);
         return AnswerCode.Done;
     }
 

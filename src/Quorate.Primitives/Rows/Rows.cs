@@ -211,6 +211,13 @@ internal sealed class Rows
         _pending.Delete(Changed(key));
     }
 
+    /// <summary>Deletes a row as the end of its session would, so that its primitive is notified through the due list.</summary>
+    public void End(ReadOnlySpan<byte> key)
+    {
+        SpendChange(key, default);
+        _pending.Delete(Changed(key), isTold: true);
+    }
+
     /// <summary>Checks whether the request has a fence, and a later holder has used its own here (primitives.md §4).</summary>
     public bool IsFenced(in FenceMark mark) => mark.Kind != default && _fences!.Refuses(mark, this);
 

@@ -49,6 +49,8 @@ internal sealed class Revocations : IPrimitive
         return AnswerCode.Done;
     }
 
+    public void Ended(in Row row, Rows rows) => RevokedWaiters.Remove(row.Key, rows);
+
     private static AnswerCode Break(ref ByteReader r, Rows rows, ByteWriter answer)
     {
         SwitchToLock(r.Byte(), rows);
@@ -87,6 +89,7 @@ internal sealed class Revocations : IPrimitive
                     )
             );
         }
+        RevokedWaiters.Schedule(session, from: default, rows);
         rows.SwitchTo(PrimitiveKind.Sessions, default); // the scope by which RevokedBy recognizes the transaction
         answer.Int64(session);
         answer.Int32(target.TimeoutMillis);

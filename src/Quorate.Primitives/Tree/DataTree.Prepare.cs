@@ -24,6 +24,7 @@ internal sealed partial class DataTree
             Session = context.Session,
             TimeMillis = context.TimeMillis,
             MaxBytes = context.MaxBytes,
+            HasLeader = context.ClockMillis != 0,
         };
         if (!context.Key.IsNone)
         {
@@ -266,7 +267,10 @@ internal sealed partial class DataTree
             return TreeError.NoNode;
         if (node.Children > 0)
             return TreeError.NotEmpty;
-        if (!IsDue(node.Owner, node.Cversion, node.Mtime, requester.TimeMillis))
+        if (_options.TimeToLiveOf(node.Owner, node.Cversion) is not { } ttl)
+            return TreeError.BadVersion;
+        // A leader has measured the applied node's age in this step. Otherwise the request may be old, and only log time is shared.
+        if (ttl > 0 && (requester.HasLeader ? _pending.TryGet(hash, path, out _) : requester.TimeMillis - node.Mtime <= ttl))
             return TreeError.BadVersion;
         PrepareRemoval(path, hash, node);
         TreeTransactions.Delete(transaction, TreeOp.DeleteContainer, path);
@@ -440,5 +444,6 @@ internal sealed partial class DataTree
         public long Session;
         public long TimeMillis;
         public int MaxBytes;
+        public bool HasLeader;
     }
 }

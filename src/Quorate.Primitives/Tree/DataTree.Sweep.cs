@@ -5,34 +5,27 @@ namespace Quorate.Primitives.Tree;
 /// </summary>
 internal sealed partial class DataTree
 {
-    public void CollectSweep(long timeMillis, int max, List<byte[]> requests)
+    public bool HasAgingData => _owned.FirstTtl != 0 || (_owned.FirstContainer != 0 && _options.ContainerMaxNeverUsedMillis > 0);
+
+    public void CollectSweep(ExpiryTest hasExpired, int max, List<byte[]> requests)
     {
         int end = requests.Count + max;
-        Collect(_owned.FirstContainer, timeMillis, end, requests);
-        Collect(_owned.FirstTtl, timeMillis, end, requests);
+        Collect(_owned.FirstContainer, hasExpired, end, requests);
+        Collect(_owned.FirstTtl, hasExpired, end, requests);
     }
 
-    private void Collect(int node, long timeMillis, int end, List<byte[]> requests)
+    private void Collect(int node, ExpiryTest hasExpired, int end, List<byte[]> requests)
     {
         for (; node != 0 && requests.Count < end; node = _owned.Next(node))
         {
             ref var side = ref _sides[_rows[node].Side];
-            if (side.Children > 0 || !IsDue(side.Owner, side.Cversion, side.Mtime, timeMillis))
+            long? ttl = side.Children > 0 ? null : _options.TimeToLiveOf(side.Owner, side.Cversion);
+            if (ttl is null || (ttl > 0 && !hasExpired(side.Mzxid, side.Mtime, ttl.Value)))
                 continue;
             var w = new ByteWriter(64);
             TreeRequests.Begin(w, Identities.Encode([]));
             TreeRequests.DeleteContainer(w, ScratchPath(node));
             requests.Add(w.Written.ToArray());
         }
-    }
-
-    /// <summary>Returns whether a childless container or TTL node may be deleted.</summary>
-    private bool IsDue(long owner, int cversion, long mtime, long timeMillis)
-    {
-        if (NodeOwner.IsTtl(owner))
-            return timeMillis - mtime > NodeOwner.Ttl(owner);
-        if (owner != NodeOwner.Container)
-            return false;
-        return cversion > 0 || (_options.ContainerMaxNeverUsedMillis > 0 && timeMillis - mtime > _options.ContainerMaxNeverUsedMillis);
     }
 }

@@ -52,6 +52,14 @@ internal sealed record TreeOptions
     /// </summary>
     public AclSchemes Schemes { get; init; }
 
+    /// <summary>Gets how long a childless node lives after its last change: 0 for an emptied container, and null for no limit.</summary>
+    public long? TimeToLiveOf(long owner, int cversion) =>
+        NodeOwner.IsTtl(owner) ? NodeOwner.Ttl(owner)
+        : owner != NodeOwner.Container ? null
+        : cversion > 0 ? 0
+        : ContainerMaxNeverUsedMillis > 0 ? ContainerMaxNeverUsedMillis
+        : null;
+
     public byte[] Encode()
     {
         var w = new ByteWriter(16);

@@ -60,7 +60,7 @@ internal sealed class OrderedSessions(
         voting.ProposeVotes(ref budget);
         bool leads = context.Status.Leader == context.Self;
         if (leads && _sweeps.IsSweepDue)
-            ProposeSweeps(_sweeps.CollectSweep(), ref budget);
+            Sweep(ref budget);
         // In a Byzantine group every member reports how much time has passed.
         if (!(leads || context.NeedsWitnesses) || now < _nextDue)
             return;
@@ -74,6 +74,17 @@ internal sealed class OrderedSessions(
         _nextToPropose = window.FirstNumber;
         _progressAt = context.NowMicros;
         _round++;
+    }
+
+    /// <summary>
+    /// Proposes the deletions, and then an empty request that advances log time for the next sweep. A deletion with that timestamp could
+    /// hit a node that was renewed in the meantime. In a Byzantine group, only the primary's clock sets log time.
+    /// </summary>
+    private void Sweep(ref long budget)
+    {
+        ProposeSweeps(_sweeps.CollectSweep(), ref budget);
+        if (_sweeps.NeededLogTimeMillis is not 0 and var needed && !context.NeedsWitnesses && proposals.Fits(budget))
+            budget -= proposals.ProposeOrdered(new Command { Kind = CommandKind.SweepRequest, Stamp = needed }, []);
     }
 
     private void ProposeSweeps(List<byte[]> requests, ref long budget)

@@ -30,6 +30,8 @@ internal sealed class SessionContext(
     public PeerFrames Mesh => mesh;
     public IEventLog Log => eventLog;
     public SessionTable Table { get; } = new();
+    public ISweepingMachine? Sweeping { get; } = machine as ISweepingMachine;
+    public ChangeAges Ages { get; } = ChangeAges.Decode(options.SavedAges, origin.Directory);
     public IFrontend Frontend { get; set; } = NoFrontend.Instance;
     public TurnTime Time { get; set; } = new();
 
@@ -67,6 +69,13 @@ internal sealed class SessionContext(
 
     /// <summary>Gets a value indicating whether the group tolerates Byzantine members, so that one member alone is not trusted.</summary>
     public bool NeedsWitnesses => QuorumSystem.Witnesses(Configuration) > 1;
+
+    /// <summary>Notes how far this replica has applied, while any data expires by its age.</summary>
+    public void ObserveAges()
+    {
+        if (Sweeping is { HasAgingData: true })
+            Ages.Observe(Table.Zxid, ClockMillis);
+    }
 
     public bool IsOwn(in StreamPosition position) => position.Directory == origin.Directory && position.Run == origin.Run;
 

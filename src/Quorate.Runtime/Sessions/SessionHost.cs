@@ -445,6 +445,7 @@ internal sealed class SessionHost : ISessions, IReplicaState
     {
         _gate.Update();
         Inspector.Poll();
+        _context.ObserveAges();
         if (OrdersRequests)
             _pulses.Send();
         else if (_prepare.IsOpen)
@@ -459,6 +460,11 @@ internal sealed class SessionHost : ISessions, IReplicaState
         else
             _pings.Answer(receivedBefore: _context.Status.MayServeUntilMicros - _context.Options.ServeWithoutLeaderMicros);
     }
+
+    public ChangeAges Ages => _context.Ages;
+
+    /// <summary>Encodes <see cref="SessionOptions.SavedAges"/> for the next start, or returns null if no data needs them.</summary>
+    public byte[]? EncodeAges() => _context.Sweeping is { HasAgingData: true } ? Ages.Encode(_context.Origin.Directory) : null;
 
     /// <summary>Disconnects every client and stops serving.</summary>
     public void Stop() => _gate.Stop();

@@ -27,6 +27,9 @@ internal sealed record SessionOptions
     /// <summary>Gets the maximum number of nodes that one sweep removes.</summary>
     public int SweepCount { get; init; } = 10_000;
 
+    /// <summary>Gets the <see cref="ChangeAges"/> that the previous run of the root partition saved, or no bytes.</summary>
+    public byte[] SavedAges { get; init; } = [];
+
     /// <summary>Gets the number of nodes of an ended session that one turn deletes.</summary>
     public int EndSlice { get; init; } = 1_000;
 

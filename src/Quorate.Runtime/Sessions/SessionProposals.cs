@@ -47,7 +47,7 @@ internal sealed class SessionProposals(SessionContext context)
     public int ProposeOrdered(Command command, ReadOnlySpan<byte> body)
     {
         command.Member = context.Self.Value;
-        command.Stamp = context.WallMillis;
+        command.Stamp = Math.Max(command.Stamp, context.WallMillis);
         command.WriteHeader(BeginCommand());
         _command.Bytes(body);
         return ProposeCommand();

@@ -83,6 +83,7 @@ internal sealed partial class ScriptedClient
     private Action Create(CommandTokens tokens, string path, long tag, List<string> asked)
     {
         int flags = 0;
+        long ttlMillis = tokens.Setting("ttl") is { } ttl ? CommandTokens.MicrosOf(ttl) / Instant.MicrosPerMilli : 0;
         byte[] data = [];
         while (!tokens.AtEnd)
         {
@@ -95,6 +96,8 @@ internal sealed partial class ScriptedClient
             else
                 data = DataOf(word);
         }
+        if (ttlMillis > 0)
+            return () => Client.Create(Encoding.UTF8.GetBytes(path), data, 5, tag, op: ZooKeeper.OpCode.CreateTtl, ttl: ttlMillis);
         return () => Client.Create(path, data, flags, tag);
     }
 

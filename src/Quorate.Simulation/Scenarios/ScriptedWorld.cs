@@ -59,6 +59,7 @@ internal sealed partial class ScriptedWorld : IMemberWorld
         else if (
             !RunTimeCommand(verb, tokens)
             && !RunMachineCommand(verb, tokens)
+            && !ClockCommand.TryRun(verb, tokens, MemberOf)
             && !RunDiskCommand(verb, tokens)
             && !RunNetworkCommand(verb, tokens)
             && !RunOperatorCommand(verb, tokens)

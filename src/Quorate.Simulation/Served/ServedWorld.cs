@@ -37,6 +37,7 @@ internal sealed class ServedWorld : IMemberWorld
     private readonly IGroupSetup? _groups;
     private readonly FalsePresenceInjector? _falsePresence;
     private LimitUser? _limitUser;
+    private AdapterUsers? _adapters;
     private Crowd? _crowd;
     private SessionBorrower? _borrower;
     private readonly long[] _busyAt = new long[ServedPlan.Locks]; // per lock, the version of the last change that showed it busy
@@ -159,6 +160,7 @@ internal sealed class ServedWorld : IMemberWorld
             _crowd = NewCrowd();
         if (Limits is not null)
             _limitUser = new LimitUser(this, Limits, NewClock(), NextSeed());
+        _adapters = _options.HasAdapters ? new AdapterUsers(this, NewClock) : null;
         if (Plan.FaultsWhileForming)
             _faults.Held = false;
         else
@@ -197,6 +199,7 @@ internal sealed class ServedWorld : IMemberWorld
             client.CloseSession();
         _crowd?.CloseSession();
         _limitUser?.Close();
+        _adapters?.Close();
         _groups?.Leave(_faults.RestartAll);
         AwaitQuiescence();
         CheckHistory();
@@ -369,7 +372,7 @@ internal sealed class ServedWorld : IMemberWorld
             if (!client.Done)
                 return false;
         _faults.Calm();
-        if (_crowd is { Calm: false } || _limitUser is { IsDone: false })
+        if (_crowd is { Calm: false } || _limitUser is { IsDone: false } || _adapters is { IsDone: false })
             return false;
         long applied = -1;
         foreach (var member in _members)

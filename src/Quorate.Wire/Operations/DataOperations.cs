@@ -55,6 +55,13 @@ internal enum DataOperation : byte
     /// <see cref="BrowsedRow"/>; Sized key at which to continue (empty if finished). A page can be empty although another one follows.
     /// </summary>
     Browse = 51,
+
+    /// <summary>
+    /// Takes tokens from the bucket in an entry of a map, from <see cref="Since.TokenBuckets"/> on (primitives.md §18). Int32 1; a
+    /// <see cref="DataChange"/> that sets without a condition, whose value is ignored; <see cref="TokenBucket"/>; Int64 the caller's time;
+    /// <see cref="TokenRequest"/>. Answer: Done, Int64 the tokens taken; Sized <see cref="BucketState"/>.
+    /// </summary>
+    TakeTokens = 52,
 }
 
 /// <summary>

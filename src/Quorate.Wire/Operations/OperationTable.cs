@@ -72,6 +72,11 @@ internal static class OperationTable
                 () => Command((byte)DataOperation.SetBounded, "setbounded", Permission.Write, CapacityNeed.Data, Fenced | HasChanges),
                 PrimitiveKind.Map
             );
+            Of(
+                () =>
+                    Command((byte)DataOperation.TakeTokens, "taketokens", Permission.ReadAndWrite, CapacityNeed.Data, Fenced | HasChanges),
+                PrimitiveKind.Map
+            );
             Of(Countdowns, PrimitiveKind.Countdown);
             Of(Records, PrimitiveKind.Topic, PrimitiveKind.Log);
             Of(() => Queues(InTransaction), PrimitiveKind.WorkQueue);

@@ -1,3 +1,4 @@
+using System.Diagnostics;
 using Quorate.Hosting;
 using Quorate.Shell;
 
@@ -94,6 +95,7 @@ internal sealed class BackupSchedule
     private async Task<TimeSpan> TakeAsync(BackupFolder folder, CancellationToken stop)
     {
         var time = DateTimeOffset.UtcNow;
+        long began = Stopwatch.GetTimestamp();
         folder.Prepare();
         var result = await new MemberBackup(_member).WriteAsync(folder.PathOf(time), stop).ConfigureAwait(false);
         _outcomes = _outcomes with { Newest = time, Failure = null };
@@ -109,7 +111,7 @@ internal sealed class BackupSchedule
             // An early retry would only fill the directory faster.
             Log(LogEvent.BackupFailed, 2, $"old scheduled backups cannot be deleted: {failure.Message}");
         }
-        return AtMostInterval(Interval - Age);
+        return AtMostInterval(Interval - Stopwatch.GetElapsedTime(began));
     }
 
     /// <summary>Limits a pause to the range from zero to the interval, whatever the wall clock has done.</summary>

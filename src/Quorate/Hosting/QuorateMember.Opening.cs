@@ -277,6 +277,7 @@ public sealed partial class QuorateMember : IRunnable
                 MaxTimeoutMillis = frontend.Negotiate(int.MaxValue),
                 MaxEntryBytes = Options.EntryBytes,
                 StreamWindowBytes = Options.EntryBytes,
+                SavedAges = ZnodeAges.Read(),
                 SweepMicros = Options.ContainerCheckIntervalMs * Instant.MicrosPerMilli,
                 // The per-minute limit, scaled to one sweep. At least 1, or a short interval would never delete anything.
                 SweepCount = (int)

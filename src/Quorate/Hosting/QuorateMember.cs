@@ -22,6 +22,7 @@ public sealed partial class QuorateMember : IServed
     private readonly Lazy<Task> _starting;
     private List<CustomKind> _customKinds = [];
     private volatile bool _isStarted;
+    private Task _savingAges = Task.CompletedTask;
 
     /// <summary>Creates a member without starting it.</summary>
     /// <param name="options">The member's options, which <see cref="Start"/> validates.</param>
@@ -31,6 +32,7 @@ public sealed partial class QuorateMember : IServed
         _runner = new MemberRunner(this, options, logger);
         _starting = new(TryStart);
         Logger = logger;
+        ZnodeAges = new(this);
     }
 
     internal ILogger Logger { get; }
@@ -82,6 +84,8 @@ public sealed partial class QuorateMember : IServed
 
     /// <summary>Gets the schedule of backups, or null if there is none or the member has not started.</summary>
     internal Backups.BackupSchedule? Backups { get; private set; }
+
+    internal ZnodeAgeFile ZnodeAges { get; }
 
     internal LifecycleLog Lifecycle => _runner.Lifecycle;
 
@@ -140,6 +144,7 @@ public sealed partial class QuorateMember : IServed
         {
             _runner.Start(members.Count, peer, hasClientPort: true);
             _isStarted = true;
+            _savingAges = ZnodeAges.RunAsync();
             if (Options.BackupDirectory.Length > 0)
                 Backups = new Backups.BackupSchedule(this);
         }
@@ -334,6 +339,7 @@ public sealed partial class QuorateMember : IServed
     public async Task StopAsync()
     {
         await _runner.StopAsync().ConfigureAwait(false);
+        await _savingAges.ConfigureAwait(false);
         if (Backups is not null)
             await Backups.Completion.ConfigureAwait(false);
         if (_audit is not null)

@@ -24,6 +24,8 @@ public class MutantTests
         [Mutant.SpaceAnswerNotKept] = () => new KeptAnswerTests().Answers_are_kept_until_they_are_confirmed(),
         [Mutant.SpaceNumberTwice] = () => new KeptAnswerTests().A_repeated_command_number_has_no_effect(),
         [Mutant.LineHeavyWaitsForever] = () => new WaitQueueTests().A_waiter_that_can_never_fit_is_removed_and_blocks_no_other(),
+        [Mutant.RevokedWaiterGranted] = () => new RevokedWaiterTests().A_waiter_is_skipped_if_its_turn_comes_before_it_is_removed(1),
+        [Mutant.RevokedWaiterStays] = () => new RevokedWaiterTests().A_revoked_writer_stops_blocking_readers_and_keeps_what_it_holds(false),
         [Mutant.LineTokenOfRequest] = () => new WaitQueueTests().A_token_is_the_version_of_the_grant(),
         [Mutant.LineGivesUpUnheard] = () => new WaitQueueTests().A_canceled_waiter_unblocks_the_waiters_behind_it(),
         [Mutant.LifeByWallClock] = () => new TimeToLiveTests().A_row_expires_after_its_time_to_live_whatever_the_wall_clock_shows(),

@@ -9,7 +9,7 @@ namespace Quorate.Primitives.Tests.RowStores;
 /// Simulates a partition with two replicas. The leader prepares commands ahead of the applied state and may lose its leadership, and the
 /// follower applies the log. Both must be equal after every entry.
 /// </summary>
-internal sealed class Partition : IApplySink
+internal sealed class Partition : IApplySink, IRevocableSessions
 {
     private readonly Queue<Entry> _log = new();
     private readonly ByteWriter _transaction = new(),
@@ -59,6 +59,9 @@ internal sealed class Partition : IApplySink
     /// <summary>Gets the rows as a watcher sees them.</summary>
     public SortedDictionary<string, string> Watched { get; } = new(StringComparer.Ordinal);
 
+    /// <summary>Gets the sessions that functions see as revoked.</summary>
+    public HashSet<long> Revoked { get; } = [];
+
     public int PendingEntries => _log.Count;
 
     public Action<Answer>? Applied { get; set; }
@@ -102,7 +105,10 @@ internal sealed class Partition : IApplySink
             ClockMillis: clock,
             Member: member,
             Witnesses: Witnesses
-        );
+        )
+        {
+            Sessions = this,
+        };
         Leader.Prepare(context, request, _transaction);
         byte[] transaction = _transaction.Written.ToArray();
         _log.Enqueue(new Entry(session, transaction, then));
@@ -248,6 +254,10 @@ internal sealed class Partition : IApplySink
         Leader.Store.Query(w.Written, _result);
         return _result.Written.ToArray();
     }
+
+    public RevocationTarget? FindTarget(long session, long requester) => new(10_000, 1, IsPermitted: true);
+
+    public bool IsRevoked(long session) => Revoked.Contains(session);
 
     public void Event(int type, ReadOnlySpan<byte> path, long zxid, int access) { }
 

@@ -152,7 +152,7 @@ public sealed class ModelTests
                 ApplyOldest();
             _time += _generator.Prng.Below(1500);
             var requests = new List<byte[]>();
-            _leader.CollectSweep(_time, 3, requests);
+            _leader.CollectSweep(TreeDriver.ExpiredAt(_time), 3, requests);
             foreach (var request in requests)
             {
                 var r = new ByteReader(request);

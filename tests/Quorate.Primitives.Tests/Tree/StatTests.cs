@@ -84,7 +84,7 @@ public sealed class StatTests
         t.Create("/plain4/x");
         t.Delete("/plain4/x");
         var due = new List<byte[]>();
-        t.Tree.CollectSweep(long.MaxValue / 2, 10, due);
+        t.Tree.CollectSweep(TreeDriver.ExpiredAt(long.MaxValue / 2), 10, due);
         Assert.Single(due); // only /k4, a used container; /plain4 is an ordinary node, and the others never had a child
         t.Do(due[0], session: 0);
         Assert.Equal("2(/k4) 4(/)", t.Events());
@@ -134,9 +134,9 @@ public sealed class StatTests
         t.Time += 400;
         t.Set("/due");
         var due = new List<byte[]>();
-        t.Tree.CollectSweep(t.Time + 500, 10, due);
+        t.Tree.CollectSweep(TreeDriver.ExpiredAt(t.Time + 500), 10, due);
         Assert.Empty(due);
-        t.Tree.CollectSweep(t.Time + 501, 10, due);
+        t.Tree.CollectSweep(TreeDriver.ExpiredAt(t.Time + 501), 10, due);
         Assert.Single(due);
         t.Time += 501;
         Assert.Equal("DeleteContainer -8", t.Do(due[0]));
@@ -152,7 +152,7 @@ public sealed class StatTests
         t.Create("/k/x");
         t.Delete("/k/x");
         var due = new List<byte[]>();
-        t.Tree.CollectSweep(t.Time, 10, due);
+        t.Tree.CollectSweep(TreeDriver.ExpiredAt(t.Time), 10, due);
         t.Delete("/k");
         t.Create("/k");
         Assert.Equal("DeleteContainer -103", t.Do(due[0], session: 0)); // row 55; in addition, an ordinary node is never swept
@@ -163,9 +163,9 @@ public sealed class StatTests
         Assert.Equal("DeleteContainer -101", t.Do(due[0], session: 0));
         var never = new TreeDriver(new TreeOptions { ContainerMaxNeverUsedMillis = 10 });
         never.Create("/k", 4, TreeOp.CreateContainer);
-        never.Tree.CollectSweep(never.Time + 10, 10, due = []);
+        never.Tree.CollectSweep(TreeDriver.ExpiredAt(never.Time + 10), 10, due = []);
         Assert.Empty(due);
-        never.Tree.CollectSweep(never.Time + 11, 10, due);
+        never.Tree.CollectSweep(TreeDriver.ExpiredAt(never.Time + 11), 10, due);
         Assert.Single(due);
     }
 

@@ -26,6 +26,8 @@ internal sealed class TreeDriver
         Log.Tree = Tree;
     }
 
+    public static ExpiryTest ExpiredAt(long now) => (_, changed, ttl) => now - changed > ttl;
+
     public string Do(NaiveOp op, long session = Session, int maxBytes = 1 << 22) => Do(TreeText.Encode(op, Ids), session, maxBytes);
 
     public string Do(byte[] request, long session = Session, int maxBytes = 1 << 22)
