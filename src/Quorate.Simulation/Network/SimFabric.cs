@@ -64,13 +64,20 @@ internal sealed class SimFabric(Schedule schedule, ulong seed, Trace trace)
     public void Throttle(int machine, bool isInbound, long bytesPerSecond, int others) =>
         _bottlenecks.Add(new(machine, isInbound, bytesPerSecond, others));
 
+    /// <summary>Gets the bytes that have passed all bottlenecks together.</summary>
+    public long ThrottledBytes => _bottlenecks.Sum(static link => link.Bytes);
+
     /// <summary>Queues bytes at the bottlenecks on their way, and returns the time at which they have passed.</summary>
     internal long Transmit(int from, int to, int bytes)
     {
         long at = Schedule.NowMicros;
         foreach (var link in _bottlenecks)
-            if (link.Carries(from, to))
-                at = link.FreeAt = Math.Max(at, link.FreeAt) + bytes * 1_000_000L / link.BytesPerSecond;
+        {
+            if (!link.Carries(from, to))
+                continue;
+            at = link.FreeAt = Math.Max(at, link.FreeAt) + bytes * 1_000_000L / link.BytesPerSecond;
+            link.Bytes += bytes;
+        }
         return at;
     }
 
@@ -126,6 +133,7 @@ internal sealed class SimFabric(Schedule schedule, ulong seed, Trace trace)
         public bool Carries(int from, int to) => IsInbound ? to == Machine && from < Others : from == Machine && to < Others;
 
         public long FreeAt { get; set; }
+        public long Bytes { get; set; }
     }
 
     internal void Connect(SimConnection dialer, string address)

@@ -17,7 +17,7 @@ public class MutantTests
             new SlowClientTests().A_release_waits_for_the_write_that_its_lock_fences_but_another_lock_does_not(),
         [Mutant.MeshFramesWhole] = () => new SlowMemberTests().Large_entries_cause_no_election_and_disconnect_no_client("raft", false, 0),
         [Mutant.OvertakenRequestResent] = () =>
-            new SlowMemberTests().Large_entries_cause_no_election_and_disconnect_no_client("raft", true, 0),
+            new SlowMemberTests().Large_entries_cause_no_election_and_disconnect_no_client("raft", false, 0),
         [Mutant.CatchUpLogDropped] = () =>
             new SlowMemberTests().A_member_catches_up_with_one_snapshot_while_writes_take_three_quarters_of_its_link("raft", 0),
     };

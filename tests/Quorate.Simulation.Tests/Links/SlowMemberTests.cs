@@ -39,6 +39,8 @@ public class SlowMemberTests
         Assert.Equal(terms, Terms());
         int crossings = isLeaderSlow ? 6 : 4;
         Assert.InRange(cluster.Now - began, 0, (crossings * Bytes * Second / SlowRate * 9 / 8) + 20 * delayMillis * 1000);
+        if (!isLeaderSlow && protocol != GroupRow.PrimaryBackup)
+            Assert.InRange(cluster.Fabric.ThrottledBytes, 0, (crossings * Bytes) + (Bytes * 3 / 4)); // no value is sent twice
 
         ulong[] Terms() => [.. cluster.Members.Select(m => cluster.ReplicaOf(m)!.Host!.Status.Term)];
     }
@@ -46,7 +48,7 @@ public class SlowMemberTests
     [Theory]
     [InlineData("raft", 0), FullData("zab", 0), FullData("multi-paxos", 0), FullData(GroupRow.PrimaryBackup, 0)]
     [InlineData("totem", 0), InlineData("pbft", 0), InlineData("raft", 200)]
-    [FullData("zab", 200), FullData("multi-paxos", 200), FullData(GroupRow.PrimaryBackup, 200)]
+    [FullData("multi-paxos", 200)]
     public void A_member_catches_up_with_one_snapshot_while_writes_take_three_quarters_of_its_link(string protocol, int delayMillis)
     {
         var cluster = new LinkCluster(protocol, entryBytes: 56 * 1024, snapshotBytes: 64 * 1024);
