@@ -29,6 +29,29 @@ public sealed class OperatorMistakeTests
     }
 
     [Fact]
+    public async Task A_register_group_names_the_loss_of_a_majority()
+    {
+        await using var cluster = new EmbeddedCluster { Configure = static options => options.Protocol = "caspaxos" };
+        string list = EmbeddedCluster.MemberList(1, 2);
+        Shell.RegisterGroup Start(string data, int id)
+        {
+            var group = new Shell.RegisterGroup(
+                cluster.Options(data, id, list),
+                new Microsoft.Extensions.Logging.Testing.FakeLogger(cluster.Log)
+            );
+            group.Start();
+            return group;
+        }
+        await using var first = Start("1", 1);
+        await using (var second = Start("2", 2))
+            await cluster.WaitUntilAsync(() => first.IsServing && second.IsServing);
+
+        await using var emptied = Start("empty", 2);
+
+        await cluster.WaitUntilAsync(async () => (await first.StatusAsync()).Summary.StartsWith("the quorum is permanently lost"));
+    }
+
+    [Fact]
     public async Task A_member_that_was_never_added_and_its_cluster_name_the_command()
     {
         await using var cluster = new EmbeddedCluster();

@@ -27,6 +27,7 @@ public sealed class ChartTests
     [InlineData("--set-json=image.tag=1234e56", false, "in quotes")]
     [InlineData(@"--set=podAnnotations.prometheus\.io/scrape=false", true, "prometheus.io/scrape: \"false\"")]
     [InlineData("--set-json=nodeSelector.rack=20261229", true, "\"rack\":\"20261229\"")]
+    [InlineData("--set=replicas=3", true, "minReadySeconds: 35")]
     [InlineData("--set=replicas=9", true, "replicas: 9")]
     [InlineData("--set=replicas=10", false, "at most 9")]
     [InlineData("--set=replicas=10 --is-upgrade", true, "replicas: 10")]
