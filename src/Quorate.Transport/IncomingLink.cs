@@ -86,6 +86,10 @@ internal sealed class IncomingLink(Mesh mesh, Connection connection) : IConnecti
         return true;
     }
 
+    /// <summary>Gets the remote address without its port, which changes with each attempt.</summary>
+    public string Host =>
+        Connection.RemoteAddress.LastIndexOf(':') is >= 0 and var colon ? Connection.RemoteAddress[..colon] : Connection.RemoteAddress;
+
     public void OnConnected(Connection connection) { }
 
     public int OnBytes(Connection connection, ReadOnlySpan<byte> bytes)

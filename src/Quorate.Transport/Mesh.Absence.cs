@@ -7,17 +7,7 @@ internal sealed partial class Mesh
     /// Describes a member with its address and the reason why its link is down, such as <c>member 2 (10.0.0.2:7101: connection
     /// refused)</c>.
     /// </summary>
-    public string Describe(ReplicaId id)
-    {
-        var peer = _byId[id.Value];
-        string name = NameOf(id);
-        if (peer?.Address is not { } address)
-            return peer is { Listed.Length: > 0 } ? $"{name} ({peer.Listed[0]})" : name;
-        if (peer.IsEstablished || peer.DownReason.Length == 0)
-            return $"{name} ({address})";
-        // The port is irrelevant if the host does not exist.
-        return $"{name} ({(peer.DownReason == LinkReasons.NoHost ? address[..address.LastIndexOf(':')] : peer.DownAddress)}: {peer.DownReason})";
-    }
+    public string Describe(ReplicaId id) => _byId[id.Value]?.Describe() ?? NameOf(id);
 
     /// <summary>Returns why the link to a member is down, or an empty string if it is up or the reason is unknown.</summary>
     public string DownReason(ReplicaId id) => _byId[id.Value] is { IsEstablished: false } peer ? peer.DownReason : "";
@@ -26,11 +16,4 @@ internal sealed partial class Mesh
     public bool HasDialed(ReplicaId id) => _byId[id.Value] is not { WasUp: false, Address: not null, DownReason.Length: 0 };
 
     private static string NameOf(ReplicaId id) => $"member {id.Value}";
-
-    /// <summary>Records why the link is down. The reason is logged if the outage lasts.</summary>
-    private static void SetDownReason(Peer peer, string reason)
-    {
-        peer.DownReason = LinkReasons.Normalize(reason);
-        peer.DownAddress = peer.Address ?? "";
-    }
 }

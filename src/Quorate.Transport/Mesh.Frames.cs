@@ -79,7 +79,7 @@ internal sealed partial class Mesh
         link.HasReceived = false;
         if (_now - link.LastReceivedAt >= LinkLimits.SilentMicros)
         {
-            SetDownReason(peer, LinkReasons.NoAnswer);
+            peer.SetDownReason(LinkReasons.NoAnswer);
             BreakIncoming(link, null);
         }
         else
@@ -90,10 +90,7 @@ internal sealed partial class Mesh
     {
         if (peer.Out is { Stage: LinkStage.Connecting or LinkStage.Handshaking } dial && _now >= dial.Deadline)
         {
-            SetDownReason(
-                peer,
-                dial.Stage == LinkStage.Connecting ? LinkReasons.NoAnswer : "it accepts the connection but does not answer"
-            );
+            peer.SetDownReason(dial.Stage == LinkStage.Connecting ? LinkReasons.NoAnswer : "it accepts the connection but does not answer");
             DropOutgoing(peer);
             ScheduleRedial(peer);
         }
@@ -112,7 +109,7 @@ internal sealed partial class Mesh
             peer.UnansweredSince += late;
         if (peer.UnansweredSince != Instant.Never && _now - peer.UnansweredSince >= LinkLimits.PongMicros && peer.In != null)
         {
-            SetDownReason(peer, LinkReasons.NoAnswer);
+            peer.SetDownReason(LinkReasons.NoAnswer);
             BreakOutgoing(peer.Out!, null);
             return;
         }

@@ -16,7 +16,7 @@ internal sealed partial class Mesh
         catch (NetworkException refused)
         {
             _eventLog.Log(2, peer.Name, refused.Message);
-            SetDownReason(peer, refused.Message);
+            peer.SetDownReason(refused.Message);
             link.Stage = LinkStage.Closed;
             peer.Out = null;
             ScheduleRedial(peer);
@@ -26,33 +26,13 @@ internal sealed partial class Mesh
     private void ScheduleRedial(Peer peer)
     {
         if (peer.Failures > 0)
-            peer.Address = NextAddress(peer);
+            peer.Address = peer.NextAddress(_identity.ClusterId);
         if (peer.Address == null)
             return;
         long wait = Math.Min(LinkLimits.MaxRedialMicros, LinkLimits.MinRedialMicros << Math.Min(peer.Failures++, 10));
         peer.RedialAt = _now + Math.Min(LinkLimits.MaxRedialMicros, _jitter.Between(wait * 3 / 4, wait * 5 / 4));
         WakeAt(peer.RedialAt);
     }
-
-    /// <summary>
-    /// Gets the next address to try: the peer's other listed addresses, then the one that it advertises while it is connected to this
-    /// member.
-    /// </summary>
-    private string? NextAddress(Peer peer)
-    {
-        int at = Array.IndexOf(peer.Listed, peer.Address);
-        if (at + 1 < peer.Listed.Length)
-            return peer.Listed[at + 1];
-        return AdvertisedAddress(peer) is { } advertised && Array.IndexOf(peer.Listed, advertised) < 0 ? advertised
-            : peer.Listed.Length == 0 ? null
-            : peer.Listed[0];
-    }
-
-    /// <summary>Gets the address that a connected peer of this cluster advertises, or null.</summary>
-    private string? AdvertisedAddress(Peer peer) =>
-        peer.In?.RemoteHandshake is { Cluster: not 0, Address.Length: > 0 } theirs && theirs.Cluster == _identity.ClusterId
-            ? theirs.Address
-            : null;
 
     internal void SendHello(OutgoingLink link, Connection connection)
     {
@@ -99,7 +79,7 @@ internal sealed partial class Mesh
     private void RefuseAnswer(Peer peer, string wrong)
     {
         Refused(peer.Name, wrong);
-        SetDownReason(peer, wrong);
+        peer.SetDownReason(wrong);
         RedialSlowly(peer);
     }
 
@@ -134,7 +114,7 @@ internal sealed partial class Mesh
         if (Refusal.Read(body, peer.Id) is var (_, text, claim))
         {
             Refused(peer.Name, $"refuses this member: {text}");
-            SetDownReason(peer, $"it refuses this member: {text}");
+            peer.SetDownReason($"it refuses this member: {text}");
             if (HandshakeRules.AreDifferentClusters(_identity.ClusterId, claim.Cluster))
                 _handler.OnOtherCluster(peer.Id, peer.DownAddress, claim);
         }
@@ -210,7 +190,7 @@ internal sealed partial class Mesh
     private void Refuse(IncomingLink link, RefusalReason reason, string text)
     {
         var theirs = link.RemoteHandshake;
-        Refused(theirs.Id.IsNone ? Host(link.Connection) : NameOf(theirs.Id), "was refused: " + text);
+        Refused(theirs.Id.IsNone ? link.Host : NameOf(theirs.Id), "was refused: " + text);
         if (HandshakeRules.AreDifferentClusters(_identity.ClusterId, theirs.Cluster))
             _handler.OnOtherCluster(ReplicaId.None, theirs.Address, new ClusterClaim(theirs.Id, theirs.Cluster));
         new Refusal(reason, text, _handler.Describe(new ClusterClaim(_identity.Self, _identity.ClusterId))).Write(
@@ -301,7 +281,7 @@ internal sealed partial class Mesh
     {
         if (Array.IndexOf(peer.Listed, theirs.Address) >= 0)
             peer.Address = theirs.Address;
-        peer.Address ??= AdvertisedAddress(peer);
+        peer.Address ??= peer.AdvertisedAddress(_identity.ClusterId);
         if (peer.Address == null)
             return;
         _nextWake = Peer.Soon;
@@ -343,7 +323,7 @@ internal sealed partial class Mesh
         if (complaint is not null)
         {
             _eventLog.Log(2, link.Peer.Name, complaint);
-            SetDownReason(link.Peer, complaint);
+            link.Peer.SetDownReason(complaint);
         }
         DropOutgoing(link.Peer);
         ScheduleRedial(link.Peer);
@@ -351,7 +331,7 @@ internal sealed partial class Mesh
 
     internal void OutgoingClosed(OutgoingLink link, string reason)
     {
-        SetDownReason(link.Peer, reason);
+        link.Peer.SetDownReason(reason);
         Detach(link);
         ScheduleRedial(link.Peer);
     }
@@ -386,7 +366,7 @@ internal sealed partial class Mesh
     private void BreakIncoming(IncomingLink link, string? complaint)
     {
         if (complaint != null)
-            _eventLog.Log(2, link.Peer?.Name ?? Host(link.Connection), complaint);
+            _eventLog.Log(2, link.Peer?.Name ?? link.Host, complaint);
         if (link.Peer == null)
         {
             Forget(link);
@@ -450,12 +430,5 @@ internal sealed partial class Mesh
             return;
         peer.NotifiedUp = false;
         _handler.OnLinkDown(peer.Id);
-    }
-
-    /// <summary>Returns the remote address without its port, which changes with each attempt.</summary>
-    private static string Host(Connection connection)
-    {
-        int colon = connection.RemoteAddress.LastIndexOf(':');
-        return colon < 0 ? connection.RemoteAddress : connection.RemoteAddress[..colon];
     }
 }

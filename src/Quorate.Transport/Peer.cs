@@ -74,6 +74,39 @@ internal sealed class Peer(ReplicaId id)
     /// <summary>A deadline that has always passed.</summary>
     public const long Soon = 0;
 
+    /// <inheritdoc cref="Mesh.Describe"/>
+    public string Describe()
+    {
+        if (Address is not { } address)
+            return Listed.Length > 0 ? $"{Name} ({Listed[0]})" : Name;
+        if (IsEstablished || DownReason.Length == 0)
+            return $"{Name} ({address})";
+        // The port is irrelevant if the host does not exist.
+        return $"{Name} ({(DownReason == LinkReasons.NoHost ? address[..address.LastIndexOf(':')] : DownAddress)}: {DownReason})";
+    }
+
+    /// <summary>Records why the link is down. The reason is logged if the outage lasts.</summary>
+    public void SetDownReason(string reason)
+    {
+        DownReason = LinkReasons.Normalize(reason);
+        DownAddress = Address ?? "";
+    }
+
+    /// <summary>Gets the next address to try: its other listed addresses, then the one that it advertises while it is connected.</summary>
+    public string? NextAddress(ulong cluster)
+    {
+        int at = Array.IndexOf(Listed, Address);
+        if (at + 1 < Listed.Length)
+            return Listed[at + 1];
+        return AdvertisedAddress(cluster) is { } advertised && Array.IndexOf(Listed, advertised) < 0 ? advertised
+            : Listed.Length == 0 ? null
+            : Listed[0];
+    }
+
+    /// <summary>Gets the address that it advertises if it is connected and belongs to the cluster, or null.</summary>
+    public string? AdvertisedAddress(ulong cluster) =>
+        In?.RemoteHandshake is { Cluster: not 0, Address.Length: > 0 } theirs && theirs.Cluster == cluster ? theirs.Address : null;
+
     /// <summary>Sends a ping. Its round trip counts from the start of the turn, if that is later than the last poll.</summary>
     public ulong Ping(long now, long turn)
     {
