@@ -37,7 +37,7 @@ public sealed class PartitionIsolationTests : IDisposable
             FloodAsync($"PUT /api/maps/{dead}/k?group=g", 8, LargeBytes),
             FloodAsync($"POST /api/locks/{dead}?group=g&wait=60s", 130),
             FloodAsync($"PUT /api/locks/{dead}?group=g&fence=1", 70),
-            FloodAsync($"WATCH /api/maps/{dead}?group=g", 8)
+            FloodAsync($"WATCH /api/maps/{dead}?group=g", 40)
         );
 
         Assert.Equal(HttpStatusCode.OK, (await SendAsync($"PUT /api/locks/job?fence={fence}&lease=5m")).Code);
@@ -77,7 +77,7 @@ public sealed class PartitionIsolationTests : IDisposable
     private async Task FloodAsync(string line, int count, int bytes = 0)
     {
         var first = await await Task.WhenAny(Enumerable.Range(0, count).Select(_ => SendAsync(line, bytes)).ToList());
-        Assert.Matches("too many concurrent requests|too many large uploads|no memory left|^retry: ", first.Body);
+        Assert.Matches("too many concurrent requests|too many large uploads|no memory left", first.Body);
     }
 
     /// <summary>Sends a request, and returns the response, or the first line of a stream.</summary>
@@ -91,6 +91,7 @@ public sealed class PartitionIsolationTests : IDisposable
             request.Content = new ByteArrayContent(new byte[bytes]) { Headers = { ContentType = new("application/octet-stream") } };
         using var response = await _http.SendAsync(request, HttpCompletionOption.ResponseHeadersRead);
         using var body = new StreamReader(await response.Content.ReadAsStreamAsync());
-        return (response.StatusCode, words[0] == "WATCH" ? await body.ReadLineAsync() ?? "" : await body.ReadToEndAsync());
+        string first = await body.ReadLineAsync() ?? "";
+        return (response.StatusCode, first.StartsWith("id: ", StringComparison.Ordinal) ? first : first + await body.ReadToEndAsync());
     }
 }
