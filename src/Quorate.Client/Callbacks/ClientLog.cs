@@ -2,7 +2,7 @@ using Microsoft.Extensions.Logging;
 
 namespace Quorate.Client;
 
-/// <summary>Passes a client's events to the application's logger, from any thread. Without one, errors and gaps go to standard error.</summary>
+/// <summary>Passes a client's events to its logger, from any thread. Without one, errors and gaps go to standard error.</summary>
 internal sealed class ClientLog(ILoggerFactory? factory) : IEventLog
 {
     private const int Warning = 2;

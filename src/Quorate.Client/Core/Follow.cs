@@ -34,7 +34,7 @@ internal abstract class Follow(PrimitiveKind kind, byte[] name, byte[] from, byt
     /// <summary>Gets whether a <see cref="DataOperation"/> can list the rows. If not, <see cref="OnMissed"/> is called.</summary>
     public bool IsListable { get; init; } = true;
 
-    /// <summary>Gets whether a gap ends the follow with <see cref="OnMissed"/>. Otherwise it lists again and reports the differences.</summary>
+    /// <summary>Gets whether a gap ends the follow with <see cref="OnMissed"/>. Otherwise it lists the rows again.</summary>
     public bool EndsAtGap { get; init; }
 
     /// <summary>Gets the place after the last change that was reported. It is valid once the follow <see cref="HasBegun"/>.</summary>

@@ -90,7 +90,7 @@ public abstract class QuorateLog<T> : QuorateData<QuorateLog<T>>
     public virtual Task<long> AppendAsync(T value, CancellationToken cancellationToken = default) => throw new NotSupportedException();
 
     /// <summary>Reads the records starting at the specified position, and then waits for new records.</summary>
-    /// <remarks>A restored log issues positions again. To store a position outside the cluster, use <see cref="WatchEventsAsync"/>.</remarks>
+    /// <remarks>A restored log issues positions again. To store a position elsewhere, use <see cref="WatchEventsAsync"/>.</remarks>
     /// <param name="from">The position of the first record to read.</param>
     /// <param name="cancellationToken">A token that ends the stream.</param>
     /// <returns>

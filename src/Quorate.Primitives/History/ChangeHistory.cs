@@ -29,7 +29,7 @@ internal sealed class ChangeHistory
     /// <summary>Gets the number of primitives that have an interest.</summary>
     public int Interests { get; private set; }
 
-    /// <summary>Gets or sets the callback that runs before the first change of a version is recorded, which may drop earlier ones.</summary>
+    /// <summary>Gets or sets the callback that runs before the first change of a version is added and may drop older ones.</summary>
     public Action? BeforeVersion { get; set; }
 
     /// <summary>Gets or sets whether snapshots omit the history to save disk space (watches.md §4).</summary>

@@ -3,7 +3,7 @@ namespace Quorate.Contract.Tests.Support;
 /// <summary>Reads the events of watches with positions.</summary>
 internal static class WatchEvents
 {
-    /// <summary>Reads up to the end of the existing entries, and returns the position there after a round trip through its string.</summary>
+    /// <summary>Returns the position after the existing entries, parsed from its string.</summary>
     public static async Task<WatchPosition> SynchronizeAsync<T>(this IAsyncEnumerable<WatchEvent<T>> events) =>
         WatchPosition.Parse((await events.FirstAsync(next => next.Kind == WatchEventKind.Synchronized)).Position.ToString());
 
