@@ -759,7 +759,7 @@ enum Mutant
     ClientFramesWhole,
     MovingConnectionLeft,
     LockWaitsBehindUpload,
-    ReleaseOvertakesFencedWrite,
+    ReleaseOvertakesWrite,
     OvertakenRequestResent,
     CatchUpLogDropped,
 

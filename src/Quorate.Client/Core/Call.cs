@@ -39,9 +39,6 @@ internal abstract class Call
     /// <summary>Gets whether the call is fenced by a grant that is known to be over. Such a command is not sent again.</summary>
     protected internal virtual bool HasFenceEnded => false;
 
-    /// <summary>Adds the names of the locks that fence the call. Their releases must not overtake it.</summary>
-    protected internal virtual void ListFences(HashSet<string> locks) { }
-
     /// <summary>Reports that no member could be reached. The call had no effect and never will.</summary>
     protected internal abstract void OnUnavailable(string reason);
 
@@ -124,6 +121,11 @@ internal abstract class Command(PrimitiveKind kind, byte[] name, byte operation)
 
     /// <summary>Gets or sets the size of the command's frame when it was last sent.</summary>
     internal int FrameBytes { get; set; }
+
+    /// <summary>Determines whether this command of a lock may overtake earlier writes. That requires that it ends no grant.</summary>
+    /// <param name="writes">The current value of <see cref="UnsentCommands.Writes"/>.</param>
+    internal virtual bool MayOvertake(long writes) =>
+        (WaitQueueOperation)Operation is WaitQueueOperation.Join or WaitQueueOperation.Lease or WaitQueueOperation.Renew;
 
     internal virtual void Write(ByteWriter into) { }
 

@@ -1,4 +1,3 @@
-using System.Text;
 using Quorate.Wire;
 
 namespace Quorate.Client.Core;
@@ -11,8 +10,11 @@ namespace Quorate.Client.Core;
 /// </summary>
 internal sealed class CommandWindow(SessionChannel channel, CallTimeouts timeouts)
 {
+    /// <summary>Writes that wait for the link less than this are not overtaken, so on a fast link all commands keep their order.</summary>
+    private const long OvertakeAfterMicros = 200_000;
+
     private readonly Command?[] _inFlight = new Command?[ClientLimits.MaxOpenCommands];
-    private readonly Queue<Command> _unsent = [];
+    private readonly UnsentCommands _unsent = new();
     private long _firstInFlight = 1;
     private long _nextNumber = 1;
 
@@ -22,7 +24,11 @@ internal sealed class CommandWindow(SessionChannel channel, CallTimeouts timeout
     /// <summary>The command whose pieces are being sent. It precedes all of <see cref="_unsent"/>.</summary>
     private Command? _uploading;
 
-    private bool _mayHaveUrgent;
+    /// <summary>The time since which the link has been full, or <see cref="Instant.Never"/>.</summary>
+    private long _fullSince = Instant.Never;
+
+    /// <inheritdoc cref="UnsentCommands.Writes"/>
+    public long Writes => _unsent.Writes;
 
     /// <summary>Gets the number up to which all answers have been received.</summary>
     public long AnsweredThrough => _firstInFlight - 1;
@@ -31,6 +37,13 @@ internal sealed class CommandWindow(SessionChannel channel, CallTimeouts timeout
     public bool CanSend => (_unsent.Count > 0 || _uploading is not null) && HasSlot;
 
     private bool HasSlot => _nextNumber - _firstInFlight < ClientLimits.MaxOpenCommands;
+
+    /// <summary>Gets whether the oldest queued command may be sent. The command of a lock needs no space in the link's window.</summary>
+    private bool MaySendFirst =>
+        _unsent.Count > 0
+        && HasSlot
+        && _uploading is null
+        && (PacedFrames.IsLock(_unsent.First.Kind) ? channel.HasUrgentCapacity : channel.HasCapacity);
 
     /// <summary>Gets the time at which the client counts as idle and acknowledges its last answers.</summary>
     public long IdleAt { get; private set; } = Instant.Never;
@@ -48,7 +61,7 @@ internal sealed class CommandWindow(SessionChannel channel, CallTimeouts timeout
             return;
         }
         timeouts.Start(command);
-        Append(command); // its fence was held when it was called, so it goes ahead of that grant's release
+        _unsent.Add(command); // its fence was held when it was called, so it goes ahead of that grant's release
     }
 
     /// <summary>Queues a command without starting a timeout, or refuses it if its fence has ended.</summary>
@@ -57,7 +70,7 @@ internal sealed class CommandWindow(SessionChannel channel, CallTimeouts timeout
         if (command.HasFenceEnded)
             Refuse(command, AnswerCode.Fenced, "");
         else
-            Append(command);
+            _unsent.Add(command);
     }
 
     /// <summary>Drops the commands that were canceled while queued, so that they do not accumulate during an outage.</summary>
@@ -65,19 +78,15 @@ internal sealed class CommandWindow(SessionChannel channel, CallTimeouts timeout
     {
         RequeueUpload();
         for (int left = _unsent.Count; left > 0; left--)
-            if (_unsent.Dequeue() is { IsWanted: true } command)
-                _unsent.Enqueue(command);
+            if (_unsent.TakeFirst() is { IsWanted: true } command)
+                _unsent.Add(command);
     }
 
     public void SendQueued()
     {
-        while (CanSend && channel.HasCapacity)
-            Send(_unsent.Dequeue(), isUrgent: false);
-        _mayHaveUrgent &= _unsent.Count > 0;
-        bool overtakes = _mayHaveUrgent && channel.Pacing is not null && HasSlot;
-        Mutants.Swap(Mutant.LockWaitsBehindUpload, ref overtakes, false);
-        if (overtakes)
-            SendUrgent();
+        while (MaySendFirst)
+            Send(_unsent.TakeFirst());
+        SendUrgent();
         if (IdleAt > channel.Now)
             return;
         IdleAt = Instant.Never;
@@ -158,7 +167,7 @@ internal sealed class CommandWindow(SessionChannel channel, CallTimeouts timeout
 
         // Refuse the commands whose fences ended while they waited for a connection.
         for (int left = _unsent.Count; left > 0; left--)
-            if (_unsent.Dequeue() is { IsWanted: true } command)
+            if (_unsent.TakeFirst() is { IsWanted: true } command)
                 Enqueue(command);
         return true;
     }
@@ -190,9 +199,9 @@ internal sealed class CommandWindow(SessionChannel channel, CallTimeouts timeout
                 Fail(sent, reason);
         for (int left = _unsent.Count; left > 0; left--)
         {
-            var command = _unsent.Dequeue();
+            var command = _unsent.TakeFirst();
             if (command is { IsWanted: true, OutlastsRefusedLogin: true })
-                _unsent.Enqueue(command);
+                _unsent.Add(command);
             else if (command.IsWanted)
                 Fail(command, reason);
         }
@@ -202,10 +211,9 @@ internal sealed class CommandWindow(SessionChannel channel, CallTimeouts timeout
     {
         RequeueUpload();
         FailInFlight("the client was disposed before a response was received");
-        foreach (var command in _unsent)
-            if (command.IsWanted)
+        while (_unsent.Count > 0)
+            if (_unsent.TakeFirst() is { IsWanted: true } command)
                 Fail(command, "");
-        _unsent.Clear();
     }
 
     private void FailInFlight(string reason)
@@ -235,12 +243,6 @@ internal sealed class CommandWindow(SessionChannel channel, CallTimeouts timeout
         Complete(command, 0, code, ref rest);
     }
 
-    private void Append(Command command)
-    {
-        _unsent.Enqueue(command);
-        _mayHaveUrgent |= PacedFrames.IsUrgent(command.Kind);
-    }
-
     /// <summary>Puts commands that never took effect back at the head of the queue. They will get new numbers.</summary>
     private void Prepend(List<Command> commands)
     {
@@ -248,10 +250,10 @@ internal sealed class CommandWindow(SessionChannel channel, CallTimeouts timeout
         foreach (var command in commands)
         {
             command.Number = 0;
-            Append(command);
+            _unsent.Add(command);
         }
         for (; later > 0; later--)
-            _unsent.Enqueue(_unsent.Dequeue());
+            _unsent.Add(_unsent.TakeFirst());
     }
 
     private void RequeueUpload()
@@ -261,34 +263,17 @@ internal sealed class CommandWindow(SessionChannel channel, CallTimeouts timeout
         _uploading = null;
     }
 
-    /// <summary>Sends the commands of locks ahead of those that wait for the link, but not ahead of one that the same lock fences.</summary>
+    /// <summary>Sends the urgent commands ahead of those that wait for a slow link.</summary>
     private void SendUrgent()
     {
-        HashSet<string> fences = [];
-        List<Command> urgent = [];
-        long slots = ClientLimits.MaxOpenCommands - (_nextNumber - _firstInFlight);
-        _mayHaveUrgent = false;
-        if (_uploading is { IsWanted: true })
-            _uploading.ListFences(fences);
-        for (int left = _unsent.Count; left > 0; left--)
-        {
-            var command = _unsent.Dequeue();
-            Mutants.Run(Mutant.ReleaseOvertakesFencedWrite, () => fences.Clear());
-            if (!command.IsWanted)
-                continue;
-            if (PacedFrames.IsUrgent(command.Kind) && urgent.Count < slots && !fences.Contains(Encoding.UTF8.GetString(command.Name)))
-                urgent.Add(command);
-            else
-            {
-                command.ListFences(fences);
-                Append(command);
-            }
-        }
-        foreach (var command in urgent)
-            Send(command, isUrgent: true);
+        _fullSince = channel.HasCapacity ? Instant.Never : Math.Min(_fullSince, channel.Now);
+        bool overtakes = _fullSince <= channel.Now - OvertakeAfterMicros;
+        Mutants.Swap(Mutant.LockWaitsBehindUpload, ref overtakes, false);
+        while (overtakes && _unsent.HasUrgent && HasSlot && channel.HasUrgentCapacity)
+            Send(_unsent.TakeUrgent());
     }
 
-    private void Send(Command command, bool isUrgent)
+    private void Send(Command command)
     {
         if (!command.IsWanted)
             return;
@@ -304,7 +289,7 @@ internal sealed class CommandWindow(SessionChannel channel, CallTimeouts timeout
             w.Length = frame;
             Refuse(command, AnswerCode.Invalid, $"the request has {bytes} bytes, but a member accepts at most {TypedFrames.MaxBytes}");
         }
-        else if (!isUrgent && channel.TrySendInPieces(w, frame))
+        else if (!PacedFrames.IsLock(command.Kind) && channel.TrySendInPieces(w, frame))
         {
             (_uploading, channel.IsUploading) = (command, true);
             ContinueUpload();

@@ -144,8 +144,6 @@ internal sealed class RegistrationTracker(SessionChannel channel, CallTimeouts t
 
         protected internal override bool HasFenceEnded => registration.HasFenceEnded;
 
-        protected internal override void ListFences(HashSet<string> locks) => registration.ListFences(locks);
-
         internal override bool OutlastsRefusedLogin => true;
 
         internal override void Write(ByteWriter into)

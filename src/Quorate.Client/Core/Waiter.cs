@@ -99,6 +99,9 @@ internal abstract class Waiter(PrimitiveKind kind, byte[] name) : Call
     /// <summary>Gets or sets when the grant expires even if the session continues.</summary>
     internal long HeldUntil { get; set; } = Instant.Never;
 
+    /// <summary>Gets or sets <see cref="CommandWindow.Writes"/> at the grant. The release must not overtake any later write.</summary>
+    internal long WritesAtGrant { get; set; } = long.MaxValue;
+
     internal long WatchId { get; set; }
     internal byte[] Key { get; set; } = [];
     internal long Order { get; set; }

@@ -95,6 +95,7 @@ internal sealed class WaiterTracker(
         reader.Order = writer.Order;
         reader.JoinNumber = number;
         reader.Token = writer.Token;
+        reader.WritesAtGrant = writer.WritesAtGrant;
         reader.State = WaiterState.Held;
         _waiters.Add(reader);
         commands.Enqueue(new ShareCommand(this, reader));
@@ -332,6 +333,9 @@ internal sealed class WaiterTracker(
         StopWaiting(waiter);
         waiter.State = WaiterState.Held;
         waiter.Token = token;
+        long writes = commands.Writes;
+        Mutants.Swap(Mutant.ReleaseOvertakesWrite, ref writes, long.MaxValue);
+        waiter.WritesAtGrant = writes;
         if (waiter.MaxHoldMicros != Instant.Never)
         {
             bool isLate = waiter.SentAt + waiter.ReassignAfterMicros < channel.Now + waiter.MaxHoldMicros;
@@ -401,8 +405,6 @@ internal sealed class WaiterTracker(
 
         protected internal override bool HasFenceEnded => waiter.HasFenceEnded;
 
-        protected internal override void ListFences(HashSet<string> locks) => waiter.ListFences(locks);
-
         internal override void Write(ByteWriter into) => tracker.WriteJoin(waiter, into);
 
         internal override void OnNumbered() => waiter.JoinNumber = Number;
@@ -422,6 +424,8 @@ internal sealed class WaiterTracker(
 
         internal override bool OutlastsRefusedLogin => true;
 
+        internal override bool MayOvertake(long writes) => writes <= waiter.WritesAtGrant;
+
         internal override void Write(ByteWriter into) => waiter.WriteLeave(into, number);
 
         internal override void OnAnswer(AnswerCode code, ref ByteReader rest)
@@ -440,6 +444,8 @@ internal sealed class WaiterTracker(
         internal override bool IsWanted => reader.State == WaiterState.Held;
 
         internal override bool OutlastsRefusedLogin => true;
+
+        internal override bool MayOvertake(long writes) => writes <= reader.WritesAtGrant;
 
         internal override void Write(ByteWriter into) => into.Int64(reader.JoinNumber);
 

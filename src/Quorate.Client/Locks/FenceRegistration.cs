@@ -30,8 +30,6 @@ internal sealed class FenceRegistration
 
     public Fence Fence { get; }
 
-    public string LockName => _lockName;
-
     /// <summary>Gets the generation of the cluster in which the fence was first used. Its token means nothing in a later one.</summary>
     public int Generation { get; }
 

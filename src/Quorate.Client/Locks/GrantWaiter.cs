@@ -54,8 +54,6 @@ internal class GrantWaiter(PartitionClient client, PrimitiveKind kind, string na
 
     protected internal override bool HasFenceEnded => View is { IsFenceOver: true };
 
-    protected internal override void ListFences(HashSet<string> locks) => View?.ListFence(locks);
-
     public bool IsHeld => Volatile.Read(ref _end) == 0 && _lease is { IsAlive: true } && ClientClock.Micros() < HeldUntil;
 
     /// <summary>Gets the time on the <see cref="ClientClock"/> at which the grant ends unless it is extended, or 0 if it has ended.</summary>

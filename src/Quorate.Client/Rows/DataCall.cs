@@ -329,13 +329,6 @@ internal sealed class DataCall : IValueTaskSource<bool>, IThreadPoolWorkItem
         /// <summary>A transaction that was prepared must be finished, whatever has become of its fences.</summary>
         protected internal override bool HasFenceEnded => (call.Parts is null || Commits) && call.FindLostView() is not null;
 
-        protected internal override void ListFences(HashSet<string> locks)
-        {
-            call._rows.ListFence(locks);
-            foreach (var part in call.Parts ?? [])
-                part.ListFence(locks);
-        }
-
         private bool Commits =>
             (TransactionOperation)Operation is TransactionOperation.Run or TransactionOperation.Prepare or TransactionOperation.Decide;
 

@@ -107,13 +107,6 @@ internal sealed class DataRows(PartitionClient client, PrimitiveKind kind, strin
 
     public bool IsFenced => Fence is not null;
 
-    /// <summary>Adds the name of the lock that fences the view, if there is one.</summary>
-    public void ListFence(HashSet<string> locks)
-    {
-        if (Fence is { } fence)
-            locks.Add(fence.LockName);
-    }
-
     /// <summary>Determines whether both views are fenced by the same grant.</summary>
     public bool HasFenceOf(DataRows other) => Fence is { } own && other.Fence is { } theirs && own.Is(theirs.Fence);
 

@@ -58,8 +58,6 @@ internal sealed class RegisteredRow(PartitionClient client, DataRows rows, KeyFa
 
     protected internal override bool HasFenceEnded => rows.IsFenceOver;
 
-    protected internal override void ListFences(HashSet<string> locks) => rows.ListFence(locks);
-
     protected internal override void WriteCreate(ByteWriter into)
     {
         rows.WriteFence(into);

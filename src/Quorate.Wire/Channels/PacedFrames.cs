@@ -52,9 +52,11 @@ internal sealed class PacedFrames
 
     public bool HasCapacity => _held.Bytes == 0 && !_pace.IsFull;
 
-    /// <summary>Determines whether requests for a kind of primitive, and their responses, overtake other traffic.</summary>
-    public static bool IsUrgent(PrimitiveKind kind) =>
-        kind is (>= PrimitiveKind.Lock and <= PrimitiveKind.Election) or PrimitiveKind.Groups;
+    /// <summary>Determines whether a kind of primitive is a lock, a semaphore or an election.</summary>
+    public static bool IsLock(PrimitiveKind kind) => kind is >= PrimitiveKind.Lock and <= PrimitiveKind.Election;
+
+    /// <summary>Determines whether the reads and watches of a kind of primitive, and their responses, overtake other traffic.</summary>
+    public static bool IsUrgent(PrimitiveKind kind) => IsLock(kind) || kind == PrimitiveKind.Groups;
 
     /// <summary>Determines whether a frame that is not urgent may be sent in one piece now.</summary>
     public bool Fits(int bytes, long now)

@@ -71,6 +71,7 @@ public sealed class SlowLinkTests : IDisposable
             TransferAsync("queue", QueueAsync),
             TransferAsync("topic", TopicAsync),
             TransferAsync("messages", c => RepeatAsync(_ => c.Messages.PublishAsync("news", new byte[Item], Stop))),
+            WriteAndReleaseAsync(),
             GossipAsync(),
             HttpAsync(),
             ExportAndLoadAsync(),
@@ -167,6 +168,19 @@ public sealed class SlowLinkTests : IDisposable
         var messages = await client.GetTopic<byte[]>("topic").SubscribeAsync(Stop);
         await RepeatAsync(_ => _direct.GetTopic<byte[]>("topic").PublishAsync(new byte[Item], Stop));
         await TakeAllAsync(messages);
+    }
+
+    /// <summary>The next holder sees a write that was started under the lock, although it was neither awaited nor fenced.</summary>
+    private async Task WriteAndReleaseAsync()
+    {
+        await using var relay = NewRelay(_cluster[0].Address);
+        await using var client = QuorateClient.Create(relay.Address);
+        var grant = await client.GetLock("handed over").AcquireAsync(Stop);
+        var write = Map(client, "handed over").SetAsync(0, new byte[_bytes], Stop);
+        await grant.DisposeAsync();
+        await using var next = await _direct.GetLock("handed over").AcquireAsync(Stop);
+        Assert.Equal(1, await Map(_direct, "handed over").CountAsync(Stop));
+        await write;
     }
 
     /// <summary>The largest value takes longer than a member has to respond.</summary>

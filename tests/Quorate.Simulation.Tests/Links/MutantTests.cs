@@ -13,8 +13,8 @@ public class MutantTests
         [Mutant.ClientFramesWhole] = () => new SlowClientTests().A_transfer_keeps_its_connection_and_delays_no_lock("read", 0),
         [Mutant.LockWaitsBehindUpload] = () => new SlowClientTests().A_transfer_keeps_its_connection_and_delays_no_lock("write", 0),
         [Mutant.MovingConnectionLeft] = () => new SlowClientTests().A_client_stays_while_bytes_move_although_its_pong_is_late(false),
-        [Mutant.ReleaseOvertakesFencedWrite] = () =>
-            new SlowClientTests().A_release_waits_for_the_write_that_its_lock_fences_but_another_lock_does_not(),
+        [Mutant.ReleaseOvertakesWrite] = () =>
+            new SlowClientTests().A_release_waits_for_the_writes_under_its_grant_but_another_lock_does_not(false),
         [Mutant.MeshFramesWhole] = () => new SlowMemberTests().Large_entries_cause_no_election_and_disconnect_no_client("raft", false, 0),
         [Mutant.OvertakenRequestResent] = () =>
             new SlowMemberTests().Large_entries_cause_no_election_and_disconnect_no_client("raft", false, 0),

@@ -29,10 +29,7 @@ public class SlowClientTests
         for (; !isDone(); rounds++)
         {
             long asked = cluster.Now;
-            client.WakeSoon();
-            var grant = cluster.Await(client.TryLock(0, s_lock));
-            client.WakeSoon();
-            cluster.Await(client.Unlock(0, s_lock, grant));
+            Release(cluster, client, Acquire(cluster, client, s_lock));
             Assert.InRange((cluster.Now - asked) / 2, 0, 350_000 + 3 * delayMillis * 1000);
             Assert.InRange(cluster.Now - began, 0, (bytes * Second / SlowRate * 5 / 4) + 3 * Second);
         }
@@ -52,7 +49,7 @@ public class SlowClientTests
         CallResult[] reads = [.. Enumerable.Range(0, 4).Select(_ => cluster.Get(client, 0))];
         cluster.Schedule.RunFor(Second / 2);
 
-        var waiter = new LockWaiter();
+        var waiter = new LockWaiter(s_lock);
         client.CoreOf(0).Waiters.Enter(waiter);
         client.WakeSoon();
         cluster.Schedule.RunFor(Second);
@@ -100,22 +97,37 @@ public class SlowClientTests
         Assert.Equal(1, cluster.Count("the session is lost"));
     }
 
+    [Theory]
+    [InlineData(false), InlineData(true)]
+    public void A_release_waits_for_the_writes_under_its_grant_but_another_lock_does_not(bool reconnects)
+    {
+        var cluster = new LinkCluster();
+        var member = cluster.Follower;
+        var client = cluster.Connect(member);
+        var holder = Acquire(cluster, client, s_lock);
+        cluster.Throttle(client.Network, SlowRate);
+        CallResult[] writes = [cluster.Put(client, 0, Large), cluster.Put(client, 1, 10)];
+        client.CoreOf(0).Waiters.Leave(holder);
+        var again = client.TryLock(0, s_lock);
+        cluster.Schedule.RunFor(Second / 2);
+        if (reconnects)
+            Assert.True(cluster.Fabric.Cut(client.Network.Number, member.Network.Number));
+
+        Acquire(cluster, client, "another"u8.ToArray());
+        Assert.False(writes[0].IsOver());
+        cluster.Until(() => holder.State == WaiterState.Out);
+        Assert.All(writes, static write => Assert.True(write.IsDone));
+        cluster.Await(again); // it would have found the lock held if it had overtaken the release
+    }
+
     [Fact]
-    public void A_release_waits_for_the_write_that_its_lock_fences_but_another_lock_does_not()
+    public void No_command_overtakes_another_on_a_fast_link()
     {
         var cluster = new LinkCluster();
         var client = cluster.Connect(cluster.Follower);
-        client.WakeSoon();
-        var grant = cluster.Await(client.TryLock(0, s_lock));
-        cluster.Throttle(client.Network, SlowRate);
-        var write = new LargeWrite { Fence = "lock" };
-        client.CoreOf(0).Commands.Submit(write);
-        var release = client.Unlock(0, s_lock, grant);
-        client.WakeSoon();
-        cluster.Await(client.TryLock(0, "another"u8.ToArray()));
-        Assert.Equal(0, write.Number);
-        cluster.Await(release);
-        Assert.InRange(write.Number, 1, release.Number);
+        CallResult[] calls = [cluster.Put(client, 0, Large), client.TryLock(0, s_lock), cluster.Put(client, 1, 10)];
+        long[] numbers = [.. calls.Select(call => cluster.Await(call).Number)];
+        Assert.Equal(numbers.Order(), numbers);
     }
 
     [Fact]
@@ -151,6 +163,22 @@ public class SlowClientTests
 
         CallResult Add(int key, int bytes) =>
             client.Change(0, Map, new MapChange(DataAction.Set, MapChange.KeyOf(key), new byte[bytes], DataCondition.IsAbsent));
+    }
+
+    private static LockWaiter Acquire(LinkCluster cluster, ScriptedCaller client, byte[] name)
+    {
+        var waiter = new LockWaiter(name);
+        client.CoreOf(0).Waiters.Enter(waiter);
+        client.WakeSoon();
+        cluster.Until(() => waiter.State == WaiterState.Held);
+        return waiter;
+    }
+
+    private static void Release(LinkCluster cluster, ScriptedCaller client, LockWaiter holder)
+    {
+        client.CoreOf(0).Waiters.Leave(holder);
+        client.WakeSoon();
+        cluster.Until(() => holder.State == WaiterState.Out);
     }
 
     private static (Func<bool> IsDone, long Bytes) Begin(LinkCluster cluster, string transfer, ScriptedCaller client, ScriptedCaller other)
@@ -189,7 +217,7 @@ public class SlowClientTests
         protected internal override void OnUnavailable(string reason) => Assert.Fail(reason);
     }
 
-    private sealed class LockWaiter() : Waiter(PrimitiveKind.Lock, s_lock)
+    private sealed class LockWaiter(byte[] name) : Waiter(PrimitiveKind.Lock, name)
     {
         protected internal override void OnGranted() { }
 
@@ -198,18 +226,5 @@ public class SlowClientTests
         protected internal override void OnLost() => Assert.Fail("the lock is lost");
 
         protected internal override void OnUnavailable(string reason) => Assert.Fail(reason);
-    }
-
-    private sealed class LargeWrite() : Command(PrimitiveKind.Map, Map, (byte)DataOperation.Change)
-    {
-        public required string Fence { get; init; }
-
-        internal override bool IsWanted => true;
-
-        protected internal override void ListFences(HashSet<string> locks) => locks.Add(Fence);
-
-        internal override void Write(ByteWriter into) => MapChange.Write(into, [new(DataAction.Set, [1], new byte[Large])]);
-
-        internal override void OnAnswer(AnswerCode code, ref ByteReader rest) => Assert.Equal(AnswerCode.Done, code);
     }
 }
