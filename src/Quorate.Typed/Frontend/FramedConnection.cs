@@ -88,19 +88,19 @@ internal abstract class FramedConnection : PacedConnection
         return start;
     }
 
-    internal void EndFrame(int start)
+    /// <summary>Completes a frame. With <paramref name="isUrgent"/>, it overtakes held responses whatever its kind.</summary>
+    internal void EndFrame(int start, bool isUrgent = false)
     {
         TypedFrames.End(Out, start);
         Spend(Out.Length - start);
         Frontend.Metrics.Sent++;
         if (Pacing is { } pacing)
-            Pace(pacing, start);
+            Pace(pacing, start, isUrgent || IsUrgent(Out.Written[(start + sizeof(int))..]));
     }
 
-    private void Pace(PacedFrames pacing, int start)
+    private void Pace(PacedFrames pacing, int start, bool isUrgent)
     {
         int bytes = Out.Length - start;
-        bool isUrgent = IsUrgent(Out.Written[(start + sizeof(int))..]);
         if (isUrgent && bytes <= UncountedBytes)
             return;
         long now = _sessions.Now.Micros;
@@ -118,7 +118,7 @@ internal abstract class FramedConnection : PacedConnection
         {
             MemberFrame.Answer => frame.Length <= UrgentAnswerBytes,
             MemberFrame.Refused => (ClientFrame)frame[1] is ClientFrame.Command or ClientFrame.Ask or ClientFrame.Watch,
-            MemberFrame.Pong or MemberFrame.Change or MemberFrame.Closing or (MemberFrame)PacingFrame.UrgentReply => true,
+            MemberFrame.Pong or MemberFrame.Closing or (MemberFrame)PacingFrame.UrgentReply => true,
             _ => false,
         };
 

@@ -50,9 +50,12 @@ internal sealed class ConnectionReads(TypedConnection client)
         // An Unwatch must not overtake the Watch that it ends.
         bool waits = newest || zxid > client.Sessions.LastZxid || (kind == ClientFrame.Unwatch && IsAnyWaiting);
         Mutants.Swap(Mutant.TypedReadOfOldState, ref waits, false);
-        var asked = kind == ClientFrame.Ask ? (PrimitiveKind)r.Byte() : default;
-        bool isUrgent = client.Pacing is not null && (kind == ClientFrame.Watch || PacedFrames.IsUrgent(asked));
-        if (!waits && (isUrgent || kind == ClientFrame.Unwatch || asked == MessageLimits.Kind || !WaitsForLink()))
+        var asked = kind is ClientFrame.Ask or ClientFrame.Watch ? (PrimitiveKind)r.Byte() : default;
+        bool isUrgent = client.Pacing is not null && PacedFrames.IsUrgent(asked);
+
+        // Messages and presence keep their order, and wait for capacity by themselves.
+        bool ignoresLink = isUrgent || kind == ClientFrame.Unwatch || asked is MessageLimits.Kind or PeerRecord.Kind;
+        if (!waits && (ignoresLink || !WaitsForLink()))
             return Answer(frame, arrivedAt: client.Sessions.Now.Micros);
         Park(isUrgent ? _urgent ??= new() : _waiting, frame, id, needsIndex: waits);
         return true;

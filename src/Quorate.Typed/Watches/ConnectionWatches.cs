@@ -64,9 +64,9 @@ internal sealed class ConnectionWatches(FramedConnection client)
         if (!client.IsOpen || watch.IsLate)
             return;
         client.BeginOutput();
-        if (client.AcceptsUrgentFrames)
+        if (IsUrgent(watch) ? client.AcceptsUrgentFrames : client.AcceptsFrames)
         {
-            Write(watch.Id, change.Version, change.Exists, change.Version, change.Value);
+            Write(watch, change.Version, change.Exists, change.Version, change.Value);
             client.FlushOutput();
             return;
         }
@@ -82,7 +82,7 @@ internal sealed class ConnectionWatches(FramedConnection client)
     /// <summary>Sends the current state of each late watch, as far as the turn's budget allows.</summary>
     public void SendLate()
     {
-        while (client.IsOpen && _late.Count > 0 && client.MayWriteUrgentFrames())
+        while (client.IsOpen && _late.Count > 0 && (IsUrgent(_late.Peek()) ? client.MayWriteUrgentFrames() : client.MayWriteFrames()))
         {
             var watch = _late.Dequeue();
             if (watch.IsRemoved)
@@ -102,17 +102,20 @@ internal sealed class ConnectionWatches(FramedConnection client)
     private void WriteCurrent(RowWatch watch)
     {
         bool exists = client.Frontend.Store.TryGetRow(watch.Kind, watch.Name, watch.Key, out var row);
-        Write(watch.Id, client.Sessions.LastZxid, exists, row.Version, row.Value);
+        Write(watch, client.Sessions.LastZxid, exists, row.Version, row.Value);
     }
 
-    private void Write(long id, long zxid, bool exists, long version, ReadOnlySpan<byte> value)
+    private void Write(RowWatch watch, long zxid, bool exists, long version, ReadOnlySpan<byte> value)
     {
-        int start = client.BeginFrame(MemberFrame.Change, id, zxid);
+        int start = client.BeginFrame(MemberFrame.Change, watch.Id, zxid);
         client.Out.Bool(exists);
         client.Out.Int64(version);
         client.Out.Sized(value);
-        client.EndFrame(start);
+        client.EndFrame(start, IsUrgent(watch));
     }
+
+    /// <summary>Other rows may be large. For example, that of a waiting producer contains its item.</summary>
+    private static bool IsUrgent(RowWatch watch) => PacedFrames.IsUrgent(watch.Kind);
 
     private static long CostOf(ReadOnlySpan<byte> name, ReadOnlySpan<byte> key) => ClientMemory.WatchBytes + name.Length + key.Length;
 }
