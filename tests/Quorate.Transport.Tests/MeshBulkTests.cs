@@ -16,14 +16,19 @@ public class MeshBulkTests
         public long Length => length;
         public long Furthest { get; private set; }
         private int _asked;
+        private long _readAhead;
 
         public int Read(long offset, Span<byte> into)
         {
             Assert.Null(Delivered);
             if (offset >= failsAt)
                 return -1;
-            if (laterEach > 0 && ++_asked % laterEach != 0)
-                return 0;
+            if (laterEach > 0 && offset >= _readAhead)
+            {
+                if (++_asked % laterEach != 0)
+                    return 0;
+                _readAhead = offset + Limits.BulkChunkBytes; // like a snapshot, it is read in blocks, whatever the size of a chunk
+            }
             Furthest = Math.Max(Furthest, offset + into.Length);
             for (int i = 0; i < into.Length; i++)
                 into[i] = At(offset + i);
@@ -77,11 +82,11 @@ public class MeshBulkTests
     {
         var (network, members) = SimulatedNetwork.CreateWithThreeMembers(5, WithKeys);
         network.Run(Second);
-        var body = new Body(300_001, "slow", laterEach: 3);
+        var body = new Body(3_000_001, "slow", laterEach: 3);
         members[0].Mesh.QueueBulk(new ReplicaId(2), body);
         network.Run(5 * Second);
         Assert.True(body.Delivered);
-        Assert.Equal([(1, true, 300_001L)], members[1].BodyEnds.Select(end => ((int)end.From, end.Whole, end.Length)));
+        Assert.Equal([(1, true, 3_000_001L)], members[1].BodyEnds.Select(end => ((int)end.From, end.Whole, end.Length)));
         CheckBytes(members[1].Bodies[1].Written);
     }
 
