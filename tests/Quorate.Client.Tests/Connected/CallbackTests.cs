@@ -16,7 +16,7 @@ public sealed class CallbackTests(MemberFixture member) : IClassFixture<MemberFi
     [InlineData(false)]
     public async Task A_logger_that_throws_or_blocks_does_not_stop_the_client(bool throws)
     {
-        await using var proxy = new FaultyProxy(member.Address);
+        await using var proxy = new Relay(member.Address);
         var (called, released) = (new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously), new TaskCompletionSource());
         var log = FakeLogCollector.Create(
             new FakeLogCollectorOptions

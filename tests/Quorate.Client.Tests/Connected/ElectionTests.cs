@@ -38,7 +38,7 @@ public sealed class ElectionTests(MemberFixture member) : IClassFixture<MemberFi
     [Trait("Tier", "Slow")]
     public async Task A_leader_that_is_cut_off_has_lost_before_its_successor_is_elected()
     {
-        await using var proxy = new FaultyProxy(member.Address);
+        await using var proxy = new Relay(member.Address);
         await using var remote = QuorateClient.Create($"{proxy.Address};sessionTimeout=2s");
         await using var client = member.Connect();
         await using var first = await remote.GetElection("cut", "a").CampaignAsync();

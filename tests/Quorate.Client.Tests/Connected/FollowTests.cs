@@ -43,7 +43,7 @@ public class FollowTests(MemberFixture member) : IClassFixture<MemberFixture>
     [Fact]
     public async Task Previous_entries_are_correct_across_reconnects_even_if_the_reader_modifies_a_value()
     {
-        await using var proxy = new FaultyProxy(member.Address);
+        await using var proxy = new Relay(member.Address);
         await using var watcher = QuorateClient.Create(proxy.Address);
         await using var client = member.Connect();
         var map = client.GetMap<int, int[]>("previous");
@@ -129,7 +129,7 @@ public class FollowTests(MemberFixture member) : IClassFixture<MemberFixture>
     public async Task Cut_connections_leave_no_gap()
     {
         int writes = (int)Amounts.Of(140, 400);
-        await using var proxy = new FaultyProxy(member.Address);
+        await using var proxy = new Relay(member.Address);
         await using var client = member.Connect();
         await using var cut = QuorateClient.Create(new QuorateClientOptions { ConnectionString = proxy.Address });
         var map = client.GetMap<int, int>("cut");

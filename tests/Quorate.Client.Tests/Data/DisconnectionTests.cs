@@ -4,7 +4,7 @@ namespace Quorate.Client.Tests.Data;
 [Trait("Tier", "Slow")]
 public class DisconnectionTests(MemberFixture member) : IClassFixture<MemberFixture>
 {
-    private static ConnectedClient Connect(FaultyProxy proxy, double seconds = 10) =>
+    private static ConnectedClient Connect(Relay proxy, double seconds = 10) =>
         new(new() { ConnectionString = proxy.Address, SessionTimeout = TimeSpan.FromSeconds(seconds) });
 
     /// <summary>Adds a million times with QUORATE_FULL=1.</summary>
@@ -13,7 +13,7 @@ public class DisconnectionTests(MemberFixture member) : IClassFixture<MemberFixt
     {
         const int Callers = 500;
         int each = (int)Amounts.Of(20, 2000);
-        await using var proxy = new FaultyProxy(member.Address);
+        await using var proxy = new Relay(member.Address);
         await using var client = Connect(proxy);
         var counter = client.GetCounter("cut");
         int[] answers = new int[Callers * each];
@@ -36,7 +36,7 @@ public class DisconnectionTests(MemberFixture member) : IClassFixture<MemberFixt
     [Fact]
     public async Task The_version_of_a_write_is_returned_although_its_response_was_lost()
     {
-        await using var proxy = new FaultyProxy(member.Address);
+        await using var proxy = new Relay(member.Address);
         await using var client = Connect(proxy);
         var map = client.GetMap<int, int>("versions");
         int writers = (int)Amounts.Of(10, 50);
@@ -60,7 +60,7 @@ public class DisconnectionTests(MemberFixture member) : IClassFixture<MemberFixt
     [Fact]
     public async Task Read_modify_write_updates_are_applied_once()
     {
-        await using var proxy = new FaultyProxy(member.Address);
+        await using var proxy = new Relay(member.Address);
         await using var one = Connect(proxy);
         await using var two = Connect(proxy);
         int each = (int)Amounts.Of(25, 100);
@@ -81,7 +81,7 @@ public class DisconnectionTests(MemberFixture member) : IClassFixture<MemberFixt
     [Fact]
     public async Task A_registered_entry_comes_back_after_a_lost_session()
     {
-        await using var proxy = new FaultyProxy(member.Address);
+        await using var proxy = new Relay(member.Address);
         await using var client = Connect(proxy, seconds: 0.6);
         await using var watcher = member.Connect();
         var map = watcher.GetMap<string, string>("back");

@@ -116,7 +116,7 @@ public sealed class FencedWaitTests(MemberFixture member) : IClassFixture<Member
     [Fact]
     public async Task Calls_that_wait_for_a_member_are_not_sent_after_their_grant_has_ended()
     {
-        await using var proxy = new FaultyProxy(member.Address);
+        await using var proxy = new Relay(member.Address);
         await using var holder = member.Connect();
         await using var client = new ConnectedClient(new() { ConnectionString = proxy.Address });
         var grant = await holder.GetLock("outage").AcquireAsync(Limit);

@@ -60,7 +60,7 @@ public class BarrierTests(MemberFixture member) : IClassFixture<MemberFixture>
     [Fact, Trait("Tier", "Slow")]
     public async Task A_participant_that_was_counted_does_not_report_cancellation()
     {
-        await using var proxy = new FaultyProxy(member.Address);
+        await using var proxy = new Relay(member.Address);
         await using var silent = QuorateClient.Create(proxy.Address + ";sessionTimeout=4s");
         await using var other = member.Connect();
         using var cancel = new CancellationTokenSource();
@@ -75,7 +75,7 @@ public class BarrierTests(MemberFixture member) : IClassFixture<MemberFixture>
     [Fact]
     public async Task A_cancellation_that_arrives_after_the_opening_returns_the_phase()
     {
-        await using var proxy = new FaultyProxy(member.Address);
+        await using var proxy = new Relay(member.Address);
         await using var late = QuorateClient.Create(proxy.Address);
         await using var other = member.Connect();
         using var cancel = new CancellationTokenSource();

@@ -38,7 +38,7 @@ public class CutOffWorkersTests(MemberFixture member) : IClassFixture<MemberFixt
     {
         while (!stop.IsCancellationRequested)
         {
-            await using var proxy = new FaultyProxy(member.Address);
+            await using var proxy = new Relay(member.Address);
             await using var client = QuorateClient.Create(
                 new QuorateClientOptions { ConnectionString = proxy.Address, SessionTimeout = TimeSpan.FromMilliseconds(500) }
             );
@@ -67,7 +67,7 @@ public class CutOffWorkersTests(MemberFixture member) : IClassFixture<MemberFixt
     }
 
     /// <summary>Cuts the connection at random, sometimes for long enough to lose the session.</summary>
-    private static async Task CutAsync(FaultyProxy proxy, int seed, CancellationToken leaving)
+    private static async Task CutAsync(Relay proxy, int seed, CancellationToken leaving)
     {
         var random = new Random(seed);
         while (!leaving.IsCancellationRequested)

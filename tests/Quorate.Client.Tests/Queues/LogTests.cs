@@ -38,7 +38,7 @@ public class LogTests(MemberFixture member) : IClassFixture<MemberFixture>
     public async Task Cut_connections_leave_no_gap_in_a_log()
     {
         const int Each = 150;
-        await using var proxy = new FaultyProxy(member.Address);
+        await using var proxy = new Relay(member.Address);
         await using var one = QuorateClient.Create(proxy.Address);
         await using var two = QuorateClient.Create(proxy.Address);
         var writing = new[] { one, two }

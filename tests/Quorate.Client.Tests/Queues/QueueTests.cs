@@ -39,7 +39,7 @@ public class QueueTests(MemberFixture member) : IClassFixture<MemberFixture>
     public async Task Cut_connections_neither_lose_nor_duplicate_items()
     {
         int count = (int)Amounts.Of(120, 300);
-        await using var proxy = new FaultyProxy(member.Address);
+        await using var proxy = new Relay(member.Address);
         await using var producer = QuorateClient.Create(proxy.Address);
         await using var consumer = QuorateClient.Create(proxy.Address);
         var taken = new ConcurrentQueue<int>();
@@ -74,7 +74,7 @@ public class QueueTests(MemberFixture member) : IClassFixture<MemberFixture>
     [Theory, InlineData(1), InlineData(1_000), InlineData(100_000)]
     public async Task An_item_that_a_silent_consumer_has_claimed_is_not_overtaken(int length)
     {
-        await using var proxy = new FaultyProxy(member.Address);
+        await using var proxy = new Relay(member.Address);
         await using var silent = QuorateClient.Create(proxy.Address);
         await using var client = member.Connect();
         var queue = client.GetQueue<string>($"silent {length}", 5);
@@ -94,7 +94,7 @@ public class QueueTests(MemberFixture member) : IClassFixture<MemberFixture>
     [Fact]
     public async Task An_unreadable_item_that_another_consumer_had_claimed_stays_in_the_queue()
     {
-        await using var proxy = new FaultyProxy(member.Address);
+        await using var proxy = new Relay(member.Address);
         await using var silent = QuorateClient.Create(proxy.Address);
         await using var client = member.Connect();
         var (texts, numbers) = (client.GetQueue<string>("mixed", 5), client.GetQueue<int>("mixed", 5));
@@ -146,7 +146,7 @@ public class QueueTests(MemberFixture member) : IClassFixture<MemberFixture>
     }
 
     /// <summary>Starts a dequeue whose client receives nothing further, so that it appears to have crashed.</summary>
-    private static async Task<Task<string>> WaitSilentlyAsync(FaultyProxy proxy, QuorateClient client, string name)
+    private static async Task<Task<string>> WaitSilentlyAsync(Relay proxy, QuorateClient client, string name)
     {
         var waiting = client.GetQueue<string>(name, 5).DequeueAsync();
         await client.GetCounter("any").IncrementAsync();

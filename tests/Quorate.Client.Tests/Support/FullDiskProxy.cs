@@ -19,7 +19,7 @@ internal sealed class FullDiskProxy : IAsyncDisposable
         _accepting = AcceptAsync();
     }
 
-    /// <summary>Gets the proxy's address, which a client cannot bypass (see <see cref="FaultyProxy.Address"/>).</summary>
+    /// <summary>Gets the proxy's address, which a client cannot bypass (see <see cref="Relay.Address"/>).</summary>
     public string Address => $"0x7f.0.0.1:{((IPEndPoint)_listener.LocalEndpoint).Port}";
 
     public bool AreFull { get; set; } = true;

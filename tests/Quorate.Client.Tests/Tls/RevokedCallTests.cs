@@ -14,7 +14,7 @@ public sealed class RevokedCallTests
         string others = "anyone - read=*\n",
             file = authority.Write("users", $"{others}ann {SecureMember.Secret} write=*\n");
         await using var cluster = await SecureMember.StartAsync(authority, o => o.Users = file);
-        await using var proxy = new FaultyProxy(cluster.ConnectionString);
+        await using var proxy = new Relay(cluster.ConnectionString);
         await using var ann = QuorateClient.Create(proxy.Address + ";user=ann;password=right;sessionTimeout=00:00:20");
         await using var anyone = QuorateClient.Create(cluster.ConnectionString);
         using var limit = new CancellationTokenSource(s_limit);
