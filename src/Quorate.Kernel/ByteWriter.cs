@@ -6,6 +6,9 @@ namespace Quorate.Kernel;
 /// <summary>A growable buffer that appends fields, little-endian unless the name says otherwise. It is reused, never shared.</summary>
 internal sealed class ByteWriter(int capacity = 0)
 {
+    /// <summary>The unused capacity that is not worth releasing.</summary>
+    public const int SmallBytes = 512;
+
     private byte[] _buffer = capacity == 0 ? [] : new byte[capacity];
 
     /// <summary>Gets or sets the number of bytes written. Lowering it discards the tail.</summary>
@@ -30,6 +33,16 @@ internal sealed class ByteWriter(int capacity = 0)
     {
         if (_buffer.Length > max)
             Release();
+    }
+
+    /// <summary>Releases unused capacity. A buffer that has just doubled is left alone, so that a growing one is not copied repeatedly.</summary>
+    public void Shrink()
+    {
+        if (Capacity <= 3L * Length + SmallBytes)
+            return;
+        var content = Written;
+        Release();
+        Bytes(content);
     }
 
     public void Consume(int count)

@@ -57,6 +57,26 @@ public class PacingTests
         cluster.Network.Until(() => cluster[1].ZooKeeper.Shares.Memory.Input == 0);
     }
 
+    [Fact]
+    public void Buffers_are_kept_within_a_limit_and_until_the_next_ping()
+    {
+        var cluster = new TypedCluster();
+        var spare = cluster[1].ZooKeeper.Shares.PieceBuffers;
+        var clients = Enumerable.Range(0, 10).Select(_ => Connect(cluster)).ToList();
+        foreach (var client in clients)
+        {
+            SendPiece(client, [.. BitConverter.GetBytes(2 * Mebibyte), .. new byte[Mebibyte]]);
+            client.Send((ClientFrame)PacingFrame.Submit, static w => w.Bytes(new byte[2 * sizeof(long)])); // discards the piece
+            client.Ask(1);
+            client.Await((MemberFrame)PacingFrame.UrgentReply);
+        }
+        Assert.InRange(spare.Bytes, SpareBuffers.MaxBytes - Mebibyte, SpareBuffers.MaxBytes);
+        clients[0].Break();
+        foreach (var client in clients.Skip(1))
+            client.Ping(1);
+        cluster.Network.Until(() => spare.Bytes == 0);
+    }
+
     [Theory]
     [InlineData(TypedFrames.MaxBytes + 1, 100), InlineData(100, 101)]
     public void Pieces_beyond_one_valid_request_close_the_connection(int announced, int sent)

@@ -256,10 +256,7 @@ internal sealed class ClientCore : IConnectionOwner, ISessionOwner
         _isInPiece = true;
         int used = ReceiveWholeFrames(_channel.Connection!, pacing.Received.Written);
         _isInPiece = false;
-        if (used == pacing.Received.Length)
-            pacing.Received.Release();
-        else if (used > 0)
-            pacing.Received.Consume(used);
+        pacing.Consume(used);
         return true;
     }
 

@@ -353,6 +353,7 @@ internal sealed class MemberSession(
         dialer.Failures = 0;
         _confirmedAt = _pingSentAt;
         _pingAt = NextPing;
+        channel.Pacing?.Trim();
         _responseDeadline = _stalledSince = Instant.Never;
         return true;
     }

@@ -63,7 +63,7 @@ internal sealed class SessionChannel(ClusterIdentity identity)
 
     public void StartPacing()
     {
-        Pacing = new PacedFrames(Connection!);
+        Pacing = new PacedFrames(Connection!, new SpareBuffers());
         Pacing.Enable();
         Connection!.Flush();
     }

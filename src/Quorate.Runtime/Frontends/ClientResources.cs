@@ -1,4 +1,5 @@
 using Quorate.Runtime.Memory;
+using Quorate.Wire;
 
 namespace Quorate.Runtime.Frontends;
 
@@ -22,6 +23,7 @@ internal sealed class ClientResources(ServingLimits limits, IEventLog eventLog)
     internal OutputBacklog Backlog { get; } = new(limits);
     internal TurnBudget Turns { get; } = new(limits);
     internal ClientMemory Memory { get; } = new(limits.Memory);
+    internal SpareBuffers PieceBuffers { get; } = new();
     internal long Turn { get; private set; }
 
     /// <summary>Gets or sets the port for connections that carry several sessions, or null if the member has none.</summary>

@@ -226,9 +226,8 @@ internal abstract class SocketConnection(SocketNetwork network) : Connection
         CountSpare();
         if (_spare == 0 || _network.SpareBytes <= _network.MaxSpareBytes)
             return;
-        if (_held is { } held)
-            Shrink(held);
-        Shrink(Output);
+        _held?.Shrink();
+        Output.Shrink();
         CountSpare();
         if (Closing && WantsWrite)
             GiveUp(); // the other end does not read its last responses
@@ -239,16 +238,6 @@ internal abstract class SocketConnection(SocketNetwork network) : Connection
         int spare = Urgent ? 0 : Output.Capacity - (Closing ? 0 : Output.Length) + (_held is { } held ? held.Capacity - held.Length : 0);
         _network.SpareBytes += spare - _spare;
         _spare = spare;
-    }
-
-    /// <summary>A buffer that has just doubled is left alone, so that a growing one is not copied again and again.</summary>
-    private static void Shrink(ByteWriter buffer)
-    {
-        if (buffer.Capacity <= 3L * buffer.Length + 512)
-            return;
-        var content = buffer.Written;
-        buffer.Release();
-        buffer.Bytes(content);
     }
 
     /// <summary>Sends the output of this turn.</summary>

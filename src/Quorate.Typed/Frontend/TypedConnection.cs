@@ -171,35 +171,36 @@ internal sealed class TypedConnection(TypedFrontend frontend, Connection connect
 
     private bool HandlePacing(PacingFrame kind, ref ByteReader r)
     {
-        var pacing = Pacing ??= new PacedFrames(_connection);
+        var pacing = Pacing ??= new PacedFrames(_connection, _shares.PieceBuffers);
         long now = _sessions.Now.Micros;
         if (kind == PacingFrame.Submit)
-            return HandleSubmit(pacing.Received, ref r);
+            return HandleSubmit(pacing, ref r);
         if (!pacing.Receive(kind, ref r, now))
             return false;
         pacing.SendPieces(now);
-        return kind != PacingFrame.Piece || HandlePiece(pacing.Received);
+        return kind != PacingFrame.Piece || HandlePiece(pacing);
     }
 
     /// <summary>Handles a read as soon as all its pieces have arrived. A client sends one request in pieces at a time.</summary>
-    private bool HandlePiece(ByteWriter pieces)
+    private bool HandlePiece(PacedFrames pacing)
     {
+        var pieces = pacing.Received;
         var frame = TypedFrames.Next(pieces.Written, out bool broken);
         if (frame.IsEmpty || pieces.Length > sizeof(int) + frame.Length)
             return frame.IsEmpty && !broken;
         if ((ClientFrame)frame[0] != ClientFrame.Ask)
             return (ClientFrame)frame[0] == ClientFrame.Command;
-        pieces.Release();
+        pacing.Consume(pieces.Length);
         Frontend.Metrics.Received++;
         return _reads.Handle(frame);
     }
 
-    private bool HandleSubmit(ByteWriter pieces, ref ByteReader r)
+    private bool HandleSubmit(PacedFrames pacing, ref ByteReader r)
     {
         long number = r.Int64();
         long confirmed = r.Int64();
-        var frame = TypedFrames.Next(pieces.Written, out _);
-        pieces.Release();
+        var frame = TypedFrames.Next(pacing.Received.Written, out _);
+        pacing.Consume(pacing.Received.Length);
         if (r.Failed || !r.AtEnd || number == 0)
             return r.Ok && r.AtEnd;
         var command = new ByteReader(frame);
@@ -362,6 +363,7 @@ internal sealed class TypedConnection(TypedFrontend frontend, Connection connect
             RefuseFrame(ClientFrame.Ping, id, AnswerCode.Busy, "too many pings of this client are waiting for a response");
             return true;
         }
+        Pacing?.Trim();
         _pings.Enqueue(id);
         _sessions.Ping(this);
         return true;

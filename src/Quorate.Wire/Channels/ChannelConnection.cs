@@ -155,19 +155,9 @@ internal sealed class ChannelConnection : Connection
     /// <summary>Releases the capacity that the buffers do not need for their content.</summary>
     public void Trim()
     {
-        Shrink(_input);
-        Shrink(Output);
+        _input.Shrink();
+        Output.Shrink();
         CountSpare();
-    }
-
-    /// <summary>A buffer that has just doubled is left alone, so that a growing one is not copied again and again.</summary>
-    private static void Shrink(ByteWriter buffer)
-    {
-        if (buffer.Capacity <= 3L * buffer.Length + SpareBuffers.SmallBytes)
-            return;
-        var content = buffer.Written;
-        buffer.Release();
-        buffer.Bytes(content);
     }
 
     private static int SpareOf(ByteWriter buffer) => buffer.Capacity > SpareBuffers.SmallBytes ? buffer.Capacity - buffer.Length : 0;

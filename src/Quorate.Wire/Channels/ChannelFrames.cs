@@ -29,14 +29,14 @@ internal readonly record struct MemberIdentity(ulong Cluster, byte Member)
     public bool IsSameAs(MemberIdentity other) => Cluster != 0 && this == other;
 }
 
-/// <summary>Counts the unused capacity of the buffers of channels, which no owner accounts for.</summary>
+/// <summary>Counts the unused capacity of the buffers of channels or of paced sessions, which no owner accounts for.</summary>
 internal sealed class SpareBuffers
 {
-    /// <summary>Above this total, a channel releases its unused capacity at once instead of keeping it for its next bytes.</summary>
+    /// <summary>Above this total, each releases its unused capacity at once instead of keeping it for its next bytes.</summary>
     public const long MaxBytes = 8 * 1024 * 1024;
 
     /// <summary>A buffer of this size is part of the charge for its channel.</summary>
-    public const int SmallBytes = 512;
+    public const int SmallBytes = ByteWriter.SmallBytes;
 
     public long Bytes { get; set; }
 }

@@ -8,16 +8,15 @@ internal sealed class HeldFrames
 
     public int Bytes => _bytes.Length - _start;
 
+    public int SpareBytes => _bytes.Capacity - Bytes;
+
     /// <summary>Gets the number of bytes that have left the queue so far.</summary>
     public long Taken { get; private set; }
 
     public void Add(ReadOnlySpan<byte> frame)
     {
         if (_start > Bytes) // moving the rest only when it is the smaller half keeps the cost linear
-        {
-            _bytes.Consume(_start);
-            _start = 0;
-        }
+            Compact();
         _bytes.Bytes(frame);
     }
 
@@ -30,12 +29,18 @@ internal sealed class HeldFrames
         return piece;
     }
 
-    /// <summary>Releases the buffer if the queue is empty.</summary>
+    /// <summary>Releases the buffer's capacity if most of it is unused.</summary>
     public void Trim()
     {
-        if (Bytes > 0)
+        if (SpareBytes <= 2L * Bytes + ByteWriter.SmallBytes)
             return;
-        _bytes.Release();
+        Compact();
+        _bytes.Shrink();
+    }
+
+    private void Compact()
+    {
+        _bytes.Consume(_start);
         _start = 0;
     }
 }

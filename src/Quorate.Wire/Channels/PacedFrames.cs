@@ -35,10 +35,15 @@ internal sealed class PacedFrames
     private readonly LinkWindow _window;
     private readonly LinkPace _pace;
     private readonly HeldFrames _held = new();
+    private SpareBuffers _spare;
     private ulong _probes;
+    private int _spareBytes;
 
-    public PacedFrames(Connection connection)
+    /// <param name="connection">The session's connection.</param>
+    /// <param name="spare">Limits the buffers that sessions keep for their next large frames.</param>
+    public PacedFrames(Connection connection, SpareBuffers spare)
     {
+        _spare = spare;
         _connection = connection;
         _window = (connection as ChannelConnection)?.Multiplexer?.Link ?? LinkWindow.ForClient();
         _pace = new LinkPace(_window);
@@ -92,7 +97,7 @@ internal sealed class PacedFrames
         }
         if (_pace.WantsProbe)
             Probe(now);
-        _held.Trim();
+        LimitSpare();
         return _connection.Output.Length != before;
     }
 
@@ -127,7 +132,42 @@ internal sealed class PacedFrames
     /// <summary>Tells the member that this client understands the frames of pacing.</summary>
     public void Enable() => WriteNumber(PacingFrame.Receipt, 0);
 
-    public void Close() => _pace.Close();
+    /// <summary>Removes the first bytes of <see cref="Received"/>. If that is all of them, they stay valid until the next piece.</summary>
+    public void Consume(int bytes)
+    {
+        if (bytes > 0)
+            Received.Consume(bytes);
+        LimitSpare();
+    }
+
+    /// <summary>Releases unused buffers. Both ends do so with each ping, so an idle session holds none.</summary>
+    public void Trim()
+    {
+        _held.Trim();
+        Received.Shrink();
+        CountSpare();
+    }
+
+    public void Close()
+    {
+        _pace.Close();
+        _spare.Bytes -= _spareBytes;
+        (_spare, _spareBytes) = (new(), 0); // the frame that closed the session may still be in progress
+    }
+
+    private void LimitSpare()
+    {
+        CountSpare();
+        if (_spare.Bytes > SpareBuffers.MaxBytes)
+            Trim();
+    }
+
+    private void CountSpare()
+    {
+        int bytes = _held.SpareBytes + Received.Capacity - Received.Length;
+        _spare.Bytes += bytes - _spareBytes;
+        _spareBytes = bytes;
+    }
 
     private void WritePiece(int maxBytes)
     {
