@@ -1,4 +1,5 @@
 using Quorate.Runtime.Tests.Support;
+using Quorate.Transport;
 
 namespace Quorate.Runtime.Tests;
 
@@ -93,7 +94,10 @@ public class IdleTests
             Assert.Equal("applied w" + turn, client.Received[^1]);
         }
 
-        Assert.InRange(Frames() - frames, 4 * Turns, (6 * Turns) + HeartbeatFrames);
+        // Each half of the smallest window costs a ping and a pong (links.md §2). That is less than one frame per turn.
+        int bytesPerFollower = Turns * (256 + (48 * writes));
+        int probeFrames = 2 * 2 * bytesPerFollower / (LinkLimits.MinWindowBytes / 2);
+        Assert.InRange(Frames() - frames, 4 * Turns, (6 * Turns) + HeartbeatFrames + probeFrames);
         Assert.Equal(3 * Turns, Syncs() - syncs);
     }
 
