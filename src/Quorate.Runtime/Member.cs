@@ -79,6 +79,9 @@ internal sealed partial class Member : IBootstrapStore, IDisposable
     /// <inheritdoc cref="OtherClusters.Conflict"/>
     public string ClusterConflict => _otherClusters?.Conflict ?? "";
 
+    /// <inheritdoc cref="OtherClusters.WaitingFor"/>
+    public string? ConflictWait => _otherClusters?.WaitingFor;
+
     /// <summary>Gets the root's configuration. Until the member serves, its log may have a newer one than it has applied.</summary>
     public ClusterConfiguration KnownConfiguration => Host is null || _kind.Serving ? _kind.Configuration : _kind.Newest;
 
@@ -167,7 +170,7 @@ internal sealed partial class Member : IBootstrapStore, IDisposable
         Progress = _store!.Journal.IsInMemory ? null : new JournalProgress(this);
         _import = new ImportFormation(_options, Disk, _store!, _mesh!, Notes);
         _bootstrap = new ClusterBootstrap(_options, _store!.Identity.Directory, _mesh!, this, Notes, _import);
-        _otherClusters = new OtherClusters(this, _bootstrap, _kind as SessionMember, _now);
+        _otherClusters = new OtherClusters(this, _bootstrap, _kind as SessionMember, _wasFormed);
         _joiners = new WaitingJoiners(this);
         _links = new Health.PeerLinks(this, _otherClusters);
         _bootstrap.Start(stored, _wasFormed, _options.Group?.Formed);

@@ -45,6 +45,21 @@ internal sealed class IdentityWriter(IDisk disk, string path, IdentityFile ident
         }
     }
 
+    /// <summary>Sets <see cref="IdentityFile.AwaitsOtherLocks"/>. It does nothing during another write, so the caller repeats it.</summary>
+    public void SaveLockWait(bool isWaiting)
+    {
+        if (IsSaving || identity.AwaitsOtherLocks == isWaiting)
+            return;
+        try
+        {
+            identity.MarkLockWait(isWaiting);
+        }
+        catch (DiskException failure)
+        {
+            Fail(failure);
+        }
+    }
+
     /// <summary>Saves the progress of the other members' directories in the background.</summary>
     public void SaveSeen()
     {

@@ -98,10 +98,7 @@ internal sealed partial class Mesh
         link.Directory = theirs.Directory;
         link.Run = theirs.Run;
         peer.Http = theirs.Http;
-        peer.Failures = 0;
-        peer.HasRestartedHandshake = false;
-        peer.PingAt = _now + LinkLimits.PingMicros;
-        peer.UnansweredSince = Instant.Never;
+        peer.OnEstablished(_now);
         LinkChanges++;
         _outages.OnReconnected(peer, _now);
         _nextWake = Peer.Soon;
@@ -193,10 +190,12 @@ internal sealed partial class Mesh
         Refused(theirs.Id.IsNone ? link.Host : NameOf(theirs.Id), "was refused: " + text);
         if (HandshakeRules.AreDifferentClusters(_identity.ClusterId, theirs.Cluster))
             _handler.OnOtherCluster(ReplicaId.None, theirs.Address, new ClusterClaim(theirs.Id, theirs.Cluster));
-        new Refusal(reason, text, _handler.Describe(new ClusterClaim(_identity.Self, _identity.ClusterId))).Write(
-            link.Connection.Output,
-            _identity.FormatNumber
+        var claim = new ClusterClaim(
+            _identity.Self,
+            _identity.ClusterId,
+            ListsCaller: _byId[theirs.Id.Value]?.Listed.Contains(theirs.Address) == true
         );
+        new Refusal(reason, text, _handler.Describe(claim)).Write(link.Connection.Output, _identity.FormatNumber);
         link.Connection.Flush();
         Forget(link);
         link.Connection.Close();

@@ -98,6 +98,9 @@ internal sealed partial class Mesh
         _nextWake = Peer.Soon;
     }
 
+    /// <inheritdoc cref="Peer.StartAt"/>
+    public void DialFirst(ReplicaId id, string address) => _byId[id.Value]?.StartAt(address);
+
     private string[] AddressesOf(ReplicaId id, IReadOnlyList<(ReplicaId Id, string Address)> peers) =>
         id == _identity.Self ? [] : [.. peers.Where(p => p.Id == id).Select(p => p.Address)];
 

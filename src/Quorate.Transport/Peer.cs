@@ -92,6 +92,22 @@ internal sealed class Peer(ReplicaId id)
         DownAddress = Address ?? "";
     }
 
+    /// <summary>Chooses one of the listed addresses for the first dial. If that dial fails, the usual order applies.</summary>
+    public void StartAt(string address)
+    {
+        if (Out is null && Array.IndexOf(Listed, address) > 0)
+            (Address, Failures) = (address, 1);
+    }
+
+    /// <summary>Resets the backoff and the ping timers for a new outgoing link.</summary>
+    public void OnEstablished(long now)
+    {
+        Failures = 0;
+        HasRestartedHandshake = false;
+        PingAt = now + LinkLimits.PingMicros;
+        UnansweredSince = Instant.Never;
+    }
+
     /// <summary>Gets the next address to try: its other listed addresses, then the one that it advertises while it is connected.</summary>
     public string? NextAddress(ulong cluster)
     {

@@ -7,7 +7,16 @@ namespace Quorate.Transport;
 /// <param name="Cluster">The id of its cluster, or 0 if it has none or does not state it.</param>
 /// <param name="Origin">The cluster from which its cluster was restored or recovered, or 0.</param>
 /// <param name="HasQuorum">Whether it is linked to a quorum of its cluster's voters.</param>
-internal readonly record struct ClusterClaim(ReplicaId Member, ulong Cluster, ulong Origin = 0, bool HasQuorum = false);
+/// <param name="Defers">Whether it has not served since its start, and waits if it has a rival with a quorum (storage.md §6.6).</param>
+/// <param name="ListsCaller">Whether it expects a member of its own cluster at the refused member's address.</param>
+internal readonly record struct ClusterClaim(
+    ReplicaId Member,
+    ulong Cluster,
+    ulong Origin = 0,
+    bool HasQuorum = false,
+    bool Defers = false,
+    bool ListsCaller = false
+);
 
 /// <summary>The response to a handshake that is refused. Older releases neither send nor read the claim at its end.</summary>
 internal readonly record struct Refusal(RefusalReason Reason, string Text, ClusterClaim Claim)
@@ -25,6 +34,8 @@ internal readonly record struct Refusal(RefusalReason Reason, string Text, Clust
         into.UInt64(Claim.Cluster);
         into.UInt64(Claim.Origin);
         into.Bool(Claim.HasQuorum);
+        into.Bool(Claim.Defers);
+        into.Bool(Claim.ListsCaller);
         Frame.End(into, start);
     }
 
@@ -38,7 +49,7 @@ internal readonly record struct Refusal(RefusalReason Reason, string Text, Clust
         string text = HandshakeMessage.ReadText(ref r);
         var claim = r.AtEnd
             ? new ClusterClaim(dialed, reason == RefusalReason.OtherCluster ? ClusterIn(text) : 0)
-            : new ClusterClaim(new ReplicaId(r.Byte()), r.UInt64(), r.UInt64(), r.Bool());
+            : new ClusterClaim(new ReplicaId(r.Byte()), r.UInt64(), r.UInt64(), r.Bool(), r.Bool(), r.Bool());
         return r.Ok && magic == HandshakeMessage.Magic ? new Refusal(reason, text, claim) : null;
     }
 

@@ -7,7 +7,7 @@ namespace Quorate.Runtime.Health;
 /// Exchanges with which members each member is linked in both directions (partitions.md §9.1). The frame also names the sender's cluster,
 /// because a link may be older than its bootstrap (storage.md §6.6).
 /// <code>
-/// UInt64 the cluster, or 0; Sized the ids of the linked members; Bool whether it has a proof (sessions.md §6.2); Byte ConflictLevel
+/// UInt64 the cluster, or 0; Sized the ids of the linked members; Bool whether it has a proof (sessions.md §6.2); Byte ConflictFindings
 /// </code>
 /// </summary>
 internal sealed class PeerLinks(Member member, OtherClusters otherClusters)
@@ -21,12 +21,15 @@ internal sealed class PeerLinks(Member member, OtherClusters otherClusters)
     private readonly (byte[]? Linked, long Since)[] _reports = new (byte[]?, long)[256];
     private readonly bool[] _hasProof = new bool[256];
     private ulong _sentCluster;
-    private (bool HasProof, ConflictLevel Conflict) _sentState;
+    private (bool HasProof, ConflictFindings Conflict) _sentState;
     private long _seenChanges;
     private long _next;
     private bool _isIncomplete;
 
-    public long NextWake => Mesh.LinkChanges == _seenChanges ? Instant.Never : _next;
+    public long NextWake =>
+        otherClusters.Findings != _sentState.Conflict ? 0
+        : Mesh.LinkChanges == _seenChanges ? Instant.Never
+        : _next;
 
     private Mesh Mesh => member.Mesh;
 
@@ -35,7 +38,7 @@ internal sealed class PeerLinks(Member member, OtherClusters otherClusters)
     /// <summary>Reports changes. It runs before the core, so that a new cluster id precedes the first frame of that cluster.</summary>
     public void Poll(Instant now)
     {
-        var state = (now.Micros < member.Status.MayServeUntilMicros, otherClusters.Level);
+        var state = (now.Micros < member.Status.MayServeUntilMicros, otherClusters.Findings);
         bool isUrgent = Mesh.Identity.ClusterId != _sentCluster || state != _sentState;
         if (!isUrgent && now.Micros < NextWake)
             return;
@@ -61,7 +64,7 @@ internal sealed class PeerLinks(Member member, OtherClusters otherClusters)
         ulong cluster = r.UInt64();
         var linked = r.Sized();
         _hasProof[from.Value] = r.Bool();
-        var conflict = (ConflictLevel)r.Byte();
+        var conflict = (ConflictFindings)r.Byte();
         if (r.Failed || linked.Length > byte.MaxValue)
             return false;
         Record(from, linked.ToArray());

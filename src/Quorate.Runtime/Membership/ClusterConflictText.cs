@@ -26,6 +26,10 @@ internal static class ClusterConflictText
         return clusters.Length == 0 ? "" : Heading + ListFormat.JoinTruncated(clusters, "; ");
     }
 
+    public static string WrongDirectory(ulong own, ulong listed) =>
+        $"{Heading}most of the listed members belong to cluster {ClusterIds.Format(listed)}, but this member's data directory belongs to "
+        + $"cluster {ClusterIds.Format(own)} and was used at another address. Restart this member with the correct --data and --members";
+
     public static string SeenBy(ReplicaId peer) => $"{Heading}the status of member {peer.Value} names the members of the other cluster";
 
     private static string Describe(ulong own, ulong origin, (ClusterClaim Claim, string Address)[] members)
@@ -36,11 +40,12 @@ internal static class ClusterConflictText
         string fact = $"{names} ({addresses}) {(members.Length == 1 ? "belongs" : "belong")} to cluster {ClusterIds.Format(claim.Cluster)}";
         if (claim.Cluster == origin)
             return $"{fact}, from which this cluster was restored or recovered. Stop all members of that old cluster, "
-                + $"and then empty the data directory of {names}";
+                + $"and then empty the data directory of {names}. To keep both clusters, give them separate member lists";
         if (claim.Origin == own)
             return $"{fact}, which was restored or recovered from this cluster. To use the new cluster, stop all members of this one, and "
                 + $"then empty their data directories. Otherwise, stop {names}";
         return $"{fact}, but this member belongs to cluster {ClusterIds.Format(own)}. Check --members and --data. "
-            + "If they are correct, choose the cluster to keep, and start the members of the other one with empty data directories";
+            + "If an address has passed to the other cluster, remove it from this one. "
+            + "Otherwise, choose the cluster to keep, and start the members of the other one with empty data directories";
     }
 }

@@ -5,123 +5,166 @@ using Quorate.Transport;
 namespace Quorate.Runtime.Membership;
 
 /// <summary>What a member has itself seen of other clusters. It reports this to its peers.</summary>
-internal enum ConflictLevel : byte
+[Flags]
+internal enum ConflictFindings : byte
 {
-    None,
+    None = 0,
 
     /// <summary>Another cluster answers.</summary>
-    Answers,
+    Answers = 1,
 
-    /// <summary>Another cluster answers, and this one must not serve.</summary>
-    Yields,
+    /// <summary>That cluster is a rival: it may have the same clients.</summary>
+    HasRival = 2,
+
+    /// <summary>This cluster must not serve beside its rival.</summary>
+    Yields = 4,
+
+    /// <summary>The member has yielded, and locks of the rival may still be valid.</summary>
+    AwaitsLocks = 8,
 }
 
 /// <summary>
 /// Detects that two clusters answer in one member list, where both could grant the same lock, and decides whether this one may serve
 /// (storage.md §6.6).
 /// </summary>
-internal sealed class OtherClusters(Member member, ClusterBootstrap bootstrap, SessionMember? root, Instant started)
+/// <param name="root">The member's root partition, or <see langword="null"/> in a register group, which has no locks.</param>
+/// <param name="wasFormed">Whether the data directory belonged to a cluster before this start.</param>
+internal sealed class OtherClusters(Member member, ClusterBootstrap bootstrap, SessionMember? root, bool wasFormed)
 {
-    // The values of ServingVeto.WaitingFor.
+    // The values of WaitingFor.
     public const string FirstAnswers = "the first answers of the listed members";
     public const string Shutdown = "the members of the other cluster to stop";
     public const string Locks = "the locks of the other cluster to time out";
+    public const string Restart = "a restart with the correct data directory and member list";
 
-    /// <summary>How long an answer counts. It spans a redial, and a dial at another address of the member that times out.</summary>
-    public const long AnswerMicros = 2 * LinkLimits.DialMicros;
-
-    private readonly List<Answer> _answers = [];
-    private readonly SortedList<byte, ConflictLevel> _reports = [];
-    private long _asksUntil = started.Micros + LinkLimits.DialMicros;
+    private readonly ClusterAnswers _answers = new();
+    private readonly SwappedDirectoryDetector _swap = new(member);
+    private readonly SortedList<byte, ConflictFindings> _reports = [];
+    private ConflictFindings _own;
+    private ConflictFindings _reported;
+    private long _begunAt = Instant.Never;
     private long _locksExpireAt;
     private bool _hasChanged;
-    private bool _mustYield;
-
-    private readonly record struct Answer(ReplicaId Dialed, string Address, ClusterClaim Claim, long Until);
+    private bool _hasServed;
+    private bool _isAsking = true;
 
     /// <summary>Gets the conflict and its remedy, or an empty string if no other cluster answers.</summary>
     public string Conflict { get; private set; } = "";
 
-    public ConflictLevel Level { get; private set; }
+    /// <summary>Gets what the member waits for before it serves, or <see langword="null"/> if it may serve.</summary>
+    public string? WaitingFor { get; private set; }
+
+    public ConflictFindings Findings => _locksExpireAt == 0 ? _own : _own | ConflictFindings.AwaitsLocks;
 
     /// <summary>Gets a value indicating whether a cluster answers that was restored or recovered from this one.</summary>
-    public bool HasSuccessor => _answers.Exists(a => a.Claim.Origin == member.ClusterId);
+    public bool HasSuccessor => _answers.Claims.Any(c => c.Origin == member.ClusterId);
 
     public long NextWake { get; private set; } = Instant.Never;
 
     private ClusterOrigin? Origin => bootstrap.Formed?.Origin;
+
+    /// <summary>Gets a value indicating whether the member has served since its start.</summary>
+    private bool HasServed => _hasServed || member.Serving;
+
+    /// <summary>Gets a value indicating whether a claim can stop this member. A keyed group trusts no single member.</summary>
+    private bool TrustsClaims => member.Options.Group is null;
 
     /// <summary>Gets a value indicating whether at most half of the members in this member's list have joined its cluster.</summary>
     private bool IsMinority =>
         2 * member.KnownConfiguration.Members.Count(static m => m.Directory != 0)
         <= Math.Max(member.KnownConfiguration.Members.Length, member.Options.Members.Count);
 
-    /// <summary>Gets a value indicating whether a claim can stop this member. A keyed group trusts no single member.</summary>
-    private bool MayYield => member.Options.Group is null && (Origin is not null || IsMinority);
+    private bool MayYield => TrustsClaims && (Origin is not null || IsMinority);
+
+    /// <summary>Gets a value indicating whether the cluster has never had another member, so that its list cannot be outdated.</summary>
+    private bool HasAlwaysBeenAlone => root is not null && member.Host!.Recorded is { Index: 0, Configuration.Members.Length: 1 };
+
+    /// <summary>Gets the end of the wait for first answers. It is later if a cluster answers, which may still dial back.</summary>
+    private long AsksUntil => _begunAt + (_answers.IsEmpty ? LinkLimits.DialMicros : ClusterAnswers.AnswerMicros);
+
+    private long LockMicros =>
+        member.Options.Sessions.MaxTimeoutMillis * Instant.MicrosPerMilli + 2 * member.Options.Sessions.ServeWithoutLeaderMicros;
 
     /// <inheritdoc cref="IMeshHandler.Describe"/>
     public ClusterClaim Describe(ClusterClaim claim) =>
-        claim with
-        {
-            Origin = Origin?.Cluster ?? 0,
-            HasQuorum = member.Host is not null && VoterReachability.HasQuorum(member),
-        };
+        member.Host is null
+            ? claim
+            : claim with
+            {
+                Origin = Origin?.Cluster ?? 0,
+                HasQuorum = VoterReachability.HasQuorum(member),
+                Defers = TrustsClaims && IsMinority && !HasServed,
+            };
 
-    /// <summary>Records an answer. A caller counts only if it is of the origin: any cluster can list this address by mistake.</summary>
+    /// <summary>Records an answer. Any cluster can dial this address by mistake, so only calls of known clusters count.</summary>
     public void OnAnswer(ReplicaId dialed, string address, ClusterClaim claim)
     {
-        if (dialed.IsNone && claim.Cluster != Origin?.Cluster)
+        bool isOfOrigin = claim.Cluster == Origin?.Cluster;
+        _hasChanged |= !isOfOrigin && _swap.OnAnswer(dialed.IsNone, address, claim);
+        if (dialed.IsNone && !isOfOrigin && !_answers.IsListed(claim.Cluster))
             return;
-        _answers.RemoveAll(a => a.Dialed == dialed && (!dialed.IsNone || a.Claim.Member == claim.Member));
-        _answers.Add(new Answer(dialed, address, claim, member.Now.Micros + AnswerMicros));
+        _answers.Add(dialed, address, claim, member.Now);
         _hasChanged = true;
     }
 
     /// <summary>Records what a member of this cluster has seen, because the other cluster may reach only some members.</summary>
-    public void OnReport(ReplicaId peer, ConflictLevel level)
+    public void OnReport(ReplicaId peer, ConflictFindings findings)
     {
-        Mutants.Swap(Mutant.ConflictNotShared, ref level, ConflictLevel.None);
-        _hasChanged |= _reports.GetValueOrDefault(peer.Value) != level;
-        if (level == ConflictLevel.None)
+        Mutants.Swap(Mutant.ConflictNotShared, ref findings, ConflictFindings.None);
+        _hasChanged |= _reports.GetValueOrDefault(peer.Value) != findings;
+        if (findings == ConflictFindings.None)
             _reports.Remove(peer.Value);
         else
-            _reports[peer.Value] = level;
+            _reports[peer.Value] = findings;
     }
 
-    public void OnLinkUp(ReplicaId peer) => _hasChanged |= _answers.RemoveAll(a => a.Dialed == peer) > 0;
+    public void OnLinkUp(ReplicaId peer) => _hasChanged |= _answers.Forget(peer);
 
     /// <summary>Runs before the partitions decide whether they serve.</summary>
     public void Poll(Instant now)
     {
-        if (_hasChanged || Conflict.Length > 0 || _asksUntil != 0 || _locksExpireAt != 0)
-            Update(now.Micros);
+        if (_begunAt == Instant.Never)
+            Begin(now);
+        _hasServed = HasServed;
+        bool isWaiting = _isAsking || WaitingFor is not null || member.Store.Identity.AwaitsOtherLocks;
+        if (_hasChanged || isWaiting || Conflict.Length > 0 || _reports.Count > 0)
+            Update(now);
     }
 
-    private void Update(long now)
+    private void Begin(Instant now)
     {
-        foreach (byte gone in _reports.Keys.Where(id => member.Mesh.ClusterOf(new ReplicaId(id)) != member.ClusterId).ToArray())
-            OnReport(new ReplicaId(gone), ConflictLevel.None);
-        if (_answers.RemoveAll(a => now >= a.Until) > 0 || _hasChanged)
+        _begunAt = now.Micros;
+        bool resumesWait = member.Store.Identity.AwaitsOtherLocks;
+        Mutants.Swap(Mutant.LockWaitForgottenAtRestart, ref resumesWait, false);
+        if (resumesWait)
+            _locksExpireAt = now.Micros + LockMicros;
+        if (wasFormed && TrustsClaims)
+            _swap.Begin();
+    }
+
+    private void Update(Instant now)
+    {
+        for (int i = _reports.Count - 1; i >= 0; i--)
+        {
+            var peer = new ReplicaId(_reports.Keys[i]);
+            if (member.Mesh.ClusterOf(peer) != member.ClusterId)
+                OnReport(peer, ConflictFindings.None);
+        }
+        if (_answers.Expire(now) || _hasChanged)
             Evaluate();
-        if (now >= _asksUntil || !MayYield || HasAskedAll())
-            _asksUntil = 0;
-        if (now >= _locksExpireAt)
+        _isAsking = _isAsking && now.Micros < AsksUntil && (MayYield || _swap.HasMoved) && !HasAskedAll();
+        if (now.Micros >= _locksExpireAt)
             _locksExpireAt = 0;
-        if (root is not null)
-            Enforce(now, root.Partition.Sessions);
-        NextWake = _answers
-            .Select(static a => a.Until)
-            .Append(_asksUntil)
-            .Append(_locksExpireAt)
-            .Where(at => at > now)
-            .DefaultIfEmpty(Instant.Never)
-            .Min();
+        Enforce(now);
+        NextWake = Math.Min(_answers.NextExpiry, _isAsking ? AsksUntil : Instant.Never);
+        if (_locksExpireAt != 0)
+            NextWake = Math.Min(NextWake, _locksExpireAt);
     }
 
     private bool HasAskedAll()
     {
         var listed = member.KnownConfiguration.Members.Select(static m => m.Id).Concat(member.Options.Members.Select(static m => m.Id));
-        bool hasAsked = listed.All(member.Mesh.HasDialed);
+        bool hasAsked = listed.All(member.Mesh.HasDialed) && (_answers.IsEmpty || !IsMinority);
         Mutants.Swap(Mutant.NewClusterServesUnasked, ref hasAsked, true);
         return hasAsked;
     }
@@ -129,23 +172,12 @@ internal sealed class OtherClusters(Member member, ClusterBootstrap bootstrap, S
     private void Evaluate()
     {
         _hasChanged = false;
-        bool yieldsToList = IsMinority && _answers.Exists(static a => a.Claim.HasQuorum);
-        bool yieldsToOrigin = HasOriginQuorum();
-        Mutants.Swap(Mutant.MinorityOfListServes, ref yieldsToList, false);
-        Mutants.Swap(Mutant.NewClusterIgnoresOldQuorum, ref yieldsToOrigin, false);
-        Mutants.Swap(Mutant.NewClusterYieldsToOneMember, ref yieldsToOrigin, _answers.Count > 0);
-        Level =
-            MayYield && (yieldsToList || yieldsToOrigin) ? ConflictLevel.Yields
-            : _answers.Count > 0 ? ConflictLevel.Answers
-            : ConflictLevel.None;
-        _mustYield = Level == ConflictLevel.Yields || (MayYield && _reports.ContainsValue(ConflictLevel.Yields));
-        string conflict = ClusterConflictText.Of(
-            member.ClusterId,
-            Origin?.Cluster ?? 0,
-            _answers.OrderBy(static a => a.Dialed.IsNone).Select(static a => (a.Claim, a.Address))
-        );
-        if (conflict.Length == 0 && _reports.Count > 0)
-            conflict = ClusterConflictText.SeenBy(new ReplicaId(_reports.Keys[0]));
+        ClusterClaim[] rivals = [.. _answers.Claims.Where(IsRival)];
+        _own = _answers.IsEmpty && _swap.Owner == 0 ? ConflictFindings.None : ConflictFindings.Answers;
+        if (rivals.Length > 0)
+            _own |= MustYield(rivals) ? ConflictFindings.HasRival | ConflictFindings.Yields : ConflictFindings.HasRival;
+        _reported = TrustsClaims ? _reports.Values.Aggregate(ConflictFindings.None, static (all, one) => all | one) : default;
+        string conflict = DescribeConflict();
         if (conflict == Conflict)
             return;
         Conflict = conflict;
@@ -155,39 +187,78 @@ internal sealed class OtherClusters(Member member, ClusterBootstrap bootstrap, S
             member.Notes.Log(LogEvent.ClusterConflict, 1, "no member of another cluster answers any more");
     }
 
+    private string DescribeConflict()
+    {
+        if (_swap.Owner != 0)
+            return ClusterConflictText.WrongDirectory(member.ClusterId, _swap.Owner);
+        if (!_answers.IsEmpty)
+            return ClusterConflictText.Of(member.ClusterId, Origin?.Cluster ?? 0, _answers.All);
+        byte witness = _reports.FirstOrDefault(static report => report.Value.HasFlag(ConflictFindings.Answers)).Key;
+        return witness == 0 ? "" : ClusterConflictText.SeenBy(new ReplicaId(witness));
+    }
+
+    /// <summary>Determines whether a cluster may have the same clients as this one. Any other has merely taken over an address.</summary>
+    private bool IsRival(ClusterClaim claim)
+    {
+        bool isRelated = Origin is { } origin && (claim.Cluster == origin.Cluster || claim.Origin == origin.Cluster);
+        bool isRival = isRelated || claim.ListsCaller || _answers.Calls(claim.Cluster) || (!HasServed && HasAlwaysBeenAlone);
+        Mutants.Swap(Mutant.AnyClusterIsARival, ref isRival, true);
+        return isRival;
+    }
+
+    private bool MustYield(ClusterClaim[] rivals)
+    {
+        bool wasFirst = HasServed;
+        Mutants.Swap(Mutant.ServingClusterYieldsToNewcomer, ref wasFirst, false);
+        bool yieldsToList = IsMinority && Array.Exists(rivals, c => c.HasQuorum && !(wasFirst && c.Defers));
+        bool yieldsToOrigin = HasOriginQuorum();
+        Mutants.Swap(Mutant.MinorityOfListServes, ref yieldsToList, false);
+        Mutants.Swap(Mutant.NewClusterIgnoresOldQuorum, ref yieldsToOrigin, false);
+        Mutants.Swap(Mutant.NewClusterYieldsToOneMember, ref yieldsToOrigin, true);
+        return MayYield && (yieldsToList || yieldsToOrigin);
+    }
+
     /// <summary>Older releases make no claim about their quorum, so the voters that answer are counted too.</summary>
     private bool HasOriginQuorum()
     {
         if (Origin is not { } origin)
             return false;
-        var claims = _answers.ConvertAll(static a => a.Claim).FindAll(c => c.Cluster == origin.Cluster);
-        return claims.Exists(static c => c.HasQuorum) || origin.IsMajority(claims.Select(static c => c.Member));
+        ClusterClaim[] claims = [.. _answers.Claims.Where(c => c.Cluster == origin.Cluster)];
+        return Array.Exists(claims, static c => c.HasQuorum) || origin.IsMajority(claims.Select(static c => c.Member));
     }
 
-    private void Enforce(long now, SessionHost sessions)
+    private void Enforce(Instant now)
     {
-        bool isHeldBack = sessions.Table.HoldBack is not null;
-        bool restarts = isHeldBack && Conflict.Length > 0;
-        Mutants.Swap(Mutant.NewClusterIgnoresOldMembers, ref restarts, false);
-        bool yields = _mustYield && !isHeldBack;
-        var options = member.Options.Sessions;
-        if (yields)
-            _locksExpireAt = now + options.MaxTimeoutMillis * Instant.MicrosPerMilli + 2 * options.ServeWithoutLeaderMicros;
+        var findings = _own | _reported;
+        bool isHeldBack = root?.Partition.Sessions.Table.HoldBack is not null;
+        bool restartsHoldBack = isHeldBack && findings.HasFlag(ConflictFindings.HasRival);
+        Mutants.Swap(Mutant.NewClusterIgnoresOldMembers, ref restartsHoldBack, false);
+        bool yields = !isHeldBack && findings.HasFlag(ConflictFindings.Yields) && MayYield;
+        if (yields && root is not null)
+            _locksExpireAt = now.Micros + LockMicros;
         Mutants.Swap(Mutant.OtherClustersLocksNotAwaited, ref _locksExpireAt, 0);
-        string? awaited =
-            yields ? Shutdown
-            : _locksExpireAt != 0 ? Locks
-            : _asksUntil != 0 ? FirstAnswers
+        member.Store.IdentityWriter.SaveLockWait(_locksExpireAt != 0);
+        bool joinsWait = !HasServed && _reported.HasFlag(ConflictFindings.AwaitsLocks);
+        Mutants.Swap(Mutant.JoinerSkipsLockWait, ref joinsWait, false);
+        string? before = WaitingFor;
+        WaitingFor =
+            _swap.Owner != 0 ? Restart
+            : yields ? Shutdown
+            : _locksExpireAt != 0 || joinsWait ? Locks
+            : _isAsking ? FirstAnswers
             : null;
-        bool hasChanged = awaited != sessions.Veto.WaitingFor;
-        sessions.Veto.WaitingFor = awaited;
-        if (!restarts && !hasChanged)
-            return;
-        foreach (var partition in (root!.Groups?.All ?? []).Prepend(root.Partition))
+        if (root is not null && (restartsHoldBack || WaitingFor != before))
+            NotifyPartitions(root, restartsHoldBack, hasNewVeto: WaitingFor != before);
+    }
+
+    private void NotifyPartitions(SessionMember owner, bool restartsHoldBack, bool hasNewVeto)
+    {
+        owner.Partition.Sessions.Veto.WaitingFor = WaitingFor;
+        foreach (var partition in (owner.Groups?.All ?? []).Prepend(owner.Partition))
         {
-            if (restarts)
+            if (restartsHoldBack)
                 partition.Sessions.RestartHoldBack();
-            if (hasChanged)
+            if (hasNewVeto)
                 partition.Sessions.HasNewRequests = true; // gives it a turn
         }
     }

@@ -38,6 +38,9 @@ public sealed class RegisterMember : IMemberKind
     /// <summary>Gets the number of stored registers, not counting the one that holds the group's configuration.</summary>
     internal int Count => Group is { } group ? group.Registers.Count - (group.Registers.ContainsKey(Epoch.Key) ? 1 : 0) : 0;
 
+    /// <summary>Gets a value indicating whether another cluster keeps this member from serving, or may do so (storage.md §6.6).</summary>
+    internal bool IsWithheld => _member!.ConflictWait is not null;
+
     private ReplicaId Self => _member!.Options.Self;
 
     /// <summary>Gets what to do if so many voters came back without their records that no majority is left, or an empty string.</summary>
@@ -61,7 +64,7 @@ public sealed class RegisterMember : IMemberKind
     {
         get
         {
-            if (Group is not { InactiveReason: null })
+            if (Group is not { InactiveReason: null } || IsWithheld)
                 return false;
             int voters = 0;
             int here = 0;

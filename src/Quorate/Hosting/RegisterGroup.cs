@@ -34,7 +34,7 @@ public sealed class RegisterGroup(QuorateOptions options, ILogger logger)
         var (answered, answer) = await QueryAsync<(AnswerKind Kind, RegisterResult? Result)>(
                 (member, answer) =>
                 {
-                    if (member.Group is not { } group)
+                    if (member.Group is not { } group || member.IsWithheld)
                         answer((AnswerKind.Busy, null));
                     else if (group.InactiveReason is { } aside)
                         throw new QuorateException($"this member is not part of the group, so ask another member: {aside}");

@@ -33,15 +33,7 @@ public sealed class OperatorMistakeTests
     {
         await using var cluster = new EmbeddedCluster { Configure = static options => options.Protocol = "caspaxos" };
         string list = EmbeddedCluster.MemberList(1, 2);
-        Shell.RegisterGroup Start(string data, int id)
-        {
-            var group = new Shell.RegisterGroup(
-                cluster.Options(data, id, list),
-                new Microsoft.Extensions.Logging.Testing.FakeLogger(cluster.Log)
-            );
-            group.Start();
-            return group;
-        }
+        Shell.RegisterGroup Start(string data, int id) => StartRegisters(cluster, data, id, list);
         await using var first = Start("1", 1);
         await using (var second = Start("2", 2))
             await cluster.WaitUntilAsync(() => first.IsServing && second.IsServing);
@@ -49,6 +41,26 @@ public sealed class OperatorMistakeTests
         await using var emptied = Start("empty", 2);
 
         await cluster.WaitUntilAsync(async () => (await first.StatusAsync()).Summary.StartsWith("the quorum is permanently lost"));
+    }
+
+    [Fact]
+    public async Task Of_two_register_members_that_ran_alone_only_the_first_serves_with_one_list()
+    {
+        await using var cluster = new EmbeddedCluster { Configure = static options => options.Protocol = "caspaxos" };
+        string list = EmbeddedCluster.MemberList(1, 2);
+        foreach (int id in new[] { 1, 2 })
+        {
+            await using var alone = StartRegisters(cluster, $"{id}", id, list.Split(',')[id - 1]);
+            await cluster.WaitUntilAsync(() => alone.IsServing);
+        }
+        await using var first = StartRegisters(cluster, "1", 1, list);
+        await cluster.WaitUntilAsync(() => first.IsServing);
+
+        await using var second = StartRegisters(cluster, "2", 2, list);
+
+        await cluster.WaitUntilAsync(async () => await second.StatusAsync() is { UptimeSeconds: > 5, ClusterConflict.Length: > 0 });
+        Assert.False(second.Serving.IsCompleted);
+        Assert.True(first.IsServing);
     }
 
     [Fact]
@@ -93,5 +105,15 @@ public sealed class OperatorMistakeTests
 
         Assert.True(flushed.IsCompleted);
         Assert.Equal(Hosting.EventLogQueue.Capacity - 1, logger.Collector.Count);
+    }
+
+    private static Shell.RegisterGroup StartRegisters(EmbeddedCluster cluster, string data, int id, string list)
+    {
+        var group = new Shell.RegisterGroup(
+            cluster.Options(data, id, list),
+            new Microsoft.Extensions.Logging.Testing.FakeLogger(cluster.Log)
+        );
+        group.Start();
+        return group;
     }
 }

@@ -31,6 +31,13 @@ public class MutantTests
         [Mutant.ConflictNotShared] = LaterOldMembers,
         [Mutant.NewClusterServesUnasked] = () => new TwoClustersTests().A_restarted_member_asks_its_list_before_it_serves(),
         [Mutant.MinorityOfListServes] = () => new TwoClustersTests().Members_that_each_ran_alone_stop_when_they_are_given_one_list(),
+        [Mutant.LockWaitForgottenAtRestart] = () => new TwoClustersTests().The_wait_for_locks_includes_members_that_join_or_restart(true),
+        [Mutant.JoinerSkipsLockWait] = () => new TwoClustersTests().The_wait_for_locks_includes_members_that_join_or_restart(false),
+        [Mutant.AnyClusterIsARival] = () => new TwoClustersTests().A_cluster_that_has_shrunk_serves_although_its_old_addresses_are_reused(),
+        [Mutant.ServingClusterYieldsToNewcomer] = () =>
+            new TwoClustersTests().A_serving_member_keeps_serving_when_a_member_with_other_data_is_added(),
+        [Mutant.SwappedDirectoryServes] = () =>
+            new TwoClustersTests().Members_whose_directories_were_swapped_between_clusters_do_not_serve(),
         [Mutant.OldClusterAdmitsEmptyMembers] = () =>
             new TwoClustersTests().An_emptied_member_joins_the_new_cluster_although_an_old_member_answers_first(),
         [Mutant.LinksOutliveJoining] = () => new TwoClustersTests().A_member_that_joins_one_cluster_keeps_no_link_to_the_other(),

@@ -24,7 +24,7 @@ internal sealed class OperatedCluster : IMemberWorld
     public const long LockMicros = SimMember.LongestTimeoutMillis * Instant.MicrosPerMilli;
 
     private readonly List<SimMember> _members = [];
-    private readonly Dictionary<SimMember, int[]> _lists = [];
+    private readonly Dictionary<SimMember, SimMember[]> _lists = [];
     private readonly Dictionary<(ulong Cluster, int Partition), long> _applied = [];
     private readonly Dictionary<SimMember, Dictionary<(ulong, int), long>> _appliedAtStart = [];
     private Prng _seeds;
@@ -70,18 +70,22 @@ internal sealed class OperatedCluster : IMemberWorld
         m.Alive && (m.Member.Serving || m.Member.Groups?.All.Any(static p => p.Sessions.Serving) == true);
 
     public IReadOnlyList<(ReplicaId Id, string Address)> ListedFor(SimMember member) =>
-        [
-            .. (_lists.GetValueOrDefault(member) ?? [.. _members.Select(static m => m.Number)]).Select(id =>
-                (new ReplicaId((byte)id), this[id].PeerAddress)
-            ),
-        ];
+        [.. (_lists.GetValueOrDefault(member) ?? [.. _members]).Select(static m => (new ReplicaId((byte)m.Number), m.PeerAddress))];
 
     /// <summary>Sets the ids in a member's list at its next start. Without ids, it lists all members.</summary>
-    public void List(int member, params int[] ids)
+    public void List(int member, params int[] ids) => _lists[this[member]] = [.. Chosen(ids)];
+
+    /// <summary>Starts a second cluster with the same ids on further machines, and runs until it is ready.</summary>
+    public SimMember[] StartNeighbor()
     {
-        _lists.Remove(this[member]);
-        if (ids.Length > 0)
-            _lists.Add(this[member], ids);
+        SimMember[] others = [.. _members.Select(m => AddTwin(m.Number, new SimDisk(_seeds.Next())))];
+        foreach (var member in others)
+        {
+            _lists[member] = others;
+            member.Start();
+        }
+        Until(() => others.All(MaintenanceSimulation.IsReady), "the second cluster is ready");
+        return others;
     }
 
     /// <summary>Starts these members, or all.</summary>

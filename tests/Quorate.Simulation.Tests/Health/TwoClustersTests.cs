@@ -41,12 +41,12 @@ public class TwoClustersTests
             cluster.Separate(old, cluster[5 - old.Number]); // only member 1 sees both
 
         elsewhere[0].Start();
-        cluster.Keep(() => cluster[1].Member.Serving, "OldMinorityStopsNothing", 2 * OtherClusters.AnswerMicros);
+        cluster.Keep(() => cluster[1].Member.Serving, "OldMinorityStopsNothing", 2 * ClusterAnswers.AnswerMicros);
         Assert.StartsWith("two clusters answer in one member list: member 2 ", cluster[1].Member.ClusterConflict);
 
         elsewhere[1].Start();
         cluster.Until(() => !cluster.Members.Any(Serves), "the new cluster stops serving", 1_000_000);
-        cluster.Keep(() => !cluster.Members.Any(Serves), OneCluster, OtherClusters.AnswerMicros);
+        cluster.Keep(() => !cluster.Members.Any(Serves), OneCluster, ClusterAnswers.AnswerMicros);
         foreach (var old in elsewhere)
             old.Kill();
 
@@ -61,13 +61,167 @@ public class TwoClustersTests
         cluster.Wipe(2);
         cluster.StartReady(1, 2);
         cluster.Start(3, 4);
-        cluster.Keep(() => cluster[1].Member.Serving, "OldMinorityStopsNothing", OtherClusters.AnswerMicros);
+        cluster.Keep(() => cluster[1].Member.Serving, "OldMinorityStopsNothing", ClusterAnswers.AnswerMicros);
 
         cluster.Start(5);
 
-        cluster.Until(() => !Serves(cluster[1]) && !Serves(cluster[2]), "the new cluster stops", 1_000_000);
+        cluster.Keep(() => cluster.Members.Where(Serves).DistinctBy(static m => m.Member.ClusterId).Count() < 2, OneCluster, 2_000_000);
+        Assert.False(Serves(cluster[1]) || Serves(cluster[2]));
         Assert.Contains("from which this cluster was restored or recovered", cluster[2].Member.ClusterConflict);
         cluster.Until(() => cluster[3].Member.Serving, "the old cluster serves");
+    }
+
+    [Theory, InlineData(false), InlineData(true)]
+    public void The_wait_for_locks_includes_members_that_join_or_restart(bool restarts)
+    {
+        var cluster = Recovered(3, "zab");
+        cluster.StartReady(1);
+        cluster.StartReady(2, 3);
+        cluster.Kill(2, 3);
+        cluster.Wipe(2, 3);
+        cluster.Run(ClusterAnswers.AnswerMicros + 1_000_000);
+        if (restarts)
+            cluster.Kill(1);
+
+        cluster.Start(restarts ? [1, 2, 3] : [2, 3]);
+
+        cluster.Keep(() => !cluster.Members.Any(Serves), OneCluster, LockMicros - ClusterAnswers.AnswerMicros - 1_000_000);
+        cluster.Until(() => cluster.Members.All(MaintenanceSimulation.IsHealthy), "the new cluster serves again");
+        cluster.Run(1_000_000);
+        cluster.Kill();
+        cluster.Start();
+        cluster.Until(() => cluster.Members.All(Serves), "it serves without another wait", LockMicros / 4);
+    }
+
+    [Fact]
+    public void A_cluster_that_has_shrunk_serves_although_its_old_addresses_are_reused()
+    {
+        var cluster = new OperatedCluster(2);
+        cluster.List(1, 1);
+        cluster.StartReady(1);
+        cluster.Change(MembershipChange.Add, 2);
+        cluster.StartReady(2);
+        cluster.Change(MembershipChange.Remove, 2);
+        cluster.Kill();
+        cluster.List(1);
+        cluster.StartReady(1);
+        cluster.Wipe(2);
+        cluster.List(2, 2);
+
+        cluster.StartReady(2);
+
+        cluster.Keep(() => cluster.Members.All(Serves), "StrangerStopsNothing", ClusterAnswers.AnswerMicros);
+        Assert.Contains("If an address has passed to the other cluster", cluster[1].Member.ClusterConflict);
+        cluster.Kill(1);
+        cluster.Start(1);
+        cluster.Until(() => Serves(cluster[1]), "it serves after a restart", ClusterAnswers.AnswerMicros + 1_000_000);
+        cluster.Keep(() => cluster.Members.All(Serves), "StrangerStopsNothing", ClusterAnswers.AnswerMicros);
+    }
+
+    [Fact]
+    public void A_recovered_member_serves_although_another_cluster_has_taken_over_the_lost_addresses()
+    {
+        var cluster = Recovered(3, "zab");
+        cluster.Wipe(2, 3);
+        cluster.List(2, 2, 3);
+        cluster.List(3, 2, 3);
+
+        cluster.StartReady();
+
+        cluster.Keep(() => cluster.Members.All(Serves), "StrangerStopsNothing", ClusterAnswers.AnswerMicros);
+    }
+
+    [Fact]
+    public void A_serving_member_keeps_serving_when_a_member_with_other_data_is_added()
+    {
+        var cluster = new OperatedCluster(2);
+        cluster.List(1, 1);
+        cluster.List(2, 2);
+        cluster.StartReady();
+        cluster.Kill(2);
+        cluster.List(2);
+        cluster.Change(MembershipChange.Add, 2);
+
+        cluster.Start(2);
+
+        cluster.Keep(() => Serves(cluster[1]) && !Serves(cluster[2]), "NewcomerStopsNothing", 2 * ClusterAnswers.AnswerMicros);
+        Assert.All(cluster.Members, static m => Assert.NotEqual("", m.Member.ClusterConflict));
+    }
+
+    [Fact]
+    public void Two_members_that_began_to_serve_without_contact_both_stop_when_they_meet()
+    {
+        var cluster = new OperatedCluster(2);
+        cluster.List(1, 1);
+        cluster.List(2, 2);
+        cluster.StartReady();
+        cluster.Kill();
+        cluster.List(1);
+        cluster.List(2);
+        cluster.Separate(cluster[1], cluster[2]);
+        cluster.StartReady();
+
+        cluster.Fabric.Heal();
+
+        cluster.Until(() => !cluster.Members.Any(Serves), "both stop", ClusterAnswers.AnswerMicros);
+        cluster.Keep(() => !cluster.Members.Any(Serves), OneCluster, 2 * LockMicros);
+    }
+
+    [Fact]
+    public void A_member_that_ran_alone_does_not_serve_with_the_list_of_a_cluster_that_has_not_added_it()
+    {
+        var cluster = new OperatedCluster(3);
+        cluster.List(1, 1);
+        cluster.List(2, 2, 3);
+        cluster.List(3, 2, 3);
+        cluster.StartReady();
+        cluster.Kill(1);
+        cluster.List(1);
+
+        cluster.Start(1);
+
+        cluster.Keep(() => !Serves(cluster[1]) && Serves(cluster[2]), OneCluster, 2 * ClusterAnswers.AnswerMicros);
+        Assert.Equal("", cluster[2].Member.ClusterConflict);
+    }
+
+    [Fact]
+    public void Members_whose_directories_were_swapped_between_clusters_do_not_serve()
+    {
+        var cluster = new OperatedCluster(3);
+        cluster.StartReady();
+        var neighbor = cluster.StartNeighbor();
+        SimMember[] swapped = [cluster[3], neighbor[2]];
+        SimMember[] intact = [cluster[1], cluster[2], neighbor[0], neighbor[1]];
+        void Swap()
+        {
+            Array.ForEach(swapped, static m => m.Kill());
+            cluster.Until(() => intact.Count(static m => m.Member.Sessions.Leading) == 2 && intact.All(Serves), "the others serve");
+            (swapped[0].Disk, swapped[1].Disk) = (swapped[1].Disk, swapped[0].Disk);
+            Array.ForEach(swapped, static m => m.Start());
+        }
+
+        Swap();
+
+        cluster.Keep(() => !swapped.Any(Serves) && intact.All(Serves), OneCluster, 2 * ClusterAnswers.AnswerMicros);
+        Assert.All(swapped, static m => Assert.Contains("with the correct --data and --members", m.Member.ClusterConflict));
+        Swap();
+        cluster.Until(() => swapped.Concat(intact).All(MaintenanceSimulation.IsHealthy), "both clusters are complete", LockMicros / 2);
+    }
+
+    [Fact]
+    public void A_swapped_directory_is_also_detected_if_the_listed_members_start_later()
+    {
+        var cluster = new OperatedCluster(3);
+        cluster.StartReady();
+        var neighbor = cluster.StartNeighbor();
+        cluster.Kill();
+        neighbor[2].Kill();
+        (cluster[3].Disk, neighbor[2].Disk) = (neighbor[2].Disk, cluster[3].Disk);
+        cluster.StartReady(3);
+
+        cluster.Start(1, 2);
+
+        cluster.Until(() => cluster[3].Member.ConflictWait == OtherClusters.Restart && !Serves(cluster[3]), "the member stops", 1_000_000);
     }
 
     [Fact]
@@ -94,7 +248,7 @@ public class TwoClustersTests
 
         cluster.Start(1);
 
-        cluster.Keep(() => !Serves(cluster[1]), OneCluster, 2 * OtherClusters.AnswerMicros);
+        cluster.Keep(() => !Serves(cluster[1]), OneCluster, 2 * ClusterAnswers.AnswerMicros);
     }
 
     [Fact]
@@ -122,7 +276,7 @@ public class TwoClustersTests
 
         cluster.Start();
 
-        cluster.Keep(() => !cluster.Members.Any(Serves), OneCluster, 2 * OtherClusters.AnswerMicros);
+        cluster.Keep(() => !cluster.Members.Any(Serves), OneCluster, 2 * ClusterAnswers.AnswerMicros);
     }
 
     [Fact]
@@ -142,7 +296,7 @@ public class TwoClustersTests
 
         cluster.Start(1);
 
-        cluster.Keep(() => !Serves(cluster[1]) && Serves(cluster[2]), OneCluster, 2 * OtherClusters.AnswerMicros);
+        cluster.Keep(() => !Serves(cluster[1]) && Serves(cluster[2]), OneCluster, 2 * ClusterAnswers.AnswerMicros);
         Assert.All(cluster.Members, static m => Assert.NotEqual("", m.Member.ClusterConflict));
     }
 
