@@ -148,7 +148,8 @@ internal sealed class PeerFacts(Mesh mesh, PeerFact own)
     /// <summary>Gets or sets the source of the directory facts.</summary>
     public StaleDirectoryDetector? StaleDirectories { get; set; }
 
-    public bool IsLinked(ReplicaId peer) => mesh.IsUp(peer);
+    /// <summary>Determines whether a peer is linked in both directions. Otherwise it cannot announce its facts.</summary>
+    public bool IsLinked(ReplicaId peer) => mesh.IsUpBothWays(peer);
 
     public void Announce(bool lowSpace) => Update(_own with { LowSpace = lowSpace });
 

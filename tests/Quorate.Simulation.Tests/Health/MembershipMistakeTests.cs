@@ -106,6 +106,24 @@ public class MembershipMistakeTests
     }
 
     [Fact]
+    public void A_member_behind_a_broken_link_is_not_taken_for_an_older_release()
+    {
+        var cluster = new OperatedCluster(3);
+        cluster.StartReady();
+        cluster.Write();
+
+        foreach (var (from, to) in new[] { (1, 2), (2, 1), (1, 3), (3, 1), (2, 3), (3, 2) })
+        {
+            cluster.Fabric.Block(cluster[from].Network.Number, cluster[to].Network.Number);
+            cluster.Run(10_000_000);
+            cluster.Fabric.Heal();
+            cluster.Run(2_300_000);
+        }
+
+        Assert.DoesNotContain(cluster.LogLines, static line => line.Contains("older release"));
+    }
+
+    [Fact]
     public void A_member_is_safe_to_stop_if_some_quorum_of_the_others_is_connected()
     {
         var cluster = new OperatedCluster(5);
