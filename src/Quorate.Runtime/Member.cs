@@ -172,7 +172,7 @@ internal sealed partial class Member : IBootstrapStore, IDisposable
         _bootstrap = new ClusterBootstrap(_options, _store!.Identity.Directory, _mesh!, this, Notes, _import);
         _otherClusters = new OtherClusters(this, _bootstrap, _kind as SessionMember, _wasFormed);
         _joiners = new WaitingJoiners(this);
-        _links = new Health.PeerLinks(this, _otherClusters);
+        _links = new Health.PeerLinks(this, _otherClusters, _kind as SessionMember);
         _bootstrap.Start(stored, _wasFormed, _options.Group?.Formed);
         if (_unsaved is { } unsaved)
             throw unsaved;

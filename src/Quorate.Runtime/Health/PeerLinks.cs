@@ -1,4 +1,5 @@
 using Quorate.Runtime.Membership;
+using Quorate.Runtime.Sessions;
 using Quorate.Transport;
 
 namespace Quorate.Runtime.Health;
@@ -10,7 +11,7 @@ namespace Quorate.Runtime.Health;
 /// UInt64 the cluster, or 0; Sized the ids of the linked members; Bool whether it has a proof (sessions.md §6.2); Byte ConflictFindings
 /// </code>
 /// </summary>
-internal sealed class PeerLinks(Member member, OtherClusters otherClusters)
+internal sealed class PeerLinks(Member member, OtherClusters otherClusters, SessionMember? root)
 {
     /// <summary>The minimum time between two reports in a large cluster, where many links change together.</summary>
     private const long LargeIntervalMicros = 250_000;
@@ -85,13 +86,17 @@ internal sealed class PeerLinks(Member member, OtherClusters otherClusters)
     /// <summary>Determines whether another member is reachable and may be in a quorum, because it does not report otherwise.</summary>
     public bool MayHaveQuorum(ReplicaId peer) => Mesh.IsUp(peer) && (_hasProof[peer.Value] || !SendsReports(peer));
 
-    /// <summary>Lists the pairs of reachable members that are not linked in both directions.</summary>
+    /// <summary>Determines whether two members need a link. Two learners do only if they may share a partition of a group.</summary>
+    public bool NeedLink(ReplicaId first, ReplicaId second) =>
+        root?.Groups is { Catalog.Groups.Count: > 0 } || MayVote(first) || MayVote(second);
+
+    /// <summary>Lists the pairs of reachable members that need a link, but are not linked in both directions.</summary>
     public IEnumerable<(ReplicaId First, ReplicaId Second)> BrokenPairs()
     {
         ReplicaId[] reachable = [.. member.KnownConfiguration.Members.Select(static m => m.Id).Where(id => id == Self || Mesh.IsUp(id))];
         for (int i = 0; i < reachable.Length; i++)
         for (int j = i + 1; j < reachable.Length; j++)
-            if (!AreLinked(reachable[i], reachable[j]))
+            if (!AreLinked(reachable[i], reachable[j]) && NeedLink(reachable[i], reachable[j]))
                 yield return (reachable[i], reachable[j]);
     }
 
@@ -104,6 +109,8 @@ internal sealed class PeerLinks(Member member, OtherClusters otherClusters)
 
     public static string Describe((ReplicaId First, ReplicaId Second) pair) =>
         $"members {pair.First.Value} and {pair.Second.Value} do not reach each other in both directions";
+
+    private bool MayVote(ReplicaId id) => member.KnownConfiguration.Find(id) is { Voter: true } or { Returning: true };
 
     private bool IsSettled(ReplicaId id) => member.Now.Micros - _reports[id.Value].Since >= SettleMicros;
 

@@ -82,7 +82,11 @@ internal sealed class Readiness(Member member)
         }
     }
 
-    private bool LacksLink(ReplicaId id) => id != member.Options.Self && !member.Mesh.IsUpBothWays(id) && member.Links.IsAlive(id);
+    private bool LacksLink(ReplicaId id) =>
+        id != member.Options.Self
+        && !member.Mesh.IsUpBothWays(id)
+        && member.Links.IsAlive(id)
+        && member.Links.NeedLink(member.Options.Self, id);
 
     private bool IsAwaited(Instant now, GroupRow group, GroupPartition partition)
     {

@@ -124,6 +124,36 @@ public class MembershipMistakeTests
     }
 
     [Fact]
+    public void Learners_that_do_not_reach_each_other_cause_no_wait_and_no_warning()
+    {
+        var cluster = new OperatedCluster(3);
+        cluster.List(1, 1);
+        cluster.StartReady(1);
+        cluster.Change(MembershipChange.Add, 2);
+        cluster.Change(MembershipChange.Add, 3);
+        cluster.Separate(cluster[2], cluster[3]);
+
+        cluster.Start(2, 3);
+
+        cluster.Until(() => cluster.Members.All(IsReady), "the learners are ready", Readiness.AllLinksMicros / 4);
+        cluster.Keep(() => !cluster[1].Member.MembershipWarnings().Any(), "NoNeedlessWarning", 5_000_000);
+    }
+
+    [Theory, InlineData(false), InlineData(true)]
+    public void A_dead_member_causes_no_long_wait_for_links(bool isSilent)
+    {
+        var cluster = new OperatedCluster(5);
+        cluster.StartReady();
+        foreach (var other in isSilent ? cluster.Members.SkipLast(1) : [])
+            cluster.Separate(cluster[5], other);
+        cluster.Kill(5, 1);
+
+        cluster.Start(1);
+
+        cluster.Until(() => IsReady(cluster[1]), "the member is ready", Readiness.AllLinksMicros / 4);
+    }
+
+    [Fact]
     public void A_member_is_safe_to_stop_if_some_quorum_of_the_others_is_connected()
     {
         var cluster = new OperatedCluster(5);
