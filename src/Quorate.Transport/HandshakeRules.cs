@@ -48,6 +48,24 @@ internal static class HandshakeRules
         return isDialed || (other.Sender.Directory, other.Run) == process ? null : other;
     }
 
+    /// <summary>
+    /// Determines whether a connection comes from a second process with the directory id of one that is still sending, and must not replace
+    /// it. Copies that were started equally often have the same run, and differ only in their host or their HTTP address.
+    /// </summary>
+    public static bool IsCopy(Peer peer, IncomingLink link, long now)
+    {
+        var theirs = link.RemoteHandshake;
+        if (peer.In is not { } other || other.Sender.Directory != theirs.Directory)
+            return false;
+        if (other.Run != theirs.Run)
+            return FindRival(peer, theirs, now) is not null;
+        if (now - other.LastReceivedAt >= LinkLimits.DuplicateMicros)
+            return false;
+        return other.Host == link.Host
+            ? other.RemoteHandshake.Http != theirs.Http
+            : peer.Address?.StartsWith(link.Host + ":", StringComparison.Ordinal) != true;
+    }
+
     public static string DescribeDuplicate(MeshIdentity own, ReplicaId id, bool isCopy) =>
         $"a second member {id.Value}, with {(isCopy ? "a copy of the same" : "a different")} data directory, "
         + $"is already connected to member {own.Self.Value}";

@@ -245,7 +245,7 @@ internal sealed partial class Mesh
     private bool RefuseCopy(IncomingLink link, Peer peer)
     {
         var theirs = link.RemoteHandshake;
-        bool hasRival = HandshakeRules.FindRival(peer, theirs, _now)?.Sender.Directory == theirs.Directory;
+        bool hasRival = HandshakeRules.IsCopy(peer, link, _now);
         Mutants.Swap(Mutant.CopyDisplacesOriginal, ref hasRival, false);
         if (!hasRival)
             return false;

@@ -81,6 +81,24 @@ public class MembershipMistakeTests
         Assert.Contains(cluster.LogLines, static line => line.Contains("a second member 2, with a copy of the same data directory"));
     }
 
+    [Fact]
+    public void A_copy_that_was_started_as_often_as_the_member_does_not_displace_it()
+    {
+        var cluster = new OperatedCluster(3);
+        cluster.StartReady();
+        cluster.Kill(2);
+        var twin = cluster.AddTwin(2, cluster[2].Disk.Copy(7));
+        cluster.StartReady(2);
+        cluster.Run(2_000_000);
+
+        twin.Start();
+
+        Assert.Equal(cluster[2].Member.Store.Identity.Run, twin.Member.Store.Identity.Run);
+        cluster.Keep(() => cluster.Members.All(IsReady), "OriginalKeepsServing", 10_000_000);
+        Assert.Contains(cluster.LogLines, static line => line.Contains("a second member 2, with a copy of the same data directory"));
+        Assert.DoesNotContain(cluster.LogLines, static line => line.Contains("older copy"));
+    }
+
     /// <summary>The restarted follower and the other follower cannot reach each other, as with an outdated DNS answer.</summary>
     [Theory, InlineData(true), InlineData(false)]
     public void A_missing_link_delays_readiness_for_a_bounded_time_and_makes_the_leader_unsafe_to_stop(bool heals)
