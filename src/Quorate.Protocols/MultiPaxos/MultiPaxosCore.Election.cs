@@ -94,6 +94,8 @@ internal sealed partial class MultiPaxosCore
     {
         if (S.Role == Role.Leader)
             S.ElectionDeadline = Instant.Never;
+        else if (S.Role == Role.Candidate && S.SoleVoter && S.PromisePending)
+            ArmElection(); // only its slow disk is missing, and a new ballot would wait for it again
         // The local acceptor is bound by its lease too.
         else if (IsLeased(S.Self, Ballot.None))
             S.ElectionDeadline = S.CountedNow + S.LeasedUntil - S.LastNow;

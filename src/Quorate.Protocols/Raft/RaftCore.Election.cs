@@ -72,6 +72,8 @@ internal sealed partial class RaftCore
     {
         if (S.Role == Role.Leader)
             S.ElectionDeadline = Instant.Never;
+        else if (S.Role == Role.Candidate && S.SoleVoter && S.PromisePending)
+            ArmElection(); // only its slow disk is missing, and a new term would wait for it again
         else if (MayCampaign)
             BecomePreCandidate();
         else

@@ -63,6 +63,8 @@ internal sealed partial class ZabCore
             Rules.Reached(Rule.ZabCalledUnelected);
             BecomeProspectiveLeader("it heard of nobody better");
         }
+        else if (S.Role == Role.Candidate && S.SoleVoter && S.PromisePending)
+            S.InitDeadline = S.CountedNow + _options.InitMicros; // only its slow disk is missing, and a new epoch would wait for it again
         else
             StartLooking("nobody was elected in time");
     }

@@ -54,6 +54,17 @@ public class ReplayTests
         Assert.True(member.Member.Groups!.Find(partition)!.Sessions.Serving);
     }
 
+    [Theory, InlineData("raft"), InlineData("zab"), InlineData("multi-paxos"), InlineData("totem")]
+    public void A_single_member_serves_although_a_sync_takes_longer_than_an_election(string protocol)
+    {
+        var cluster = new OperatedCluster(1, protocol);
+        cluster.StartReady();
+        cluster.Kill();
+        cluster[1].Disk.JournalMicros = (6_000_000, 6_000_001);
+
+        cluster.StartReady();
+    }
+
     private static void RestartOnSlowDisks(OperatedCluster cluster)
     {
         cluster.Kill();
