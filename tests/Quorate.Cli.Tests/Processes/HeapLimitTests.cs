@@ -34,6 +34,7 @@ public sealed class HeapLimitTests
                 error
             );
             Assert.DoesNotContain("raise memoryBudget", output);
+            Assert.DoesNotContain("ready:", output);
         }
     }
 }
