@@ -43,8 +43,8 @@ public sealed class PartialRestoreTests
         await Wait.UntilAsync(async () =>
             Status(first).Output.StartsWith("this member is not serving, and two clusters answer")
             && (await http.GetStringAsync("metrics")).Contains("quorate_cluster_conflict{id=\"1\"} 1")
+            && (await http.GetStringAsync("api/overview")).Contains("two-clusters")
         );
-        Assert.Contains("two-clusters", await http.GetStringAsync("api/overview"));
         if (oldProgram == TestedCommand.Path)
             Wait.Until(() => Status(old[0]) is { Code: 1, Output: var text } && text.Contains("restored or recovered from this cluster"));
         await Wait.UntilAsync(async () => await UptimeAsync(http) > Amounts.Of(0, 8), "the usual wait of a new cluster has long passed");
