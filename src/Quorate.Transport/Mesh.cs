@@ -122,8 +122,9 @@ internal sealed partial class Mesh
     /// <summary>Records the cluster that a peer has joined since its handshake, and closes its links if that is another cluster.</summary>
     public void OnJoined(ReplicaId id, ulong clusterId)
     {
-        var peer = _byId[id.Value]!;
-        peer.In!.RemoteHandshake = peer.In.RemoteHandshake with { Cluster = clusterId };
+        if (_byId[id.Value] is not { In: { } link } peer)
+            return;
+        link.RemoteHandshake = link.RemoteHandshake with { Cluster = clusterId };
         if (IsOfOtherCluster(peer))
             Disconnect(peer);
     }
