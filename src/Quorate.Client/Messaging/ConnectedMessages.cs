@@ -259,6 +259,11 @@ internal sealed class QuickTopic<T>(ConnectedMessages messages, string name) : Q
     public override Task<IAsyncEnumerable<Message<T>>> SubscribeAsync(CancellationToken cancellationToken = default) =>
         messages.SubscribeAsync<T>(name, cancellationToken);
 
+    public override IAsyncEnumerable<WatchEvent<Message<T>>> WatchEventsAsync(
+        WatchPosition? after = null,
+        CancellationToken cancellationToken = default
+    ) => throw new NotSupportedException("A quick topic has no positions, because its messages are not stored. Use an ordered topic.");
+
     public override QuorateTopic<T> FencedBy(Fence fence) =>
         throw new NotSupportedException("A quick topic cannot be fenced, because its messages are not replicated. Use an ordered topic.");
 
