@@ -664,6 +664,8 @@ enum Mutant
     InterestForgetsLastChange,
     ResumedVersionRepeated,
     ReplyPassesLateChanges,
+    FencedReplyNamesVersion,
+    UrgentReplyUnmarked,
 
     // Access, security settings and TLS (design/access.md)
     CertificateIsAnyUser,

@@ -31,6 +31,9 @@ public class MutantTests
         [Mutant.DroppedChangesStillClaimed] = () =>
             new WatchHistoryTests().Only_watched_data_is_recorded_and_a_busy_map_does_not_end_the_history_of_a_quiet_one(),
         [Mutant.ResumedVersionRepeated] = () => new WatchHistoryTests().A_cursor_inside_a_version_resumes_with_the_next_change(),
+        [Mutant.UrgentReplyUnmarked] = () =>
+            new ReplyOrderTests().A_large_reply_about_a_lock_does_not_claim_the_changes_that_it_overtakes(),
+        [Mutant.FencedReplyNamesVersion] = () => new ReplyOrderTests().A_read_that_waited_for_its_fence_names_no_version(),
         [Mutant.MemoryHasNoReserve] = () => new MemoryTests().A_full_member_refuses_data_and_still_reads_locks_and_deletes(),
         [Mutant.MemoryOfPeersIgnored] = () => new MemoryTests().One_full_replica_stops_writes_everywhere_for_as_long_as_it_is_reachable(),
         [Mutant.MemoryNeverCompacted] = () => new MemoryTests().Deleted_values_free_memory_for_values_of_any_other_size(),

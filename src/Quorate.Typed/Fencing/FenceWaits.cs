@@ -153,10 +153,12 @@ internal sealed class FenceWaits(FramedConnection client, ClientAccess access, I
     {
         if (frame == ClientFrame.Command)
             access.AuditPostponed(id, code, version);
-        else
-            version = 0; // the reply does not wait for the changes of follows, so it must not name a version (watches.md §1)
         ReleaseCharge();
-        int start = client.BeginFrame(frame == ClientFrame.Command ? MemberFrame.Answer : MemberFrame.Reply, id, version);
+
+        // A reply does not wait for the changes of follows here, so it must not name a version (watches.md §1).
+        long named = frame == ClientFrame.Command ? version : 0;
+        Mutants.Swap(Mutant.FencedReplyNamesVersion, ref named, version);
+        int start = client.BeginFrame(frame == ClientFrame.Command ? MemberFrame.Answer : MemberFrame.Reply, id, named);
         if (part >= 0)
         {
             client.Out.Byte((byte)AnswerCode.No);

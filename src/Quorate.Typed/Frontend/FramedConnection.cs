@@ -12,6 +12,9 @@ internal abstract class FramedConnection : PacedConnection
     /// <summary>An answer up to this size overtakes held responses. The answers of locks are smaller.</summary>
     private const int UrgentAnswerBytes = 1024;
 
+    /// <summary>A larger reply waits behind the held responses, whatever it is about.</summary>
+    private const int UrgentReplyBytes = 32 * 1024;
+
     /// <summary>Smaller urgent frames are not counted, so that a client with only small writes is sent no probes.</summary>
     private const int UncountedBytes = 128;
 
@@ -118,7 +121,8 @@ internal abstract class FramedConnection : PacedConnection
         {
             MemberFrame.Answer => frame.Length <= UrgentAnswerBytes,
             MemberFrame.Refused => (ClientFrame)frame[1] is ClientFrame.Command or ClientFrame.Ask or ClientFrame.Watch,
-            MemberFrame.Pong or MemberFrame.Closing or (MemberFrame)PacingFrame.UrgentReply => true,
+            (MemberFrame)PacingFrame.UrgentReply => frame.Length <= UrgentReplyBytes,
+            MemberFrame.Pong or MemberFrame.Closing => true,
             _ => false,
         };
 

@@ -11,9 +11,6 @@ namespace Quorate.Typed;
 /// </summary>
 internal sealed class ConnectionReads(TypedConnection client)
 {
-    /// <summary>A larger reply is not urgent, whatever it is about.</summary>
-    private const int UrgentReplyBytes = 32 * 1024;
-
     private readonly WaitingReads _waiting = new();
 
     /// <summary>The waiting reads of a paced connection that concern locks. They do not wait for its held responses.</summary>
@@ -228,7 +225,9 @@ internal sealed class ConnectionReads(TypedConnection client)
             client.LockWaits.AddRead(key, frame, since != 0 ? since : client.Sessions.Now.Micros, firstVersion);
             return true;
         }
-        if (client.Pacing is not null && PacedFrames.IsUrgent(asked) && client.Out.Length - start <= UrgentReplyBytes)
+        bool mayPassChanges = client.Pacing is not null && PacedFrames.IsUrgent(asked); // it has not waited for late follows
+        Mutants.Swap(Mutant.UrgentReplyUnmarked, ref mayPassChanges, false);
+        if (mayPassChanges)
             client.Out.Array[start + sizeof(int)] = (byte)PacingFrame.UrgentReply;
         client.EndFrame(start);
         TurnParts.Complete(TimedOperation.TypedRead, since != 0 ? since : arrivedAt);
