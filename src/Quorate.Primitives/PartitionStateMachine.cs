@@ -17,6 +17,7 @@ internal sealed partial class PartitionStateMachine(DataTree tree, RowStore spac
         IPreparingMachine,
         IFencingMachine,
         IIdIssuingMachine,
+        IChangeKeepingMachine,
         IRevokingMachine
 {
     private bool _treeEnded;
@@ -108,6 +109,13 @@ internal sealed partial class PartitionStateMachine(DataTree tree, RowStore spac
     public void SetFirstEpoch(uint epoch) => Store.SetFirstEpoch(epoch);
 
     public void RecordRecovery(uint epoch) => Store.RecordRecovery(epoch);
+
+    /// <summary>Records the versions only if there is a history, because a later one begins above them.</summary>
+    public void OnVersionsSkipped(long after, long before)
+    {
+        if (!Store.History.IsEmpty)
+            Store.History.Skipped.Add(after, before);
+    }
 
     public bool HasAgingData => tree.HasAgingData;
 

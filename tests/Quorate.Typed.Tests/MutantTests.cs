@@ -34,6 +34,7 @@ public class MutantTests
         [Mutant.UrgentReplyUnmarked] = () =>
             new ReplyOrderTests().A_large_reply_about_a_lock_does_not_claim_the_changes_that_it_overtakes(),
         [Mutant.FencedReplyNamesVersion] = () => new ReplyOrderTests().A_read_that_waited_for_its_fence_names_no_version(),
+        [Mutant.SkippedVersionResumed] = () => new WatchHistoryTests().A_version_that_only_the_previous_leader_issued_has_a_gap(),
         [Mutant.MemoryHasNoReserve] = () => new MemoryTests().A_full_member_refuses_data_and_still_reads_locks_and_deletes(),
         [Mutant.MemoryOfPeersIgnored] = () => new MemoryTests().One_full_replica_stops_writes_everywhere_for_as_long_as_it_is_reachable(),
         [Mutant.MemoryNeverCompacted] = () => new MemoryTests().Deleted_values_free_memory_for_values_of_any_other_size(),

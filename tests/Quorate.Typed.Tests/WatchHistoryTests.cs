@@ -178,6 +178,37 @@ public class WatchHistoryTests
         Assert.Equal(["gap"], second.Events);
     }
 
+    /// <summary>An asynchronous primary shows versions to its clients that its successor never receives.</summary>
+    [Fact]
+    public void A_version_that_only_the_previous_leader_issued_has_a_gap()
+    {
+        var cluster = new TypedCluster(3);
+        long last = FollowAndLeave(cluster, cluster.Leader);
+        cluster.Leader.Kill();
+        var survivor = cluster.Follower;
+        cluster.Network.Until(() => survivor.Member.Sessions is { Serving: true } sessions && sessions.LastZxid >> 32 > last >> 32);
+
+        Assert.True(Resumes(cluster, survivor, last));
+        Assert.False(Resumes(cluster, survivor, last + 100));
+    }
+
+    [Fact]
+    public void Skipped_versions_are_limited_and_survive_a_snapshot()
+    {
+        var (history, restored) = (new ChangeHistory(RowStoreLimits.Default), new ChangeHistory(RowStoreLimits.Default));
+        for (long range = 0; range < SkippedVersions.MaxRanges; range++)
+            history.Skipped.Add(10 * range + 5, 10 * range + 10);
+        Assert.False(history.Skipped.Contains(12));
+        history.Skipped.Add(20_000, 20_010);
+
+        var slice = new ByteWriter();
+        Assert.True(new HistorySnapshot(history).WriteSlice(int.MaxValue, slice));
+        Assert.True(HistorySnapshot.Restore(slice.Written[(2 * sizeof(int))..], restored));
+        Assert.Equal(SkippedVersions.MaxRanges, restored.Skipped.Ranges.Count);
+        long[] versions = [5, 6, 12, 19, 20, 25, 26, 20_009, 20_010];
+        Assert.Equal([6, 12, 19, 26, 20_009], versions.Where(restored.Skipped.Contains));
+    }
+
     [Fact]
     public void A_quiet_range_of_a_busy_map_resumes_without_a_gap()
     {

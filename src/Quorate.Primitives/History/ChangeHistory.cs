@@ -22,6 +22,8 @@ internal sealed class ChangeHistory
 
     public RecentChanges Recent { get; }
 
+    public SkippedVersions Skipped { get; } = new();
+
     public IReadOnlyList<PrimitiveHistory> Primitives => _all;
 
     public bool IsEmpty => _all.Count == 0;
@@ -104,6 +106,7 @@ internal sealed class ChangeHistory
         _all.Clear();
         _byId.Clear();
         Interests = 0;
+        Skipped.Clear();
         Recent.Clear();
     }
 

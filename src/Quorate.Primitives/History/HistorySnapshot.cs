@@ -7,6 +7,7 @@ namespace Quorate.Primitives;
 /// <code>
 /// slice: Int32 SliceMark; Sized records. All records of primitives precede those of changes.
 /// primitive: Byte 0; UInt64 id; Int64 since; Int64 and Int64 omitted versions
+/// skipped versions: Byte 255; Int64 after; Int64 before
 /// change: Byte kind; Sized name; Int64 version; Sized key; Bool exists; Sized value
 /// </code>
 /// </summary>
@@ -17,17 +18,22 @@ internal sealed class HistorySnapshot(ChangeHistory history)
 
     private const byte PrimitiveRecord = 0;
     private const int PrimitiveBytes = 1 + 4 * sizeof(long);
+    private const byte SkippedRecord = 255;
+    private const int SkippedBytes = 1 + 2 * sizeof(long);
 
     private readonly Queue<(ulong Id, long Since, (long After, long Through) Omitted)> _primitives = new(
         history.Primitives.Where(static p => p.HasInterest).Select(static p => (p.Id, p.Since, p.Omitted))
     );
 
+    private readonly Queue<(long After, long Before)> _skipped = new(history.Skipped.Ranges);
     private readonly Queue<ReadOnlyMemory<byte>> _segments = history.Recent.Freeze();
     private ReadOnlyMemory<byte> _entries;
 
     /// <summary>Gets an upper bound of the bytes that a history adds to a snapshot.</summary>
     public static long BytesOf(ChangeHistory history) =>
-        history.IsInSnapshots ? history.Recent.UsedBytes + (long)history.Interests * PrimitiveBytes : 0;
+        history.IsInSnapshots
+            ? history.Recent.UsedBytes + (long)history.Interests * PrimitiveBytes + history.Skipped.Ranges.Count * SkippedBytes
+            : 0;
 
     /// <summary>Appends about the specified number of bytes. Returns true if they were the last.</summary>
     public bool WriteSlice(int bytes, ByteWriter into)
@@ -36,7 +42,7 @@ internal sealed class HistorySnapshot(ChangeHistory history)
         into.Int32(0);
         int start = into.Length;
         bool hasMore;
-        do hasMore = TryWritePrimitive(into) || TryWriteChange(into);
+        do hasMore = TryWritePrimitive(into) || TryWriteSkipped(into) || TryWriteChange(into);
         while (hasMore && into.Length - start < bytes);
         into.PatchInt32(start - sizeof(int), into.Length - start);
         return !hasMore;
@@ -49,7 +55,9 @@ internal sealed class HistorySnapshot(ChangeHistory history)
         while (r.Ok && !r.AtEnd)
         {
             byte kind = r.Byte();
-            if (kind != PrimitiveRecord)
+            if (kind == SkippedRecord)
+                history.Skipped.Add(r.Int64(), r.Int64());
+            else if (kind != PrimitiveRecord)
                 RestoreChange((PrimitiveKind)kind, ref r, history);
             else if (history.Find(r.UInt64()) is { } primitive)
                 (primitive.Since, primitive.Omitted) = (r.Int64(), (r.Int64(), r.Int64()));
@@ -83,6 +91,16 @@ internal sealed class HistorySnapshot(ChangeHistory history)
         into.Int64(primitive.Since);
         into.Int64(primitive.Omitted.After);
         into.Int64(primitive.Omitted.Through);
+        return true;
+    }
+
+    private bool TryWriteSkipped(ByteWriter into)
+    {
+        if (!_skipped.TryDequeue(out var range))
+            return false;
+        into.Byte(SkippedRecord);
+        into.Int64(range.After);
+        into.Int64(range.Before);
         return true;
     }
 

@@ -67,8 +67,11 @@ internal sealed class EntryDispatcher(
         Rules.Reached(Rule.LoneTermOpened, !raises);
         var loss = entry.Payload.Length > 9 ? (HistoryLoss)entry.Payload[9] : HistoryLoss.None;
         holdBack.CountWaitWithoutLeader(loss);
+        long last = _table.Zxid;
         _table.OpenTerm(term, raises);
         _table.ContinueAfterLoss(loss);
+        if (_table.Zxid != last)
+            (context.Machine as IChangeKeepingMachine)?.OnVersionsSkipped(last, _table.Zxid);
         if (context.Status.OrdersRequests)
             ordered.BeginTerm();
         else if (context.Status.Role == Role.Leader && context.Status.Term == term)

@@ -110,7 +110,7 @@ internal sealed class ConnectionFollows
         long applied = _client.Sessions.LastZxid;
         long start = Math.Max(request.Origin?.Earliest ?? request.Version, follow.History.Since);
         bool hasVersion = request.Version > 0 && request.Version <= applied;
-        bool continues = hasVersion && start <= request.Version && SharesHistory(follow, request.Origin ?? default);
+        bool continues = hasVersion && start <= request.Version && SharesHistory(follow, request);
         bool resumesTopic = hasVersion && follow.Range.Kind == PrimitiveKind.Topic && start <= applied; // from its oldest kept message
         if (!continues && !resumesTopic)
             start = applied;
@@ -124,11 +124,17 @@ internal sealed class ConnectionFollows
         SendLate();
     }
 
-    /// <summary>Checks that the last change which a follow has received was applied here too, if it is recent (watches.md §5).</summary>
-    private bool SharesHistory(RowFollow follow, FollowOrigin origin) =>
-        origin.Checksum == 0
-        || origin.LastChange <= follow.History.Since
-        || _feed.Recent.Contains(follow.Range, origin.LastChange, origin.Checksum);
+    /// <summary>Checks that a follow's version was applied here too, and also its last change if that is recent (watches.md §5).</summary>
+    private bool SharesHistory(RowFollow follow, FollowRequest request)
+    {
+        bool isLost = _client.Frontend.Store.History.Skipped.Contains(request.Version);
+        Mutants.Swap(Mutant.SkippedVersionResumed, ref isLost, false);
+        if (isLost)
+            return false;
+        return request.Origin is not { Checksum: not 0 } origin
+            || origin.LastChange <= follow.History.Since
+            || _feed.Recent.Contains(follow.Range, origin.LastChange, origin.Checksum);
+    }
 
     public void Remove(long id)
     {
