@@ -664,6 +664,8 @@ enum Mutant
     InterestForgetsLastChange,
     ResumedVersionRepeated,
     ReplyPassesLateChanges,
+    StoredCursorFallsBack,
+    ListingHasNoLastChange,
     SkippedVersionResumed,
     FencedReplyNamesVersion,
     UrgentReplyUnmarked,

@@ -178,6 +178,25 @@ public class WatchHistoryTests
         Assert.Equal(["gap"], second.Events);
     }
 
+    [Fact]
+    public void The_cursor_of_a_listing_is_checked_by_its_newest_row()
+    {
+        var cluster = new TypedCluster();
+        var (client, writer) = (new CuttingClient(cluster, 1), cluster.Connect());
+        FollowAndLeave(cluster, cluster[1]);
+        long newest = Write(writer, "a", "1");
+        Write(writer, "b", "2");
+        Write(writer, "b", null);
+        var listed = Begin(cluster, client).Cursor;
+        Assert.Equal((newest, FollowOrigin.ChecksumOf("a"u8, "1"u8)), (listed.Version, listed.Checksum));
+        Write(writer, "c", "3");
+
+        var same = Begin(cluster, client, listed);
+        var other = Begin(cluster, client, listed with { Checksum = FollowOrigin.ChecksumOf("a"u8, "lost"u8) });
+        cluster.Network.Run(20);
+        Assert.Equal(["c=3", "gap"], [.. same.Events, .. other.Events]);
+    }
+
     /// <summary>An asynchronous primary shows versions to its clients that its successor never receives.</summary>
     [Fact]
     public void A_version_that_only_the_previous_leader_issued_has_a_gap()
@@ -224,6 +243,26 @@ public class WatchHistoryTests
         client.Core.Follows.Resume(watch);
         cluster.Network.Run(20);
         Assert.Equal(["a=1", "a=1"], [.. watch.Events, .. stored.Events]);
+    }
+
+    [Fact]
+    public void A_stored_cursor_of_a_quiet_range_resumes_twice()
+    {
+        var cluster = new TypedCluster();
+        var (client, writer) = (new CuttingClient(cluster, 1), cluster.Connect());
+        var watch = Begin(cluster, client, to: "b");
+        for (int i = 0; i < 100; i++)
+            Write(writer, "z", new string('x', 2_000));
+        var stored = Begin(cluster, client, watch.Cursor, to: "b");
+        cluster.Network.Until(() => stored.IsConfirmed);
+        client.Core.Follows.Pause(stored);
+        for (int i = 0; i < 4; i++) // enough to drop the oldest changes
+            Write(writer, "z", new string('x', 2_000));
+        Write(writer, "a", "1");
+
+        client.Core.Follows.Resume(stored);
+        cluster.Network.Run(20);
+        Assert.Equal(["a=1"], stored.Events);
     }
 
     /// <summary>A client that resumed from the version of such a reply would skip the changes behind it.</summary>

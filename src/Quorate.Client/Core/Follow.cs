@@ -26,6 +26,9 @@ internal abstract class Follow(PrimitiveKind kind, byte[] name, byte[] from, byt
     /// <summary>The version of the cursor at the last report of progress.</summary>
     private long _versionAtProgress;
 
+    /// <summary>Whether the cursor is a stored one, after which no change has arrived yet.</summary>
+    private bool _isStored;
+
     public PrimitiveKind Kind { get; } = kind;
     public byte[] Name { get; } = name;
     public byte[] From { get; } = from;
@@ -93,19 +96,24 @@ internal abstract class Follow(PrimitiveKind kind, byte[] name, byte[] from, byt
         _versionAtProgress = cursor.Version;
         CompleteVersion = cursor.Through;
         NextKeyToList = null;
-        HasBegun = true;
+        HasBegun = _isStored = true;
         _hasChanges = false;
     }
 
-    /// <summary>Gets what the follow has seen. A stored cursor asks for everything after its last change (watches.md §5).</summary>
-    internal FollowOrigin Origin =>
-        new(WasAnswered ? CompleteVersion : Math.Min(Cursor.Version, CompleteVersion), Cursor.Version, IsListable ? Cursor.Checksum : 0);
+    /// <summary>Gets what the follow has seen.</summary>
+    internal FollowOrigin Origin => new(Earliest, Cursor.Version, IsListable ? Cursor.Checksum : 0);
+
+    /// <summary>Gets the version after which to start. A stored cursor starts after its last change or listing (watches.md §5).</summary>
+    private long Earliest => _isStored ? Math.Min(Math.Max(Cursor.Version, Cursor.Listed), CompleteVersion) : CompleteVersion;
 
     /// <summary>Handles the member's confirmation, after which it sends every change after the version.</summary>
     internal void Confirm(long version, bool continues)
     {
         IsConfirmed = WasAnswered = true;
-        CompleteVersion = version;
+        bool staysComplete = continues && _isStored; // the member starts earlier, at a version that it may drop soon
+        Mutants.Swap(Mutant.StoredCursorFallsBack, ref staysComplete, false);
+        if (!staysComplete)
+            CompleteVersion = version;
         MembersTried = _arrived = 0;
         if (!continues)
             Cursor = default;
@@ -146,6 +154,9 @@ internal abstract class Follow(PrimitiveKind kind, byte[] name, byte[] from, byt
     /// <param name="isLast">Whether it is the last change of its version.</param>
     internal void Receive(ReadOnlySpan<byte> key, long version, bool exists, ReadOnlySpan<byte> value, bool isLast)
     {
+        if (_isStored)
+            CompleteVersion = Math.Min(CompleteVersion, version - 1); // copied directories may have issued this version again
+        _isStored = false;
         bool isRepeated = version == Cursor.Version && _arrived < Cursor.Received;
         Mutants.Swap(Mutant.ResumedVersionRepeated, ref isRepeated, false);
         _arrived = isLast ? 0 : _arrived + 1;
@@ -184,6 +195,10 @@ internal abstract class Follow(PrimitiveKind kind, byte[] name, byte[] from, byt
         byte[] kept = key.ToArray();
         bool isKnown = _rows.TryGetValue(kept, out var row);
         _rows[kept] = (version, ListNumber);
+        bool isNewest = version > Cursor.Version;
+        Mutants.Swap(Mutant.ListingHasNoLastChange, ref isNewest, false);
+        if (isNewest)
+            Cursor = new(version, 0, FollowOrigin.ChecksumOf(key, value), version);
         if (!isKnown || row.Version != version)
             Report(kept, version, true, value, isKnown);
     }
@@ -205,8 +220,11 @@ internal abstract class Follow(PrimitiveKind kind, byte[] name, byte[] from, byt
         if (EndsAtGap)
         {
             _rows.Clear(); // they are needed only to list again
-            _versionAtProgress = zxid;
-            Cursor = new(zxid, 0, 0, zxid);
+            Cursor =
+                Cursor.Checksum == 0
+                    ? new(zxid, 0, 0, zxid)
+                    : new(Cursor.Version, 0, Cursor.Checksum, zxid, zxid > Cursor.Version ? zxid : 0);
+            _versionAtProgress = Cursor.Version;
             OnProgress();
         }
         ReportConsistent(zxid);

@@ -6,7 +6,8 @@ namespace Quorate.Client;
 /// Converts a <see cref="WatchPosition"/> to a string and back. Users store these strings, so every later release must read this format.
 /// <code>
 /// string: "w1"; base64url of: UInt64 cluster; UInt32 subject; cursors; UInt32 CRC-32C of the bytes before it
-/// cursor: 7-bit encoded numbers: upper and lower half of Version, Received, Through - Version + 1; then UInt32 Checksum
+/// cursor: 7-bit encoded numbers: upper and lower half of Version, Received, Through - Version + 1, Listed - Version or 0;
+/// then UInt32 Checksum
 /// </code>
 /// </summary>
 internal static class PositionText
@@ -25,6 +26,7 @@ internal static class PositionText
             writer.Write7BitEncodedInt((int)cursor.Version);
             writer.Write7BitEncodedInt(cursor.Received);
             writer.Write7BitEncodedInt64(cursor.Through - cursor.Version + 1);
+            writer.Write7BitEncodedInt64(Math.Max(cursor.Listed - cursor.Version, 0));
             writer.Write(cursor.Checksum);
         }
         writer.Write(Crc32C.Of(bytes.ToArray()));
@@ -64,7 +66,8 @@ internal static class PositionText
             long version = (long)reader.Read7BitEncodedInt() << 32 | (uint)reader.Read7BitEncodedInt();
             int received = reader.Read7BitEncodedInt();
             long through = reader.Read7BitEncodedInt64() + version - 1;
-            cursors.Add(new FollowCursor(version, received, reader.ReadUInt32(), through));
+            long listed = reader.Read7BitEncodedInt64() is not 0 and var later ? version + later : 0;
+            cursors.Add(new FollowCursor(version, received, reader.ReadUInt32(), through, listed));
         }
         return new WatchPosition(cluster, subject, [.. cursors]);
     }
