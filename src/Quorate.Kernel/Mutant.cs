@@ -664,6 +664,7 @@ enum Mutant
     InterestForgetsLastChange,
     ResumedVersionRepeated,
     ReplyPassesLateChanges,
+    ProgressOnlyByBytes,
     StoredCursorFallsBack,
     ListingHasNoLastChange,
     SkippedVersionResumed,

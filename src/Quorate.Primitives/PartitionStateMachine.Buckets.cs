@@ -14,6 +14,7 @@ internal sealed partial class PartitionStateMachine : IBucketedMachine, IDirectM
     {
         tree.Watch(watcher);
         Store.Watch(watcher);
+        Store.History.HasCertifiedSnapshots = true;
     }
 
     public void WriteBucket(int bucket, ByteWriter into)

@@ -37,6 +37,7 @@ public class MutantTests
         [Mutant.SkippedVersionResumed] = () => new WatchHistoryTests().A_version_that_only_the_previous_leader_issued_has_a_gap(),
         [Mutant.ListingHasNoLastChange] = () => new WatchHistoryTests().The_cursor_of_a_listing_is_checked_by_its_newest_row(),
         [Mutant.StoredCursorFallsBack] = () => new WatchHistoryTests().A_stored_cursor_of_a_quiet_range_resumes_twice(),
+        [Mutant.ProgressOnlyByBytes] = () => new WatchHistoryTests().A_quiet_range_keeps_up_while_snapshots_omit_the_history(),
         [Mutant.MemoryHasNoReserve] = () => new MemoryTests().A_full_member_refuses_data_and_still_reads_locks_and_deletes(),
         [Mutant.MemoryOfPeersIgnored] = () => new MemoryTests().One_full_replica_stops_writes_everywhere_for_as_long_as_it_is_reachable(),
         [Mutant.MemoryNeverCompacted] = () => new MemoryTests().Deleted_values_free_memory_for_values_of_any_other_size(),

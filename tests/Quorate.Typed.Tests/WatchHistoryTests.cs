@@ -246,6 +246,20 @@ public class WatchHistoryTests
     }
 
     [Fact]
+    public void A_quiet_range_keeps_up_while_snapshots_omit_the_history()
+    {
+        var cluster = new TypedCluster();
+        var watch = Begin(cluster, new CuttingClient(cluster, 1), to: "b");
+        long changed = Write(cluster.Connect(), "z", "1");
+        cluster.Network.Run(600);
+        Assert.True(watch.Cursor.Through < changed);
+
+        cluster[1].History.SavesDiskSpace = true;
+        cluster.Network.Run(600);
+        Assert.True(watch.Cursor.Through >= changed);
+    }
+
+    [Fact]
     public void A_stored_cursor_of_a_quiet_range_resumes_twice()
     {
         var cluster = new TypedCluster();

@@ -37,7 +37,12 @@ internal sealed class ChangeHistory
     /// <summary>Gets or sets whether snapshots omit the history to save disk space (watches.md §4).</summary>
     public bool SavesDiskSpace { get; set; }
 
-    public bool IsInSnapshots => Interests > 0 && !SavesDiskSpace;
+    /// <summary>Gets or sets whether snapshots contain only what a quorum has certified, as with PBFT.</summary>
+    public bool HasCertifiedSnapshots { get; set; }
+
+    public bool IsOmittedFromSnapshots => SavesDiskSpace || HasCertifiedSnapshots;
+
+    public bool IsInSnapshots => Interests > 0 && !IsOmittedFromSnapshots;
 
     public PrimitiveHistory? Find(ulong id) => _byId.GetValueOrDefault(id);
 

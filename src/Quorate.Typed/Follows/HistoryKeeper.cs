@@ -10,10 +10,14 @@ namespace Quorate.Typed;
 /// </summary>
 internal sealed class HistoryKeeper(RowStore store, ISessions sessions, ClientMemory memory)
 {
+    /// <summary>How soon progress follows a change while snapshots omit the history. It must be shorter than a rolling restart.</summary>
+    private const long ProgressMicros = 500_000;
+
     private readonly ChangeHistory _history = store.History;
     private readonly List<ConnectionFollows> _clients = [];
     private long _sweepAt = Instant.Never;
     private long _sweeps;
+    private long _progressAt = Instant.Never;
     private long _progressAtBytes;
     private bool _isCounted;
     private int _countedInterests;
@@ -21,7 +25,7 @@ internal sealed class HistoryKeeper(RowStore store, ISessions sessions, ClientMe
     /// <summary>Gets the connections whose requests for interests wait for the write window.</summary>
     public Queue<InterestRequests> AwaitingWindow { get; } = new();
 
-    public long NextWake => _sweepAt;
+    public long NextWake => Math.Min(_sweepAt, _progressAt);
 
     public void Add(ConnectionFollows client)
     {
@@ -45,7 +49,7 @@ internal sealed class HistoryKeeper(RowStore store, ISessions sessions, ClientMe
             AwaitingWindow.Dequeue().OnWindowOpened();
         if (_history.IsEmpty)
         {
-            _sweepAt = Instant.Never;
+            _sweepAt = _progressAt = Instant.Never;
             return;
         }
         if (now.Micros >= _sweepAt)
@@ -53,11 +57,7 @@ internal sealed class HistoryKeeper(RowStore store, ISessions sessions, ClientMe
         if (now.Micros >= _sweepAt || _sweepAt == Instant.Never)
             _sweepAt = now.Micros + store.Interests.SweepMillis * Instant.MicrosPerMilli;
         _history.SavesDiskSpace |= sessions.Serving && !sessions.HasDiskSpace; // until the next sweep, so that it does not alternate
-        if (_history.Recent.AddedBytes - _progressAtBytes < _history.Recent.Capacity / 4)
-            return;
-        _progressAtBytes = _history.Recent.AddedBytes;
-        foreach (var client in _clients.ToArray())
-            client.SendProgress();
+        SendProgressIfDue(now.Micros);
     }
 
     /// <summary>Counts this partition in the member's budgets. Those that have a history divide the memory for it evenly.</summary>
@@ -77,6 +77,22 @@ internal sealed class HistoryKeeper(RowStore store, ISessions sessions, ClientMe
         memory.WatchInterests += interests - _countedInterests;
         _isCounted = hasHistory;
         _countedInterests = interests;
+    }
+
+    /// <summary>Keeps the follows of quiet ranges ahead of the changes that other members drop or omit (watches.md §3).</summary>
+    private void SendProgressIfDue(long now)
+    {
+        long added = _history.Recent.AddedBytes - _progressAtBytes;
+        bool isUrgent = added > 0 && _history.IsOmittedFromSnapshots;
+        Mutants.Swap(Mutant.ProgressOnlyByBytes, ref isUrgent, false);
+        if (isUrgent)
+            _progressAt = Math.Min(_progressAt, now + ProgressMicros);
+        if (added < _history.Recent.Capacity / 4 && now < _progressAt)
+            return;
+        _progressAt = Instant.Never;
+        _progressAtBytes = _history.Recent.AddedBytes;
+        foreach (var client in _clients.ToArray())
+            client.SendProgress();
     }
 
     private void Sweep()

@@ -72,7 +72,7 @@ public sealed class WatchFailoverTests : IDisposable
         _log.Dispose();
     }
 
-    /// <summary>Starts three watches and a writer, and returns the check that each watch has every write.</summary>
+    /// <summary>Starts several watches and a writer, and returns the check that each watch has every write.</summary>
     private async Task<Func<Task>> BeginAsync(ProcessCluster cluster, QuorateGroup writer, QuorateGroup watcher)
     {
         var (written, watched) = (writer.GetMap<int, int>("data"), watcher.GetMap<int, int>("data"));
@@ -80,6 +80,8 @@ public sealed class WatchFailoverTests : IDisposable
         var stored = await watched.WatchEventsAsync(null, Stop).SynchronizeAsync();
         var plain = watched.WatchAsync(Stop).GetAsyncEnumerator(Stop);
         await plain.NextAsync();
+        var quiet = watched.FollowAsync(-1, Stop).GetAsyncEnumerator(Stop); // its key does not change while the members restart
+        await quiet.NextAsync();
         var events = watched.WatchEventsAsync(stored, Stop).GetAsyncEnumerator(Stop);
         var first = events.NextAsync();
         var writing = WriteAsync(written);
@@ -89,11 +91,12 @@ public sealed class WatchFailoverTests : IDisposable
             int count = await writing;
             AssertComplete(count, await Rest(plain).Take(count).ToListAsync(Stop));
             AssertComplete(count, await Changes(Rest(events).Prepend(await first)).Take(count).ToListAsync(Stop));
-            if (cluster.Options.Protocol == "pbft")
-                return; // its snapshots have no history
             await using var later = cluster.Connect();
             var resumed = later.GetGroup(watcher.Name).GetMap<int, int>("data").WatchEventsAsync(stored, Stop);
-            AssertComplete(count, await Changes(resumed).Take(count).ToListAsync(Stop));
+            if (cluster.Options.Protocol != "pbft") // its snapshots have no history
+                AssertComplete(count, await Changes(resumed).Take(count).ToListAsync(Stop));
+            await written.RemoveAsync(-1, Stop);
+            Assert.Null(await Rest(quiet).FirstAsync(Stop));
         };
     }
 
