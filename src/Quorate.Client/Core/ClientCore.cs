@@ -56,6 +56,9 @@ internal sealed class ClientCore : IConnectionOwner, ISessionOwner
     /// <summary>Gets the handler for an exception during input. It keeps the exception from the other sessions of the connection.</summary>
     public Action<Exception>? OnBroken { get; init; }
 
+    /// <summary>Gets the number of connections on which a member has served this client.</summary>
+    public int Connections { get; private set; }
+
     public bool IsServed => _channel.IsServed;
     public bool IsOutputFull => IsServed && !_channel.HasCapacity;
     public bool IsClosed => _channel.IsClosed;
@@ -188,6 +191,7 @@ internal sealed class ClientCore : IConnectionOwner, ISessionOwner
 
     void ISessionOwner.OnServing()
     {
+        Connections++;
         Presence.OnConnected();
         _reads.Clear(); // a new connection has no queries, watches or follows
         Waiters.RequeueWatches();

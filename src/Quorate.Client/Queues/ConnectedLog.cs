@@ -41,29 +41,45 @@ internal sealed class ConnectedLog<T>(PartitionClient client, DataRows rows) : Q
         [EnumeratorCancellation] CancellationToken cancellationToken = default
     )
     {
+        long next = Math.Max(from, 1);
+        await foreach (var (_, records) in ReadPagesAsync(next, cancellationToken).ConfigureAwait(false))
+        {
+            foreach (var record in records)
+            {
+                yield return record with
+                {
+                    Missed = record.Position - next,
+                };
+                next = record.Position + 1;
+            }
+        }
+    }
+
+    /// <summary>
+    /// Returns the records from a position on in pages, each valid until the next, and the last position that the log has issued. A page
+    /// is empty if the log has changed, but has no further record up to that position.
+    /// </summary>
+    public async IAsyncEnumerable<(long Last, List<Message<T>> Records)> ReadPagesAsync(
+        long from,
+        [EnumeratorCancellation] CancellationToken cancellationToken
+    )
+    {
         var view = rows.InThisCluster().WithoutTimeout();
         var pages = view.WithReads(ReadConsistency.Session); // never older than the last notified position
         using var follow = await view.FollowAsync(s_last, cancellationToken).ConfigureAwait(false);
         var records = new List<Message<T>>();
-        for (long next = Math.Max(from, 1); ; )
+        for (long next = from; ; )
         {
             long last = LastOf(await follow.TakeAsync(cancellationToken).ConfigureAwait(false));
-            while (next <= last)
+            do
             {
                 records.Clear();
-                var rest = new KeyRange(KeyOf(next), [2], false);
-                await RowPages.ReadPageAsync(pages, rest, true, PageRows, "read", Read, records, cancellationToken).ConfigureAwait(false);
-                if (records.Count == 0)
-                    break; // trimmed; the next record reports how many were missed
-                foreach (var record in records)
-                {
-                    yield return record with
-                    {
-                        Missed = record.Position - next,
-                    };
-                    next = record.Position + 1;
-                }
-            }
+                if (next <= last)
+                    await ReadPageAsync(pages, next, PageRows, records, cancellationToken).ConfigureAwait(false);
+                if (records.Count > 0)
+                    next = records[^1].Position + 1;
+                yield return (last, records);
+            } while (records.Count > 0 && next <= last);
         }
     }
 
@@ -76,17 +92,19 @@ internal sealed class ConnectedLog<T>(PartitionClient client, DataRows rows) : Q
         return WatchRun<Message<T>>.ChainAsync(() => new LogWatchRun<T>(rows, subject), after, cancellationToken);
     }
 
-    /// <summary>Reads the last position that the log has issued, and the record at a position if it exists.</summary>
+    /// <summary>Reads the last position that the log has issued, and its first record from a position on.</summary>
     public async Task<(long Last, Message<T>? Record)> InspectAsync(long position, CancellationToken cancellationToken)
     {
         var view = rows.WithReads(ReadConsistency.Linearizable);
         var last = new List<long>();
         var records = new List<Message<T>>();
-        var only = new KeyRange(KeyOf(position), KeyOf(position + 1), false);
         await RowPages.ReadPageAsync(view, s_last, true, 1, "read", ReadNumber, last, cancellationToken).ConfigureAwait(false);
-        await RowPages.ReadPageAsync(view, only, true, 1, "read", Read, records, cancellationToken).ConfigureAwait(false);
+        await ReadPageAsync(view, position, 1, records, cancellationToken).ConfigureAwait(false);
         return (last.FirstOrDefault(), records.FirstOrDefault());
     }
+
+    private Task<KeyRange?> ReadPageAsync(DataRows view, long from, int max, List<Message<T>> into, CancellationToken cancellationToken) =>
+        RowPages.ReadPageAsync(view, new KeyRange(KeyOf(from), [2], false), true, max, "read", Read, into, cancellationToken);
 
     private static long ReadNumber(ReadOnlySpan<byte> key, long version, ReadOnlySpan<byte> value) => new ByteReader(value).Int64();
 

@@ -51,6 +51,31 @@ public sealed class RestoredPositionTests : IDisposable
         Assert.Equal((2, 2), ((await events.NextAsync()).Change!.Value, (await changes.NextAsync()).Change!.Entry!.Value));
     }
 
+    /// <summary>The client returns only when the copy has passed its version, so it cannot tell from that.</summary>
+    [Fact]
+    public async Task Running_watches_report_a_start_from_a_copy()
+    {
+        await AppendAsync(1, 1);
+        await BackUpAsync("copy");
+        await AppendAsync(2, 1);
+        await using var relay = new Relay(Member.Address);
+        await using var client = QuorateClient.Create($"{relay.Address};sessionTimeout=4s");
+        await using var records = client.GetLog<int>("data").WatchEventsAsync(null, Stop).GetAsyncEnumerator(Stop);
+        await using var changes = client.GetMap<int, int>("data").WatchEventsAsync(null, Stop).GetAsyncEnumerator(Stop);
+        Assert.Equal((1, 2), ((await records.NextAsync()).Change!.Value, (await records.NextAsync()).Change!.Value));
+        await changes.NextAsync();
+        Assert.Equal(WatchEventKind.Synchronized, (await changes.NextAsync()).Kind);
+        relay.IsOpen = false;
+        Replace("copy");
+        await AppendAsync(3, 20);
+        relay.IsOpen = true;
+
+        Assert.Equal(
+            (WatchGapReason.DataReplaced, WatchGapReason.HistoryUnavailable),
+            ((await records.NextAsync()).GapReason, (await changes.NextAsync()).GapReason)
+        );
+    }
+
     public void Dispose()
     {
         _timeout.Dispose();

@@ -69,6 +69,13 @@ public sealed class WatchEventsTests(SharedCluster shared) : SharedClusterTest(s
         Assert.Equal("2 3", await log.WatchEventsAsync(position, Stop).DescribeAsync(2, record => record.Value));
         await log.TrimAsync(3, Stop);
         Assert.Equal("HistoryUnavailable 3", await log.WatchEventsAsync(position, Stop).DescribeAsync(2, record => record.Value));
+        Assert.Equal("3", await log.WatchEventsAsync(null, Stop).DescribeAsync(1, record => record.Value));
+
+        await log.DeleteAsync(Stop);
+        var gap = await log.WatchEventsAsync(position, Stop).FirstAsync(Stop); // although no record follows
+        Assert.Equal(WatchGapReason.HistoryUnavailable, gap.GapReason);
+        await log.AppendAsync(4, Stop);
+        Assert.Equal("4", await log.WatchEventsAsync(gap.Position, Stop).DescribeAsync(1, record => record.Value));
     }
 
     [Fact]
