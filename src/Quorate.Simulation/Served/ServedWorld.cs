@@ -392,36 +392,16 @@ internal sealed class ServedWorld : IMemberWorld
     private void AwaitQuiescence()
     {
         Schedule.RunFor(Plan.SessionMillis * (Plan.Crowd > 0 ? 2_000L : 1_000L) + 4_000_000 + MayBeHeldBack());
-        var before = _members.ConvertAll(Ends);
-        Schedule.RunFor(1_000_000);
-        for (int i = 0; i < _members.Count; i++)
-            if (Ends(_members[i]) != before[i] && !KeepsTime)
-                throw new BreachException(
-                    "IdleIsQuiet",
-                    $"n{i + 1}: {before[i]} became {Ends(_members[i])} in an idle second; {DescribeMembers()}"
-                );
+        if (new IdleCheck(_members, hasGroups: _groups is not null).FindChange(() => Schedule.RunFor(1_000_000)) is { } change)
+            throw new BreachException("IdleIsQuiet", $"{change} in an idle second; {DescribeMembers()}");
         foreach (var member in _members)
             if (member.Alive && member.Member.Sessions.SessionCount > 0)
                 throw new BreachException("SessionsEnd", $"n{member.Number} still knows {member.Member.Sessions.SessionCount} sessions");
     }
 
-    /// <summary>
-    /// Whether the root still logs the passage of time. It does so while it keeps the outcome of a transaction across partitions whose
-    /// client never received it, which takes ten minutes, and while it keeps the interest of a follow.
-    /// </summary>
-    private bool KeepsTime =>
-        _members.Exists(m =>
-            m is { Alive: true, Machine.Store: { HasExpiringRows: true } store } && (_groups is not null || store.History.Interests > 0)
-        );
-
     /// <summary>Returns the additional time by which PBFT may delay the expiry of a session.</summary>
     private long MayBeHeldBack() =>
         _members.Max(static m => m is { Alive: true, Member.Host: not null } ? m.Member.Status.MayBeHeldBack : 0);
-
-    private static (long, long) Ends(SimMember member) =>
-        member.Alive
-            ? (member.Member.Sessions.AppliedIndex, member.Core is null ? 0 : member.Store!.Journal.Partition(0).Map.Last)
-            : default;
 
     private void CheckHistory()
     {
