@@ -1,6 +1,7 @@
 using System.Globalization;
 using System.Numerics;
 using System.Text;
+using Quorate.Backups;
 
 namespace Quorate.Cli.ZooCfg;
 
@@ -35,6 +36,17 @@ internal static class EnsembleKeys
         else if (zoo.WithPrefix("group.").Concat(zoo.WithPrefix("weight.")).Any())
             ApplyGroups(zoo, servers);
         return own;
+    }
+
+    /// <summary>Lets the last server of an ensemble keep its ID. Any other standalone server is member 1.</summary>
+    public static void Conclude(ZooConfiguration zoo, SettingsReader higher)
+    {
+        var options = zoo.Options;
+        if (higher.IsGiven("id") || options.Members.Length > 0 || options.Compatibility.ServerId is not { } serverId)
+            return;
+        var id = ServerLine.MemberIdOf(serverId);
+        if (id.Value != options.Id && options.Data.Length > 0 && new RestoreDirectory(options.Data).ReadIdentity()?.Self == id)
+            options.Id = id.Value;
     }
 
     private static bool IsDynamic(ZooEntry entry) => !entry.IsOption && entry.Key.Split('.') is ["server" or "group" or "weight", _, ..];

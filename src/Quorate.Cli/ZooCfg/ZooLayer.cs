@@ -36,6 +36,7 @@ internal sealed class ZooLayer(string? file, Dictionary<string, string> environm
     public void Conclude(SettingsReader higher)
     {
         Zoo.Try(() => DirectoryKeys.Conclude(Zoo, higher));
+        EnsembleKeys.Conclude(Zoo, higher);
         PortKeys.Conclude(Zoo, higher);
         TlsKeys.Conclude(Zoo, higher);
         AccessKeys.Conclude(Zoo, higher);

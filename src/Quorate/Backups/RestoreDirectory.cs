@@ -45,12 +45,19 @@ internal sealed class RestoreDirectory(string data)
         var directory = new RestoreDirectory(data);
         if (!File.Exists(directory.Pending) && !File.Exists(directory.Done))
             return null;
+        return directory.ReadIdentity() is { } identity && BootstrapRecord.Decode(identity.BootstrapState.Span) is { } formed
+            ? (identity.Self.Value, formed.Protocol)
+            : null;
+    }
+
+    /// <summary>Reads the identity of the member in the directory, or returns null if there is none.</summary>
+    /// <exception cref="QuorateConfigurationException">The identity file cannot be read.</exception>
+    public IdentityFile? ReadIdentity()
+    {
         using var disk = new FileDisk(static () => { });
         try
         {
-            return directory.Inspect(disk) is { } identity && BootstrapRecord.Decode(identity.BootstrapState.Span) is { } formed
-                ? (identity.Self.Value, formed.Protocol)
-                : null;
+            return Inspect(disk);
         }
         catch (Exception failure) when (failure is StorageRefusal or DiskException)
         {

@@ -157,7 +157,7 @@ public sealed class ReconfigTests
     public async Task The_text_of_the_node_is_a_valid_list_and_one_of_two_servers_can_be_removed()
     {
         await using var cluster = new ServerLineCluster();
-        cluster.StartAll(1, 2);
+        cluster.StartAll(2, 3);
         var (leader, other) = await ConnectToBothAsync();
         var client = await cluster.ConnectAsync(leader);
         string text = Read(client);
@@ -165,15 +165,14 @@ public sealed class ReconfigTests
         client.CallOrThrow(Op.Create, Op.CreateBody("/kept", [], Acl.Open, 0));
         client.CallOrThrow(Reconfig, Body(remove: $"{other}"));
 
-        // With standaloneEnabled, a zoo.cfg that lists only the remaining server has no server lines.
-        await Task.WhenAll(cluster.StopAsync(1), cluster.StopAsync(2));
-        cluster.Start(leader);
-        (await cluster.ConnectAsync(leader)).CallOrThrow(Op.SetData, Op.SetDataBody("/kept", [1], 0));
+        await Task.WhenAll(cluster.StopAsync(2), cluster.StopAsync(3));
+        cluster.StartStandalone(leader);
+        (await cluster.ConnectAsync(leader, isSuper: false)).CallOrThrow(Op.SetData, Op.SetDataBody("/kept", [1], 0));
 
         async Task<(int, int)> ConnectToBothAsync()
         {
-            await Task.WhenAll(cluster.ConnectAsync(1), cluster.ConnectAsync(2));
-            return cluster.HasMode(1, "leader") ? (1, 2) : (2, 1);
+            await Task.WhenAll(cluster.ConnectAsync(2), cluster.ConnectAsync(3));
+            return cluster.HasMode(2, "leader") ? (2, 3) : (3, 2);
         }
     }
 

@@ -67,6 +67,17 @@ internal sealed class ServerLineCluster(Action<QuorateOptions>? configure = null
         _members[id] = _cluster.Start(options);
     }
 
+    /// <summary>Starts a server from a zoo.cfg that lists only its own line, and leaves standaloneEnabled at its default.</summary>
+    public void StartStandalone(long id)
+    {
+        string directory = Directory.CreateDirectory(_cluster.PathOf("zookeeper")).FullName;
+        string zooCfg = Path.Join(directory, "zoo.cfg");
+        File.WriteAllText(Path.Join(directory, "myid"), $"{id}");
+        File.WriteAllLines(zooCfg, [$"dataDir={directory}", "admin.enableServer=false", Line(id)]);
+        string[] settings = [$"data={_cluster.PathOf($"{id}")}", $"segmentBytes={32 * 1024 * 1024}"];
+        _members[id] = _cluster.Start(Serve.ServeSettings.Load(null, [], settings, [], zooCfg).Valid());
+    }
+
     public async Task StopAsync(long id)
     {
         if (_members.Remove(id, out var member))
