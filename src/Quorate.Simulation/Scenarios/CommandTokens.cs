@@ -5,20 +5,21 @@ namespace Quorate.Simulation.Scenarios;
 /// <summary>Ends a scenario because a command is invalid or an expectation failed.</summary>
 internal sealed class ScenarioException(string message) : Exception(message);
 
-/// <summary>Splits a command into tokens. Quotes group text with spaces. <c>key=value</c> settings may appear anywhere.</summary>
+/// <summary>Splits a command into tokens. Quotes make any text one token. <c>key=value</c> settings may appear anywhere.</summary>
 internal sealed class CommandTokens
 {
     private readonly List<string> _tokens = [];
     private readonly SortedDictionary<string, string> _settings = new(StringComparer.Ordinal);
+    private readonly SortedSet<string> _used = new(StringComparer.Ordinal);
     private int _at;
 
     public CommandTokens(string line)
     {
         Line = line;
-        foreach (string word in Split(line))
+        foreach (var (word, isQuoted) in Split(line))
         {
             int equals = word.IndexOf('=', StringComparison.Ordinal);
-            if (equals > 0 && char.IsAsciiLetter(word[0]))
+            if (!isQuoted && equals > 0 && char.IsAsciiLetter(word[0]))
                 _settings[word[..equals]] = word[(equals + 1)..];
             else
                 _tokens.Add(word);
@@ -49,13 +50,28 @@ internal sealed class CommandTokens
         return rest;
     }
 
+    /// <summary>Consumes the remaining tokens and all settings, and returns them as a command.</summary>
+    public string RestAsCommand()
+    {
+        _used.UnionWith(_settings.Keys);
+        var words = Rest().Select(static word => word.AsSpan().ContainsAny(' ', '=') ? $"\"{word}\"" : word);
+        return string.Join(' ', words.Concat(_settings.Select(static setting => $"{setting.Key}={setting.Value}")));
+    }
+
+    /// <summary>Throws if the command has not used all of its tokens and settings.</summary>
     public void End()
     {
         if (!AtEnd)
             throw new ScenarioException($"unexpected argument '{Peek}': {Line}");
+        if (_settings.Keys.FirstOrDefault(key => !_used.Contains(key)) is { } unknown)
+            throw new ScenarioException($"unexpected setting '{unknown}': {Line}");
     }
 
-    public string? Setting(string key) => _settings.GetValueOrDefault(key);
+    public string? Setting(string key)
+    {
+        _used.Add(key);
+        return _settings.GetValueOrDefault(key);
+    }
 
     public long Micros(string what = "a time") => MicrosOf(Next(what));
 
@@ -81,7 +97,7 @@ internal sealed class CommandTokens
         throw new ScenarioException($"'{text}' is not {expected}");
     }
 
-    private static IEnumerable<string> Split(string line)
+    private static IEnumerable<(string Word, bool IsQuoted)> Split(string line)
     {
         int at = 0;
         while (at < line.Length)
@@ -103,7 +119,7 @@ internal sealed class CommandTokens
                 to = line.Length;
             if (end == '}')
                 to = Math.Min(line.Length, to + 1);
-            yield return line[from..to];
+            yield return (line[from..to], end == '"');
             at = to + (end == '"' ? 1 : 0);
         }
     }

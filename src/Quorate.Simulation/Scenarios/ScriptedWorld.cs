@@ -96,7 +96,7 @@ internal sealed partial class ScriptedWorld : IMemberWorld
 
     private void Repeat(int times, CommandTokens tokens)
     {
-        string command = string.Join(' ', tokens.Rest().Select(w => w.Contains(' ', StringComparison.Ordinal) ? $"\"{w}\"" : w));
+        string command = tokens.RestAsCommand();
         for (int i = 1; i <= times; i++)
             Do(command.Replace("$i", i.ToString(CultureInfo.InvariantCulture), StringComparison.Ordinal));
     }

@@ -36,6 +36,13 @@ public class ScenarioTests
         Assert.Equal(isDetected, played.Contains("the data directory of member 3 is an older copy", StringComparison.Ordinal));
     }
 
+    [Theory]
+    [InlineData("cluster 1 protcol=zab", "unexpected setting 'protcol'")]
+    [InlineData("cluster 1\nrepeat 2 run 1ms within=1s", "unexpected setting 'within'")]
+    [InlineData("cluster 1\nexpect n1 said \"never=said\"", "'n1 said' is false")]
+    [InlineData("world core seed=1 faults=1ms protcol=zab\nexpect holds", "unexpected setting 'protcol'")]
+    public void No_part_of_a_command_is_ignored(string script, string error) => Assert.Contains(error, Scenario.Run(script).Broken);
+
     /// <summary>The first line of each file states the rule that it tests, and this folder's README lists those lines.</summary>
     [Fact]
     public void The_README_lists_every_scenario()
