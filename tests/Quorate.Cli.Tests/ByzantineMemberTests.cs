@@ -156,7 +156,11 @@ public sealed class ByzantineMemberTests
         byte[] reply = new byte[4096];
         int have = 0;
         while (RawRequests.FrameLength(reply.AsSpan(0, have)) == 0)
-            have += client.Socket.Receive(reply.AsSpan(have));
+        {
+            int received = client.Socket.Receive(reply.AsSpan(have));
+            Assert.True(received > 0, $"{client.Socket.RemoteEndPoint} closed the connection while {path} was read");
+            have += received;
+        }
         int length = BinaryPrimitives.ReadInt32BigEndian(reply.AsSpan(20));
         return Encoding.UTF8.GetString(reply, 24, length);
     }
