@@ -329,7 +329,7 @@ internal sealed class DataRows(PartitionClient client, PrimitiveKind kind, strin
             ),
             AnswerCode.Invalid when client.Group.Layout is not null && RefusalTexts.FamiliesIn(reason) is [var stored, var given] =>
                 new InvalidOperationException(
-                    $"The cluster rejected the request for {this}: In this key's partition, the keys are of type {stored}, but this key is "
+                    $"The cluster rejected the request for {this}: The map has keys of type {stored}, but this key is "
                         + $"of type {given}. Use the same key type. If {given} is the right type, remove the keys of type {stored}."
                         + (kind == PrimitiveKind.Map ? $" To find them, run: {MapCommand("list", default)}" : "")
                 ),

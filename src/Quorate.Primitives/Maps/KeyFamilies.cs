@@ -19,6 +19,10 @@ internal sealed class KeyFamilies(Rows own)
     /// <summary>Gets the key of the row that holds the name of the last examined record. No map has an empty name.</summary>
     private static ReadOnlySpan<byte> Cursor => [];
 
+    /// <summary>Gets the reason for refusing a key of another family.</summary>
+    public static string Mismatch(KeyFamily recorded, KeyFamily family) =>
+        $"its keys are of type {recorded}, and this key is of type {family}. Use the same key type, or delete the map first";
+
     /// <summary>Records or checks the family of a key that is about to be written to a map.</summary>
     /// <returns>Why the write is refused, or <see langword="null"/>.</returns>
     public string? Admit(Rows map, KeyFamily family)
@@ -29,9 +33,7 @@ internal sealed class KeyFamilies(Rows own)
         if (TryGetFirstKey(map, map.Name, out _))
         {
             // Older clients name no family, older maps have none, and a prepared transaction is always finished.
-            return !family.IsKnown || !recorded.IsKnown || map.IsFinishing
-                ? null
-                : $"its keys are of type {recorded}, and this key is of type {family}. Use the same key type, or delete the map first";
+            return !family.IsKnown || !recorded.IsKnown || map.IsFinishing ? null : Mismatch(recorded, family);
         }
         if (family.IsKnown && !recorded.IsKnown)
             Sweep(map);

@@ -80,6 +80,12 @@ internal sealed class ConnectionCommands(TypedConnection client)
             client.LockWaits.AddHeldDecision(number);
             return true;
         }
+        if (client.Frontend.Families?.FindConflict(asked) is { } conflict)
+        {
+            conflict.Audit = client.Access.PrepareRefusalAudit(asked);
+            client.LockWaits.AddConflict(conflict, number);
+            return true;
+        }
         client.Access.AuditAccepted(asked);
         if (releases || client.Access.WritesUnreadNames)
             TrackIfWriteOnly(number, asked);

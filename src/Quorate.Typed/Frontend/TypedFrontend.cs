@@ -28,6 +28,7 @@ internal sealed class TypedFrontend : IFrontend, IRowWatcher
         HistoryKeeper = new(space, sessions, shares.Memory);
         HistoryKeeper.ShareBudgets();
         PeerWatchers = new(cluster);
+        Families = cluster.Keys.IsByKey ? new(space, sessions, cluster) : null;
         space.Watcher = this;
         space.Fences.IsLocal = cluster.HasLock;
         space.Fences.StartsMarksAtFloor = cluster.Keys.IsByKey;
@@ -58,6 +59,9 @@ internal sealed class TypedFrontend : IFrontend, IRowWatcher
     internal HistoryKeeper HistoryKeeper { get; }
     internal PeerWatchers PeerWatchers { get; }
     internal RowWatches Watches { get; } = new();
+
+    /// <summary>Gets the check of key families across partitions, or null unless the group is partitioned by key.</summary>
+    internal SiblingFamilies? Families { get; }
 
     /// <summary>Gets the buffer in which a connection assembles a command.</summary>
     internal ByteWriter Request { get; } = new(4096);
