@@ -48,5 +48,7 @@ internal sealed partial class PartitionStateMachine : IBucketedMachine, IDirectM
 
     public void Answer(in PublicKey asker, ReadOnlySpan<byte> query, ByteWriter answer) => tree.Answer(asker, query, answer);
 
+    public void ListChildren(in PublicKey asker, ReadOnlySpan<byte> query, ByteWriter answer) => tree.ListChildren(asker, query, answer);
+
     public long ChangedBy(ReadOnlySpan<byte> query) => tree.ChangedBy(query);
 }

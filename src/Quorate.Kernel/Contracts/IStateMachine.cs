@@ -135,6 +135,9 @@ internal interface IDirectMachine
     /// <summary>Answers a query. Every replica gives the same answer at the same position.</summary>
     void Answer(in PublicKey asker, ReadOnlySpan<byte> query, ByteWriter answer);
 
+    /// <summary>Lists the children of what a query names, in the same order at every replica.</summary>
+    void ListChildren(in PublicKey asker, ReadOnlySpan<byte> query, ByteWriter answer);
+
     /// <summary>
     /// Gets the zxid of the last transaction that may have changed the answer. If two answers have the same zxid, the answer did not change
     /// between them. Returns 0 if that is unknown or the answer depends on the client.

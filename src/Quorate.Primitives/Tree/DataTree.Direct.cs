@@ -7,15 +7,15 @@ internal sealed partial class DataTree : IDirectMachine
 {
     public void BeginAnonymousRequest(ByteWriter request) => TreeRequests.Begin(request, []);
 
-    /// <summary>Returns the identity of a direct client: the scheme <c>key</c> and the text of its key.</summary>
-    private static byte[] IdentityOf(in PublicKey key) => Identities.Encode([("key", key.ToString())]);
+    public void ListChildren(in PublicKey asker, ReadOnlySpan<byte> query, ByteWriter answer) =>
+        ChildList.Write(this, asker, query, answer);
 
     public void Answer(in PublicKey asker, ReadOnlySpan<byte> query, ByteWriter answer)
     {
         int node = Find(query);
         int error =
             node == 0 ? TreeError.NoNode
-            : Allows(Access(node), TreePerms.Read, IdentityOf(asker), IdentitySource.ClientSignature) ? TreeError.Ok
+            : Allows(Access(node), TreePerms.Read, Identities.Of(asker), IdentitySource.ClientSignature) ? TreeError.Ok
             : TreeError.NoAuth;
         answer.Int32(error);
         if (error != TreeError.Ok)

@@ -28,7 +28,7 @@ internal sealed partial class DataTree
         };
         if (!context.Key.IsNone)
         {
-            requester.Identities = IdentityOf(context.Key);
+            requester.Identities = Identities.Of(context.Key);
             requester.Source = IdentitySource.ClientSignature;
         }
         var op = (TreeOp)r.Byte();

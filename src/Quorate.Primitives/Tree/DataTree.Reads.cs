@@ -68,7 +68,7 @@ internal sealed partial class DataTree
     /// <summary>Returns whether these identities (<see cref="Identities.Encode"/>) have any of the permissions.</summary>
     public bool Allows(int access, int perms, ReadOnlySpan<byte> identities) => Allows(access, perms, identities, MemberIdentitySource);
 
-    private bool Allows(int access, int perms, ReadOnlySpan<byte> identities, IdentitySource source) =>
+    public bool Allows(int access, int perms, ReadOnlySpan<byte> identities, IdentitySource source) =>
         (_access.WorldPerms(access) & perms) != 0
         || _options.SkipAcl
         || AccessRules.Allows(_access.BytesOf(access), perms, identities, source);

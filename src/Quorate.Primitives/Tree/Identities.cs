@@ -15,6 +15,9 @@ internal static class Identities
     /// <summary>The size at which a scheme or id is truncated. A longer one never matches anything.</summary>
     public const int MaxTextBytes = 60_000;
 
+    /// <summary>Encodes the identity of a direct client: the scheme <c>key</c> and the text of its key.</summary>
+    public static byte[] Of(in PublicKey key) => Encode([("key", key.ToString())]);
+
     /// <summary>Encodes the pairs in their order.</summary>
     public static byte[] Encode(IReadOnlyList<(string Scheme, string Id)> pairs)
     {

@@ -15,6 +15,9 @@ internal enum DirectKind : byte
     /// <summary>Keeps the session alive.</summary>
     Touch = 4,
     Close = 5,
+
+    /// <summary>Lists children. It changes the state as a <see cref="Touch"/> does, and earlier releases answer it like one.</summary>
+    List = 6,
 }
 
 /// <summary>Encodes the operations of direct clients.</summary>

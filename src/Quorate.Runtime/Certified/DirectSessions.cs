@@ -66,7 +66,7 @@ internal sealed class DirectSessions
             Sequence = asked.Sequence,
             Result = kind == DirectKind.Read && result.Length > MaxKeptReadBytes ? [] : result,
         };
-        return result;
+        return kind == DirectKind.List ? ReadUnkept(known.Key, asked) : result;
     }
 
     /// <summary>Creates the reply for a client that had no session in that slot.</summary>
@@ -76,14 +76,21 @@ internal sealed class DirectSessions
     /// Returns the result of a retried operation. A read that was too long to keep is repeated on the current state, which is at least as
     /// new. Ordering it again would have to wait for the next checkpoint (<see cref="RequestQueues"/>), which an idle group never reaches.
     /// </summary>
-    public byte[] Again(DirectClient known, in ClientOperation asked)
+    public byte[] Again(DirectClient known, in ClientOperation asked) =>
+        known.Result.Length > 0 && !IsList(asked) ? known.Result : ReadUnkept(known.Key, asked);
+
+    private static bool IsList(in ClientOperation asked) => (DirectKind)asked.Operation.Span[0] == DirectKind.List;
+
+    /// <summary>Answers a read whose result is not part of the replicated state.</summary>
+    private byte[] ReadUnkept(in PublicKey key, in ClientOperation asked)
     {
-        if (known.Result.Length > 0)
-            return known.Result;
         var machine = (IDirectMachine)_sessions.Machine;
         var query = asked.Operation.Span[1..];
         var answer = DirectAnswer.Begin();
-        machine.Answer(known.Key, query, answer);
+        if (IsList(asked))
+            machine.ListChildren(key, query, answer);
+        else
+            machine.Answer(key, query, answer);
         return DirectAnswer.End(answer, session: true, machine.ChangedBy(query)); // equal at members with slightly different positions
     }
 

@@ -33,7 +33,7 @@ internal sealed class DirectSession(DirectExchange exchange, QuorateDirectClient
         {
             await _turn.WaitAsync(limit.Token).ConfigureAwait(false);
             hasTurn = true;
-            if ((DirectKind)operation[0] == DirectKind.Read)
+            if ((DirectKind)operation[0] != DirectKind.Write)
                 return await ReadAsync(operation, limit.Token).ConfigureAwait(false);
             if (_isWriteUnsettled || !IsConfirmed)
                 await OpenAsync(0, limit.Token).ConfigureAwait(false);

@@ -75,6 +75,20 @@ public sealed class QuorateDirectClient : IAsyncDisposable
         return ZnodeResults.Entry(action, result);
     }
 
+    /// <summary>Lists the children of a znode. The result includes every write that completed before the call.</summary>
+    /// <param name="path">The path of the parent.</param>
+    /// <param name="cancellationToken">The token that ends the wait.</param>
+    /// <returns>The names in the order of their UTF-8 bytes, or <see langword="null"/> if the znode does not exist.</returns>
+    /// <exception cref="InvalidOperationException">
+    /// The znode has more than 20,000 children or 1 MiB of names, or the members run an earlier release.
+    /// </exception>
+    public async Task<IReadOnlyList<string>?> GetChildrenAsync(string path, CancellationToken cancellationToken = default)
+    {
+        string action = $"list the children of {path}";
+        var result = await _session.RunAsync(action, ZnodeOperations.List(path), cancellationToken).ConfigureAwait(false);
+        return ZnodeResults.Children(action, result.Span);
+    }
+
     /// <summary>Replaces the data of a znode.</summary>
     /// <param name="path">The path.</param>
     /// <param name="data">The new data.</param>

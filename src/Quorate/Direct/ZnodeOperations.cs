@@ -15,6 +15,8 @@ internal static class ZnodeOperations
 
     public static byte[] Get(string path) => DirectOperation.Of(DirectKind.Read, PathOf(path));
 
+    public static byte[] List(string path) => DirectOperation.Of(DirectKind.List, PathOf(path));
+
     public static byte[] Create(string path, ReadOnlySpan<byte> data, ZnodeCreateOptions options)
     {
         var w = new ByteWriter();

@@ -22,6 +22,29 @@ internal static class ZnodeResults
         return new ZnodeEntry(ReadData(result), stat.Version, stat.NumChildren);
     }
 
+    public static string[]? Children(string action, ReadOnlySpan<byte> result)
+    {
+        if (result.IsEmpty)
+            throw new InvalidOperationException($"Cannot {action}: this needs release 0.3.0. Finish upgrading all members.");
+        var r = new ByteReader(result);
+        int error = r.Int32();
+        if (error == TreeError.NoNode)
+            return null;
+        if (error == ChildList.TooLong)
+        {
+            throw new InvalidOperationException(
+                $"Cannot {action}: a list may have {ChildList.MaxCount} children, and {ChildList.MaxNameBytes} bytes of names. "
+                    + "Spread the children over several parents."
+            );
+        }
+        if (error != TreeError.Ok)
+            throw ExceptionOf(action, error, isCreate: false);
+        string[] names = new string[r.Count(sizeof(int))];
+        for (int i = 0; i < names.Length; i++)
+            names[i] = r.Text();
+        return names;
+    }
+
     public static string CreatedPath(ReadOnlySpan<byte> result) => Encoding.UTF8.GetString(new TreeResult(result).Path);
 
     public static int NewVersion(ReadOnlySpan<byte> result) => new TreeResult(result).Stat.Version;

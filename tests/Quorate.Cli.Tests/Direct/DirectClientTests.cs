@@ -118,6 +118,37 @@ public abstract class DirectClientTests(PbftProcesses pbft)
         Assert.Equal(1, (await other.GetAsync(parent))!.ChildCount);
     }
 
+    [Fact]
+    public async Task Children_are_listed_in_order_also_when_the_request_is_repeated()
+    {
+        using var ports = pbft.InFrontOfAll(static c =>
+            c.Serve(request =>
+            {
+                if (KindOf(request) == DirectKind.List)
+                    c.Forward(request);
+                c.Send(c.Forward(request));
+            })
+        );
+        await using var client = pbft.Connect();
+        await using var repeating = pbft.Connect(ports.Servers);
+        string path = pbft.NewPath();
+        Assert.Null(await client.GetChildrenAsync(path));
+        Assert.Empty((await client.GetChildrenAsync(await client.CreateAsync(path, s_one)))!);
+        foreach (string name in (string[])["b", "é", "a"])
+            await client.CreateAsync($"{path}/{name}", s_one);
+        Assert.Equal(["a", "b", "é"], await client.GetChildrenAsync(path));
+        Assert.Equal(["a", "b", "é"], await repeating.GetChildrenAsync(path));
+    }
+
+    [Fact]
+    public async Task Members_that_do_not_know_lists_are_reported()
+    {
+        byte[] touched = DirectAnswer.End(DirectAnswer.Begin(), session: true, 1);
+        using var ports = pbft.InFrontOfAll(c => Lies.Forge(c, _ => touched));
+        await using var client = pbft.Connect(ports.Servers);
+        Assert.Contains("upgrading", (await Assert.ThrowsAsync<InvalidOperationException>(() => client.GetChildrenAsync("/"))).Message);
+    }
+
     /// <summary>Members answer like this once they have forgotten the session in which they executed the write.</summary>
     [Fact]
     public async Task A_write_is_not_repeated_in_a_new_session()
@@ -371,6 +402,7 @@ public abstract class DirectClientTests(PbftProcesses pbft)
             Assert.Equal((version, version), (entry?.Version, entry?.Data.Span[0]));
         }
         await Assert.ThrowsAsync<QuorateZnodeException>(() => client.DeleteAsync(path, expectedVersion: 0));
+        Assert.Contains(path[1..], (await client.GetChildrenAsync("/"))!);
     }
 }
 
