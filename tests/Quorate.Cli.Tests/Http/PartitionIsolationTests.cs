@@ -55,6 +55,47 @@ public sealed class PartitionIsolationTests : IDisposable
         await cluster[1].StopAsync(); // this ends the requests that still wait
     }
 
+    /// <summary>A paused member keeps its connections, so requests for its partitions accumulate until it is found to be silent.</summary>
+    [Theory, InlineData(true, QuoratePartitionBy.Name), FullData(false, QuoratePartitionBy.Key)]
+    public async Task A_lease_is_renewed_while_requests_wait_for_a_paused_or_killed_member(bool isPaused, QuoratePartitionBy placement)
+    {
+        await using var cluster = await ProcessCluster.StartAsync(3, "httpChanges=anyone");
+        await using (var client = QuorateClient.Create(cluster.Servers))
+            await client.Groups.CreateAsync(
+                "g",
+                new QuorateGroupOptions
+                {
+                    Partitions = 12,
+                    Replicas = 1,
+                    PartitionBy = placement,
+                }
+            );
+        _http.BaseAddress = new Uri($"http://{(await cluster.LeaderAsync()).HttpAddress}");
+        string EntryOf(int i) => $"/api/maps/{(placement == QuoratePartitionBy.Key ? "m" : $"n{i % 48}")}/k{i % 48}?group=g";
+        for (int i = 0; i < 48; i++)
+            Assert.Equal(HttpStatusCode.OK, (await SendAsync("PUT " + EntryOf(i), bytes: 1)).Code);
+        string lease = (await SendAsync("POST /api/locks/job?lease=5m")).Body;
+        string fence = JsonDocument.Parse(lease).RootElement.GetProperty("fence").GetString()!;
+
+        var victim = cluster.Follower();
+        if (isPaused)
+            victim.Pause();
+        else
+            victim.Kill();
+        var flood = new List<Task<(HttpStatusCode Code, string Body)>>();
+        for (int round = 0; round < 80; round++)
+        {
+            for (int i = 0; i < 10; i++)
+                flood.Add(SendAsync("GET " + EntryOf(flood.Count)));
+            await Task.Delay(25); // the rate of the flood
+            Assert.Equal(HttpStatusCode.NotFound, (await SendAsync("GET /api/maps/m/k")).Code);
+            Assert.Equal(HttpStatusCode.OK, (await SendAsync($"PUT /api/locks/job?fence={fence}&lease=5m")).Code);
+        }
+        var answers = await Task.WhenAll(flood.Where(static request => request.IsCompleted));
+        Assert.Contains(answers, static answer => answer.Code == HttpStatusCode.ServiceUnavailable);
+        _http.CancelPendingRequests();
+    }
+
     /// <summary>Stops a member, and returns a name in its partition and one in another partition of the same group.</summary>
     private async Task<(string Dead, string Alive)> StopOnePartitionAsync(EmbeddedCluster cluster)
     {

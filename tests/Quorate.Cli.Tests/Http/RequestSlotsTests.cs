@@ -7,7 +7,7 @@ namespace Quorate.Cli.Tests.Http;
 /// <summary>Tests the limits for stalled requests at their boundaries (docs/http.md).</summary>
 public sealed class RequestSlotsTests
 {
-    private readonly RequestSlots _slots = new(max: 4) { MaxStalled = 6, MaxStalledBytes = 100_000 };
+    private RequestSlots _slots = new(max: 4) { MaxStalled = 6, MaxStalledBytes = 100_000 };
 
     [Fact, Trait("Tier", "Slow")]
     public async Task Stalled_requests_have_limits_of_their_own()
@@ -28,6 +28,26 @@ public sealed class RequestSlotsTests
         Assert.Null(_slots.TryTake(new DefaultHttpContext()));
         last.Dispose();
         Assert.False(last.IsInOutage());
+    }
+
+    [Fact, Trait("Tier", "Slow")]
+    public async Task Partitions_that_are_not_yet_known_to_be_down_leave_slots_to_the_others()
+    {
+        await using var cluster = await EmbeddedCluster.StartAsync();
+        await using var client = (ConnectedClient)cluster.Connect();
+        await client.GetCounter("connected").GetAsync();
+        _slots = new(max: 4) { MaxStalled = 4 };
+        PartitionClient In(string group) => ((ConnectedGroup)client.GetGroup(group)).PartitionOf("m");
+
+        foreach (string group in (string[])["a", "b"])
+        {
+            for (int i = 0; i < 4; i++)
+                Call(In(group));
+            Assert.Contains("(limit 4)", Assert.Throws<QuorateUnavailableException>(() => Call(In(group))).Message);
+        }
+        Call(In("c"));
+        Assert.Contains("(limit 8)", Assert.Throws<QuorateUnavailableException>(() => Call(In("c"))).Message);
+        Call(client.DefaultGroup.PartitionOf("m"));
     }
 
     private RequestSlots.Slot Call(PartitionClient client, int bytes = 0)

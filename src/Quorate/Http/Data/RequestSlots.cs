@@ -82,6 +82,14 @@ internal sealed class RequestSlots(int max)
         int limit = isDown ? MaxStalled : max;
         if (others.Count >= limit)
             throw Refusal($"too many concurrent requests (limit {limit})", destination);
+
+        // Several partitions can go silent with one member. Together, they must leave the ordinary limit to the others.
+        int shared = (Overcommit - 1) * max;
+        if (
+            _slots.Count > shared
+            && _slots.Any(other => other != slot && IsStalled(other) && other.Called[0].Destination.IsSameAs(destination))
+        )
+            throw Refusal($"too many concurrent requests (limit {shared})", destination);
         if (slot.Bytes > SmallBodyBytes && others.Count > 0 && others.Sum(static other => other.Bytes) + slot.Bytes > MaxStalledBytes)
             throw Refusal("too many large uploads", destination);
     }
