@@ -3,7 +3,7 @@ using Quorate.TestKit.Jute;
 
 namespace Quorate.Cli.Tests;
 
-/// <summary>Tests that a member keeps the ages of TTL nodes in its data directory (zookeeper.md §2.3).</summary>
+/// <summary>Tests how a member measures the ages of TTL nodes (zookeeper.md §2.3).</summary>
 [Trait("Tier", "Slow")]
 public sealed class ZnodeAgeTests
 {
@@ -14,7 +14,7 @@ public sealed class ZnodeAgeTests
         var options = cluster.Options("data");
         var member = cluster.Start(options);
         await member.Serving;
-        long zxid = CreateTtlNode(member);
+        long zxid = CreateTtlNode(new Uri("tcp://" + member.ZooKeeper).Port, "/t", 3_600_000);
         Task<long> AgeAsync() => member.QueryAsync(running => running.Sessions.Ages.AgeOf(zxid));
         await cluster.WaitUntilAsync(async () => await AgeAsync() > 500);
         await member.ZnodeAges.SaveAsync();
@@ -27,12 +27,45 @@ public sealed class ZnodeAgeTests
         );
     }
 
-    private static long CreateTtlNode(QuorateMember member)
+    [NeedsFact(Needs.FakeTime)]
+    public async Task TTL_nodes_ignore_jumps_of_the_wall_clock()
     {
-        using var connection = new RawConnection(new Uri("tcp://" + member.ZooKeeper).Port);
+        var options = new ClusterOptions { OwnClocks = true, Settings = ["znode.container.checkIntervalMs=50"] };
+        await using var cluster = await ProcessCluster.StartAsync(1, options);
+        int port = cluster[0].Port;
+        CreateTtlNode(port, "/long", 600_000);
+        foreach (int seconds in (int[])[7_200, 0])
+        {
+            cluster[0].SetClock(seconds);
+            await cluster.WaitUntilAsync(async () => Math.Abs(await ClockOffsetAsync(cluster[0]) - seconds) < 600);
+            CreateTtlNode(port, "/short", 200);
+            await cluster.WaitUntilAsync(() => !Exists(port, "/short"));
+            Assert.True(Exists(port, "/long"));
+        }
+    }
+
+    private static async Task<double> ClockOffsetAsync(ClusterMember member)
+    {
+        using var http = member.CreateHttpClient();
+        using var response = await http.GetAsync("health/live");
+        return (response.Headers.Date!.Value - DateTimeOffset.UtcNow).TotalSeconds;
+    }
+
+    private static long CreateTtlNode(int port, string path, long ttlMillis)
+    {
+        var reply = Call(port, Op.CreateTtl, Op.CreateTtlBody(path, [], Acl.Open, 5, ttlMillis));
+        Assert.Equal(0, reply.Err);
+        return reply.Zxid;
+    }
+
+    private static bool Exists(int port, string path) => Call(port, Op.Exists, Op.PathWatch(path, watch: false)).Err == 0;
+
+    private static Reply Call(int port, int op, byte[] body)
+    {
+        using var connection = new RawConnection(port);
         connection.Send(new HandshakeRequest().ToFrame());
         connection.ReadFrame();
-        connection.Send(RawConnection.Request(1, Op.CreateTtl, Op.CreateTtlBody("/t", [], Acl.Open, 5, 3_600_000)));
-        return Reply.Parse(connection.ReadFrame()!).Zxid;
+        connection.Send(RawConnection.Request(1, op, body));
+        return Reply.Parse(connection.ReadFrame()!);
     }
 }
