@@ -179,7 +179,9 @@ internal static class Program
 
     private sealed class HelpWithExample(HelpAction help, Func<string, IEnumerable<string>> examples) : SynchronousCommandLineAction
     {
-        public override int Invoke(ParseResult parseResult)
+        public override int Invoke(ParseResult parseResult) => StandardStreams.Output.InBlocks(() => Show(parseResult));
+
+        private int Show(ParseResult parseResult)
         {
             int code = CommandHelp.Show(help, parseResult);
             Console.WriteLine("Example:");

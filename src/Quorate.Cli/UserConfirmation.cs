@@ -10,6 +10,7 @@ internal static class UserConfirmation
     {
         if (Console.IsInputRedirected)
             throw new CommandException($"{otherwise}: pass --yes to confirm");
+        StandardStreams.Output.EndBlocks();
         Console.Error.Write($"{warning}Continue? (yes/no) ");
         if (!string.Equals(Console.ReadLine()?.Trim(), "yes", StringComparison.OrdinalIgnoreCase))
             throw new CommandException(otherwise);

@@ -55,7 +55,11 @@ internal sealed class ClientCommandOptions
 
     /// <summary>Sets the action of a command that makes a few calls, which take the token of <c>--timeout</c>.</summary>
     public void SetAction(Command command, TimeoutOption timeout, Func<ParseResult, QuorateClient, CancellationToken, Task<int>> calls) =>
-        command.SetAction(parsed => timeout.RunCalls(parsed, cancelled => RunAsync(parsed, client => calls(parsed, client, cancelled))));
+        command.SetAction(parsed =>
+            StandardStreams.Output.InBlocks(() =>
+                timeout.RunCalls(parsed, cancelled => RunAsync(parsed, client => calls(parsed, client, cancelled)))
+            )
+        );
 
     /// <summary>Runs a command with a client, and converts client errors to a <see cref="CommandException"/>.</summary>
     /// <param name="failed">The exit code for a failed request.</param>

@@ -54,6 +54,7 @@ internal sealed class RevocationOptions
         bool waits = !parsed.GetValue(_noWait);
         if (waits)
         {
+            StandardStreams.Output.EndBlocks();
             await WaitAsync(revocation, cancelled);
             Report(parsed, "released after " + SessionText.Seconds(watch.Elapsed));
         }

@@ -32,7 +32,10 @@ internal static class SettingsCommand
             markdown,
         };
         var sources = new ZooCfgOptions(command);
-        command.SetAction(parsed =>
+        command.SetAction(parsed => StandardStreams.Output.InBlocks(() => Show(parsed)));
+        return command;
+
+        int Show(ParseResult parsed)
         {
             if (parsed.GetValue(markdown))
             {
@@ -53,8 +56,7 @@ internal static class SettingsCommand
             foreach (string line in options.Notices.Select(static n => n.Text).Concat(warnings))
                 Console.WriteLine(line);
             return 0;
-        });
-        return command;
+        }
     }
 
     /// <summary>Returns the settings table of the documentation.</summary>

@@ -66,8 +66,11 @@ internal sealed class Interrupt : IDisposable
     public static int Run(Func<CancellationToken, Task<int>> command, TimeSpan? cleanupTime = null) =>
         RunAsync(command, cleanupTime).GetAwaiter().GetResult();
 
-    /// <summary>Runs a command that has nothing to clean up, and stops waiting for it when a signal arrives.</summary>
-    public static int RunUncancelable(Func<Task<int>> command) => Run(interrupted => Task.Run(command).WaitAsync(interrupted));
+    /// <summary>Runs a command that prints a report and has nothing to clean up, and stops waiting for it when a signal arrives.</summary>
+    public static int RunUncancelable(Func<Task<int>> command) =>
+        Run(interrupted =>
+            Task.Run(() => StandardStreams.Output.InBlocks(() => command().GetAwaiter().GetResult())).WaitAsync(interrupted)
+        );
 
     /// <summary>Runs a command with a token that a signal cancels. An interrupted command never has the exit code 0.</summary>
     public static async Task<int> RunAsync(Func<CancellationToken, Task<int>> command, TimeSpan? cleanupTime = null)

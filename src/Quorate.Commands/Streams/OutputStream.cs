@@ -1,21 +1,26 @@
+using System.Buffers;
 using Microsoft.Win32.SafeHandles;
 
 namespace Quorate.Commands;
 
 /// <summary>
-/// Writes to a descriptor without a buffer, and throws <see cref="OutputException"/> for every failure. After an interruption, it does not
-/// wait for a reader that has stopped reading.
+/// Writes to a descriptor, and throws <see cref="OutputException"/> for every failure. After an interruption, it does not wait for a reader
+/// that has stopped reading.
 /// </summary>
 /// <param name="name">Names the destination in error messages.</param>
 internal class OutputStream(SafeFileHandle file, string name) : Stream
 {
     /// <summary>The number of bytes that a writable pipe accepts without blocking.</summary>
     private const int PipeBytes = 4096;
+
+    /// <summary>The number of bytes that an empty pipe accepts at once.</summary>
+    private const int BlockBytes = 64 * 1024;
     private const int StallMillis = 250;
 
     private readonly bool _canBlock = Descriptors.CanBlock(file);
     private readonly Lock _gate = new();
     private readonly TaskCompletionSource<OutputException> _failure = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    private ArrayBufferWriter<byte>? _block;
     private bool _isStalled;
     private int _isWatched;
 
@@ -41,25 +46,59 @@ internal class OutputStream(SafeFileHandle file, string name) : Stream
             new Thread(WaitForReader) { IsBackground = true, Name = "output" }.Start();
     }
 
+    /// <summary>
+    /// Runs a command whose output is written in blocks, unless it goes to a terminal. A reader such as <c>grep -q</c> then cannot exit
+    /// between two lines of a short output, which would fail the command at random.
+    /// </summary>
+    public int InBlocks(Func<int> command)
+    {
+        lock (_gate)
+            _block ??= IsTerminal ? null : new();
+        try
+        {
+            return command();
+        }
+        finally
+        {
+            EndBlocks();
+        }
+    }
+
+    /// <summary>Writes what <see cref="InBlocks"/> has held back, and holds back nothing more. Call it before a long wait.</summary>
+    public void EndBlocks()
+    {
+        lock (_gate)
+        {
+            var last = _block;
+            _block = null;
+            if (last is not null)
+                WriteAll(last.WrittenSpan, BlockBytes);
+        }
+    }
+
     public override void Write(byte[] buffer, int offset, int count) => Write(buffer.AsSpan(offset, count));
 
     public override void Write(ReadOnlySpan<byte> buffer)
     {
-        try
+        lock (_gate)
         {
-            lock (_gate)
-                while (!buffer.IsEmpty)
-                    buffer = buffer[WritePart(buffer)..];
-        }
-        catch (IOException failure)
-        {
-            throw Fail(failure.Message);
+            if (_block is null)
+            {
+                WriteAll(buffer, PipeBytes);
+                return;
+            }
+            _block.Write(buffer);
+            if (_block.WrittenCount < BlockBytes)
+                return;
+            var full = _block.WrittenSpan;
+            _block.ResetWrittenCount(); // first, so that a block that fails is not written again
+            WriteAll(full, BlockBytes);
         }
     }
 
     public override void Flush()
     {
-        // There is no buffer.
+        // The console flushes after each write, so this must not end a block.
     }
 
     public override int Read(byte[] buffer, int offset, int count) => throw new NotSupportedException();
@@ -68,7 +107,20 @@ internal class OutputStream(SafeFileHandle file, string name) : Stream
 
     public override void SetLength(long value) => throw new NotSupportedException();
 
-    private int WritePart(ReadOnlySpan<byte> bytes)
+    private void WriteAll(ReadOnlySpan<byte> bytes, int partBytes)
+    {
+        try
+        {
+            while (!bytes.IsEmpty)
+                bytes = bytes[WritePart(bytes, partBytes)..];
+        }
+        catch (IOException failure)
+        {
+            throw Fail(failure.Message);
+        }
+    }
+
+    private int WritePart(ReadOnlySpan<byte> bytes, int partBytes)
     {
         if (!_canBlock)
             return Descriptors.Write(file, bytes);
@@ -76,7 +128,7 @@ internal class OutputStream(SafeFileHandle file, string name) : Stream
             if (_isStalled = Interrupt.IsPending)
                 throw new OutputException(name, "the command was interrupted");
         _isStalled = false;
-        return Descriptors.Write(file, bytes[..Math.Min(bytes.Length, PipeBytes)]);
+        return Descriptors.Write(file, bytes[..Math.Min(bytes.Length, partBytes)]);
     }
 
     private void WaitForReader()

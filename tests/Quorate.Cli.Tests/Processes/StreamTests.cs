@@ -27,6 +27,15 @@ public sealed class StreamTests(StreamTests.Data data) : IClassFixture<StreamTes
             _bash.Run("timeout 20 quorate " + command)
         );
 
+    /// <summary>The reader takes what the first write has delivered, and exits.</summary>
+    [Theory]
+    [InlineData("status", "╯")]
+    [InlineData("list", "small")]
+    [InlineData("--help", "Example:")]
+    [FullData("settings", "zookeeper")]
+    public void A_short_output_is_written_at_once_so_that_a_reader_can_exit_early(string command, string end) =>
+        Assert.Contains(end, _bash.Run($"quorate {command} | dd bs=64K count=1 status=none").AssertSuccess());
+
     [Theory]
     [InlineData("2>/dev/full")]
     [InlineData("2>&-")]
