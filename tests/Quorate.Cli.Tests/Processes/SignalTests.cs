@@ -73,6 +73,14 @@ public sealed class SignalTests(StreamTests.Data data) : IClassFixture<StreamTes
     }
 
     [Fact]
+    public async Task The_workers_of_a_simulation_do_not_keep_a_failed_command_running()
+    {
+        var isBackground = new TaskCompletionSource<bool>();
+        Lab.Sim.SimThreads.Start(1, () => isBackground.SetResult(Thread.CurrentThread.IsBackground));
+        Assert.True(await isBackground.Task);
+    }
+
+    [Fact]
     public void Dev_runs_through_the_dotnet_host_and_stops_its_members_when_its_reader_exits()
     {
         using var cluster = new DevCluster(1);
