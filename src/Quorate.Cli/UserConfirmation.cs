@@ -11,7 +11,8 @@ internal static class UserConfirmation
         if (Console.IsInputRedirected)
             throw new CommandException($"{otherwise}: pass --yes to confirm");
         StandardStreams.Output.EndBlocks();
-        Console.Error.Write($"{warning}Continue? (yes/no) ");
+        var visible = Console.IsOutputRedirected && !Console.IsErrorRedirected ? Console.Error : Console.Out;
+        visible.Write($"{warning}Continue? (yes/no) ");
         if (!string.Equals(Console.ReadLine()?.Trim(), "yes", StringComparison.OrdinalIgnoreCase))
             throw new CommandException(otherwise);
     }

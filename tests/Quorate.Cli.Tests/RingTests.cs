@@ -39,6 +39,8 @@ public partial class RingTests
         ProcessResult status = default;
         Wait.Until(() => (status = TestedCommand.Run("status", "--http", cluster.HttpAddress(1))).Code == 0, details: () => $"{status}");
         Assert.Contains("standalone ring (totem agreed)", status.Output, StringComparison.Ordinal);
+        using var bash = new Bash("");
+        Assert.EndsWith("Broken pipe\n", bash.Run($"timeout 20 quorate ring --http {cluster.HttpAddress(2)} </dev/null | true").Error);
         members.Signal(ChildProcess.SigInt);
         Assert.Equal(0, members.WaitForExitCode(12));
         Assert.Equal(1, ring.WaitForExitCode(12));

@@ -82,7 +82,7 @@ internal static class DevCommand
     private static int Run(DevSession session)
     {
         using var interrupt = new Interrupt();
-        int code = StandardStreams.WhileOutputWorksAsync(session.RunAsync, interrupt.Token).GetAwaiter().GetResult();
+        int code = session.RunAsync(interrupt.Token).GetAwaiter().GetResult();
         return code == 0 ? interrupt.ServerExitCode : code;
     }
 

@@ -13,7 +13,7 @@ internal static class DevLog
         !Console.IsOutputRedirected && string.IsNullOrEmpty(Environment.GetEnvironmentVariable("NO_COLOR"));
 
     /// <summary>Prints a line of the member with this index, or of the command itself if it is -1.</summary>
-    /// <remarks>A failure does not throw, so that the members are still stopped in order.</remarks>
+    /// <remarks>The cluster keeps running without its log, as a single member does.</remarks>
     public static void Line(int index, string text)
     {
         string name = (index < 0 ? "dev" : $"n{index + 1}").PadRight(3);

@@ -56,7 +56,8 @@ internal sealed class LoadCommand
             throw new CommandException("--replace cannot be combined with --merge");
         string name = parsed.GetValue(_file)!;
         string shown = InputFile.NameOf(name);
-        await using var input = await Task.Run(() => InputFile.OpenSeekable(name)).WaitAsync(interrupted);
+        await using var input = await Task.Run(() => InputFile.Seekable(InputFile.Open(name), name, Program.UsageError))
+            .WaitAsync(interrupted);
         string incomplete = $"The load is incomplete: run it again with {(parsed.GetValue(_merge) ? "--merge" : "--replace")}";
         bool isWriting = false;
         try

@@ -8,12 +8,16 @@ internal static class BackupInput
 {
     public static Argument<string> Argument() => new("FILE") { Description = "Backup file, or - for standard input" };
 
-    public static Stream Open(string file) => InputFile.Open(NoDirectory(file));
+    public static Stream Open(string file)
+    {
+        if (Directory.Exists(file))
+            throw new CommandException($"{file} is a directory. Name a backup file, or use `quorate recover` for a copied data directory");
+        var input = InputFile.Open(file);
+        if (!InputFile.IsTerminal(input))
+            return input;
+        input.Dispose();
+        throw new CommandException($"{InputFile.NameOf(file)} is a terminal. Pipe the backup into the command, or name its file");
+    }
 
-    public static Stream OpenSeekable(string file) => InputFile.OpenSeekable(NoDirectory(file));
-
-    private static string NoDirectory(string file) =>
-        Directory.Exists(file)
-            ? throw new CommandException($"{file} is a directory. Name a backup file, or use `quorate recover` for a copied data directory")
-            : file;
+    public static Stream OpenSeekable(string file) => InputFile.Seekable(Open(file), file);
 }

@@ -1,4 +1,5 @@
 using System.Globalization;
+using System.Text;
 using Quorate.Commands;
 using Quorate.Storage.FileSystem;
 
@@ -7,19 +8,28 @@ namespace Quorate.Cli.Serve;
 /// <summary>A file that contains the process ID. It is created atomically and deleted on a clean shutdown.</summary>
 internal sealed class PidFile(string path) : IDisposable
 {
-    /// <summary>Creates the file, or returns null if the path is empty.</summary>
-    public static PidFile? Write(string path)
+    /// <summary>Writes the ID. Returns null if there is nothing to delete later, because the path is empty, a pipe or a device.</summary>
+    public static async Task<PidFile?> WriteAsync(string path, CancellationToken interrupted)
     {
         if (path.Length == 0)
             return null;
         string id = Environment.ProcessId.ToString(CultureInfo.InvariantCulture);
         try
         {
-            string target = FileTarget.RegularFileAt(path);
-            Replace(target, target + "." + id, id + "\n");
-            return new PidFile(target);
+            if (FileTarget.Of(path).Kind == FileKind.Regular)
+            {
+                Replace(path, path + "." + id, id + "\n");
+                return new PidFile(path);
+            }
+            using var pipe = await OutputFile.OpenAsync(path, writeThrough: false, interrupted);
+            await pipe.Stream.WriteAsync(Encoding.ASCII.GetBytes(id + "\n"), interrupted);
+            return null;
         }
-        catch (Exception error) when (ResourceLimits.IsFileFailure(error))
+        catch (OperationCanceledException)
+        {
+            return null; // the member was asked to stop while the pipe had no reader
+        }
+        catch (Exception error) when (error is OutputException || ResourceLimits.IsFileFailure(error))
         {
             throw new CommandException($"--pid-file {path}: {ResourceLimits.Describe(error) ?? error.Message}");
         }

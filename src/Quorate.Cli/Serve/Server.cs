@@ -67,7 +67,7 @@ internal static class Server
         RequestDelegate answer = new PlainRouter(MemberHttp.RoutesOf(member)).AnswerAsync;
         await using var stopping = stop.Register(() => lifecycle.Stopping(interrupt.Reason));
         MemberRunner.Of(member).ImportCancellation = stop;
-        using var pid = PidFile.Write(options.PidFile);
+        using var pid = await PidFile.WriteAsync(options.PidFile, stop);
         // The HTTP server starts in parallel with the member.
         var opening = http is { } at
             ? Task.Run(() => HttpServer.StartAsync(at, answer, certificates, events), CancellationToken.None)

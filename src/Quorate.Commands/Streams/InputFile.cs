@@ -8,18 +8,13 @@ internal static class InputFile
     public static string NameOf(string path) => path == StandardInput ? "standard input" : path;
 
     /// <summary>Opens the input for one pass. For a named pipe, it waits until there is a writer.</summary>
-    /// <exception cref="CommandException">The input cannot be opened, or is a terminal.</exception>
+    /// <exception cref="CommandException">The input cannot be opened.</exception>
     public static Stream Open(string path)
     {
         try
         {
-            if (path == StandardInput || FileTarget.Of(path).Descriptor == Descriptors.Input)
-                return Console.IsInputRedirected ? StandardStreams.OpenInput() : throw IsTerminal(path);
-            var file = File.OpenRead(path);
-            if (!Descriptors.IsTerminal(file.SafeFileHandle))
-                return file;
-            file.Dispose();
-            throw IsTerminal(path);
+            bool isStandard = path == StandardInput || FileTarget.Of(path).Descriptor == Descriptors.Input;
+            return isStandard ? StandardStreams.OpenInput() : File.OpenRead(path);
         }
         catch (Exception failure) when (failure is IOException or UnauthorizedAccessException or ArgumentException)
         {
@@ -27,20 +22,23 @@ internal static class InputFile
         }
     }
 
-    /// <summary>Opens the input for several passes. A pipe is copied to a temporary file.</summary>
-    /// <exception cref="CommandException">The input cannot be opened or copied.</exception>
-    public static Stream OpenSeekable(string path)
+    /// <summary>Returns whether a stream from <see cref="Open"/> reads from a terminal.</summary>
+    public static bool IsTerminal(Stream input) =>
+        input is FileStream file ? Descriptors.IsTerminal(file.SafeFileHandle) : !Console.IsInputRedirected;
+
+    /// <summary>Prepares an input for several passes. A pipe is copied to a temporary file, and closed.</summary>
+    /// <exception cref="CommandException">The input cannot be copied. The exit code is <paramref name="failed"/>.</exception>
+    public static Stream Seekable(Stream input, string path, int failed = 1)
     {
-        var input = Open(path);
         if (input.CanSeek)
             return input;
         using (input)
-            return CreateTemporary(NameOf(path), input);
+            return CreateTemporary(NameOf(path), input, failed);
     }
 
     /// <summary>Copies a stream to a private temporary file, which disappears even if the process is killed.</summary>
     /// <param name="name">Names the content in an error message.</param>
-    public static FileStream CreateTemporary(string name, Stream content)
+    public static FileStream CreateTemporary(string name, Stream content, int failed = 1)
     {
         FileStream? copy = null;
         try
@@ -60,11 +58,8 @@ internal static class InputFile
             throw new CommandException(
                 $"cannot buffer {name} in {Path.GetTempPath()}: {ResourceLimits.Describe(failure) ?? failure.Message.TrimEnd('.')}. "
                     + "Set TMPDIR to a directory with enough space, or name a regular file",
-                1
+                failed
             );
         }
     }
-
-    private static CommandException IsTerminal(string path) =>
-        new($"{NameOf(path)} is a terminal. Pipe the data into the command, or name its file");
 }

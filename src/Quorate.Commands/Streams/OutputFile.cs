@@ -50,9 +50,27 @@ internal sealed class OutputFile : IDisposable
 
     public void Dispose() => _owned?.Dispose();
 
-    private static async Task<OutputFile> OpenAsync(string path, bool writeThrough, CancellationToken interrupted)
+    /// <summary>Opens the destination. A name in /dev that is no usable device is a mistake in the command line.</summary>
+    public static async Task<OutputFile> OpenAsync(string path, bool writeThrough, CancellationToken interrupted)
     {
-        var target = path == StandardOutput ? new FileTarget(FileKind.Descriptor, path, Descriptors.Output) : FileTarget.Of(path);
+        if (path == StandardOutput)
+            return new(StandardStreams.Output, null);
+        bool namesDevice = Path.GetDirectoryName(Path.GetFullPath(path)) is "/dev" or "/dev/fd";
+        try
+        {
+            var target = FileTarget.Of(path);
+            return namesDevice && target.Kind == FileKind.Regular
+                ? throw new IOException("there is no such device")
+                : await OpenAsync(target, path, writeThrough, interrupted);
+        }
+        catch (Exception failure) when (namesDevice && ResourceLimits.IsFileFailure(failure))
+        {
+            throw new CommandException($"cannot write to {path}: {failure.Message}");
+        }
+    }
+
+    private static async Task<OutputFile> OpenAsync(FileTarget target, string path, bool writeThrough, CancellationToken interrupted)
+    {
         switch (target)
         {
             case { Kind: FileKind.Regular }:

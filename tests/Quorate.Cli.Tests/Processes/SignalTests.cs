@@ -81,14 +81,21 @@ public sealed class SignalTests(StreamTests.Data data) : IClassFixture<StreamTes
     }
 
     [Fact]
-    public void Dev_runs_through_the_dotnet_host_and_stops_its_members_when_its_reader_exits()
+    public void Dev_runs_through_the_dotnet_host_and_outlives_the_reader_of_its_log()
     {
         using var cluster = new DevCluster(1);
         string arguments = string.Join(' ', cluster.Command("--nodes", "1", "--set", "storage=memory"));
-        var (code, output, error) = _bash.Run($"timeout 40 dotnet {TestedCommand.Managed}.dll {arguments} | sed '/ready: \\|exited/q'");
-        Assert.Contains("ready: ", output);
-        Assert.Equal((1, "quorate: cannot write to standard output: Broken pipe\n"), (code, error));
-        Assert.False(Signals.Send(int.Parse(output.Split("started, pid ")[1].Split('\n')[0]), 0));
+        using var dev = _bash.Start(
+            $"exec dotnet {TestedCommand.Managed}.dll {arguments} > >(sed '/ready: \\|exited/q'; exec <&-; echo closed)"
+        );
+        dev.WaitForOutput("closed\n");
+        Assert.Contains("ready: ", dev.Output);
+
+        _bash.Run($"quorate status --http {cluster.HttpAddress(1)}").AssertSuccess();
+
+        dev.Signal(Signals.Term);
+        Assert.Equal(0, dev.WaitForExitCode());
+        Assert.False(Signals.Send(int.Parse(dev.Output.Split("started, pid ")[1].Split('\n')[0]), 0));
     }
 
     public void Dispose() => _bash.Dispose();

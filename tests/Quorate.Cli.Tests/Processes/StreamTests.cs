@@ -6,6 +6,8 @@ namespace Quorate.Cli.Tests.Processes;
 [Trait("Tier", "Slow"), Trait("Platform", "Linux")]
 public sealed class StreamTests(StreamTests.Data data) : IClassFixture<StreamTests.Data>, IDisposable
 {
+    private const string Serve = "quorate serve --storage memory --zookeeper 127.0.0.1:0 --http none";
+
     private readonly Bash _bash = new(data.Member.Servers);
 
     [Theory]
@@ -76,16 +78,20 @@ public sealed class StreamTests(StreamTests.Data data) : IClassFixture<StreamTes
             .AssertSuccess();
 
     [Theory]
+    [InlineData("mkfifo pid", "read id <pid", "test -p pid")]
+    [InlineData("echo kept >other; ln -s other pid", "while test -L pid; do sleep 0.01; done; read id <pid", "grep -q kept other")]
+    public void A_pid_file_can_be_a_pipe_and_never_replaces_the_target_of_a_link(string create, string read, string check) =>
+        _bash.Run($"set -e; {create}; {Serve} --pid-file pid & {read}; test $id = $!; kill $!; wait $!; {check}").AssertSuccess();
+
+    [Theory]
     [InlineData("quorate backup /dev/full", 1, "cannot write to /dev/full: No space left on device")]
-    [InlineData("quorate export /dev/fd/7 --map small", 1, "cannot write to /dev/fd/7: it is closed")]
+    [InlineData("quorate export /dev/fd/7 --map small", 2, "cannot write to /dev/fd/7: it is closed")]
+    [InlineData("quorate backup /dev/fd/typo", 2, "cannot write to /dev/fd/typo: there is no such device")]
+    [InlineData("echo | TMPDIR=$PWD/bin/quorate quorate load -", 2, "cannot buffer standard input")]
     [InlineData("quorate load - <&-", 2, "cannot read standard input: it is closed")]
     [InlineData("quorate load - </dev/null", 2, "Nothing was written")]
     [InlineData("mkfifo bin/users; timeout 20 quorate user add ann --file bin/users <<<secret", 2, "not a regular file")]
-    [InlineData(
-        "mkfifo bin/pid; timeout 20 quorate serve --storage memory --zookeeper 127.0.0.1:0 --http none --pid-file bin/pid",
-        2,
-        "not a regular file"
-    )]
+    [InlineData($"{Serve} --pid-file /dev/full", 2, "No space left on device")]
     [FullData("quorate backup verify /dev/stdin <&-", 2, "it is closed")]
     [FullData("quorate backup verify - </dev/null", 1, "standard input: ")]
     [FullData("quorate backup bin", 1, "it is a directory")]
@@ -101,8 +107,8 @@ public sealed class StreamTests(StreamTests.Data data) : IClassFixture<StreamTes
 
     [Theory]
     [InlineData("quorate backup /dev/tty", "cannot be written to a terminal")]
-    [InlineData("quorate load -", "standard input is a terminal")]
-    public void Data_is_not_exchanged_with_a_terminal(string command, string message)
+    [InlineData("quorate backup verify -", "standard input is a terminal")]
+    public void A_backup_is_not_exchanged_with_a_terminal(string command, string message)
     {
         using var terminal = _bash.StartInTerminal(command);
         Assert.Equal(2, terminal.WaitForExitCode(20));
@@ -110,9 +116,20 @@ public sealed class StreamTests(StreamTests.Data data) : IClassFixture<StreamTes
     }
 
     [Fact]
-    public void A_prompt_is_visible_when_the_output_is_redirected()
+    public void An_export_can_be_pasted_into_a_terminal()
     {
-        using var terminal = _bash.StartInTerminal("quorate delete map small >out");
+        using var terminal = _bash.StartInTerminal("quorate load /dev/tty --dry-run --map pasted");
+        terminal.WriteLine(_bash.Run("quorate export - --map small").AssertSuccess() + "\u0004"); // Ctrl-D
+        Assert.Equal(0, terminal.WaitForExitCode(20));
+    }
+
+    [Theory]
+    [InlineData(">out")]
+    [InlineData("2>out")]
+    [FullData("2>out | cat")]
+    public void A_prompt_is_visible_when_a_stream_is_redirected(string redirection)
+    {
+        using var terminal = _bash.StartInTerminal("set -o pipefail; quorate delete map small " + redirection);
         terminal.WaitForOutput("Continue?", 20);
         terminal.WriteLine("no");
         Assert.Equal(2, terminal.WaitForExitCode());
