@@ -77,12 +77,13 @@ internal static class PlantedBuild
         }
     }
 
-    // Ctrl-C also reaches the child, which prints its partial results, so this always waits for it to exit.
-    private static int Start(string file, IReadOnlyList<string> arguments, string? log, CancellationToken cancelled)
+    /// <summary>Runs a program. After an interruption, it asks the program to stop, and waits while that prints its partial results.</summary>
+    internal static int Start(string file, IReadOnlyList<string> arguments, string? log, CancellationToken cancelled)
     {
         var start = new ProcessStartInfo(file, arguments);
         start.RedirectStandardOutput = start.RedirectStandardError = log is not null;
         using var process = Process.Start(start) ?? throw new CommandException($"cannot start {file}");
+        using var stopping = cancelled.Register(() => Signals.Send(process.Id, Signals.Term));
         if (log is not null)
         {
             var error = process.StandardError.ReadToEndAsync(CancellationToken.None);

@@ -81,6 +81,12 @@ public sealed class SignalTests(StreamTests.Data data) : IClassFixture<StreamTes
     }
 
     [Fact]
+    public Task An_interrupted_search_for_planted_bugs_stops_its_child() =>
+        Assert.ThrowsAsync<OperationCanceledException>(() =>
+            Task.Run(() => Lab.Sim.PlantedBuild.Start("sleep", ["90"], null, new CancellationToken(true))).WaitAsync(Wait.Timeout)
+        );
+
+    [Fact]
     public void Dev_runs_through_the_dotnet_host_and_outlives_the_reader_of_its_log()
     {
         using var cluster = new DevCluster(1);
