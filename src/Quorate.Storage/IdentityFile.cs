@@ -181,7 +181,7 @@ internal sealed class IdentityFile : IDisposable
 
     internal void IncrementRun(string bootId, ulong processNonce)
     {
-        if (Run > 0 && BootId != bootId)
+        if (Run > 0 && !BootIds.AreSame(BootId, bootId))
             Run += DirectoryIds.OneLoss;
         Run++;
         BootId = bootId;

@@ -326,7 +326,7 @@ internal sealed partial class MemberStore : IDisposable
             return made;
         }
         var identity = IdentityFile.Load(disk, root, options);
-        if (options.Level == StorageLevel.Mapped && identity.BootId != disk.BootId)
+        if (options.Level == StorageLevel.Mapped && !BootIds.AreSame(identity.BootId, disk.BootId))
         {
             // The reboot lost the unsynced data, so the directory needs a new id (§5).
             if (options.Prepared)

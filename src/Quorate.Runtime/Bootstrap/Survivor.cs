@@ -106,7 +106,7 @@ internal sealed class Survivor : IDisposable
             throw new StorageRefusal(
                 $"member {identity.Self.Value} in {dataDirectory} never belonged to a cluster: there is nothing to recover"
             );
-        if (mapped is not null && identity.BootId != disk.BootId)
+        if (mapped is not null && !BootIds.AreSame(identity.BootId, disk.BootId))
             throw new StorageRefusal(
                 $"{dataDirectory} uses storage level 'mapped', and the machine has restarted since the data was "
                     + "written: an unknown amount of unsynced data is lost"

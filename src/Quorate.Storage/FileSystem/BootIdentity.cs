@@ -8,14 +8,23 @@ internal static unsafe partial class BootIdentity
 {
     private const int SystemTimeOfDay = 3;
 
-    /// <summary>Returns the boot id on Linux, and elsewhere the time of the boot, to the minute.</summary>
+    /// <summary>Returns the boot id on Linux, and elsewhere the time of the boot, to the minute. macOS also has a name for the boot.</summary>
     public static string Read()
     {
         const string file = "/proc/sys/kernel/random/boot_id";
         if (OperatingSystem.IsLinux() && File.Exists(file))
             return File.ReadAllText(file).Trim();
         long minute = BootTime().Ticks / TimeSpan.TicksPerMinute * TimeSpan.TicksPerMinute;
-        return new DateTime(minute, DateTimeKind.Utc).ToString("O", CultureInfo.InvariantCulture);
+        string time = new DateTime(minute, DateTimeKind.Utc).ToString("O", CultureInfo.InvariantCulture);
+        return OperatingSystem.IsMacOS() && BootSession() is [_, ..] name ? BootIds.Of(time, name) : time;
+    }
+
+    private static string? BootSession()
+    {
+        const int Capacity = 64;
+        byte* name = stackalloc byte[Capacity];
+        nuint size = Capacity;
+        return sysctlbyname("kern.bootsessionuuid", name, &size, null, 0) == 0 ? Marshal.PtrToStringUTF8((nint)name) : null;
     }
 
     /// <summary>Environment.TickCount64 leaves out sleep on macOS, and from .NET 11 on Windows, so it is only the last resort.</summary>

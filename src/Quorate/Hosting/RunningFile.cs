@@ -1,4 +1,5 @@
 using System.Globalization;
+using Quorate.Storage;
 using Quorate.Storage.FileSystem;
 
 namespace Quorate.Hosting;
@@ -67,7 +68,7 @@ internal sealed class RunningFile
                 return null;
             string[] lines = File.ReadAllLines(_path);
             string who = lines.Length > 1 ? lines[1] : "of an unknown process";
-            return lines.Length > 0 && _bootId.Length > 0 && lines[0] != _bootId
+            return lines.Length > 0 && _bootId.Length > 0 && !BootIds.AreSame(lines[0], _bootId)
                 ? $"the machine went down or was restarted ({who})"
                 : $"it was killed, or it crashed ({who})";
         }
