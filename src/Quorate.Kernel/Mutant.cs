@@ -198,6 +198,7 @@ enum Mutant
     StoppedReplicaMovedAway,
     HistoryComparedAcrossRollbacks,
     AcceptedLossRemembered,
+    ReportFromBeforeLossCompared,
 
     // Large clusters (sessions.md §4.3, partitions.md §3.4)
     WindowIgnoresMembers,

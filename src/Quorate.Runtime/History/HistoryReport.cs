@@ -12,17 +12,14 @@ internal enum ReportTraits : byte
     /// <summary>The sender needs a report with landmarks.</summary>
     WantsLandmarks = 2,
 
-    /// <inheritdoc cref="ReplicaHistory.IsRemembered"/>
-    IsRemembered = 4,
-
     /// <inheritdoc cref="ReplicaHistory.MayRollBack"/>
-    MayRollBack = 8,
+    MayRollBack = 4,
 
     /// <summary>The sender knows of a conflict, and a quorum confirms its history.</summary>
-    HasQuorum = 16,
+    HasQuorum = 8,
 
     /// <summary>The sender knows that its data directory is an older copy.</summary>
-    IsOlderCopy = 32,
+    IsOlderCopy = 16,
 }
 
 /// <summary>What a replica tells another replica about its history (history.md §3). A later release may append fields.</summary>

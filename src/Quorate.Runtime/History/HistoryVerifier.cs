@@ -118,7 +118,8 @@ internal sealed class HistoryVerifier(Member member, Partition partition)
 
     public void OnReport(ReplicaId from, HistoryReport report)
     {
-        _own.RaiseAcceptedLosses(report.AcceptedLosses);
+        if (!member.Options.Protocol.Keyed) // PBFT accepts no loss, and a liar could end all comparisons
+            _own.RaiseAcceptedLosses(report.AcceptedLosses);
         var peer = Add(from);
         Update(peer, report, static (peer, report, own) => peer.Take(report, own));
         if (peer.NeedsLandmarks)
@@ -253,7 +254,6 @@ internal sealed class HistoryVerifier(Member member, Partition partition)
         var traits =
             If(peer.NeedsLandmarks, ReportTraits.HasLandmarks)
             | If(peer.WithLandmarks is null, ReportTraits.WantsLandmarks)
-            | If(_own.IsRemembered, ReportTraits.IsRemembered)
             | If(_own.MayRollBack, ReportTraits.MayRollBack)
             | If(_hasQuorum, ReportTraits.HasQuorum)
             | If(_isOlderCopy, ReportTraits.IsOlderCopy);

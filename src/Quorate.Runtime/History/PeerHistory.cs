@@ -64,7 +64,8 @@ internal sealed class PeerHistory(ReplicaId id)
     /// <summary>Compares the histories, unless a permitted loss may separate them (history.md §5).</summary>
     private static HistoryComparison Compare(HistoryReport report, ReplicaHistory own)
     {
-        bool isOutdated = report.Has(ReportTraits.IsRemembered) && report.AcceptedLosses < own.AcceptedLosses;
+        bool isOutdated = report.AcceptedLosses < own.AcceptedLosses;
+        Mutants.Swap(Mutant.ReportFromBeforeLossCompared, ref isOutdated, false);
         bool mayRollBack = (report.Has(ReportTraits.MayRollBack) || own.MayRollBack) && report.History.Term != own.Known.Term;
         return isOutdated || mayRollBack ? default : report.History.CompareWith(own.Known);
     }

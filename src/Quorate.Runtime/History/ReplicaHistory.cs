@@ -13,8 +13,6 @@ internal sealed class ReplicaHistory(IProtocolCore core, LogMap log, IEventLog e
     /// <summary>Gets the longer of the applied and the remembered history.</summary>
     public LogHistory Known => _remembered ?? _applied;
 
-    public bool IsRemembered => _remembered is not null;
-
     /// <summary>Gets a counter that rises whenever an operator accepts a loss at any replica (history.md §5).</summary>
     public ulong AcceptedLosses { get; private set; }
 

@@ -202,6 +202,28 @@ public class HistoryConflictTests
         Assert.DoesNotContain(fork.Cluster.LogLines, line => line.Contains("history conflict"));
     }
 
+    /// <summary>Member 3 has reported entries that member 1 never received, and whose last copy at member 2 is damaged.</summary>
+    [Fact]
+    public void The_last_report_of_a_lost_member_is_no_conflict_after_an_accepted_loss()
+    {
+        var fork = new ForkedCluster("raft");
+        ulong directory = fork.Last.Directory;
+        fork.Last.Kill();
+        fork.Members[1].Kill();
+        fork.Cluster.Run(2_000_000);
+        var replica = fork.ReplicaAt(fork.First)!;
+        var r = new ByteReader(replica.Host!.History.Encode());
+        var longer = LogHistory.Read(ref r)!;
+        for (int i = 0; i < 100; i++)
+            longer.Add(longer.Term, EntryKind.Command, 42);
+        replica.History!.OnReport(new ReplicaId(3), new HistoryReport(directory, ReportTraits.HasLandmarks, 0, 0, longer));
+
+        replica.Host.History.RaiseAcceptedLosses(1);
+        fork.Members[1].Start();
+        fork.Write(5);
+        Assert.Equal(HistoryVerdict.None, fork.VerdictAt(fork.First));
+    }
+
     [Fact]
     public void Entries_that_multi_paxos_decides_again_under_a_later_ballot_are_no_conflict()
     {

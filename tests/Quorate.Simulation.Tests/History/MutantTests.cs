@@ -21,6 +21,7 @@ public class MutantTests
         [Mutant.HistoryReportedLate] = Snapshot,
         [Mutant.RememberedEntriesReplaced] = () =>
             s_conflicts.A_restarted_replica_refuses_to_replace_the_entries_that_it_has_applied("raft"),
+        [Mutant.ReportFromBeforeLossCompared] = s_conflicts.The_last_report_of_a_lost_member_is_no_conflict_after_an_accepted_loss,
         [Mutant.UnconfirmedHistoryPrevails] = Undecided,
         [Mutant.ConflictForgottenAtRestart] = Undecided,
         [Mutant.ConflictingCopyDiscarded] = Undecided,
