@@ -60,6 +60,9 @@ internal sealed class LogHistory(long origin, ulong term)
         return isLandmark;
     }
 
+    /// <summary>Determines whether the entry at an index is known not to be a landmark.</summary>
+    public bool LacksLandmarkAt(long index) => index > _hasAllLandmarksAfter && index <= Index && LandmarkAt(index) is null;
+
     public HistoryComparison CompareWith(LogHistory other)
     {
         long conflict = Math.Min(FirstLandmarkMissingIn(other), other.FirstLandmarkMissingIn(this));
@@ -178,7 +181,7 @@ internal sealed class LogHistory(long origin, ulong term)
     private long FirstLandmarkMissingIn(LogHistory other)
     {
         foreach (var (index, _) in _landmarks)
-            if (index > other._hasAllLandmarksAfter && index <= other.Index && other.LandmarkAt(index) is null)
+            if (other.LacksLandmarkAt(index))
                 return index;
         return long.MaxValue;
     }

@@ -88,29 +88,39 @@ internal sealed class ReplicaHistory(IProtocolCore core, LogMap log, IEventLog e
     }
 
     /// <summary>Determines whether the core's actions must be dropped, because these or earlier ones replace a remembered entry.</summary>
-    public bool Refuses(ReadOnlySpan<OutboxAction> actions)
+    public bool Refuses(Outbox outbox)
     {
         if (RefusedAt > 0 || _remembered is not { } remembered)
             return RefusedAt > 0;
-        foreach (ref readonly var action in actions)
+        foreach (ref readonly var action in outbox.Actions)
         {
-            bool refuses = Replaces(action, remembered) && !MayRollBack;
-            Mutants.Swap(Mutant.RememberedEntriesReplaced, ref refuses, false);
-            if (!refuses)
+            if (action is not { Kind: OutboxActionKind.Persist, EntryCount: > 0 } || !log.Matches(remembered.Index, remembered.Term))
                 continue;
-            RefusedAt = action.First;
+            long replaced = FirstReplaced(action, outbox.EntriesOf(action), remembered);
+            Mutants.Swap(Mutant.RememberedEntriesReplaced, ref replaced, 0);
+            if (replaced == 0 || MayRollBack)
+                continue;
+            RefusedAt = replaced;
             Changed?.Invoke();
             return true;
         }
         return false;
     }
 
-    private bool Replaces(in OutboxAction action, LogHistory remembered) =>
-        action is { Kind: OutboxActionKind.Persist, Persist: PersistKind.Append or PersistKind.Stage, EntryCount: > 0 }
-        && action.First > log.BeginIndex
-        && action.First <= remembered.Index
-        && log.Matches(remembered.Index, remembered.Term)
-        && !log.Matches(action.First, action.Term);
+    /// <summary>Returns the index of a remembered entry that a write is known to replace by another one, or 0.</summary>
+    private long FirstReplaced(in OutboxAction write, ReadOnlySpan<Entry> entries, LogHistory remembered)
+    {
+        if (write.First <= log.BeginIndex || write.First > remembered.Index)
+            return 0;
+        if (write.Persist is PersistKind.Append or PersistKind.Stage)
+            return log.Matches(write.First, write.Term) ? 0 : write.First;
+
+        // Multi-Paxos writes decided entries again under later ballots, so another term proves nothing.
+        for (int i = 0; write.Persist == PersistKind.Put && i < entries.Length; i++)
+            if (entries[i].Kind == EntryKind.TermOpened && remembered.LacksLandmarkAt(write.First + i))
+                return write.First + i;
+        return 0;
+    }
 
     private void CheckRemembered(LogHistory remembered)
     {

@@ -401,7 +401,7 @@ internal class ReplicaHost
     private protected bool ProcessOutbox()
     {
         var outbox = _driver.Outbox;
-        if (History.Refuses(outbox.Actions))
+        if (History.Refuses(outbox))
             outbox.Clear();
         if (outbox.IsEmpty)
             return false;

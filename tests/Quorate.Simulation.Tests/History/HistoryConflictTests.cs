@@ -106,7 +106,7 @@ public class HistoryConflictTests
     }
 
     /// <summary>The leader's entries precede its report, as if the histories had separated after the members compared them.</summary>
-    [Theory, InlineData("raft"), InlineData("zab")]
+    [Theory, InlineData("raft"), InlineData("zab"), InlineData("multi-paxos")]
     public void A_restarted_replica_refuses_to_replace_the_entries_that_it_has_applied(string protocol)
     {
         var fork = new ForkedCluster(protocol);
