@@ -189,6 +189,7 @@ enum Mutant
     HistoryHashesBallots,
     HistoryNotInSnapshot,
     HistoryForgottenAtRestart,
+    RecentHistoryIgnored,
     RememberedEntriesReplaced,
     HistoryReportedLate,
     UnconfirmedHistoryPrevails,

@@ -297,7 +297,7 @@ internal sealed partial class Member : IBootstrapStore, IDisposable
         if (_closing)
             return;
         _closing = true;
-        _history?.Save();
+        _history?.Save(isDurable: true);
         _staleDirectories?.SaveProgress();
         _kind.Stop();
         _store!.BeginClose();

@@ -8,14 +8,14 @@ internal abstract class BackgroundFile(IDisk disk, string folder, string path, u
 {
     private const long RetryMicros = 1_000_000;
 
-    private ReplaceFileWork? _saving;
+    private DiskWork? _saving;
     private bool _isUnsaved;
     private long _retryAt;
 
     public bool IsSaving => _saving is not null;
 
-    /// <summary>Gets what a member lacks if it cannot read the file, as a sentence.</summary>
-    private protected abstract string Consequence { get; }
+    /// <summary>Gets what a member lacks if it cannot read the file, as a sentence, or null if that needs no warning.</summary>
+    private protected abstract string? Consequence { get; }
 
     /// <summary>Gets the log level of a failed write.</summary>
     private protected virtual int FailureLevel => 2;
@@ -37,8 +37,12 @@ internal abstract class BackgroundFile(IDisk disk, string folder, string path, u
         {
             problem = failure.Message;
         }
-        eventLog.Log(LogEvent.Damage, 2, $"{path} cannot be read: {problem}. {Consequence}");
+        if (Consequence is not null)
+            eventLog.Log(LogEvent.Damage, 2, $"{path} cannot be read: {problem}. {Consequence}");
     }
+
+    /// <summary>Makes the next poll write the file.</summary>
+    internal void OnChanged() => _isUnsaved = true;
 
     internal void Poll(Instant now)
     {
@@ -53,7 +57,10 @@ internal abstract class BackgroundFile(IDisk disk, string folder, string path, u
             return false;
         _saving = null;
         if (work.Failure is not { } failure)
+        {
+            SubmitIfIdle(); // at once, or a store that is closing would not wait for it
             return true;
+        }
         _isUnsaved = true;
         _retryAt = now.Micros + RetryMicros;
         eventLog.Log(LogEvent.DiskFailed, FailureLevel, $"{path} could not be written: {failure.Message}; retrying");
@@ -70,13 +77,12 @@ internal abstract class BackgroundFile(IDisk disk, string folder, string path, u
         w.UInt64(magic);
         Write(w);
         w.PatchUInt32(0, Crc32C.Of(w.Written[sizeof(uint)..]));
-        _saving = new ReplaceFileWork(folder, path, w.Written.ToArray());
+        _saving = CreateWrite(path, w.Written.ToArray());
         _isUnsaved = false;
         disk.Submit(DiskQueue.Reads, _saving);
     }
 
-    /// <summary>Makes the next poll write the file.</summary>
-    private protected void OnChanged() => _isUnsaved = true;
+    private protected virtual DiskWork CreateWrite(string file, byte[] bytes) => new ReplaceFileWork(folder, file, bytes);
 
     private protected abstract void Write(ByteWriter w);
 

@@ -2,34 +2,46 @@ namespace Quorate.Storage;
 
 /// <summary>
 /// What a member remembers about its past across a restart: one opaque record for each replica (history.md §2.3), and the members that
-/// have recognized its directory as an older copy (storage.md §6.5).
+/// have recognized its directory as an older copy (storage.md §6.5). There are two copies, of which the newer intact one counts. One is
+/// replaced durably. The other is overwritten without a sync, which is cheap and survives the end of the process.
 /// </summary>
-internal sealed class HistoryFile(IDisk disk, string folder, IEventLog eventLog)
-    : BackgroundFile(disk, folder, StorePaths.History(folder), Magic, eventLog)
+internal sealed class HistoryFile
 {
     private const ulong Magic = 0x3154_5349_4852_5551; // "QURHIST1"
 
     private readonly SortedDictionary<int, byte[]> _records = [];
+    private readonly Copy _durable;
+    private readonly Copy _recent;
+    private long _version;
+
+    /// <summary>Reads the copies with blocking calls, so it is for start-up only.</summary>
+    public HistoryFile(IDisk disk, string folder, IEventLog eventLog)
+    {
+        _durable = new Copy(this, disk, folder, isDurable: true, eventLog);
+        _recent = new Copy(this, disk, folder, isDurable: false, eventLog);
+        _durable.Load();
+#if MUTANTS
+        if (Mutants.On(Mutant.RecentHistoryIgnored))
+            return;
+#endif
+        _recent.Load();
+    }
 
     /// <summary>Gets the ids of the members that have seen a newer state of this directory.</summary>
     public byte[] Witnesses { get; private set; } = [];
 
-    private protected override string Consequence =>
-        "This member can compare its history with the others only after it has applied its log again";
+    /// <summary>Gets the size of all records.</summary>
+    public int RecordBytes => _records.Values.Sum(static record => record.Length);
 
-    /// <summary>Gets the debug level, because the file is written every second, and the journal reports a full or failing disk.</summary>
-    private protected override int FailureLevel => 0;
+    public bool IsSaving => _durable.IsSaving || _recent.IsSaving;
 
     /// <summary>Gets the record of a partition, which is empty if there is none.</summary>
     public ReadOnlySpan<byte> RecordOf(int partition) => _records.GetValueOrDefault(partition);
 
-    public void SetRecord(int partition, byte[] record)
-    {
-        _records[partition] = record;
-        OnChanged();
-    }
+    /// <summary>Sets the record for the next <see cref="Save"/>.</summary>
+    public void SetRecord(int partition, byte[] record) => _records[partition] = record;
 
-    /// <summary>Leaves the records of the selected partitions out of the next write.</summary>
+    /// <summary>Leaves the records of the selected partitions out of the next <see cref="Save"/>.</summary>
     public void RemoveRecords(Func<int, bool> filter)
     {
         foreach (int partition in _records.Keys.Where(filter).ToArray())
@@ -41,11 +53,33 @@ internal sealed class HistoryFile(IDisk disk, string folder, IEventLog eventLog)
         if (ids.AsSpan().SequenceEqual(Witnesses))
             return;
         Witnesses = ids;
-        OnChanged();
+        Save(isDurable: true);
     }
 
-    private protected override void Write(ByteWriter w)
+    /// <summary>Starts to write the content in the background.</summary>
+    public void Save(bool isDurable)
     {
+        _version++;
+        _recent.OnChanged();
+        _recent.SubmitIfIdle();
+        if (!isDurable)
+            return;
+        _durable.OnChanged();
+        _durable.SubmitIfIdle();
+    }
+
+    internal void Poll(Instant now)
+    {
+        _recent.Poll(now);
+        _durable.Poll(now);
+    }
+
+    /// <inheritdoc cref="BackgroundFile.Complete"/>
+    internal bool Complete(DiskWork work, Instant now) => _recent.Complete(work, now) || _durable.Complete(work, now);
+
+    private void Write(ByteWriter w)
+    {
+        w.Int64(_version);
         w.Sized(Witnesses);
         w.Int32(_records.Count);
         foreach (var (partition, record) in _records)
@@ -55,11 +89,45 @@ internal sealed class HistoryFile(IDisk disk, string folder, IEventLog eventLog)
         }
     }
 
-    private protected override bool Read(ref ByteReader r)
+    private bool Read(ref ByteReader r)
     {
+        long version = r.Int64();
+        if (version <= _version)
+            return true;
+        _version = version;
         Witnesses = r.Sized().ToArray();
+        _records.Clear();
         for (int left = r.Count(2 * sizeof(int)); left > 0; left--)
             _records[r.Int32()] = r.Sized().ToArray();
         return r.Ok;
+    }
+
+    private sealed class Copy(HistoryFile content, IDisk disk, string folder, bool isDurable, IEventLog eventLog)
+        : BackgroundFile(disk, folder, isDurable ? StorePaths.History(folder) : StorePaths.RecentHistory(folder), Magic, eventLog)
+    {
+        /// <summary>Gets no warning for the recent copy, because any power failure can tear it.</summary>
+        private protected override string? Consequence =>
+            isDurable ? "This member may not notice a conflicting history until it has applied its log again" : null;
+
+        /// <summary>Gets the debug level, because the file is written often, and the journal reports a full or failing disk.</summary>
+        private protected override int FailureLevel => 0;
+
+        private protected override DiskWork CreateWrite(string file, byte[] bytes) =>
+            isDurable ? base.CreateWrite(file, bytes) : new OverwriteWork(file, bytes);
+
+        private protected override void Write(ByteWriter w) => content.Write(w);
+
+        private protected override bool Read(ref ByteReader r) => content.Read(ref r);
+    }
+
+    private sealed class OverwriteWork(string path, byte[] bytes) : DiskWork
+    {
+        public override void Run(IDisk disk)
+        {
+            using var file = disk.Open(path, create: true);
+            file.Write(0, bytes);
+            if (file.Length > bytes.Length)
+                file.Truncate(bytes.Length);
+        }
     }
 }

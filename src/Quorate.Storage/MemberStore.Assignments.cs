@@ -15,15 +15,7 @@ internal sealed partial class MemberStore
     public required ReplicaAssignments Assignments { get; init; }
 
     /// <summary>Gets the history file. The first call reads it, which a member does at start-up.</summary>
-    public HistoryFile History
-    {
-        get
-        {
-            if (_history is null)
-                (_history = new HistoryFile(_disk, Folder, _eventLog)).Load();
-            return _history;
-        }
-    }
+    public HistoryFile History => _history ??= new HistoryFile(_disk, Folder, _eventLog);
 
     /// <summary>Reads the saved list of gossip groups. It is called once, at start-up.</summary>
     public GossipGroupFile OpenGossipGroups()

@@ -194,7 +194,6 @@ internal sealed partial class MemberStore : IDisposable
     /// <summary>Starts a clean shutdown (§1.6). The caller keeps polling until <see cref="IsClosed"/>.</summary>
     public void BeginClose()
     {
-        _history?.SubmitIfIdle();
         Journal.BeginClose();
         Mapped?.BeginClose();
     }

@@ -13,6 +13,7 @@ namespace Quorate.Storage;
 /// DATA/disk/DIRECTORY-ID/seats                the replica assignments (partitions.md §4)
 /// DATA/disk/DIRECTORY-ID/gossip               names of the gossip groups, for a start without a quorum
 /// DATA/disk/DIRECTORY-ID/history              the hashes of the applied logs, and their conflicts (history.md §2.3)
+/// DATA/disk/DIRECTORY-ID/history.recent       a newer copy of that file, which is not synced
 /// DATA/disk/DIRECTORY-ID/reserve              disk space for the next snapshot (§3.3)
 /// DATA/disk/DIRECTORY-ID/pN-INDEX-TERM.snapshot             a local snapshot
 /// DATA/disk/DIRECTORY-ID/pN-INDEX-TERM.installed.snapshot   a snapshot received from a leader (§4.4)
@@ -62,6 +63,8 @@ internal static class StorePaths
     public static string GossipGroups(string folder) => Join(folder, "gossip");
 
     public static string History(string folder) => Join(folder, "history");
+
+    public static string RecentHistory(string folder) => Join(folder, "history.recent");
 
     public static string Folder(string root, ulong directory) => Join(root, directory.ToString("x16", CultureInfo.InvariantCulture));
 

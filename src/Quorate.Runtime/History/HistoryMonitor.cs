@@ -6,7 +6,11 @@ namespace Quorate.Runtime.History;
 internal sealed class HistoryMonitor(Member member)
 {
     private const long PollMicros = 100_000;
-    private const long SaveMicros = 1_000_000;
+    private const long SyncMicros = 5_000_000;
+
+    /// <summary>The shortest interval between two saves without news. It grows by that much for each <see cref="SaveBytes"/>.</summary>
+    private const long SaveMicros = 100_000;
+    private const int SaveBytes = 16 * 1024;
 
     /// <summary>How long a verdict must stand before it is logged. The first reports of a conflict often change it.</summary>
     private const long LogMicros = 1_000_000;
@@ -15,6 +19,7 @@ internal sealed class HistoryMonitor(Member member)
     private string[] _logged = [];
     private long _nextPoll;
     private long _nextSave;
+    private long _nextSync;
     private long _nextLog;
     private bool _hadOlderCopy;
 
@@ -36,6 +41,9 @@ internal sealed class HistoryMonitor(Member member)
 
     /// <summary>Makes the current turn send reports and save records.</summary>
     public void RequestPoll() => _nextPoll = 0;
+
+    /// <summary>Makes a turn save the records as soon as the interval allows, which is at once after a pause.</summary>
+    public void RequestSave() => _nextPoll = Math.Min(_nextPoll, _nextSave);
 
     /// <inheritdoc cref="HistoryVerifier.IsExcluded"/>
     public bool IsExcluded(int partition, ReplicaId id) => member.FindPartition(partition)?.History?.IsExcluded(id) == true;
@@ -74,24 +82,24 @@ internal sealed class HistoryMonitor(Member member)
             return;
         _hadOlderCopy = member.HasOlderCopy;
         ConflictCount = StoppedCount = 0;
-        bool mustSave = now.Micros >= _nextSave;
+        bool hasNews = false;
         for (int i = 0; i < PartitionCount; i++)
         {
             var verifier = PartitionAt(i).History!;
             verifier.Poll(now);
             ConflictCount += verifier.Verdict == HistoryVerdict.None ? 0 : 1;
             StoppedCount += verifier.IsStopped ? 1 : 0;
-            mustSave |= verifier.HasUnsavedNews && IsUnsaved(PartitionAt(i));
+            hasNews |= verifier.HasUnsavedNews && IsUnsaved(PartitionAt(i));
         }
         _nextPoll = now.Micros + PollMicros;
-        if (mustSave && Save())
-            _nextSave = now.Micros + SaveMicros;
+        if (hasNews || now.Micros >= _nextSave)
+            Save(isDurable: hasNews || now.Micros >= _nextSync);
         if (now.Micros >= _nextLog && ConflictCount + _previous.Length > 0)
             Log(now);
     }
 
-    /// <summary>Saves the records that have changed. Returns false if there are none.</summary>
-    public bool Save()
+    /// <summary>Saves the records that have changed, if there are any.</summary>
+    public void Save(bool isDurable)
     {
         bool isAnySaved = false;
         for (int i = 0; i < PartitionCount; i++)
@@ -101,9 +109,14 @@ internal sealed class HistoryMonitor(Member member)
             member.Store.History.SetRecord(partition.Number, partition.History!.Save());
             isAnySaved = true;
         }
-        if (isAnySaved && member.Groups is { } groups)
+        if (!isAnySaved)
+            return;
+        if (isDurable && member.Groups is { } groups)
             RemoveEnded(groups);
-        return isAnySaved;
+        member.Store.History.Save(isDurable);
+        _nextSave = member.Now.Micros + SaveMicros * (1 + member.Store.History.RecordBytes / SaveBytes);
+        if (isDurable)
+            _nextSync = member.Now.Micros + SyncMicros;
     }
 
     private void RemoveEnded(Groups.GroupHost groups) =>

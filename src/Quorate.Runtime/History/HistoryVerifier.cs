@@ -93,6 +93,7 @@ internal sealed class HistoryVerifier(Member member, Partition partition)
         }
         _savedIndex = _own.Known.Index;
         HasUnsavedNews = false;
+        _own.OnNextEntry = member.History.RequestSave;
         return w.Written.ToArray();
     }
 

@@ -22,6 +22,9 @@ internal sealed class ReplicaHistory(IProtocolCore core, LogMap log, IEventLog e
     /// <summary>Gets or sets the callback for a change of <see cref="Known"/> that peers must learn of at once.</summary>
     public Action? Changed { get; set; }
 
+    /// <summary>Gets or sets a callback that runs once, when the next entry is added.</summary>
+    public Action? OnNextEntry { get; set; }
+
     /// <summary>Gets a value indicating whether the protocol may have replaced applied entries (history.md §5).</summary>
     public bool MayRollBack
     {
@@ -37,6 +40,11 @@ internal sealed class ReplicaHistory(IProtocolCore core, LogMap log, IEventLog e
     public void Add(ulong term, EntryKind kind, ulong content)
     {
         bool isLandmark = _applied.Add(term, kind, content);
+        if (OnNextEntry is { } callback)
+        {
+            OnNextEntry = null;
+            callback();
+        }
         if (_remembered is null)
         {
             if (isLandmark)

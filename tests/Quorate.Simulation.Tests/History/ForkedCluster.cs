@@ -100,10 +100,10 @@ internal sealed class ForkedCluster
 
     /// <summary>Writes the first history, kills all members, and restores the copies.</summary>
     /// <returns>What member 1 stores.</returns>
-    public (long Last, ulong Term, long Snapshot) WriteFirstHistory(int writes = 5, int valueBytes = 100)
+    public (long Last, ulong Term, long Snapshot) WriteFirstHistory(int writes = 5, long idleMicros = 1_200_000)
     {
-        Write(writes, valueBytes);
-        Cluster.Run(1_200_000);
+        Write(writes);
+        Cluster.Run(idleMicros);
         var stored = StoredAt(First);
         Cluster.AllowConflicts();
         Cluster.Isolate(_writer);

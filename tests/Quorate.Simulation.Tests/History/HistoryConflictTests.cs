@@ -78,6 +78,39 @@ public class HistoryConflictTests
         AssertOutvoted(fork, stored);
     }
 
+    /// <summary>The first write after a pause is saved at once, and later ones within two intervals.</summary>
+    [Theory, InlineData("raft", 1, 20_000), InlineData("multi-paxos", 10, 250_000)]
+    public void A_member_that_is_killed_right_after_a_write_remembers_it(string protocol, int writes, int idleMicros)
+    {
+        var fork = new ForkedCluster(protocol);
+        fork.Copy(restarts: false);
+        fork.Cluster.Run(300_000);
+        var stored = fork.WriteFirstHistory(writes, idleMicros);
+        fork.WriteSecondHistory();
+
+        fork.First.Start();
+        fork.RunWithoutFirst();
+        AssertOutvoted(fork, stored);
+    }
+
+    [Theory, InlineData("/history"), InlineData("/history.recent")]
+    public void A_conflict_survives_damage_to_one_copy_of_the_history_file(string name)
+    {
+        var fork = new ForkedCluster("raft");
+        fork.Copy(restarts: false);
+        fork.WriteFirstHistory();
+        fork.WriteSecondHistory();
+        fork.First.Start();
+        fork.RunWithoutFirst();
+        foreach (var member in fork.Members)
+            member.Kill();
+        fork.First.Disk.FlipBit(fork.First.Disk.Paths.Single(path => path.EndsWith(name, StringComparison.Ordinal)), 30);
+
+        fork.First.Start();
+        fork.Cluster.Run(1_000_000);
+        Assert.Equal(HistoryVerdict.Undecided, fork.VerdictAt(fork.First));
+    }
+
     [Fact]
     public void A_stopped_replica_keeps_its_data_when_the_catalog_moves_it_away()
     {
@@ -256,10 +289,10 @@ public class HistoryConflictTests
             before = Applied();
         Assert.NotEqual(0, reports);
         reports = 0;
-        fork.Last.Disk.Delete(HistoryPath(fork.Last));
+        ForgetHistory(fork.Last);
         fork.Cluster.Run(5_000_000);
         Assert.Equal(0, reports);
-        Assert.DoesNotContain(fork.Last.Disk.Paths, static path => path.EndsWith("/history"));
+        Assert.DoesNotContain(fork.Last.Disk.Paths, IsHistory);
 
         long Applied() => fork.Last.AppliedIndex + fork.ReplicaAt(fork.Last)!.Sessions.AppliedIndex;
     }
@@ -275,10 +308,10 @@ public class HistoryConflictTests
         fork.Write(1);
     }
 
-    private static string HistoryPath(SimMember member) => member.Disk.Paths.Single(static path => path.EndsWith("/history"));
+    private static bool IsHistory(string path) => path.Contains("/history", StringComparison.Ordinal);
 
     /// <summary>Leaves a stopped member with the directory of an earlier release.</summary>
-    private static void ForgetHistory(SimMember member) => member.Disk.Delete(HistoryPath(member));
+    private static void ForgetHistory(SimMember member) => member.Disk.Paths.Where(IsHistory).ToList().ForEach(member.Disk.Delete);
 
     private static byte[] ToNoPartition(ReadOnlySpan<byte> body) => [0xFF, 0xFF, 0, 0, .. body[sizeof(int)..]];
 

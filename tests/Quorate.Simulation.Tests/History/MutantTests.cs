@@ -22,6 +22,7 @@ public class MutantTests
         [Mutant.RememberedEntriesReplaced] = () =>
             s_conflicts.A_restarted_replica_refuses_to_replace_the_entries_that_it_has_applied("raft"),
         [Mutant.ReportFromBeforeLossCompared] = s_conflicts.The_last_report_of_a_lost_member_is_no_conflict_after_an_accepted_loss,
+        [Mutant.RecentHistoryIgnored] = () => s_conflicts.A_member_that_is_killed_right_after_a_write_remembers_it("raft", 1, 20_000),
         [Mutant.UnconfirmedHistoryPrevails] = Undecided,
         [Mutant.ConflictForgottenAtRestart] = Undecided,
         [Mutant.ConflictingCopyDiscarded] = Undecided,
