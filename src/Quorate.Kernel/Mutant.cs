@@ -184,6 +184,7 @@ enum Mutant
     ProgressOnlyAnnounced,
     OlderCopyKeepsVoting,
     OlderCopyForgottenAtRestart,
+    OnlyLastStartCompared,
 
     // Verified histories (history.md)
     HistoryHashesBallots,

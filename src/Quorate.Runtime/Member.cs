@@ -180,15 +180,7 @@ internal sealed partial class Member : IBootstrapStore, IDisposable
 
     private void StartFacts(PeerFact own)
     {
-        _facts = new PeerFacts(
-            _mesh!,
-            own with
-            {
-                Labels = _options.Labels,
-                HttpLogin = _options.HttpLogin,
-                MappedAtStart = _store!.Mapped?.WrittenAtStart ?? 0,
-            }
-        );
+        _facts = new PeerFacts(_mesh!, own with { Labels = _options.Labels, HttpLogin = _options.HttpLogin });
         _facts.StaleDirectories = _staleDirectories = new StaleDirectoryDetector(
             _kind.State as SessionHost,
             _store!,
@@ -200,7 +192,9 @@ internal sealed partial class Member : IBootstrapStore, IDisposable
         {
             KnownByDirectory = _options.Storage.Prepared,
         };
-        if (!_wasFormed)
+        if (_wasFormed)
+            _staleDirectories.RecordStart();
+        else
             _staleDirectories.BeginAtOnce();
         if (Host?.Recorded is { } present)
             _staleDirectories.Know(present.Configuration);

@@ -1,9 +1,9 @@
 namespace Quorate.Storage;
 
 /// <summary>
-/// What a member remembers about its past across a restart: one opaque record for each replica (history.md §2.3), and the members that
-/// have recognized its directory as an older copy (storage.md §6.5). There are two copies, of which the newer intact one counts. One is
-/// replaced durably. The other is overwritten without a sync, which is cheap and survives the end of the process.
+/// What a member remembers about its past across a restart: one opaque record for each replica (history.md §2.3), its latest starts,
+/// and the members that have recognized its directory as an older copy (storage.md §6.5). There are two copies, of which the newer intact
+/// one counts. One is replaced durably. The other is overwritten without a sync, which is cheap and survives the end of the process.
 /// </summary>
 internal sealed class HistoryFile
 {
@@ -30,6 +30,9 @@ internal sealed class HistoryFile
     /// <summary>Gets the ids of the members that have seen a newer state of this directory.</summary>
     public byte[] Witnesses { get; private set; } = [];
 
+    /// <summary>Gets the positions of the latest starts, oldest first.</summary>
+    public StartPosition[] Starts { get; private set; } = [];
+
     /// <summary>Gets the size of all records.</summary>
     public int RecordBytes => _records.Values.Sum(static record => record.Length);
 
@@ -46,6 +49,12 @@ internal sealed class HistoryFile
     {
         foreach (int partition in _records.Keys.Where(filter).ToArray())
             _records.Remove(partition);
+    }
+
+    public void AddStart(StartPosition start)
+    {
+        Starts = [.. Starts.TakeLast(RecentStarts.MaxCount - 1), start];
+        Save(isDurable: true);
     }
 
     public void SetWitnesses(byte[] ids)
@@ -81,6 +90,7 @@ internal sealed class HistoryFile
     {
         w.Int64(_version);
         w.Sized(Witnesses);
+        StartPosition.Write(w, Starts);
         w.Int32(_records.Count);
         foreach (var (partition, record) in _records)
         {
@@ -96,6 +106,7 @@ internal sealed class HistoryFile
             return true;
         _version = version;
         Witnesses = r.Sized().ToArray();
+        Starts = StartPosition.Read(ref r);
         _records.Clear();
         for (int left = r.Count(2 * sizeof(int)); left > 0; left--)
             _records[r.Int32()] = r.Sized().ToArray();

@@ -20,6 +20,8 @@ internal sealed class SeenDirectories
     /// <summary>Gets the latest version that is durable.</summary>
     public long Saved { get; internal set; }
 
+    public bool IsEmpty => _seen.Count == 0;
+
     public SeenDirectory? Of(ReplicaId member)
     {
         foreach (var s in _seen)

@@ -27,8 +27,8 @@ internal readonly record struct PeerFact(
     /// <summary>Gets the earlier starts of its data directory. They are sent only until the receiver has acknowledged this start.</summary>
     public DirectoryStart[] EarlierStarts { get; init; } = [];
 
-    /// <summary>Gets the newest batch of its journal at level mapped when it started, or null if its release omits that.</summary>
-    public ulong? MappedAtStart { get; init; }
+    /// <summary>Gets the positions of this start and of earlier ones. They are sent as long as <see cref="EarlierStarts"/>.</summary>
+    public StartPosition[] StartPositions { get; init; } = [];
 
     /// <summary>Gets the bound address of the TLS client port, or an empty string.</summary>
     public string Secure { get; init; } = "";
@@ -122,7 +122,9 @@ internal sealed class PeerFacts(Mesh mesh, PeerFact own)
 
         /// <summary>A list of <see cref="RecentStarts"/>.</summary>
         EarlierStarts = 23,
-        MappedAtStart = 40,
+
+        /// <summary>A list of <see cref="StartPosition"/>.</summary>
+        StartPositions = 40,
     }
 
     /// <summary>Derives the nonce of a process that starts now.</summary>
@@ -213,9 +215,10 @@ internal sealed class PeerFacts(Mesh mesh, PeerFact own)
         if (StaleDirectories is { } detector)
             Write(w, detector.Own, detector.AckFor(peer));
         if (StaleDirectories is not null)
+        {
             Write(w, StaleDirectories.EarlierStartsFor(peer));
-        if (_own.MappedAtStart is { } mapped)
-            Write(w, Tag.MappedAtStart, mapped);
+            Write(w, StaleDirectories.StartPositionsFor(peer));
+        }
         Write(w, Tag.Client, _own.Client);
         if (_own.Secure.Length > 0)
             Write(w, Tag.Secure, _own.Secure);
@@ -262,8 +265,8 @@ internal sealed class PeerFacts(Mesh mesh, PeerFact own)
                 };
             else if (tag == Tag.Ack)
                 fact = fact with { Ack = new DirectoryAck(number.UInt64(), number.UInt64(), number.Bool()) };
-            else if (tag == Tag.MappedAtStart)
-                fact = fact with { MappedAtStart = number.UInt64() };
+            else if (tag == Tag.StartPositions)
+                fact = fact with { StartPositions = StartPosition.Read(ref number) };
             else if (tag == Tag.EarlierStarts)
                 fact = fact with { EarlierStarts = RecentStarts.Read(ref number) };
             else if (tag == Tag.Client && value.Length <= MaxTextBytes)
@@ -319,6 +322,15 @@ internal sealed class PeerFacts(Mesh mesh, PeerFact own)
         w.Byte((byte)Tag.EarlierStarts);
         w.Int32(sizeof(int) + starts.Length * RecentStarts.BytesEach);
         RecentStarts.Write(w, starts);
+    }
+
+    private static void Write(ByteWriter w, ReadOnlySpan<StartPosition> positions)
+    {
+        if (positions.IsEmpty)
+            return;
+        w.Byte((byte)Tag.StartPositions);
+        w.Int32(sizeof(int) + positions.Length * StartPosition.Bytes);
+        StartPosition.Write(w, positions);
     }
 
     private static void Write(ByteWriter w, Tag tag, int partition, string of)

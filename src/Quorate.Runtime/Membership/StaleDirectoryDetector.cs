@@ -112,6 +112,13 @@ internal sealed class StaleDirectoryDetector(
     /// <summary>Skips the check, because a member that was bootstrapped in this run has no history.</summary>
     public void BeginAtOnce() => MayBegin = true;
 
+    /// <summary>Records what this start found, because each start adds batches and so hides what a copy has lacked.</summary>
+    public void RecordStart()
+    {
+        if (!store.Identity.Seen.IsEmpty)
+            store.History.AddStart(new StartPosition(store.Identity.Run, store.WrittenAtStart, store.Mapped?.WrittenAtStart ?? 0));
+    }
+
     /// <summary>Records whether this member votes in the root.</summary>
     public void Know(ClusterConfiguration configuration) => _votesInRoot = configuration.IsVoter(_self, store.Identity.Directory);
 
@@ -142,6 +149,14 @@ internal sealed class StaleDirectoryDetector(
         _peers[peer.Value].OfThis == AckState.Known || store.Identity.LatestStarts.Length == 0
             ? []
             : store.Identity.LatestStarts.AsSpan(..^1);
+
+    /// <summary>Gets the positions of the latest starts, or none if the peer has already accepted this start.</summary>
+    public ReadOnlySpan<StartPosition> StartPositionsFor(ReplicaId peer)
+    {
+        var positions = _peers[peer.Value].OfThis == AckState.Known ? [] : store.History.Starts;
+        Mutants.Swap(Mutant.OnlyLastStartCompared, ref positions, []);
+        return positions;
+    }
 
     /// <summary>Gets the acknowledgment for a peer. It is empty until the peer's facts are durable.</summary>
     public DirectoryAck AckFor(ReplicaId peer)
@@ -321,13 +336,17 @@ internal sealed class StaleDirectoryDetector(
     private static bool IsBehind(in PeerFact announced, in SeenDirectory known, ulong knownMapped)
     {
         var fact = announced.Directory;
-        bool keepsMapped = fact.Run / DirectoryIds.OneLoss == known.Run / DirectoryIds.OneLoss;
+        foreach (var start in announced.StartPositions)
+        {
+            bool keepsMapped = start.Run / DirectoryIds.OneLoss == known.Run / DirectoryIds.OneLoss;
+            if (start.Run > known.Run && (start.Written < known.Written || (keepsMapped && start.Mapped < knownMapped)))
+                return true;
+        }
         var starts = known.Run % DirectoryIds.OneLoss;
         var process = known.Incarnation;
         return fact.Run <= known.Run
             || fact.Run % DirectoryIds.OneLoss <= starts
             || fact.WrittenAtStart < known.Written
-            || (keepsMapped && announced.MappedAtStart < knownMapped)
             || Array.Exists(announced.EarlierStarts, start => start.Count == starts && start.ProcessNonce != process);
     }
 

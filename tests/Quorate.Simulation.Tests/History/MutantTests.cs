@@ -23,6 +23,7 @@ public class MutantTests
             s_conflicts.A_restarted_replica_refuses_to_replace_the_entries_that_it_has_applied("raft"),
         [Mutant.ReportFromBeforeLossCompared] = s_conflicts.The_last_report_of_a_lost_member_is_no_conflict_after_an_accepted_loss,
         [Mutant.RecentHistoryIgnored] = () => s_conflicts.A_member_that_is_killed_right_after_a_write_remembers_it("raft", 1, 20_000),
+        [Mutant.OnlyLastStartCompared] = new RecentCopyTests().A_copy_that_was_started_repeatedly_before_it_met_a_peer_is_recognized,
         [Mutant.UnconfirmedHistoryPrevails] = Undecided,
         [Mutant.ConflictForgottenAtRestart] = Undecided,
         [Mutant.ConflictingCopyDiscarded] = Undecided,

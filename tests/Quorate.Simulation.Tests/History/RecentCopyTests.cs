@@ -1,3 +1,4 @@
+using Quorate.Storage;
 using Quorate.Wire;
 
 namespace Quorate.Simulation.Tests.History;
@@ -46,6 +47,29 @@ public class RecentCopyTests
         fork.First.Start();
         fork.Copied[0].Start();
         fork.Cluster.Until(() => fork.Copied[0].Member.HasOlderCopy, "the copy is recognized");
+    }
+
+    /// <summary>Each start adds batches to the journal, until it has more than the original had.</summary>
+    [Fact]
+    public void A_copy_that_was_started_repeatedly_before_it_met_a_peer_is_recognized()
+    {
+        var fork = new ForkedCluster("raft");
+        var copied = fork.Copied[0];
+        fork.Copy(restarts: false);
+        fork.Write(1);
+        fork.RestoreCopies();
+        fork.Cluster.Run(100_000);
+        fork.First.Kill();
+        for (int starts = 1; starts < RecentStarts.MaxCount; starts++)
+        {
+            copied.Start();
+            fork.Cluster.Run(500_000);
+            copied.Kill();
+        }
+
+        fork.First.Start();
+        copied.Start();
+        fork.Cluster.Until(() => copied.Member.HasOlderCopy, "the copy is recognized");
     }
 
     private static void AssertNoneServes(ForkedCluster fork)
