@@ -291,7 +291,7 @@ internal sealed partial class Member : IBootstrapStore, IDisposable
         if (_closing)
             return;
         _closing = true;
-        _history?.Save(isDurable: true);
+        _history?.Stop();
         _staleDirectories?.SaveProgress();
         _kind.Stop();
         _store!.BeginClose();

@@ -44,7 +44,7 @@ internal sealed class HistoryFile
     /// <summary>Sets the record for the next <see cref="Save"/>.</summary>
     public void SetRecord(int partition, byte[] record) => _records[partition] = record;
 
-    /// <summary>Leaves the records of the selected partitions out of the next <see cref="Save"/>.</summary>
+    /// <summary>Leaves the records of the selected partitions out of the next write.</summary>
     public void RemoveRecords(Func<int, bool> filter)
     {
         foreach (int partition in _records.Keys.Where(filter).ToArray())
@@ -54,7 +54,8 @@ internal sealed class HistoryFile
     public void AddStart(StartPosition start)
     {
         Starts = [.. Starts.TakeLast(RecentStarts.MaxCount - 1), start];
-        Save(isDurable: true);
+        Save();
+        Sync();
     }
 
     public void SetWitnesses(byte[] ids)
@@ -62,17 +63,21 @@ internal sealed class HistoryFile
         if (ids.AsSpan().SequenceEqual(Witnesses))
             return;
         Witnesses = ids;
-        Save(isDurable: true);
+        Save();
+        Sync();
     }
 
-    /// <summary>Starts to write the content in the background.</summary>
-    public void Save(bool isDurable)
+    /// <summary>Starts to write the recent copy in the background.</summary>
+    public void Save()
     {
         _version++;
         _recent.OnChanged();
         _recent.SubmitIfIdle();
-        if (!isDurable)
-            return;
+    }
+
+    /// <summary>Starts to write the durable copy in the background. Later saves wait for it.</summary>
+    public void Sync()
+    {
         _durable.OnChanged();
         _durable.SubmitIfIdle();
     }

@@ -6,6 +6,8 @@ namespace Quorate.Runtime.History;
 internal sealed class HistoryMonitor(Member member)
 {
     private const long PollMicros = 100_000;
+
+    /// <summary>How long a saved record stays unsynced. A sync right after an election would delay the save of the first write.</summary>
     private const long SyncMicros = 5_000_000;
 
     /// <summary>The shortest interval between two saves without news. It grows by that much for each <see cref="SaveBytes"/>.</summary>
@@ -19,7 +21,7 @@ internal sealed class HistoryMonitor(Member member)
     private string[] _logged = [];
     private long _nextPoll;
     private long _nextSave;
-    private long _nextSync;
+    private long _nextSync = Instant.Never;
     private long _nextLog;
     private bool _hadOlderCopy;
 
@@ -81,6 +83,7 @@ internal sealed class HistoryMonitor(Member member)
         if (now.Micros < _nextPoll && _hadOlderCopy == member.HasOlderCopy)
             return;
         _hadOlderCopy = member.HasOlderCopy;
+        bool hadConflict = ConflictCount > 0;
         ConflictCount = StoppedCount = 0;
         bool hasNews = false;
         for (int i = 0; i < PartitionCount; i++)
@@ -93,13 +96,21 @@ internal sealed class HistoryMonitor(Member member)
         }
         _nextPoll = now.Micros + PollMicros;
         if (hasNews || now.Micros >= _nextSave)
-            Save(isDurable: hasNews || now.Micros >= _nextSync);
+            Save();
+        if (now.Micros >= _nextSync || (hasNews && (hadConflict || ConflictCount > 0)))
+            Sync();
         if (now.Micros >= _nextLog && ConflictCount + _previous.Length > 0)
             Log(now);
     }
 
-    /// <summary>Saves the records that have changed, if there are any.</summary>
-    public void Save(bool isDurable)
+    /// <summary>Makes all records durable, because the member stops.</summary>
+    public void Stop()
+    {
+        Save();
+        Sync();
+    }
+
+    private void Save()
     {
         bool isAnySaved = false;
         for (int i = 0; i < PartitionCount; i++)
@@ -111,12 +122,19 @@ internal sealed class HistoryMonitor(Member member)
         }
         if (!isAnySaved)
             return;
-        if (isDurable && member.Groups is { } groups)
-            RemoveEnded(groups);
-        member.Store.History.Save(isDurable);
+        member.Store.History.Save();
         _nextSave = member.Now.Micros + SaveMicros * (1 + member.Store.History.RecordBytes / SaveBytes);
-        if (isDurable)
-            _nextSync = member.Now.Micros + SyncMicros;
+        _nextSync = Math.Min(_nextSync, member.Now.Micros + SyncMicros);
+    }
+
+    private void Sync()
+    {
+        if (_nextSync == Instant.Never)
+            return;
+        _nextSync = Instant.Never;
+        if (member.Groups is { } groups)
+            RemoveEnded(groups);
+        member.Store.History.Sync();
     }
 
     private void RemoveEnded(Groups.GroupHost groups) =>
