@@ -197,6 +197,7 @@ enum Mutant
     OneAccuserStopsPbft,
     ConflictForgottenAtRestart,
     ConflictingCopyDiscarded,
+    UncomparedCopyDiscarded,
     StoppedReplicaMovedAway,
     HistoryComparedAcrossRollbacks,
     AcceptedLossRemembered,

@@ -242,7 +242,7 @@ internal sealed partial class Member : IBootstrapStore, IDisposable
         {
             _otherClusters?.Poll(now);
             _kind.BeginTurn(now);
-            _unsaved = _staleDirectories?.Poll(now, host, _kind.Newest, hasConflict: _history?.ConflictCount > 0);
+            _unsaved = _staleDirectories?.Poll(now, host, _kind.Newest, _history?.KeepMicros ?? 0);
             if (_unsaved is not null)
                 return Instant.Never; // an older copy
             _kind.Poll(now);

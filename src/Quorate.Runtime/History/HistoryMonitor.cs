@@ -17,6 +17,9 @@ internal sealed class HistoryMonitor(Member member)
     /// <summary>How long a verdict must stand before it is logged. The first reports of a conflict often change it.</summary>
     private const long LogMicros = 1_000_000;
 
+    /// <summary>How long an older copy waits for peers to reach the end of its history.</summary>
+    private const long CompareMicros = 5_000_000;
+
     private string[] _previous = [];
     private string[] _logged = [];
     private long _nextPoll;
@@ -24,12 +27,19 @@ internal sealed class HistoryMonitor(Member member)
     private long _nextSync = Instant.Never;
     private long _nextLog;
     private bool _hadOlderCopy;
+    private bool _isAheadOfPeer;
 
     /// <summary>Gets the number of this member's replicas that know of a conflict.</summary>
     public int ConflictCount { get; private set; }
 
     /// <summary>Gets the number of those replicas that have stopped.</summary>
     public int StoppedCount { get; private set; }
+
+    /// <summary>Gets how long this member must keep its directory after it was recognized as an older copy (history.md §4).</summary>
+    public long KeepMicros =>
+        ConflictCount > 0 ? long.MaxValue
+        : _isAheadOfPeer ? CompareMicros
+        : 0;
 
     private int PartitionCount => member.Host is null ? 0 : 1 + (member.Groups?.All.Count ?? 0);
 
@@ -85,6 +95,7 @@ internal sealed class HistoryMonitor(Member member)
         _hadOlderCopy = member.HasOlderCopy;
         bool hadConflict = ConflictCount > 0;
         ConflictCount = StoppedCount = 0;
+        _isAheadOfPeer = false;
         bool hasNews = false;
         for (int i = 0; i < PartitionCount; i++)
         {
@@ -92,8 +103,10 @@ internal sealed class HistoryMonitor(Member member)
             verifier.Poll(now);
             ConflictCount += verifier.Verdict == HistoryVerdict.None ? 0 : 1;
             StoppedCount += verifier.IsStopped ? 1 : 0;
+            _isAheadOfPeer |= _hadOlderCopy && verifier.IsAheadOfPeer;
             hasNews |= verifier.HasUnsavedNews && IsUnsaved(PartitionAt(i));
         }
+        Mutants.Swap(Mutant.UncomparedCopyDiscarded, ref _isAheadOfPeer, false);
         _nextPoll = now.Micros + PollMicros;
         if (hasNews || now.Micros >= _nextSave)
             Save();

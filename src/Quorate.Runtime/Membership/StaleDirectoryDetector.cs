@@ -215,8 +215,8 @@ internal sealed class StaleDirectoryDetector(
     /// Announces changes, and starts the core once the directory is known to be current. If it is stale and the others form a quorum,
     /// discards it and returns the error that stops the member.
     /// </summary>
-    /// <param name="hasConflict">Whether a replica of this member knows of a history conflict, so that its data must be kept.</param>
-    public DiskException? Poll(Instant now, ReplicaHost host, ClusterConfiguration configuration, bool hasConflict)
+    /// <param name="keepMicros">How long a stale directory must be kept, because it may hold a conflicting history.</param>
+    public DiskException? Poll(Instant now, ReplicaHost host, ClusterConfiguration configuration, long keepMicros)
     {
         _now = now.Micros;
         if (_began == Instant.Never)
@@ -224,8 +224,8 @@ internal sealed class StaleDirectoryDetector(
         Know(configuration);
         bool begun = MayBegin;
         bool older = IsStale;
-        Mutants.Swap(Mutant.ConflictingCopyDiscarded, ref hasConflict, false);
-        if (CheckSelf(now, configuration, hasConflict) && !MayBegin)
+        Mutants.Swap(Mutant.ConflictingCopyDiscarded, ref keepMicros, 0);
+        if (CheckSelf(now, configuration, keepMicros) && !MayBegin)
             MayBegin = HasAsked(now, configuration);
         _changed |= begun != MayBegin || older != IsStale;
         if (sessions is null)
@@ -361,7 +361,7 @@ internal sealed class StaleDirectoryDetector(
         );
 
     /// <summary>Returns false while this member's directory is stale.</summary>
-    private bool CheckSelf(Instant now, ClusterConfiguration configuration, bool hasConflict)
+    private bool CheckSelf(Instant now, ClusterConfiguration configuration, long keepMicros)
     {
         byte[] witnesses = Witnesses(configuration);
         bool isStale = witnesses.Length > 0 && witnesses.Length >= QuorumSystem.Witnesses(configuration);
@@ -382,7 +382,7 @@ internal sealed class StaleDirectoryDetector(
                     + "copy lacks votes that this member cast later, so this member does not participate in the cluster"
             );
         _staleLogged = true;
-        if (now.Micros - _olderSince < ConfirmMicros || hasConflict)
+        if (now.Micros - _olderSince < Math.Max(ConfirmMicros, keepMicros))
             return false;
         if (Membership.HasQuorum(configuration, new IntactPeers(this)))
             _discards = true;

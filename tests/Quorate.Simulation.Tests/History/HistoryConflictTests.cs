@@ -176,10 +176,14 @@ public class HistoryConflictTests
         fork.Cluster.Run(500_000);
         Assert.Equal(stored.Term, fork.StoredAt(fork.Last).Term);
 
+        // The copy is recognized at once, but the conflict appears only when member 1 has a leader.
         ForgetHistory(fork.First);
+        fork.Cluster.Fabric.Block(fork.First.Network.Number, fork.Last.Network.Number);
         fork.First.Start();
+        fork.Cluster.Run(2_000_000);
+        fork.Cluster.Fabric.Heal();
         fork.RunWithoutFirst();
-        AssertAllStopped(fork, [fork.First, fork.Last]);
+        AssertAllStopped(fork, fork.Members);
         Assert.InRange(fork.First.AppliedIndex, 1, stored.Last);
     }
 

@@ -24,6 +24,8 @@ public class MutantTests
         [Mutant.ReportFromBeforeLossCompared] = s_conflicts.The_last_report_of_a_lost_member_is_no_conflict_after_an_accepted_loss,
         [Mutant.RecentHistoryIgnored] = () => s_conflicts.A_member_that_is_killed_right_after_a_write_remembers_it("raft", 1, 20_000),
         [Mutant.OnlyLastStartCompared] = new RecentCopyTests().A_copy_that_was_started_repeatedly_before_it_met_a_peer_is_recognized,
+        [Mutant.UncomparedCopyDiscarded] =
+            s_conflicts.A_replica_that_remembers_nothing_stops_before_it_applies_entries_of_the_other_history,
         [Mutant.UnconfirmedHistoryPrevails] = Undecided,
         [Mutant.ConflictForgottenAtRestart] = Undecided,
         [Mutant.ConflictingCopyDiscarded] = Undecided,
