@@ -21,12 +21,14 @@ internal sealed class ForkedCluster
 
     /// <param name="protocol">The protocol of the log.</param>
     /// <param name="storage">The storage level of a group with one partition, or <see langword="null"/> to use the root.</param>
-    public ForkedCluster(string protocol, string? storage = null, bool isAsynchronous = false)
+    /// <param name="takesSnapshots">Whether snapshots are taken every few entries. They contain a part of the history.</param>
+    public ForkedCluster(string protocol, string? storage = null, bool isAsynchronous = false, bool takesSnapshots = true)
     {
         Cluster = new GroupCluster(protocol == "pbft" ? 4 : 3)
         {
             Protocol = storage is null ? protocol : "raft",
             TimeoutMicros = 20_000_000,
+            SnapshotBytes = takesSnapshots ? 64 * 1024 : 1 << 30,
         };
         Cluster.Start();
         if (storage is not null)

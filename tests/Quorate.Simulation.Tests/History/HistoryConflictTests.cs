@@ -82,7 +82,7 @@ public class HistoryConflictTests
     [Theory, InlineData("raft", 1, 20_000), InlineData("multi-paxos", 10, 250_000)]
     public void A_member_that_is_killed_right_after_a_write_remembers_it(string protocol, int writes, int idleMicros)
     {
-        var fork = new ForkedCluster(protocol);
+        var fork = new ForkedCluster(protocol, takesSnapshots: false);
         fork.Copy(restarts: false);
         fork.Cluster.Run(300_000);
         var stored = fork.WriteFirstHistory(writes, idleMicros);
@@ -142,7 +142,7 @@ public class HistoryConflictTests
     [Theory, InlineData("raft"), InlineData("zab"), InlineData("multi-paxos")]
     public void A_restarted_replica_refuses_to_replace_the_entries_that_it_has_applied(string protocol)
     {
-        var fork = new ForkedCluster(protocol);
+        var fork = new ForkedCluster(protocol, takesSnapshots: false);
         fork.Copy(restarts: false);
         var stored = fork.WriteFirstHistory();
         bool hearsReports = true;

@@ -17,12 +17,12 @@ public class MutantTests
         [Mutant.OlderCopyForgottenAtRestart] = RecentCopy,
         [Mutant.HistoryHashesBallots] = s_conflicts.Entries_that_multi_paxos_decides_again_under_a_later_ballot_are_no_conflict,
         [Mutant.HistoryNotInSnapshot] = Snapshot,
-        [Mutant.HistoryForgottenAtRestart] = Snapshot,
+        [Mutant.HistoryForgottenAtRestart] = Killed,
         [Mutant.HistoryReportedLate] = Snapshot,
         [Mutant.RememberedEntriesReplaced] = () =>
             s_conflicts.A_restarted_replica_refuses_to_replace_the_entries_that_it_has_applied("raft"),
         [Mutant.ReportFromBeforeLossCompared] = s_conflicts.The_last_report_of_a_lost_member_is_no_conflict_after_an_accepted_loss,
-        [Mutant.RecentHistoryIgnored] = () => s_conflicts.A_member_that_is_killed_right_after_a_write_remembers_it("raft", 1, 20_000),
+        [Mutant.RecentHistoryIgnored] = Killed,
         [Mutant.OnlyLastStartCompared] = new RecentCopyTests().A_copy_that_was_started_repeatedly_before_it_met_a_peer_is_recognized,
         [Mutant.UncomparedCopyDiscarded] =
             s_conflicts.A_replica_that_remembers_nothing_stops_before_it_applies_entries_of_the_other_history,
@@ -45,6 +45,8 @@ public class MutantTests
 
     private static void RecentCopy() =>
         new RecentCopyTests().A_copy_that_lacks_one_write_joins_no_quorum_after_it_has_met_the_member_that_has_it("raft", null);
+
+    private static void Killed() => s_conflicts.A_member_that_is_killed_right_after_a_write_remembers_it("raft", 1, 20_000);
 
     private static void Snapshot() => s_conflicts.No_snapshot_replaces_a_conflicting_history("raft", null);
 
