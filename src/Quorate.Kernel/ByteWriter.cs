@@ -35,7 +35,7 @@ internal sealed class ByteWriter(int capacity = 0)
             Release();
     }
 
-    /// <summary>Releases unused capacity. A buffer that has just doubled is left alone, so that a growing one is not copied repeatedly.</summary>
+    /// <summary>Releases unused capacity. A buffer that has just doubled keeps it, so that it is not copied repeatedly.</summary>
     public void Shrink()
     {
         if (Capacity <= 3L * Length + SmallBytes)
