@@ -1,3 +1,6 @@
+using System.Runtime.ExceptionServices;
+using System.Text;
+using Microsoft.Win32.SafeHandles;
 using Quorate.Hosting;
 
 namespace Quorate.Commands;
@@ -17,19 +20,30 @@ internal static class CommandProcess
         Signals.Restore(Signals.ChildExited); // if the parent ignores it, the runtime never learns that a child has exited
         StandardStreams.Install();
         Signals.Ignore(Signals.FileTooLarge); // the write fails instead, and the command reports it and cleans up
-        string outOfMemory = "quorate: " + HeapLimit.Exceeded;
-        AppDomain.CurrentDomain.UnhandledException += (_, thrown) => ExitIfExpected(thrown.ExceptionObject, outOfMemory);
+        var heap = new ExhaustedHeap();
+        ExceptionHandling.SetUnhandledExceptionHandler(failure => ExitIfExpected(failure, heap)); // the AppDomain's event would allocate
         using var signals = new TerminationSignals(ExitUnlessHandled);
-        return main();
+        try
+        {
+            return main();
+        }
+        catch (OutOfMemoryException)
+        {
+            return heap.Report();
+        }
     }
 
     /// <summary>Reports a failure of another thread as the main thread would. A bug still crashes the process with its stack trace.</summary>
-    private static void ExitIfExpected(object failure, string outOfMemory)
+    private static bool ExitIfExpected(Exception failure, ExhaustedHeap heap)
     {
-        if (failure is not (OutOfMemoryException or OutputException))
-            return;
-        Console.Error.WriteLine(failure is OutputException output ? "quorate: " + output.Message : outOfMemory);
-        Environment.Exit(1);
+        if (failure is OutOfMemoryException)
+            Environment.Exit(heap.Report());
+        if (failure is OutputException)
+        {
+            Console.Error.WriteLine("quorate: " + failure.Message);
+            Environment.Exit(1);
+        }
+        return false;
     }
 
     /// <summary>Exits in order, so that the runtime restores the terminal and deletes its temporary files. It does so by itself for SIGINT.</summary>
@@ -38,5 +52,26 @@ internal static class CommandProcess
         if (signal != Signals.Interrupt && !Interrupt.IsHandled)
             Environment.Exit(Signals.ExitCodeOf(signal));
         return false;
+    }
+
+    /// <summary>Holds what is needed to report an exhausted heap when no further object can be allocated.</summary>
+    private sealed class ExhaustedHeap
+    {
+        private readonly byte[] _line = Encoding.UTF8.GetBytes($"quorate: {HeapLimit.Exceeded}{Environment.NewLine}");
+        private readonly SafeFileHandle _error = Descriptors.Inherited(Descriptors.Error);
+
+        /// <summary>Prints the message, and returns the exit code.</summary>
+        public int Report()
+        {
+            try
+            {
+                Console.Error.WriteLine("quorate: " + HeapLimit.Exceeded);
+            }
+            catch (OutOfMemoryException)
+            {
+                Descriptors.Write(_error, _line);
+            }
+            return 1;
+        }
     }
 }

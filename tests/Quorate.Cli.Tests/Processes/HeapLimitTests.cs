@@ -12,7 +12,7 @@ public sealed class HeapLimitTests
             for (int key = 0; key < 60; key++)
                 await client.GetMap<int, byte[]>("m").SetAsync(key, new byte[900_000]);
         }
-        using var bash = new Bash(cluster.Servers);
+        using var bash = new Bash(cluster.Servers, TestedCommand.Managed); // the behavior without memory depends on the runtime
         bash.Run("quorate backup all").AssertSuccess();
         cluster[0].Stop(30);
 
