@@ -108,6 +108,10 @@ public sealed class Relay : IAsyncDisposable
             {
                 _ = ForwardAsync(await _listener.AcceptSocketAsync().ConfigureAwait(false));
             }
+            catch (SocketException reset) when (reset.SocketErrorCode is SocketError.ConnectionReset or SocketError.ConnectionAborted)
+            {
+                continue; // Windows reports a connection that the client has given up
+            }
             catch (Exception stopped) when (stopped is SocketException or InvalidOperationException)
             {
                 return; // the listener was stopped during or before this call
