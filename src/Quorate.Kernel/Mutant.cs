@@ -777,6 +777,8 @@ enum Mutant
     ReleaseOvertakesWrite,
     OvertakenRequestResent,
     CatchUpLogDropped,
+    HeldLogForcesSnapshots,
+    CatchUpEndsEarly,
 
     // Messages between clients (src/Quorate.Runtime/Messages/README.md)
     MessageToStranger,

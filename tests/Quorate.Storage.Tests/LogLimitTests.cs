@@ -58,6 +58,19 @@ public sealed class LogLimitTests
     }
 
     [Fact]
+    public void A_log_is_kept_for_a_peer_only_within_what_the_other_logs_leave_of_the_limit()
+    {
+        using var member = new TestMember(StorageLevel.Disk, simulated: true);
+        member.Options = member.Options with { MaxEntries = 100 };
+        member.Open();
+        for (int i = 0; i < 100; i++)
+            Write(member, i < 40 ? 1 : 0, 8, shortens: false);
+        Assert.Equal(0, member.Log.HoldLimit(snapshotIndex: 60, snapshotBytes: 0));
+        Write(member, 1, 8, shortens: false);
+        Assert.Equal(1, member.Log.HoldLimit(snapshotIndex: 60, snapshotBytes: 0));
+    }
+
+    [Fact]
     public void Logs_on_disk_are_shortened_just_past_the_limit_of_entries()
     {
         using var member = new TestMember(StorageLevel.Disk, simulated: true);

@@ -34,7 +34,7 @@ internal abstract class PeerWindow(ReplicaId id, ulong directory)
     /// <summary>The index of the snapshot that was sent last.</summary>
     public long SnapshotIndex;
 
-    /// <summary>Whether the peer was sent a snapshot, and has not reached any snapshot that the leader has stored since.</summary>
+    /// <summary>Whether the peer was sent a snapshot, and was still far behind at each compaction since.</summary>
     public bool IsCatchingUp;
 
     /// <summary>Whether the peer has not confirmed that snapshot yet.</summary>

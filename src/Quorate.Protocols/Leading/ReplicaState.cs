@@ -109,7 +109,10 @@ internal abstract class ReplicaState(ReadRounds reads)
         foreach (var p in peers)
         {
             long needed = Math.Max(p.SnapshotIndex, p.Match);
-            p.IsCatchingUp &= p.Match < stored.Index;
+            // Having passed this snapshot is not enough, because the peer may still be behind the next one when that is stored.
+            bool isBehind = p.Match < stored.Index || Log.BytesOf(p.Match + 1, Log.Last) > trailingBytes;
+            Mutants.Swap(Mutant.CatchUpEndsEarly, ref isBehind, p.Match < stored.Index);
+            p.IsCatchingUp &= isBehind;
             if (
                 p.IsCatchingUp
                 && needed >= Math.Max(report.HoldAfter, Log.BeginIndex)

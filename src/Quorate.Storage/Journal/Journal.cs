@@ -61,10 +61,9 @@ internal sealed class Journal
     /// <summary>Gets the heap bytes that the logs take beyond twice their limit, which count against the memory budget (§3.4).</summary>
     public long ExcessBytes => IsInMemory ? Math.Max(0, _cache.Bytes - 2 * _limit.Bytes) : 0;
 
-    /// <summary>Gets whether the cache is the only copy of the log (level memory). Nothing is then written or recovered.</summary>
-    /// <summary>Gets the most bytes that one log may hold before its newest snapshot.</summary>
-    internal long MaxLogBytes => IsInMemory ? _limit.Bytes : long.MaxValue;
+    internal LogLimit Limit => _limit;
 
+    /// <summary>Gets whether the cache is the only copy of the log (level memory). Nothing is then written or recovered.</summary>
     internal bool IsInMemory => Options.Level == StorageLevel.Memory;
 
     internal StorageOptions Options { get; }

@@ -31,6 +31,25 @@ internal sealed class LogLimit(Journal journal)
             LimitBytes();
     }
 
+    /// <summary>
+    /// Returns the lowest index after which a log may be kept for a member that is catching up (links.md §6). A longer log would cost more
+    /// than another snapshot, or exceed what the other logs leave of the memory limits.
+    /// </summary>
+    public long HoldAfter(PartitionLog log, long snapshotIndex, long snapshotBytes)
+    {
+        long freeBytes = journal.IsInMemory ? Bytes : long.MaxValue,
+            freeEntries = journal.Options.MaxEntries;
+        foreach (var other in journal.Partitions)
+        {
+            if (other == log)
+                continue;
+            freeBytes -= other.LiveBytes;
+            freeEntries -= EntriesOf(other);
+        }
+        long bytes = Math.Clamp(freeBytes, 0, Limits.CatchUpBytes + 3 * snapshotBytes);
+        return Math.Max(log.Map.TrailingBegin(Math.Min(snapshotIndex, log.Map.Last), bytes), log.Map.Last - freeEntries);
+    }
+
     /// <summary>Shortens each log that has more than half of an even share, to a quarter of that share.</summary>
     private void LimitEntries()
     {

@@ -59,7 +59,7 @@ internal sealed class LogMover(Journal journal)
                 log.Move(_vacatedUpTo);
         foreach (var log in journal.Partitions)
         {
-            if (_small.Contains(log) || log.IsMoving || !journal.Ring.PinsOldest(log.OldestBatch()) || !log.IsStuck())
+            if (_small.Contains(log) || log.IsMoving || !log.IsStuck())
                 continue;
             bool moves = journal.Snapshots?.IsWriting(log.Number) != true; // a snapshot in progress frees more than a move would
             Mutants.Swap(Mutant.StuckLogStays, ref moves, false);

@@ -50,7 +50,8 @@ internal sealed class SegmentRing(IDisk disk, StorageOptions options, IEventLog 
     /// <summary>Gets the last batch in the oldest segment.</summary>
     public ulong EndOfOldest => _used[0].LastBatch;
 
-    private long BytesAfterOldest => _used.Count > 1 ? BytesWritten - _used[1].Before : 0;
+    /// <summary>Gets the bytes that were written after the oldest segment.</summary>
+    public long BytesAfterOldest => _used.Count > 1 ? BytesWritten - _used[1].Before : 0;
 
     public bool IsInOldest(ulong batch) => _used.Count > 1 && batch <= _used[0].LastBatch;
 

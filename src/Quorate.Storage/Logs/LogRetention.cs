@@ -36,8 +36,22 @@ internal sealed class LogRetention(
         if (since > Math.Max(options.SnapshotDueBytes, stateBytes) / (isEarly ? 4 : 1))
             return true;
         // When space is low, only a log that pins the oldest segment needs a snapshot. Any other would take one per entry and free nothing.
-        bool mayPin = ring.LowSpace || (since > options.SnapshotDueBytes && ring.PinsOldest(_oldestAtLeast));
+        bool mayPin = ring.LowSpace || (since > options.SnapshotDueBytes && PinsOldest(_oldestAtLeast));
         return _isSnapshotRequested || (mayPin && ring.IsInOldest(_oldestAtLeast) && ring.IsInOldest(OldestBatch()));
+    }
+
+    /// <summary>
+    /// Determines whether the log has kept the oldest segment for too long. A log that is kept for a member that is catching up has not,
+    /// while it makes up most of the journal. Neither a snapshot nor a move would free much then (links.md §6).
+    /// </summary>
+    public bool PinsOldest(ulong oldestBatch)
+    {
+        if (!ring.PinsOldest(oldestBatch))
+            return false;
+        var map = log.Map;
+        bool isHeld = map.BytesOf(map.First, Math.Min(NewestSnapshot.Index, map.Last)) > options.SnapshotDueBytes;
+        Mutants.Swap(Mutant.HeldLogForcesSnapshots, ref isHeld, false);
+        return !isHeld || ring.BytesAfterOldest > 2 * map.BytesOf(map.First, map.Last);
     }
 
     public void SetNewestSnapshot(in SnapshotIdentity snapshot, long writtenMark)
@@ -52,11 +66,13 @@ internal sealed class LogRetention(
     public void AskForSnapshot() => _isSnapshotRequested = true;
 
     /// <summary>
-    /// Handles a log that pins the oldest segment while others write (partitions.md §5). The first call asks it to shrink. Returns true if
+    /// Asks a log that pins the oldest segment while others write to shrink (partitions.md §5). A later call returns true if
     /// it has not, because it has no quorum, is closed, or has no state other than its entries.
     /// </summary>
     public bool IsStuck()
     {
+        if (!PinsOldest(OldestBatch()))
+            return false;
         if (_beginAtShrinkRequest == log.Map.BeginIndex)
             return ring.BytesWritten - _shrinkRequestedAt > options.SnapshotDueBytes;
         _shrinkRequestedAt = ring.BytesWritten;

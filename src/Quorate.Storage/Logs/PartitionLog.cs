@@ -219,15 +219,8 @@ internal sealed class PartitionLog : IEntrySource
     /// <summary>Gets the lowest index from which all entries lie within the last <paramref name="journalBytes"/> of the journal.</summary>
     public long FirstWithin(long journalBytes) => _index.FirstWrittenSince(_journal.BytesWritten - journalBytes);
 
-    /// <summary>
-    /// Returns the lowest index after which the log may be kept for a member that is catching up (links.md §6). A longer log would cost more
-    /// than another snapshot, or exceed the memory limits of logs.
-    /// </summary>
-    public long HoldLimit(long snapshotIndex, long snapshotBytes)
-    {
-        long bytes = Math.Min(Limits.CatchUpBytes + 3 * snapshotBytes, _journal.MaxLogBytes);
-        return Math.Max(Map.TrailingBegin(Math.Min(snapshotIndex, Map.Last), bytes), Map.Last - _journal.Options.MaxEntries);
-    }
+    /// <inheritdoc cref="LogLimit.HoldAfter"/>
+    public long HoldLimit(long snapshotIndex, long snapshotBytes) => _journal.Limit.HoldAfter(this, snapshotIndex, snapshotBytes);
 
     internal void SetNewestSnapshot(in SnapshotIdentity snapshot, long writtenMark) => _retention.SetNewestSnapshot(snapshot, writtenMark);
 
