@@ -84,6 +84,8 @@ internal sealed partial class ZabCore
 
     private void OnElection(Sender from, ElectionMessage m)
     {
+        if (m.FromLooker)
+            LeaveSilentLeader();
         if (m.FromLooker && S.Role == Role.Leader)
         {
             // The sender lost contact or acted on a spurious link reset. It rejoins in one round trip, without a new epoch.
@@ -99,7 +101,7 @@ internal sealed partial class ZabCore
             && S.Leader == from.Id
             && S.SelfVotes
             && !from.Old
-            && S.SilenceDeadline - S.CountedNow < _options.SilenceMicros - 2 * _options.HeartbeatMicros
+            && S.CountedNow - S.LeaderContactAt > 2 * _options.HeartbeatMicros
         )
         {
             Rules.Reached(Rule.ZabLeaderLooks);
@@ -319,7 +321,7 @@ internal sealed partial class ZabCore
         S.Role = Role.Follower;
         S.Leader = vote.Leader;
         S.LeaderEnd = vote.End;
-        S.SilenceDeadline = S.CountedNow + _options.SilenceMicros;
+        AwaitLeader(_options.SilenceMicros);
         S.InitDeadline = S.CountedNow + _options.InitMicros;
         _out.Log("turns to", vote.Leader.Value);
         Rules.Reached(Rule.ZabTurned);
@@ -339,6 +341,7 @@ internal sealed partial class ZabCore
     /// <summary>Handles a prospective leader's invitation, which also serves as its heartbeat.</summary>
     private void OnCall(Sender from, Call m)
     {
+        LeaveSilentLeader();
         if (S.Leader == from.Id && S.Role == Role.Follower)
         {
             if (S.Opened)
@@ -439,11 +442,25 @@ internal sealed partial class ZabCore
             RequestStream();
     }
 
-    /// <summary>Resets the leader timeout. A message that the host flagged as old does not extend it (DESIGN §3, Time).</summary>
-    private void RecordLeaderContact(in Sender from)
+    /// <summary>
+    /// Resets the leader timeout. A message that the host flagged as old does not extend it (DESIGN §3, Time). A learner that lacks
+    /// committed entries waits longer, because they delay the heartbeats, and a new attempt would discard those in flight (links.md §6).
+    /// </summary>
+    private void RecordLeaderContact(in Sender from, bool isBehind = false)
     {
+        Mutants.Swap(Mutant.ZabCatchUpTimesOut, ref isBehind, false);
         if (!from.Old || S.SilenceDeadline == Instant.Never)
-            S.SilenceDeadline = S.CountedNow + _options.SilenceMicros;
+            AwaitLeader(isBehind ? Math.Max(_options.InitMicros, _options.SilenceMicros) : _options.SilenceMicros);
+    }
+
+    private void AwaitLeader(long micros) => (S.LeaderContactAt, S.SilenceDeadline) = (S.CountedNow, S.CountedNow + micros);
+
+    /// <summary>Ends the longer wait of a learner that is behind, because another member needs its vote.</summary>
+    private void LeaveSilentLeader()
+    {
+        long usual = S.LeaderContactAt + _options.SilenceMicros;
+        if (S.SilenceDeadline != Instant.Never && S.SilenceDeadline > usual && S.CountedNow >= usual)
+            StartLooking("its leader is silent");
     }
 
     // ---- Handover without an election

@@ -81,7 +81,7 @@ internal sealed partial class ZabCore
             return false;
         }
         Rules.Reached(Rule.ZabHeardLeader);
-        RecordLeaderContact(from);
+        RecordLeaderContact(from, IsBehind(m));
         S.InitDeadline = S.LossDeadline = Instant.Never; // the elected leader will repair any damage
         if (from.Old || m.ProvenMicros == 0)
             return true;
@@ -89,6 +89,9 @@ internal sealed partial class ZabCore
         S.ProvenCommit = Math.Max(S.ProvenCommit, m.Commit);
         return true;
     }
+
+    /// <summary>Returns whether the leader has committed entries that are neither in the local log nor in the message.</summary>
+    private bool IsBehind(StreamMessage m) => m.Commit > Math.Max(S.BaseLost ? 0 : S.Log.Last, m.Range.Last);
 
     /// <summary>
     /// Handles a stream message from an earlier attempt or run, or from a leader that this member does not follow yet. Heartbeats are
@@ -98,7 +101,7 @@ internal sealed partial class ZabCore
     {
         bool joined = S.Role == Role.Follower && S.Leader == from.Id && S.Phase >= ZabPhase.Synchronisation && m.Epoch == S.Accepted;
         if (joined)
-            RecordLeaderContact(from);
+            RecordLeaderContact(from, IsBehind(m));
         if (m is not Ping)
             return;
         if (m.Epoch < S.Accepted)

@@ -15,7 +15,10 @@ internal sealed record ZabOptions : ReplicationOptions
     /// </summary>
     public long SilenceMicros { get; init; } = Limits.ElectionTimeoutMicros;
 
-    /// <summary>ZooKeeper's initLimit: how long a responsive prospective leader may take to be elected. It allows for slow disks.</summary>
+    /// <summary>
+    /// ZooKeeper's initLimit: how long a responsive prospective leader may take to be elected, which allows for slow disks, and how long
+    /// the leader of a learner that is catching up may be silent.
+    /// </summary>
     public long InitMicros { get; init; } = 2_000_000;
 
     /// <summary>A voter of a new configuration counts as caught up when it lacks at most this many payload bytes.</summary>

@@ -82,6 +82,9 @@ internal sealed class ZabState() : ConsensusState(new ZabReads())
     public long InitDeadline = Instant.Never;
     public long LossDeadline = Instant.Never;
 
+    /// <summary>The counted time at which <see cref="SilenceDeadline"/> was last set.</summary>
+    public long LeaderContactAt;
+
     public List<EarlyCEpoch> EarlyCEpochs = [];
 
     /// <summary>The number of the stream from the leader, followed by whether it has opened and how far it has verified this log.</summary>
