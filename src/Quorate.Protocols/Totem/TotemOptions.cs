@@ -53,6 +53,9 @@ internal sealed record TotemOptions
     public int MessageBytes { get; init; } = 64 * 1024;
     public int VisitBytes { get; init; } = Limits.MaxAppendBytes;
 
+    /// <summary>The payload size of one token visit on a new ring. It grows to VisitBytes while rotations stay short.</summary>
+    public int MinVisitBytes { get; init; } = 8 * 1024;
+
     /// <summary>For a ring without a log, whether messages are delivered only once all members have them (safe delivery).</summary>
     public bool Safe { get; init; }
 

@@ -60,6 +60,10 @@ internal sealed class RingOrder
     public int Ordered;
     public int OrderedBytes;
 
+    /// <summary>The payload bytes of one visit that the links have proven to carry, and the shortest time that a rotation took.</summary>
+    public int VisitBytes;
+    public long ShortestRotation = long.MaxValue;
+
     /// <summary>The forwarded token, kept for retransmission, and the local monotonic time at which it was sent.</summary>
     public Token? Passed;
     public long PassedAt;

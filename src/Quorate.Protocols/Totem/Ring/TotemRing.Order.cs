@@ -70,6 +70,8 @@ internal sealed partial class TotemRing
             ring.Marks[i] = Math.Max(ring.Marks[i], token.Marks[i]);
         ring.Token.Sent -= ring.OrderedLast; // Sent and Waiting now count only the other members
         ring.Token.Waiting -= ring.WaitingLast;
+        if (ring.Passed is not null)
+            AdaptVisitLimit(ring);
         ring.Ordered = ring.OrderedBytes = 0;
 
         // T12: a message is stable if aru covered it both when this member forwarded the token and now, because every member could have
@@ -85,6 +87,32 @@ internal sealed partial class TotemRing
             ring.Token = ring.Token with { Done = default, InstallSeq = -1, Complete = default };
         ring.Passed = null;
         S.LossDeadline = S.RetransmitDeadline = Instant.Never;
+    }
+
+    /// <summary>
+    /// Adapts the bytes of a visit to the slowest link, on which the token waits behind them (links.md §6). A rotation shows that delay
+    /// only if messages were left waiting, because the token may otherwise have rested.
+    /// </summary>
+    private void AdaptVisitLimit(RingOrder ring)
+    {
+        long rotation = S.LastNow - ring.PassedAt;
+        ring.ShortestRotation = Math.Min(ring.ShortestRotation, rotation);
+        if (ring.WaitingLast == 0)
+            return;
+        long delay = rotation - ring.ShortestRotation;
+        long tolerated = _options.TokenMicros - ring.ShortestRotation;
+        int limit = VisitLimit(ring);
+        if (delay > tolerated / 3 || ring.Requests.Count > 0)
+            ring.VisitBytes = limit / 2;
+        else if (delay < tolerated / 8 && ring.OrderedBytes >= limit)
+            ring.VisitBytes = 2 * limit;
+    }
+
+    private int VisitLimit(RingOrder ring)
+    {
+        int limit = Math.Min(Math.Max(ring.VisitBytes, _options.MinVisitBytes), _options.VisitBytes);
+        Mutants.Swap(Mutant.RingIgnoresLink, ref limit, _options.VisitBytes);
+        return limit;
     }
 
     /// <summary>T3: retransmits the requested messages that this member has.</summary>
@@ -111,9 +139,10 @@ internal sealed partial class TotemRing
         int max = Allowance(ring);
         Rules.Reached(Rule.HeldBackByFlowControl, max == 0);
         int left = Math.Max(0, max - ring.Ordered);
-        for (; left > 0 && S.Waiting > 0 && (ring.OrderedBytes == 0 || ring.OrderedBytes < _options.VisitBytes); left--)
+        int limit = VisitLimit(ring);
+        for (; left > 0 && S.Waiting > 0 && ring.OrderedBytes < limit; left--)
         {
-            var message = TakeWaiting(ring);
+            var message = TakeWaiting(ring, Math.Min(_options.MessageBytes, limit - ring.OrderedBytes));
             ring.Token.RestsAt = S.Self;
             ring.Token.RestMicros = _options.RestMicros;
             _ordered.Add(message);
@@ -146,7 +175,7 @@ internal sealed partial class TotemRing
     private int Backlog => S.Waiting == 0 ? 0 : 1 + (int)(S.QueueBytes / _options.MessageBytes);
 
     /// <summary>Packs as many waiting entries of one kind as fit into one message.</summary>
-    private Regular TakeWaiting(RingOrder ring)
+    private Regular TakeWaiting(RingOrder ring, int maxBytes)
     {
         var first = S.Queue[S.QueueFirst];
         int count = 0;
@@ -157,7 +186,7 @@ internal sealed partial class TotemRing
             && next.Content == first.Content
             && next.Safe == first.Safe
             // A member's report gets a message of its own.
-            && (count == 0 || (bytes + next.Entry.Payload.Length <= _options.MessageBytes && first.Content == RingContent.Entries))
+            && (count == 0 || (bytes + next.Entry.Payload.Length <= maxBytes && first.Content == RingContent.Entries))
         )
         {
             bytes += next.Entry.Payload.Length;
@@ -438,7 +467,7 @@ internal sealed partial class TotemRing
     {
         while (S.Waiting > 0)
         {
-            TakeWaiting(ring);
+            TakeWaiting(ring, _options.MessageBytes);
             ring.Token.Aru = ring.Stable = ring.High;
             DeliverAgreed(ring);
             ring.Discard();
