@@ -151,8 +151,22 @@ internal sealed partial class PbftCore
         && 1 + S.Peers.Count(p => !IsFarBehind(p) && S.Electorate.IndexOf(p.Signer) >= 0 && S.CountedNow - p.LastContact < S.Timeout / 2)
             >= S.Electorate.Quorum;
 
-    private bool IsFarBehind(PbftPeer peer) =>
-        peer.LastStatus?.Decided < (peer.FetchedSnapshot > 0 ? S.Log.Last - _options.Window : S.Log.BeginIndex);
+    private bool IsFarBehind(PbftPeer peer) => peer.IsLeftOut || peer.LastStatus?.Decided < S.Log.BeginIndex;
+
+    /// <summary>
+    /// Leaves out a peer that catches up from a snapshot until it is near, or stops gaining. While it gets new batches too, it has only the
+    /// rest of its link to close the gap (links.md §6).
+    /// </summary>
+    private void TrackCatchUp(PbftPeer peer, long decided)
+    {
+        long lag = S.Log.Last - decided;
+        bool isFar = decided < peer.FetchedSnapshot || lag > _options.Window;
+        if (isFar || lag < peer.LeastLag)
+            (peer.LeastLag, peer.GainedAt) = (lag, S.CountedNow);
+        bool isGaining = lag > _options.MaxInFlight && S.CountedNow - peer.GainedAt < Limits.CatchUpSilenceMicros;
+        Mutants.Swap(Mutant.PbftRejoinsFromAfar, ref isGaining, false);
+        peer.IsLeftOut = isFar || (peer.IsLeftOut && isGaining);
+    }
 
     private PbftPeer? NextPeer(Predicate<PbftPeer> fits)
     {
@@ -197,6 +211,8 @@ internal sealed partial class PbftCore
     {
         long before = S.Log.Last;
         int marked = S.Mark.Count;
+        // If the reply ends with a batch that the primary sent too, the later ones are on their way.
+        bool meetsBatches = m.Entries is [.., { Slot: > 0 } last] && S.Find(last.Slot) is { Batch: not null } or { Early: not null };
         foreach (var decision in m.Entries)
             TakeDecision(decision);
         if (S.Log.Last == before && S.Mark.Count == marked)
@@ -209,7 +225,8 @@ internal sealed partial class PbftCore
         DecayTimeout();
         ExtendLog();
         Execute();
-        if (S.Low > S.Log.Last || S.Mark.Count > 0 || S.Peers.Any(p => p.LastStatus?.Decided > S.Log.Last + _options.MaxInFlight))
+        long expected = S.Log.Last + (meetsBatches ? _options.Window : 0);
+        if (S.Low > S.Log.Last || S.Mark.Count > 0 || S.Peers.Any(p => p.LastStatus?.Decided > expected))
             Fetch();
         TryPropose();
     }

@@ -242,7 +242,7 @@ internal sealed partial class PbftCore
         foreach (var p in S.Peers)
         {
             long needed = Math.Max(p.FetchedSnapshot, p.LastStatus?.Decided ?? 0);
-            if (needed >= S.Snapshot.Index)
+            if (needed >= S.Snapshot.Index && !p.IsLeftOut)
                 p.FetchedSnapshot = 0;
             bool isCatchingUp = p.FetchedSnapshot > 0 && S.CountedNow - p.LastContact < Limits.CatchUpSilenceMicros;
             if (isCatchingUp && needed >= Math.Max(S.HoldAfter, S.Log.BeginIndex))

@@ -138,6 +138,8 @@ internal sealed partial class PbftCore
         if (peer.LastStatus is { } said && said.Round >= m.Round)
             return; // reordered or duplicate
         peer.LastStatus = m;
+        if (peer.FetchedSnapshot > 0)
+            TrackCatchUp(peer, m.Decided);
         OnHeard(peer, m, old);
         CheckViewChange();
         EnterViewByStatus();

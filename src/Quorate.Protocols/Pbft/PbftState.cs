@@ -27,6 +27,13 @@ internal sealed class PbftPeer(Signer who)
     /// <summary>The slot of the snapshot whose parts the peer has fetched, or 0 once it has caught up.</summary>
     public long FetchedSnapshot;
 
+    /// <summary>Whether the peer is catching up from that snapshot, and is too far behind for new batches.</summary>
+    public bool IsLeftOut;
+
+    /// <summary>The fewest slots that it has lacked since it was last far behind, and the counted time of that status.</summary>
+    public long LeastLag;
+    public long GainedAt;
+
     public PbftPeer Copy() => (PbftPeer)MemberwiseClone();
 }
 

@@ -72,6 +72,9 @@ internal sealed class SimMember : SimMachine, IFrontendFactory, IApplyObserver
     /// <summary>Gets the size of a journal segment, which is doubled for PBFT.</summary>
     public int SegmentBytes { get; init; } = 256 * 1024;
 
+    /// <summary>Gets the number of slots between PBFT's checkpoints.</summary>
+    public int CheckpointEvery { get; init; } = 8;
+
     /// <summary>Gets its <see cref="SessionOptions.EndSlice"/>.</summary>
     public int EndSlice { get; init; } = 2;
 
@@ -337,7 +340,7 @@ internal sealed class SimMember : SimMachine, IFrontendFactory, IApplyObserver
             ServeWithoutLeaderMicros = ServeMicros,
             MaxEntryBytes = EntryBytes,
             TrailingBytes = _world.TrailingBytes,
-            CheckpointEvery = 8,
+            CheckpointEvery = CheckpointEvery,
             SnapshotBytes = _world.SnapshotBytes,
             Election = _world.Election,
             Rules = _world.Keys?.Group?.Rules ?? new(),
