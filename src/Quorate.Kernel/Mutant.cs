@@ -777,6 +777,7 @@ enum Mutant
     ReleaseOvertakesWrite,
     OvertakenRequestResent,
     CatchUpLogDropped,
+    LearnerNeverAwaited,
     PbftRejoinsFromAfar,
     RingIgnoresLink,
     ZabCatchUpTimesOut,

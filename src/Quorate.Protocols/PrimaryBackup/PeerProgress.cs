@@ -22,6 +22,10 @@ internal sealed class PeerProgress(ReplicaIncarnation incarnation) : ProbingWind
     public long MarkIndex;
     public long MarkAt;
 
+    /// <summary>The counted time since which this learner has followed closely, and whether commits wait so that it can join.</summary>
+    public long NearSince;
+    public bool IsJoining;
+
     /// <summary>The monotonic time at which the latest round that the peer acknowledged started.</summary>
     public long LeaseFrom;
 }

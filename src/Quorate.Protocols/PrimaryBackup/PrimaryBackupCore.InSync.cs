@@ -32,6 +32,8 @@ internal sealed partial class PrimaryBackupCore
             S.DiskMarkIndex = S.Log.Last;
             S.DiskMarkAt = S.CountedNow;
         }
+        foreach (var p in S.Peers)
+            TrackJoining(p);
         if (S.PendingRequest is not null)
             return;
         foreach (var p in S.Peers)
@@ -59,6 +61,19 @@ internal sealed partial class PrimaryBackupCore
             Change(ViewRequestKind.Add, p);
             return;
         }
+    }
+
+    /// <summary>
+    /// Makes commits wait for a learner that has followed closely for a while. Under steady writes, it would otherwise never hold all
+    /// committed entries, and so never join (links.md §6).
+    /// </summary>
+    private void TrackJoining(PeerProgress p)
+    {
+        bool isNear = p.Match >= S.TermStart && HasRecentContact(p) && S.CountedNow - p.CaughtUpAt < _options.LagMicros / 2;
+        Mutants.Swap(Mutant.LearnerNeverAwaited, ref isNear, false);
+        if (p.GatesCommits || !isNear)
+            p.NearSince = S.CountedNow;
+        p.IsJoining = S.CountedNow - p.NearSince >= _options.JoinWaitMicros;
     }
 
     private void Change(ViewRequestKind kind, PeerProgress p)
@@ -95,7 +110,8 @@ internal sealed partial class PrimaryBackupCore
     {
         bool holds = p.Match >= Math.Max(S.Commit, S.TermStart);
         Mutants.Swap(Mutant.JoinsBehind, ref holds, true);
-        return holds && HasRecentContact(p) && S.Log.BytesOf(Math.Max(p.Match, S.Log.BeginIndex) + 1, S.Log.Last) <= _options.JoinLagBytes;
+        bool isNear = p.IsJoining || S.Log.BytesOf(Math.Max(p.Match, S.Log.BeginIndex) + 1, S.Log.Last) <= _options.JoinLagBytes;
+        return holds && HasRecentContact(p) && isNear;
     }
 
     private bool HasRecentContact(PeerProgress p) => S.CountedNow - p.Contact < _options.SilenceMicros;

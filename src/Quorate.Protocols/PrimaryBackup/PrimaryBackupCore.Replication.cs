@@ -248,8 +248,8 @@ internal sealed partial class PrimaryBackupCore
         Mutants.Swap(Mutant.PrimaryCountsUnsynced, ref index, S.Log.Last);
         long lag = S.View.Mode == ReplicationMode.Async ? _options.AsyncMaxLag : 0;
         foreach (var p in S.Peers)
-            if (p.GatesCommits)
-                index = Math.Min(index, p.Match + lag);
+            if (p.GatesCommits || p.IsJoining)
+                index = Math.Min(index, p.Match + (p.IsJoining ? 0 : lag));
         if (lag == 0)
             return index;
         // In asynchronous mode, no acknowledgment proves that this replica is still the primary, so the lease must (race 5).

@@ -81,6 +81,7 @@ internal sealed partial class PrimaryBackupCore
             Next = S.Log.Last + 1,
             Contact = S.CountedNow,
             CaughtUpAt = S.CountedNow,
+            NearSince = S.CountedNow,
             MarkIndex = S.Log.Last,
             MarkAt = S.CountedNow,
         };

@@ -44,6 +44,9 @@ internal sealed record PrimaryBackupOptions : ReplicationOptions
     /// <summary>The payload bytes that a learner may lack when it joins the in-sync set. Writes wait until it has them.</summary>
     public long JoinLagBytes { get; init; } = 64 * 1024;
 
+    /// <summary>How long a learner follows closely without being able to join, before commits wait for it.</summary>
+    public long JoinWaitMicros { get; init; } = 1_000_000;
+
     /// <summary>Gets the lease duration that the primary assumes, from the start of the acknowledged round.</summary>
     public long PrimaryLease => LeaseMicros - LeaseMicros * DriftPerMille / 1_000 - LeaseMarginMicros;
 
