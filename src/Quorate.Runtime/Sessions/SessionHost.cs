@@ -361,7 +361,14 @@ internal sealed class SessionHost : ISessions, IReplicaState
     public void OnStatus(in ReplicaStatus standing)
     {
         ref var status = ref _context.Status;
-        bool changed = standing.Term != status.Term || standing.Leader != status.Leader || standing.Role != status.Role;
+        // Gaining or losing a vote loses no frame. Restarting the stream would send the requests in flight twice.
+        bool changed =
+            standing.Term != status.Term
+            || standing.Leader != status.Leader
+            || (
+                standing.Role != status.Role
+                && (standing.Role, status.Role) is not ((Role.Learner, Role.Follower) or (Role.Follower, Role.Learner))
+            );
         status = standing.OrdersRequests ? _pulses.WithProof(standing) : standing;
         if (!changed)
             return;
