@@ -6,6 +6,9 @@ namespace Quorate.Protocols.Pbft;
 /// </summary>
 internal sealed partial class PbftCore
 {
+    /// <summary>The time within which a peer that only fetches must get nearer. It covers a few replies on a slow link.</summary>
+    private const long GainTimeoutMicros = 10_000_000;
+
     // ---- Batches referenced by a certificate or a plan
 
     private void RequestBatches()
@@ -163,7 +166,7 @@ internal sealed partial class PbftCore
         bool isFar = decided < peer.FetchedSnapshot || lag > _options.Window;
         if (isFar || lag < peer.LeastLag)
             (peer.LeastLag, peer.GainedAt) = (lag, S.CountedNow);
-        bool isGaining = lag > _options.MaxInFlight && S.CountedNow - peer.GainedAt < Limits.CatchUpSilenceMicros;
+        bool isGaining = lag > _options.MaxInFlight && S.CountedNow - peer.GainedAt < GainTimeoutMicros;
         Mutants.Swap(Mutant.PbftRejoinsFromAfar, ref isGaining, false);
         peer.IsLeftOut = isFar || (peer.IsLeftOut && isGaining);
     }

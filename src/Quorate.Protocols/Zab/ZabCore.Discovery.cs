@@ -389,7 +389,7 @@ internal sealed partial class ZabCore
         }
         bool mine = S.Role == Role.Follower && S.Leader == from.Id && (!S.Opened || m.Epoch > S.Accepted);
         if (m.Elected ? MayJoin(from, m.Epoch) : mine || Prefers(from, m.End))
-            Join(from, m.Epoch, m.End);
+            Join(from, m.Epoch, m.End, isBehind: m.Elected && m.End.Index > S.Log.Last);
     }
 
     /// <summary>Returns whether to join an elected leader. A quorum promised it this epoch, so older leaders have lost theirs.</summary>
@@ -405,7 +405,7 @@ internal sealed partial class ZabCore
     }
 
     /// <summary>Persists acceptedEpoch and then sends ACK-E. From then on, only messages of this attempt are applied.</summary>
-    private void Join(in Sender from, ulong epoch, in LogEnd end)
+    private void Join(in Sender from, ulong epoch, in LogEnd end, bool isBehind)
     {
         bool again =
             S.Role == Role.Follower
@@ -435,7 +435,7 @@ internal sealed partial class ZabCore
         S.LeaderEnd = end;
         S.SuspectedLeader = ReplicaId.None;
         _election!.OnLeaderFound(from.Id, epoch, end);
-        RecordLeaderContact(from);
+        RecordLeaderContact(from, isBehind);
         if (again)
             SendAckEpoch(); // the earlier ACK-E is in flight or was lost
         else

@@ -115,7 +115,7 @@ internal sealed partial class ZabCore
                 SendAckEpoch(); // the request for this attempt may be lost
         }
         else if (MayJoin(from, m.Epoch) && (from.Id != S.SuspectedLeader || S.CountedNow >= S.SuspectedUntil))
-            Join(from, m.Epoch, default);
+            Join(from, m.Epoch, default, IsBehind(m));
     }
 
     // ---- PROPOSE, COMMIT, PING

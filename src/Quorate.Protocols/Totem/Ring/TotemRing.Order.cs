@@ -102,10 +102,10 @@ internal sealed partial class TotemRing
         long delay = rotation - ring.ShortestRotation;
         long tolerated = _options.TokenMicros - ring.ShortestRotation;
         int limit = VisitLimit(ring);
-        if (delay > tolerated / 3 || ring.Requests.Count > 0)
+        if (delay > tolerated * 2 / 3 || ring.Requests.Count > 0)
             ring.VisitBytes = limit / 2;
-        else if (delay < tolerated / 8 && ring.OrderedBytes >= limit)
-            ring.VisitBytes = 2 * limit;
+        else if (delay < tolerated / 3 && ring.OrderedBytes >= limit)
+            ring.VisitBytes = limit + (limit / 4);
     }
 
     private int VisitLimit(RingOrder ring)
