@@ -27,7 +27,7 @@ internal sealed class SimMember : SimMachine, IFrontendFactory, IApplyObserver
     public const int MaxEntryBytes = 24 * 1024;
 
     // Less than half of the shortest session timeout (sessions.md §6.2).
-    private const long ServeMicros = 400_000;
+    public const long DefaultServeMicros = 400_000;
     private const long HandOverMicros = 2_000_000,
         CloseMicros = 1_000_000;
     public const int LongestTimeoutMillis = 20_000;
@@ -71,6 +71,12 @@ internal sealed class SimMember : SimMachine, IFrontendFactory, IApplyObserver
 
     /// <summary>Gets the size of a journal segment, which is doubled for PBFT.</summary>
     public int SegmentBytes { get; init; } = 256 * 1024;
+
+    /// <summary>Gets the number of the largest entries that fit into its <see cref="SessionOptions.StreamWindowBytes"/>.</summary>
+    public int WindowEntries { get; init; } = 1;
+
+    /// <summary>Gets its <see cref="SessionOptions.ServeWithoutLeaderMicros"/>, which must exceed the round trip to its leader.</summary>
+    public long ServeMicros { get; init; } = DefaultServeMicros;
 
     /// <summary>Gets the number of slots between PBFT's checkpoints.</summary>
     public int CheckpointEvery { get; init; } = 8;
@@ -369,7 +375,7 @@ internal sealed class SimMember : SimMachine, IFrontendFactory, IApplyObserver
             {
                 ServeWithoutLeaderMicros = ServeMicros,
                 MaxEntryBytes = EntryBytes,
-                StreamWindowBytes = EntryBytes + 1024,
+                StreamWindowBytes = WindowEntries * EntryBytes + 1024,
                 MaxTimeoutMillis = LongestTimeoutMillis,
                 EndSlice = EndSlice,
             },

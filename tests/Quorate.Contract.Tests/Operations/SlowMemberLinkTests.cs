@@ -38,7 +38,8 @@ public sealed class SlowMemberLinkTests
         const int Values = 1200;
         byte[] value = new byte[256 * 1024];
         using var stop = new CancellationTokenSource(s_timeout);
-        await using var cluster = ProcessCluster.Create(3);
+        // A new leader has not kept the log, so a busy machine must not cause an election.
+        await using var cluster = ProcessCluster.Create(3, new() { Settings = ["electionTimeoutMs=3000", "minSessionTimeout=24s"] });
         await using var link = Relay.Before(cluster[2]);
         await cluster.StartAllAsync();
         cluster[2].Kill();
@@ -56,6 +57,8 @@ public sealed class SlowMemberLinkTests
             await Task.WhenAll(Enumerable.Range(key, 4).Select(next => map.SetAsync(next % Values, value, stop.Token)));
         await serving;
 
-        Assert.Equal(2, (cluster[2].Process.Output + cluster[2].Process.Error).Split("installing a snapshot").Length);
+        Assert.True(CountInstalls() == 1, cluster.Output());
+
+        int CountInstalls() => (cluster[2].Process.Output + cluster[2].Process.Error).Split("installing a snapshot").Length - 1;
     }
 }

@@ -40,4 +40,34 @@ public sealed class CompactionTests
 
         Assert.Equal(begin, state.Log.BeginIndex);
     }
+
+    [Theory]
+    [InlineData(2 * Stored - Trailing - 1, 2 * Stored - Trailing - 1)]
+    [InlineData(2 * Stored - Trailing, 3 * Stored - Trailing)]
+    public void The_log_is_kept_until_the_peer_is_near_its_end(long match, long begin)
+    {
+        var state = new RaftState();
+        var peer = new PeerProgress(new ReplicaId(2), 2) { State = ProgressState.Replicate, Match = match };
+        peer.OnSnapshotSent(Installed);
+
+        Store(snapshot: Stored, last: 2 * Stored);
+        Store(snapshot: 3 * Stored, last: 3 * Stored);
+
+        Assert.Equal(begin, state.Log.BeginIndex);
+
+        void Store(long snapshot, long last)
+        {
+            while (state.Log.Last < last)
+                state.Log.Append(term: 1, payloadBytes: 1);
+            var report = new SnapshotStored(new SnapshotIdentity(snapshot, 1, 0), holdAfter: 0);
+            state.Compact<PeerWindow>(report, Trailing, [peer], static _ => true, new Outbox());
+        }
+    }
+
+#if MUTANTS
+    [Fact]
+    [Trait("Category", "Mutants")]
+    public void A_planted_bug_fails_its_test() =>
+        PlantedBug.AssertCaught(Mutant.CatchUpEndsEarly, () => The_log_is_kept_until_the_peer_is_near_its_end(Stored + 1, Stored + 1));
+#endif
 }

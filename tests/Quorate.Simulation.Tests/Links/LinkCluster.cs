@@ -19,7 +19,13 @@ internal sealed class LinkCluster : IMemberWorld
     private readonly MemberChecker _checker;
     private Prng _seeds;
 
-    public LinkCluster(string protocol = "raft", int entryBytes = 1100 * 1024, long snapshotBytes = 64_000_000, ulong seed = 1)
+    public LinkCluster(
+        string protocol = "raft",
+        int entryBytes = 1100 * 1024,
+        long snapshotBytes = 64_000_000,
+        ulong seed = 1,
+        long serveMicros = SimMember.DefaultServeMicros
+    )
     {
         _seeds = new Prng(seed);
         Protocol = protocol == GroupRow.PrimaryBackup ? "raft" : protocol;
@@ -28,9 +34,17 @@ internal sealed class LinkCluster : IMemberWorld
         Fabric = new SimFabric(Schedule, seed, trace) { Protocol = Protocol, WindowBytes = 16 * 1024 * 1024 };
         _checker = new MemberChecker(trace, Digests);
         Keys = protocol == "pbft" ? new ServedKeys(seed, Schedule) : null;
+        int windowEntries = protocol == "totem" ? 4 : 1; // for the writes that accumulate while a ring forms
         for (int number = 1; number <= (Keys is null ? 3 : 4); number++)
             Members.Add(
-                new(this, number, NewClock(), NewDisk(), _seeds.Next()) { EntryBytes = entryBytes, SegmentBytes = 12 * entryBytes }
+                new(this, number, NewClock(), NewDisk(), _seeds.Next())
+                {
+                    EntryBytes = entryBytes,
+                    SegmentBytes = 12 * windowEntries * entryBytes,
+                    WindowEntries = windowEntries,
+                    ServeMicros = serveMicros,
+                    CheckpointEvery = Limits.PbftCheckpointEvery,
+                }
             );
         Keys?.Give(Members);
         foreach (var member in Members)

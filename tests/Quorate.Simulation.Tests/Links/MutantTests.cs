@@ -1,4 +1,5 @@
 #if MUTANTS
+using Quorate.Wire;
 using Xunit.Sdk;
 
 namespace Quorate.Simulation.Tests.Links;
@@ -18,8 +19,12 @@ public class MutantTests
         [Mutant.MeshFramesWhole] = () => new SlowMemberTests().Large_entries_cause_no_election_and_disconnect_no_client("raft", false, 0),
         [Mutant.OvertakenRequestResent] = () =>
             new SlowMemberTests().Large_entries_cause_no_election_and_disconnect_no_client("raft", false, 0),
-        [Mutant.CatchUpLogDropped] = () =>
-            new SlowMemberTests().A_member_catches_up_with_one_snapshot_while_writes_take_three_quarters_of_its_link("raft", 0),
+        [Mutant.CatchUpLogDropped] = () => CatchUp("raft", 0),
+        [Mutant.HeldLogForcesSnapshots] = () => new SlowMemberTests().A_log_that_spans_many_segments_is_kept_without_further_snapshots(),
+        [Mutant.ZabCatchUpTimesOut] = () => CatchUp("zab", 200),
+        [Mutant.RingIgnoresLink] = () => CatchUp("totem", 0),
+        [Mutant.PbftRejoinsFromAfar] = () => CatchUp("pbft", 0),
+        [Mutant.LearnerNeverAwaited] = () => CatchUp(GroupRow.PrimaryBackup, 20),
     };
 
     public static TheoryData<Mutant> Planted => [.. s_tests.Keys];
@@ -28,5 +33,8 @@ public class MutantTests
     [MemberData(nameof(Planted))]
     public void A_planted_bug_fails_its_test(Mutant mutant) =>
         PlantedBug.AssertFails(mutant, s_tests[mutant], static e => e is XunitException);
+
+    private static void CatchUp(string protocol, int delayMillis) =>
+        new SlowMemberTests().A_member_catches_up_with_one_snapshot_while_writes_take_three_quarters_of_its_link(protocol, delayMillis);
 }
 #endif

@@ -17,7 +17,7 @@ public class SlowMemberTests
     [InlineData("raft", false, 0), InlineData("raft", false, 100), InlineData("raft", true, 0)]
     [InlineData("zab", false, 0), InlineData("multi-paxos", false, 0), InlineData(GroupRow.PrimaryBackup, false, 0)]
     [FullData("zab", true, 0), FullData("multi-paxos", true, 0), FullData(GroupRow.PrimaryBackup, true, 0)]
-    [FullData("zab", false, 100), FullData("multi-paxos", false, 100), FullData(GroupRow.PrimaryBackup, false, 100)]
+    [FullData("zab", false, 100), FullData("multi-paxos", false, 100), FullData(GroupRow.PrimaryBackup, false, 40)]
     public void Large_entries_cause_no_election_and_disconnect_no_client(string protocol, bool isLeaderSlow, int delayMillis)
     {
         const int Bytes = 750_000;
@@ -27,6 +27,7 @@ public class SlowMemberTests
         var idle = cluster.Connect(slow, "idle");
         cluster.Throttle(slow.Network, SlowRate, delayMillis * 1000);
         cluster.Schedule.RunFor(2 * Second);
+        long idleBytes = cluster.Fabric.ThrottledBytes; // the heartbeats of two seconds, in both directions
         cluster.Log.Clear();
         ulong[] terms = Terms();
         long began = cluster.Now;
@@ -38,40 +39,48 @@ public class SlowMemberTests
         Assert.True(cluster.Count("lost the connection") == 0, cluster.Tail);
         Assert.Equal(terms, Terms());
         int crossings = isLeaderSlow ? 6 : 4;
-        Assert.InRange(cluster.Now - began, 0, (crossings * Bytes * Second / SlowRate * 9 / 8) + 20 * delayMillis * 1000);
-        if (!isLeaderSlow && protocol != GroupRow.PrimaryBackup)
-            Assert.InRange(cluster.Fabric.ThrottledBytes, 0, (crossings * Bytes) + (Bytes * 3 / 4)); // no value is sent twice
+        long freeRate = SlowRate - (cluster.Partition == 0 ? 0 : idleBytes / 8); // a group has its own heartbeats
+        Assert.InRange(cluster.Now - began, 0, (crossings * Bytes * Second / freeRate * 9 / 8) + 20 * delayMillis * 1000);
+        long payload = cluster.Fabric.ThrottledBytes - idleBytes - (idleBytes * (cluster.Now - began) / (2 * Second));
+        if (!isLeaderSlow)
+            Assert.InRange(payload, (crossings * Bytes) - (Bytes / 2), (crossings * Bytes) + (Bytes / 2)); // each value is sent once
 
         ulong[] Terms() => [.. cluster.Members.Select(m => cluster.ReplicaOf(m)!.Host!.Status.Term)];
     }
 
     [Theory]
     [InlineData("raft", 0), FullData("zab", 0), FullData("multi-paxos", 0), FullData(GroupRow.PrimaryBackup, 0)]
-    [InlineData("totem", 0), InlineData("pbft", 0), InlineData("raft", 200)]
-    [FullData("multi-paxos", 200)]
-    public void A_member_catches_up_with_one_snapshot_while_writes_take_three_quarters_of_its_link(string protocol, int delayMillis)
+    [InlineData("totem", 0), InlineData("pbft", 0), FullData("totem", 5), FullData("pbft", 10), InlineData(GroupRow.PrimaryBackup, 20)]
+    [InlineData("raft", 200), InlineData("zab", 200), FullData("multi-paxos", 200), FullData(GroupRow.PrimaryBackup, 200)]
+    public void A_member_catches_up_with_one_snapshot_while_writes_take_three_quarters_of_its_link(string protocol, int delayMillis) =>
+        CatchUp(
+            new LinkCluster(protocol, entryBytes: 56 * 1024, snapshotBytes: 64 * 1024, serveMicros: Limits.ServeWithoutLeaderMicros),
+            Keys,
+            delayMillis
+        );
+
+    /// <summary>The segments, the snapshot interval and the state have the proportions of the defaults and 300 MiB.</summary>
+    [Fact]
+    public void A_log_that_spans_many_segments_is_kept_without_further_snapshots()
     {
-        var cluster = new LinkCluster(protocol, entryBytes: 56 * 1024, snapshotBytes: 64 * 1024);
+        const int SegmentBytes = 288 * 1024;
+        var cluster = new LinkCluster(entryBytes: SegmentBytes / 12, snapshotBytes: SegmentBytes);
+
+        int writes = CatchUp(cluster, keys: 135, delayMillis: 0);
+
+        int snapshots = cluster.Log.Count(line => line.Contains($" n{cluster.Leader.Number} ") && line.EndsWith(" stored"));
+        Assert.InRange(snapshots, 1, writes * ValueBytes / (2 * SegmentBytes)); // usually every third segment
+    }
+
+    [Fact]
+    public void A_ZAB_member_that_is_catching_up_does_not_delay_an_election()
+    {
+        var cluster = new LinkCluster("zab", entryBytes: 56 * 1024, snapshotBytes: 64 * 1024);
         var (leader, away) = (cluster.Leader, cluster.Follower);
-        away.Kill();
-        if (protocol == "raft")
-            away.Disk = cluster.NewDisk();
-        cluster.Schedule.RunFor(2 * Second);
-        var client = cluster.Connect(leader);
-        for (int key = 0; key < 3 * Keys; key++)
-            cluster.Await(cluster.Put(client, key % Keys, ValueBytes));
-        cluster.Throttle(away.Network, CatchUpRate, delayMillis * 1000);
-        cluster.Log.Clear();
-
-        away.Start();
-        client.Run(WriteSteadily(cluster, client));
-        long Applied(SimMember member) => cluster.ReplicaOf(member)?.Sessions.AppliedIndex ?? 0;
-        int lag = protocol == "pbft" ? 30 : 10 + delayMillis / 10; // with PBFT, it keeps fetching decisions in rounds
-        // A ring cannot keep a member whose link delays the token, so Totem is only tested until the member is about to join (links.md §6).
-        long Goal() => protocol == "totem" ? 5 * Keys : Applied(leader) - lag;
-        cluster.Until(() => Applied(away) >= Goal() || cluster.Count("installing a snapshot") > 1);
-
-        Assert.True(cluster.Count("installing a snapshot") == 1, cluster.Tail);
+        var other = cluster.Members.Single(m => m != leader && m != away);
+        LeaveBehindAndReturn(cluster, leader, away);
+        leader.PausedUntil = Instant.Never / 2;
+        cluster.Until(() => other.Member.Status.Role == Role.Leader, Second);
     }
 
     [Fact]
@@ -98,6 +107,43 @@ public class SlowMemberTests
         cluster.Until(() => log.Map.BeginIndex >= log.NewestSnapshot.Index && log.Map.BeginIndex > held, 5 * Second);
     }
 
+    /// <summary>Lets a member return under steady writes, until it has kept up for two seconds. Returns the number of writes.</summary>
+    private static int CatchUp(LinkCluster cluster, int keys, int delayMillis)
+    {
+        var (leader, away) = (cluster.Leader, cluster.Follower);
+        away.Kill();
+        if (cluster is { Protocol: "raft", Partition: 0 })
+            away.Disk = cluster.NewDisk();
+        cluster.Schedule.RunFor(2 * Second);
+        var client = cluster.Connect(leader);
+        for (int key = 0; key < Limits.PbftWindow + Keys; key++)
+            cluster.Await(cluster.Put(client, key % keys, ValueBytes));
+        cluster.Throttle(away.Network, CatchUpRate, delayMillis * 1000);
+        cluster.Log.Clear();
+        List<CallResult> writes = [];
+        long behindAt = cluster.Now;
+
+        away.Start();
+        client.Run(WriteSteadily(cluster, client, keys, writes));
+        cluster.Until(() =>
+        {
+            behindAt = KeepsUp() ? behindAt : cluster.Now;
+            return cluster.Now - behindAt >= 2 * Second || cluster.Count("installing a snapshot") > 1;
+        });
+
+        Assert.True(cluster.Count("installing a snapshot") == 1, cluster.Tail);
+        Assert.DoesNotContain(writes, static write => write.IsOver() && !write.IsDone);
+        return writes.Count;
+
+        // A member whose round trip exceeds the timeouts of its protocol only follows the log.
+        bool KeepsUp() =>
+            cluster.ReplicaOf(away) is { Host: { } host, Sessions: var sessions }
+            && sessions.AppliedIndex >= cluster.ReplicaOf(leader)!.Sessions.AppliedIndex - 10 - (delayMillis / 10)
+            && (delayMillis > 100 || (sessions.Serving && host.Status.Role != Role.Learner))
+            && writes is [.., var earlier, _, _, _, _, _, _, _, _]
+            && earlier.IsDone;
+    }
+
     /// <summary>Returns when the leader keeps a long log for a member whose link is slower than the writes.</summary>
     private static ScriptedCaller LeaveBehindAndReturn(LinkCluster cluster, SimMember leader, SimMember away)
     {
@@ -107,17 +153,17 @@ public class SlowMemberTests
             cluster.Await(cluster.Put(client, key, ValueBytes));
         cluster.Throttle(away.Network, CatchUpRate / 10);
         away.Start();
-        client.Run(WriteSteadily(cluster, client));
+        client.Run(WriteSteadily(cluster, client, Keys, []));
         var log = leader.Store!.Journal.Partition(0);
         cluster.Until(() => log.NewestSnapshot.Index - log.Map.BeginIndex > 3 * Keys);
         return client;
     }
 
-    private static IEnumerable<Step> WriteSteadily(LinkCluster cluster, ScriptedCaller client)
+    private static IEnumerable<Step> WriteSteadily(LinkCluster cluster, ScriptedCaller client, int keys, List<CallResult> writes)
     {
         for (long key = 0; ; key++)
         {
-            cluster.Put(client, key * 37 % Keys, ValueBytes);
+            writes.Add(cluster.Put(client, key * 37 % keys, ValueBytes));
             yield return client.Pause(ValueBytes * Second / (CatchUpRate * 3 / 4));
         }
     }
