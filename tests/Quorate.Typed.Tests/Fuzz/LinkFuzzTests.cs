@@ -2,6 +2,7 @@ using Quorate.Protocols.AtomicCommit;
 using Quorate.Protocols.CasPaxos;
 using Quorate.Protocols.PrimaryBackup;
 using Quorate.Runtime.Bootstrap;
+using Quorate.Runtime.History;
 using Quorate.Transport;
 
 namespace Quorate.Typed.Tests.Fuzz;
@@ -32,7 +33,9 @@ public class LinkFuzzTests
             {
                 if (frame.Type == "Partition Protocol" && groupProtocol == "primary-backup")
                     backups.Decode(fields.Damage(frame.Body[(sizeof(int) + 1)..]), chunks, default);
-                if (frame.IsOfProtocol || frame.Kind is FrameKind.Facts or FrameKind.Hello or FrameKind.Welcome)
+                if (frame.Kind == FrameKind.History)
+                    DecodeHistory(fields.Damage(frame.Body[sizeof(int)..]));
+                if (frame.IsOfProtocol || frame.Kind is FrameKind.Facts or FrameKind.History or FrameKind.Hello or FrameKind.Welcome)
                     return null;
                 if (frame.HasRequests ? frame.From != cluster.Impersonated || !fields.OneIn(3) : !fields.OneIn(10))
                     return null;
@@ -146,6 +149,13 @@ public class LinkFuzzTests
             }
             Assert.True(decoded > 0, $"{codec} decoded nothing");
         }
+    }
+
+    /// <summary>Only decodes a report, because a trusted peer that reports another hash has a conflict by definition.</summary>
+    private static void DecodeHistory(byte[] report)
+    {
+        var reader = new ByteReader(report);
+        HistoryReport.Read(ref reader);
     }
 
     /// <summary>Generates a format, a kind, sometimes a key, and fields that are zero, and damages every other message.</summary>
