@@ -85,5 +85,8 @@ internal sealed class ListMachine : IStateMachine, ISlicedMachine, IDirectMachin
 
     public void Answer(in PublicKey asker, ReadOnlySpan<byte> query, ByteWriter answer) => answer.Int64(Written.Count);
 
+    public void ListChildren(in PublicKey asker, ReadOnlySpan<byte> query, ByteWriter answer) =>
+        throw new NotSupportedException("A list has no children.");
+
     public long ChangedBy(ReadOnlySpan<byte> query) => 0;
 }
