@@ -122,7 +122,7 @@ internal sealed class HistoryVerifier(Member member, Partition partition)
 
     public void OnReport(ReplicaId from, HistoryReport report)
     {
-        if (!member.Options.Protocol.Keyed) // PBFT accepts no loss, and a liar could end all comparisons
+        if (!member.Options.Protocol.Keyed) // PBFT accepts no loss, and a faulty member could end all comparisons
             _own.RaiseAcceptedLosses(report.AcceptedLosses);
         var peer = Add(from);
         Update(peer, report, static (peer, report, own) => peer.Take(report, own));
