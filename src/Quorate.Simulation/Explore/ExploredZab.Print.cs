@@ -29,10 +29,11 @@ internal sealed partial class ExploredZab
             foreach (var c in s.Configurations)
                 print.Add(c.Index);
         AddTickets(ref print, node, s);
+        // A timeout may fire at any step, so the longer wait of a learner that is behind allows no other behavior than the usual one.
         AddDeadlines(
             ref print,
             Judged(node, ViewOf(node)),
-            s.SilenceDeadline,
+            s.SilenceDeadline == Instant.Never ? Instant.Never : s.LeaderContactAt + _options.SilenceMicros,
             s.InitDeadline,
             s.HeartbeatDeadline,
             s.QuorumDeadline,
