@@ -161,11 +161,12 @@ internal sealed partial class ServedFaults(ServedWorld world, List<SimMember> me
             || leader.Member.Sessions.Configuration is { } now && now.VoterCount < now.Members.Length
         );
 
-    // Uses the configuration that the leader of the highest term has applied.
+    // Uses the configuration that the leader of the highest term has applied. A leader that still replays its log may not know the groups.
     protected override bool TakesPart(SimMember member) =>
         world.Leader() is { } leader
         && leader.Member.Sessions.Configuration.Find(new ReplicaId((byte)member.Number)) is { Voter: true } me
         && me.Directory == member.Directory
+        && (leader.Member.Sessions.Leading || !world.HasGroups)
         && TakesPartInGroups(member, leader);
 
     /// <summary>

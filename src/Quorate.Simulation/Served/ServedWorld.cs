@@ -110,6 +110,8 @@ internal sealed class ServedWorld : IMemberWorld
     /// <summary>Whether a partition may have to wait for any one member, because that member has its only complete copy.</summary>
     public bool NeedsEverybody => _groups is { HasBackups: true };
 
+    public bool HasGroups => _groups is not null;
+
     public DigestChecker DigestsOf(int partition) => _groups!.DigestsOf(partition);
 
     public LossyHistory? LossyHistoryOf(int partition) => _groups!.LossyHistoryOf(partition);
