@@ -107,7 +107,9 @@ internal sealed partial class Mesh
         peer.SendOwedPong();
         if (peer.UnansweredSince != Instant.Never)
             peer.UnansweredSince += late;
-        if (peer.UnansweredSince != Instant.Never && _now - peer.UnansweredSince >= LinkLimits.PongMicros && peer.In != null)
+        // Without an incoming link, only a new dial shows that the peer is alive. A member that has yet to join may not be dialed back.
+        bool expectsPongs = peer.In != null || _identity.ClusterId != 0;
+        if (expectsPongs && peer.UnansweredSince != Instant.Never && _now - peer.UnansweredSince >= LinkLimits.PongMicros)
         {
             peer.SetDownReason(LinkReasons.NoAnswer);
             BreakOutgoing(peer.Out!, null);

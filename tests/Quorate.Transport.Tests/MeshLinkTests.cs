@@ -190,6 +190,23 @@ public class MeshLinkTests
     }
 
     [Fact]
+    public void A_peer_that_falls_silent_after_its_own_connection_broke_is_reported_as_down()
+    {
+        var (network, members) = CreateWithThreeMembers(4);
+        var second = new ReplicaId(2);
+        network.Run(Second);
+        network.SetPartitioned(members[0], members[1], true);
+        network.Connections.Single(c => c.Member == members[1] && c is { Open: true, RemoteAddress: "m1:1" }).Cut();
+        network.Run(Second);
+        Assert.Equal((true, false), (members[0].Mesh.IsUp(second), members[0].Mesh.IsUpBothWays(second)));
+
+        network.Run(LinkLimits.PongMicros + LinkLimits.PingMicros);
+
+        Assert.False(members[0].Mesh.IsUp(second));
+        Assert.Equal("down n2", members[0].Events.Last());
+    }
+
+    [Fact]
     public void Closing_one_connection_of_a_link_is_reported_as_down_and_then_up()
     {
         var (network, members) = CreateWithThreeMembers(5);
