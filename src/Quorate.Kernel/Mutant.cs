@@ -480,6 +480,7 @@ enum Mutant
     LifeEndedByOneThatLies,
     LifeWaitsForWallClocks,
     ZnodeExpiresByLogTime,
+    ZnodeAgesNotShared,
 
     // Transactions that span partitions (design/transactions.md)
     DecidedAfterNever,

@@ -93,6 +93,9 @@ internal static class Since
     /// <summary>Eviction keeps HybridCache's tag invalidations.</summary>
     public const RulesLevel TagMarkers = RulesLevel.V9;
 
+    /// <summary>A member tells its peers the ages of TTL nodes.</summary>
+    public const RulesLevel SharedAges = RulesLevel.V9;
+
     /// <summary>One write takes tokens from a bucket.</summary>
     public const RulesLevel TokenBuckets = RulesLevel.V9;
 

@@ -79,6 +79,9 @@ internal enum FrameKind : byte
     /// only to members that announced <see cref="Since.FramePieces"/>.
     /// </summary>
     Piece = 36,
+
+    /// <summary>A query for the ages of TTL nodes, or its answer (zookeeper.md §2.3). It needs <see cref="Since.SharedAges"/>.</summary>
+    Ages = 40,
 }
 
 /// <summary>The result of parsing a frame.</summary>

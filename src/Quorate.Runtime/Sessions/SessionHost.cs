@@ -470,6 +470,8 @@ internal sealed class SessionHost : ISessions, IReplicaState
 
     public ChangeAges Ages => _context.Ages;
 
+    public void MergeAges(ChangeAges peer) => Ages.Merge(peer, Table.Zxid, _context.ClockMillis);
+
     /// <summary>Encodes <see cref="SessionOptions.SavedAges"/> for the next start, or returns null if no data needs them.</summary>
     public byte[]? EncodeAges() => _context.Sweeping is { HasAgingData: true } ? Ages.Encode(_context.Origin.Directory) : null;
 

@@ -22,6 +22,7 @@ internal sealed class SessionMember(IFrontendFactory frontends) : IMemberKind
     private GroupHost? _groups;
     private RemovalNotifier? _notifier;
     private PeerLoads? _loads;
+    private AgeExchange? _ages;
     private DiskSpaceMonitor? _diskSpace;
     private FailureDetectorHost? _peers;
     private Messenger? _messages;
@@ -102,6 +103,7 @@ internal sealed class SessionMember(IFrontendFactory frontends) : IMemberKind
         _partition = new Partition(0, sessions, frontend, membership, member.Linked) { GridMicros = Options.Agreement.RootsGridMicros };
         _notifier = new RemovalNotifier(sessions, member.Mesh, member.Notes);
         _loads = new PeerLoads(member.Mesh, sessions, now);
+        _ages = new AgeExchange(member, sessions);
         if (Options.Release.Length == 0)
             return;
         _peers = new FailureDetectorHost(member.Mesh, Options.Self, Options.CheckInvariants);
@@ -192,6 +194,7 @@ internal sealed class SessionMember(IFrontendFactory frontends) : IMemberKind
         _member!.History.Poll(now);
         _member.Health.Poll(now);
         _member.Hold.Poll(now);
+        _ages!.Poll(now);
         if (_peers is { HasBegun: false })
             BeginWatching(now);
         _peers?.Poll(now);
@@ -250,6 +253,7 @@ internal sealed class SessionMember(IFrontendFactory frontends) : IMemberKind
             FrameKind.DecisionHold => _groups is null || _member!.Hold.OnFrame(from.Id, body),
             FrameKind.Reconfig => Host is null || _member!.Reconfigurer.OnFrame(from.Id, body),
             FrameKind.History => _member!.History.OnFrame(from.Id, body),
+            FrameKind.Ages => _ages!.OnFrame(from.Id, body),
             FrameKind.Load => _loads!.OnFrame(from, body, Partition.Status.Commit),
             FrameKind.Peers => _peers is null || _peers.OnFrame(now, from, body),
             FrameKind.Messages => _messages is null || _messages.OnFrame(from.Id, body),

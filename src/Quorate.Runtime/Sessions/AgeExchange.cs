@@ -1,0 +1,62 @@
+using Quorate.Transport;
+
+namespace Quorate.Runtime.Sessions;
+
+/// <summary>
+/// Obtains the <see cref="ChangeAges"/> of each voter once per start, so that a TTL keeps running when members are replaced or lose their
+/// data (zookeeper.md §2.3).
+/// <code>
+/// Query: Byte 1
+/// Answer: Byte 2; the encoded ages, with the cluster's id as their owner
+/// </code>
+/// </summary>
+internal sealed class AgeExchange(Member member, SessionHost root)
+{
+    private const byte Query = 1;
+    private const byte Answer = 2;
+    private const long RetryMicros = 1_000_000;
+
+    private readonly bool[] _hasAnswered = new bool[256];
+    private long _nextQuery;
+
+    /// <summary>Runs in each turn. It needs no timer, because a member with peers wakes several times per second.</summary>
+    public void Poll(Instant now)
+    {
+        if (now.Micros < _nextQuery || !root.Serving)
+            return;
+        _nextQuery = now.Micros + RetryMicros;
+        bool needsAges = root.Machine is ISweepingMachine { HasAgingData: true };
+        Mutants.Swap(Mutant.ZnodeAgesNotShared, ref needsAges, false);
+        if (!needsAges)
+            return;
+        foreach (var peer in root.Configuration.Members)
+            if (peer.Voter && peer.Id != root.Self && !_hasAnswered[peer.Id.Value] && member.Rules.HasAnnounced(peer.Id, Since.SharedAges))
+                Send(peer.Id, Query, []);
+    }
+
+    /// <summary>Handles a frame. Returns false if it is malformed.</summary>
+    public bool OnFrame(ReplicaId from, ReadOnlySpan<byte> body)
+    {
+        if (body is not [Query or Answer, ..])
+            return false;
+        if (!root.Serving) // its history may be wrong; the query is repeated
+            return true;
+        if (body[0] == Query)
+            Send(from, Answer, root.Ages.Encode(member.ClusterId));
+        else if (!_hasAnswered[from.Value])
+        {
+            _hasAnswered[from.Value] = true;
+            root.MergeAges(ChangeAges.Decode(body[1..], member.ClusterId));
+        }
+        return true;
+    }
+
+    private void Send(ReplicaId to, byte type, ReadOnlySpan<byte> ages)
+    {
+        if (member.Mesh.Begin(to, FrameKind.Ages) is not { } w)
+            return;
+        w.Byte(type);
+        w.Bytes(ages);
+        member.Mesh.End(to);
+    }
+}
