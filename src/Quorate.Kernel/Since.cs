@@ -39,6 +39,9 @@ internal static class Since
     /// <summary>A map records the family of its keys, and refuses keys of another family.</summary>
     public const RulesLevel KeyFamilies = RulesLevel.V3;
 
+    /// <summary>A member tells its peers the family of a map in its replicas.</summary>
+    public const RulesLevel FamilyLookups = RulesLevel.V9;
+
     /// <summary>A group can be partitioned by key.</summary>
     public const RulesLevel GroupsByKey = RulesLevel.V4;
 

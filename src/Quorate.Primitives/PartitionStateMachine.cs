@@ -16,6 +16,7 @@ internal sealed partial class PartitionStateMachine(DataTree tree, RowStore spac
         INumberingMachine,
         IPreparingMachine,
         IFencingMachine,
+        IMapMachine,
         IIdIssuingMachine,
         IChangeKeepingMachine,
         IRevokingMachine
@@ -131,6 +132,8 @@ internal sealed partial class PartitionStateMachine(DataTree tree, RowStore spac
 
     public FenceFloor FloorOf(PrimitiveKind kind, ReadOnlySpan<byte> name, long applied) =>
         WaitQueueFloor.Of(Store.RowsOf(kind, name), applied + 1);
+
+    public KeyFamily FamilyOf(PrimitiveKind kind, ReadOnlySpan<byte> name) => Maps.KeyFamilies.Read(Store, kind, name);
 
     public bool IsPrepared(in TransactionId id) => Store.IsPrepared(id);
 }

@@ -27,6 +27,9 @@ internal sealed partial class Member
     /// <summary>Gets the lookups of locks in other partitions, or <see langword="null"/> where groups cannot exist.</summary>
     public Fencing.FenceLookups? Fences => Root.Fences;
 
+    /// <summary>Gets the lookups of key families in other partitions, or <see langword="null"/> where groups cannot exist.</summary>
+    public Groups.FamilyLookups? Families => Root.Families;
+
     /// <summary>Gets the holds with which backups delay the decisions of transactions.</summary>
     public Groups.DecisionHold Hold => _hold ??= new(this);
 

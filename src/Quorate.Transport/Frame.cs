@@ -82,6 +82,9 @@ internal enum FrameKind : byte
 
     /// <summary>A query for the ages of TTL nodes, or its answer (zookeeper.md §2.3). It needs <see cref="Since.SharedAges"/>.</summary>
     Ages = 40,
+
+    /// <summary>A query for the key family of a map, or its answer (keys.md §8). It needs <see cref="Since.FamilyLookups"/>.</summary>
+    Families = 41,
 }
 
 /// <summary>The result of parsing a frame.</summary>

@@ -38,8 +38,6 @@ internal sealed partial class ConnectedGroup : QuorateGroup
 
     public override string Name { get; }
 
-    public WrittenFamilies Families { get; } = new();
-
     /// <summary>Gets the partitions if the group was partitioned by key when it was last looked up, and otherwise null.</summary>
     public KeyLayout? Layout => _layout;
 

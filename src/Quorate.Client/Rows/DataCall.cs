@@ -62,9 +62,6 @@ internal sealed class DataCall : IValueTaskSource<bool>, IThreadPoolWorkItem
     /// <summary>Gets the <see cref="Call.KeySlot"/>. It begins as that of the view.</summary>
     private int KeySlot { get; set; }
 
-    /// <summary>Gets the family of the key that a single change sets, if it names one.</summary>
-    public KeyFamily Family { get; private set; }
-
     /// <summary>Gets the write's <see cref="Command.Version"/>.</summary>
     public long Version => _write.Version;
 
@@ -76,7 +73,6 @@ internal sealed class DataCall : IValueTaskSource<bool>, IThreadPoolWorkItem
         Generation = rows.Generation;
         Timeout = rows.Timeout;
         KeySlot = rows.KeySlot;
-        Family = default;
         Arguments.Clear();
         Bytes.Clear();
     }
@@ -86,7 +82,6 @@ internal sealed class DataCall : IValueTaskSource<bool>, IThreadPoolWorkItem
     {
         if (change.Action != DataAction.RemoveRange)
             KeySlot = _rows.SlotOf(change.Key);
-        Family = change.Action == DataAction.Set ? change.Family : default;
         _rows.WriteChange(change, Arguments);
     }
 

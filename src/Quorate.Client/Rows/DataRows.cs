@@ -241,24 +241,7 @@ internal sealed class DataRows(PartitionClient client, PrimitiveKind kind, strin
     }
 
     public ValueTask<bool> ChangeAsync(DataCall call, string verb, CancellationToken cancellationToken) =>
-        HasUnusualFamily(call)
-            ? CheckFamilyFirstAsync(call, verb, cancellationToken)
-            : RunAsync(call, DataOperation.Change, verb, cancellationToken);
-
-    /// <summary>Determines whether a write to a map that may be partitioned by key must be checked first (keys.md §8).</summary>
-    private bool HasUnusualFamily(DataCall call) =>
-        call.Family.IsKnown
-        && kind == PrimitiveKind.Map
-        && !client.IsRoot
-        && client.Session is not { IsByKey: false }
-        && !client.Group.Families.IsUsual(name, call.Family)
-        && !Blocking.IsActive;
-
-    private async ValueTask<bool> CheckFamilyFirstAsync(DataCall call, string verb, CancellationToken cancellationToken)
-    {
-        await client.Group.Families.CheckAsync(this, call.Family, cancellationToken).ConfigureAwait(false);
-        return await RunAsync(call, DataOperation.Change, verb, cancellationToken).ConfigureAwait(false);
-    }
+        RunAsync(call, DataOperation.Change, verb, cancellationToken);
 
     /// <summary>Determines whether a row exists.</summary>
     public async Task<bool> ContainsRowAsync(byte[] key, CancellationToken cancellationToken)

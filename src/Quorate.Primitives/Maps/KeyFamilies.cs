@@ -23,6 +23,21 @@ internal sealed class KeyFamilies(Rows own)
     public static string Mismatch(KeyFamily recorded, KeyFamily family) =>
         $"its keys are of type {recorded}, and this key is of type {family}. Use the same key type, or delete the map first";
 
+    /// <inheritdoc cref="IMapMachine.FamilyOf"/>
+    public static KeyFamily Read(RowStore store, PrimitiveKind kind, ReadOnlySpan<byte> name)
+    {
+        if (kind is not (PrimitiveKind.Map or PrimitiveKind.CounterMap))
+            return default;
+        var (query, answer) = (new ByteWriter(64), new ByteWriter(16));
+        query.Byte((byte)kind);
+        query.Sized(name);
+        query.Byte((byte)DataOperation.Family);
+        default(FenceMark).Write(query);
+        store.Query(query.Written, answer);
+        var r = new ByteReader(answer.Written);
+        return (AnswerCode)r.Byte() == AnswerCode.Done ? KeyFamily.From(r.Int64()) : default;
+    }
+
     /// <summary>Records or checks the family of a key that is about to be written to a map.</summary>
     /// <returns>Why the write is refused, or <see langword="null"/>.</returns>
     public string? Admit(Rows map, KeyFamily family)

@@ -33,6 +33,7 @@ internal sealed class SessionMember(IFrontendFactory frontends) : IMemberKind
     public Partition Partition => _partition!;
     public GroupHost? Groups => _groups;
     public FenceLookups? Fences { get; private set; }
+    public FamilyLookups? Families { get; private set; }
     public RemovalNotifier Farewell => _notifier!;
     public PeerLoads Loads => _loads!;
     public DiskSpaceMonitor DiskSpace => _diskSpace!;
@@ -159,6 +160,7 @@ internal sealed class SessionMember(IFrontendFactory frontends) : IMemberKind
             return;
         _groups = new GroupHost(member, catalog, new PartitionIO(member.Network, member.Seed, member.Notes, frontends));
         Fences = new FenceLookups(member, Partition, _groups);
+        Families = new FamilyLookups(member, _groups);
         _groups.Start(now);
         member.StaleDirectories.HoldsPartitions = _groups.Assignments.Any(static a => a.State == AssignmentState.Begun);
     }
@@ -191,6 +193,7 @@ internal sealed class SessionMember(IFrontendFactory frontends) : IMemberKind
         if (_groups is { All.Count: > 0 })
             _member!.StaleDirectories.HoldsPartitions = true;
         Fences?.Poll(now);
+        Families?.Poll(now);
         _member!.History.Poll(now);
         _member.Health.Poll(now);
         _member.Hold.Poll(now);
@@ -209,7 +212,7 @@ internal sealed class SessionMember(IFrontendFactory frontends) : IMemberKind
         {
             long wake = Partition.Frontend.NextWake;
             if (_groups is not null)
-                wake = Math.Min(wake, Math.Min(_groups.NextWake, Fences!.NextWake));
+                wake = Math.Min(Math.Min(wake, _groups.NextWake), Math.Min(Fences!.NextWake, Families!.NextWake));
             if (_peers is not null)
                 wake = Math.Min(wake, Math.Min(_peers.NextWake, _messages!.NextWake));
             if (Host is null)
@@ -250,6 +253,7 @@ internal sealed class SessionMember(IFrontendFactory frontends) : IMemberKind
             FrameKind.Losses => _groups is null || _groups.Losses.OnFrame(now, from.Id, body),
             FrameKind.Convergent => _groups?.Gossip is not { } gossip || gossip.OnFrame(from.Id, body),
             FrameKind.Fences => Fences is null || Fences.OnFrame(now, from.Id, body),
+            FrameKind.Families => Families is null || Families.OnFrame(from.Id, body),
             FrameKind.DecisionHold => _groups is null || _member!.Hold.OnFrame(from.Id, body),
             FrameKind.Reconfig => Host is null || _member!.Reconfigurer.OnFrame(from.Id, body),
             FrameKind.History => _member!.History.OnFrame(from.Id, body),

@@ -170,15 +170,6 @@ internal sealed class ClientAccess(AccessGate gate, IGatedClient client, Connect
             );
     }
 
-    /// <summary>Returns an action that records a write's refusal in a later turn, or null if there is no audit log.</summary>
-    public Action<string>? PrepareRefusalAudit(in ClientRequest request)
-    {
-        if (_audited is not { } audited)
-            return null;
-        var (operation, name, transaction) = (request.OperationName, request.AuditedName(), request.AuditedTransaction());
-        return reason => audited.Refuse(_auditName, operation, name, IAudit.Refused + reason, transaction);
-    }
-
     /// <summary>Records a gossip write, which is answered at once: with a code, and with a reason unless the code is Done.</summary>
     public void AuditAnswered(in ClientRequest request, ReadOnlySpan<byte> answer)
     {

@@ -32,8 +32,8 @@ internal interface ICluster
     /// <summary>Gets the keys that this frontend's partition holds, if its group is partitioned by key.</summary>
     KeyShare Keys => default;
 
-    /// <summary>Gets this member's serving replicas of the other partitions in the group of this frontend's partition.</summary>
-    IEnumerable<Runtime.Partition> Siblings => [];
+    /// <summary>Gets the lookups of key families in other partitions. The root has none.</summary>
+    Runtime.Groups.FamilyLookups? Families => null;
 
     /// <summary>Gets the lookups of locks in other partitions, or <see langword="null"/> where groups cannot exist.</summary>
     FenceLookups? Fences { get; }

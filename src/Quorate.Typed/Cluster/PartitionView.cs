@@ -8,26 +8,13 @@ namespace Quorate.Typed;
 /// <summary>The <see cref="ICluster"/> of a group's partition. All members of such a partition support typed primitives.</summary>
 internal sealed class PartitionView(Member member, ISessions sessions, Func<ClusterConfiguration> configuration) : ICluster
 {
-    private string? _group;
-
     public ulong Id => member.ClusterId;
 
     public string? TypedUnsupportedReason => null;
 
     public KeyShare Keys { get; init; }
 
-    public IEnumerable<Partition> Siblings
-    {
-        get
-        {
-            _group ??= member.Fences?.GroupOf(sessions);
-            if (member.Groups is not { } groups || groups.Catalog.Groups.FirstOrDefault(row => row.Name == _group) is not { } group)
-                yield break;
-            foreach (var partition in group.Partitions)
-                if (groups.Find(partition.Number) is { Failure: null, Sessions.Serving: true } replica && replica.Sessions != sessions)
-                    yield return replica;
-        }
-    }
+    public Runtime.Groups.FamilyLookups? Families => member.Families;
 
     public RulesMonitor Rules => member.Rules;
 

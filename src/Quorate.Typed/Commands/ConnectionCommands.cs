@@ -4,7 +4,7 @@ using Quorate.Wire;
 namespace Quorate.Typed;
 
 /// <summary>
-/// Handles the commands of one connection: authorizes and forwards each in the turn that reads it, and answers it when it is applied.
+/// Handles the commands of one connection: authorizes and forwards them in order, and answers each when it is applied.
 /// A command is refused only before it enters the member's stream (sessions.md §4.4), so a refused command never takes effect.
 /// </summary>
 internal sealed class ConnectionCommands(TypedConnection client)
@@ -19,6 +19,10 @@ internal sealed class ConnectionCommands(TypedConnection client)
 
     /// <summary>Null unless the session shares its connection and its group is partitioned by key.</summary>
     private BatchedResponses? _batch;
+
+    private DelayedCommands? _delayed;
+
+    public bool HasDelayed => _delayed is { IsEmpty: false };
 
     /// <summary>Gets the highest command number that the session has used.</summary>
     public long LastNumber { get; private set; }
@@ -66,25 +70,44 @@ internal sealed class ConnectionCommands(TypedConnection client)
             return true;
         }
         var asked = ClientRequest.Of(command);
-        int cost = UnconfirmedResponses.CostOf(asked);
         var denial = client.Access.Authorize(asked);
+        var lookups = denial is null ? client.Frontend.FirstWrites?.Check(asked) : null;
+        if (lookups is null && !HasDelayed)
+            Forward(command, asked, denial);
+        else if (!(_delayed ??= new(client)).TryAdd(request.Written, lookups ?? []))
+            client.RefuseFrame(ClientFrame.Command, number, AnswerCode.Busy, Runtime.Memory.ClientMemory.InputFull);
+        return true;
+    }
+
+    /// <summary>Forwards or refuses the delayed commands whose turn has come.</summary>
+    public void ForwardDelayed()
+    {
+        var request = client.Frontend.Request;
+        while (_delayed is not null && client.IsOpen && _delayed.TryTake(request, out var mismatch))
+        {
+            _ = PrimitiveRequest.TryRead(request.Written, out var command);
+            var asked = ClientRequest.Of(command);
+            Forward(command, asked, client.Access.Authorize(asked) ?? mismatch);
+        }
+    }
+
+    /// <summary>Submits the command in the frontend's buffer, unless it was denied or exceeds a limit.</summary>
+    private void Forward(in PrimitiveRequest command, in ClientRequest asked, Refusal? denial)
+    {
+        var request = client.Frontend.Request;
+        long number = command.Number;
+        int cost = UnconfirmedResponses.CostOf(asked);
         bool releases = denial is not null && OwnedEntries.IsRemoval(asked, client.Frontend.Store, client.SessionId);
         if (((releases ? null : denial) ?? CheckLimits(command, asked, request, cost)) is { } refusal)
         {
             client.Access.AuditRefused(asked, refusal);
             client.RefuseFrame(ClientFrame.Command, number, refusal.Code, refusal.Reason);
-            return true;
+            return;
         }
         if (TransactionLog.DecidesForPartitions(command) && client.Frontend.Cluster.Hold?.TryPass() == false)
         {
             client.LockWaits.AddHeldDecision(number);
-            return true;
-        }
-        if (client.Frontend.Families?.FindConflict(asked) is { } conflict)
-        {
-            conflict.Audit = client.Access.PrepareRefusalAudit(asked);
-            client.LockWaits.AddConflict(conflict, number);
-            return true;
+            return;
         }
         client.Access.AuditAccepted(asked);
         if (releases || client.Access.WritesUnreadNames)
@@ -98,7 +121,6 @@ internal sealed class ConnectionCommands(TypedConnection client)
             _batch = new(client, carrier);
         _batch?.OnWrite();
         client.Sessions.Write(client, request.Written);
-        return true;
     }
 
     /// <summary>Checks an authorized command against the limits of this member. It may restrict the encoded request.</summary>

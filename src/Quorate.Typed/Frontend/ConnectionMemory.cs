@@ -6,10 +6,11 @@ namespace Quorate.Typed;
 /// <summary>Charges the watches, follows, subscriptions and waiting requests of one connection to the member's client memory.</summary>
 internal sealed class ConnectionMemory(FramedConnection client)
 {
-    // The memory of the requests that wait for a read index, a lock and a fence. The holder of each kind updates it.
+    // The memory of the requests that wait for a read index, a lock, a fence and a key family. The holder of each kind updates it.
     public int ReadBytes;
     public int LockBytes;
     public int FenceBytes;
+    public int DelayedBytes;
 
     private long _charged;
     private int _waitingCharged;
@@ -17,7 +18,7 @@ internal sealed class ConnectionMemory(FramedConnection client)
     /// <summary>Charges the waiting requests, plus the specified number of bytes.</summary>
     /// <returns><see langword="false"/> if the additional bytes do not fit.</returns>
     public bool ChargeWaiting(int more = 0) =>
-        !client.IsClosed && client.Shares.Memory.HoldInput(ref _waitingCharged, ReadBytes + LockBytes + FenceBytes + more);
+        !client.IsClosed && client.Shares.Memory.HoldInput(ref _waitingCharged, ReadBytes + LockBytes + FenceBytes + DelayedBytes + more);
 
     /// <summary>Charges a new watch, follow or subscription, or refuses its frame.</summary>
     public bool TryCharge(ClientFrame frame, long id, PrimitiveKind kind, long bytes)

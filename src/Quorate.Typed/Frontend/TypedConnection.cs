@@ -96,6 +96,7 @@ internal sealed class TypedConnection(TypedFrontend frontend, Connection connect
         _reads.SendLateWatches();
         _messages?.Resume();
         _reads.AnswerWaiting();
+        _commands.ForwardDelayed();
         int used = 0;
         while (_stage < Stage.Ending && HandleNextFrame(bytes[used..], out int consumed))
             used += consumed;
@@ -148,6 +149,11 @@ internal sealed class TypedConnection(TypedFrontend frontend, Connection connect
         waits = false;
         var r = new ByteReader(frame);
         var kind = (ClientFrame)r.Byte();
+        if (kind == ClientFrame.Bye && _commands.HasDelayed)
+        {
+            waits = true; // the last of them requests another turn
+            return true;
+        }
         if (kind is ClientFrame.Hello or ClientFrame.Bye && !_sessions.WindowOpen && _sessions.Serving)
         {
             WaitForWindow();
@@ -410,6 +416,13 @@ internal sealed class TypedConnection(TypedFrontend frontend, Connection connect
     public override void OnSynced(long token) => _reads.OnSynced(token);
 
     internal void OnInterestsApplied(AnswerCode code) => _reads.OnInterestsApplied(code);
+
+    /// <summary>Has <see cref="OnBytes"/> called again, where the delayed commands continue.</summary>
+    internal void RequestTurn()
+    {
+        if (IsOpen)
+            _connection.Again();
+    }
 
     internal void OnAddressesChanged() => _presence?.SendAddresses();
 

@@ -28,7 +28,7 @@ internal sealed class TypedFrontend : IFrontend, IRowWatcher
         HistoryKeeper = new(space, sessions, shares.Memory);
         HistoryKeeper.ShareBudgets();
         PeerWatchers = new(cluster);
-        Families = cluster.Keys.IsByKey ? new(space, sessions, cluster) : null;
+        FirstWrites = cluster.Keys.IsByKey ? new(space, sessions, cluster) : null;
         space.Watcher = this;
         space.Fences.IsLocal = cluster.HasLock;
         space.Fences.StartsMarksAtFloor = cluster.Keys.IsByKey;
@@ -61,7 +61,7 @@ internal sealed class TypedFrontend : IFrontend, IRowWatcher
     internal RowWatches Watches { get; } = new();
 
     /// <summary>Gets the check of key families across partitions, or null unless the group is partitioned by key.</summary>
-    internal SiblingFamilies? Families { get; }
+    internal FirstWrites? FirstWrites { get; }
 
     /// <summary>Gets the buffer in which a connection assembles a command.</summary>
     internal ByteWriter Request { get; } = new(4096);

@@ -6,16 +6,12 @@ namespace Quorate.Typed;
 
 /// <summary>
 /// Holds the requests of one connection that need a row which a transaction has locked (transactions.md §3). When the lock is released,
-/// a read runs again, and a command is refused so that the client sends it again. Commands wait in the same way for a backup's hold, and
-/// for the confirmation of a <see cref="FamilyConflict"/>.
+/// a read runs again, and a command is refused so that the client sends it again.
 /// </summary>
 internal sealed class LockWaits(FramedConnection client, ConnectionCommands commands, ConnectionReads reads)
 {
     /// <summary>A transaction normally takes milliseconds. One that holds a lock this long is waiting for unavailable members.</summary>
     private const long MaxWaitMicros = 10_000_000;
-
-    /// <summary>The read that confirms a conflict can be lost. The command is then sent and checked again.</summary>
-    private const long MaxConflictMicros = 1_000_000;
 
     /// <summary>The memory limit for the waiting requests of one connection. Each turn visits all of them.</summary>
     private const int MaxBytes = 4 * 1024 * 1024;
@@ -27,7 +23,7 @@ internal sealed class LockWaits(FramedConnection client, ConnectionCommands comm
     private bool _isRegistered;
 
     /// <summary>A waiting request.</summary>
-    /// <param name="Key">The full key of the row. It is empty for a command that waits for a hold or a conflict.</param>
+    /// <param name="Key">The full key of the row. It is empty for a decision that waits for a backup's hold.</param>
     /// <param name="Lock">The holder of the lock, as returned by <see cref="RowStore.LockOf"/>.</param>
     /// <param name="Since">The start of the wait, in monotonic microseconds.</param>
     /// <param name="Command">The command number, or 0 for a read.</param>
@@ -35,8 +31,6 @@ internal sealed class LockWaits(FramedConnection client, ConnectionCommands comm
     /// <param name="Version">The version that was applied when the request first ran.</param>
     private readonly record struct Entry(byte[] Key, long Lock, long Since, long Command, byte[] Read, long Version)
     {
-        public FamilyConflict? Conflict { get; init; }
-
         public int Bytes => EntryBytes + Key.Length + Read.Length;
     }
 
@@ -44,16 +38,10 @@ internal sealed class LockWaits(FramedConnection client, ConnectionCommands comm
     public long Deadline => _entries.Count == 0 ? Instant.Never : _entries.Min(DeadlineOf);
 
     private long DeadlineOf(Entry entry) =>
-        entry.Conflict is { } conflict
-            ? entry.Since + (conflict.IsSettled ? 0 : MaxConflictMicros)
-            : Math.Min(entry.Since + MaxWaitMicros, entry.Key.Length == 0 ? client.Frontend.Cluster.Hold!.Until : Instant.Never);
+        Math.Min(entry.Since + MaxWaitMicros, entry.Key.Length == 0 ? client.Frontend.Cluster.Hold!.Until : Instant.Never);
 
     /// <summary>Keeps a decision until no backup holds decisions any longer (backup.md §3).</summary>
     public void AddHeldDecision(long number) => AddCommand([], number);
-
-    /// <summary>Keeps a command until its conflict is confirmed or has disappeared (keys.md §8).</summary>
-    public void AddConflict(FamilyConflict conflict, long number) =>
-        Add(new Entry([], 0, client.Sessions.Now.Micros, number, [], 0) { Conflict = conflict });
 
     public void AddCommand(ReadOnlySpan<byte> key, long number) => Add(key, number, default, client.Sessions.Now.Micros, long.MaxValue);
 
@@ -63,11 +51,7 @@ internal sealed class LockWaits(FramedConnection client, ConnectionCommands comm
     private void Add(ReadOnlySpan<byte> key, long command, ReadOnlySpan<byte> read, long since, long firstVersion)
     {
         long version = Math.Min(firstVersion, client.Sessions.LastZxid);
-        Add(new Entry(key.ToArray(), key.IsEmpty ? 0 : client.Frontend.Store.LockOf(key), since, command, read.ToArray(), version));
-    }
-
-    private void Add(in Entry entry)
-    {
+        var entry = new Entry(key.ToArray(), key.IsEmpty ? 0 : client.Frontend.Store.LockOf(key), since, command, read.ToArray(), version);
         if (client.Charges.LockBytes + entry.Bytes > MaxBytes || !client.Charges.ChargeWaiting(entry.Bytes))
         {
             Refuse(entry, AnswerCode.Busy, ClientMemory.InputFull);
@@ -97,9 +81,7 @@ internal sealed class LockWaits(FramedConnection client, ConnectionCommands comm
         {
             if (!client.IsOpen)
                 return;
-            if (entry.Conflict is { } conflict)
-                Resume(entry, conflict, now);
-            else if (now - entry.Since >= MaxWaitMicros)
+            if (now - entry.Since >= MaxWaitMicros)
                 RefuseTimedOut(entry);
             else if (IsBlocked(entry))
                 Keep(entry);
@@ -114,19 +96,6 @@ internal sealed class LockWaits(FramedConnection client, ConnectionCommands comm
         client.FlushOutput();
         if (_entries.Count == 0)
             Clear();
-    }
-
-    private void Resume(in Entry entry, FamilyConflict conflict, long now)
-    {
-        if (conflict.Reason is { } reason)
-        {
-            conflict.Audit?.Invoke(reason);
-            Refuse(entry, AnswerCode.Invalid, reason);
-        }
-        else if (now < DeadlineOf(entry))
-            Keep(entry);
-        else
-            Refuse(entry, Refusal.SendAgain.Code, Refusal.SendAgain.Reason);
     }
 
     private bool MayReply()

@@ -52,3 +52,10 @@ internal readonly record struct KeyFamily
     /// <summary>Returns the family as the command line and HTTP name it, such as <c>integer,string</c>.</summary>
     public override string ToString() => string.Join(',', Parts.Select(static part => part.ToString().ToLowerInvariant()));
 }
+
+/// <summary>A state machine whose maps record the family of their keys.</summary>
+internal interface IMapMachine
+{
+    /// <summary>Gets the family of a map or counter map, which is unknown if it is empty here or has none.</summary>
+    KeyFamily FamilyOf(PrimitiveKind kind, ReadOnlySpan<byte> name);
+}

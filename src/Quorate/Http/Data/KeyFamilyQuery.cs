@@ -21,16 +21,16 @@ internal static class KeyFamilyQuery
     {
         var parts = await rows.SplitAsync(cancellationToken).ConfigureAwait(false);
         if (parts is [var only])
-            return await WrittenFamilies.QueryAsync(only, cancellationToken).ConfigureAwait(false);
+            return await QueryAsync(only, cancellationToken).ConfigureAwait(false);
         var own = parts[GroupRow.PartitionOf(KeySlots.Of(Encoding.UTF8.GetBytes(key)), parts.Length)];
         using var abandon = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
         var token = cancellationToken.CanBeCanceled ? abandon.Token : default; // a token would make the query wait through an outage
-        List<Task<Answer>> queries = [WrittenFamilies.QueryAsync(own, token)];
+        List<Task<Answer>> queries = [QueryAsync(own, token)];
         try
         {
             await WaitAsync(queries[0], s_headStart, cancellationToken).ConfigureAwait(false);
             if (!AnswersOf(queries).Any(IsDecisive))
-                queries.AddRange(parts.Where(part => part != own).Select(part => WrittenFamilies.QueryAsync(part, token)));
+                queries.AddRange(parts.Where(part => part != own).Select(part => QueryAsync(part, token)));
             await foreach (var query in Task.WhenEach(queries).ConfigureAwait(false))
             {
                 if (!query.IsCompletedSuccessfully || await query.ConfigureAwait(false) is { Recorded.IsKnown: false } && named is null)
@@ -55,6 +55,25 @@ internal static class KeyFamilyQuery
 
         (bool, bool, int, bool) Rank(IGrouping<KeyFamily, Answer> same) =>
             (same.Key.IsKnown, same.Key == named?.Family, same.Count(), same.Key == KeyFamily.String);
+    }
+
+    /// <summary>Asks one partition for its record, and whether the map is empty there or its first key is UTF-8.</summary>
+    private static async Task<Answer> QueryAsync(DataRows rows, CancellationToken cancellationToken)
+    {
+        var call = rows.Begin();
+        try
+        {
+            await rows.RunAsync(call, DataOperation.Family, "family", cancellationToken).ConfigureAwait(false);
+        }
+        catch (Exception refused) when (refused is QuorateNotAllowedException || refused.GetType() == typeof(InvalidOperationException))
+        {
+            // An older member does not know this read. A missing permission is reported by the call that follows, in its own terms.
+            return (default, true);
+        }
+        var r = new ByteReader(call.Bytes.Written);
+        var answer = (KeyFamily.From(r.Int64()), r.Bool());
+        call.Recycle();
+        return answer;
     }
 
     private static IEnumerable<Answer> AnswersOf(List<Task<Answer>> queries) =>
