@@ -66,8 +66,7 @@ internal sealed class ClusterRestore(QuorateOptions settings)
     {
         Validate();
         using var disk = new FileDisk(static () => { });
-        Target.Marker.Set(disk);
-        var held = disk.Lock(Target.Data);
+        var held = Target.MarkAndLock(disk);
         bool hasBegun = false;
         try
         {

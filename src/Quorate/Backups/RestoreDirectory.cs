@@ -84,6 +84,26 @@ internal sealed class RestoreDirectory(string data)
         }
     }
 
+    /// <summary>
+    /// Marks the directory, and then locks it against other restores. In the other order, a kill could leave only the lock file, which
+    /// does not stop a member.
+    /// </summary>
+    public IDisposable MarkAndLock(FileDisk disk)
+    {
+        Marker.Set(disk);
+        try
+        {
+            return disk.Lock(Data);
+        }
+        catch (DiskException failure)
+        {
+            // The restore that holds the lock relies on the marker until it has renamed it, whichever restore created the file.
+            if (failure.Failure != DiskFailure.Locked || (File.Exists(Pending) && File.Exists(Incomplete)))
+                Marker.Undo(disk);
+            throw;
+        }
+    }
+
     /// <summary>Removes what an earlier attempt wrote. The caller has marked the directory, and holds its lock.</summary>
     public void Begin(IDisk disk)
     {

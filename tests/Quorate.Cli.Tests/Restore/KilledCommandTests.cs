@@ -38,6 +38,28 @@ public sealed class KilledCommandTests
     }
 
     [Fact, Trait("Platform", "Linux")]
+    public async Task A_restore_that_cannot_lock_the_directory_leaves_the_marker_only_to_another_restore()
+    {
+        await using var cluster = SampleData.CreateCluster();
+        var options = cluster.Options("data");
+        var unusableLock = Directory.CreateDirectory(Path.Join(options.Data, "lock"));
+        var target = new RestoreDirectory(options.Data);
+        Assert.Throws<DiskException>(() => RestoreSample(new ClusterRestore(options)));
+        Assert.False(File.Exists(target.Incomplete));
+
+        unusableLock.Delete();
+        using var disk = new Storage.FileSystem.FileDisk(static () => { });
+        using var otherRestore = disk.Lock(options.Data);
+        Assert.Throws<DiskException>(() => RestoreSample(new ClusterRestore(options)));
+        Assert.True(File.Exists(target.Incomplete));
+
+        // The other restore completes after this one has found the directory empty.
+        File.Move(target.Incomplete, target.Pending);
+        Assert.Throws<DiskException>(() => target.MarkAndLock(disk));
+        Assert.False(File.Exists(target.Incomplete));
+    }
+
+    [Fact, Trait("Platform", "Linux")]
     public async Task A_killed_recovery_keeps_members_off_the_copy()
     {
         await using var cluster = SampleData.CreateCluster();
