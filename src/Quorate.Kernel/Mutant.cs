@@ -202,6 +202,7 @@ enum Mutant
     HistoryComparedAcrossRollbacks,
     AcceptedLossRemembered,
     ReportFromBeforeLossCompared,
+    PbftTrustsReportedLoss,
 
     // Large clusters (sessions.md §4.3, partitions.md §3.4)
     WindowIgnoresMembers,

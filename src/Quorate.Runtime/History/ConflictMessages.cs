@@ -27,6 +27,10 @@ internal static class ConflictMessages
         ];
     }
 
+    public static string OfStoppedPeers(ReplicaId[] peers) =>
+        $"history conflict: {ListFormat.Members(peers)} stopped serving the cluster's log, because it differs between members. Do not "
+        + $"empty any data directory. The status and the log output of member {peers[0].Value} say how to repair this";
+
     public static string OfReplacedEntries(long first, long last) =>
         $"history conflict: a leader has replaced entries that this member applied before its restart, at or before index {first} and up "
         + $"to index {last}. Acknowledged writes are lost. Check whether members were started on older copies of their data directories";

@@ -70,6 +70,15 @@ internal sealed class HistoryMonitor(Member member)
         return conflicts.Count == 0 ? [] : ConflictMessages.Of(member, conflicts);
     }
 
+    /// <summary>Describes the conflicts for the status. A member that does not serve and has none reports that of its peers.</summary>
+    public string[] DescribeWithPeers()
+    {
+        string[] own = Describe();
+        return own.Length == 0 && PartitionCount > 0 && !member.Serving && PartitionAt(0).History?.StoppedPeers is [_, ..] stopped
+            ? [ConflictMessages.OfStoppedPeers(stopped)]
+            : own;
+    }
+
     public void OnLinkUp(ReplicaId peer, ulong directory, ulong run)
     {
         for (int i = 0; i < PartitionCount; i++)

@@ -20,6 +20,9 @@ internal enum ReportTraits : byte
 
     /// <summary>The sender knows that its data directory is an older copy.</summary>
     IsOlderCopy = 16,
+
+    /// <summary>A conflict has stopped the sender's replica.</summary>
+    IsStopped = 32,
 }
 
 /// <summary>What a replica tells another replica about its history (history.md §3). A later release may append fields.</summary>

@@ -35,6 +35,10 @@ internal sealed class HistoryVerifier(Member member, Partition partition)
     /// <summary>Gets a value indicating whether a linked peer has applied less, so a conflict may still appear.</summary>
     public bool IsAheadOfPeer => _peers.Exists(p => p.Latest?.History.Index < _own.Known.Index && member.Mesh.IsUp(p.Id));
 
+    /// <summary>Gets the linked peers that report that a conflict has stopped their replicas.</summary>
+    public ReplicaId[] StoppedPeers =>
+        [.. _peers.Where(p => p.Latest?.Has(ReportTraits.IsStopped) == true && member.Mesh.IsUp(p.Id)).Select(static p => p.Id).Order()];
+
     /// <summary>Gets the conflict for operators. It is valid unless the verdict is <see cref="HistoryVerdict.None"/>.</summary>
     public HistoryConflict Conflict =>
         new(
@@ -122,7 +126,9 @@ internal sealed class HistoryVerifier(Member member, Partition partition)
 
     public void OnReport(ReplicaId from, HistoryReport report)
     {
-        if (!member.Options.Protocol.Keyed) // PBFT accepts no loss, and a faulty member could end all comparisons
+        bool mayLose = !member.Options.Protocol.Keyed; // PBFT accepts no loss, and a faulty member could end all comparisons
+        Mutants.Swap(Mutant.PbftTrustsReportedLoss, ref mayLose, true);
+        if (mayLose)
             _own.RaiseAcceptedLosses(report.AcceptedLosses);
         var peer = Add(from);
         Update(peer, report, static (peer, report, own) => peer.Take(report, own));
@@ -260,7 +266,8 @@ internal sealed class HistoryVerifier(Member member, Partition partition)
             | If(peer.WithLandmarks is null, ReportTraits.WantsLandmarks)
             | If(_own.MayRollBack, ReportTraits.MayRollBack)
             | If(_hasQuorum, ReportTraits.HasQuorum)
-            | If(_isOlderCopy, ReportTraits.IsOlderCopy);
+            | If(_isOlderCopy, ReportTraits.IsOlderCopy)
+            | If(IsStopped, ReportTraits.IsStopped);
         w.Int32(partition.Number);
         new HistoryReport(Directory, traits, _own.AcceptedLosses, peer.ConflictAt, _own.Known).Write(w);
         member.Mesh.End(peer.Id);

@@ -426,7 +426,7 @@ public sealed partial class QuorateMember : IServed
             Nodes = _tree!.NodeCount + ExtraRootCount,
             DataBytes = _tree.DataBytes,
             DefaultGroupBytes = GroupUsage.OfDefault(member).Bytes,
-            HistoryConflicts = member.History.Describe(),
+            HistoryConflicts = member.History.DescribeWithPeers(),
             ResourceWarnings = [.. ResourceWarnings.Of(member, _clock.Now.WallMillis)],
             CertificateExpiry = _runner.Certificates.MinBy(static c => c.Until)?.Until,
             Storage = Options.Storage,

@@ -34,6 +34,23 @@ public class HistoryConflictTests
         Assert.Equal(copy, fork.Copied[0].Directory);
     }
 
+    [Fact]
+    public void An_empty_member_names_the_conflict_that_has_stopped_its_peers()
+    {
+        var fork = new ForkedCluster("raft");
+        fork.Copy(restarts: true);
+        fork.WriteFirstHistory();
+        fork.WriteSecondHistory();
+        fork.First.Start();
+        fork.RunWithoutFirst();
+
+        fork.Last.Kill();
+        fork.Last.Disk = new SimDisk(11);
+        fork.Last.Start();
+        fork.RunWithoutFirst();
+        Assert.StartsWith("history conflict: members 1, 2 stopped", Assert.Single(fork.Last.Member.History.DescribeWithPeers()));
+    }
+
     [Theory, InlineData("raft", null), InlineData("multi-paxos", null), InlineData("totem", null), InlineData("pbft", null)]
     [InlineData("zab", GroupRow.Mapped), InlineData(GroupRow.PrimaryBackup, GroupRow.Disk)]
     [FullData("raft", GroupRow.Disk), FullData("multi-paxos", GroupRow.Disk)]
@@ -205,6 +222,21 @@ public class HistoryConflictTests
         fork.Cluster.Until(() => fork.HasLogged(fork.First, "replace member 4"), "member 1 names member 4");
         fork.Write(5);
         Assert.All(fork.Members, member => Assert.True(fork.Serves(member)));
+    }
+
+    [Fact]
+    public void A_pbft_member_that_reports_an_accepted_loss_hides_no_conflict()
+    {
+        var fork = new ForkedCluster("pbft");
+        fork.Copy(restarts: false);
+        var stored = fork.WriteFirstHistory();
+        fork.WriteSecondHistory(writes: 8);
+
+        fork.First.Start();
+        var report = new HistoryReport(fork.Last.Directory, ReportTraits.None, AcceptedLosses: 1, 0, new LogHistory(0, 0));
+        fork.ReplicaAt(fork.First)!.History!.OnReport(new ReplicaId(4), report);
+        fork.RunWithoutFirst();
+        AssertOutvoted(fork, stored);
     }
 
     [Theory, InlineData(true), InlineData(false)]

@@ -22,6 +22,7 @@ public class MutantTests
         [Mutant.RememberedEntriesReplaced] = () =>
             s_conflicts.A_restarted_replica_refuses_to_replace_the_entries_that_it_has_applied("raft"),
         [Mutant.ReportFromBeforeLossCompared] = s_conflicts.The_last_report_of_a_lost_member_is_no_conflict_after_an_accepted_loss,
+        [Mutant.PbftTrustsReportedLoss] = s_conflicts.A_pbft_member_that_reports_an_accepted_loss_hides_no_conflict,
         [Mutant.RecentHistoryIgnored] = Killed,
         [Mutant.OnlyLastStartCompared] = new RecentCopyTests().A_copy_that_was_started_repeatedly_before_it_met_a_peer_is_recognized,
         [Mutant.UncomparedCopyDiscarded] =
