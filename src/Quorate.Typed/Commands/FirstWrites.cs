@@ -67,7 +67,7 @@ internal sealed class FirstWrites(RowStore own, ISessions sessions, ICluster clu
         return false;
     }
 
-    /// <summary>Determines whether a lookup can decide a write. A conflict from an earlier turn may precede a deletion of the map.</summary>
+    /// <summary>Determines whether a lookup can decide a write. An earlier turn's conflict may precede a deletion.</summary>
     private bool Covers(FamilyLookup lookup, in ClientRequest request, KeyFamily family) =>
         sessions.Now.Micros - lookup.StartMicros <= (lookup.HasPassed ? ReuseMicros : 0)
         && (lookup.Question.Kind, lookup.Question.Family) == (request.Kind, family)
