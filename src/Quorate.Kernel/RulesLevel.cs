@@ -34,7 +34,7 @@ internal enum RulesLevel : byte
     /// <summary>The sasl and x509 ACL schemes, reconfig, and clusters that were imported from ZooKeeper.</summary>
     V8 = 8,
 
-    /// <summary>Watches without gaps, token buckets, and the other rules of release 0.3.0.</summary>
+    /// <summary>Watches without gaps, token buckets, tag markers, skipped revoked waiters, and frames in pieces.</summary>
     V9 = 9,
 
     /// <summary>The highest level that this release implements.</summary>
