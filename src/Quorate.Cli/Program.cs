@@ -28,7 +28,7 @@ internal static class Program
 {
     public const int UsageError = 2;
 
-    public static int Main(string[] args) => CommandProcess.Run(() => Run(args));
+    public static int Main(string[] args) => CommandProcess.Run(() => EndShellLoop(Run(args)));
 
     /// <summary>Runs a command. A member does not load the other commands, which would cost it startup time and memory.</summary>
     internal static int Run(string[] args) =>
@@ -38,6 +38,20 @@ internal static class Program
             [LockGuard.Argument, var pipe, var name, _, ..] => LockGuard.Run(pipe, name, args[3..]),
             _ => RunAny(args),
         };
+
+    /// <summary>Lets SIGINT end the process after Ctrl-C, because a shell continues its script if a command merely exits with 130.</summary>
+    private static int EndShellLoop(int code)
+    {
+        bool wasCtrlC = code == Interrupt.Interrupted && Interrupt.TakeLastSignal() == Signals.Interrupt;
+        if (
+            wasCtrlC
+            && !OperatingSystem.IsWindows()
+            && UnixProcesses.IsInForeground()
+            && Signals.Send(Environment.ProcessId, Signals.Interrupt)
+        )
+            Thread.Sleep(TimeSpan.FromSeconds(2)); // the runtime cleans up on another thread, and then ends the process
+        return code;
+    }
 
     private static int RunAny(string[] args)
     {

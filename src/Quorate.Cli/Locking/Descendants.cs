@@ -8,6 +8,9 @@ internal abstract class Descendants
     /// <summary>Gets whether <see cref="Find"/> must be called regularly, because it misses an orphan that it has never seen.</summary>
     public virtual bool NeedsSampling => false;
 
+    /// <summary>Gets how many descendants had exited at the last search, without having been reaped.</summary>
+    protected int Exited { get; set; }
+
     /// <summary>Returns the IDs of those that are running, parents first.</summary>
     public abstract IReadOnlyList<int> Find();
 
@@ -21,14 +24,19 @@ internal abstract class Descendants
     /// <returns>The processes that this user is not allowed to kill.</returns>
     public IReadOnlyList<int> Kill()
     {
-        // A process can start a child and exit after it was found, so the search ends only when it has the same result twice.
+        // A process can start a child and exit during a search, so the searches end only when one has the same result as the last.
         for (IReadOnlyList<int>? previous = null; ; Thread.Sleep(1))
         {
+            KillNewest();
+            int exited = Exited;
             var found = Find();
             int[] refused = [.. found.Where(static process => !Signals.Send(process, Signals.Kill))];
-            if (refused.Length == found.Count && previous?.SequenceEqual(found) == true)
+            if (refused.Length == found.Count && exited == Exited && previous?.SequenceEqual(found) == true)
                 return refused;
             previous = found;
         }
     }
+
+    /// <summary>Kills processes that have just started, and that may pass their work on to a child sooner than a search ends.</summary>
+    protected virtual void KillNewest() { }
 }

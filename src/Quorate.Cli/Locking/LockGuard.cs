@@ -20,6 +20,9 @@ internal sealed class LockGuard(string lockName, GuardPipe holder, GuardedComman
     private const long TermAfterMicros = 1_000_000;
     private const long KillAfterMicros = 6_000_000;
 
+    /// <summary>How long the guard searches for descendants that exist, but that it cannot see.</summary>
+    private const long SearchMicros = 10_000_000;
+
     private static readonly SemaphoreSlim s_changed = new(0);
 
     private long? _exitedAt;
@@ -53,9 +56,11 @@ internal sealed class LockGuard(string lockName, GuardPipe holder, GuardedComman
         $"the command was killed because the lock {lockName} was lost; another client may hold it now";
 
     /// <summary>Kills the processes, and reports those that survive.</summary>
-    public static void Kill(Descendants descendants)
+    public static void Kill(Descendants descendants) => Report(descendants.Kill());
+
+    private static void Report(IReadOnlyList<int> survivors)
     {
-        if (descendants.Kill() is [_, ..] survivors)
+        if (survivors.Count > 0)
             Program.Fail($"these processes keep running, because this user may not kill them: {string.Join(", ", survivors)}");
     }
 
@@ -84,7 +89,14 @@ internal sealed class LockGuard(string lockName, GuardPipe holder, GuardedComman
     /// <summary>Kills without a graceful stop, which would let the command keep running while the next holder starts.</summary>
     private int Abort(string reason)
     {
-        Kill(command.Descendants);
+        // A search can miss a process that keeps replacing itself, so only the system's report that no child is left counts.
+        long giveUpAt = ClientClock.Micros() + SearchMicros;
+        IReadOnlyList<int> survivors;
+        do survivors = command.Descendants.Kill();
+        while (survivors.Count == 0 && !command.HasEnded() && ClientClock.Micros() < giveUpAt);
+        Report(survivors);
+        if (survivors.Count == 0 && !command.HasEnded())
+            Program.Fail("some processes of the command keep running, because they cannot be found in /proc");
         return Program.Fail(reason, LockCommand.Lost);
     }
 
@@ -109,6 +121,6 @@ internal sealed class LockGuard(string lockName, GuardPipe holder, GuardedComman
             command.Descendants.Send(OperatingSystem.IsWindows() ? Signals.Kill : Signals.Term);
         }
         else if (elapsed >= KillAfterMicros)
-            command.Descendants.Send(Signals.Kill);
+            command.Descendants.Kill();
     }
 }

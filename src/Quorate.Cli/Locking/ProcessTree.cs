@@ -11,6 +11,9 @@ internal sealed partial class ProcessTree(int root, bool adoptsOrphans) : Descen
 {
     private HashSet<int> _known = [];
 
+    /// <summary>The processes of the whole system at the last call of <see cref="KillNewest"/>.</summary>
+    private HashSet<int> _listed = [];
+
     /// <summary>Gets the processes that are left out, together with their descendants.</summary>
     public HashSet<int> Excluded { get; } = [];
 
@@ -31,31 +34,56 @@ internal sealed partial class ProcessTree(int root, bool adoptsOrphans) : Descen
             tree.AddRange(childrenOf(tree[i]).Where(seen.Add));
         int[] running = [.. tree.Skip(1).Where(isRunning)];
         _known = adoptsOrphans ? [.. _known.Intersect(running)] : [.. running];
+        Exited = tree.Count - 1 - running.Length;
         return running;
+    }
+
+    protected override void KillNewest()
+    {
+        if (!adoptsOrphans || !HasProcessTable())
+            return;
+        // The second pass reads only the processes that have started during the first, so it reaches them at once.
+        HashSet<int> parents = [root];
+        for (int pass = 0; pass < 2; pass++)
+        {
+            int[] listed = [.. ListProcesses()];
+            foreach (var row in listed.Where(id => !_listed.Contains(id) && !Excluded.Contains(id)).Select(ReadRow).OfType<Row>())
+                if (parents.Contains(row.Parent) && Signals.Send(row.Id, Signals.Kill))
+                    parents.Add(row.Id);
+            _listed = [.. listed];
+        }
     }
 
     private static bool Exists(int process) => Signals.Send(process, 0);
 
     private static (Func<int, IEnumerable<int>> ChildrenOf, Func<int, bool> IsRunning) ReadProcessTable()
     {
-        // The /proc of another PID namespace would name unrelated processes.
-        if (new FileInfo("/proc/self").LinkTarget != Environment.ProcessId.ToString(CultureInfo.InvariantCulture))
+        if (!HasProcessTable())
             return (static _ => [], Exists);
-        var rows = Directory.EnumerateDirectories("/proc").Select(ReadRow).OfType<Row>().ToList();
+        var rows = ListProcesses().Select(ReadRow).OfType<Row>().ToList();
         var children = rows.ToLookup(static row => row.Parent, static row => row.Id);
         var running = rows.Where(static row => row.IsRunning).Select(static row => row.Id).ToHashSet();
         return (parent => children[parent], running.Contains);
     }
 
-    /// <summary>Reads a directory of /proc. Returns null if it describes no process, or the process has exited.</summary>
-    private static Row? ReadRow(string directory)
+    /// <summary>Determines whether /proc exists and belongs to this PID namespace. That of another would name unrelated processes.</summary>
+    private static bool HasProcessTable() =>
+        new FileInfo("/proc/self").LinkTarget == Environment.ProcessId.ToString(CultureInfo.InvariantCulture);
+
+    private static IEnumerable<int> ListProcesses()
     {
-        if (!int.TryParse(Path.GetFileName(directory), NumberStyles.None, CultureInfo.InvariantCulture, out int id))
-            return null;
+        foreach (string directory in Directory.EnumerateDirectories("/proc"))
+            if (int.TryParse(Path.GetFileName(directory), NumberStyles.None, CultureInfo.InvariantCulture, out int id))
+                yield return id;
+    }
+
+    /// <summary>Reads a process's directory in /proc. Returns null if the process is gone.</summary>
+    private static Row? ReadRow(int id)
+    {
         try
         {
             // The format is PID (NAME) STATE PARENT ..., and the name may contain parentheses and spaces.
-            string stat = File.ReadAllText(directory + "/stat");
+            string stat = File.ReadAllText(FormattableString.Invariant($"/proc/{id}/stat"));
             if (stat[(stat.LastIndexOf(')') + 1)..].Split(' ') is not { Length: > 18 } fields)
                 return null;
             // A process is shown as a zombie once its main thread has exited, although other threads may still run.

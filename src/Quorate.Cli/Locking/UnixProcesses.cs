@@ -34,7 +34,9 @@ internal static unsafe partial class UnixProcesses
         Check(posix_spawn_file_actions_init(actions));
         Check(posix_spawn_file_actions_addclose(actions, privateDescriptor));
         var variables = Environment.GetEnvironmentVariables().Cast<DictionaryEntry>().Select(static pair => $"{pair.Key}={pair.Value}");
-        Check(posix_spawnp(out int process, words[0], actions, attributes, [.. words, null], [.. variables, null]));
+        nint[] arguments = ToNative(OriginalBytes.Encode(words, getppid(), "cmdline"));
+        nint[] environment = ToNative(OriginalBytes.Encode([.. variables], getppid(), "environ"));
+        Check(posix_spawnp(out int process, arguments[0], actions, attributes, arguments, environment));
         return process;
     }
 
@@ -76,21 +78,36 @@ internal static unsafe partial class UnixProcesses
         return isInForeground;
     }
 
+    /// <summary>Returns the addresses of copies, and a null pointer. A guard starts one program, so the copies are never freed.</summary>
+    private static nint[] ToNative(byte[][] strings)
+    {
+        nint[] addresses = new nint[strings.Length + 1];
+        for (int i = 0; i < strings.Length; i++)
+        {
+            addresses[i] = Marshal.AllocHGlobal(strings[i].Length);
+            Marshal.Copy(strings[i], 0, addresses[i], strings[i].Length);
+        }
+        return addresses;
+    }
+
     private static void Check(int error)
     {
         if (error != 0)
             throw new Win32Exception(error);
     }
 
-    [LibraryImport("libc", StringMarshalling = StringMarshalling.Utf8)]
+    [LibraryImport("libc")]
     private static partial int posix_spawnp(
         out int process,
-        string file,
+        nint file,
         byte* actions,
         byte* attributes,
-        string?[] words,
-        string?[] variables
+        [In] nint[] words,
+        [In] nint[] variables
     );
+
+    [LibraryImport("libc")]
+    private static partial int getppid();
 
     [LibraryImport("libc")]
     private static partial int posix_spawn_file_actions_init(byte* actions);

@@ -17,7 +17,7 @@ internal static class CommandProcess
     /// <summary>Runs the main function of the process.</summary>
     public static int Run(Func<int> main)
     {
-        Signals.Restore(Signals.ChildExited); // if the parent ignores it, the runtime never learns that a child has exited
+        Signals.Restore(Signals.ChildExited); // otherwise, the runtime might never learn that a child has exited
         StandardStreams.Install();
         Signals.Ignore(Signals.FileTooLarge); // the write fails instead, and the command reports it and cleans up
         var heap = new ExhaustedHeap();

@@ -16,6 +16,7 @@ internal static partial class Signals
 
     private const nint SIG_DFL = 0;
     private const nint SIG_IGN = 1;
+    private const int SignalSetBytes = 128;
 
     /// <summary>SIGSTOP, whose number differs between Linux and the BSD family, which includes macOS.</summary>
     public static int Stop => OperatingSystem.IsLinux() ? 19 : 17;
@@ -26,12 +27,24 @@ internal static partial class Signals
     /// <summary>SIGCHLD.</summary>
     public static int ChildExited => OperatingSystem.IsLinux() ? 17 : 20;
 
+    /// <summary>SIG_UNBLOCK.</summary>
+    private static int Unblock => OperatingSystem.IsLinux() ? 1 : 2;
+
     /// <summary>Returns the exit code that a shell reports for a process that the signal has ended.</summary>
     public static int ExitCodeOf(int signal) => 128 + signal;
 
     public static void Ignore(int signal) => SetAction(signal, SIG_IGN);
 
-    public static void Restore(int signal) => SetAction(signal, SIG_DFL);
+    /// <summary>Gives a signal its default action, and unblocks it on this thread. The parent may have ignored or blocked it.</summary>
+    public static void Restore(int signal)
+    {
+        if (OperatingSystem.IsWindows())
+            return;
+        SetAction(signal, SIG_DFL);
+        ulong[] set = new ulong[SignalSetBytes / sizeof(ulong)];
+        set[0] = 1UL << (signal - 1);
+        _ = pthread_sigmask(Unblock, set, 0);
+    }
 
     /// <summary>Returns false if there is no such process. Windows has no signals, so only <see cref="Kill"/> can be sent there.</summary>
     public static bool Send(int pid, int signal) =>
@@ -62,4 +75,7 @@ internal static partial class Signals
 
     [LibraryImport("libc")]
     private static partial nint signal(int number, nint action);
+
+    [LibraryImport("libc")]
+    private static partial int pthread_sigmask(int how, [In] ulong[] set, nint previous);
 }

@@ -29,17 +29,17 @@ internal sealed class TerminationSignals : IDisposable
             VirtualAlarm = 26,
             Profile = 27;
         int[] unix = [.. portable, Alarm, CpuLimit, VirtualAlarm, Profile];
-        // The runtime suspends its threads with SIGUSR1 on macOS, and with the first real-time signal (34 or 35) on Linux.
+        // The runtime suspends its threads with SIGUSR1 on macOS, and with the first real-time signal on Linux: 34, or 35 with musl.
         const int MacUser2 = 31,
             User1 = 10,
             User2 = 12,
             StackFault = 16,
             Io = 29,
             Power = 30,
-            FirstFree = 36,
             Last = 64;
+        int firstFree = RuntimeInformation.RuntimeIdentifier.Contains("musl", StringComparison.Ordinal) ? 36 : 35;
         return OperatingSystem.IsLinux()
-            ? [.. unix, User1, User2, StackFault, Io, Power, .. Enumerable.Range(FirstFree, Last - FirstFree + 1)]
+            ? [.. unix, User1, User2, StackFault, Io, Power, .. Enumerable.Range(firstFree, Last - firstFree + 1)]
             : [.. unix, MacUser2];
     }
 

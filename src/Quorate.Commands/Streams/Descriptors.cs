@@ -12,13 +12,17 @@ internal static unsafe partial class Descriptors
 
     private const int EINTR = 4;
     private const int F_GETFD = 1;
+    private const int F_GETFL = 3;
     private const int SEEK_CUR = 1;
+    private const short POLLIN = 1;
     private const short POLLOUT = 4;
     private const short POLLERR = 8;
     private const short POLLHUP = 16;
     private const int STD_INPUT_HANDLE = -10;
 
     private static int EAGAIN => OperatingSystem.IsLinux() ? 11 : 35;
+
+    private static int O_NONBLOCK => OperatingSystem.IsLinux() ? 0x800 : 4;
 
     /// <summary>Returns the handle of a descriptor that the parent process passed on, or an invalid handle if it passed none.</summary>
     public static SafeFileHandle Inherited(int descriptor)
@@ -52,6 +56,13 @@ internal static unsafe partial class Descriptors
 
     /// <summary>Waits until a write would succeed or fail at once. Returns false if the time runs out first.</summary>
     public static bool WaitUntilWritable(SafeFileHandle file, int millis) => file.IsInvalid || Poll(file, POLLOUT, millis) != 0;
+
+    /// <summary>Waits until a read would succeed or fail at once.</summary>
+    public static void WaitUntilReadable(SafeFileHandle file) => Poll(file, POLLIN, Timeout.Infinite);
+
+    /// <summary>Returns whether the parent has made a descriptor nonblocking, so that a read fails while there is no data.</summary>
+    public static bool IsNonblocking(SafeFileHandle file) =>
+        !OperatingSystem.IsWindows() && fcntl(NumberOf(file), F_GETFL) is >= 0 and var flags && (flags & O_NONBLOCK) != 0;
 
     /// <summary>Waits until the reader of a pipe has closed it. Returns false if the system cannot report that.</summary>
     public static bool WaitUntilReaderCloses(SafeFileHandle file) => (Poll(file, 0, Timeout.Infinite) & (POLLERR | POLLHUP)) != 0;

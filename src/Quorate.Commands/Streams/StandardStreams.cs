@@ -25,13 +25,18 @@ internal static class StandardStreams
         if (!isWindows || Console.IsErrorRedirected)
             Console.SetError(WriterOf(new ErrorStream()));
         if (Console.IsInputRedirected)
-            Console.SetIn(s_hasInput ? new StreamReader(Console.OpenStandardInput(), Encoding.UTF8, false) : TextReader.Null);
+            Console.SetIn(s_hasInput ? new StreamReader(OpenInput(), Encoding.UTF8, false) : TextReader.Null);
         else
             Console.InputEncoding = isWindows ? Encoding.Unicode : s_utf8;
     }
 
     /// <exception cref="IOException">Standard input is closed.</exception>
-    public static Stream OpenInput() => s_hasInput ? Console.OpenStandardInput() : throw new IOException("it is closed");
+    public static Stream OpenInput()
+    {
+        var console = s_hasInput ? Console.OpenStandardInput() : throw new IOException("it is closed");
+        var file = Descriptors.Inherited(Descriptors.Input);
+        return Descriptors.IsNonblocking(file) ? new WaitingInput(file, console) : console;
+    }
 
     /// <summary>Runs a command with a token that is also canceled when standard output fails or its reader exits.</summary>
     /// <exception cref="OutputException">Standard output has failed.</exception>

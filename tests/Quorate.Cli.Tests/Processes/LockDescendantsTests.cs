@@ -81,7 +81,7 @@ public sealed class LockDescendantsTests(ServedMember member) : IClassFixture<Se
     [FullData("QUIT")]
     [FullData("USR2")]
     [FullData("ALRM")]
-    [FullData("40")]
+    [InlineData("35")]
     public void A_signal_reaches_the_command(string signal)
     {
         using var holder = Hold("wait", trap: $"trap 'exit 9' {signal};");
@@ -99,9 +99,41 @@ public sealed class LockDescendantsTests(ServedMember member) : IClassFixture<Se
         Assert.Equal(direct, _bash.Run($"nohup quorate lock {_lock} -- {Show}"));
     }
 
+    [Theory]
+    [InlineData("ignore")]
+    [InlineData("block")]
+    public void The_exit_code_arrives_although_the_parent_has_disabled_SIGCHLD(string how) =>
+        Assert.Equal(4, _bash.Run($"exec env --{how}-signal=CHLD quorate lock {_lock} -- sh -c 'exit 4'").Code);
+
+    [Theory]
+    [InlineData("holder")]
+    [InlineData("guard")]
+    public void A_descendant_that_keeps_replacing_itself_is_killed(string victim)
+    {
+        // Each generation ends the chain once the test's directory is gone.
+        File.WriteAllText(_bash.PathOf("relay"), "[ -e relay ] || exit; [ $1 != 20 ] || echo relayed; exec setsid -f sh relay $(($1 + 1))");
+        using var holder = Hold("sh relay 0; wait");
+        holder.WaitForOutput("relayed");
+        _bash.Run($"kill -KILL {(victim == "guard" ? holder.Output.Split(' ', '\n')[1] : $"{holder.Pid}")}").AssertSuccess();
+        _bash.Run("flock --timeout 20 resource true").AssertSuccess();
+    }
+
     [Fact]
-    public void The_exit_code_arrives_although_the_parent_ignores_SIGCHLD() =>
-        Assert.Equal(4, _bash.Run($"trap '' CHLD; exec quorate lock {_lock} -- sh -c 'exit 4'").Code);
+    public void Arguments_and_variables_that_are_not_UTF8_reach_the_command_unchanged()
+    {
+        const string Show = """sh -c 'printf %s "$V" "$@" | od -An -tx1' - $'a\xe9' $'a\xe8' é""";
+        Assert.Equal("ff fe 61 e9 61 e8 c3 a9", _bash.Run($"V=$'\\xff\\xfe' quorate lock {_lock} -- {Show}").AssertSuccess().Trim());
+    }
+
+    [Fact]
+    public void Control_C_also_stops_the_shell_loop_that_runs_the_command()
+    {
+        File.WriteAllText(_bash.PathOf("loop"), $"for i in 1 2; do quorate lock {_lock} -- sh -c 'echo running; exec sleep 90'; done");
+        using var terminal = _bash.StartInTerminal("exec env --default-signal bash loop");
+        terminal.WaitForOutput("running");
+        terminal.WriteLine("\u0003");
+        Assert.Equal(130, terminal.WaitForExitCode(20));
+    }
 
     [Fact]
     public void An_interactive_command_reads_the_terminal_and_obeys_job_control()

@@ -44,6 +44,16 @@ public sealed class StreamTests(StreamTests.Data data) : IClassFixture<StreamTes
     public void An_error_that_cannot_be_written_keeps_its_exit_code(string redirection) =>
         Assert.Equal(3, _bash.Run("quorate map get small missing " + redirection).Code);
 
+    /// <summary>dd makes the pipe nonblocking, and the writer starts when the command has created the copy of its input.</summary>
+    [Fact]
+    public void A_command_waits_for_nonblocking_input() =>
+        _bash
+            .Run(
+                "{ until [ -s pid ] && ls -l /proc/$(<pid)/fd | grep -q '/tmp/tmp.*deleted'; do sleep 0.01; done; quorate export - --map small; }"
+                    + " | { dd iflag=nonblock count=0 status=none; echo $BASHPID >pid; exec quorate load - --map late --dry-run; }"
+            )
+            .AssertSuccess();
+
     [Fact]
     public void A_key_whose_line_cannot_be_printed_is_not_lost() =>
         Assert.Matches(
