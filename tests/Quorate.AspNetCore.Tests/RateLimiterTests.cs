@@ -67,6 +67,22 @@ public class RateLimiterTests(Instances instances) : IClassFixture<Instances>
         }
     }
 
+    /// <summary>The bucket has a token again after each round trip, so requests that asked one by one would all be granted.</summary>
+    [Fact, Trait("Tier", "Slow")]
+    public async Task Requests_that_share_a_round_trip_are_also_refused_by_it()
+    {
+        var options = Slow(1);
+        options.ReplenishmentPeriod = TimeSpan.FromMilliseconds(20);
+        await using var relay = new Relay(instances.ConnectionString) { Delay = TimeSpan.FromMilliseconds(25) };
+        await using var client = QuorateClient.Create(relay.Address);
+        await client.GetCounter("connected").GetAsync();
+        await using var limiter = client.GetRateLimiter("scarce", options);
+
+        var leases = await Task.WhenAll(Enumerable.Range(0, 40).Select(_ => limiter.AcquireAsync().AsTask()));
+
+        Assert.InRange(leases.Count(static lease => lease.IsAcquired), 1, 20);
+    }
+
     /// <summary>An instance of release 0.2.0 reads the entry's 16 bytes, and replaces them if the version is unchanged.</summary>
     [Fact]
     public async Task Instances_that_use_compare_and_set_share_the_bucket_exactly()

@@ -21,7 +21,7 @@ internal sealed class SharedBucket(QuorateMap<string, byte[]> map, string name, 
     private long _clockOrigin = DateTimeOffset.UtcNow.UtcTicks - MonotonicTicks;
 
     /// <summary>Gets the tokens as of the last answer of the cluster, with those that were added since.</summary>
-    public long Tokens => _bucket.Fill(StateOf(_known), Now).Tokens;
+    public long Tokens => TokensAt(ClientClock.Micros());
 
     /// <summary>Gets the time since the cluster last answered.</summary>
     public TimeSpan Age => TimeSpan.FromMicroseconds(ClientClock.Micros() - Volatile.Read(ref _knownAt));
@@ -32,6 +32,10 @@ internal sealed class SharedBucket(QuorateMap<string, byte[]> map, string name, 
     private long Now => Volatile.Read(ref _clockOrigin) + MonotonicTicks;
 
     private TimeSpan TimeToLive => TimeToAdd(_bucket.Limit);
+
+    /// <summary>Gets the tokens as of the last answer, with those that are added until a time of the <see cref="ClientClock"/>.</summary>
+    public long TokensAt(long micros) =>
+        _bucket.Fill(StateOf(_known), Volatile.Read(ref _clockOrigin) + (micros * TimeSpan.TicksPerMicrosecond)).Tokens;
 
     /// <summary>Gets the time until the bucket has this many tokens. It is negative if the bucket already has them.</summary>
     public TimeSpan TimeUntil(long tokens) =>

@@ -24,11 +24,12 @@ internal sealed class TokenSupply(SharedBucket bucket, TokenBucketRateLimiterOpt
     private readonly SemaphoreSlim _blockingTurn = new(1);
     private readonly SemaphoreSlim _awaitingTurn = new(1);
 
-    private readonly LinkedList<int> _wanted = [];
+    private readonly LinkedList<Wanted> _wanted = [];
     private readonly bool _refillsFast = options.TokensPerPeriod / options.ReplenishmentPeriod.TotalSeconds > ExactReserve;
     private long _held;
     private long _prefetch;
     private long _fetchedAt;
+    private long _roundTripMicros;
     private bool _isReturning;
 
     public long Held => Volatile.Read(ref _held);
@@ -39,9 +40,9 @@ internal sealed class TokenSupply(SharedBucket bucket, TokenBucketRateLimiterOpt
         if (TryDecide(tokens) is { } known)
             return known;
         var turn = Blocking.IsActive ? _blockingTurn : _awaitingTurn;
-        LinkedListNode<int> wanted;
+        LinkedListNode<Wanted> wanted;
         lock (_gate)
-            wanted = _wanted.AddLast(tokens);
+            wanted = _wanted.AddLast(new Wanted(tokens));
         if (Blocking.IsActive)
             turn.Wait();
         else
@@ -49,8 +50,9 @@ internal sealed class TokenSupply(SharedBucket bucket, TokenBucketRateLimiterOpt
         try
         {
             lock (_gate)
-                _wanted.Remove(wanted);
-            return TryDecide(tokens) ?? await FetchAsync(tokens).ConfigureAwait(false);
+                if (wanted.List is not null)
+                    _wanted.Remove(wanted);
+            return wanted.Value.Answer ?? TryDecide(tokens) ?? await FetchAsync(tokens).ConfigureAwait(false);
         }
         finally
         {
@@ -91,10 +93,14 @@ internal sealed class TokenSupply(SharedBucket bucket, TokenBucketRateLimiterOpt
         int needed = Math.Max(tokens, 1);
         lock (_gate)
         {
-            if (_held < needed)
-                return _held + bucket.Tokens < needed && bucket.Age < PrefetchLifetime ? false : null;
-            _held -= tokens;
-            return true;
+            if (_held >= needed)
+            {
+                _held -= tokens;
+                return true;
+            }
+            // An answer is old when it reaches a distant instance, and the bucket gains tokens while the next request is on its way.
+            bool isRecent = bucket.Age + TimeSpan.FromMicroseconds(_roundTripMicros) < PrefetchLifetime;
+            return isRecent && _held + bucket.TokensAt(ClientClock.Micros() + _roundTripMicros) < needed ? false : null;
         }
     }
 
@@ -103,7 +109,7 @@ internal sealed class TokenSupply(SharedBucket bucket, TokenBucketRateLimiterOpt
         long own;
         long ahead;
         long now = ClientClock.Micros();
-        int[] others;
+        List<LinkedListNode<Wanted>> others = [];
         lock (_gate)
         {
             _prefetch =
@@ -111,17 +117,18 @@ internal sealed class TokenSupply(SharedBucket bucket, TokenBucketRateLimiterOpt
             own = _held;
             _held = 0;
             ahead = _prefetch;
-            others = [.. _wanted.Take(TokenRequest.MaxOthers)];
+            for (var next = _wanted.First; next is not null && others.Count < TokenRequest.MaxOthers; next = next.Next)
+                others.Add(next);
             _fetchedAt = now;
         }
         try
         {
-            var request = new TokenRequest(Math.Max(tokens - own, 0), others, (int)ahead, _refillsFast ? 0 : ExactReserve);
+            int[] amounts = [.. others.Select(static other => other.Value.Tokens)];
+            var request = new TokenRequest(Math.Max(tokens - own, 0), amounts, (int)ahead, _refillsFast ? 0 : ExactReserve);
             own += await bucket.TakeAsync(request).ConfigureAwait(false);
-            if (own < tokens)
-                return false;
-            own -= tokens;
-            return tokens > 0 || own + bucket.Tokens > 0;
+            bool isGranted = tokens > 0 ? own >= tokens : own + bucket.Tokens > 0;
+            own = Distribute(isGranted ? own - tokens : own, others, askedAt: now);
+            return isGranted;
         }
         finally
         {
@@ -129,9 +136,38 @@ internal sealed class TokenSupply(SharedBucket bucket, TokenBucketRateLimiterOpt
         }
     }
 
+    /// <summary>Answers the requests that shared a round trip, so that they need none of their own. Returns the remaining tokens.</summary>
+    private long Distribute(long tokens, List<LinkedListNode<Wanted>> others, long askedAt)
+    {
+        long inBucket = bucket.TokensAt(askedAt);
+        lock (_gate)
+        {
+            _roundTripMicros = ClientClock.Micros() - askedAt;
+            foreach (var other in others.Where(static other => other.List is not null))
+            {
+                int wanted = other.Value.Tokens;
+                bool exist = tokens + _held + inBucket >= Math.Max(wanted, 1);
+                if (exist && tokens < wanted)
+                    continue; // the cluster has not taken them, because the first request did not fit
+                tokens -= exist ? wanted : 0;
+                other.Value.Answer = exist;
+                _wanted.Remove(other);
+            }
+        }
+        return tokens;
+    }
+
     private async Task ReturnLaterAsync()
     {
         await Task.Delay(PrefetchLifetime).ConfigureAwait(false);
         await ReturnAsync().ConfigureAwait(false);
+    }
+
+    /// <summary>A request that waits for its turn, and its answer if another request's round trip has decided it.</summary>
+    private sealed class Wanted(int tokens)
+    {
+        public int Tokens => tokens;
+
+        public bool? Answer { get; set; }
     }
 }
