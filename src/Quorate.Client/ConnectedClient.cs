@@ -83,7 +83,12 @@ internal sealed partial class ConnectedClient : QuorateClient
     }
 
     public static Exception InternalError(Exception failure) =>
-        new QuorateException("The client stopped because of an internal error. Please report it, and create a new client.", failure);
+        new QuorateException(
+            failure is OutOfMemoryException
+                ? "The client stopped because the process is out of memory. Give it more memory, and create a new client."
+                : "The client stopped because of an internal error. Please report it, and create a new client.",
+            failure
+        );
 
     public Exception Closed() =>
         Root.Failure is { } failure

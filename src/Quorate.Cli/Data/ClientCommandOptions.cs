@@ -97,7 +97,7 @@ internal sealed class ClientCommandOptions
         }
         catch (Exception refused) when (refused is QuorateException or InvalidOperationException or FormatException)
         {
-            throw new CommandException(refused.Message.ReplaceLineEndings(" "), failed);
+            throw new CommandException(ResourceLimits.Describe(refused) ?? refused.Message.ReplaceLineEndings(" "), failed);
         }
     }
 }

@@ -10,7 +10,7 @@ namespace Quorate.Client;
 internal sealed class PartitionSession
 {
     /// <summary>How long a release waits for the cluster's confirmation.</summary>
-    private const long LeaveMicros = 1_000_000;
+    public const long LeaveMicros = 1_000_000;
 
     private readonly ConcurrentQueue<Action<PartitionSession>> _posted = new();
     private readonly Queue<(long Until, TaskCompletionSource Left)> _leaving = new();
@@ -152,7 +152,9 @@ internal sealed class PartitionSession
         if (_failure is not null)
             return;
         _failure = broken;
-        _log.Log(LogEvent.ClientLost, 3, "the client stopped because of an internal error; please report it: " + broken);
+        string reason =
+            broken is OutOfMemoryException ? "the process is out of memory" : "of an internal error; please report it: " + broken;
+        _log.Log(LogEvent.ClientLost, 3, "the client stopped because " + reason);
         NotifyAll();
     }
 

@@ -282,6 +282,19 @@ internal sealed class CommandWindow(SessionChannel channel, CallTimeouts timeout
             Fail(command, "");
             return;
         }
+        try
+        {
+            Transmit(command);
+        }
+        catch (OutOfMemoryException) when (command.Number == 0)
+        {
+            _unsent.Add(command); // the client stops, and fails only the commands that it knows
+            throw;
+        }
+    }
+
+    private void Transmit(Command command)
+    {
         var w = Encode(command, _nextNumber, out int frame);
         if (w.Length - frame - sizeof(int) is > TypedFrames.MaxBytes and var bytes)
         {

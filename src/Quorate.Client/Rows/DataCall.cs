@@ -241,17 +241,27 @@ internal sealed class DataCall : IValueTaskSource<bool>, IThreadPoolWorkItem
         if (!TrySettle())
             return;
         if (code is AnswerCode.Done or AnswerCode.No)
-        {
-            Bytes.Clear();
-            Bytes.Bytes(rest.Bytes(rest.Remaining));
-            _isDone = code == AnswerCode.Done;
-        }
+            KeepAnswer(code, rest.Bytes(rest.Remaining));
         else
             _failure = (code == AnswerCode.Fenced ? FindLostFence() : null) ?? _rows.Refusal(code, rest.Text());
         if (_isWaitedFor)
             ResumeCaller();
         else
             Session!.ResumeCaller(this);
+    }
+
+    private void KeepAnswer(AnswerCode code, ReadOnlySpan<byte> payload)
+    {
+        try
+        {
+            Bytes.Clear();
+            Bytes.Bytes(payload);
+            _isDone = code == AnswerCode.Done;
+        }
+        catch (OutOfMemoryException full)
+        {
+            _failure = full; // the call is settled, so nothing else would resume its caller
+        }
     }
 
     void IThreadPoolWorkItem.Execute() => ResumeCaller();

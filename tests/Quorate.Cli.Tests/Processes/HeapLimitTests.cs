@@ -37,4 +37,25 @@ public sealed class HeapLimitTests
             Assert.DoesNotContain("ready:", output);
         }
     }
+
+    [Fact]
+    public async Task A_client_command_ends_with_the_same_message_if_its_values_do_not_fit()
+    {
+        await using var cluster = await ProcessCluster.StartAsync(1);
+        await using (var client = QuorateClient.Create(cluster.Servers))
+        {
+            for (int key = 0; key < 8; key++)
+                await client.GetMap<int, byte[]>("m").SetAsync(key, new byte[3_000_000]);
+        }
+        using var bash = new Bash(cluster.Servers, TestedCommand.Managed);
+        bash.Run("quorate export all --map m").AssertSuccess();
+
+        foreach (string command in new[] { "export some --map m", "load all --map copy", "map watch m >/dev/null" })
+        {
+            var (code, _, error) = bash.Run("DOTNET_GCHeapHardLimit=0x1000000 quorate " + command);
+            Assert.True(code == 1, $"{command}: {code}\n{error}");
+            Assert.Contains("heap limit of 16 MiB", error);
+            Assert.DoesNotContain("   at ", error);
+        }
+    }
 }
