@@ -128,6 +128,19 @@ internal sealed class PartitionClient
         });
     }
 
+    /// <summary>Posts work to a session after the calls of the group that are being routed, any of which may go to that session.</summary>
+    public bool TryPostAfterRouted(PartitionSession at, Action<PartitionSession> work)
+    {
+        if (!Group.IsRouting)
+            return at.TryPost(work);
+        CountRouting(1);
+        return _client.Root.TryPost(_ =>
+        {
+            at.Deliver(work);
+            CountRouting(-1);
+        });
+    }
+
     /// <summary>
     /// Posts a call again if its partition was lost or its cluster was replaced, so that it waits for the successor (partitions.md §4.6).
     /// The call must have had no effect and must hold nothing. Called on the thread that ends the call. If this returns true, the caller
@@ -270,6 +283,7 @@ internal sealed class PartitionClient
 
     private void CountRouting(int change)
     {
+        Group.CountRouting(change);
         Layout?.CountRouting(change);
         Interlocked.Add(ref _routing, change);
     }

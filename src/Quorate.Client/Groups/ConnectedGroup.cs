@@ -16,6 +16,7 @@ internal sealed partial class ConnectedGroup : QuorateGroup
 
     private volatile KeyLayout? _layout;
     private volatile KeyLayout? _formerLayout;
+    private int _routing;
 
     /// <summary>Creates the default group, whose names are all in the root partition.</summary>
     public ConnectedGroup(ConnectedClient client)
@@ -43,6 +44,11 @@ internal sealed partial class ConnectedGroup : QuorateGroup
 
     /// <summary>Gets whether calls that were posted to an earlier layout are still being routed, so that others must follow them.</summary>
     public bool IsRerouting => _formerLayout is { IsRouting: true };
+
+    /// <summary>Gets whether any call of the group is being routed through the root.</summary>
+    public bool IsRouting => Volatile.Read(ref _routing) != 0;
+
+    public void CountRouting(int change) => Interlocked.Add(ref _routing, change);
 
     /// <summary>Records how the group is partitioned. Called on the root's thread.</summary>
     public void Adopt(GroupRow row)

@@ -23,6 +23,7 @@ internal class GrantWaiter(PartitionClient client, PrimitiveKind kind, string na
     /// <summary>The partition's session, or null while the call is being routed.</summary>
     private volatile PartitionSession? _at;
 
+    private volatile Task _firstUses = Task.CompletedTask;
     private CancellationTokenSource? _ended;
     private int _end;
     private volatile bool _wasReleased;
@@ -144,9 +145,32 @@ internal class GrantWaiter(PartitionClient client, PrimitiveKind kind, string na
     public Task ReleaseAsync()
     {
         _wasReleased |= IsHeld;
-        if ((TryEnd() || IsDisplaced) && !_at!.TryPost(at => at.LeaveAndNotify(this, _left)))
-            _left.TrySetResult();
+        if (!TryEnd() && !IsDisplaced)
+            return _left.Task;
+        if (!_firstUses.IsCompleted)
+            return ReleaseAfterFirstUsesAsync();
+        PostRelease();
         return _left.Task;
+    }
+
+    /// <summary>Delays the release until a call that first had to register this grant's fence has been posted.</summary>
+    public void AddFirstUse(Task posted)
+    {
+        lock (_left)
+            _firstUses = _firstUses.IsCompleted ? posted : Task.WhenAll(_firstUses, posted);
+    }
+
+    private async Task ReleaseAfterFirstUsesAsync()
+    {
+        _firstUses.ConfigureAwait(false).GetAwaiter().UnsafeOnCompleted(PostRelease);
+        var timeout = TimeSpan.FromMicroseconds(PartitionSession.LeaveMicros);
+        await _left.Task.WaitAsync(timeout).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+    }
+
+    private void PostRelease()
+    {
+        if (!client.TryPostAfterRouted(_at!, at => at.LeaveAndNotify(this, _left)))
+            _left.TrySetResult();
     }
 
     /// <summary>Posts <see cref="WaiterTracker.Limit"/>.</summary>

@@ -343,7 +343,18 @@ internal sealed class DataRows(PartitionClient client, PrimitiveKind kind, strin
         CancellationToken cancellationToken
     )
     {
-        await RegisterFenceAsync(cancellationToken).ConfigureAwait(false);
-        return await call.Start(operation, verb, cancellationToken).ConfigureAwait(false);
+        var posted = new TaskCompletionSource();
+        Fence!.Fence.Waiter?.AddFirstUse(posted.Task);
+        ValueTask<bool> answer;
+        try
+        {
+            await RegisterFenceAsync(cancellationToken).ConfigureAwait(false);
+            answer = call.Start(operation, verb, cancellationToken);
+        }
+        finally
+        {
+            posted.SetResult();
+        }
+        return await answer.ConfigureAwait(false);
     }
 }
