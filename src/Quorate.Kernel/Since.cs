@@ -102,6 +102,9 @@ internal static class Since
     /// <summary>One write takes tokens from a bucket.</summary>
     public const RulesLevel TokenBuckets = RulesLevel.V9;
 
+    /// <summary>A client can renew a prepared transaction whose commit is slow.</summary>
+    public const RulesLevel TransactionRenewals = RulesLevel.V9;
+
     /// <summary>A revoked session leaves the wait queues, and is granted nothing.</summary>
     public const RulesLevel RevokedWaiters = RulesLevel.V9;
 

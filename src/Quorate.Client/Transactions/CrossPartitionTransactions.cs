@@ -38,10 +38,26 @@ internal sealed class CrossPartitionTransactions(ConnectedClient client)
     )
     {
         var known = name ?? Next(await BeginAsync(cancellationToken).ConfigureAwait(false));
-        var id = known.Id;
-        var ticket = contention.Ticket;
         var inRoot = shares.FirstOrDefault(s => s.Client.IsRoot);
         TransactionShare[] others = [.. shares.Where(static s => !s.Client.IsRoot)];
+        var commit = CommitAsync(inRoot, others, known, generation, isAsked: name is not null, contention, cancellationToken);
+        if (contention.WasAborted || SlowCommit.IsLarge(shares))
+            Observe(SlowCommit.RenewAsync(commit, others, known.Id, client.Root));
+        return await commit.ConfigureAwait(false);
+    }
+
+    private async Task<AnswerCode> CommitAsync(
+        TransactionShare? inRoot,
+        TransactionShare[] others,
+        TransactionName known,
+        int generation,
+        bool isAsked,
+        Contention contention,
+        CancellationToken cancellationToken
+    )
+    {
+        var id = known.Id;
+        var ticket = contention.Ticket;
         AnswerCode code;
         try
         {
@@ -61,7 +77,7 @@ internal sealed class CrossPartitionTransactions(ConnectedClient client)
             FinishAll(others, id, commits: false);
             return code;
         }
-        var end = DecideAsync(inRoot, others, known, ticket, generation, isAsked: name is not null);
+        var end = DecideAsync(inRoot, others, known, contention, generation, isAsked);
         Observe(end);
         return await Deadline
             .RunAsync(client.OperationTimeout, end.WaitAsync, () => throw Unknown(known), cancellationToken)
@@ -157,7 +173,7 @@ internal sealed class CrossPartitionTransactions(ConnectedClient client)
         TransactionShare? inRoot,
         TransactionShare[] others,
         TransactionName name,
-        long ticket,
+        Contention contention,
         int generation,
         bool isAsked
     )
@@ -166,7 +182,7 @@ internal sealed class CrossPartitionTransactions(ConnectedClient client)
         AnswerCode code;
         try
         {
-            code = await SendDecideAsync(inRoot, others, id, ticket, generation, isAsked).ConfigureAwait(false);
+            code = await SendDecideAsync(inRoot, others, id, contention, generation, isAsked).ConfigureAwait(false);
         }
         catch (QuorateOutcomeUnknownException)
         {
@@ -185,7 +201,7 @@ internal sealed class CrossPartitionTransactions(ConnectedClient client)
         TransactionShare? inRoot,
         TransactionShare[] others,
         TransactionId id,
-        long ticket,
+        Contention contention,
         int generation,
         bool isAsked
     )
@@ -202,7 +218,7 @@ internal sealed class CrossPartitionTransactions(ConnectedClient client)
         if (inRoot is null)
             call.Arguments.Int32(0);
         else
-            inRoot.Write(call.Arguments, ticket);
+            inRoot.Write(call.Arguments, contention.Ticket);
         bool isDone = await call.Start((DataOperation)TransactionOperation.Decide, "decide", default).ConfigureAwait(false);
         bool isOver = !isDone && new ByteReader(call.Bytes.Written).Int32() < 0;
         var code =
@@ -212,6 +228,7 @@ internal sealed class CrossPartitionTransactions(ConnectedClient client)
                     : AnswerCode.Busy
                 : inRoot.ReadResult(isDone, call.Bytes.Written);
         RecordVersion(call);
+        contention.WasAborted |= isOver;
         if (isOver)
             lock (_gate)
                 _session = null; // the client may have a new session by now

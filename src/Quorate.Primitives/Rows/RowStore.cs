@@ -146,7 +146,7 @@ internal sealed partial class RowStore
     private long LockVersionOf(ReadOnlySpan<byte> key) =>
         _rows.Locks == 0 ? 0 : _locks.VersionOf(RowsOf(PrimitiveKind.Transaction, TransactionLog.Key), key);
 
-    /// <summary>Collects the undecided transactions that were prepared here at or before the specified version.</summary>
+    /// <summary>Collects the undecided transactions that were prepared here, and last renewed, at or before the specified version.</summary>
     public void CollectPrepared(long newest, List<TransactionId> into)
     {
         if (_rows.Locks > 0)

@@ -36,6 +36,18 @@ internal sealed class PreparedTransactions(TransactionParts parts)
         return AnswerCode.Done;
     }
 
+    /// <summary>Records that the client is still committing, so that the members do not yet abort the transaction.</summary>
+    public static AnswerCode Renew(ref ByteReader r, Rows rows)
+    {
+        var id = TransactionId.Read(ref r);
+        if (!rows.HasLeader || !rows.Locks!.TryGet(rows, id, out long session, out _) || session != rows.Session)
+            return AnswerCode.No;
+        if (!rows.Reservations!.Readers.TryRenew(id, rows))
+            return AnswerCode.No;
+        rows.Locks.Renew(rows, id);
+        return AnswerCode.Done;
+    }
+
     /// <summary>
     /// Writes all changes, and then releases all locks. If that exceeds one log entry, it records how far it got and answers No; the next
     /// call continues there. No lock is released before the last change is written, so no read sees a part of the changes.

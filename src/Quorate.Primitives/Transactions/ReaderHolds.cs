@@ -85,6 +85,19 @@ internal sealed class ReaderHolds(Rows own, RowLocks locks)
         own.Put(Key(stackalloc byte[KeyBytes], what, TransactionId.Read(ref r)), bytes, lifeMillis: life);
     }
 
+    /// <summary>Returns false if the transaction is a reader's and a write waits for shared locks. Otherwise it stays counted.</summary>
+    public bool TryRenew(TransactionId id, Rows rows)
+    {
+        var key = Key(stackalloc byte[KeyBytes], Prepared, id);
+        own.BeginInternal(rows, RowKeys.Reservations);
+        if (!own.TryGet(key, out _))
+            return true;
+        if (locks.WriteBlockedAt is not null)
+            return false;
+        own.SetTtl(key, PreparedMillis);
+        return true;
+    }
+
     /// <summary>Stops counting a transaction whose locks a Finish or Resolve with these arguments has released.</summary>
     public void OnFinished(ByteReader arguments, Rows rows)
     {

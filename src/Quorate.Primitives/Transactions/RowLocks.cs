@@ -12,6 +12,7 @@ namespace Quorate.Primitives.Transactions;
 /// 1, <see cref="RowKeys.Locks"/>, scope of a work queue: as above, shared by the transactions that add an item to the queue
 /// 2, id: Int64 the session that prepared it; its parts as they came
 /// 3, id: Bool whether it happens; Int32 the steps done. Exists only while finishing takes several log entries
+/// 4, id: Int64 the version of its last renewal, if there was one
 /// </code>
 /// </summary>
 internal sealed class RowLocks(Rows own, RowTable applied, PendingRows pending)
@@ -19,6 +20,7 @@ internal sealed class RowLocks(Rows own, RowTable applied, PendingRows pending)
     private const byte Held = 1;
     private const byte Prepared = 2;
     private const byte Progress = 3;
+    private const byte Renewal = 4;
     private const int IdBytes = 16;
     private readonly ByteWriter _key = new(256);
     private readonly ByteWriter _value = new(64);
@@ -162,6 +164,16 @@ internal sealed class RowLocks(Rows own, RowTable applied, PendingRows pending)
         own.Delete(KeyOf(id));
         if (own.TryGet(KeyOf(id, Progress), out _))
             own.Delete(KeyOf(id, Progress));
+        if (own.TryGet(KeyOf(id, Renewal), out _))
+            own.Delete(KeyOf(id, Renewal));
+    }
+
+    public void Renew(Rows asker, in TransactionId id)
+    {
+        own.BeginInternal(asker, RowKeys.Locks);
+        _value.Clear();
+        _value.Int64(asker.Version);
+        own.Put(KeyOf(id, Renewal), _value.Written);
     }
 
     /// <summary>Gets how far earlier log entries have finished a transaction, or null if none has begun to.</summary>
@@ -240,6 +252,9 @@ internal sealed class RowLocks(Rows own, RowTable applied, PendingRows pending)
         while (into.Count < MaxCollected && scan.TryNext(out var row) && row.Key[0] == Prepared)
             if (row.Version <= newest)
                 into.Add(ReadId(row.Key[1..]));
+        for (int i = into.Count - 1; i >= 0; i--)
+            if (own.TryGet(KeyOf(into[i], Renewal), out var renewal) && renewal.Version > newest)
+                into.RemoveAt(i);
     }
 
     private const int MaxCollected = 1_000;

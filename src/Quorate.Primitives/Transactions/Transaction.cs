@@ -53,6 +53,7 @@ internal sealed class Transaction : IPrimitive
         {
             TransactionOperation.Run => Run(ref arguments, rows, answer),
             TransactionOperation.Prepare => _prepared.Prepare(ref arguments, rows, answer),
+            TransactionOperation.Renew when rows.Level >= Since.TransactionRenewals => PreparedTransactions.Renew(ref arguments, rows),
             TransactionOperation.Finish => _prepared.Finish(ref arguments, rows, isMember: false),
             TransactionOperation.Resolve => _prepared.Finish(ref arguments, rows, isMember: true),
             TransactionOperation.Begin => Decisions.Begin(rows, answer),

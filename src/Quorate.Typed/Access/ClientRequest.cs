@@ -108,6 +108,7 @@ internal readonly ref struct ClientRequest
             (TransactionOperation)_code
             is TransactionOperation.Prepare
                 or TransactionOperation.Decide
+                or TransactionOperation.Renew
                 or TransactionOperation.Finish
                 or TransactionOperation.Ask;
         if (Path != RequestPath.Command || Kind != PrimitiveKind.Transaction || !hasId)

@@ -235,6 +235,7 @@ internal static class OperationTable
             Command((byte)TransactionOperation.Run, "run", Permission.None, CapacityNeed.None, HasParts);
             Command((byte)TransactionOperation.Prepare, "prepare", Permission.SomeData, CapacityNeed.Reserve, HasParts | Holds);
             Command((byte)TransactionOperation.Finish, "finish", Permission.None, CapacityNeed.None);
+            Command((byte)TransactionOperation.Renew, "renew", Permission.None, CapacityNeed.None);
             Command((byte)TransactionOperation.Begin, "begin", Permission.SomeData, CapacityNeed.None);
             Command((byte)TransactionOperation.Decide, "decide", Permission.SomeData, CapacityNeed.None, HasParts | Holds);
             Command((byte)TransactionOperation.Settle, "settle", Permission.None, CapacityNeed.None);

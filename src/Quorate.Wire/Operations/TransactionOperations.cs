@@ -67,6 +67,12 @@ internal enum TransactionOperation : byte
 
     /// <summary>Removes this session's reservations. Arguments as for Reserve. Answer: Done.</summary>
     Release = 11,
+
+    /// <summary>
+    /// From the preparing session: restarts the time after which the members abort a transaction (transactions.md §4).
+    /// <see cref="TransactionId"/>. Answer: Done; No if this session has not prepared it, or it is a reader's and blocks a write.
+    /// </summary>
+    Renew = 12,
 }
 
 /// <summary>

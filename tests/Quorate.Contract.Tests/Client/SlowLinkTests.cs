@@ -68,6 +68,7 @@ public sealed class SlowLinkTests : IDisposable
                 Task.WhenAll(TakeAllAsync(Map(c, "watched").WatchAsync(Stop)), FillAsync(Map(_direct, "watched")))
             ),
             TransferAsync("transaction", TransactAsync),
+            TransactAcrossPartitionsAsync(),
             TransferAsync("queue", QueueAsync),
             TransferAsync("topic", TopicAsync),
             TransferAsync("messages", c => RepeatAsync(_ => c.Messages.PublishAsync("news", new byte[Item], Stop))),
@@ -78,6 +79,28 @@ public sealed class SlowLinkTests : IDisposable
             Task.Factory.StartNew(UploadZnode, TaskCreationOptions.LongRunning),
             backedUp
         );
+    }
+
+    /// <summary>Each write first has to register its fence or to look up its partition, and the release must wait for that.</summary>
+    [Theory]
+    [InlineData("default", true), InlineData("keyed", false)]
+    public async Task A_release_follows_a_write_that_is_still_being_prepared(string group, bool isFenced)
+    {
+        _cluster = await ProcessCluster.StartAsync(1);
+        _direct = QuorateClient.Create(_cluster.Servers);
+        await _direct.Groups.CreateAsync("keyed", new QuorateGroupOptions { Partitions = 2, PartitionBy = QuoratePartitionBy.Key }, Stop);
+        for (int round = 0; round < 10; round++)
+        {
+            await using var client = QuorateClient.Create(_cluster.Servers);
+            var map = client.GetGroup(group).GetMap<string, int>("handed over");
+            var grant = await client.GetGroup(group).GetLock("t:lock").AcquireAsync(Stop);
+            long token = grant.Fence.Token;
+            var waiting = _direct.GetGroup(group).GetLock("t:lock").AcquireAsync(Stop);
+            var write = (isFenced ? map.FencedBy(grant) : map).SetAsync("{t}key", round, Stop);
+            await grant.DisposeAsync();
+            await using var next = await waiting;
+            Assert.InRange(await write, token, next.Fence.Token);
+        }
     }
 
     /// <summary>An older member cannot send a Pong ahead of a value, and this one takes longer than the session timeout.</summary>
@@ -152,6 +175,23 @@ public sealed class SlowLinkTests : IDisposable
             },
             Stop
         );
+
+    /// <summary>The small part is prepared at once, and the members must not abort it while the large one is on its way.</summary>
+    private async Task TransactAcrossPartitionsAsync()
+    {
+        await using var relay = NewRelay(_cluster[0].Address);
+        await using var client = QuorateClient.Create(relay.Address);
+        await client.TransactAsync(
+            (transaction, _) =>
+            {
+                transaction.Set(client.GetGroup("keyed").GetMap<int, byte[]>("across"), 0, new byte[10]);
+                transaction.Set(Map(client, "across"), 0, new byte[_bytes - Item]);
+                return Task.CompletedTask;
+            },
+            Stop
+        );
+        Assert.NotNull(await _direct.GetGroup("keyed").GetMap<int, byte[]>("across").GetAsync(0, Stop));
+    }
 
     private async Task QueueAsync(QuorateClient client)
     {

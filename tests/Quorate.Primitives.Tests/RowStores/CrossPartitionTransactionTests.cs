@@ -30,6 +30,29 @@ public sealed class CrossPartitionTransactionTests
     }
 
     [Fact]
+    public void A_renewal_by_its_own_session_makes_a_prepared_transaction_recent_and_leaves_no_row()
+    {
+        var partition = new Partition();
+        Prepare(partition, Ada, s_id, [Set("a", 1)]);
+        long prepared = partition.Zxid;
+        Assert.Equal(AnswerCode.No, Ask(partition, Bob, TransactionOperation.Renew, s_id.Write).Code);
+        Assert.Equal([s_id], PreparedUpTo(prepared));
+        Assert.Equal(AnswerCode.Done, Ask(partition, Ada, TransactionOperation.Renew, s_id.Write).Code);
+        Assert.Empty(PreparedUpTo(prepared));
+        Assert.Equal([s_id], PreparedUpTo(long.MaxValue));
+        Finish(partition, Ada, s_id, commits: true);
+        Assert.Equal(AnswerCode.No, Ask(partition, Ada, TransactionOperation.Renew, s_id.Write).Code);
+        Assert.False(partition.Leader.HasPrepared);
+
+        List<TransactionId> PreparedUpTo(long version)
+        {
+            List<TransactionId> found = [];
+            partition.Leader.CollectPrepared(version, found);
+            return found;
+        }
+    }
+
+    [Fact]
     public void An_aborted_transaction_leaves_no_change_and_no_lock()
     {
         var partition = new Partition();

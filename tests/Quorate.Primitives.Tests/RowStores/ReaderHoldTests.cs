@@ -50,6 +50,21 @@ public sealed class ReaderHoldTests
     }
 
     [Fact]
+    public void A_reader_renews_its_transaction_only_while_no_write_waits()
+    {
+        Assert.True(Prepare(1));
+        for (int renewal = 0; renewal < 3; renewal++)
+        {
+            Pass(40_000); // together longer than a reader's transaction is counted without a renewal
+            Assert.Equal(AnswerCode.Done, Renew());
+        }
+        Assert.Equal(AnswerCode.Locked, Change(_partition, Writer, Set("a", 1)));
+        Assert.Equal(AnswerCode.No, Renew());
+
+        AnswerCode Renew() => Ask(_partition, Reader, TransactionOperation.Renew, new TransactionId(Reader, 1).Write).Code;
+    }
+
+    [Fact]
     public void A_reader_cannot_keep_rows_reserved()
     {
         Assert.Equal(AnswerCode.Invalid, Reserve(Reader, 1).Code);
