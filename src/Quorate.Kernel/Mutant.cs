@@ -674,6 +674,8 @@ enum Mutant
     StoredCursorFallsBack,
     ListingHasNoLastChange,
     SkippedVersionResumed,
+    BranchesShareTheirId,
+    BranchUnannounced,
     FencedReplyNamesVersion,
     UrgentReplyUnmarked,
 

@@ -14,7 +14,7 @@ internal sealed partial class PartitionStateMachine
     {
         AbandonSnapshot();
         _snapshot = new FrozenState(tree, Store, firstSlice);
-        bool hasHistory = Store.History.IsInSnapshots;
+        bool hasHistory = HistoryBytes > 0;
         Mutants.Swap(Mutant.HistoryLeftOutOfSnapshot, ref hasHistory, false);
         _history = hasHistory ? new HistorySnapshot(Store.History) : null;
         _areRowsWritten = false;

@@ -118,6 +118,12 @@ internal sealed partial class PartitionStateMachine(DataTree tree, RowStore spac
             Store.History.Skipped.Add(after, before);
     }
 
+    public void OnPossibleFork(long after)
+    {
+        if (Store.History.Lineage.Current != 0)
+            Store.BeginBranch(after, null);
+    }
+
     public bool HasAgingData => tree.HasAgingData;
 
     public void CollectSweep(ExpiryTest hasExpired, int max, List<byte[]> requests) => tree.CollectSweep(hasExpired, max, requests);

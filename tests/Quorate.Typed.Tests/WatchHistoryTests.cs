@@ -1,6 +1,7 @@
 using System.Text;
 using Quorate.Client.Core;
 using Quorate.Primitives;
+using Quorate.Runtime.Certified;
 using Quorate.Runtime.Frontends;
 using Quorate.Runtime.Memory;
 using Quorate.Typed.Tests.Support;
@@ -229,6 +230,78 @@ public class WatchHistoryTests
     }
 
     [Fact]
+    public void A_snapshot_on_a_full_disk_omits_the_changes_but_not_the_skipped_versions()
+    {
+        var cluster = new TypedCluster();
+        FollowAndLeave(cluster, cluster[1]);
+        long changed = Write(cluster.Connect(), "a", "1");
+        cluster[1].History.Skipped.Add(changed, changed + 10);
+        cluster[1].History.SavesDiskSpace = true;
+
+        var restored = CopyOf(cluster[1].Machine).Store.History;
+        Assert.Equal([(changed, changed + 10)], restored.Skipped.Ranges);
+        Assert.Equal((0, changed), (restored.Recent.Bytes, restored.Primitives.Single().Since));
+        Assert.Equal(cluster[1].History.Lineage.Current, restored.Lineage.Current);
+    }
+
+    /// <summary>Both clusters run the same steps, and differ only in the time of the first write after a restart.</summary>
+    [Fact]
+    public void A_cursor_from_another_copy_of_the_log_has_a_gap()
+    {
+        var (lost, copy) = (new TypedCluster(), new TypedCluster());
+        var cursors = new List<FollowCursor>();
+        CuttingClient client = null!;
+        foreach (var cluster in new[] { lost, copy })
+        {
+            client = new CuttingClient(cluster, 1);
+            var writer = cluster.Connect();
+            cursors.Add(Begin(cluster, client).Cursor);
+            cluster[1].Machine.OnPossibleFork(cluster[1].Member.Sessions.LastZxid);
+            cluster.Network.Run(cluster == lost ? 10 : 20);
+            writer.Changed(1, "other", ("a", "1"));
+            cursors.Add(Begin(cluster, client).Cursor);
+        }
+        Assert.Equal(cursors[0], cursors[2]);
+        Assert.Equal(cursors[1].Through, cursors[3].Through);
+
+        var pastItsBranch = cursors[0] with { Through = cursors[1].Through };
+        var watches = cursors.Append(pastItsBranch).Select(cursor => Begin(copy, client, cursor)).ToList();
+        copy.Network.Run(20);
+        Assert.Equal(["", "gap", "", "", "gap"], watches.Select(watch => string.Concat(watch.Events)));
+    }
+
+    [Fact]
+    public void A_running_follow_resumes_after_an_election()
+    {
+        var cluster = new TypedCluster();
+        var (client, writer) = (new CuttingClient(cluster, 1), cluster.Connect());
+        var watch = Begin(cluster, client);
+        cluster[1].Machine.OnPossibleFork(cluster[1].Member.Sessions.LastZxid); // the connection survives it
+        Write(writer, "a", "1");
+        cluster.Network.Until(() => watch.Events.Count == 1);
+        client.Core.Follows.Pause(watch);
+        Write(writer, "a", "2");
+
+        var stored = Begin(cluster, client, watch.Cursor);
+        client.Core.Follows.Resume(watch);
+        cluster.Network.Run(20);
+        Assert.Equal(["a=1", "a=2", "a=2"], [.. watch.Events, .. stored.Events]);
+    }
+
+    [Fact]
+    public void A_lineage_forgets_its_oldest_branch_above_the_limit()
+    {
+        var lineage = new Lineage();
+        lineage.Load(lineage.With(0, 1));
+        uint oldest = lineage.Current;
+        for (int after = 1; after < Lineage.MaxBranches; after++)
+            lineage.Load(lineage.With(after, 1));
+        Assert.True(lineage.Contains(oldest, 1));
+        lineage.Load(lineage.With(Lineage.MaxBranches, 1));
+        Assert.False(lineage.Contains(oldest, 1));
+    }
+
+    [Fact]
     public void A_quiet_range_of_a_busy_map_resumes_without_a_gap()
     {
         var cluster = new TypedCluster();
@@ -245,8 +318,8 @@ public class WatchHistoryTests
         Assert.Equal(["a=1", "a=1"], [.. watch.Events, .. stored.Events]);
     }
 
-    [Fact]
-    public void A_quiet_range_keeps_up_while_snapshots_omit_the_history()
+    [Theory, InlineData(false), InlineData(true)]
+    public void A_quiet_range_keeps_up_while_snapshots_omit_the_history(bool areCertified)
     {
         var cluster = new TypedCluster();
         var watch = Begin(cluster, new CuttingClient(cluster, 1), to: "b");
@@ -254,7 +327,10 @@ public class WatchHistoryTests
         cluster.Network.Run(600);
         Assert.True(watch.Cursor.Through < changed);
 
-        cluster[1].History.SavesDiskSpace = true;
+        if (areCertified)
+            _ = new StateTree(cluster[1].Machine); // as the host of PBFT does
+        else
+            cluster[1].History.SavesDiskSpace = true;
         cluster.Network.Run(600);
         Assert.True(watch.Cursor.Through >= changed);
     }
@@ -322,6 +398,22 @@ public class WatchHistoryTests
             cluster.Network.Sleep(99);
             cluster.Network.Run(1);
         }
+    }
+
+    private static PartitionStateMachine CopyOf(PartitionStateMachine machine)
+    {
+        var (copy, slice) = (new PartitionStateMachine(), new ByteWriter());
+        copy.BeginRestore();
+        machine.BeginSnapshot(slice);
+        Assert.True(copy.RestoreSlice(slice.Written));
+        for (bool isLast = false; !isLast; )
+        {
+            slice.Clear();
+            isLast = machine.WriteSnapshotSlice(4_096, slice);
+            Assert.True(slice.Length == 0 || copy.RestoreSlice(slice.Written));
+        }
+        Assert.True(copy.EndRestore());
+        return copy;
     }
 
     private void Prepare(RawClient client, TransactionId id)

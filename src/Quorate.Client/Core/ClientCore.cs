@@ -244,6 +244,7 @@ internal sealed class ClientCore : IConnectionOwner, ISessionOwner
             MemberFrame.Pong => _session.ReceivePong(ref r),
             MemberFrame.Following => Follows.ReceiveFollowing(ref r),
             MemberFrame.Progress => Follows.ReceiveProgress(ref r),
+            MemberFrame.Branch => Follows.ReceiveBranch(ref r),
             MemberFrame.Event => Follows.ReceiveEvent(ref r),
             _ => _channel.Pacing is { } pacing && ReceivePacing(pacing, (PacingFrame)kind, ref r),
         };

@@ -60,6 +60,9 @@ internal abstract class Follow(PrimitiveKind kind, byte[] name, byte[] from, byt
     /// <summary>Gets or sets the version up to which all changes to listed rows arrived. Another member resumes from it.</summary>
     internal long CompleteVersion { get; set; }
 
+    /// <summary>Gets or sets the branch that includes all versions that the follow has seen, or 0 (watches.md §6).</summary>
+    internal uint Branch { get; set; }
+
     /// <summary>Gets or sets whether any member has ever accepted the follow.</summary>
     internal bool WasAnswered { get; set; }
 
@@ -95,13 +98,14 @@ internal abstract class Follow(PrimitiveKind kind, byte[] name, byte[] from, byt
         Cursor = cursor;
         _versionAtProgress = cursor.Version;
         CompleteVersion = cursor.Through;
+        Branch = cursor.Branch;
         NextKeyToList = null;
         HasBegun = _isStored = true;
         _hasChanges = false;
     }
 
     /// <summary>Gets what the follow has seen.</summary>
-    internal FollowOrigin Origin => new(Earliest, Cursor.Version, IsListable ? Cursor.Checksum : 0);
+    internal FollowOrigin Origin => new(Earliest, Cursor.Version, IsListable ? Cursor.Checksum : 0, Branch);
 
     /// <summary>Gets the version after which to start. A stored cursor starts after its last change or listing (watches.md §5).</summary>
     private long Earliest => _isStored ? Math.Min(Math.Max(Cursor.Version, Cursor.Listed), CompleteVersion) : CompleteVersion;
@@ -128,7 +132,7 @@ internal abstract class Follow(PrimitiveKind kind, byte[] name, byte[] from, byt
         _versionAtProgress = Cursor.Version;
         if (version <= Cursor.Through)
             return;
-        Cursor = Cursor with { Through = version };
+        Cursor = Cursor with { Through = version, Branch = Branch };
         if (isQuiet)
             OnProgress();
     }
@@ -162,7 +166,7 @@ internal abstract class Follow(PrimitiveKind kind, byte[] name, byte[] from, byt
         _arrived = isLast ? 0 : _arrived + 1;
         if (isRepeated)
             return;
-        Cursor = new(version, _arrived, FollowOrigin.ChecksumOf(key, value), isLast ? version : version - 1);
+        Cursor = new(version, _arrived, FollowOrigin.ChecksumOf(key, value), isLast ? version : version - 1, 0, Branch);
         if (!HasListed(key))
             return;
         if (!IsListable || (EndsAtGap && HasBegun))
@@ -222,8 +226,8 @@ internal abstract class Follow(PrimitiveKind kind, byte[] name, byte[] from, byt
             _rows.Clear(); // they are needed only to list again
             Cursor =
                 Cursor.Checksum == 0
-                    ? new(zxid, 0, 0, zxid)
-                    : new(Cursor.Version, 0, Cursor.Checksum, zxid, zxid > Cursor.Version ? zxid : 0);
+                    ? new(zxid, 0, 0, zxid, 0, Branch)
+                    : new(Cursor.Version, 0, Cursor.Checksum, zxid, zxid > Cursor.Version ? zxid : 0, Branch);
             _versionAtProgress = Cursor.Version;
             OnProgress();
         }

@@ -25,6 +25,9 @@ internal sealed class FollowTracker(
     private readonly SortedDictionary<long, Follow> _follows = [];
     private readonly SortedDictionary<long, Follow> _pages = [];
 
+    /// <summary>The last branch that the member has named on this connection, or 0.</summary>
+    private uint _branch;
+
     /// <summary>
     /// Gets or sets the version of the newest reply on this connection. All changes up to that version were sent before the reply, so a
     /// follow of rows that rarely change can resume from a recent version, too.
@@ -88,6 +91,7 @@ internal sealed class FollowTracker(
         }
         _pages.Clear();
         LastReplyVersion = 0;
+        _branch = 0;
     }
 
     /// <summary>Gets the version that the member must have applied: the newest one that the client has seen.</summary>
@@ -182,6 +186,7 @@ internal sealed class FollowTracker(
     private void Confirm(Follow follow, long version, bool continues)
     {
         follow.Confirm(version, continues);
+        follow.Branch = _branch;
         follow.ReplyVersionAtConfirmation = LastReplyVersion;
         if (!continues && follow.HasBegun)
             LogGap(follow);
@@ -220,6 +225,17 @@ internal sealed class FollowTracker(
         LastReplyVersion = version;
         foreach (var follow in _follows.Values.Where(static follow => follow.EndsAtGap).ToArray())
             follow.ReceiveProgress(version);
+        return true;
+    }
+
+    public bool ReceiveBranch(ref ByteReader r)
+    {
+        uint branch = r.UInt32();
+        if (r.Failed)
+            return false;
+        _branch = branch;
+        foreach (var follow in _follows.Values.Where(static follow => follow.IsConfirmed))
+            follow.Branch = branch;
         return true;
     }
 

@@ -7,7 +7,7 @@ namespace Quorate.Client;
 /// <code>
 /// string: "w1"; base64url of: UInt64 cluster; UInt32 subject; cursors; UInt32 CRC-32C of the bytes before it
 /// cursor: 7-bit encoded numbers: upper and lower half of Version, Received, Through - Version + 1, Listed - Version or 0;
-/// then UInt32 Checksum
+/// then UInt32 Checksum; UInt32 Branch
 /// </code>
 /// </summary>
 internal static class PositionText
@@ -28,6 +28,7 @@ internal static class PositionText
             writer.Write7BitEncodedInt64(cursor.Through - cursor.Version + 1);
             writer.Write7BitEncodedInt64(Math.Max(cursor.Listed - cursor.Version, 0));
             writer.Write(cursor.Checksum);
+            writer.Write(cursor.Branch);
         }
         writer.Write(Crc32C.Of(bytes.ToArray()));
         return Prefix + Convert.ToBase64String(bytes.ToArray()).TrimEnd('=').Replace('+', '-').Replace('/', '_');
@@ -67,7 +68,7 @@ internal static class PositionText
             int received = reader.Read7BitEncodedInt();
             long through = reader.Read7BitEncodedInt64() + version - 1;
             long listed = reader.Read7BitEncodedInt64() is not 0 and var later ? version + later : 0;
-            cursors.Add(new FollowCursor(version, received, reader.ReadUInt32(), through, listed));
+            cursors.Add(new FollowCursor(version, received, reader.ReadUInt32(), through, listed, reader.ReadUInt32()));
         }
         return new WatchPosition(cluster, subject, [.. cursors]);
     }

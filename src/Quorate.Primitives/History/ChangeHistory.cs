@@ -4,7 +4,7 @@ namespace Quorate.Primitives;
 
 /// <summary>
 /// Keeps the recent changes of the primitives that have an interest, or a follow at this member (watches.md §3). It differs between
-/// replicas, so nothing that is replicated may depend on it, except on <see cref="PrimitiveHistory.HasInterest"/>.
+/// replicas, so nothing that is replicated may depend on it, except on interests and the <see cref="Lineage"/>.
 /// </summary>
 internal sealed class ChangeHistory
 {
@@ -23,6 +23,8 @@ internal sealed class ChangeHistory
     public RecentChanges Recent { get; }
 
     public SkippedVersions Skipped { get; } = new();
+
+    public Lineage Lineage { get; } = new();
 
     public IReadOnlyList<PrimitiveHistory> Primitives => _all;
 
@@ -112,6 +114,7 @@ internal sealed class ChangeHistory
         _byId.Clear();
         Interests = 0;
         Skipped.Clear();
+        Lineage.Load([]);
         Recent.Clear();
     }
 

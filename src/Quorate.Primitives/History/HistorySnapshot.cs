@@ -22,18 +22,17 @@ internal sealed class HistorySnapshot(ChangeHistory history)
     private const int SkippedBytes = 1 + 2 * sizeof(long);
 
     private readonly Queue<(ulong Id, long Since, (long After, long Through) Omitted)> _primitives = new(
-        history.Primitives.Where(static p => p.HasInterest).Select(static p => (p.Id, p.Since, p.Omitted))
+        history.Primitives.Where(p => p.HasInterest && history.IsInSnapshots).Select(static p => (p.Id, p.Since, p.Omitted))
     );
 
     private readonly Queue<(long After, long Before)> _skipped = new(history.Skipped.Ranges);
-    private readonly Queue<ReadOnlyMemory<byte>> _segments = history.Recent.Freeze();
+    private readonly Queue<ReadOnlyMemory<byte>> _segments = history.IsInSnapshots ? history.Recent.Freeze() : [];
     private ReadOnlyMemory<byte> _entries;
 
-    /// <summary>Gets an upper bound of the bytes that a history adds to a snapshot.</summary>
+    /// <summary>Gets an upper bound of the bytes that a history adds to a snapshot. Skipped versions are never omitted.</summary>
     public static long BytesOf(ChangeHistory history) =>
-        history.IsInSnapshots
-            ? history.Recent.UsedBytes + (long)history.Interests * PrimitiveBytes + history.Skipped.Ranges.Count * SkippedBytes
-            : 0;
+        (history.IsInSnapshots ? history.Recent.UsedBytes + (long)history.Interests * PrimitiveBytes : 0)
+        + (history.Interests > 0 ? history.Skipped.Ranges.Count * SkippedBytes : 0);
 
     /// <summary>Appends about the specified number of bytes. Returns true if they were the last.</summary>
     public bool WriteSlice(int bytes, ByteWriter into)

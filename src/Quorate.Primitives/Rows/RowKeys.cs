@@ -58,6 +58,13 @@ internal static class RowKeys
     /// <summary>Gets the prefix of the rows of interests (watches.md §2). The id of a primitive follows.</summary>
     public static ReadOnlySpan<byte> Interests => [Internal, Interest];
 
+    private const byte Branches = 35;
+
+    /// <summary>Gets the key of the row that holds the partition's lineage (watches.md §6).</summary>
+    public static ReadOnlySpan<byte> Lineage => [Internal, Branches];
+
+    public static bool IsLineage(ReadOnlySpan<byte> key) => key is [Internal, Branches];
+
     public static bool IsInterest(ReadOnlySpan<byte> key) => key is [Internal, Interest, ..] && key.Length == 2 + sizeof(ulong);
 
     /// <summary>Gets the prefix of the rows that record the key families of maps, or of counter maps.</summary>

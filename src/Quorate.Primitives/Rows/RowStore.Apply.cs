@@ -30,8 +30,11 @@ internal sealed partial class RowStore
         Mutants.Swap(Mutant.SpaceVersionUnchecked, ref counts, true);
         if (counts && !WasUsed)
             Insert(RowKeys.WasUsed, default, context.Zxid, context.Zxid, 0, RowFlags.None);
+        EndProvisionalBranch(context);
         while (counts && !r.AtEnd && r.Ok)
             ApplyChange(context.Zxid, scope, ref r);
+        if (History is { Interests: > 0, Lineage.Current: 0 })
+            BeginBranch(context.Zxid - 1, context.TimeMillis);
         if (r.Failed)
             throw new InvariantException("Space.Transaction", $"index {context.Index}: {transaction.Length} bytes are not a transaction");
         if (!counts && !waits)
@@ -65,6 +68,23 @@ internal sealed partial class RowStore
             Remove(row, version); // a follow may have seen changes that are lost (watches.md §5)
     }
 
+    /// <inheritdoc cref="Lineage.With"/>
+    internal void BeginBranch(long after, long? timeMillis)
+    {
+        if (_rows.Find(RowKeys.Lineage) is not 0 and var earlier)
+            Remove(earlier, after);
+        Insert(RowKeys.Lineage, History.Lineage.With(after, timeMillis), after, after, 0, RowFlags.None);
+        History.Lineage.OnBranch?.Invoke();
+    }
+
+    private void EndProvisionalBranch(in ApplyContext context)
+    {
+        bool ends = History.Lineage.IsProvisional;
+        Mutants.Swap(Mutant.BranchesShareTheirId, ref ends, false);
+        if (ends)
+            BeginBranch(context.Zxid - 1, context.TimeMillis);
+    }
+
     private void Skip()
     {
         Skipped++;
@@ -75,6 +95,7 @@ internal sealed partial class RowStore
     /// <summary>Deletes a bounded number of a session's rows and kept responses, in key order. Returns true if none is left.</summary>
     internal bool ApplySessionEnd(in ApplyContext context, long session, int max)
     {
+        EndProvisionalBranch(context);
         for (; FirstOf(session) is not 0 and var row; max--)
         {
             if (max <= 0)
@@ -173,6 +194,8 @@ internal sealed partial class RowStore
         _digest += FingerprintOf(row);
         if (RowKeys.IsInterest(key))
             History.AddInterest(WatchInterests.IdIn(key), created, version);
+        else if (RowKeys.IsLineage(key))
+            History.Lineage.Load(value);
         return row;
     }
 

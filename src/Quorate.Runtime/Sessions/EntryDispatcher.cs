@@ -70,8 +70,10 @@ internal sealed class EntryDispatcher(
         long last = _table.Zxid;
         _table.OpenTerm(term, raises);
         _table.ContinueAfterLoss(loss);
+        var keeper = context.Machine as IChangeKeepingMachine;
         if (_table.Zxid != last)
-            (context.Machine as IChangeKeepingMachine)?.OnVersionsSkipped(last, _table.Zxid);
+            keeper?.OnVersionsSkipped(last, _table.Zxid);
+        keeper?.OnPossibleFork(last);
         if (context.Status.OrdersRequests)
             ordered.BeginTerm();
         else if (context.Status.Role == Role.Leader && context.Status.Term == term)

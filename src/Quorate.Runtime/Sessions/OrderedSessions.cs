@@ -31,6 +31,7 @@ internal sealed class OrderedSessions(
     private long _round; // grows when the window is proposed again; a skipped request of an earlier round needs no action
     private long _progressAt;
     private long _nextDue;
+    private bool _hasSwept;
 
     public long ExpiredCount => voting.ExpiredCount;
 
@@ -93,7 +94,9 @@ internal sealed class OrderedSessions(
         {
             if (!proposals.Fits(budget))
                 return;
-            budget -= proposals.ProposeOrdered(new Command { Kind = CommandKind.SweepRequest }, request);
+            var position = new StreamPosition { Number = context.NeedsWitnesses && !_hasSwept ? 1 : 0 };
+            _hasSwept = true;
+            budget -= proposals.ProposeOrdered(new Command { Kind = CommandKind.SweepRequest, Position = position }, request);
         }
     }
 
@@ -122,6 +125,9 @@ internal sealed class OrderedSessions(
         applier.EndsAtOnce = true;
         if (!prepare.IsOpen)
             OpenPrepare();
+        // PBFT opens no terms. A member's first request and first sweep after a start have the number 1 (watches.md §6).
+        if (command.Position.Number == 1 && context.NeedsWitnesses)
+            (context.Machine as IChangeKeepingMachine)?.OnPossibleFork(_table.Zxid);
         switch (command.Kind)
         {
             case CommandKind.Request:

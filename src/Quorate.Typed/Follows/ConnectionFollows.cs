@@ -27,8 +27,11 @@ internal sealed class ConnectionFollows
     private readonly FramedConnection _client;
     private readonly FollowFeed _feed;
 
-    /// <summary>Whether the client has shown that it knows <see cref="MemberFrame.Progress"/>.</summary>
+    /// <summary>Whether the client has shown that it knows progress and branch frames.</summary>
     private bool _acceptsProgress;
+
+    /// <summary>The last branch that was sent to the client.</summary>
+    private uint _branch;
 
     public ConnectionFollows(FramedConnection connection)
     {
@@ -115,6 +118,7 @@ internal sealed class ConnectionFollows
         if (!continues && !resumesTopic)
             start = applied;
         bool isOmitted = request.Version >= follow.History.Omitted.After && request.Version < follow.History.Omitted.Through;
+        WriteBranch();
         WriteFollowing(follow.Id, start, continues, request.Origin is null ? null : isOmitted);
         if (start == applied)
             return;
@@ -127,7 +131,10 @@ internal sealed class ConnectionFollows
     /// <summary>Checks that a follow's version was applied here too, and also its last change if that is recent (watches.md §5).</summary>
     private bool SharesHistory(RowFollow follow, FollowRequest request)
     {
-        bool isLost = _client.Frontend.Store.History.Skipped.Contains(request.Version);
+        var history = _client.Frontend.Store.History;
+        if (request.Origin is { Branch: not 0 and var branch } && !history.Lineage.Contains(branch, request.Version))
+            return false;
+        bool isLost = history.Skipped.Contains(request.Version);
         Mutants.Swap(Mutant.SkippedVersionResumed, ref isLost, false);
         if (isLost)
             return false;
@@ -176,6 +183,29 @@ internal sealed class ConnectionFollows
         _client.Out.Int64(_client.Sessions.LastZxid);
         _client.EndFrame(start);
         _client.FlushOutput();
+    }
+
+    /// <summary>Tells the client of a new branch. The frame cannot wait for a slow reader, because later versions depend on it.</summary>
+    public void SendBranch()
+    {
+        bool sends = _follows.Count > 0 && _client.IsOpen;
+        Mutants.Swap(Mutant.BranchUnannounced, ref sends, false);
+        if (!sends)
+            return;
+        _client.BeginOutput();
+        WriteBranch();
+        _client.FlushOutput();
+    }
+
+    private void WriteBranch()
+    {
+        uint current = _client.Frontend.Store.History.Lineage.Current;
+        if (!_acceptsProgress || _branch == current)
+            return;
+        _branch = current;
+        int start = TypedFrames.Begin(_client.Out, (byte)MemberFrame.Branch);
+        _client.Out.UInt32(current);
+        _client.EndFrame(start);
     }
 
     /// <summary>Sends a change, or marks the follow as late if the change cannot be written now.</summary>

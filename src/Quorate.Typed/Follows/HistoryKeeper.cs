@@ -60,6 +60,12 @@ internal sealed class HistoryKeeper(RowStore store, ISessions sessions, ClientMe
         SendProgressIfDue(now.Micros);
     }
 
+    public void AnnounceBranch()
+    {
+        foreach (var client in _clients.ToArray())
+            client.SendBranch();
+    }
+
     /// <summary>Counts this partition in the member's budgets. Those that have a history divide the memory for it evenly.</summary>
     public void ShareBudgets()
     {

@@ -30,6 +30,7 @@ internal sealed class TypedFrontend : IFrontend, IRowWatcher
         PeerWatchers = new(cluster);
         FirstWrites = cluster.Keys.IsByKey ? new(space, sessions, cluster) : null;
         space.Watcher = this;
+        space.History.Lineage.OnBranch = HistoryKeeper.AnnounceBranch;
         space.Fences.IsLocal = cluster.HasLock;
         space.Fences.StartsMarksAtFloor = cluster.Keys.IsByKey;
         space.Fences.BareNames.OwnGroup = () => cluster.Fences?.GroupOf(sessions);

@@ -166,6 +166,12 @@ internal enum MemberFrame : byte
     /// <see cref="FollowOrigin"/>.
     /// </summary>
     Progress = 11,
+
+    /// <summary>
+    /// UInt32 id of the branch that includes the versions of all later frames (watches.md §6). It is sent only after a request with a
+    /// <see cref="FollowOrigin"/>.
+    /// </summary>
+    Branch = 12,
 }
 
 /// <summary>The optional parts of the protocol that a member announces in its Welcome.</summary>

@@ -76,6 +76,26 @@ public sealed class RestoredPositionTests : IDisposable
         );
     }
 
+    [Fact]
+    public async Task A_running_watch_reports_records_that_are_trimmed_before_its_first()
+    {
+        await using var relay = new Relay(Member.Address);
+        await using var reader = QuorateClient.Create(relay.Address);
+        await using var writer = QuorateClient.Create(_cluster.Servers);
+        using var http = Member.CreateHttpClient();
+        var events = reader.GetLog<int>("data").WatchEventsAsync(null, Stop).DescribeAsync(2, record => record.Value);
+        await Wait.UntilAsync(async () => (await http.GetStringAsync("/metrics", Stop)).Contains("\nquorate_watches 1\n"), "it watches");
+        relay.IsOpen = false;
+        relay.Cut();
+        var log = writer.GetLog<int>("data");
+        for (int value = 1; value <= 3; value++)
+            await log.AppendAsync(value, Stop);
+        await log.TrimAsync(2, Stop);
+        relay.IsOpen = true;
+
+        Assert.Equal("HistoryUnavailable 2", await events);
+    }
+
     public void Dispose()
     {
         _timeout.Dispose();
