@@ -9,6 +9,9 @@ namespace Quorate.Cli.Recover;
 /// <summary>Formats the findings, consequences and next steps that <c>quorate recover</c> prints.</summary>
 internal static class RecoverText
 {
+    public const string LogPositions =
+        "Logs issue the positions of lost records again. Reset numeric positions that consumers store outside the cluster.";
+
     public static string Found(Survivor survivor)
     {
         var text = new StringBuilder();
@@ -45,6 +48,7 @@ internal static class RecoverText
               - Never start a member on the old data alongside the new cluster: that member would keep running the old cluster.
               - All sessions end, and no client is accepted until the longest session timeout has passed
                 (maxSessionTimeout: 40 s unless you changed it). Until then, clients of the old cluster may still use their locks.
+              - {LogPositions}
               - {Tokens(above)}
               - The old data is kept, in case you need to undo the recovery.
             """

@@ -119,6 +119,7 @@ internal static class RestoreCommand
                 {start}
 
               - Clients are refused until old locks have timed out: for maxSessionTimeout (40 s by default), or --max-lease if longer.
+              - {RecoverText.LogPositions}
               - {RecoverText.Tokens(restore.Above)}
             """
         );
