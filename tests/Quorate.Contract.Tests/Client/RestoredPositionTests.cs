@@ -84,7 +84,7 @@ public sealed class RestoredPositionTests : IDisposable
         await using var writer = QuorateClient.Create(_cluster.Servers);
         using var http = Member.CreateHttpClient();
         var events = reader.GetLog<int>("data").WatchEventsAsync(null, Stop).DescribeAsync(2, record => record.Value);
-        await Wait.UntilAsync(async () => (await http.GetStringAsync("/metrics", Stop)).Contains("\nquorate_watches 1\n"), "it watches");
+        await Wait.UntilAsync(async () => (await http.GetStringAsync("/metrics", Stop)).Contains("quorate_watches{id=\"1\"} 1\n"));
         relay.IsOpen = false;
         relay.Cut();
         var log = writer.GetLog<int>("data");
