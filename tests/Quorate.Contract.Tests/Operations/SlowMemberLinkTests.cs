@@ -1,8 +1,13 @@
+using System.Diagnostics;
+using System.Globalization;
+using System.Text.RegularExpressions;
+using Xunit.Abstractions;
+
 namespace Quorate.Contract.Tests.Operations;
 
 /// <summary>docs/faults.md, Slow links, at the real sizes. The simulator's SlowMemberTests cover every protocol at small ones.</summary>
 [Trait("Tier", "Full")]
-public sealed class SlowMemberLinkTests
+public sealed class SlowMemberLinkTests(ITestOutputHelper output)
 {
     private static readonly TimeSpan s_timeout = TimeSpan.FromMinutes(6);
 
@@ -34,7 +39,7 @@ public sealed class SlowMemberLinkTests
     [Fact]
     public async Task An_empty_member_catches_up_with_300_MiB_while_writes_take_three_quarters_of_its_link()
     {
-        const int Rate = 25_000_000;
+        const int Rate = 12_500_000;
         const int Values = 1200;
         byte[] value = new byte[256 * 1024];
         using var stop = new CancellationTokenSource(s_timeout);
@@ -44,21 +49,45 @@ public sealed class SlowMemberLinkTests
         await cluster.StartAllAsync();
         cluster[2].Kill();
         Directory.Delete(cluster[2].Data, recursive: true);
-        await using var client = QuorateClient.Create((await cluster.LeaderAsync()).Address);
+        var leader = await cluster.LeaderAsync();
+        await using var client = QuorateClient.Create(leader.Address);
         var map = client.GetMap<int, byte[]>("large");
-        for (int key = 0; key < Values; key++)
-            await map.SetAsync(key, value, stop.Token);
+        // The leader sends its newest snapshot, which must therefore have every key. A few entries precede the first write.
+        for (int key = 0; !Logged(leader, @"snapshot at index (\d+) stored").Any(index => index > Values + 100); key++)
+            await map.SetAsync(key % Values, value, stop.Token);
         link.BytesPerSecond = Rate;
 
         cluster[2].Start();
         var serving = cluster[2].WaitUntilServingAsync(s_timeout.TotalSeconds);
-        using var timer = new PeriodicTimer(TimeSpan.FromSeconds(4 * value.Length / (0.75 * Rate)));
-        for (int key = 0; !serving.IsCompleted && await timer.WaitForNextTickAsync(stop.Token); key += 4)
-            await Task.WhenAll(Enumerable.Range(key, 4).Select(next => map.SetAsync(next % Values, value, stop.Token)));
+        var clock = Stopwatch.StartNew();
+        long written = 0;
+        long writtenDuringTransfer = 0;
+        using var timer = new PeriodicTimer(TimeSpan.FromMilliseconds(50));
+        while (!serving.IsCompleted && await timer.WaitForNextTickAsync(stop.Token))
+        {
+            // Writes that a pause has delayed are made up for, so that the rate holds on average.
+            int due = (int)Math.Min(16, ((clock.Elapsed.TotalSeconds * 0.75 * Rate) - written) / value.Length);
+            int first = (int)(written / value.Length);
+            await Task.WhenAll(Enumerable.Range(first, due).Select(key => map.SetAsync(key % Values, value, stop.Token)));
+            written += due * value.Length;
+            writtenDuringTransfer = Installs().Length == 0 ? written : writtenDuringTransfer;
+        }
         await serving;
 
-        Assert.True(CountInstalls() == 1, cluster.Output());
+        long[] sent = Logged(leader, @"sending the snapshot at index \d+ \((\d+) bytes\)");
+        output.WriteLine($"Snapshots of {string.Join(", ", sent)} bytes; {writtenDuringTransfer} bytes were written meanwhile.");
+        output.WriteLine($"Writes took {written / clock.Elapsed.TotalSeconds / Rate:P0} of the link for {clock.Elapsed}.");
+        Assert.True(sent.Length == 1 && Installs().Length == 1, cluster.Output());
+        Assert.InRange(sent[0], Values * value.Length, long.MaxValue);
+        Assert.InRange(writtenDuringTransfer, 128 * 1024 * 1024, long.MaxValue); // the most that is kept for a member that merely lags
 
-        int CountInstalls() => (cluster[2].Process.Output + cluster[2].Process.Error).Split("installing a snapshot").Length - 1;
+        long[] Installs() => Logged(cluster[2], @"installing a snapshot at index (\d+)");
     }
+
+    private static long[] Logged(ClusterMember member, string pattern) =>
+        [
+            .. Regex
+                .Matches(member.Process.Output + member.Process.Error, pattern)
+                .Select(static match => long.Parse(match.Groups[1].Value, CultureInfo.InvariantCulture)),
+        ];
 }
