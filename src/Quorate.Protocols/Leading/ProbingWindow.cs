@@ -16,6 +16,9 @@ internal enum ProgressState : byte
 /// <summary>A window that finds where the peer's log matches the leader's by probing, as Raft and primary-backup do.</summary>
 internal abstract class ProbingWindow(ReplicaId id, ulong directory) : PeerWindow(id, directory)
 {
+    /// <summary>The payload limit of a probe. A heartbeat can overtake a larger one, whose entries would then be sent twice.</summary>
+    private const long MaxProbeBytes = 64 * 1024;
+
     public ProgressState State;
 
     public override bool IsReceivingSnapshot => State == ProgressState.Snapshot;
@@ -39,7 +42,10 @@ internal abstract class ProbingWindow(ReplicaId id, ulong directory) : PeerWindo
     public long StartProbe(LogMap log, in WindowLimits limits)
     {
         Paused = true;
-        return Next <= log.Last ? limits.LastOfMessage(log, Next, log.Last) : Next - 1;
+        if (Next > log.Last)
+            return Next - 1;
+        long last = limits.LastOfMessage(log, Next, log.Last);
+        return log.BytesOf(Next, last) <= MaxProbeBytes ? last : Next - 1;
     }
 
     /// <summary>Returns to probing, because the messages in flight may be lost (raft.md §6.8).</summary>

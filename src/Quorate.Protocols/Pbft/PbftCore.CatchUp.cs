@@ -187,7 +187,9 @@ internal sealed partial class PbftCore
     {
         if (m.First <= S.Log.BeginIndex || m.First > S.Log.Last)
             return;
-        SendDecisions(peer, m.First, Math.Min(S.Log.LastWithin(m.First, _options.MaxDecisionBytes), m.First + _options.Window - 1));
+        long bytes = FetchReplies.Limit(S.Log, _options.MaxDecisionBytes, peer.LastFetch.First, m.First, S.CountedNow - peer.LastFetch.At);
+        peer.LastFetch = (m.First, S.CountedNow);
+        SendDecisions(peer, m.First, Math.Min(S.Log.LastWithin(m.First, bytes), m.First + _options.Window - 1));
     }
 
     private void SendDecisions(PbftPeer peer, long first, long last)

@@ -42,7 +42,7 @@ internal sealed record PbftOptions
     /// <summary>The maximum size of undecided batches, which bounds the memory that a Byzantine primary can consume.</summary>
     public long MaxUndecidedBytes { get; init; } = Limits.MaxUncommittedBytes;
 
-    /// <summary>The maximum payload size of one Decisions message.</summary>
+    /// <summary>The usual payload limit of one Decisions message (see <see cref="FetchReplies"/>).</summary>
     public int MaxDecisionBytes { get; init; } = Limits.MaxAppendBytes;
 
     /// <summary>The maximum number of snapshot parts requested from one peer at a time.</summary>

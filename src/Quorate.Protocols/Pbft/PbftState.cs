@@ -24,6 +24,9 @@ internal sealed class PbftPeer(Signer who)
     /// <summary>The payload bytes served to the peer since the last heartbeat.</summary>
     public long Served;
 
+    /// <summary>The first slot of the peer's last request for decisions, and its counted time.</summary>
+    public (long First, long At) LastFetch;
+
     /// <summary>The slot of the snapshot whose parts the peer has fetched, or 0 once it has caught up.</summary>
     public long FetchedSnapshot;
 

@@ -56,11 +56,15 @@ internal sealed partial class TotemCore
     {
         if (!IsNamed(from.Id, from.Directory))
             return;
-        int at = S.Fetchers.FindIndex(f => f.Id == from.Id);
-        if (at >= 0 && S.Fetchers[at].Request is var last && last.Run == m.Run && last.Number >= m.Number)
+        var last = S.Fetchers.Find(f => f.Id == from.Id && f.Request.Run == m.Run);
+        if (last?.Request.Number >= m.Number)
             return;
+        long now = Ring.State.CountedNow;
+        long bytes = last is null
+            ? _options.SupplyBytes
+            : FetchReplies.Limit(S.Log, _options.SupplyBytes, last.Request.Prev + 1, m.Prev + 1, now - last.AskedAt);
         ForgetFetcher(from.Id);
-        S.Fetchers.Add(new Fetcher(from.Id, m) { AskedAt = Ring.State.CountedNow });
+        S.Fetchers.Add(new Fetcher(from.Id, m) { AskedAt = now, ReplyBytes = bytes });
     }
 
     private void ForgetFetcher(ReplicaId id) => S.Fetchers.RemoveAll(f => f.Id == id);
@@ -124,7 +128,7 @@ internal sealed partial class TotemCore
         }
         if (to <= m.Prev)
             return fetcher; // reply later, when there are new entries
-        long last = Math.Min(to, Math.Min(S.Log.LastWithin(m.Prev + 1, _options.SupplyBytes), m.Prev + _options.SupplyEntries));
+        long last = Math.Min(to, Math.Min(S.Log.LastWithin(m.Prev + 1, fetcher.ReplyBytes), m.Prev + _options.SupplyEntries));
         Rules.Reached(Rule.FedBesideTheRing, !onRing);
         _out.Send(
             fetcher.Id,

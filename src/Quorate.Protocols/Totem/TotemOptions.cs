@@ -73,7 +73,7 @@ internal sealed record TotemOptions
     /// <summary>The maximum size of ordered entries not yet appended. Beyond it, decided ones are dropped and fetched later.</summary>
     public long AheadBytes { get; init; } = 8 * 1024 * 1024;
 
-    /// <summary>The maximum payload size and number of entries in one Supply.</summary>
+    /// <summary>The usual payload limit (see <see cref="FetchReplies"/>) and the maximum number of entries of one Supply.</summary>
     public int SupplyBytes { get; init; } = Limits.MaxAppendBytes;
     public int SupplyEntries { get; init; } = 16_384;
 

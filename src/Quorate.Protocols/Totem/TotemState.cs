@@ -19,6 +19,9 @@ internal sealed record Fetcher(ReplicaId Id, Fetch Request, bool Answered = fals
 {
     /// <summary>Gets the counted time at which the request arrived.</summary>
     public long AskedAt { get; init; }
+
+    /// <summary>Gets the payload limit of the reply.</summary>
+    public long ReplyBytes { get; init; }
 }
 
 /// <summary>

@@ -72,6 +72,50 @@ public class SlowMemberTests
         Assert.InRange(snapshots, 1, writes * ValueBytes / (2 * SegmentBytes)); // usually every third segment
     }
 
+    [Theory, InlineData("raft"), InlineData(GroupRow.PrimaryBackup)]
+    public void A_member_that_returns_receives_a_large_entry_once(string protocol)
+    {
+        const int Bytes = 750_000;
+        var cluster = new LinkCluster(protocol);
+        var (leader, away) = (cluster.Leader, cluster.Follower);
+        away.Kill();
+        cluster.Schedule.RunFor(2 * Second);
+        cluster.Await(cluster.Put(cluster.Connect(leader), 0, Bytes));
+        long index = cluster.ReplicaOf(leader)!.Sessions.AppliedIndex;
+        cluster.Throttle(away.Network, SlowRate);
+
+        away.Start();
+        cluster.Until(() => cluster.ReplicaOf(away)?.Sessions.AppliedIndex >= index);
+        cluster.Schedule.RunFor(Bytes * Second / SlowRate);
+
+        Assert.InRange(cluster.Fabric.ThrottledBytes, Bytes, Bytes * 3 / 2);
+    }
+
+    /// <summary>The link holds half a megabyte, so replies of the usual size would use two thirds of it.</summary>
+    [Theory, InlineData("totem"), FullData("pbft")]
+    public void A_member_fetches_at_more_than_three_quarters_of_a_fast_link_with_a_long_delay(string protocol)
+    {
+        const int Bytes = 40_000;
+        const int Writes = 800;
+        const long Rate = 5_000_000;
+        var cluster = new LinkCluster(protocol, entryBytes: 56 * 1024);
+        var (leader, away) = (cluster.Leader, cluster.Follower);
+        away.Kill();
+        cluster.Schedule.RunFor(2 * Second);
+        var client = cluster.Connect(leader);
+        for (int write = 0; write < Writes; write++)
+            cluster.Await(cluster.Put(client, 0, Bytes));
+        long end = leader.AppliedIndex;
+        cluster.Throttle(away.Network, Rate, delayMicros: 50_000);
+
+        away.Start();
+        cluster.Until(() => away.AppliedIndex > end - (Writes * 7 / 8)); // the link's window has grown
+        var (began, lacking) = (cluster.Now, leader.Store!.Journal.Partition(0).Map.BytesOf(away.AppliedIndex + 1, end));
+        cluster.Until(() => away.AppliedIndex >= end);
+
+        Assert.InRange(lacking * Second / (cluster.Now - began), Rate * 3 / 4, Rate);
+    }
+
     [Fact]
     public void A_ZAB_member_that_is_catching_up_does_not_delay_an_election()
     {
