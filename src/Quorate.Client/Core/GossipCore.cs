@@ -45,6 +45,9 @@ internal sealed class GossipCore(INetwork network, ClientSettings settings, stri
     /// <summary>The time that a request gets for each byte ahead of it, which suffices at 1 Mbit/s.</summary>
     private const long MicrosPerByte = 8;
 
+    /// <summary>The size of the pieces of a large write. The member answers each, which shows that the transfer makes progress.</summary>
+    private const int PieceBytes = 16 * 1024;
+
     private readonly MemberDialer _dialer = new(network, settings);
     private readonly SortedDictionary<long, GossipCall> _unsent = [];
     private readonly SortedDictionary<long, GossipCall> _sent = [];
@@ -53,6 +56,11 @@ internal sealed class GossipCore(INetwork network, ClientSettings settings, stri
     private long _id;
     private long _handshakeDeadline;
     private long _clockRequestedAt = Instant.Never;
+    private int _clockRequests;
+
+    /// <summary>The call whose pieces were sent last on this connection.</summary>
+    private GossipCall? _inPieces;
+
     private long _sentBytes;
     private long _receivedAt;
 
@@ -191,7 +199,9 @@ internal sealed class GossipCore(INetwork network, ClientSettings settings, stri
         while (IsServed && _unsent.Count > 0 && _clockRequestedAt == Instant.Never && _sentBytes < ClientLimits.MaxUnsentBytes)
         {
             var call = _unsent.First().Value;
-            if (!call.MayRepeat && _clock is { } clock && _now - clock.Local > ResponseTimeout)
+            if (call != _inPieces && NeedsPieces(call))
+                SendPieces(call);
+            else if (!call.MayRepeat && _clock is { } clock && _now - clock.Local > ResponseTimeout)
                 RequestClock(); // clocks drift apart
             else if (call.Kind > GossipFrame.Watch && _memberLevel < Since.AdministrativeDeletes)
                 RefuseAsUnsupported(call);
@@ -210,12 +220,29 @@ internal sealed class GossipCore(INetwork network, ClientSettings settings, stri
         call.OnReply(AnswerCode.Invalid, ref reason);
     }
 
-    private void RequestClock()
+    private bool NeedsPieces(GossipCall call) =>
+        call.Arguments.Length is > 2 * PieceBytes and <= TypedFrames.MaxBytes && _memberLevel >= Since.FramePieces;
+
+    /// <summary>Sends the fields of a call ahead of it. The call stays unsent, so it has no effect if the connection breaks meanwhile.</summary>
+    private void SendPieces(GossipCall call)
+    {
+        _inPieces = call;
+        for (int offset = 0; offset < call.Arguments.Length; offset += PieceBytes)
+            RequestClock(
+                GossipWire.PieceFrame,
+                offset,
+                call.Arguments.AsSpan(offset, Math.Min(PieceBytes, call.Arguments.Length - offset))
+            );
+    }
+
+    private void RequestClock(byte kind = GossipWire.ClockFrame, int offset = 0, ReadOnlySpan<byte> piece = default)
     {
         _clockRequestedAt = _now;
+        _clockRequests++;
         var w = _connection!.Output;
-        int frame = TypedFrames.Begin(w, GossipWire.ClockFrame);
-        w.Int64(0);
+        int frame = TypedFrames.Begin(w, kind);
+        w.Int64(offset);
+        w.Bytes(piece);
         TypedFrames.End(w, frame);
         _connection.Flush();
     }
@@ -229,15 +256,18 @@ internal sealed class GossipCore(INetwork network, ClientSettings settings, stri
         _sentBytes += call.Arguments.Length;
 
         // A write's deadline is fixed when it is sent, so it must allow for the transfer in advance.
-        long transfer = Math.Min(_sentBytes * MicrosPerByte, settings.SessionTimeoutMicros - ResponseTimeout);
+        bool hasPieces = call == _inPieces;
+        _inPieces = null;
+        long transfer = hasPieces ? 0 : Math.Min(_sentBytes * MicrosPerByte, settings.SessionTimeoutMicros - ResponseTimeout);
         _movingUntil = Math.Max(_movingUntil, Math.Max(WaitingSince, _receivedAt) + transfer);
         var w = _connection!.Output;
         var clock = call.MayRepeat ? null : _clock;
-        int frame = TypedFrames.Begin(w, (byte)((byte)call.Kind | (clock is null ? 0 : GossipWire.HasDeadline)));
+        int flags = (clock is null ? 0 : GossipWire.HasDeadline) | (hasPieces ? GossipWire.HasPieces : 0);
+        int frame = TypedFrames.Begin(w, (byte)((byte)call.Kind | flags));
         w.Int64(call.Id);
         if (clock is var (member, local))
             w.Int64(member + (ResponseDeadline - local) - ResponseTimeout / 10);
-        w.Bytes(call.Arguments);
+        w.Bytes(hasPieces ? [] : call.Arguments);
         TypedFrames.End(w, frame);
         _connection.Flush();
     }
@@ -251,7 +281,8 @@ internal sealed class GossipCore(INetwork network, ClientSettings settings, stri
         else if (kind == GossipWire.ClockFrame)
         {
             _clock = (r.Int64(), _now);
-            _clockRequestedAt = Instant.Never;
+            _clockRequests = Math.Max(_clockRequests - 1, 0);
+            _clockRequestedAt = _clockRequests > 0 ? _clockRequestedAt : Instant.Never;
         }
         else if (code == AnswerCode.Busy)
         {
@@ -306,7 +337,8 @@ internal sealed class GossipCore(INetwork network, ClientSettings settings, stri
         _connection?.Abort();
         _connection = null;
         IsServed = false;
-        _sentBytes = _movingUntil = 0;
+        _sentBytes = _movingUntil = _clockRequests = 0;
+        _inPieces = null;
         LastError = $"{_dialer.Server}: {reason}";
         _clockRequestedAt = Instant.Never;
         _dialer.ScheduleRetry(_now, failed: true);

@@ -23,6 +23,7 @@ internal sealed class GossipConnection(Member member, ClientResources shares, Go
 
     private readonly ByteWriter _key = new(256);
     private ClientAccess _access = null!;
+    private ByteWriter? _pieces;
     private string _group = "";
     private bool _isHandshakeDone;
     private bool _isClosed;
@@ -97,7 +98,7 @@ internal sealed class GossipConnection(Member member, ClientResources shares, Go
     /// <returns><see langword="true"/> if anything is charged.</returns>
     private bool ChargeBuffers()
     {
-        if (_isClosed || shares.Memory.HoldInput(ref _buffered, _unhandled + own.Unsent))
+        if (_isClosed || shares.Memory.HoldInput(ref _buffered, _unhandled + own.Unsent + (_pieces?.Length ?? 0)))
             return _buffered > 0;
         Close(2, ClientMemory.InputFull);
         own.Abort();
@@ -118,7 +119,7 @@ internal sealed class GossipConnection(Member member, ClientResources shares, Go
     private bool HandleFrame(Connection connection, ReadOnlySpan<byte> frame)
     {
         var r = new ByteReader(frame);
-        var kind = (GossipFrame)(r.Byte() & ~GossipWire.HasDeadline);
+        var kind = (GossipFrame)(r.Byte() & ~(GossipWire.HasDeadline | GossipWire.HasPieces));
         long id = r.Int64();
         long deadline = (frame[0] & GossipWire.HasDeadline) != 0 ? r.Int64() : Instant.Never;
         if (kind == GossipFrame.Hello != !_isHandshakeDone)
@@ -130,6 +131,27 @@ internal sealed class GossipConnection(Member member, ClientResources shares, Go
             AnswerClock(id);
             return r.Ok;
         }
+        if ((byte)kind == GossipWire.PieceFrame)
+            return AddPiece(offset: id, r.Bytes(r.Remaining)) && r.Ok;
+        if ((frame[0] & GossipWire.HasPieces) != 0)
+            r = new ByteReader(_pieces is null ? [] : _pieces.Written);
+        _pieces = null;
+        return HandleRequest(connection, kind, id, deadline, r);
+    }
+
+    private bool AddPiece(long offset, ReadOnlySpan<byte> bytes)
+    {
+        if (offset == 0)
+            _pieces = new ByteWriter();
+        if (_pieces is null || _pieces.Length != offset || offset + bytes.Length > TypedFrames.MaxBytes)
+            return false;
+        _pieces.Bytes(bytes);
+        AnswerClock(offset);
+        return true;
+    }
+
+    private bool HandleRequest(Connection connection, GossipFrame kind, long id, long deadline, ByteReader r)
+    {
         var primitive = (PrimitiveKind)r.Byte();
         var request = new ClientRequest(RequestPath.Gossip, primitive, r.Sized(), (byte)kind, default);
         if (request.Operation is null)

@@ -58,6 +58,15 @@ internal static class GossipWire
     /// <summary>The frame that reads the member's monotonic clock. Int64 id. Answer: Done, Int64 microseconds.</summary>
     public const byte ClockFrame = 64;
 
+    /// <summary>
+    /// The frame that carries a part of a large request's fields, from <see cref="Since.FramePieces"/> on. Int64 offset; the bytes. The
+    /// answer is that of <see cref="ClockFrame"/>. The request follows the last answer, so its deadline need not allow for the transfer.
+    /// </summary>
+    public const byte PieceFrame = 65;
+
+    /// <summary>Added to a frame's kind if its fields are those of the preceding pieces.</summary>
+    public const byte HasPieces = 32;
+
     /// <summary>Added to a frame's kind if an Int64 follows the id: the member's time from which it refuses the request as Busy.</summary>
     public const byte HasDeadline = 128;
 
