@@ -19,6 +19,34 @@ public sealed class WatchTests(ITestOutputHelper output)
         Watch(cluster, position, "\tgap\thistoryUnavailable");
     }
 
+    [Theory, NewestRelease]
+    public void A_watch_that_began_during_an_upgrade_has_no_gap_at_a_later_failover(string release)
+    {
+        using var cluster = ProcessCluster.Start(
+            3,
+            new ClusterOptions { Program = EarlierRelease.Named(release).Command, Log = output.WriteLine }
+        );
+        cluster.Run("map", "put", "data", "a", "1").AssertSuccess();
+        Upgrade(cluster[0]);
+        using var watch = TestedCommand.Start("map", "watch", "data", "--positions", "--servers", cluster[0].Address);
+        watch.WaitForOutput("synchronized");
+        Upgrade(cluster[1]);
+        Upgrade(cluster[2]);
+        watch.WaitForOutput("progress");
+
+        cluster[0].Kill();
+        cluster.Run("map", "put", "data", "b", "2").AssertSuccess();
+
+        watch.WaitForOutput("\tput\tb\t2");
+        Assert.DoesNotContain("\tgap", watch.Output, StringComparison.Ordinal);
+
+        static void Upgrade(ClusterMember member)
+        {
+            member.Program = TestedCommand.Path;
+            member.Restart();
+        }
+    }
+
     private static string Watch(ProcessCluster cluster, string after, string expected)
     {
         using var watch = TestedCommand.Start("map", "watch", "data", "--after", after, "--servers", cluster.Servers);

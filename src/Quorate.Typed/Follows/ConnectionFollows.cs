@@ -110,6 +110,8 @@ internal sealed class ConnectionFollows
     {
         follow.Request = null;
         _feed.Follows.Resume(follow);
+        if (!follow.History.HasInterest && InterestRequests.NeedsInterest(follow))
+            _client.Frontend.HistoryKeeper.OnEarlyFollow();
         long applied = _client.Sessions.LastZxid;
         long start = Math.Max(request.Origin?.Earliest ?? request.Version, follow.History.Since);
         bool hasVersion = request.Version > 0 && request.Version <= applied;

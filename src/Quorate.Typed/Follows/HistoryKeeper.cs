@@ -8,10 +8,13 @@ namespace Quorate.Typed;
 /// Runs the background work for the history of one partition: keeps it within the member's budgets, has interests renewed, and has clients
 /// told how far their follows have come (watches.md §2, §3).
 /// </summary>
-internal sealed class HistoryKeeper(RowStore store, ISessions sessions, ClientMemory memory)
+internal sealed class HistoryKeeper(RowStore store, ISessions sessions, ClientMemory memory, ICluster cluster)
 {
     /// <summary>How soon progress follows a change while snapshots omit the history. It must be shorter than a rolling restart.</summary>
     private const long ProgressMicros = 500_000;
+
+    /// <summary>How often a partition whose follows lack interests checks whether the last member has been upgraded.</summary>
+    private const long LevelCheckMicros = 250_000;
 
     private readonly ChangeHistory _history = store.History;
     private readonly List<ConnectionFollows> _clients = [];
@@ -19,13 +22,16 @@ internal sealed class HistoryKeeper(RowStore store, ISessions sessions, ClientMe
     private long _sweeps;
     private long _progressAt = Instant.Never;
     private long _progressAtBytes;
+    private long _levelCheckAt = Instant.Never;
+    private bool _hasEarlyFollows;
+    private int _knownInterests;
     private bool _isCounted;
     private int _countedInterests;
 
     /// <summary>Gets the connections whose requests for interests wait for the write window.</summary>
     public Queue<InterestRequests> AwaitingWindow { get; } = new();
 
-    public long NextWake => Math.Min(_sweepAt, _progressAt);
+    public long NextWake => Math.Min(_sweepAt, Math.Min(_progressAt, _levelCheckAt));
 
     public void Add(ConnectionFollows client)
     {
@@ -41,6 +47,14 @@ internal sealed class HistoryKeeper(RowStore store, ISessions sessions, ClientMe
         _clients.RemoveAt(_clients.Count - 1);
     }
 
+    /// <summary>Records that a follow begins without the interest that it needs, so that only this member keeps its changes.</summary>
+    public void OnEarlyFollow()
+    {
+        _hasEarlyFollows = true;
+        if (_levelCheckAt == Instant.Never && cluster.Rules.Level < Since.WatchInterests)
+            _levelCheckAt = sessions.Now.Micros + LevelCheckMicros;
+    }
+
     /// <summary>Runs the work that is due. The applied version must be complete.</summary>
     public void Poll(Instant now)
     {
@@ -49,9 +63,12 @@ internal sealed class HistoryKeeper(RowStore store, ISessions sessions, ClientMe
             AwaitingWindow.Dequeue().OnWindowOpened();
         if (_history.IsEmpty)
         {
-            _sweepAt = _progressAt = Instant.Never;
+            _sweepAt = _progressAt = _levelCheckAt = Instant.Never;
+            _hasEarlyFollows = false;
             return;
         }
+        if (now.Micros >= _levelCheckAt)
+            CheckLevel(now.Micros);
         if (now.Micros >= _sweepAt)
             Sweep();
         if (now.Micros >= _sweepAt || _sweepAt == Instant.Never)
@@ -91,8 +108,10 @@ internal sealed class HistoryKeeper(RowStore store, ISessions sessions, ClientMe
         long added = _history.Recent.AddedBytes - _progressAtBytes;
         bool isUrgent = added > 0 && _history.IsOmittedFromSnapshots;
         Mutants.Swap(Mutant.ProgressOnlyByBytes, ref isUrgent, false);
-        if (isUrgent)
+        // The history of other members begins at the interest, so a follow that is older than its interest must pass it.
+        if (isUrgent || (_hasEarlyFollows && _history.Interests > _knownInterests))
             _progressAt = Math.Min(_progressAt, now + ProgressMicros);
+        _knownInterests = _history.Interests;
         if (added < _history.Recent.Capacity / 4 && now < _progressAt)
             return;
         _progressAt = Instant.Never;
@@ -101,11 +120,24 @@ internal sealed class HistoryKeeper(RowStore store, ISessions sessions, ClientMe
             client.SendProgress();
     }
 
+    private void CheckLevel(long now)
+    {
+        bool isReached = cluster.Rules.Level >= Since.WatchInterests;
+        _levelCheckAt = isReached ? Instant.Never : now + LevelCheckMicros;
+        if (isReached)
+            RenewInterests();
+    }
+
     private void Sweep()
     {
-        _sweeps++;
         _history.Sweep();
         _history.SavesDiskSpace = false;
+        RenewInterests();
+    }
+
+    private void RenewInterests()
+    {
+        _sweeps++;
         foreach (var client in _clients.ToArray())
             client.RenewInterests(_sweeps);
     }

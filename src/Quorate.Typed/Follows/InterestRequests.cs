@@ -15,11 +15,15 @@ internal sealed class InterestRequests(FramedConnection client, Action<RowFollow
 
     private bool _awaitsWindow;
 
+    /// <summary>Determines whether a follow needs changes. The readers of the other kinds need only the current rows.</summary>
+    public static bool NeedsInterest(RowFollow follow) =>
+        follow.Range.Kind is not (PrimitiveKind.Log or PrimitiveKind.Countdown or PrimitiveKind.Groups);
+
     /// <summary>Determines whether the interest of a follow is missing or due for renewal, and may be requested now.</summary>
     public bool ShouldRequest(RowFollow follow)
     {
-        if (follow.Range.Kind is PrimitiveKind.Log or PrimitiveKind.Countdown or PrimitiveKind.Groups)
-            return false; // their readers need only the current rows
+        if (!NeedsInterest(follow))
+            return false;
         var sessions = client.Sessions;
         return client.Frontend.Store.Interests.IsDue(follow.History.Id)
             && client.Frontend.Cluster.Rules.Level >= Since.WatchInterests

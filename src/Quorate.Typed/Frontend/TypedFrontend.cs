@@ -25,7 +25,7 @@ internal sealed class TypedFrontend : IFrontend, IRowWatcher
         Shares = shares;
         Cluster = cluster;
         Feed = new(space.History);
-        HistoryKeeper = new(space, sessions, shares.Memory);
+        HistoryKeeper = new(space, sessions, shares.Memory, cluster);
         HistoryKeeper.ShareBudgets();
         PeerWatchers = new(cluster);
         FirstWrites = cluster.Keys.IsByKey ? new(space, sessions, cluster) : null;

@@ -102,6 +102,7 @@ public sealed class WatchEventsTests(SharedCluster shared) : SharedClusterTest(s
             ["event: gap", """data: {"reason":"historyUnavailable"}"""],
             (await ReadEventAsync(http, "positions=true", partial))[1..]
         );
+        Assert.Equal("event: gap", (await ReadEventAsync(http, "positions=true", "12"))[1]); // an id from a member of release 0.2.0
         using var json = TestedCommand.Start("map", "watch", Name, "--json", "--after", partial, "--servers", Cluster.Servers);
         await json.WaitForOutputAsync("\"event\":\"gap\",\"reason\":\"historyUnavailable\"}");
 

@@ -1,3 +1,4 @@
+using System.Globalization;
 using System.Runtime.CompilerServices;
 using System.Text;
 using Microsoft.AspNetCore.Http;
@@ -46,7 +47,9 @@ internal sealed class MapWatch(MemberClient member, DataRequestRunner answers)
         // An outage or a missing permission is reported now. Once the watch has started, it continues through outages of any length.
         var map = await MapApi.OpenAsync(context, member, path.Name).ConfigureAwait(false);
         var range = map.RangeOf(prefix);
-        var events = WantsPositions(context.Request, out var after) ? WithPositions(map, range, after) : WithVersionsAsync(map, range);
+        var events = WantsPositions(context.Request, map.Rows, range, out var after)
+            ? WithPositions(map, range, after)
+            : WithVersionsAsync(map, range);
         if (map.Rows.Client.Group.Layout is not null || HttpCaller.Of(context).Kind == CallerKind.User)
             await map.Rows.CheckPartitionsAsync(default).ConfigureAwait(false);
         context.Response.ContentType = ContentType;
@@ -68,7 +71,7 @@ internal sealed class MapWatch(MemberClient member, DataRequestRunner answers)
     }
 
     /// <summary>An EventSource that reconnects keeps its URL, so its Last-Event-ID takes precedence over the query.</summary>
-    private static bool WantsPositions(HttpRequest request, out WatchPosition? after)
+    private static bool WantsPositions(HttpRequest request, DataRows rows, KeyRange range, out WatchPosition? after)
     {
         after = null;
         string positions = request.Query["positions"].ToString();
@@ -77,6 +80,12 @@ internal sealed class MapWatch(MemberClient member, DataRequestRunner answers)
         if (positions != "true" && !request.Query.ContainsKey("after"))
             return false;
         string text = request.Headers["Last-Event-ID"].ToString() is { Length: > 0 } last ? last : request.Query["after"].ToString();
+        // A member of release 0.2.0 ignores the request for positions, and sends versions as ids. An EventSource must survive that.
+        if (long.TryParse(request.Headers["Last-Event-ID"], NumberStyles.None, CultureInfo.InvariantCulture, out _))
+        {
+            after = new WatchPosition(rows.Client.ClusterId, WatchPosition.SubjectOf(rows, range, null), cursors: []);
+            return true;
+        }
         return text.Length == 0 || WatchPosition.TryParse(text, out after)
             ? true
             : throw new FormatException("after or Last-Event-ID is not a position; send the complete id of an event");
