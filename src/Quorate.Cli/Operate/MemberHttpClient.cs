@@ -31,12 +31,13 @@ internal static class MemberHttpClient
         return found.Status is { } status ? (status, found.Body) : throw new CommandException($"{found.Place}: {ErrorOf(found.Body)}", 1);
     }
 
-    /// <summary>Posts to each member in turn, following leader hints, until one succeeds. Throws the last error otherwise.</summary>
+    /// <summary>Posts to each member in turn, following leader hints, until one succeeds. Otherwise throws the leader's error, or the last.</summary>
     public static async Task PostToLeaderAsync(HttpTargets targets, string path)
     {
         var asked = new HashSet<HttpEndpoint>();
         var toAsk = new LinkedList<HttpEndpoint>(targets.Addresses);
         string last = "";
+        string? ofLeader = null;
         while (toAsk.First is { Value: var given })
         {
             toAsk.RemoveFirst();
@@ -45,21 +46,23 @@ internal static class MemberHttpClient
             try
             {
                 // Probe first, so that a change is never posted to another service at a mistyped address.
-                var place = (await FindAsync(targets, given)).Place;
+                var (place, status, _) = await FindAsync(targets, given);
                 asked.Add(place);
                 var (code, body) = await PostAsync(targets, place, path);
                 if (code == HttpStatusCode.OK)
                     return;
                 last = $"{place}: {ErrorOf(body)}";
+                if (status is not null && status.Leader == status.Id)
+                    ofLeader = last;
                 if (LeaderOf(body) is { } leader)
                     toAsk.AddFirst(leader);
             }
-            catch (CommandException unreachable) when (toAsk.Count > 0)
+            catch (CommandException unreachable) when (toAsk.Count > 0 || ofLeader is not null)
             {
                 last = unreachable.Message; // try the next member
             }
         }
-        throw new CommandException(last, 1);
+        throw new CommandException(ofLeader ?? last, 1);
     }
 
     /// <summary>Returns the response of the first member that responds successfully.</summary>

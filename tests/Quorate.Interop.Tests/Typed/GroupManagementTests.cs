@@ -15,6 +15,11 @@ public sealed class GroupManagementTests(ITestOutputHelper log)
         Run(0, "created group", ["groups", "create", "orders", "--partitions", "1", .. servers]);
         Run(0, "", ["map", "put", "stock", "bolts", "17", "--group", "orders", .. servers]);
         Run(1, "nothing was changed", ["members", "remove", "3", .. http]);
+        foreach (int last in new[] { 0, 1 }) // one of them is a follower, whose answer must not hide that of the leader
+        {
+            string addresses = $"{all[2].HttpAddress},{all[1 - last].HttpAddress},{all[last].HttpAddress}";
+            Run(1, "nothing was changed", ["members", "remove", "3", "--http", addresses]);
+        }
         Run(1, "do not fit", ["groups", "create", "large", "--partitions", "256", .. servers]);
         Run(1, "there is no other member", ["groups", "set", "orders", "--replicas", "4", .. servers]);
         Run(0, "done", ["members", "keep", "3", .. http]);
