@@ -190,8 +190,15 @@ internal sealed class PartitionClient
             subject += $" in partition {at.Partition} of the group \"{Group.Name}\"";
         return _client.HasEnded ? _client.Closed()
             : core.LoginError is { Length: > 0 } denied ? _client.NotAllowed(denied)
+            : core.IsTransferring ? StillTransferring(subject, timeout)
             : _client.NoAnswer(subject, timeout, core.LastError);
     }
+
+    private static QuorateUnavailableException StillTransferring(string subject, TimeSpan timeout) =>
+        new(
+            FormattableString.Invariant($"The request for {subject} timed out after {timeout.TotalSeconds:0.###} s, ")
+                + "while the connection was transferring a large value. On a slow link, use a longer timeout or smaller values."
+        );
 
     public void LogWorkFailed(string election, Exception failure) =>
         LogWork(3, $"the leader callback of the election \"{election}\" failed, so this client resigns and campaigns again: {failure}");

@@ -62,6 +62,9 @@ internal sealed class ClientCore : IConnectionOwner, ISessionOwner
     public bool IsServed => _channel.IsServed;
     public bool IsOutputFull => IsServed && !_channel.HasCapacity;
     public bool IsClosed => _channel.IsClosed;
+
+    /// <summary>Gets whether a frame is being sent or received in pieces. On other threads, the value is only a hint.</summary>
+    public bool IsTransferring => _channel.IsUploading || _channel.Pacing is { Received.Length: > 0 };
     public bool IsStopped => _channel.Phase == SessionPhase.Stopped;
     public long Zxid => _channel.Zxid;
     public string Server => _dialer.Server;

@@ -74,6 +74,7 @@ public sealed class SlowLinkTests : IDisposable
             TransferAsync("messages", c => RepeatAsync(_ => c.Messages.PublishAsync("news", new byte[Item], Stop))),
             WriteAndReleaseAsync(),
             GossipAsync(),
+            TimeOutAsync(),
             HttpAsync(),
             ExportAndLoadAsync(),
             Task.Factory.StartNew(UploadZnode, TaskCreationOptions.LongRunning),
@@ -223,15 +224,25 @@ public sealed class SlowLinkTests : IDisposable
         await write;
     }
 
-    /// <summary>The largest value takes longer than a member has to respond.</summary>
+    /// <summary>The largest value takes longer than the session timeout.</summary>
     private async Task GossipAsync()
     {
         await using var relay = NewRelay(_cluster[0].Address);
+        relay.BytesPerSecond = Rate / 3;
         await using var client = QuorateClient.Create(relay.Address);
         var map = client.GetGossip("gossip").GetMap<int, byte[]>("large");
         await map.PutAsync(0, new byte[1_000_000]);
         if (_bytes > 1_000_000)
             Assert.NotNull(await map.GetAsync(0));
+    }
+
+    private async Task TimeOutAsync()
+    {
+        await using var relay = NewRelay(_cluster[0].Address);
+        await using var client = QuorateClient.Create(relay.Address + ";operationTimeout=3s");
+        await client.ConnectAsync(Stop);
+        var late = await Assert.ThrowsAsync<QuorateUnavailableException>(() => Map(client, "late").SetAsync(0, new byte[4_000_000]));
+        Assert.Contains("transferring a large value", late.Message, StringComparison.Ordinal);
     }
 
     private async Task HttpAsync()
