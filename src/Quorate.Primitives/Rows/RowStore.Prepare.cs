@@ -22,10 +22,10 @@ internal sealed partial class RowStore
     /// <summary>The first byte of the store's transactions. No transaction of the tree begins with it.</summary>
     internal const byte TransactionMark = 0xF0;
 
-    private const string NoRequest =
+    public const string NoRequest =
         "this is no request to a primitive: it needs a kind, a name of 1 to 512 bytes without a zero, and an operation";
     internal const string UnknownKind = "the leader's release does not know this kind of primitive";
-    private const string WrongArguments = "the arguments are not those of this operation";
+    public const string WrongArguments = "the arguments are not those of this operation";
     private const string TooLarge = "what it changes and answers does not fit into one log entry";
 
     private readonly Dictionary<long, (long Number, long Sequence)> _numbers = []; // of the sessions that have commands under way

@@ -1,5 +1,4 @@
 using System.Buffers.Binary;
-using Quorate.Primitives.Fencing;
 using Quorate.Primitives.Transactions;
 using Quorate.Primitives.Tree;
 using Quorate.Wire;
@@ -16,6 +15,7 @@ internal sealed partial class RowStore
     private readonly PendingRows _pending;
     private readonly RowLocks _locks;
     private readonly Rows _view;
+    private readonly RowQueries _queries;
     private readonly Dictionary<PrimitiveKind, IPrimitive> _primitives;
     private readonly ByteWriter _key = new(256);
     private readonly ByteWriter _due = new(256);
@@ -41,6 +41,7 @@ internal sealed partial class RowStore
             GroupChecks = GroupChecks,
             Families = new Maps.KeyFamilies(new Rows(_rows, _pending, limits)),
         };
+        _queries = new RowQueries(_primitives, _view, _locks);
     }
 
     public Fences Fences { get; }
@@ -73,56 +74,8 @@ internal sealed partial class RowStore
     /// <summary>Gets the level of rules as applied at this member (primitives.md §12).</summary>
     public RulesLevel Level => Rows.LevelIn(_rows);
 
-    /// <summary>Answers a read from the applied state.</summary>
-    /// <param name="query">Kind, name, operation and arguments, as in <see cref="ClientFrame.Ask"/>.</param>
-    /// <param name="answer">Receives the code and its payload. After Locked, that is a full key for <see cref="LockOf"/>.</param>
-    /// <param name="since">For a read that has waited for a lock, the version that was applied when it first ran.</param>
-    public void Query(ReadOnlySpan<byte> query, ByteWriter answer, long since = long.MaxValue)
-    {
-        var r = new ByteReader(query);
-        var kind = (PrimitiveKind)r.Byte();
-        var name = r.Sized();
-        byte operation = r.Byte();
-        int start = answer.Length;
-        answer.Byte((byte)AnswerCode.Done);
-        string? refusal =
-            r.Failed || !RowKeys.IsName(name) ? NoRequest
-            : !_primitives.ContainsKey(kind) ? UnknownKind
-            : null;
-        try
-        {
-            if (refusal is null)
-            {
-                _view.BeginRead(kind, name, since);
-                var code = _primitives[kind].Read(operation, ref r, _view, answer);
-                answer.Array[start] = (byte)code; // the writer may have replaced its array
-                if (r.Failed || !r.AtEnd)
-                    refusal = WrongArguments;
-            }
-        }
-        catch (FunctionException e)
-        {
-            refusal = e.Message;
-        }
-        catch (UnconfirmedFenceException unconfirmed)
-        {
-            answer.Length = start;
-            answer.Bytes(unconfirmed.Answer);
-            return;
-        }
-        catch (LockedException)
-        {
-            answer.Length = start;
-            answer.Byte((byte)AnswerCode.Locked);
-            answer.Bytes(_locks.ConflictKey.Written);
-            return;
-        }
-        if (refusal is null)
-            return;
-        answer.Length = start;
-        answer.Byte((byte)AnswerCode.Invalid);
-        answer.Text(refusal);
-    }
+    /// <inheritdoc cref="RowQueries.Answer"/>
+    public void Query(ReadOnlySpan<byte> query, ByteWriter answer, long since = long.MaxValue) => _queries.Answer(query, answer, since);
 
     /// <summary>Gets the rows that a session owns, as applied here.</summary>
     public OwnedRows OwnedBy(long session) => new(_rows, session);
