@@ -692,6 +692,8 @@ enum Mutant
     EmptySettingClearsSecurity,
     AnyRootTrusted,
     ReadersNeverPause,
+    ReaderRenewsWhileWriteWaits,
+    RenewalIgnored,
     ReaderKeepsTicket,
     ReaderPassesReservation,
     ReaderStoresWithoutLimit,

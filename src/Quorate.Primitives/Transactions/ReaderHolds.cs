@@ -92,7 +92,9 @@ internal sealed class ReaderHolds(Rows own, RowLocks locks)
         own.BeginInternal(rows, RowKeys.Reservations);
         if (!own.TryGet(key, out _))
             return true;
-        if (locks.WriteBlockedAt is not null)
+        bool blocksWrite = locks.WriteBlockedAt is not null;
+        Mutants.Swap(Mutant.ReaderRenewsWhileWriteWaits, ref blocksWrite, false);
+        if (blocksWrite)
             return false;
         own.SetTtl(key, PreparedMillis);
         return true;

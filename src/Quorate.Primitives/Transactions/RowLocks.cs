@@ -252,6 +252,7 @@ internal sealed class RowLocks(Rows own, RowTable applied, PendingRows pending)
         while (into.Count < MaxCollected && scan.TryNext(out var row) && row.Key[0] == Prepared)
             if (row.Version <= newest)
                 into.Add(ReadId(row.Key[1..]));
+        Mutants.Swap(Mutant.RenewalIgnored, ref newest, long.MaxValue);
         for (int i = into.Count - 1; i >= 0; i--)
             if (own.TryGet(KeyOf(into[i], Renewal), out var renewal) && renewal.Version > newest)
                 into.RemoveAt(i);

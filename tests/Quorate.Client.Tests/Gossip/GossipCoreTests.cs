@@ -78,22 +78,55 @@ public sealed class GossipCoreTests
         Assert.Equal(2 * MemberTime + 2_700_000, BitConverter.ToInt64(Assert.Single(TakeFrames()), 9));
     }
 
+    [Fact]
+    public void A_large_write_gets_its_deadline_after_its_last_piece_was_answered()
+    {
+        var write = Submit(GossipFrame.Write, bytes: 10 * 16 * 1024);
+        Serve(level: Since.FramePieces);
+        Assert.Equal(Enumerable.Repeat(GossipWire.PieceFrame, 10), TakeFrames().Select(static f => f[0]));
+        for (int piece = 1; piece <= 10; piece++)
+        {
+            Assert.Empty(TakeFrames());
+            Run(2 * Second); // together more than the session timeout
+            Answer(GossipWire.ClockFrame, 0, AnswerCode.Done, w => w.Int64(MemberTime + _now));
+        }
+        byte[] request = Assert.Single(TakeFrames());
+        Assert.Equal((byte)GossipFrame.Write | GossipWire.HasDeadline | GossipWire.HasPieces, request[0]);
+        Assert.Equal(MemberTime + _now + 2_700_000, BitConverter.ToInt64(request, 9));
+        Assert.Null(write.Outcome);
+    }
+
+    [Fact]
+    public void A_write_whose_pieces_stall_is_sent_whole_to_an_older_member()
+    {
+        var write = Submit(GossipFrame.Write, bytes: 100_000);
+        Serve(level: Since.FramePieces);
+        Run(3 * Second);
+        Run(Second);
+        Serve(level: Since.FramePieces - 1);
+        Assert.Equal(17 + 100_000, Assert.Single(TakeFrames()).Length);
+        Assert.Null(write.Outcome);
+    }
+
     private void Run(long micros) => _core.Poll(new Instant(_now += micros, 0));
 
-    private RecordedCall Submit(GossipFrame kind)
+    private RecordedCall Submit(GossipFrame kind, int bytes = 0)
     {
-        var call = new RecordedCall(kind);
+        var call = new RecordedCall(kind, bytes);
         _core.Submit(call);
         Run(0);
         return call;
     }
 
-    private void Serve(bool hasClock = true) => Answer((byte)GossipFrame.Hello, 0, AnswerCode.Done, w =>
+    private void Serve(bool hasClock = true, RulesLevel level = RulesLevel.Initial) =>
+        Answer((byte)GossipFrame.Hello, 0, AnswerCode.Done, w =>
         {
             w.Text("");
             ClusterIds.Write(w, 1);
             if (hasClock)
                 w.Int64(MemberTime);
+            if (level != RulesLevel.Initial)
+                w.Byte((byte)level);
         });
 
     private void Answer(byte kind, long id, AnswerCode code, Action<ByteWriter> fields)
@@ -117,7 +150,7 @@ public sealed class GossipCoreTests
         return frames;
     }
 
-    private sealed class RecordedCall(GossipFrame kind) : GossipCall(kind, [])
+    private sealed class RecordedCall(GossipFrame kind, int bytes) : GossipCall(kind, new byte[bytes])
     {
         public string? Outcome { get; private set; }
 

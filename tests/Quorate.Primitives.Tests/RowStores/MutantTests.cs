@@ -12,6 +12,9 @@ public class MutantTests
     private static readonly Dictionary<Mutant, Action> s_tests = new()
     {
         [Mutant.SpaceVersionUnchecked] = () => new KeptAnswerTests().A_transaction_for_another_version_is_skipped(),
+        [Mutant.ReaderRenewsWhileWriteWaits] = () => new ReaderHoldTests().A_reader_renews_its_transaction_only_while_no_write_waits(),
+        [Mutant.RenewalIgnored] = () =>
+            new CrossPartitionTransactionTests().A_renewal_by_its_own_session_makes_a_prepared_transaction_recent_and_leaves_no_row(),
         [Mutant.ReadersNeverPause] = () => new ReaderHoldTests().Overlapping_locks_of_readers_do_not_block_a_write_forever(),
         [Mutant.ReaderKeepsTicket] = () => new ReaderHoldTests().A_reader_cannot_keep_rows_reserved(),
         [Mutant.ReaderPassesReservation] = () => new ReaderHoldTests().A_reader_never_passes_the_reservation_of_a_writer(),
