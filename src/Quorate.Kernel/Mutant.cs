@@ -161,6 +161,7 @@ enum Mutant
     OldClusterAdmitsEmptyMembers,
     LinksOutliveJoining,
     CopyDisplacesOriginal,
+    DuplicateKeepsServing,
     FormedBesideExistingCluster,
     NewClustersAlike,
 
@@ -185,6 +186,8 @@ enum Mutant
     OlderCopyKeepsVoting,
     OlderCopyForgottenAtRestart,
     OnlyLastStartCompared,
+    SoleVoterBeginsUnasked,
+    OutdatedVotersJudgeCopy,
 
     // Verified histories (history.md)
     HistoryHashesBallots,
@@ -203,6 +206,11 @@ enum Mutant
     AcceptedLossRemembered,
     ReportFromBeforeLossCompared,
     PbftTrustsReportedLoss,
+    SupersededReplicaContinues,
+    SupersededForgottenAtRestart,
+    ReadmittedReplicasFormQuorum,
+    ReplacedDirectorySkipsCatalog,
+    RecoveryMixesHistories,
 
     // Large clusters (sessions.md §4.3, partitions.md §3.4)
     WindowIgnoresMembers,
@@ -580,6 +588,7 @@ enum Mutant
     ReadyWithoutLinks,
     SafeToStopIgnoresBrokenLinks,
     LossJudgedByAppliedConfiguration,
+    LossJudgedWithoutPeers,
     SafeToStopCountsLinks,
     HealthCountsLinks,
 

@@ -52,6 +52,9 @@ internal interface IMemberKind
     /// <param name="formed">The configuration at index 0.</param>
     void Begin(Instant now, ReplicaHost host, ulong seed, ClusterConfiguration formed);
 
+    /// <summary>Gets a configuration that a peer has reported as committed, if it is newer than any in this member's log.</summary>
+    ClusterConfiguration? Reported => null;
+
     /// <summary>Opens the client ports, and returns the facts to announce to peers.</summary>
     PeerFact Listen(ulong life) => new(life, "", 0);
 

@@ -15,6 +15,7 @@ internal sealed partial class Member : IMeshHandler
         _linked!.Set(peer, directory, run);
         _links?.OnLinkUp(peer);
         _otherClusters?.OnLinkUp(peer);
+        _duplicates?.OnLinkUp(peer);
         _facts?.OnLinkUp(peer, directory, run); // before the root, because its directory facts decide whether the rest is trusted
         Progress?.OnLinkUp(peer);
         _bootstrap?.OnLinkUp(peer, directory);
@@ -105,6 +106,10 @@ internal sealed partial class Member : IMeshHandler
     public bool Admits(ReplicaId peer, ulong directory) => _kind.Admits(peer, directory);
 
     public ClusterClaim Describe(ClusterClaim claim) => _otherClusters?.Describe(claim) ?? claim;
+
+    public void OnRefusedBy(ReplicaId dialed, ClusterClaim claim) => _duplicates?.OnRefusedBy(dialed, claim);
+
+    public void OnRefusing(in HandshakeMessage caller, RefusalReason reason) => _duplicates?.OnRefusing(caller, reason);
 
     public void OnOtherCluster(ReplicaId dialed, string address, ClusterClaim claim) => _otherClusters?.OnAnswer(dialed, address, claim);
 }

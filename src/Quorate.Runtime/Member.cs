@@ -31,6 +31,7 @@ internal sealed partial class Member : IBootstrapStore, IDisposable
     private PeerFacts? _facts;
     private StaleDirectoryDetector? _staleDirectories;
     private OtherClusters? _otherClusters;
+    private DuplicateDetector? _duplicates;
     private WaitingJoiners? _joiners;
     private Health.PeerLinks? _links;
     private Instant _now;
@@ -71,6 +72,9 @@ internal sealed partial class Member : IBootstrapStore, IDisposable
     /// <summary>Gets a value indicating whether peers have recognized this member's data directory as an older copy.</summary>
     public bool HasOlderCopy => _staleDirectories is { IsStale: true };
 
+    /// <inheritdoc cref="DuplicateDetector.IsDuplicate"/>
+    public bool IsDuplicate => _duplicates is { IsDuplicate: true };
+
     /// <inheritdoc cref="PeerFrames.Progress"/>
     public JournalProgress? Progress { get; private set; }
 
@@ -82,8 +86,16 @@ internal sealed partial class Member : IBootstrapStore, IDisposable
     /// <inheritdoc cref="OtherClusters.WaitingFor"/>
     public string? ConflictWait => _otherClusters?.WaitingFor;
 
-    /// <summary>Gets the root's configuration. Until the member serves, its log may have a newer one than it has applied.</summary>
-    public ClusterConfiguration KnownConfiguration => Host is null || _kind.Serving ? _kind.Configuration : _kind.Newest;
+    /// <summary>Gets the root's configuration. Until the member serves, its log or a peer may have a newer one than it has applied.</summary>
+    public ClusterConfiguration KnownConfiguration
+    {
+        get
+        {
+            var reported = _kind.Reported;
+            Mutants.Swap(Mutant.LossJudgedWithoutPeers, ref reported, null);
+            return Host is null || _kind.Serving ? _kind.Configuration : reported ?? _kind.Newest;
+        }
+    }
 
     /// <summary>Gets the directory id of this member or a linked one, or 0 if the member is unreachable.</summary>
     public ulong DirectoryOf(ReplicaId id) =>
@@ -91,10 +103,10 @@ internal sealed partial class Member : IBootstrapStore, IDisposable
         : Mesh.IsUp(id) ? Linked.DirectoryOf(id)
         : 0;
 
-    /// <summary>Describes the members that wait to be added, which may be this one, and the missing links between members.</summary>
+    /// <summary>Describes the members that wait to be added, which may be this one, refused processes and missing links.</summary>
     public IEnumerable<string> MembershipWarnings() =>
         _bootstrap?.NotAdmitted is { } waiting ? [waiting]
-        : _bootstrap is not null && Formed ? _joiners!.Warnings().Concat(Links.Warnings())
+        : _bootstrap is not null && Formed ? _duplicates!.Warnings().Concat(_joiners!.Warnings()).Concat(Links.Warnings())
         : [];
 
     /// <summary>Gets the root's replica, or <see langword="null"/> before bootstrap.</summary>
@@ -171,6 +183,7 @@ internal sealed partial class Member : IBootstrapStore, IDisposable
         _import = new ImportFormation(_options, Disk, _store!, _mesh!, Notes);
         _bootstrap = new ClusterBootstrap(_options, _store!.Identity.Directory, _mesh!, this, Notes, _import);
         _otherClusters = new OtherClusters(this, _bootstrap, _kind as SessionMember, _wasFormed);
+        _duplicates = new DuplicateDetector(this);
         _joiners = new WaitingJoiners(this);
         _links = new Health.PeerLinks(this, _otherClusters, _kind as SessionMember);
         _bootstrap.Start(stored, _wasFormed, _options.Group?.Formed);
@@ -191,6 +204,7 @@ internal sealed partial class Member : IBootstrapStore, IDisposable
         )
         {
             KnownByDirectory = _options.Storage.Prepared,
+            Listed = [.. _options.Members.Select(static m => m.Id)],
         };
         if (_wasFormed)
             _staleDirectories.RecordStart();
@@ -241,8 +255,9 @@ internal sealed partial class Member : IBootstrapStore, IDisposable
         else
         {
             _otherClusters?.Poll(now);
+            _duplicates?.Poll(now);
             _kind.BeginTurn(now);
-            _unsaved = _staleDirectories?.Poll(now, host, _kind.Newest, _history?.KeepMicros ?? 0);
+            _unsaved = _staleDirectories?.Poll(now, host, _kind.Newest, _kind.Reported, _history?.KeepMicros ?? 0);
             if (_unsaved is not null)
                 return Instant.Never; // an older copy
             _kind.Poll(now);

@@ -50,7 +50,7 @@ internal static class HandshakeRules
 
     /// <summary>
     /// Determines whether a connection comes from a second process with the directory id of one that is still sending, and must not replace
-    /// it. Copies that were started equally often have the same run, and differ only in their host or their HTTP address.
+    /// it. Copies that were started equally often have the same run, and differ only in their host or their addresses.
     /// </summary>
     public static bool IsCopy(Peer peer, IncomingLink link, long now)
     {
@@ -61,10 +61,23 @@ internal static class HandshakeRules
             return FindRival(peer, theirs, now) is not null;
         if (now - other.LastReceivedAt >= LinkLimits.DuplicateMicros)
             return false;
-        return other.Host == link.Host
-            ? other.RemoteHandshake.Http != theirs.Http
-            : peer.Address?.StartsWith(link.Host + ":", StringComparison.Ordinal) != true;
+        if (!IsSameProcess(other.RemoteHandshake, theirs))
+            return !peer.IsEstablished || DialsOtherProcess(peer, theirs);
+        return other.Host != link.Host && peer.Address?.StartsWith(link.Host + ":", StringComparison.Ordinal) != true;
     }
+
+    /// <summary>Determines whether a connection is an older dial of the connected process that was accepted late.</summary>
+    public static bool IsLateDial(Peer peer, IncomingLink link) =>
+        peer.In is { } before
+        && IsSameProcess(before.RemoteHandshake, link.RemoteHandshake)
+        && before.Sender.Link >= link.RemoteHandshake.Link;
+
+    /// <summary>Determines whether another process than the caller answers at the member's address.</summary>
+    public static bool DialsOtherProcess(Peer? peer, in HandshakeMessage caller) =>
+        peer is { IsEstablished: true } && !IsSameProcess(peer.Out!.RemoteHandshake, caller);
+
+    private static bool IsSameProcess(in HandshakeMessage first, in HandshakeMessage second) =>
+        (first.Directory, first.Run, first.Address, first.Http) == (second.Directory, second.Run, second.Address, second.Http);
 
     public static string DescribeDuplicate(MeshIdentity own, ReplicaId id, bool isCopy) =>
         $"a second member {id.Value}, with {(isCopy ? "a copy of the same" : "a different")} data directory, "

@@ -94,9 +94,7 @@ internal sealed partial class Mesh
     {
         var peer = link.Peer;
         link.Stage = LinkStage.Established;
-        link.Cluster = theirs.Cluster;
-        link.Directory = theirs.Directory;
-        link.Run = theirs.Run;
+        link.RemoteHandshake = theirs;
         peer.Http = theirs.Http;
         peer.OnEstablished(_now);
         LinkChanges++;
@@ -114,6 +112,7 @@ internal sealed partial class Mesh
             peer.SetDownReason($"it refuses this member: {text}");
             if (HandshakeRules.AreDifferentClusters(_identity.ClusterId, claim.Cluster))
                 _handler.OnOtherCluster(peer.Id, peer.DownAddress, claim);
+            _handler.OnRefusedBy(peer.Id, claim with { HasTwin = claim.HasTwin && peer.Listed.Contains(peer.DownAddress) });
         }
         RedialSlowly(peer);
         _nextWake = Peer.Soon;
@@ -193,8 +192,10 @@ internal sealed partial class Mesh
         var claim = new ClusterClaim(
             _identity.Self,
             _identity.ClusterId,
-            ListsCaller: _byId[theirs.Id.Value]?.Listed.Contains(theirs.Address) == true
+            ListsCaller: _byId[theirs.Id.Value]?.Listed.Contains(theirs.Address) == true,
+            HasTwin: reason == RefusalReason.DuplicateId && HandshakeRules.DialsOtherProcess(_byId[theirs.Id.Value], theirs)
         );
+        _handler.OnRefusing(theirs, reason);
         new Refusal(reason, text, _handler.Describe(claim)).Write(link.Connection.Output, _identity.FormatNumber);
         link.Connection.Flush();
         Forget(link);
@@ -206,14 +207,9 @@ internal sealed partial class Mesh
     {
         var theirs = link.RemoteHandshake;
         var peer = GetOrAddPeer(theirs.Id);
-        if (
-            peer.In is { } before
-            && before.Sender.Directory == theirs.Directory
-            && before.Run == theirs.Run
-            && before.Sender.Link >= theirs.Link
-        )
+        if (HandshakeRules.IsLateDial(peer, link))
         {
-            BreakIncoming(link, null); // an older dial of the same run that was accepted late
+            BreakIncoming(link, null);
             return;
         }
         if (RefuseCopy(link, peer))

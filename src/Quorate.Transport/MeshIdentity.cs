@@ -64,6 +64,12 @@ internal interface IMeshHandler
     /// <summary>Completes the claim that accompanies a refusal.</summary>
     ClusterClaim Describe(ClusterClaim claim) => claim;
 
+    /// <summary>Called whenever a dial is refused. The claim is not authenticated.</summary>
+    void OnRefusedBy(ReplicaId dialed, ClusterClaim claim) { }
+
+    /// <summary>Called whenever this member refuses a caller.</summary>
+    void OnRefusing(in HandshakeMessage caller, RefusalReason reason) { }
+
     /// <summary>Called whenever a member of another cluster refuses a dial, or is refused. The claim is not authenticated.</summary>
     /// <param name="dialed">The listed member at whose address it answered, or none if it has dialed this member.</param>
     /// <param name="address">The address that was dialed, or that it advertises.</param>

@@ -16,10 +16,12 @@ internal sealed class OutgoingLink(Mesh mesh, Peer peer, long number, long deadl
     public Connection? Connection;
     public LinkStage Stage = LinkStage.Connecting;
 
-    // The peer's cluster, directory id and run, from its response.
-    public ulong Cluster;
-    public ulong Directory;
-    public ulong Run;
+    /// <summary>The peer's response, once the link is established.</summary>
+    public HandshakeMessage RemoteHandshake;
+
+    public ulong Cluster => RemoteHandshake.Cluster;
+    public ulong Directory => RemoteHandshake.Directory;
+    public ulong Run => RemoteHandshake.Run;
 
     /// <summary>Encrypts the frames of an established link in a group with keys. Otherwise it is null.</summary>
     public LinkSeal? Seal;

@@ -9,13 +9,15 @@ namespace Quorate.Transport;
 /// <param name="HasQuorum">Whether it is linked to a quorum of its cluster's voters.</param>
 /// <param name="Defers">Whether it has not served since its start, and waits if it has a rival with a quorum (storage.md §6.6).</param>
 /// <param name="ListsCaller">Whether it expects a member of its own cluster at the refused member's address.</param>
+/// <param name="HasTwin">Whether it is linked to another process with the refused member's id, at that member's address.</param>
 internal readonly record struct ClusterClaim(
     ReplicaId Member,
     ulong Cluster,
     ulong Origin = 0,
     bool HasQuorum = false,
     bool Defers = false,
-    bool ListsCaller = false
+    bool ListsCaller = false,
+    bool HasTwin = false
 );
 
 /// <summary>The response to a handshake that is refused. Older releases neither send nor read the claim at its end.</summary>
@@ -36,6 +38,7 @@ internal readonly record struct Refusal(RefusalReason Reason, string Text, Clust
         into.Bool(Claim.HasQuorum);
         into.Bool(Claim.Defers);
         into.Bool(Claim.ListsCaller);
+        into.Bool(Claim.HasTwin);
         Frame.End(into, start);
     }
 
@@ -49,7 +52,7 @@ internal readonly record struct Refusal(RefusalReason Reason, string Text, Clust
         string text = HandshakeMessage.ReadText(ref r);
         var claim = r.AtEnd
             ? new ClusterClaim(dialed, reason == RefusalReason.OtherCluster ? ClusterIn(text) : 0)
-            : new ClusterClaim(new ReplicaId(r.Byte()), r.UInt64(), r.UInt64(), r.Bool(), r.Bool(), r.Bool());
+            : new ClusterClaim(new ReplicaId(r.Byte()), r.UInt64(), r.UInt64(), r.Bool(), r.Bool(), r.Bool(), r.Bool());
         return r.Ok && magic == HandshakeMessage.Magic ? new Refusal(reason, text, claim) : null;
     }
 

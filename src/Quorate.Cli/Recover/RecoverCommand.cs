@@ -175,6 +175,8 @@ internal static class RecoverCommand
         if (!request.BeginsEmpty && GroupsText.Missing(survivor.Groups!) is { Length: > 0 } missing)
             throw new CommandException(missing);
         Console.WriteLine(RecoverText.Consequences(survivor, request.Above));
+        if (request.Also.Length == 0 && !survivor.IsOnlyVoter)
+            Console.WriteLine(RecoverText.OtherSurvivors);
         if (!request.Yes)
         {
             UserConfirmation.Require("", "nothing was changed");
@@ -211,7 +213,7 @@ internal static class RecoverCommand
             new GroupReader(static root => new CatalogView(((PartitionStateMachine)root).Store), static () => new PartitionStateMachine())
         );
 
-    /// <summary>The survivors that --also names. Their group partitions are read, and their directories are not modified.</summary>
+    /// <summary>The survivors that --also names. Their directories are read, but not modified.</summary>
     private sealed class OtherSurvivors : IDisposable
     {
         private readonly Stack<IDisposable> _open = [];
@@ -224,12 +226,11 @@ internal static class RecoverCommand
             _open.Push(other);
             if (other.ClusterId != survivor.ClusterId)
                 throw new CommandException($"--also {directory} belongs to a different cluster than {survivor.Storage.DataDirectory}");
-            if (other.Position > survivor.Position)
+            if (!survivor.Merge(other))
                 Console.Error.WriteLine(
-                    $"member {other.Self.Value} is more up to date than member {survivor.Self.Value}: consider --data "
-                        + $"{directory} --also {survivor.Storage.DataDirectory}"
+                    $"history conflict: member {other.Self.Value} has applied other writes than member {survivor.Self.Value}, so "
+                        + $"{directory} is used only for partitions that have no other copy. To keep its history instead, pass it as --data"
                 );
-            survivor.Groups!.Add(other.Groups!);
         }
 
         public void Dispose()

@@ -12,6 +12,9 @@ internal static class RecoverText
     public const string LogPositions =
         "Logs issue the positions of lost records again. Reset numeric positions that consumers store outside the cluster.";
 
+    public const string OtherSurvivors =
+        "  - If other members have survived, they may hold newer writes. To keep those, add --also DIR for each of them.";
+
     public static string Found(Survivor survivor)
     {
         var text = new StringBuilder();

@@ -28,12 +28,12 @@ internal sealed class SurvivingGroups
     public SurvivingGroups(MemberStore store, IStateMachine root, GroupReader reader, IEventLog eventLog)
     {
         Catalog = reader.CatalogOf(root);
-        Read(store, reader, eventLog);
+        Read(store, store, reader, eventLog);
         if (store.Mapped is { } mapped)
-            Read(mapped, reader, eventLog);
+            Read(mapped, store, reader, eventLog);
     }
 
-    private void Read(MemberStore store, GroupReader reader, IEventLog eventLog)
+    private void Read(MemberStore store, MemberStore memberStore, GroupReader reader, IEventLog eventLog)
     {
         foreach (var assignment in store.Assignments.All)
         {
@@ -47,7 +47,8 @@ internal sealed class SurvivingGroups
                     reader.MakeMachine(),
                     assignment.Formed,
                     assignment.Epoch,
-                    eventLog
+                    eventLog,
+                    memberStore
                 );
                 if (copy.Sessions.AppliedIndex > 0)
                     _copies.Add(assignment.Partition, copy); // otherwise it was joining and has no data yet
@@ -59,7 +60,7 @@ internal sealed class SurvivingGroups
         }
     }
 
-    public ICatalog Catalog { get; }
+    public ICatalog Catalog { get; internal set; }
 
     /// <summary>Gets the partitions that were serving, ordered by group.</summary>
     public IEnumerable<SurvivingPartition> All =>
@@ -71,12 +72,21 @@ internal sealed class SurvivingGroups
             );
 
     /// <summary>Merges the copies from another member's data directory.</summary>
-    public void Add(SurvivingGroups other)
+    /// <param name="other">The other member's copies.</param>
+    /// <param name="prefersNewer">Whether they replace older ones, or only supply missing partitions.</param>
+    public void Add(SurvivingGroups other, bool prefersNewer)
     {
         foreach (var (number, copy) in other._copies)
-            if (!_copies.TryGetValue(number, out var known) || IsNewer(copy, known))
+            if (!_copies.TryGetValue(number, out var known) || (prefersNewer && copy.IsNewerThan(known)))
                 _copies[number] = copy;
     }
+
+    /// <summary>Determines whether the other member has a conflicting history in any partition (history.md §2).</summary>
+    public bool ConflictsWith(SurvivingGroups other) =>
+        All.Any(p =>
+            other._copies.TryGetValue(p.Row.Number, out var theirs)
+            && p.Copy?.ConflictsWith(theirs, mayRollBack: p.Group.Protocol == GroupRow.PrimaryBackup) == true
+        );
 
     /// <summary>Determines whether the copy may lack committed data, because it was still joining or had fallen out of sync.</summary>
     public bool MayBeIncomplete(SurvivingPartition partition)
@@ -90,7 +100,4 @@ internal sealed class SurvivingGroups
             && View.Decode(row) is { } view
             && !view.InSync.Concat(view.Eligible).Any(s => (s.Id, s.Directory) == (id, directory));
     }
-
-    private static bool IsNewer(SurvivingReplica copy, SurvivingReplica known) =>
-        (copy.Sessions.AppliedTerm, copy.Sessions.AppliedIndex).CompareTo((known.Sessions.AppliedTerm, known.Sessions.AppliedIndex)) > 0;
 }

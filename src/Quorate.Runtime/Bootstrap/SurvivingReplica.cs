@@ -1,3 +1,4 @@
+using Quorate.Runtime.History;
 using Quorate.Runtime.Sessions;
 using Quorate.Storage;
 
@@ -10,6 +11,7 @@ namespace Quorate.Runtime.Bootstrap;
 internal sealed class SurvivingReplica : OfflineReplica
 {
     private readonly MemberStore _store;
+    private readonly MemberStore _memberStore;
     private readonly PartitionLog _log;
     private bool _skipped;
 
@@ -17,17 +19,20 @@ internal sealed class SurvivingReplica : OfflineReplica
     /// <param name="number">The partition number; 0 for the root.</param>
     /// <param name="formed">The configuration at index 0.</param>
     /// <param name="begun">The epoch in which the partition's versions begin.</param>
+    /// <param name="memberStore">The member's own store, which has the histories, if the replica is in another one.</param>
     public SurvivingReplica(
         MemberStore store,
         int number,
         IStateMachine machine,
         ClusterConfiguration formed,
         uint begun,
-        IEventLog eventLog
+        IEventLog eventLog,
+        MemberStore? memberStore = null
     )
         : base(OfflineEnvironment.MeshOf(store.Identity), store.Identity.Self, number, machine, begun, eventLog)
     {
         _store = store;
+        _memberStore = memberStore ?? store;
         _log = store.Journal.Partition(number);
         Restore(formed);
     }
@@ -43,6 +48,15 @@ internal sealed class SurvivingReplica : OfflineReplica
 
     /// <summary>Gets the highest epoch, ballot or ring number that this member has promised or seen.</summary>
     public override ulong HighestTerm => Math.Max(_log.Promise.Term, Math.Max(_log.Map.LastTerm, base.HighestTerm));
+
+    private SavedHistory? History => SavedHistory.Decode(_memberStore.History.RecordOf(Number), Owner.Directory);
+
+    public bool IsNewerThan(SurvivingReplica other) =>
+        (Sessions.AppliedTerm, Sessions.AppliedIndex).CompareTo((other.Sessions.AppliedTerm, other.Sessions.AppliedIndex)) > 0;
+
+    /// <inheritdoc cref="SavedHistory.ConflictsWith"/>
+    public bool ConflictsWith(SurvivingReplica other, bool mayRollBack) =>
+        History is { } own && other.History is { } theirs && own.ConflictsWith(theirs, mayRollBack);
 
     private void Restore(ClusterConfiguration formed)
     {

@@ -18,6 +18,7 @@ internal sealed class Survivor : IDisposable
         _store = store;
         Formed = formed;
         Root = new SurvivingReplica(store, 0, machine, formed.Configuration, 0, eventLog);
+        DiscardedEntries = Root.DiscardedEntries;
     }
 
     /// <summary>Gets the member's id, storage level and data directory.</summary>
@@ -29,7 +30,7 @@ internal sealed class Survivor : IDisposable
     public bool LargeRequests => Formed.LargeRequests;
 
     /// <summary>Gets the newest configuration in the directory.</summary>
-    public ClusterConfiguration Configuration { get; private init; } = ClusterConfiguration.None;
+    public ClusterConfiguration Configuration { get; private set; } = ClusterConfiguration.None;
 
     /// <summary>Gets the index of the last entry in the state.</summary>
     public long Position => Sessions.AppliedIndex;
@@ -42,13 +43,13 @@ internal sealed class Survivor : IDisposable
     /// <summary>Whether the member needs no other member to serve. It is then recovered only to restore a backup.</summary>
     public bool IsOnlyVoter => Configuration.VoterCount == 1 && Configuration.IsVoter(Self, _store.Identity.Directory);
 
-    /// <summary>Gets the number of entries after <see cref="Position"/> that are discarded because of damage.</summary>
-    public long DiscardedEntries => Root.DiscardedEntries;
+    /// <summary>Gets the number of entries in this directory that are discarded because of damage.</summary>
+    public long DiscardedEntries { get; }
 
     public IReadOnlyList<StorageDamage> Damage => _store.Damage;
 
     internal BootstrapRecord Formed { get; }
-    internal SurvivingReplica Root { get; }
+    internal SurvivingReplica Root { get; private set; }
     internal SessionHost Sessions => Root.Sessions;
 
     /// <summary>Gets the surviving group partitions, or <see langword="null"/> if the caller did not read them.</summary>
@@ -81,6 +82,20 @@ internal sealed class Survivor : IDisposable
             untouched.Dispose();
             throw;
         }
+    }
+
+    /// <summary>
+    /// Takes the newer copies of another member of the cluster, including that of the root. Both must have been read with their groups.
+    /// Returns false if the histories conflict. The other member then supplies only the partitions that have no copy yet.
+    /// </summary>
+    public bool Merge(Survivor other)
+    {
+        bool agrees = !Root.ConflictsWith(other.Root, mayRollBack: false) && !Groups!.ConflictsWith(other.Groups!);
+        Mutants.Swap(Mutant.RecoveryMixesHistories, ref agrees, true);
+        Groups!.Add(other.Groups!, prefersNewer: agrees);
+        if (agrees && other.Root.IsNewerThan(Root))
+            (Root, Configuration, Groups.Catalog) = (other.Root, other.Configuration, other.Groups!.Catalog);
+        return agrees;
     }
 
     private static bool Refuse(LostJournal lost) =>

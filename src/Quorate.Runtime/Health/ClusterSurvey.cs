@@ -112,10 +112,10 @@ internal sealed class ClusterSurvey(Member member)
 #endif
         if (member.Groups!.CloseReasonOf(m.Id, partition) is not null)
             return ReplicaCondition.Closed;
-        if (member.History.IsExcluded(partition, m.Id))
-            return ReplicaCondition.Conflicting;
         var report = ReportOf(m.Id);
         var replica = report?.Find(partition);
+        if (member.History.IsExcluded(partition, m.Id) || replica is { IsStopped: true })
+            return ReplicaCondition.Conflicting;
         if (!m.Voter || m.Directory != (replica?.Directory ?? DirectoryOf(m.Id, group)))
             return ReplicaCondition.WithoutVote;
         return report is null || replica is { IsCurrent: true } ? ReplicaCondition.Current : ReplicaCondition.Behind;

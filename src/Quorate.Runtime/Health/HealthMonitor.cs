@@ -82,7 +82,10 @@ internal sealed class HealthMonitor(Member member)
             false,
             sessions.ConfigurationIndex,
             sessions.Configuration
-        );
+        )
+        {
+            IsStopped = partition.History is { IsStopped: true },
+        };
         if (sessions.Serving)
         {
             bool votes = status.Role != Role.Learner && sessions.Configuration.IsVoter(sessions.Self, sessions.Directory);

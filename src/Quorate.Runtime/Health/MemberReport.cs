@@ -13,7 +13,11 @@ internal readonly record struct ReplicaReport(
     bool IsCurrent,
     long ConfigurationIndex,
     ClusterConfiguration Configuration
-);
+)
+{
+    /// <summary>Gets a value indicating whether a history conflict has stopped the replica (history.md §4).</summary>
+    public bool IsStopped { get; init; }
+}
 
 /// <summary>
 /// An immutable report about a member's groups (partitions.md §9.1): the state of its replicas, and the gossip groups in which it has
@@ -67,9 +71,15 @@ internal sealed class MemberReport
             w.Text(name);
             w.UInt32(epoch);
         }
-        if (holdsUnshared)
-            w.Bool(true);
-        return new MemberReport(replicas.ToArray(), gossip.ToArray(), w.Written.ToArray()) { HoldsUnsharedGossip = holdsUnshared };
+        var all = replicas.ToArray();
+        var stopped = Array.FindAll(all, static r => r.IsStopped);
+        if (holdsUnshared || stopped.Length > 0)
+            w.Bool(holdsUnshared);
+        if (stopped.Length > 0)
+            w.Int32(stopped.Length);
+        foreach (var replica in stopped)
+            w.Int32(replica.Partition);
+        return new MemberReport(all, gossip.ToArray(), w.Written.ToArray()) { HoldsUnsharedGossip = holdsUnshared };
     }
 
     /// <summary>Decodes a report. Trailing bytes are ignored, so that a later release can add fields.</summary>
@@ -95,7 +105,21 @@ internal sealed class MemberReport
         var gossip = new (string, uint)[r.Count(MinGossipBytes)];
         for (int i = 0; i < gossip.Length; i++)
             gossip[i] = (r.Text(), r.UInt32());
-        return r.Ok ? new MemberReport(replicas, gossip, bytes.ToArray()) { HoldsUnsharedGossip = !r.AtEnd && r.Bool() } : null;
+        if (!r.Ok)
+            return null;
+        bool holdsUnshared = !r.AtEnd && r.Bool();
+        MarkStopped(ref r, replicas);
+        return new MemberReport(replicas, gossip, bytes.ToArray()) { HoldsUnsharedGossip = holdsUnshared };
+    }
+
+    private static void MarkStopped(ref ByteReader r, ReplicaReport[] replicas)
+    {
+        for (int left = r.AtEnd ? 0 : r.Count(sizeof(int)); left > 0; left--)
+        {
+            int partition = r.Int32();
+            if (Array.FindIndex(replicas, replica => replica.Partition == partition) is >= 0 and var at)
+                replicas[at] = replicas[at] with { IsStopped = true };
+        }
     }
 
     /// <summary>Determines whether this report has exactly the specified content.</summary>

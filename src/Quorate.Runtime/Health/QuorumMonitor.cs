@@ -19,6 +19,8 @@ internal sealed class QuorumMonitor(Member member)
     /// <summary>How long voters must be unreachable before advice is given.</summary>
     private const long AwayMicros = 60_000_000;
 
+    private const string AlsoAdvice = "with `--also DIR` for the directory of each other member that has data";
+
     private Lasting _lost = new(LostMicros);
     private Lasting _away = new(AwayMicros);
     private bool _lostLogged;
@@ -75,6 +77,7 @@ internal sealed class QuorumMonitor(Member member)
                     IsByzantine || intact.Length == 0
                         ? "restore a backup"
                         : $"stop the member that has the newest data ({intact}), and run `quorate recover --data DIR` there"
+                            + (Voters.Count(m => !IsUnusable(m)) > 1 ? $", {AlsoAdvice}" : "")
                 );
         }
     }
@@ -116,6 +119,8 @@ internal sealed class QuorumMonitor(Member member)
                 here.Length == 0
                     ? "Do not empty any other data directory"
                     : $"The data is still at {here}: do not empty the data directory there. The log output there says what to do next";
+            if (Named(OtherVoters.Where(m => !IsReachable(m))) is { Length: > 0 } away)
+                advice += $". Newer data may be at the unreachable {away}";
             return $"group lost: this member{(gone.Length == 0 ? "" : " and " + gone)} came back without data, and the remaining voters "
                 + $"are not a quorum. {advice}";
         }
@@ -130,6 +135,7 @@ internal sealed class QuorumMonitor(Member member)
                         + "members and then start them again"
                     : $"copy {member.Store.DataDirectory} before you do anything else. If you still have the old disk "
                         + $"of a member that lost its data, restore that disk and start the member. Otherwise, {RecoveryAdvice}"
+                        + (left > 1 && !IsByzantine ? $", {AlsoAdvice} ({Named(OtherVoters.Where(m => !HasLost(m)))})" : "")
             );
     }
 

@@ -31,6 +31,12 @@ internal static class ConflictMessages
         $"history conflict: {ListFormat.Members(peers)} stopped serving the cluster's log, because it differs between members. Do not "
         + $"empty any data directory. The status and the log output of member {peers[0].Value} say how to repair this";
 
+    public static string OfSuperseded(int[] partitions) =>
+        $"history conflict: {(partitions[0] == 0 ? "the cluster's log" : $"the log of {ListFormat.Partitions(partitions)}")} has continued "
+        + "without this data directory and with other voters than it knows, so this member has stopped serving that log and keeps its "
+        + "data. To repair this, start this member with its newest data directory. If that is lost, follow the advice in the status of the "
+        + $"other members. If they need no repair, stop this member, {MoveAway}";
+
     public static string OfReplacedEntries(long first, long last) =>
         $"history conflict: a leader has replaced entries that this member applied before its restart, at or before index {first} and up "
         + $"to index {last}. Acknowledged writes are lost. Check whether members were started on older copies of their data directories";

@@ -27,7 +27,9 @@ internal sealed class HistoryMonitor(Member member)
     private long _nextSync = Instant.Never;
     private long _nextLog;
     private bool _hadOlderCopy;
+    private bool _wasDuplicate;
     private bool _isAheadOfPeer;
+    private int _shutOutCount;
 
     /// <summary>Gets the number of this member's replicas that know of a conflict.</summary>
     public int ConflictCount { get; private set; }
@@ -64,10 +66,16 @@ internal sealed class HistoryMonitor(Member member)
     public string[] Describe()
     {
         var conflicts = new List<HistoryConflict>();
+        var superseded = new List<int>();
         for (int i = 0; i < PartitionCount; i++)
+        {
             if (PartitionAt(i).History is { Verdict: not HistoryVerdict.None } verifier)
                 conflicts.Add(verifier.Conflict);
-        return conflicts.Count == 0 ? [] : ConflictMessages.Of(member, conflicts);
+            else if (PartitionAt(i).History is { Succession.IsShutOut: true } && !member.Removed)
+                superseded.Add(PartitionAt(i).Number);
+        }
+        string[] texts = conflicts.Count == 0 ? [] : ConflictMessages.Of(member, conflicts);
+        return superseded.Count == 0 ? texts : [.. texts, ConflictMessages.OfSuperseded([.. superseded])];
     }
 
     /// <summary>Describes the conflicts for the status. A member that does not serve and has none reports that of its peers.</summary>
@@ -99,11 +107,11 @@ internal sealed class HistoryMonitor(Member member)
     /// <summary>Runs at the end of a turn. It needs no timer, because a member with peers wakes several times per second.</summary>
     public void Poll(Instant now)
     {
-        if (now.Micros < _nextPoll && _hadOlderCopy == member.HasOlderCopy)
+        if (now.Micros < _nextPoll && _hadOlderCopy == member.HasOlderCopy && _wasDuplicate == member.IsDuplicate)
             return;
-        _hadOlderCopy = member.HasOlderCopy;
+        (_hadOlderCopy, _wasDuplicate) = (member.HasOlderCopy, member.IsDuplicate);
         bool hadConflict = ConflictCount > 0;
-        ConflictCount = StoppedCount = 0;
+        ConflictCount = StoppedCount = _shutOutCount = 0;
         _isAheadOfPeer = false;
         bool hasNews = false;
         for (int i = 0; i < PartitionCount; i++)
@@ -112,6 +120,7 @@ internal sealed class HistoryMonitor(Member member)
             verifier.Poll(now);
             ConflictCount += verifier.Verdict == HistoryVerdict.None ? 0 : 1;
             StoppedCount += verifier.IsStopped ? 1 : 0;
+            _shutOutCount += verifier.Succession.IsShutOut ? 1 : 0;
             _isAheadOfPeer |= _hadOlderCopy && verifier.IsAheadOfPeer;
             hasNews |= verifier.HasUnsavedNews && IsUnsaved(PartitionAt(i));
         }
@@ -121,7 +130,7 @@ internal sealed class HistoryMonitor(Member member)
             Save();
         if (now.Micros >= _nextSync || (hasNews && (hadConflict || ConflictCount > 0)))
             Sync();
-        if (now.Micros >= _nextLog && ConflictCount + _previous.Length > 0)
+        if (now.Micros >= _nextLog && ConflictCount + _shutOutCount + _previous.Length > 0)
             Log(now);
     }
 

@@ -23,6 +23,9 @@ internal enum ReportTraits : byte
 
     /// <summary>A conflict has stopped the sender's replica.</summary>
     IsStopped = 32,
+
+    /// <summary>The sender is superseded, and waits for a configuration that names it.</summary>
+    IsShutOut = 64,
 }
 
 /// <summary>What a replica tells another replica about its history (history.md §3). A later release may append fields.</summary>
@@ -30,6 +33,12 @@ internal enum ReportTraits : byte
 /// <param name="ConflictAt">The index of the sender's conflict with the receiver, or 0.</param>
 internal sealed record HistoryReport(ulong Directory, ReportTraits Traits, ulong AcceptedLosses, long ConflictAt, LogHistory History)
 {
+    /// <summary>Gets the index of the newest configuration that the sender knows to be committed.</summary>
+    public long ConfigurationIndex { get; init; }
+
+    /// <summary>Gets that configuration. It is sent only on a new link, or if the receiver has reported an older one.</summary>
+    public ClusterConfiguration? Configuration { get; init; }
+
     public bool Has(ReportTraits trait) => (Traits & trait) != 0;
 
     public void Write(ByteWriter w)
@@ -39,6 +48,8 @@ internal sealed record HistoryReport(ulong Directory, ReportTraits Traits, ulong
         w.UInt64(AcceptedLosses);
         w.Int64(ConflictAt);
         History.Write(w, Has(ReportTraits.HasLandmarks));
+        w.Int64(ConfigurationIndex);
+        w.Sized(Configuration?.Encode() ?? []);
     }
 
     /// <summary>Reads a report, or returns <see langword="null"/> if the bytes are malformed.</summary>
@@ -48,6 +59,13 @@ internal sealed record HistoryReport(ulong Directory, ReportTraits Traits, ulong
         var traits = (ReportTraits)r.Byte();
         ulong acceptedLosses = r.UInt64();
         long conflictAt = r.Int64();
-        return LogHistory.Read(ref r) is { } history ? new HistoryReport(directory, traits, acceptedLosses, conflictAt, history) : null;
+        if (LogHistory.Read(ref r) is not { } history)
+            return null;
+        var report = new HistoryReport(directory, traits, acceptedLosses, conflictAt, history)
+        {
+            ConfigurationIndex = r.Int64(),
+            Configuration = r.Sized() is { IsEmpty: false } encoded ? ClusterConfiguration.Decode(encoded) : null,
+        };
+        return r.Ok && report.Configuration is not { VoterCount: > Limits.MaxVoters } ? report : null;
     }
 }

@@ -9,7 +9,6 @@ namespace Quorate.Runtime.History;
 internal sealed class HistoryVerifier(Member member, Partition partition)
 {
     private const long ReportMicros = 1_000_000;
-    private const int ConflictBytes = 17;
 
     private readonly ReplicaHost _host = partition.Host!;
     private readonly ReplicaHistory _own = partition.Host!.History;
@@ -20,8 +19,12 @@ internal sealed class HistoryVerifier(Member member, Partition partition)
     private bool _hasQuorum;
     private bool _isOlderCopy;
     private bool _mayRollBack;
+    private bool _isShutOut;
+    private ulong _acceptedLosses;
 
     public HistoryVerdict Verdict { get; private set; }
+
+    public SuccessionCheck Succession { get; } = new(member, partition);
 
     /// <summary>Gets a value indicating whether a conflict has stopped the replica.</summary>
     public bool IsStopped => Verdict is HistoryVerdict.Outvoted or HistoryVerdict.Undecided;
@@ -58,7 +61,12 @@ internal sealed class HistoryVerifier(Member member, Partition partition)
         id == member.Options.Self ? IsStopped : Verdict is HistoryVerdict.Prevails or HistoryVerdict.Undecided && Find(id)?.ConflictAt > 0;
 
     /// <summary>Determines whether the frames and snapshots of a peer must be dropped.</summary>
-    public bool Ignores(ReplicaId peer) => _hasConflict && !member.Options.Protocol.Keyed && Find(peer)?.ConflictAt > 0;
+    public bool Ignores(ReplicaId peer)
+    {
+        bool isOutdated = Succession.SupersededBy > 0 && Find(peer)?.Latest?.ConfigurationIndex < Succession.SupersededBy;
+        Mutants.Swap(Mutant.ReadmittedReplicasFormQuorum, ref isOutdated, false);
+        return isOutdated || (_hasConflict && !member.Options.Protocol.Keyed && Find(peer)?.ConflictAt > 0);
+    }
 
     /// <summary>Determines whether a peer's snapshot may replace the state.</summary>
     public bool AcceptsSnapshot(ReplicaId peer)
@@ -70,15 +78,8 @@ internal sealed class HistoryVerifier(Member member, Partition partition)
     /// <summary>Starts from the record that <see cref="Save"/> returned in an earlier process, which may be empty.</summary>
     public void Start(ReadOnlySpan<byte> saved)
     {
-        var r = new ByteReader(saved);
-        bool isOwn = r.UInt64() == Directory;
-        ulong acceptedLosses = r.UInt64();
-        if (isOwn && LogHistory.Read(ref r) is { } history)
-        {
-            _own.Remember(history, acceptedLosses);
-            _savedIndex = history.Index;
-            ReadConflicts(ref r);
-        }
+        if (SavedHistory.Decode(saved, Directory) is { } record)
+            Remember(record);
         _own.Changed = OnOwnChange;
         Judge();
     }
@@ -86,22 +87,14 @@ internal sealed class HistoryVerifier(Member member, Partition partition)
     /// <summary>Encodes the history and the conflicts for the next process.</summary>
     public byte[] Save()
     {
-        var w = new ByteWriter(512);
-        w.UInt64(Directory);
-        w.UInt64(_own.AcceptedLosses);
-        _own.Known.Write(w);
-        var conflicting = _peers.FindAll(static p => p.ConflictAt > 0);
-        w.Int32(conflicting.Count);
-        foreach (var peer in conflicting)
-        {
-            w.Byte(peer.Id.Value);
-            w.UInt64(peer.Directory);
-            w.Int64(peer.ConflictAt);
-        }
+        (ReplicaId, ulong, long)[] conflicts =
+        [
+            .. _peers.Where(static p => p.ConflictAt > 0).Select(static p => (p.Id, p.Directory, p.ConflictAt)),
+        ];
         _savedIndex = _own.Known.Index;
         HasUnsavedNews = false;
         _own.OnNextEntry = member.History.RequestSave;
-        return w.Written.ToArray();
+        return new SavedHistory(Directory, _own.AcceptedLosses, _own.Known, conflicts, Succession.SupersededBy).Encode();
     }
 
     /// <summary>Sends a report before any other frame of the replica uses the link.</summary>
@@ -121,7 +114,7 @@ internal sealed class HistoryVerifier(Member member, Partition partition)
             return;
         }
 #endif
-        Send(peer);
+        Send(peer, isNewLink: true);
     }
 
     public void OnReport(ReplicaId from, HistoryReport report)
@@ -132,6 +125,7 @@ internal sealed class HistoryVerifier(Member member, Partition partition)
             _own.RaiseAcceptedLosses(report.AcceptedLosses);
         var peer = Add(from);
         Update(peer, report, static (peer, report, own) => peer.Take(report, own));
+        TakeConfiguration(peer, report);
         if (peer.NeedsLandmarks)
             Send(peer);
     }
@@ -144,12 +138,17 @@ internal sealed class HistoryVerifier(Member member, Partition partition)
             if (m.Id != member.Options.Self)
                 Add(m.Id);
         FollowView();
+        if (Succession.Poll())
+            OnNews();
         Judge();
         bool isDue = now.Micros >= _nextReport;
         for (int i = _peers.Count - 1; i >= 0; i--)
         {
             var peer = _peers[i];
-            if (peer.NeedsLandmarks || (isDue && peer.Latest is not null && peer.SentIndex != _own.Known.Index))
+            if (
+                peer.NeedsLandmarks
+                || (peer.Latest is { } latest && (isDue || latest.Has(ReportTraits.IsShutOut)) && peer.SentIndex != _own.Known.Index)
+            )
                 Send(peer);
             if (configuration.Find(peer.Id) is null && (peer.ConflictAt == 0 || (!IsStopped && !member.Mesh.IsUp(peer.Id))))
                 Remove(peer);
@@ -158,13 +157,27 @@ internal sealed class HistoryVerifier(Member member, Partition partition)
             _nextReport = now.Micros + ReportMicros;
     }
 
-    private void ReadConflicts(ref ByteReader r)
+    /// <summary>Takes a peer's configuration, unless a conflict or an accepted loss makes its index meaningless here.</summary>
+    private void TakeConfiguration(PeerHistory peer, HistoryReport report)
     {
-        for (int left = r.Count(ConflictBytes); left > 0; left--)
+        if (report.Configuration is not { } reported || peer.ConflictAt > 0 || report.AcceptedLosses < _own.AcceptedLosses)
+            return;
+        if (Succession.Take(new ConfigurationAt(report.ConfigurationIndex, reported)))
+            OnNews();
+        Judge();
+    }
+
+    private void Remember(SavedHistory record)
+    {
+        _own.Remember(record.History, _acceptedLosses = record.AcceptedLosses);
+        _savedIndex = record.History.Index;
+        bool isSameLog = _savedIndex >= _own.Known.Origin;
+        Mutants.Swap(Mutant.SupersededForgottenAtRestart, ref isSameLog, false);
+        Succession.SupersededBy = isSameLog ? record.SupersededBy : 0;
+        foreach (var (id, directory, index) in record.Conflicts)
         {
-            var peer = Add(new ReplicaId(r.Byte()));
-            peer.Reset(r.UInt64());
-            long index = r.Int64();
+            var peer = Add(id);
+            peer.Reset(directory);
             bool remains = index > _own.Known.Origin; // otherwise the partition was recovered from this replica
             Mutants.Swap(Mutant.ConflictForgottenAtRestart, ref remains, false);
             peer.ConflictAt = remains ? index : 0;
@@ -215,6 +228,9 @@ internal sealed class HistoryVerifier(Member member, Partition partition)
 
     private void OnOwnChange()
     {
+        if (_acceptedLosses != _own.AcceptedLosses)
+            Succession.Forget();
+        _acceptedLosses = _own.AcceptedLosses;
         foreach (var peer in _peers)
             peer.CompareAgain(_own);
         OnNews();
@@ -237,12 +253,13 @@ internal sealed class HistoryVerifier(Member member, Partition partition)
         var (verdict, hasQuorum) = _hasConflict ? JudgeConflicts(isOlderCopy) : default;
         if (_own.RefusedAt > 0 && verdict != HistoryVerdict.Outvoted)
             verdict = HistoryVerdict.Undecided;
-        if ((verdict, hasQuorum, isOlderCopy) == (Verdict, _hasQuorum, _isOlderCopy))
-            return;
-        (Verdict, _hasQuorum, _isOlderCopy) = (verdict, hasQuorum, isOlderCopy);
+        var state = (verdict, hasQuorum, isOlderCopy, Succession.IsShutOut);
+        bool isNews = state != (Verdict, _hasQuorum, _isOlderCopy, _isShutOut);
+        (Verdict, _hasQuorum, _isOlderCopy, _isShutOut) = state;
         Mutants.Swap(Mutant.OlderCopyKeepsVoting, ref isOlderCopy, false);
-        _host.Suspend(IsStopped || isOlderCopy);
-        OnNews();
+        _host.Suspend(IsStopped || isOlderCopy || member.IsDuplicate || _isShutOut || Succession.AwaitsCatalog);
+        if (isNews)
+            OnNews();
     }
 
     private (HistoryVerdict, bool HasQuorum) JudgeConflicts(bool isOlderCopy)
@@ -257,7 +274,7 @@ internal sealed class HistoryVerifier(Member member, Partition partition)
         return (judge.Verdict, judge.HasQuorum);
     }
 
-    private void Send(PeerHistory peer)
+    private void Send(PeerHistory peer, bool isNewLink = false)
     {
         if (member.Mesh.Begin(peer.Id, FrameKind.History) is not { } w)
             return;
@@ -267,9 +284,17 @@ internal sealed class HistoryVerifier(Member member, Partition partition)
             | If(_own.MayRollBack, ReportTraits.MayRollBack)
             | If(_hasQuorum, ReportTraits.HasQuorum)
             | If(_isOlderCopy, ReportTraits.IsOlderCopy)
-            | If(IsStopped, ReportTraits.IsStopped);
+            | If(IsStopped, ReportTraits.IsStopped)
+            | If(_isShutOut, ReportTraits.IsShutOut);
+        var (index, configuration) = Succession.Committed;
+        bool isNeeded = Succession.UsesReports && index > (isNewLink ? 0 : peer.Latest?.ConfigurationIndex ?? 0);
         w.Int32(partition.Number);
-        new HistoryReport(Directory, traits, _own.AcceptedLosses, peer.ConflictAt, _own.Known).Write(w);
+        var report = new HistoryReport(Directory, traits, _own.AcceptedLosses, peer.ConflictAt, _own.Known)
+        {
+            ConfigurationIndex = index,
+            Configuration = isNeeded ? configuration : null,
+        };
+        report.Write(w);
         member.Mesh.End(peer.Id);
         peer.NeedsLandmarks = false;
         peer.SentIndex = _own.Known.Index;

@@ -55,6 +55,7 @@ internal sealed class StaleDirectoryDetector(
     private bool _adviceLogged;
     private bool _discards;
     private bool _votesInRoot;
+    private bool _hasObjection = store.History.Witnesses.Length > 0;
 
     private enum AckState : byte
     {
@@ -92,6 +93,9 @@ internal sealed class StaleDirectoryDetector(
     /// automatically.
     /// </summary>
     public bool KnownByDirectory { get; init; }
+
+    /// <summary>Gets the members that the settings list. An outdated configuration may lack some of them.</summary>
+    public ReplicaId[] Listed { get; init; } = [];
 
     /// <summary>Gets a value indicating whether enough peers have checked the directory for the core to start.</summary>
     public bool MayBegin { get; private set; }
@@ -181,6 +185,7 @@ internal sealed class StaleDirectoryDetector(
         ref var ofThis = ref _peers[from.Id.Value].OfThis;
         bool hasObjected = ofThis == AckState.Older && store.History.Witnesses.AsSpan().Contains(from.Id.Value);
         ofThis = fact.Ack.IsOlder || hasObjected ? AckState.Older : AckState.Known;
+        _hasObjection |= ofThis == AckState.Older;
     }
 
     /// <summary>Handles a frame of <see cref="JournalProgress"/>. Returns false if it is malformed.</summary>
@@ -215,8 +220,15 @@ internal sealed class StaleDirectoryDetector(
     /// Announces changes, and starts the core once the directory is known to be current. If it is stale and the others form a quorum,
     /// discards it and returns the error that stops the member.
     /// </summary>
+    /// <param name="reported">A newer configuration that a peer has reported, because that of a stale directory may be outdated.</param>
     /// <param name="keepMicros">How long a stale directory must be kept, because it may hold a conflicting history.</param>
-    public DiskException? Poll(Instant now, ReplicaHost host, ClusterConfiguration configuration, long keepMicros)
+    public DiskException? Poll(
+        Instant now,
+        ReplicaHost host,
+        ClusterConfiguration configuration,
+        ClusterConfiguration? reported,
+        long keepMicros
+    )
     {
         _now = now.Micros;
         if (_began == Instant.Never)
@@ -225,11 +237,10 @@ internal sealed class StaleDirectoryDetector(
         bool begun = MayBegin;
         bool older = IsStale;
         Mutants.Swap(Mutant.ConflictingCopyDiscarded, ref keepMicros, 0);
-        if (CheckSelf(now, configuration, keepMicros) && !MayBegin)
+        Mutants.Swap(Mutant.OutdatedVotersJudgeCopy, ref reported, null);
+        if (CheckSelf(now, configuration, reported, keepMicros) && !MayBegin)
             MayBegin = HasAsked(now, configuration);
         _changed |= begun != MayBegin || older != IsStale;
-        if (sessions is null)
-            host.Suspend(IsStale); // the verifiers of their histories suspend all other replicas
         Announce(now, configuration);
         if (_discards)
             return DiscardDirectory();
@@ -361,9 +372,9 @@ internal sealed class StaleDirectoryDetector(
         );
 
     /// <summary>Returns false while this member's directory is stale.</summary>
-    private bool CheckSelf(Instant now, ClusterConfiguration configuration, long keepMicros)
+    private bool CheckSelf(Instant now, ClusterConfiguration configuration, ClusterConfiguration? reported, long keepMicros)
     {
-        byte[] witnesses = Witnesses(configuration);
+        byte[] witnesses = _hasObjection ? Witnesses(configuration, reported) : [];
         bool isStale = witnesses.Length > 0 && witnesses.Length >= QuorumSystem.Witnesses(configuration);
         store.History.SetWitnesses(isStale ? witnesses : []);
         if (!isStale)
@@ -384,7 +395,7 @@ internal sealed class StaleDirectoryDetector(
         _staleLogged = true;
         if (now.Micros - _olderSince < Math.Max(ConfirmMicros, keepMicros))
             return false;
-        if (Membership.HasQuorum(configuration, new IntactPeers(this)))
+        if (Membership.HasQuorum(reported ?? configuration, new IntactPeers(this)))
             _discards = true;
         else if (now.Micros - _olderSince >= AdviceDelayMicros && !_adviceLogged)
         {
@@ -404,25 +415,34 @@ internal sealed class StaleDirectoryDetector(
     /// Lists the peers that have seen a newer directory of this member. A peer that is itself stale does not count, because all members
     /// may have been restored together.
     /// </summary>
-    private byte[] Witnesses(ClusterConfiguration configuration)
+    private byte[] Witnesses(ClusterConfiguration configuration, ClusterConfiguration? reported)
     {
         byte[] found = [];
         bool trustsLearners = configuration.Rule.Kind != QuorumKind.Byzantine; // there, only the number of faulty voters is bounded
         Mutants.Swap(Mutant.LearnerIsNoWitness, ref trustsLearners, false);
-        foreach (var m in configuration.Members)
+        for (byte id = 1; id < 255; id++)
         {
-            if (!m.Voter && !trustsLearners)
+            if (_peers[id] is not { OfThis: AckState.Older, IsOlder: false })
                 continue;
-            if (m.Id == _self || _peers[m.Id.Value] is not { OfThis: AckState.Older, IsOlder: false })
-                continue;
-            found = [.. found, m.Id.Value];
+            var peer = new ReplicaId(id);
+            if (trustsLearners ? MayBeMember(peer, configuration, reported) : configuration.Find(peer) is { Voter: true })
+                found = [.. found, id];
         }
         return found;
     }
 
     /// <summary>
-    /// Determines whether the start check is complete: this member has no vote or is a quorum by itself, every quorum with it includes a
-    /// peer that has answered, or the timeout has expired.
+    /// Excludes removed members, which would object when all others are restored together. Register groups report no configurations, so
+    /// the settings decide there.
+    /// </summary>
+    private bool MayBeMember(ReplicaId peer, ClusterConfiguration configuration, ClusterConfiguration? reported) =>
+        (configuration.Find(peer) ?? reported?.Find(peer)) is not null
+        || store.History.Witnesses.AsSpan().Contains(peer.Value)
+        || (sessions is null && Array.IndexOf(Listed, peer) >= 0);
+
+    /// <summary>
+    /// Determines whether the start check is complete: this member has no vote, every quorum with it includes a peer that has answered, or
+    /// the timeout has expired. A member that is a quorum by itself asks all members, because they may have become voters since.
     /// </summary>
     private bool HasAsked(Instant now, ClusterConfiguration configuration)
     {
@@ -434,11 +454,17 @@ internal sealed class StaleDirectoryDetector(
         // With learners or more than three voters, a quorum of the root can miss all other replicas of a partition.
         bool asksAll = HoldsPartitions && configuration.Members.Length > Math.Min(3, configuration.VoterCount);
         Mutants.Swap(Mutant.OnlyRootQuorumAsked, ref asksAll, false);
-        if (asksAll)
-            return Array.TrueForAll(configuration.Members, m => m.Id == _self || _peers[m.Id.Value].OfThis != AckState.None);
-        return QuorumSystem.Reached(configuration, QuorumPhase.Election, new OnlyThis(this)) >= 1
-            || !HoldsQuorum(configuration, new NotAsked(this));
+        bool isAlone = QuorumSystem.Reached(configuration, QuorumPhase.Election, new OnlyThis(this)) >= 1;
+#if MUTANTS
+        if (isAlone && Mutants.On(Mutant.SoleVoterBeginsUnasked))
+            return true;
+#endif
+        if (asksAll || isAlone)
+            return Array.TrueForAll(configuration.Members, m => HasAnswered(m.Id)) && (!isAlone || Array.TrueForAll(Listed, HasAnswered));
+        return !HoldsQuorum(configuration, new NotAsked(this));
     }
+
+    private bool HasAnswered(ReplicaId id) => id == _self || _peers[id.Value].OfThis != AckState.None;
 
     private static bool HoldsQuorum<T>(ClusterConfiguration configuration, in T some)
         where T : struct, IVoterValues =>

@@ -38,8 +38,8 @@ public sealed class RegisterMember : IMemberKind
     /// <summary>Gets the number of stored registers, not counting the one that holds the group's configuration.</summary>
     internal int Count => Group is { } group ? group.Registers.Count - (group.Registers.ContainsKey(Epoch.Key) ? 1 : 0) : 0;
 
-    /// <summary>Gets a value indicating whether another cluster keeps this member from serving, or may do so (storage.md §6.6).</summary>
-    internal bool IsWithheld => _member!.ConflictWait is not null;
+    /// <summary>Gets a value indicating whether another cluster or process keeps this member from serving (storage.md §6.6).</summary>
+    internal bool IsWithheld => _member!.ConflictWait is not null || _member.IsDuplicate;
 
     private ReplicaId Self => _member!.Options.Self;
 
@@ -96,7 +96,8 @@ public sealed class RegisterMember : IMemberKind
 
     void IMemberKind.Poll(Instant now)
     {
-        _host!.Poll(now);
+        _host!.Suspend(_member!.HasOlderCopy || _member.IsDuplicate);
+        _host.Poll(now);
         _linksNotified = _linksNotified || _member!.Linked.TryNotifyLinks(now, _host);
         if (Group is not { } group)
             return;

@@ -59,6 +59,8 @@ internal sealed class SessionMember(IFrontendFactory frontends) : IMemberKind
             ? host.Recorded!.Configuration
             : Configuration;
 
+    public ClusterConfiguration? Reported => _partition?.History?.Succession.Newer;
+
     private SessionHost Sessions => _partition!.Sessions;
     private MemberOptions Options => _member!.Options;
 

@@ -1,5 +1,6 @@
 using Quorate.Runtime.Health;
 using Quorate.Runtime.Membership;
+using Quorate.Simulation.Served;
 using static Quorate.Simulation.Tests.Health.MaintenanceSimulation;
 
 namespace Quorate.Simulation.Tests.Health;
@@ -97,6 +98,64 @@ public class MembershipMistakeTests
         cluster.Keep(() => cluster.Members.All(IsReady), "OriginalKeepsServing", 10_000_000);
         Assert.Contains(cluster.LogLines, static line => line.Contains("a second member 2, with a copy of the same data directory"));
         Assert.DoesNotContain(cluster.LogLines, static line => line.Contains("older copy"));
+    }
+
+    [Theory, InlineData("raft", false), InlineData("zab", true), FullData("multi-paxos", false), FullData("totem", false)]
+    public void Copies_that_a_member_refuses_as_duplicates_form_no_quorum(string protocol, bool areReplacedDisks)
+    {
+        var cluster = new OperatedCluster(3, protocol);
+        cluster.StartReady();
+        cluster.CreateGroup("raft");
+        cluster.Kill();
+        SimMember[] twins = [cluster.AddTwin(2, cluster[2].Disk.Copy(7)), cluster.AddTwin(3, cluster[3].Disk.Copy(7))];
+        cluster.StartReady();
+        cluster.Replace(areReplacedDisks ? [2, 3] : []);
+        cluster.Write();
+
+        foreach (var twin in twins)
+        {
+            cluster.List(twin, [cluster[1], .. twins]);
+            twin.Start();
+        }
+
+        cluster.Keep(() => cluster.Members.All(IsReady) && !twins.Any(OperatedCluster.Serves), "OnlyOriginalsServe", 5_000_000);
+        Assert.All(twins, static twin => Assert.StartsWith("another process already runs", twin.Member.MembershipWarnings().First()));
+        Assert.Contains(cluster[1].Member.MembershipWarnings(), static w => w.StartsWith("a second process runs as member 2"));
+        cluster.Kill(1);
+        cluster.Keep(() => !twins.Any(OperatedCluster.Serves), "OnlyOriginalsServe", 8_000_000);
+    }
+
+    [Fact]
+    public void A_member_that_lists_only_itself_names_the_cluster_that_expects_it()
+    {
+        var cluster = new OperatedCluster(3);
+        cluster.StartReady();
+        cluster.Kill(3);
+        cluster.Wipe(3);
+        cluster.List(3, 3);
+
+        cluster.StartReady(3);
+
+        cluster.Until(() => cluster[3].Member.MembershipWarnings().Any(static w => w.Contains("expects its own member")), "it warns");
+    }
+
+    [Fact]
+    public void A_new_member_does_not_take_replaced_disks_for_a_lost_quorum()
+    {
+        var cluster = new OperatedCluster(4);
+        foreach (int id in new[] { 1, 2, 3 })
+            cluster.List(id, 1, 2, 3);
+        cluster.StartReady(1, 2, 3);
+        cluster.Replace(1, 2, 3);
+        var leader = cluster.Members.Single(static m => m.Alive && m.Member.Sessions.Leading);
+        cluster.Change(MembershipChange.Add, 4, at: leader.Number);
+        cluster.Separate(leader, cluster[4]);
+
+        cluster.Start(4);
+
+        cluster.Run(10_000_000);
+        Assert.DoesNotContain(cluster.LogLines, static line => line.Contains("group lost"));
+        Assert.Empty(ClusterHealth.Of(cluster[4].Member).WithoutVote);
     }
 
     /// <summary>The restarted follower and the other follower cannot reach each other, as with an outdated DNS answer.</summary>

@@ -21,6 +21,9 @@ public class MutantTests
             new MembershipMistakeTests().A_member_is_safe_to_stop_if_some_quorum_of_the_others_is_connected(),
         [Mutant.LossJudgedByAppliedConfiguration] = () =>
             new MembershipMistakeTests().A_restarted_survivor_judges_the_loss_by_the_configuration_in_its_log(),
+        [Mutant.LossJudgedWithoutPeers] = () => new MembershipMistakeTests().A_new_member_does_not_take_replaced_disks_for_a_lost_quorum(),
+        [Mutant.DuplicateKeepsServing] = () =>
+            new MembershipMistakeTests().Copies_that_a_member_refuses_as_duplicates_form_no_quorum("raft", false),
         [Mutant.CopyDisplacesOriginal] = () =>
             new MembershipMistakeTests().A_second_process_on_a_copy_of_a_directory_does_not_displace_the_member(),
         [Mutant.NewClusterIgnoresOldMembers] = () =>

@@ -75,6 +75,31 @@ internal sealed class OperatedCluster : IMemberWorld
     /// <summary>Sets the ids in a member's list at its next start. Without ids, it lists all members.</summary>
     public void List(int member, params int[] ids) => _lists[this[member]] = [.. Chosen(ids)];
 
+    /// <summary>Sets the machines in the list of a machine that <see cref="AddTwin"/> has created.</summary>
+    public void List(SimMember twin, params SimMember[] listed) => _lists[twin] = listed;
+
+    /// <summary>Replaces the disks of running members, one at a time, and returns the former disks.</summary>
+    public SimDisk[] Replace(params int[] ids) => Array.ConvertAll(ids, id =>
+        {
+            var former = this[id].Disk;
+            Kill(id);
+            Wipe(id);
+            StartReady(id);
+            Run(1_000_000);
+            return former;
+        });
+
+    /// <summary>Restarts members on the specified disks, and returns the former disks.</summary>
+    public SimDisk[] RestartOn(SimDisk[] disks, params int[] ids)
+    {
+        var former = Array.ConvertAll(ids, id => this[id].Disk);
+        Kill(ids);
+        foreach (var (id, disk) in ids.Zip(disks))
+            this[id].Disk = disk;
+        Start(ids);
+        return former;
+    }
+
     /// <summary>Starts a second cluster with the same ids on further machines, and runs until it is ready.</summary>
     public SimMember[] StartNeighbor()
     {
@@ -176,15 +201,15 @@ internal sealed class OperatedCluster : IMemberWorld
         }
     }
 
-    /// <summary>Requests a membership change from member 1 until it succeeds.</summary>
-    public void Change(MembershipChange change, int id)
+    /// <summary>Requests a membership change from a member until it succeeds.</summary>
+    public void Change(MembershipChange change, int id, int at = 1)
     {
         bool isDone = false;
         Until(
             () =>
             {
-                this[1].Member.Change(change, new ReplicaId((byte)id), this[id].PeerAddress, refusal => isDone |= refusal is null);
-                this[1].WakeAfter(1);
+                this[at].Member.Change(change, new ReplicaId((byte)id), this[id].PeerAddress, refusal => isDone |= refusal is null);
+                this[at].WakeAfter(1);
                 return isDone;
             },
             $"{change} {id}"

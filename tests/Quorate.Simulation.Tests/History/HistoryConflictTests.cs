@@ -1,6 +1,7 @@
 using Quorate.Runtime.Health;
 using Quorate.Runtime.History;
 using Quorate.Simulation.Served;
+using Quorate.Simulation.Tests.Groups;
 using Quorate.Transport;
 using Quorate.Wire;
 
@@ -66,6 +67,8 @@ public class HistoryConflictTests
         AssertOutvoted(fork, stored);
         Assert.True(fork.HasLogged(fork.First, protocol == "pbft" ? "replace member 1" : "stop member 1, move its data directory away"));
         Assert.Equal(0, ClusterHealth.Of(fork.Last.Member).MayFail);
+        if (storage is not null)
+            Assert.True(fork.Last.Member.Health.Survey.ReportOf(new ReplicaId(1))!.Find(fork.Writer.Partition)!.Value.IsStopped);
         if (protocol == "pbft")
             return; // a new key is needed
 
@@ -126,6 +129,27 @@ public class HistoryConflictTests
         fork.First.Start();
         fork.Cluster.Run(1_000_000);
         Assert.Equal(HistoryVerdict.Undecided, fork.VerdictAt(fork.First));
+    }
+
+    [Theory, InlineData(true), InlineData(false)]
+    public void A_recovery_takes_the_newer_copies_of_another_member_unless_their_histories_conflict(bool conflicts)
+    {
+        var fork = new ForkedCluster("raft", GroupRow.Disk);
+        fork.Copy(restarts: false);
+        fork.WriteFirstHistory();
+        if (conflicts)
+            fork.WriteSecondHistory();
+        fork.Cluster.Run(300_000);
+        foreach (var member in fork.Members.Where(static m => m.Alive))
+            member.Kill();
+        using var first = new OfflineRecovery(fork.Cluster, fork.First, fork.Writer.Partition);
+        using var last = new OfflineRecovery(fork.Cluster, fork.Last, fork.Writer.Partition);
+        var (older, newer) = conflicts ? (first.Survivor, last.Survivor) : (last.Survivor, first.Survivor);
+
+        Assert.Equal(!conflicts, older.Merge(newer));
+
+        Assert.Equal(1, older.Groups!.All.Single().Copy!.Owner.Id.Value);
+        Assert.Equal(first.Survivor.Position, older.Position);
     }
 
     [Fact]

@@ -9,12 +9,23 @@ namespace Quorate.Simulation.Tests.History;
 public class MutantTests
 {
     private static readonly HistoryConflictTests s_conflicts = new();
+    private static readonly SupersededQuorumTests s_superseded = new();
 
     private static readonly Dictionary<Mutant, Action> s_tests = new()
     {
         [Mutant.ProgressOnlyAnnounced] = RecentCopy,
         [Mutant.OlderCopyKeepsVoting] = RecentCopy,
         [Mutant.OlderCopyForgottenAtRestart] = RecentCopy,
+        [Mutant.SoleVoterBeginsUnasked] = SoleVoter,
+        [Mutant.OutdatedVotersJudgeCopy] = SoleVoter,
+        [Mutant.SupersededReplicaContinues] = () =>
+            s_superseded.Lost_disks_do_not_serve_a_partition_that_was_recovered_without_them("zab", "separated"),
+        [Mutant.SupersededForgottenAtRestart] = () => s_superseded.Copies_of_replaced_disks_form_no_quorum_even_after_a_restart("raft"),
+        [Mutant.ReadmittedReplicasFormQuorum] = s_superseded.Replaced_disks_that_were_admitted_again_form_no_quorum,
+        [Mutant.ReplacedDirectorySkipsCatalog] = () =>
+            s_superseded.Lost_disks_do_not_serve_a_partition_that_was_recovered_without_them("raft", "stopped"),
+        [Mutant.RecoveryMixesHistories] = () =>
+            s_conflicts.A_recovery_takes_the_newer_copies_of_another_member_unless_their_histories_conflict(true),
         [Mutant.HistoryHashesBallots] = s_conflicts.Entries_that_multi_paxos_decides_again_under_a_later_ballot_are_no_conflict,
         [Mutant.HistoryNotInSnapshot] = Snapshot,
         [Mutant.HistoryForgottenAtRestart] = Killed,
@@ -46,6 +57,8 @@ public class MutantTests
 
     private static void RecentCopy() =>
         new RecentCopyTests().A_copy_that_lacks_one_write_joins_no_quorum_after_it_has_met_the_member_that_has_it("raft", null);
+
+    private static void SoleVoter() => s_superseded.A_copy_from_when_the_member_was_the_only_voter_is_discarded("raft");
 
     private static void Killed() => s_conflicts.A_member_that_is_killed_right_after_a_write_remembers_it("raft", 1, 20_000);
 

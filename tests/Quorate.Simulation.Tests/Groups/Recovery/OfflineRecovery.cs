@@ -38,6 +38,8 @@ internal sealed class OfflineRecovery : IDisposable
         _partition = _survivor.Groups!.All.Single(p => p.Row.Number == partition);
     }
 
+    public Survivor Survivor => _survivor;
+
     public bool IsAllowed => LostQuorum.Validate(_survivor, _partition) is null;
 
     /// <summary>Gets a value indicating whether the copy's newest configuration has fewer voters than the catalog's.</summary>

@@ -1,0 +1,93 @@
+using Quorate.Runtime.Health;
+using Quorate.Transport;
+using Quorate.Wire;
+
+namespace Quorate.Runtime.Membership;
+
+/// <summary>
+/// Detects that two processes use one member id (storage.md §6.6). The process that is not at the member's address must not take part,
+/// because several such copies could be a quorum. The members that refuse it raise a warning.
+/// </summary>
+internal sealed class DuplicateDetector(Member member)
+{
+    /// <summary>How long refusals must continue to prove a second process. Before that, the first one may just have lost power.</summary>
+    private const long ProofMicros = 2 * LinkLimits.DuplicateMicros;
+
+    private readonly SortedList<byte, Refusals> _refusers = [];
+    private readonly SortedList<byte, (Refusals Times, HandshakeMessage Hello)> _callers = [];
+
+    /// <summary>The first and the last of a series of refusals.</summary>
+    private readonly record struct Refusals(long First, long Last)
+    {
+        public bool IsProven => Last - First >= ProofMicros;
+
+        public bool IsRecent(Instant now) => now.Micros - Last < ClusterAnswers.AnswerMicros;
+
+        public static Refusals After(Refusals? earlier, Instant now) =>
+            new(earlier is { } known && known.IsRecent(now) ? known.First : now.Micros, now.Micros);
+    }
+
+    /// <summary>Gets a value indicating whether a member of this cluster is linked to another process with this member's id.</summary>
+    public bool IsDuplicate
+    {
+        get
+        {
+            bool isDuplicate = _refusers.Count > 0;
+            Mutants.Swap(Mutant.DuplicateKeepsServing, ref isDuplicate, false);
+            return isDuplicate;
+        }
+    }
+
+    /// <summary>Records a refusal. Claims are not authenticated, so a keyed group ignores them.</summary>
+    public void OnRefusedBy(ReplicaId peer, ClusterClaim claim)
+    {
+        if (!claim.HasTwin || claim.Cluster != member.ClusterId || member.Host is null || member.Options.Group is not null)
+            return;
+        if (member.StaleDirectories.IsOlder(peer))
+            return;
+        Refusals? earlier = _refusers.TryGetValue(peer.Value, out var known) ? known : null;
+        bool wasProven = earlier is { IsProven: true };
+        var refusals = _refusers[peer.Value] = wasProven ? known with { Last = member.Now.Micros } : Refusals.After(earlier, member.Now);
+        if (refusals.IsProven && !wasProven)
+            member.Notes.Log(LogEvent.OlderCopy, 3, DescribeSelf());
+    }
+
+    /// <summary>Records a second process with a peer's id, or a member of a cluster that expects its own member here.</summary>
+    public void OnRefusing(in HandshakeMessage caller, RefusalReason reason)
+    {
+        if (reason is not (RefusalReason.DuplicateId or RefusalReason.OtherCluster) || caller.Id == member.Options.Self)
+            return;
+        Refusals? earlier = _callers.TryGetValue(caller.Id.Value, out var known) ? known.Times : null;
+        _callers[caller.Id.Value] = (Refusals.After(earlier, member.Now), caller);
+    }
+
+    public void OnLinkUp(ReplicaId peer) => _refusers.Remove(peer.Value);
+
+    /// <summary>Forgets the refusals that have ended before they proved anything.</summary>
+    public void Poll(Instant now)
+    {
+        for (int i = _refusers.Count - 1; i >= 0; i--)
+            if (_refusers.Values[i] is { IsProven: false } refusals && !refusals.IsRecent(now))
+                _refusers.RemoveAt(i);
+    }
+
+    public IEnumerable<string> Warnings()
+    {
+        if (IsDuplicate)
+            yield return DescribeSelf();
+        bool isAlone = member.KnownConfiguration.Members.Length == 1 && member.ClusterConflict.Length == 0;
+        foreach (var (_, caller) in _callers.Values.Where(c => c.Times.IsProven && c.Times.IsRecent(member.Now)))
+        {
+            if (!HandshakeRules.AreDifferentClusters(member.ClusterId, caller.Cluster))
+                yield return $"a second process runs as member {caller.Id.Value} (it advertises {caller.Address}), and is refused: stop it";
+            else if (isAlone)
+                yield return $"member {caller.Id.Value} ({caller.Address}) of cluster {ClusterIds.Format(caller.Cluster)} expects its own "
+                    + "member at this address. To join that cluster, start this member with an empty directory and the full --members list";
+        }
+    }
+
+    private string DescribeSelf() =>
+        $"another process already runs as member {member.Options.Self.Value}, according to "
+        + $"{ListFormat.Members(_refusers.Keys.Select(static id => new ReplicaId(id)))}, so this process does not participate in the "
+        + "cluster. Stop it. To use a copy of a data directory, run `quorate recover` on the copy, and give it its own member list";
+}
