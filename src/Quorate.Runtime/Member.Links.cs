@@ -15,7 +15,6 @@ internal sealed partial class Member : IMeshHandler
         _linked!.Set(peer, directory, run);
         _links?.OnLinkUp(peer);
         _otherClusters?.OnLinkUp(peer);
-        _duplicates?.OnLinkUp(peer);
         _facts?.OnLinkUp(peer, directory, run); // before the root, because its directory facts decide whether the rest is trusted
         Progress?.OnLinkUp(peer);
         _bootstrap?.OnLinkUp(peer, directory);

@@ -183,7 +183,7 @@ internal sealed partial class Member : IBootstrapStore, IDisposable
         _import = new ImportFormation(_options, Disk, _store!, _mesh!, Notes);
         _bootstrap = new ClusterBootstrap(_options, _store!.Identity.Directory, _mesh!, this, Notes, _import);
         _otherClusters = new OtherClusters(this, _bootstrap, _kind as SessionMember, _wasFormed);
-        _duplicates = new DuplicateDetector(this);
+        _duplicates = new DuplicateDetector(this, _wasFormed);
         _joiners = new WaitingJoiners(this);
         _links = new Health.PeerLinks(this, _otherClusters, _kind as SessionMember);
         _bootstrap.Start(stored, _wasFormed, _options.Group?.Formed);

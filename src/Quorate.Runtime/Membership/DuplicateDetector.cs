@@ -8,7 +8,8 @@ namespace Quorate.Runtime.Membership;
 /// Detects that two processes use one member id (storage.md §6.6). The process that is not at the member's address must not take part,
 /// because several such copies could be a quorum. The members that refuse it raise a warning.
 /// </summary>
-internal sealed class DuplicateDetector(Member member)
+/// <param name="wasFormed">Whether the directory belonged to the cluster before this start. Otherwise it is no copy.</param>
+internal sealed class DuplicateDetector(Member member, bool wasFormed)
 {
     /// <summary>How long refusals must continue to prove a second process. Before that, the first one may just have lost power.</summary>
     private const long ProofMicros = 2 * LinkLimits.DuplicateMicros;
@@ -41,7 +42,7 @@ internal sealed class DuplicateDetector(Member member)
     /// <summary>Records a refusal. Claims are not authenticated, so a keyed group ignores them.</summary>
     public void OnRefusedBy(ReplicaId peer, ClusterClaim claim)
     {
-        if (!claim.HasTwin || claim.Cluster != member.ClusterId || member.Host is null || member.Options.Group is not null)
+        if (!claim.HasTwin || claim.Cluster != member.ClusterId || !wasFormed || member.Options.Group is not null)
             return;
         if (member.StaleDirectories.IsOlder(peer))
             return;
@@ -61,14 +62,18 @@ internal sealed class DuplicateDetector(Member member)
         _callers[caller.Id.Value] = (Refusals.After(earlier, member.Now), caller);
     }
 
-    public void OnLinkUp(ReplicaId peer) => _refusers.Remove(peer.Value);
-
-    /// <summary>Forgets the refusals that have ended before they proved anything.</summary>
+    /// <summary>
+    /// Forgets the refusals that have ended before they proved anything, or whose author has dialed this process. An accepted dial is not
+    /// enough, because a restarted peer accepts the process that calls first.
+    /// </summary>
     public void Poll(Instant now)
     {
         for (int i = _refusers.Count - 1; i >= 0; i--)
-            if (_refusers.Values[i] is { IsProven: false } refusals && !refusals.IsRecent(now))
+        {
+            bool hasExpired = _refusers.Values[i] is { IsProven: false } refusals && !refusals.IsRecent(now);
+            if (hasExpired || member.Mesh.IsUpBothWays(new ReplicaId(_refusers.Keys[i])))
                 _refusers.RemoveAt(i);
+        }
     }
 
     public IEnumerable<string> Warnings()

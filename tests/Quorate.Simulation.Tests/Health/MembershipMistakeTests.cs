@@ -105,7 +105,8 @@ public class MembershipMistakeTests
     {
         var cluster = new OperatedCluster(3, protocol);
         cluster.StartReady();
-        cluster.CreateGroup("raft");
+        if (protocol != "totem")
+            cluster.CreateGroup(protocol);
         cluster.Kill();
         SimMember[] twins = [cluster.AddTwin(2, cluster[2].Disk.Copy(7)), cluster.AddTwin(3, cluster[3].Disk.Copy(7))];
         cluster.StartReady();
@@ -123,6 +124,12 @@ public class MembershipMistakeTests
         Assert.Contains(cluster[1].Member.MembershipWarnings(), static w => w.StartsWith("a second process runs as member 2"));
         cluster.Kill(1);
         cluster.Keep(() => !twins.Any(OperatedCluster.Serves), "OnlyOriginalsServe", 8_000_000);
+
+        // The restarted member accepts the copies, because they call first.
+        cluster[2].PausedUntil = cluster[3].PausedUntil = cluster.Schedule.NowMicros + 1_000_000;
+        cluster.Start(1);
+        cluster.Keep(() => twins.All(static twin => twin.Member.IsDuplicate), "OnlyOriginalsServe", 1_000_000);
+        cluster.Until(() => cluster.Members.All(IsReady), "the originals have their links back");
     }
 
     [Fact]

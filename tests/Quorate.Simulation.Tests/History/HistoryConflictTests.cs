@@ -259,6 +259,7 @@ public class HistoryConflictTests
         fork.First.Start();
         var report = new HistoryReport(fork.Last.Directory, ReportTraits.None, AcceptedLosses: 1, 0, new LogHistory(0, 0));
         fork.ReplicaAt(fork.First)!.History!.OnReport(new ReplicaId(4), report);
+        Assert.Equal(0UL, fork.ReplicaAt(fork.First)!.Host!.History.AcceptedLosses);
         fork.RunWithoutFirst();
         AssertOutvoted(fork, stored);
     }

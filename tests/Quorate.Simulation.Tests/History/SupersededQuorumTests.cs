@@ -76,7 +76,7 @@ public class SupersededQuorumTests
     {
         var cluster = new OperatedCluster(3, protocol);
         cluster.StartReady();
-        int partition = cluster.CreateGroup(protocol == "totem" ? "zab" : protocol);
+        int partition = protocol == "totem" ? 0 : cluster.CreateGroup(protocol);
         var original = cluster.Replace(2, 3)[0];
         cluster.Write(partition);
 
@@ -159,7 +159,7 @@ public class SupersededQuorumTests
         for (int id = 2; id <= 3; id++)
         {
             cluster.Change(MembershipChange.Add, id);
-            cluster.StartReady(id);
+            cluster.Start(id);
             cluster.Change(MembershipChange.Promote, id);
         }
         cluster.Write();

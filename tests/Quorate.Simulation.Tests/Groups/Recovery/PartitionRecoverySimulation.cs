@@ -106,8 +106,9 @@ internal sealed class PartitionRecoverySimulation
     /// </summary>
     private void ExpectRegainedQuorum()
     {
-        if (_cluster.Group is not { Protocol: "raft", Partitions: [{ PresentAt: > 0 }] })
+        if (_cluster.Group is not { Protocol: "raft" })
             throw new BreachException("Progress", "no remaining copy may be recovered");
+        _cluster.Until(() => _cluster.Group is { Partitions: [{ PresentAt: > 0 }] }, "the catalog has the smaller configuration");
         _witness.ExpectProgress();
     }
 
