@@ -86,7 +86,7 @@ internal sealed partial class Member : IBootstrapStore, IDisposable
     /// <inheritdoc cref="OtherClusters.WaitingFor"/>
     public string? ConflictWait => _otherClusters?.WaitingFor;
 
-    /// <summary>Gets the root's configuration. Until the member serves, its log or a peer may have a newer one than it has applied.</summary>
+    /// <summary>Gets the root's configuration. Until the member serves, its log or a peer may have one that is not applied.</summary>
     public ClusterConfiguration KnownConfiguration
     {
         get

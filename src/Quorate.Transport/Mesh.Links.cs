@@ -95,7 +95,6 @@ internal sealed partial class Mesh
         var peer = link.Peer;
         link.Stage = LinkStage.Established;
         link.RemoteHandshake = theirs;
-        peer.Http = theirs.Http;
         peer.OnEstablished(_now);
         LinkChanges++;
         _outages.OnReconnected(peer, _now);

@@ -99,9 +99,10 @@ internal sealed class Peer(ReplicaId id)
             (Address, Failures) = (address, 1);
     }
 
-    /// <summary>Resets the backoff and the ping timers for a new outgoing link.</summary>
+    /// <summary>Takes the HTTP address from a new outgoing link, and resets the backoff and the ping timers.</summary>
     public void OnEstablished(long now)
     {
+        Http = Out!.RemoteHandshake.Http;
         Failures = 0;
         HasRestartedHandshake = false;
         PingAt = now + LinkLimits.PingMicros;
