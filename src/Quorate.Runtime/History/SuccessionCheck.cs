@@ -1,5 +1,6 @@
 using Quorate.Protocols.PrimaryBackup;
 using Quorate.Protocols.Quorums;
+using Quorate.Protocols.Zab;
 using Quorate.Runtime.Replica;
 using Quorate.Storage;
 
@@ -48,7 +49,8 @@ internal sealed class SuccessionCheck(Member member, Partition partition)
 
     private ClusterConfiguration Own => OwnIndex > _host.Recorded!.Index ? _host.Core.Configuration : _host.Recorded.Configuration;
 
-    private bool IsAlone => IsQuorum(voter => voter.Id == Self && voter.Directory == Directory);
+    /// <summary>Gets whether the replica is a quorum by itself. ZAB may log such a configuration, and then continue without it.</summary>
+    private bool IsAlone => IsQuorum(Own, IsSelf) && (_host.Core is not ZabCore || IsQuorum(Committed.Configuration, IsSelf));
 
     /// <summary>Gets a value indicating whether the newest configuration names this directory, or expects any of this member.</summary>
     private bool IsReadmitted =>
@@ -96,7 +98,7 @@ internal sealed class SuccessionCheck(Member member, Partition partition)
         bool isNamed = newer.Configuration.Names(Self, Directory);
         if (IsAlone)
             return !isNamed || newer.Index > _host.Store.Journal.Partition(partition.Number).Map.Last;
-        return !isNamed && IsQuorum(voter => voter.Directory != 0 && !newer.Configuration.Names(voter.Id, voter.Directory));
+        return !isNamed && IsQuorum(Own, voter => voter.Directory != 0 && !newer.Configuration.Names(voter.Id, voter.Directory));
     }
 
     /// <summary>Reads the catalog once it is current. A sole voter is exempt, because a recovery may have overtaken the catalog.</summary>
@@ -114,7 +116,10 @@ internal sealed class SuccessionCheck(Member member, Partition partition)
             Take(new ConfigurationAt(row.PresentAt, row.Present));
     }
 
-    private bool IsQuorum(Func<ConfiguredMember, bool> counts) => Membership.Membership.HasQuorum(Own, new Counted(counts));
+    private bool IsSelf(ConfiguredMember voter) => voter.Id == Self && voter.Directory == Directory;
+
+    private static bool IsQuorum(ClusterConfiguration configuration, Func<ConfiguredMember, bool> counts) =>
+        Membership.Membership.HasQuorum(configuration, new Counted(counts));
 
     private readonly struct Counted(Func<ConfiguredMember, bool> counts) : IVoterValues
     {

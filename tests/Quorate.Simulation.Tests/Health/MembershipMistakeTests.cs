@@ -154,7 +154,7 @@ public class MembershipMistakeTests
             cluster.List(id, 1, 2, 3);
         cluster.StartReady(1, 2, 3);
         cluster.Replace(1, 2, 3);
-        var leader = cluster.Members.Single(static m => m.Alive && m.Member.Sessions.Leading);
+        var leader = cluster.Leader;
         cluster.Change(MembershipChange.Add, 4, at: leader.Number);
         cluster.Separate(leader, cluster[4]);
 

@@ -65,6 +65,8 @@ internal sealed class OperatedCluster : IMemberWorld
 
     public SimMember this[int id] => _members[id - 1];
 
+    public SimMember Leader => _members.Single(static m => m.Alive && m.Member.Sessions.Leading);
+
     /// <summary>Determines whether a member serves the root or any other partition.</summary>
     public static bool Serves(SimMember m) =>
         m.Alive && (m.Member.Serving || m.Member.Groups?.All.Any(static p => p.Sessions.Serving) == true);

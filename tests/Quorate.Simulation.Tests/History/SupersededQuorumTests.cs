@@ -121,6 +121,40 @@ public class SupersededQuorumTests
         cluster.AwaitWrites(3);
     }
 
+    [Fact]
+    public void A_ZAB_member_rejoins_after_the_change_that_made_it_the_only_voter_was_lost()
+    {
+        var cluster = new OperatedCluster(3, "zab");
+        var proposer = LoseChange(cluster, static member => member.Membership.SetVoters([member.Options.Self], static _ => { }));
+        cluster.Write();
+        bool isChanged = false;
+        var leader = cluster.Leader;
+        leader.Member.Membership.SetVoters([leader.Member.Options.Self], refusal => isChanged = refusal is null);
+        leader.WakeAfter(1);
+        cluster.Until(() => isChanged, "the others have changed the voters");
+
+        cluster.StartReady(proposer.Number);
+    }
+
+    /// <summary>Stops the leader while a configuration is only in its own log, and returns it when the others have a new leader.</summary>
+    private static SimMember LoseChange(OperatedCluster cluster, Action<Runtime.Member> propose)
+    {
+        cluster.StartReady();
+        cluster.Write();
+        var leader = cluster.Leader;
+        int[] others = [.. cluster.Members.Where(m => m != leader).Select(static m => m.Number)];
+        foreach (int id in others)
+            cluster.Separate(leader, cluster[id]);
+        propose(leader.Member);
+        leader.WakeAfter(1);
+        cluster.Run(30_000);
+        Assert.True(leader.Member.Status.ConfigurationIndex > leader.AppliedIndex);
+        cluster.Kill();
+        cluster.Fabric.Heal();
+        cluster.StartReady(others);
+        return leader;
+    }
+
     private static void Recover(GroupCluster cluster, SimMember survivor, SimMember[] lost, int partition)
     {
         bool AllVote(ClusterConfiguration configuration) => lost.All(m => configuration.IsVoter(m.Member.Options.Self, m.Directory));
