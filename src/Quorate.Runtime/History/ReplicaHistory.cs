@@ -36,6 +36,9 @@ internal sealed class ReplicaHistory(IProtocolCore core, LogMap log, IEventLog e
         }
     }
 
+    /// <summary>Determines whether an earlier process has applied the log's entry at an index, and this one is still behind it.</summary>
+    public bool Remembers(long index) => index <= _remembered?.Index;
+
     /// <summary>Adds the entry that is about to be applied.</summary>
     public void Add(ulong term, EntryKind kind, ulong content)
     {

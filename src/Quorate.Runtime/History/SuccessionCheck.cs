@@ -31,7 +31,7 @@ internal sealed class SuccessionCheck(Member member, Partition partition)
 
     /// <summary>Gets the newest configuration that this replica knows to be committed.</summary>
     public ConfigurationAt Committed =>
-        _host.Recorded is { } logged && logged.Index > partition.Sessions.AppliedIndex && logged.Index <= _host.History.Known.Index
+        _host.Recorded is { } logged && logged.Index > partition.Sessions.AppliedIndex && _host.History.Remembers(logged.Index)
             ? logged
             : new(partition.Sessions.ConfigurationIndex, partition.Sessions.Configuration);
 

@@ -136,6 +136,22 @@ public class SupersededQuorumTests
         cluster.StartReady(proposer.Number);
     }
 
+    [Fact]
+    public void A_member_that_installs_a_snapshot_does_not_report_a_lost_change_as_committed()
+    {
+        var cluster = new OperatedCluster(3);
+        var proposer = LoseChange(cluster, static member => member.Change(MembershipChange.Add, new ReplicaId(4), "m4:1", static _ => { }));
+        cluster.Write(minWrites: 60);
+
+        cluster.StartReady(proposer.Number);
+
+        Assert.Contains(cluster.LogLines, line => line.Contains($"n{proposer.Number} installing a snapshot"));
+        cluster.Kill(proposer.Number, cluster.Leader.Number);
+        var last = cluster.Members.Single(static m => m.Alive).Member;
+        cluster.Until(() => !last.Serving, "the last member has stopped serving");
+        Assert.Equal(3, last.KnownConfiguration.Members.Length);
+    }
+
     /// <summary>Stops the leader while a configuration is only in its own log, and returns it when the others have a new leader.</summary>
     private static SimMember LoseChange(OperatedCluster cluster, Action<Runtime.Member> propose)
     {
