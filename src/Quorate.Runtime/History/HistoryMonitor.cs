@@ -62,7 +62,9 @@ internal sealed class HistoryMonitor(Member member)
     /// <inheritdoc cref="HistoryVerifier.IsExcluded"/>
     public bool IsExcluded(int partition, ReplicaId id) => member.FindPartition(partition)?.History?.IsExcluded(id) == true;
 
-    /// <summary>Describes the conflicts and their remedies.</summary>
+    /// <summary>
+    /// Describes the conflicts and their remedies. A superseded partition counts only with a current catalog, because it may have moved.
+    /// </summary>
     public string[] Describe()
     {
         var conflicts = new List<HistoryConflict>();
@@ -71,7 +73,7 @@ internal sealed class HistoryMonitor(Member member)
         {
             if (PartitionAt(i).History is { Verdict: not HistoryVerdict.None } verifier)
                 conflicts.Add(verifier.Conflict);
-            else if (PartitionAt(i).History is { Succession.IsShutOut: true } && !member.Removed)
+            else if (PartitionAt(i).History is { Succession.IsShutOut: true } && !member.Removed && (i == 0 || member.Serving))
                 superseded.Add(PartitionAt(i).Number);
         }
         string[] texts = conflicts.Count == 0 ? [] : ConflictMessages.Of(member, conflicts);

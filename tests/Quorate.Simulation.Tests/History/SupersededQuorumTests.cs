@@ -152,6 +152,33 @@ public class SupersededQuorumTests
         Assert.Equal(3, last.KnownConfiguration.Members.Length);
     }
 
+    [Fact]
+    public void A_member_whose_partition_has_moved_in_its_absence_reports_no_conflict()
+    {
+        var cluster = new GroupCluster(5);
+        cluster.Form(1, replicas: 3);
+        int partition = cluster.Group!.Partitions[0].Number;
+        var leader = cluster.Members.Single(static m => m.Member.Sessions.Leading);
+        SimMember[] holders = [.. cluster.Members.Where(m => m.Member.FindPartition(partition) is not null).OrderBy(m => m == leader)];
+        var absent = holders[0];
+        absent.Kill();
+        foreach (var id in new[] { absent, holders[2] }.Select(static m => new ReplicaId((byte)m.Number)))
+        {
+            leader.Member.Groups!.Drains.Drain(id, drains: true);
+            leader.WakeAfter(1);
+            cluster.Until(() => !cluster.Group!.Partitions[0].Names(id), "the replica has moved");
+        }
+        cluster.Fabric.Block(leader.Network.Number, absent.Network.Number);
+
+        absent.Start();
+
+        cluster.Until(() => absent.Member.FindPartition(partition)!.History!.Succession.IsShutOut, "the replica is superseded");
+        cluster.Run(3_000_000);
+        cluster.Fabric.Heal();
+        cluster.Until(() => absent.Member.FindPartition(partition) is null, "the member has learned of the move");
+        Assert.DoesNotContain(cluster.LogLines, static line => line.Contains("history conflict"));
+    }
+
     /// <summary>Stops the leader while a configuration is only in its own log, and returns it when the others have a new leader.</summary>
     private static SimMember LoseChange(OperatedCluster cluster, Action<Runtime.Member> propose)
     {
