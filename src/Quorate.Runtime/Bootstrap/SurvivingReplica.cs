@@ -51,8 +51,9 @@ internal sealed class SurvivingReplica : OfflineReplica
 
     private SavedHistory? History => SavedHistory.Decode(_memberStore.History.RecordOf(Number), Owner.Directory);
 
+    /// <summary>Compares epochs rather than terms, because Multi-Paxos stores old entries under the ballot in which they arrive.</summary>
     public bool IsNewerThan(SurvivingReplica other) =>
-        (Sessions.AppliedTerm, Sessions.AppliedIndex).CompareTo((other.Sessions.AppliedTerm, other.Sessions.AppliedIndex)) > 0;
+        (Sessions.Table.Epoch, Sessions.AppliedIndex).CompareTo((other.Sessions.Table.Epoch, other.Sessions.AppliedIndex)) > 0;
 
     /// <inheritdoc cref="SavedHistory.ConflictsWith"/>
     public bool ConflictsWith(SurvivingReplica other, bool mayRollBack) =>

@@ -164,12 +164,12 @@ internal sealed class OperatedCluster : IMemberWorld
     }
 
     /// <summary>Writes values, by default enough for a snapshot and a log after it, and closes the session.</summary>
-    public void Write(int partition = 0, int minWrites = 20)
+    public void Write(int partition = 0, int minWrites = 20, int valueBytes = 1_000)
     {
         var writer = new PartitionWriter(Fabric, Servers(), NewClock(), partition)
         {
             Concurrency = 1,
-            ValueBytes = 1_000,
+            ValueBytes = valueBytes,
             PauseMicros = 100,
         };
         long writes = minWrites + _seeds.Below(10);
@@ -178,23 +178,22 @@ internal sealed class OperatedCluster : IMemberWorld
         Run(300_000);
     }
 
-    /// <summary>Does what <c>quorate recover</c> does on the disk of a stopped member.</summary>
-    public void Recover(int id)
-    {
-        var member = this[id];
-        var options = Survivor.Find(member.Disk, member.Storage.DataDirectory, null) with
-        {
-            SegmentBytes = member.Storage.SegmentBytes,
-            MaxEntryBytes = member.Storage.MaxEntryBytes,
-        };
-        using var held = MemberStore.Hold(member.Disk, options);
-        using var survivor = Survivor.Read(
+    /// <summary>Reads the disk of a stopped member without changing it.</summary>
+    public static Survivor ReadSurvivor(SimMember member) =>
+        Survivor.Read(
             member.Disk,
-            options,
+            FindDirectory(member),
             new PartitionStateMachine(views: CatalogedViews.Instance),
             member,
             new GroupReader(static root => new CatalogView(((PartitionStateMachine)root).Store), static () => new PartitionStateMachine())
         );
+
+    /// <summary>Does what <c>quorate recover</c> does on the disk of a stopped member.</summary>
+    public void Recover(int id)
+    {
+        var member = this[id];
+        using var held = MemberStore.Hold(member.Disk, FindDirectory(member));
+        using var survivor = ReadSurvivor(member);
         using var cluster = new NewCluster(survivor, member.Disk, new SimSeed(_seeds.Next()), member);
         while (!cluster.Poll(member.Now))
         {
@@ -259,6 +258,13 @@ internal sealed class OperatedCluster : IMemberWorld
     }
 
     public void OnStopped(SimMember member) => member.Kill();
+
+    private static StorageOptions FindDirectory(SimMember member) =>
+        Survivor.Find(member.Disk, member.Storage.DataDirectory, null) with
+        {
+            SegmentBytes = member.Storage.SegmentBytes,
+            MaxEntryBytes = member.Storage.MaxEntryBytes,
+        };
 
     private IEnumerable<SimMember> Chosen(int[] ids) => ids.Length == 0 ? _members : ids.Select(id => this[id]);
 

@@ -2,6 +2,7 @@ using Quorate.Runtime.Health;
 using Quorate.Runtime.History;
 using Quorate.Simulation.Served;
 using Quorate.Simulation.Tests.Groups;
+using Quorate.Simulation.Tests.Health;
 using Quorate.Transport;
 using Quorate.Wire;
 
@@ -150,6 +151,34 @@ public class HistoryConflictTests
 
         Assert.Equal(1, older.Groups!.All.Single().Copy!.Owner.Id.Value);
         Assert.Equal(first.Survivor.Position, older.Position);
+    }
+
+    [Fact]
+    public void A_recovery_does_not_prefer_a_multi_paxos_member_that_was_catching_up_under_a_later_ballot()
+    {
+        var cluster = new OperatedCluster(3, "multi-paxos") { SnapshotBytes = 64 << 20 };
+        cluster.StartReady();
+        var leader = cluster.Leader;
+        var behind = cluster.Members.First(m => m != leader);
+        behind.Kill();
+        cluster.Write(minWrites: 120, valueBytes: 10_000);
+        int[] others = [.. cluster.Members.Where(m => m != behind).Select(static m => m.Number)];
+        cluster.Kill(others);
+        var earlier = cluster.AddTwin(leader.Number, leader.Disk.Copy(7));
+        cluster.StartReady(others);
+        cluster.Fabric.Throttle(behind.Network.Number, isInbound: true, bytesPerSecond: 1_000_000, others: int.MaxValue);
+        behind.Start();
+        cluster.Until(() => behind.AppliedIndex > 20, "the member has received the first entries");
+        cluster.Run(20_000);
+        cluster.Kill();
+        using var complete = OperatedCluster.ReadSurvivor(earlier);
+        using var partial = OperatedCluster.ReadSurvivor(behind);
+        long position = complete.Position;
+        Assert.True(partial.Position < position && partial.Sessions.AppliedTerm > complete.Sessions.AppliedTerm);
+
+        Assert.True(complete.Merge(partial));
+
+        Assert.Equal(position, complete.Position);
     }
 
     [Fact]
