@@ -49,6 +49,23 @@ public class MembershipMistakeTests
     }
 
     [Fact]
+    public void The_advice_after_a_loss_names_all_members_that_may_have_data()
+    {
+        var cluster = new OperatedCluster(5);
+        cluster.StartReady();
+        cluster.Kill(2, 3, 4, 5);
+        cluster.Wipe(3, 4, 5);
+
+        cluster.Start(3, 4, 5);
+
+        string? LossAt(int id) => cluster.LogLines.Find(line => line.Contains($" n{id} group lost"));
+        cluster.Until(() => LossAt(1) is not null && LossAt(3) is not null, "the members log the loss");
+        Assert.EndsWith("--data /data, with `--also DIR` for the directory of each other member that has data (member 2)", LossAt(1));
+        Assert.EndsWith("Newer data may be at the unreachable member 2", LossAt(3));
+        Assert.Matches("members 1, 2.*quorate recover.*--also DIR", cluster[1].Member.Health.Quorum.Loss);
+    }
+
+    [Fact]
     public void A_restarted_survivor_judges_the_loss_by_the_configuration_in_its_log()
     {
         var cluster = new OperatedCluster(2);
