@@ -1,4 +1,5 @@
 using Quorate.Primitives;
+using Quorate.Runtime.Groups;
 using Quorate.Wire;
 
 namespace Quorate.Typed;
@@ -71,12 +72,22 @@ internal sealed class ConnectionCommands(TypedConnection client)
         }
         var asked = ClientRequest.Of(command);
         var denial = client.Access.Authorize(asked);
-        var lookups = denial is null ? client.Frontend.FirstWrites?.Check(asked) : null;
+        var lookups = denial is null ? StartLookups(asked) : null;
         if (lookups is null && !HasDelayed)
             Forward(command, asked, denial);
         else if (!(_delayed ??= new(client)).TryAdd(request.Written, lookups ?? []))
             client.RefuseFrame(ClientFrame.Command, number, AnswerCode.Busy, Runtime.Memory.ClientMemory.InputFull);
         return true;
+    }
+
+    /// <summary>Starts the lookups of key families that a command needs. Each one counts as a request of this turn.</summary>
+    private List<FamilyLookup>? StartLookups(in ClientRequest asked)
+    {
+        if (client.Frontend.FirstWrites is not { } firstWrites)
+            return null;
+        var lookups = firstWrites.Check(asked);
+        client.CountRequest(firstWrites.Started);
+        return lookups;
     }
 
     /// <summary>Forwards or refuses the delayed commands whose turn has come.</summary>

@@ -8,6 +8,9 @@ namespace Quorate.Typed;
 /// <summary>Starts a lookup of the key family for each write to a map that has no entries in this partition (keys.md §8).</summary>
 internal sealed class FirstWrites(RowStore own, ISessions sessions, ICluster cluster)
 {
+    /// <summary>The number of lookups for one command. Each one reads every replica of the group, at every member.</summary>
+    private const int MaxLookups = 100;
+
     /// <summary>How long a lookup that has passed also covers further writes, so that a map that is often empty needs few.</summary>
     private const long ReuseMicros = 100_000;
 
@@ -16,12 +19,16 @@ internal sealed class FirstWrites(RowStore own, ISessions sessions, ICluster clu
     private (long Micros, PrimitiveKind Kind) _filled;
     private FamilyLookup? _last;
 
+    /// <summary>Gets the number of lookups that the last command has started.</summary>
+    public int Started { get; private set; }
+
     /// <summary>Gets the lookups that a command and its parts need and that have not passed yet, or null if there are none.</summary>
     public List<FamilyLookup>? Check(in ClientRequest request)
     {
         List<FamilyLookup>? lookups = null;
+        Started = 0;
         var parts = request.Parts();
-        for (int left = parts.Int32(); left > 0 && parts.Ok; left--)
+        for (int left = parts.Int32(); left > 0 && parts.Ok && Started < MaxLookups; left--)
             Check(ClientRequest.ReadPart(ref parts), ref lookups);
         Check(request, ref lookups);
         return lookups;
@@ -49,7 +56,10 @@ internal sealed class FirstWrites(RowStore own, ISessions sessions, ICluster clu
         if (!family.IsKnown || !IsEmpty(request.Kind, request.Name))
             return;
         if (_last is null || !Covers(_last, request, family))
+        {
             _last = cluster.Families?.Begin(sessions, request.Kind, request.Name, family);
+            Started++;
+        }
         if (_last is { HasPassed: false })
             (lookups ??= []).Add(_last);
     }

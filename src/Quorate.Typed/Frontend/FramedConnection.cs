@@ -70,7 +70,7 @@ internal abstract class FramedConnection : PacedConnection
     /// <summary>Like <see cref="MayWriteFrames"/>, for frames that overtake held responses.</summary>
     internal bool MayWriteUrgentFrames() => MayContinue();
 
-    internal void CountRequest() => _turnRequests++;
+    internal void CountRequest(int count = 1) => _turnRequests += count;
 
     internal void CountBytes(int bytes) => Spend(bytes);
 

@@ -65,6 +65,30 @@ public sealed class MixedKeyTests
     }
 
     [Fact]
+    public async Task A_transaction_has_the_key_types_of_at_most_100_empty_maps_compared()
+    {
+        await using var cluster = await EmbeddedCluster.StartAsync(1);
+        await using var client = cluster.Connect();
+        var group = await CreateGroupAsync(cluster, client, replicas: 1);
+        await group.GetMap<string, int>("m").SetAsync("first", 1);
+        int filled = GroupRow.PartitionOf(KeySlots.Of("first"u8), 8);
+        int key = Enumerable.Range(0, 50).First(key => GroupRow.PartitionOf(KeySlots.Of(BytesOf(key)), 8) != filled);
+
+        await Assert.ThrowsAsync<InvalidOperationException>(() => WriteAfterAsync(emptyMaps: 99));
+        await WriteAfterAsync(emptyMaps: 100);
+
+        Task WriteAfterAsync(int emptyMaps) =>
+            group.TransactAsync(
+                (transaction, _) =>
+                {
+                    foreach (string name in Enumerable.Range(0, emptyMaps).Select(static i => $"empty{i}").Append("m"))
+                        transaction.Set(group.GetMap<int, int>(name), key, 1);
+                    return Task.CompletedTask;
+                }
+            );
+    }
+
+    [Fact]
     public async Task A_key_of_another_type_that_was_stored_during_an_outage_can_be_found_and_removed()
     {
         await using var cluster = await EmbeddedCluster.StartAsync(3);
