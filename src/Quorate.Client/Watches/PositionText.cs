@@ -37,6 +37,7 @@ internal static class PositionText
     /// <returns>The position, or <see langword="null"/> if the string is not one.</returns>
     public static WatchPosition? Parse(string text)
     {
+        text = text.Trim().TrimStart('\uFEFF'); // it may have been read from a file
         if (!text.StartsWith(Prefix, StringComparison.Ordinal))
             return null;
         string base64 = text[Prefix.Length..].Replace('-', '+').Replace('_', '/');

@@ -29,6 +29,7 @@ public sealed class WatchEventsTests(SharedCluster shared) : SharedClusterTest(s
         var afterPartialListing = resumed.WatchEventsAsync(listed[0].Position, Stop);
         Assert.Equal("HistoryUnavailable 3 Synchronized", await afterPartialListing.DescribeAsync(3, change => change.Entry!.Value));
         Assert.Throws<ArgumentException>(() => resumed.From("b").WatchEventsAsync(position, Stop));
+        Assert.Equal(position, WatchPosition.Parse($"\uFEFF{position}\r\n"));
         Assert.Throws<FormatException>(() => WatchPosition.Parse(position.ToString()[..^2]));
     }
 
