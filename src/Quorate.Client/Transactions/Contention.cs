@@ -26,8 +26,7 @@ internal sealed class Contention(ReservationGate gate)
 
     public int Conflicts { get; private set; }
 
-    /// <summary>Gets or sets whether the members have aborted an attempt, which they do if it is too slow.</summary>
-    public bool WasAborted { get; set; }
+    public SlowCommit Renewals => field ??= new();
 
     /// <summary>Gets the transaction's position in the queue, or 0 if it has reserved nothing.</summary>
     public long Ticket { get; private set; }

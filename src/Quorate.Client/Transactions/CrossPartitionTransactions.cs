@@ -41,8 +41,7 @@ internal sealed class CrossPartitionTransactions(ConnectedClient client)
         var inRoot = shares.FirstOrDefault(s => s.Client.IsRoot);
         TransactionShare[] others = [.. shares.Where(static s => !s.Client.IsRoot)];
         var commit = CommitAsync(inRoot, others, known, generation, isAsked: name is not null, contention, cancellationToken);
-        if (contention.WasAborted || SlowCommit.IsLarge(shares))
-            Observe(SlowCommit.RenewAsync(commit, others, known.Id, client.Root));
+        Observe(contention.Renewals.RenewAsync(commit, shares, known.Id, client.Root));
         return await commit.ConfigureAwait(false);
     }
 
@@ -228,10 +227,11 @@ internal sealed class CrossPartitionTransactions(ConnectedClient client)
                     : AnswerCode.Busy
                 : inRoot.ReadResult(isDone, call.Bytes.Written);
         RecordVersion(call);
-        contention.WasAborted |= isOver;
-        if (isOver)
-            lock (_gate)
-                _session = null; // the client may have a new session by now
+        if (!isOver)
+            return code;
+        contention.Renewals.OnAborted();
+        lock (_gate)
+            _session = null; // the client may have a new session by now
         return code;
     }
 

@@ -40,11 +40,12 @@ internal sealed class PreparedTransactions(TransactionParts parts)
     public static AnswerCode Renew(ref ByteReader r, Rows rows)
     {
         var id = TransactionId.Read(ref r);
+        int millis = Math.Clamp(r.Int32(), 0, TransactionLog.MaxRenewalMillis);
         if (!rows.HasLeader || !rows.Locks!.TryGet(rows, id, out long session, out _) || session != rows.Session)
             return AnswerCode.No;
-        if (!rows.Reservations!.Readers.TryRenew(id, rows))
+        if (!rows.Reservations!.Readers.TryRenew(id, rows, out bool isOfReader))
             return AnswerCode.No;
-        rows.Locks.Renew(rows, id);
+        rows.Locks.Renew(rows, id, isOfReader ? 0 : millis);
         return AnswerCode.Done;
     }
 

@@ -86,11 +86,12 @@ internal sealed class ReaderHolds(Rows own, RowLocks locks)
     }
 
     /// <summary>Returns false if the transaction is a reader's and a write waits for shared locks. Otherwise it stays counted.</summary>
-    public bool TryRenew(TransactionId id, Rows rows)
+    public bool TryRenew(TransactionId id, Rows rows, out bool isOfReader)
     {
         var key = Key(stackalloc byte[KeyBytes], Prepared, id);
         own.BeginInternal(rows, RowKeys.Reservations);
-        if (!own.TryGet(key, out _))
+        isOfReader = own.TryGet(key, out _);
+        if (!isOfReader)
             return true;
         bool blocksWrite = locks.WriteBlockedAt is not null;
         Mutants.Swap(Mutant.ReaderRenewsWhileWriteWaits, ref blocksWrite, false);

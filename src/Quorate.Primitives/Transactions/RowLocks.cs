@@ -13,6 +13,7 @@ namespace Quorate.Primitives.Transactions;
 /// 2, id: Int64 the session that prepared it; its parts as they came
 /// 3, id: Bool whether it happens; Int32 the steps done. Exists only while finishing takes several log entries
 /// 4, id: Int64 the version of its last renewal, if there was one
+/// 5, id: empty. Expires when the time that a renewal has requested is over
 /// </code>
 /// </summary>
 internal sealed class RowLocks(Rows own, RowTable applied, PendingRows pending)
@@ -21,6 +22,7 @@ internal sealed class RowLocks(Rows own, RowTable applied, PendingRows pending)
     private const byte Prepared = 2;
     private const byte Progress = 3;
     private const byte Renewal = 4;
+    private const byte Extension = 5;
     private const int IdBytes = 16;
     private readonly ByteWriter _key = new(256);
     private readonly ByteWriter _value = new(64);
@@ -162,18 +164,19 @@ internal sealed class RowLocks(Rows own, RowTable applied, PendingRows pending)
     {
         own.BeginInternal(asker, RowKeys.Locks);
         own.Delete(KeyOf(id));
-        if (own.TryGet(KeyOf(id, Progress), out _))
-            own.Delete(KeyOf(id, Progress));
-        if (own.TryGet(KeyOf(id, Renewal), out _))
-            own.Delete(KeyOf(id, Renewal));
+        foreach (byte what in (ReadOnlySpan<byte>)[Progress, Renewal, Extension])
+            if (own.TryGet(KeyOf(id, what), out _))
+                own.Delete(KeyOf(id, what));
     }
 
-    public void Renew(Rows asker, in TransactionId id)
+    public void Renew(Rows asker, in TransactionId id, int millis)
     {
         own.BeginInternal(asker, RowKeys.Locks);
         _value.Clear();
         _value.Int64(asker.Version);
         own.Put(KeyOf(id, Renewal), _value.Written);
+        if (millis > 0)
+            own.Put(KeyOf(id, Extension), [], lifeMillis: millis);
     }
 
     /// <summary>Gets how far earlier log entries have finished a transaction, or null if none has begun to.</summary>
@@ -254,7 +257,10 @@ internal sealed class RowLocks(Rows own, RowTable applied, PendingRows pending)
                 into.Add(ReadId(row.Key[1..]));
         Mutants.Swap(Mutant.RenewalIgnored, ref newest, long.MaxValue);
         for (int i = into.Count - 1; i >= 0; i--)
-            if (own.TryGet(KeyOf(into[i], Renewal), out var renewal) && renewal.Version > newest)
+            if (
+                own.TryGet(KeyOf(into[i], Renewal), out var renewal)
+                && (renewal.Version > newest || own.TryGet(KeyOf(into[i], Extension), out _))
+            )
                 into.RemoveAt(i);
     }
 

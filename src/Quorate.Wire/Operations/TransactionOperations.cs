@@ -70,7 +70,8 @@ internal enum TransactionOperation : byte
 
     /// <summary>
     /// From the preparing session: restarts the time after which the members abort a transaction (transactions.md §4).
-    /// <see cref="TransactionId"/>. Answer: Done; No if this session has not prepared it, or it is a reader's and blocks a write.
+    /// <see cref="TransactionId"/>; Int32 milliseconds for which it also stays prepared, or 0. Answer: Done; No if this session has not
+    /// prepared it, or it is a reader's and blocks a write.
     /// </summary>
     Renew = 12,
 }
@@ -138,6 +139,9 @@ internal static class TransactionLog
 
     /// <summary>The number of rows that one transaction may reserve in one partition.</summary>
     public const int MaxReservedRows = 1_000;
+
+    /// <summary>The longest time for which one renewal keeps a transaction prepared.</summary>
+    public const int MaxRenewalMillis = 10_000;
 
     /// <summary>
     /// The bit that a member sets in the code of a Prepare, Reserve or Decide whose user may not write what it holds (access.md §5).

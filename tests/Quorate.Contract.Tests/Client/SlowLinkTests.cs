@@ -68,7 +68,8 @@ public sealed class SlowLinkTests : IDisposable
                 Task.WhenAll(TakeAllAsync(Map(c, "watched").WatchAsync(Stop)), FillAsync(Map(_direct, "watched")))
             ),
             TransferAsync("transaction", TransactAsync),
-            TransactAcrossPartitionsAsync(),
+            TransactAcrossPartitionsAsync("across", Rate, _bytes - Item),
+            TransactAcrossPartitionsAsync("slower", Rate / 10, 80_000), // the link delays even the renewals
             TransferAsync("queue", QueueAsync),
             TransferAsync("topic", TopicAsync),
             TransferAsync("messages", c => RepeatAsync(_ => c.Messages.PublishAsync("news", new byte[Item], Stop))),
@@ -178,20 +179,21 @@ public sealed class SlowLinkTests : IDisposable
         );
 
     /// <summary>The small part is prepared at once, and the members must not abort it while the large one is on its way.</summary>
-    private async Task TransactAcrossPartitionsAsync()
+    private async Task TransactAcrossPartitionsAsync(string name, int rate, int bytes)
     {
         await using var relay = NewRelay(_cluster[0].Address);
+        relay.BytesPerSecond = rate;
         await using var client = QuorateClient.Create(relay.Address);
         await client.TransactAsync(
             (transaction, _) =>
             {
-                transaction.Set(client.GetGroup("keyed").GetMap<int, byte[]>("across"), 0, new byte[10]);
-                transaction.Set(Map(client, "across"), 0, new byte[_bytes - Item]);
+                transaction.Set(client.GetGroup("keyed").GetMap<int, byte[]>(name), 0, new byte[10]);
+                transaction.Set(Map(client, name), 0, new byte[bytes]);
                 return Task.CompletedTask;
             },
             Stop
         );
-        Assert.NotNull(await _direct.GetGroup("keyed").GetMap<int, byte[]>("across").GetAsync(0, Stop));
+        Assert.NotNull(await _direct.GetGroup("keyed").GetMap<int, byte[]>(name).GetAsync(0, Stop));
     }
 
     private async Task QueueAsync(QuorateClient client)

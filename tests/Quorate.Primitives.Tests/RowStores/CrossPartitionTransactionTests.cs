@@ -35,21 +35,31 @@ public sealed class CrossPartitionTransactionTests
         var partition = new Partition();
         Prepare(partition, Ada, s_id, [Set("a", 1)]);
         long prepared = partition.Zxid;
-        Assert.Equal(AnswerCode.No, Ask(partition, Bob, TransactionOperation.Renew, s_id.Write).Code);
-        Assert.Equal([s_id], PreparedUpTo(prepared));
-        Assert.Equal(AnswerCode.Done, Ask(partition, Ada, TransactionOperation.Renew, s_id.Write).Code);
-        Assert.Empty(PreparedUpTo(prepared));
-        Assert.Equal([s_id], PreparedUpTo(long.MaxValue));
+        Assert.Equal(AnswerCode.No, Renew(partition, Bob, s_id));
+        Assert.Equal([s_id], PreparedUpTo(partition, prepared));
+        Assert.Equal(AnswerCode.Done, Renew(partition, Ada, s_id));
+        Assert.Empty(PreparedUpTo(partition, prepared));
+        Assert.Equal([s_id], PreparedUpTo(partition, long.MaxValue));
         Finish(partition, Ada, s_id, commits: true);
-        Assert.Equal(AnswerCode.No, Ask(partition, Ada, TransactionOperation.Renew, s_id.Write).Code);
+        Assert.Equal(AnswerCode.No, Renew(partition, Ada, s_id));
         Assert.False(partition.Leader.HasPrepared);
+    }
 
-        List<TransactionId> PreparedUpTo(long version)
-        {
-            List<TransactionId> found = [];
-            partition.Leader.CollectPrepared(version, found);
-            return found;
-        }
+    [Theory, InlineData(5_000, 5_000), InlineData(10_000, 10_000), InlineData(int.MaxValue, 10_000)]
+    public void A_renewal_keeps_a_transaction_prepared_for_the_requested_time(int requested, int granted)
+    {
+        var partition = new Partition();
+        Prepare(partition, Ada, s_id, [Set("a", 1)]);
+        Assert.Equal(AnswerCode.Done, Renew(partition, Ada, s_id, requested));
+        partition.ClockMillis += granted - 1;
+        partition.Settle();
+        Assert.Empty(PreparedUpTo(partition, long.MaxValue));
+        partition.ClockMillis += 1_000;
+        partition.Settle();
+        Assert.Equal([s_id], PreparedUpTo(partition, long.MaxValue));
+        Renew(partition, Ada, s_id, requested);
+        Finish(partition, Ada, s_id, commits: false);
+        Assert.False(partition.Leader.HasPrepared);
     }
 
     [Fact]
@@ -397,6 +407,20 @@ public sealed class CrossPartitionTransactionTests
             id.Write(w);
             w.Bool(commits);
         }).Code;
+
+    internal static AnswerCode Renew(Partition partition, long session, TransactionId id, int millis = 0) =>
+        Ask(partition, session, TransactionOperation.Renew, w =>
+        {
+            id.Write(w);
+            w.Int32(millis);
+        }).Code;
+
+    internal static List<TransactionId> PreparedUpTo(Partition partition, long version)
+    {
+        List<TransactionId> found = [];
+        partition.Leader.CollectPrepared(version, found);
+        return found;
+    }
 
     internal static Answer Decide(Partition root, long session, TransactionId id, params int[] partitions) =>
         Decide(root, session, id, isAsked: false, partitions);

@@ -56,12 +56,11 @@ public sealed class ReaderHoldTests
         for (int renewal = 0; renewal < 3; renewal++)
         {
             Pass(40_000); // together longer than a reader's transaction is counted without a renewal
-            Assert.Equal(AnswerCode.Done, Renew());
+            Assert.Equal(AnswerCode.Done, Renew(_partition, Reader, new(Reader, 1), millis: 5_000));
+            Assert.Single(PreparedUpTo(_partition, long.MaxValue)); // it has got no extension
         }
         Assert.Equal(AnswerCode.Locked, Change(_partition, Writer, Set("a", 1)));
-        Assert.Equal(AnswerCode.No, Renew());
-
-        AnswerCode Renew() => Ask(_partition, Reader, TransactionOperation.Renew, new TransactionId(Reader, 1).Write).Code;
+        Assert.Equal(AnswerCode.No, Renew(_partition, Reader, new(Reader, 1)));
     }
 
     [Fact]
