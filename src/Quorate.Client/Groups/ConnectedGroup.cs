@@ -50,6 +50,13 @@ internal sealed partial class ConnectedGroup : QuorateGroup
 
     public void CountRouting(int change) => Interlocked.Add(ref _routing, change);
 
+    /// <summary>Determines whether the root or a partition of the group, other than this one, is in use and not served.</summary>
+    public bool HasOutageBeside(PartitionSession own) =>
+        (Route?.Group?.Partitions ?? [])
+            .Select(partition => _client.Find(partition.Number))
+            .Append(_client.Root)
+            .Any(session => session != own && session is { HasEnded: false, UnservedMicros: > 0 });
+
     /// <summary>Records how the group is partitioned. Called on the root's thread.</summary>
     public void Adopt(GroupRow row)
     {

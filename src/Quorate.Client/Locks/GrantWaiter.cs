@@ -153,18 +153,28 @@ internal class GrantWaiter(PartitionClient client, PrimitiveKind kind, string na
         return _left.Task;
     }
 
-    /// <summary>Delays the release until a call that first had to register this grant's fence has been posted.</summary>
-    public void AddFirstUse(Task posted)
+    /// <summary>Delays the release until a call in the grant's group, which first had to register the fence, has been posted.</summary>
+    public void AddFirstUse(ConnectedGroup group, Task posted)
     {
+        if (group != client.Group)
+            return;
         lock (_left)
             _firstUses = _firstUses.IsCompleted ? posted : Task.WhenAll(_firstUses, posted);
     }
 
     private async Task ReleaseAfterFirstUsesAsync()
     {
-        _firstUses.ConfigureAwait(false).GetAwaiter().UnsafeOnCompleted(PostRelease);
         var timeout = TimeSpan.FromMicroseconds(PartitionSession.LeaveMicros);
+        _ = PostReleaseAfterFirstUsesAsync(timeout);
         await _left.Task.WaitAsync(timeout).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+    }
+
+    /// <summary>A registration can wait for another partition, whose outage must not keep the grant held.</summary>
+    private async Task PostReleaseAfterFirstUsesAsync(TimeSpan interval)
+    {
+        do await _firstUses.WaitAsync(interval).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        while (!_firstUses.IsCompleted && !client.Group.HasOutageBeside(_at!));
+        PostRelease();
     }
 
     private void PostRelease()

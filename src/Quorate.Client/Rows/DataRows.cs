@@ -344,7 +344,7 @@ internal sealed class DataRows(PartitionClient client, PrimitiveKind kind, strin
     )
     {
         var posted = new TaskCompletionSource();
-        Fence!.Fence.Waiter?.AddFirstUse(posted.Task);
+        Fence!.Fence.Waiter?.AddFirstUse(client.Group, posted.Task);
         ValueTask<bool> answer;
         try
         {

@@ -45,6 +45,35 @@ public sealed class KeyedGroupFailureTests
     }
 
     [Fact]
+    public async Task A_release_does_not_wait_for_a_fenced_write_that_needs_an_unavailable_partition()
+    {
+        using var cluster = Procedures.StartCluster(3, "groups=orders=3:replicas=1:partition-by=key");
+        await cluster[2].UntilHoldsAsync("orders", count => count == 1);
+        await using var client = cluster.Connect();
+        using var stop = new CancellationTokenSource(Wait.Timeout);
+        var orders = client.GetGroup("orders");
+        var map = orders.GetMap<string, int>("stock");
+        await map.CountAsync(stop.Token);
+        cluster[2].Kill();
+
+        // One of the three locks in the group is in the lost partition.
+        QuorateLock[] locks = [client.GetLock("night"), .. s_keys.Select(key => orders.GetLock(key + ":night"))];
+        var handovers = locks.Select(HandOverAsync).ToList();
+        await handovers[0];
+        await Wait.UntilAsync(() => handovers.Count(static handover => handover.IsCompletedSuccessfully) == 3);
+        await stop.CancelAsync();
+
+        async Task HandOverAsync(QuorateLock shared)
+        {
+            var grant = await shared.AcquireAsync(stop.Token);
+            var write = map.FencedBy(grant).SetAsync(s_keys[0], 1, stop.Token);
+            await grant.DisposeAsync();
+            await using var next = await shared.AcquireAsync(stop.Token);
+            Assert.False(write.IsCompleted);
+        }
+    }
+
+    [Fact]
     public async Task A_listing_fails_when_its_group_is_replaced_and_the_map_object_then_uses_the_new_partitions()
     {
         using var cluster = Procedures.StartMemberWithShortWaits();
