@@ -9,6 +9,7 @@ public class PbftMutantTests
     {
         [Mutant.PbftSpeaksWithLostRecords] = () => PbftScenarioTests.Transcripts.AssertHolds("lost-record-stands-aside"),
         [Mutant.PbftViewChangeSaidOnce] = () => PbftScenarioTests.Transcripts.AssertHolds("view-change-is-said-again"),
+        [Mutant.PbftPlanUnchecked] = () => PbftScenarioTests.Transcripts.AssertHolds("new-view-contradicts-its-changes"),
         [Mutant.PbftRequestsNotSpread] = () => PbftScenarioTests.Transcripts.AssertHolds("silent-towards-one"),
         [Mutant.PbftKeepsDifferentState] = () => PbftScenarioTests.Transcripts.AssertHolds("another-state-is-replaced"),
         [Mutant.PbftTimeoutResetByView] = () => PbftScenarioTests.Transcripts.AssertHolds("time-out-stays-doubled"),

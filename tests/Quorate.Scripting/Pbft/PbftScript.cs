@@ -210,6 +210,18 @@ internal sealed class PbftScript : ScriptedLogCluster<PbftNode>, IPbftEnvironmen
             "prepare" => new Signed<Prepare>(new Prepare(view, slot, BatchOf(words).Digest), own),
             "commit" => new Signed<Commit>(new Commit(view, slot, BatchOf(words).Digest), own),
             "leave" => new Signed<ViewChange>(new ViewChange(view, null, []), own),
+            "open" => new Signed<NewView>(
+                new NewView(
+                    view,
+                    [
+                        .. Nodes.Select(n =>
+                            (Signed<ViewChange>)n.Sign(new Signed<ViewChange>(new ViewChange(view, null, []), new Seal(n.Self, default)))
+                        ),
+                    ],
+                    [(Signed<PrePrepare>)sender.Sign(new Signed<PrePrepare>(new PrePrepare(view, slot, BatchOf(words).Digest), own))]
+                ),
+                own
+            ),
             _ => throw new InvalidOperationException($"no such lie: {words[2]}"),
         };
         foreach (var to in Nodes)

@@ -11,7 +11,6 @@ public class MutantTests(Xunit.Abstractions.ITestOutputHelper output)
     [Theory]
     [InlineData(Mutant.FenceJudgedByOtherLog, "RightfulHolderPasses", 1)]
     [InlineData(Mutant.FenceTokenTrusted, "RightfulHolderPasses", 1)]
-    [InlineData(Mutant.FenceFloorUnsynced, "RightfulHolderPasses", 5)]
     [InlineData(Mutant.FenceDroppedUnheard, "StaleHolderRefused", 2)]
     public void The_simulation_finds_a_planted_bug(Mutant mutant, string invariant, ulong recordedSeed)
     {
@@ -25,6 +24,12 @@ public class MutantTests(Xunit.Abstractions.ITestOutputHelper output)
         output.WriteLine($"{mutant}: seed {seed}");
         Assert.Contains(invariant, violation.Message, StringComparison.Ordinal);
     }
+
+    [Fact]
+    public void A_test_finds_a_floor_that_is_read_without_a_read_index() =>
+        PlantedBug.AssertCaught<XunitException>(Mutant.FenceFloorUnsynced, static () =>
+            new PartitionReadsTests().A_follower_reads_only_after_its_leader_has_answered()
+        );
 
     [Fact]
     public void A_test_finds_an_unreachable_lock_that_is_reported_as_lost() =>
