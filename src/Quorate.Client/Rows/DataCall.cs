@@ -285,12 +285,12 @@ internal sealed class DataCall : IValueTaskSource<bool>, IThreadPoolWorkItem
     /// <summary>Ends the call after its timeout. Only the thread of its connection knows whether a write was sent.</summary>
     private void OnTimeout()
     {
+        var timeout = Timeout!.Value;
+        var unanswered = _client.ClientOf(KeySlot).TimedOut(_rows.ToString(), timeout); // first, because settling ends an upload
         if (!TrySettle())
             return;
-        var timeout = Timeout!.Value;
         if (_rows.FailsFast)
             _client.ClientOf(KeySlot).Guard.OnTimeout(_rows);
-        var unanswered = _client.ClientOf(KeySlot).TimedOut(_rows.ToString(), timeout);
         _client.End(_isReading ? _read : _write, at => at.Core.Queries.Cancel(_read));
         if (Session is not { } session)
             Throw(unanswered);
