@@ -27,6 +27,9 @@ internal sealed class ClusterIdentity
     /// <summary>Gets the id of the cluster, or 0 before a member has reported one.</summary>
     public ulong Id { get; private set; }
 
+    /// <summary>Gets or sets whether the client never switches to another cluster, because it acts for a member of this one.</summary>
+    public bool IsPermanent { get; set; }
+
     /// <summary>Gets a number that begins at 1 and rises whenever the cluster is replaced.</summary>
     public int Generation { get; private set; } = 1;
 
@@ -98,7 +101,7 @@ internal sealed class ClusterIdentity
     }
 
     /// <summary>Determines whether an address was the cluster's, and no member of it has answered in a whole round of attempts.</summary>
-    public bool MayBeReplacedAt(string server, int servers) => Knows(server) && _failedAttempts >= servers;
+    public bool MayBeReplacedAt(string server, int servers) => !IsPermanent && Knows(server) && _failedAttempts >= servers;
 
     /// <summary>Begins a new generation. The id stays the same if the cluster was restored from a copy of its directories.</summary>
     public void Replace(ulong id)

@@ -10,6 +10,8 @@ internal sealed class CoreHarness : IEventLog
     public const long Session = 0x0100_0000_0000_0007;
     private readonly ByteWriter _frame = new();
 
+    public ClusterIdentity Identity { get; } = new();
+
     public CoreHarness(params string[] servers)
     {
         string[] all = servers.Length > 0 ? servers : ["a:1", "b:2", "c:3"];
@@ -21,6 +23,7 @@ internal sealed class CoreHarness : IEventLog
                 Name = "me",
                 SessionTimeoutMillis = 9_000,
                 Seed = 1,
+                Identity = Identity,
             },
             this
         );

@@ -54,6 +54,16 @@ public sealed class IdentityTests
         Assert.False(RunUntilServed(harness, "c:3"));
     }
 
+    [Fact]
+    public void The_client_of_a_member_does_not_switch_although_most_addresses_have_another_cluster()
+    {
+        var harness = ServedBy(Members);
+        harness.Identity.IsPermanent = true;
+        (harness.Cluster, harness.MemberZxid) = (2, Wiped);
+
+        Assert.False(RunUntilServed(harness, "b:2,c:3"));
+    }
+
     private static CoreHarness ServedBy(string given)
     {
         var harness = new CoreHarness(given.Split(',')) { Cluster = 1 };

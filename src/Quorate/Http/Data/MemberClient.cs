@@ -96,6 +96,6 @@ internal sealed class MemberClient(QuorateMember member) : IAsyncDisposable
             TaskContinuationOptions.None,
             TaskScheduler.Default
         );
-        return new ConnectedClient(ConnectionString.Apply(options));
+        return new ConnectedClient(ConnectionString.Apply(options)) { Identity = { IsPermanent = true } };
     }
 }
