@@ -106,6 +106,8 @@ internal sealed partial class Member : IMeshHandler
 
     public ClusterClaim Describe(ClusterClaim claim) => _otherClusters?.Describe(claim) ?? claim;
 
+    public bool IsOlderCopy(ReplicaId peer) => _staleDirectories?.IsOlder(peer) == true;
+
     public void OnRefusedBy(ReplicaId dialed, ClusterClaim claim) => _duplicates?.OnRefusedBy(dialed, claim);
 
     public void OnRefusing(in HandshakeMessage caller, RefusalReason reason) => _duplicates?.OnRefusing(caller, reason);

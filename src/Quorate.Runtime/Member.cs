@@ -255,7 +255,7 @@ internal sealed partial class Member : IBootstrapStore, IDisposable
         else
         {
             _otherClusters?.Poll(now);
-            _duplicates?.Poll(now);
+            _duplicates?.Poll();
             _kind.BeginTurn(now);
             _unsaved = _staleDirectories?.Poll(now, host, _kind.Newest, _kind.Reported, _history?.KeepMicros ?? 0);
             if (_unsaved is not null)

@@ -192,7 +192,9 @@ internal sealed partial class Mesh
             _identity.Self,
             _identity.ClusterId,
             ListsCaller: _byId[theirs.Id.Value]?.Listed.Contains(theirs.Address) == true,
-            HasTwin: reason == RefusalReason.DuplicateId && HandshakeRules.DialsOtherProcess(_byId[theirs.Id.Value], theirs)
+            HasTwin: reason == RefusalReason.DuplicateId
+                && HandshakeRules.DialsOtherProcess(_byId[theirs.Id.Value], theirs)
+                && !_handler.IsOlderCopy(theirs.Id)
         );
         _handler.OnRefusing(theirs, reason);
         new Refusal(reason, text, _handler.Describe(claim)).Write(link.Connection.Output, _identity.FormatNumber);
@@ -240,7 +242,7 @@ internal sealed partial class Mesh
     private bool RefuseCopy(IncomingLink link, Peer peer)
     {
         var theirs = link.RemoteHandshake;
-        bool hasRival = HandshakeRules.IsCopy(peer, link, _now);
+        bool hasRival = HandshakeRules.IsCopy(peer, link, _now) && !(_handler.IsOlderCopy(peer.Id) && peer.Listed.Contains(theirs.Address));
         Mutants.Swap(Mutant.CopyDisplacesOriginal, ref hasRival, false);
         if (!hasRival)
             return false;

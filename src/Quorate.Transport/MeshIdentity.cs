@@ -64,6 +64,9 @@ internal interface IMeshHandler
     /// <summary>Completes the claim that accompanies a refusal.</summary>
     ClusterClaim Describe(ClusterClaim claim) => claim;
 
+    /// <summary>Determines whether the process that is linked under an id is known to run on an older copy of its directory.</summary>
+    bool IsOlderCopy(ReplicaId peer) => false;
+
     /// <summary>Called whenever a dial is refused. The claim is not authenticated.</summary>
     void OnRefusedBy(ReplicaId dialed, ClusterClaim claim) { }
 

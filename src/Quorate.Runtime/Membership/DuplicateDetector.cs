@@ -42,12 +42,14 @@ internal sealed class DuplicateDetector(Member member, bool wasFormed)
     /// <summary>Records a refusal. Claims are not authenticated, so a keyed group ignores them.</summary>
     public void OnRefusedBy(ReplicaId peer, ClusterClaim claim)
     {
-        if (!claim.HasTwin || claim.Cluster != member.ClusterId || !wasFormed || member.Options.Group is not null)
-            return;
-        if (member.StaleDirectories.IsOlder(peer))
+        if (claim.Cluster != member.ClusterId || !wasFormed || member.Options.Group is not null)
             return;
         Refusals? earlier = _refusers.TryGetValue(peer.Value, out var known) ? known : null;
         bool wasProven = earlier is { IsProven: true };
+        if (!claim.HasTwin && !wasProven)
+            _refusers.Remove(peer.Value); // the peer has since found the other process to be gone or outdated
+        if (!claim.HasTwin || member.StaleDirectories.IsOlder(peer))
+            return;
         var refusals = _refusers[peer.Value] = wasProven ? known with { Last = member.Now.Micros } : Refusals.After(earlier, member.Now);
         if (refusals.IsProven && !wasProven)
             member.Notes.Log(LogEvent.OlderCopy, 3, DescribeSelf());
@@ -63,17 +65,14 @@ internal sealed class DuplicateDetector(Member member, bool wasFormed)
     }
 
     /// <summary>
-    /// Forgets the refusals that have ended before they proved anything, or whose author has dialed this process. An accepted dial is not
-    /// enough, because a restarted peer accepts the process that calls first.
+    /// Forgets the refusals whose author has dialed this process. An accepted dial is not enough, because a restarted peer accepts the
+    /// process that calls first.
     /// </summary>
-    public void Poll(Instant now)
+    public void Poll()
     {
         for (int i = _refusers.Count - 1; i >= 0; i--)
-        {
-            bool hasExpired = _refusers.Values[i] is { IsProven: false } refusals && !refusals.IsRecent(now);
-            if (hasExpired || member.Mesh.IsUpBothWays(new ReplicaId(_refusers.Keys[i])))
+            if (member.Mesh.IsUpBothWays(new ReplicaId(_refusers.Keys[i])))
                 _refusers.RemoveAt(i);
-        }
     }
 
     public IEnumerable<string> Warnings()

@@ -55,6 +55,7 @@ internal sealed class StaleDirectoryDetector(
     private bool _adviceLogged;
     private bool _discards;
     private bool _votesInRoot;
+    private bool _hasJoined;
     private bool _hasObjection = store.History.Witnesses.Length > 0;
 
     private enum AckState : byte
@@ -111,7 +112,7 @@ internal sealed class StaleDirectoryDetector(
         : Instant.Never;
 
     /// <summary>Determines whether a peer's directory is stale, in which case its messages are ignored.</summary>
-    public bool IsOlder(ReplicaId peer) => Votes && _peers[peer.Value].IsOlder;
+    public bool IsOlder(ReplicaId peer) => Objects && _peers[peer.Value].IsOlder;
 
     /// <summary>Skips the check, because a member that was bootstrapped in this run has no history.</summary>
     public void BeginAtOnce() => MayBegin = true;
@@ -123,23 +124,27 @@ internal sealed class StaleDirectoryDetector(
             store.History.AddStart(new StartPosition(store.Identity.Run, store.WrittenAtStart, store.Mapped?.WrittenAtStart ?? 0));
     }
 
-    /// <summary>Records whether this member votes in the root.</summary>
-    public void Know(ClusterConfiguration configuration) => _votesInRoot = configuration.IsVoter(_self, store.Identity.Directory);
+    /// <summary>Records this member's role in the root.</summary>
+    public void Know(ClusterConfiguration configuration)
+    {
+        _votesInRoot = configuration.IsVoter(_self, store.Identity.Directory);
+        _hasJoined = configuration.Names(_self, store.Identity.Directory);
+    }
 
     /// <summary>Gets or sets a value indicating whether this member has held a replica of a group's partition since it started.</summary>
     public bool HoldsPartitions { get; set; }
 
-    /// <summary>
-    /// Gets a value indicating whether this member may vote in any partition. Only such a member rejects stale peers, because an empty
-    /// member would otherwise have no source for its data.
-    /// </summary>
-    private bool Votes
+    /// <summary>Gets a value indicating whether this member may vote in any partition.</summary>
+    private bool Votes => _votesInRoot || HoldsPartitions;
+
+    /// <summary>Gets a value indicating whether this member rejects stale peers. An empty member would have no source for its data.</summary>
+    private bool Objects
     {
         get
         {
-            bool votes = _votesInRoot || HoldsPartitions;
-            Mutants.Swap(Mutant.LearnerTrustsOlderCopy, ref votes, _votesInRoot);
-            return votes;
+            bool objects = Votes || _hasJoined;
+            Mutants.Swap(Mutant.LearnerTrustsOlderCopy, ref objects, _votesInRoot);
+            return objects;
         }
     }
 
@@ -311,7 +316,7 @@ internal sealed class StaleDirectoryDetector(
         bool sameProcess = same && known!.Value.Run == fact.Run && known.Value.Incarnation == nonce;
         var applied = sessions?.Table.PositionOf(from.Id.Value) ?? default; // covers starts that happened while this member was down
         bool older =
-            Votes
+            Objects
             && (
                 (applied.Directory == from.Directory && applied.Run > fact.Run)
                 || (same && !sameProcess && IsBehind(announced, known!.Value, p.Progress.Mapped))
@@ -451,8 +456,8 @@ internal sealed class StaleDirectoryDetector(
         if (!mustAsk)
             return true;
 
-        // With learners or more than three voters, a quorum of the root can miss all other replicas of a partition.
-        bool asksAll = HoldsPartitions && configuration.Members.Length > Math.Min(3, configuration.VoterCount);
+        // A quorum of the root misses the learners. With more than three voters, it can miss all other replicas of a partition.
+        bool asksAll = configuration.Members.Length > configuration.VoterCount || (HoldsPartitions && configuration.VoterCount > 3);
         Mutants.Swap(Mutant.OnlyRootQuorumAsked, ref asksAll, false);
         bool isAlone = QuorumSystem.Reached(configuration, QuorumPhase.Election, new OnlyThis(this)) >= 1;
 #if MUTANTS

@@ -150,6 +150,96 @@ public class MembershipMistakeTests
     }
 
     [Fact]
+    public void Copies_stay_suspended_if_the_member_that_refused_them_stops_at_once()
+    {
+        var cluster = WithRefusedTwins(out var twins);
+
+        cluster.Kill(1);
+
+        cluster.Keep(() => !twins.Any(OperatedCluster.Serves), "OnlyOriginalsServe", 10_000_000);
+    }
+
+    [Fact]
+    public void Members_that_restart_get_their_links_back_from_older_copies()
+    {
+        var cluster = WithRefusedTwins(out _);
+        cluster.Kill(2, 3);
+        cluster.Run(5_000_000);
+
+        cluster.Start(2, 3);
+
+        cluster.Until(() => cluster.Members.All(IsReady), "the originals have their links back", 20_000_000);
+    }
+
+    [Theory, InlineData("raft", true), InlineData("zab", false), FullData("raft", false), FullData("multi-paxos", true)]
+    public void A_learner_stops_a_quorum_of_older_copies(string protocol, bool isInCopies)
+    {
+        var cluster = new OperatedCluster(4, protocol);
+        foreach (int id in new[] { 1, 2, 3 })
+            cluster.List(id, 1, 2, 3);
+        cluster.StartReady(1, 2, 3);
+        if (isInCopies)
+            AddLearner();
+        cluster.Kill(2, 3);
+        SimDisk[] copies = [cluster[2].Disk.Copy(7), cluster[3].Disk.Copy(7)];
+        cluster.StartReady(2, 3);
+        if (!isInCopies)
+            AddLearner();
+        cluster.Write();
+        cluster.Kill(1);
+
+        cluster.RestartOn(copies, 2, 3);
+
+        cluster.Run(isInCopies ? 0 : 2_000_000); // they do not know the learner, which has to dial them
+        cluster.Keep(() => !OperatedCluster.Serves(cluster[2]) && !OperatedCluster.Serves(cluster[3]), "CopiesWait", 8_000_000);
+
+        void AddLearner()
+        {
+            cluster.Change(MembershipChange.Add, 4, at: cluster.Leader.Number);
+            cluster.StartReady(4);
+        }
+    }
+
+    private static OperatedCluster WithRefusedTwins(out SimMember[] twins)
+    {
+        var cluster = new OperatedCluster(3);
+        cluster.StartReady();
+        cluster.Kill();
+        SimMember[] copies = twins = [cluster.AddTwin(2, cluster[2].Disk.Copy(7)), cluster.AddTwin(3, cluster[3].Disk.Copy(7))];
+        cluster.StartReady();
+        cluster.Write();
+        foreach (var twin in copies)
+        {
+            cluster.List(twin, [cluster[1], .. copies]);
+            twin.Start();
+        }
+        cluster.Until(() => copies.All(static twin => twin.Member.IsDuplicate), "the copies are refused");
+        return cluster;
+    }
+
+    [Fact]
+    public void Members_that_have_moved_keep_serving_when_their_former_processes_wake_up()
+    {
+        const long PauseMicros = 15_000_000;
+        var cluster = new OperatedCluster(3);
+        cluster.StartReady();
+        long wakesAt = cluster[2].PausedUntil = cluster[3].PausedUntil = cluster.Schedule.NowMicros + PauseMicros;
+        cluster.Run(100_000);
+        SimMember[] moved = [cluster.AddTwin(2, cluster[2].Disk.Copy(7)), cluster.AddTwin(3, cluster[3].Disk.Copy(7))];
+        foreach (var member in moved)
+        {
+            cluster.List(member, [cluster[1], .. moved]);
+            member.Start();
+        }
+        cluster.Until(() => moved.All(OperatedCluster.Serves), "the moved members serve", PauseMicros);
+
+        cluster.Run(wakesAt - cluster.Schedule.NowMicros + 8_000_000);
+
+        cluster.Keep(() => moved.All(OperatedCluster.Serves), "CurrentProcessesServe", 3_000_000);
+        Assert.DoesNotContain([cluster[2], cluster[3]], OperatedCluster.Serves);
+    }
+
+    [Fact]
     public void A_member_that_lists_only_itself_names_the_cluster_that_expects_it()
     {
         var cluster = new OperatedCluster(3);
