@@ -69,7 +69,7 @@ public sealed class KeyedGroupFailureTests
             var write = map.FencedBy(grant).SetAsync(s_keys[0], 1, stop.Token);
             await grant.DisposeAsync();
             await using var next = await shared.AcquireAsync(stop.Token);
-            Assert.False(write.IsCompleted);
+            Assert.False(write.IsCompletedSuccessfully); // it is still waiting, or has failed because its grant has ended
         }
     }
 
