@@ -5,6 +5,14 @@ internal static class HandshakeRules
 {
     public static bool AreDifferentClusters(ulong first, ulong second) => first != 0 && second != 0 && first != second;
 
+    /// <summary>Determines whether either direction of a peer's link leads to another cluster.</summary>
+    public static bool IsOfOtherCluster(MeshIdentity own, Peer peer)
+    {
+        bool isOther = AreDifferentClusters(own.ClusterId, peer.Cluster) || AreDifferentClusters(own.ClusterId, peer.Out?.Cluster ?? 0);
+        Mutants.Swap(Mutant.LinksOutliveJoining, ref isOther, false);
+        return isOther;
+    }
+
     /// <summary>Returns why a member refuses a hello, or the default value if its identity allows the link.</summary>
     public static (RefusalReason Reason, string Text) ValidateHello(MeshIdentity own, in HandshakeMessage theirs)
     {
@@ -29,11 +37,21 @@ internal static class HandshakeRules
     }
 
     /// <summary>Returns why a response is not that of the dialed member, or <see langword="null"/>.</summary>
-    public static string? ValidateWelcome(MeshIdentity own, Peer peer, in HandshakeMessage theirs) =>
+    public static string? ValidateWelcome(MeshIdentity own, Peer peer, in HandshakeMessage theirs, IMeshHandler handler, long now) =>
         theirs.Format > own.FormatNumber ? $"uses format {theirs.Format}, but this member supports at most {own.FormatNumber}"
         : theirs.Id != peer.Id ? $"was expected at {peer.Address}, but member {theirs.Id.Value} answered: the member lists differ"
         : AreDifferentClusters(own.ClusterId, theirs.Cluster) ? DescribeClusters(own, theirs)
+        : FindRival(peer, theirs, now) is { RemoteHandshake: var current } && Succeeds(current, theirs, handler)
+            ? $"has moved to {current.Address}, but its former process still answers at {peer.Address}"
         : null;
+
+    /// <summary>Determines whether a caller takes the link from a process with the same directory id that is still sending.</summary>
+    public static bool Displaces(Peer peer, in HandshakeMessage caller, IMeshHandler handler) =>
+        (handler.IsOlderCopy(peer.Id) && peer.Listed.Contains(caller.Address)) || Succeeds(caller, peer.In!.RemoteHandshake, handler);
+
+    /// <summary>Determines whether, of two processes with one directory id, only the second precedes the newest accepted start.</summary>
+    public static bool Succeeds(in HandshakeMessage first, in HandshakeMessage second, IMeshHandler handler) =>
+        first.Directory == second.Directory && handler.IsOutdated(second) && !handler.IsOutdated(first);
 
     /// <summary>
     /// Finds the incoming link of another process with the same member id that has sent recently. There is no such rival if the new process

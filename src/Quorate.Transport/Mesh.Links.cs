@@ -70,7 +70,7 @@ internal sealed partial class Mesh
     /// <summary>Checks that the expected member responded. Otherwise logs the mismatch and schedules a redial.</summary>
     private bool IsExpected(Peer peer, in HandshakeMessage theirs)
     {
-        string? wrong = HandshakeRules.ValidateWelcome(_identity, peer, theirs);
+        string? wrong = HandshakeRules.ValidateWelcome(_identity, peer, theirs, _handler, _now);
         if (wrong != null)
             RefuseAnswer(peer, wrong);
         return wrong == null;
@@ -121,15 +121,6 @@ internal sealed partial class Mesh
     {
         Refusals++;
         _eventLog.Log(2, about, reason);
-    }
-
-    private bool IsOfOtherCluster(Peer peer)
-    {
-        bool isOther =
-            HandshakeRules.AreDifferentClusters(_identity.ClusterId, peer.Cluster)
-            || HandshakeRules.AreDifferentClusters(_identity.ClusterId, peer.Out?.Cluster ?? 0);
-        Mutants.Swap(Mutant.LinksOutliveJoining, ref isOther, false);
-        return isOther;
     }
 
     private void Disconnect(Peer peer)
@@ -242,10 +233,12 @@ internal sealed partial class Mesh
     private bool RefuseCopy(IncomingLink link, Peer peer)
     {
         var theirs = link.RemoteHandshake;
-        bool hasRival = HandshakeRules.IsCopy(peer, link, _now) && !(_handler.IsOlderCopy(peer.Id) && peer.Listed.Contains(theirs.Address));
+        bool hasRival = HandshakeRules.IsCopy(peer, link, _now) && !HandshakeRules.Displaces(peer, theirs, _handler);
         Mutants.Swap(Mutant.CopyDisplacesOriginal, ref hasRival, false);
         if (!hasRival)
             return false;
+        if (HandshakeRules.Succeeds(peer.In!.RemoteHandshake, theirs, _handler))
+            peer.DoubtedRun = theirs.Run; // no dial can speak for a former process
         if (peer.DoubtedRun == theirs.Run && peer.IsEstablished)
             Refuse(link, RefusalReason.DuplicateId, HandshakeRules.DescribeDuplicate(_identity, peer.Id, isCopy: true));
         else

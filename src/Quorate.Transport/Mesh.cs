@@ -115,7 +115,7 @@ internal sealed partial class Mesh
     {
         _identity = _identity with { ClusterId = clusterId };
         foreach (var peer in _peers)
-            if (IsOfOtherCluster(peer) || peer is { Address: null, In.RemoteHandshake.Cluster: 0 })
+            if (HandshakeRules.IsOfOtherCluster(_identity, peer) || peer is { Address: null, In.RemoteHandshake.Cluster: 0 })
                 Disconnect(peer);
     }
 
@@ -125,7 +125,7 @@ internal sealed partial class Mesh
         if (_byId[id.Value] is not { In: { } link } peer)
             return;
         link.RemoteHandshake = link.RemoteHandshake with { Cluster = clusterId };
-        if (IsOfOtherCluster(peer))
+        if (HandshakeRules.IsOfOtherCluster(_identity, peer))
             Disconnect(peer);
     }
 
