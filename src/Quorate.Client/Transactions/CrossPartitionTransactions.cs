@@ -37,11 +37,12 @@ internal sealed class CrossPartitionTransactions(ConnectedClient client)
         CancellationToken cancellationToken
     )
     {
+        contention.Renewals.OnAttempt(shares);
         var known = name ?? Next(await BeginAsync(cancellationToken).ConfigureAwait(false));
         var inRoot = shares.FirstOrDefault(s => s.Client.IsRoot);
         TransactionShare[] others = [.. shares.Where(static s => !s.Client.IsRoot)];
         var commit = CommitAsync(inRoot, others, known, generation, isAsked: name is not null, contention, cancellationToken);
-        Observe(contention.Renewals.RenewAsync(commit, shares, known.Id, client.Root));
+        Observe(contention.Renewals.RenewAsync(commit, others, known.Id, client.Root));
         return await commit.ConfigureAwait(false);
     }
 
@@ -56,15 +57,10 @@ internal sealed class CrossPartitionTransactions(ConnectedClient client)
     )
     {
         var id = known.Id;
-        var ticket = contention.Ticket;
         AnswerCode code;
         try
         {
-            code = await contention
-                .Order.PrepareAsync(Array.ConvertAll(others, static s => s.Partition), contention.Conflicts, (index, waits) =>
-                    PrepareAsync(others[index], id, ticket, waits, cancellationToken)
-                )
-                .ConfigureAwait(false);
+            code = await PrepareAllAsync(others, id, contention, cancellationToken).ConfigureAwait(false);
         }
         catch
         {
@@ -147,6 +143,27 @@ internal sealed class CrossPartitionTransactions(ConnectedClient client)
     {
         var root = client.DefaultGroup.PartitionOf(TransactionLog.Name);
         return root.Calls.Begin(new DataRows(root, PrimitiveKind.Transaction, TransactionLog.Name));
+    }
+
+    private static Task<AnswerCode> PrepareAllAsync(
+        TransactionShare[] shares,
+        TransactionId id,
+        Contention contention,
+        CancellationToken cancellationToken
+    )
+    {
+        int? largest =
+            contention.Renewals.IsExpected && shares.Length > 1
+                ? Enumerable.Range(0, shares.Length).MaxBy(i => shares[i].Arguments.Length)
+                : null;
+        return contention.Order.PrepareAsync(Array.ConvertAll(shares, static s => s.Partition), contention.Conflicts, SendAsync, largest);
+
+        Task<AnswerCode> SendAsync(int index, bool waits)
+        {
+            var prepared = PrepareAsync(shares[index], id, contention.Ticket, waits, cancellationToken);
+            contention.Renewals.OnPreparing(shares[index], id);
+            return prepared;
+        }
     }
 
     private static async Task<AnswerCode> PrepareAsync(

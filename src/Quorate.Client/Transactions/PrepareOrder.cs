@@ -22,7 +22,13 @@ internal sealed class PrepareOrder(Func<long> clock)
 
     /// <summary>Prepares all partitions, and returns Done, No if a row that was read has changed, or Busy.</summary>
     /// <param name="prepare">Prepares the partition at an index, with or without waiting for locks.</param>
-    public async Task<AnswerCode> PrepareAsync(int[] partitions, int conflicts, Func<int, bool, Task<AnswerCode>> prepare)
+    /// <param name="slowest">The index of a partition whose request may take long. No locks should be held meanwhile.</param>
+    public async Task<AnswerCode> PrepareAsync(
+        int[] partitions,
+        int conflicts,
+        Func<int, bool, Task<AnswerCode>> prepare,
+        int? slowest = null
+    )
     {
         List<int> left = [.. Enumerable.Range(0, partitions.Length)];
         int[] inTurn =
@@ -44,6 +50,17 @@ internal sealed class PrepareOrder(Func<long> clock)
             if (clock() - lockedAt >= InTurnMicros)
                 break;
         }
+        if (inTurn.Length == 0 && slowest is { } first)
+        {
+            if (await PrepareAtOnceAsync([first], partitions, prepare).ConfigureAwait(false) is not AnswerCode.Done and var code)
+                return code;
+            left.Remove(first);
+        }
+        return await PrepareAtOnceAsync(left, partitions, prepare).ConfigureAwait(false);
+    }
+
+    private async Task<AnswerCode> PrepareAtOnceAsync(List<int> left, int[] partitions, Func<int, bool, Task<AnswerCode>> prepare)
+    {
         var codes = await Task.WhenAll(left.ConvertAll(index => prepare(index, false))).ConfigureAwait(false);
         for (int i = 0; i < codes.Length; i++)
             if (codes[i] == AnswerCode.Busy)

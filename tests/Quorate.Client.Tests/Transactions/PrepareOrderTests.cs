@@ -30,4 +30,39 @@ public class PrepareOrderTests
         Assert.Equal(Enumerable.Range(contended == 0 ? 1 : count - contended + 1, waiting).Select(static p => (p, true)), sent[..waiting]);
         Assert.DoesNotContain(sent[waiting..], static s => s.Waits);
     }
+
+    [Fact]
+    public async Task A_slow_request_is_answered_before_any_other_partition_is_locked()
+    {
+        var upload = new TaskCompletionSource<AnswerCode>();
+        var sent = new List<int>();
+        var prepared = new PrepareOrder(static () => 0).PrepareAsync([5, 6, 7], 0, Send, slowest: 1);
+        Assert.Equal([1], sent);
+
+        upload.SetResult(AnswerCode.Done);
+
+        Assert.Equal(AnswerCode.Done, await prepared);
+        Assert.Equal([1, 0, 2], sent);
+
+        Task<AnswerCode> Send(int index, bool waits)
+        {
+            sent.Add(index);
+            return upload.Task;
+        }
+    }
+
+    [Fact]
+    public void A_transaction_fails_when_the_members_have_aborted_too_many_attempts()
+    {
+        var commit = new SlowCommit();
+        for (int aborts = 0; aborts < SlowCommit.MaxAborts; aborts++)
+        {
+            commit.OnAttempt([]);
+            commit.OnAborted();
+        }
+
+        var failure = Assert.Throws<QuorateUnavailableException>(() => commit.OnAttempt([]));
+
+        Assert.StartsWith("The transaction was not committed", failure.Message, StringComparison.Ordinal);
+    }
 }

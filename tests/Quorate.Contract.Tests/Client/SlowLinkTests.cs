@@ -70,6 +70,7 @@ public sealed class SlowLinkTests : IDisposable
             TransferAsync("transaction", TransactAsync),
             TransactAcrossPartitionsAsync("across", Rate, _bytes - Item),
             TransactAcrossPartitionsAsync("slower", Rate / 10, 80_000), // the link delays even the renewals
+            TransactAcrossPartitionsAsync("slowest", 12_000, 66_000), // the client's first window takes longer than the members wait
             TransferAsync("queue", QueueAsync),
             TransferAsync("topic", TopicAsync),
             TransferAsync("messages", c => RepeatAsync(_ => c.Messages.PublishAsync("news", new byte[Item], Stop))),
