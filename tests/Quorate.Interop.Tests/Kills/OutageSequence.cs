@@ -110,10 +110,10 @@ internal sealed class OutageSequence(ProcessCluster cluster, ITestOutputHelper o
         cluster.WaitUntil(() => IsVoter(member), "the member with the new disk votes", seconds: 30);
     }
 
-    /// <summary>Gives a PBFT member a new key. Two members approve it, which is one more than may be faulty.</summary>
+    /// <summary>Gives a PBFT member a new key. All others approve it, although two are enough.</summary>
     private void ApproveNewKey(ClusterMember member)
     {
-        string others = string.Join(',', cluster.Members.Take(2).Select(static other => other.HttpAddress));
+        string others = string.Join(',', cluster.Members.Where(other => other != member).Select(static other => other.HttpAddress));
         TestedCommand.Run(["members", "approve", "--http", others, .. member.CreateKey().Split(' ')]).AssertSuccess();
         member.KeysFile += ".new";
         File.WriteAllText(member.KeysFile, TestedCommand.Run("members", "keys", "--http", others).AssertSuccess());
