@@ -162,6 +162,8 @@ enum Mutant
     LinksOutliveJoining,
     CopyDisplacesOriginal,
     DuplicateKeepsServing,
+    DuplicateForgottenAtRestart,
+    FormerProcessDisplacesCurrent,
     FormedBesideExistingCluster,
     NewClustersAlike,
 
@@ -188,6 +190,8 @@ enum Mutant
     OnlyLastStartCompared,
     SoleVoterBeginsUnasked,
     OutdatedVotersJudgeCopy,
+    ReceiptIgnored,
+    ReceiptUnchecked,
 
     // Verified histories (history.md)
     HistoryHashesBallots,

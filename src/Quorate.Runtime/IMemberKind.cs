@@ -55,6 +55,9 @@ internal interface IMemberKind
     /// <summary>Gets a configuration that a peer has reported as committed, if it is newer than any in this member's log.</summary>
     ClusterConfiguration? Reported => null;
 
+    /// <summary>Gets how long the member must keep its directory after it was recognized as an older copy (history.md §4).</summary>
+    long KeepMicros => 0;
+
     /// <summary>Opens the client ports, and returns the facts to announce to peers.</summary>
     PeerFact Listen(ulong life) => new(life, "", 0);
 

@@ -108,6 +108,13 @@ internal sealed partial class Member : IMeshHandler
 
     public bool IsOlderCopy(ReplicaId peer) => _staleDirectories?.IsOlder(peer) == true;
 
+    public bool IsOutdated(in HandshakeMessage process)
+    {
+        bool isOutdated = _staleDirectories?.IsOutdated(process.Id, process.Directory, process.Run) == true;
+        Mutants.Swap(Mutant.FormerProcessDisplacesCurrent, ref isOutdated, false);
+        return isOutdated;
+    }
+
     public void OnRefusedBy(ReplicaId dialed, ClusterClaim claim) => _duplicates?.OnRefusedBy(dialed, claim);
 
     public void OnRefusing(in HandshakeMessage caller, RefusalReason reason) => _duplicates?.OnRefusing(caller, reason);

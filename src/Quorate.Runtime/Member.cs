@@ -103,6 +103,10 @@ internal sealed partial class Member : IBootstrapStore, IDisposable
         : Mesh.IsUp(id) ? Linked.DirectoryOf(id)
         : 0;
 
+    /// <summary>Determines whether this member or a linked one is known to run on an older copy of its directory.</summary>
+    public bool RunsOnOlderCopy(ReplicaId id) =>
+        id == _options.Self ? HasOlderCopy : Mesh.IsUp(id) && (StaleDirectories.IsOlder(id) || Facts.Of(id) is { Directory.IsOlder: true });
+
     /// <summary>Describes the members that wait to be added, which may be this one, refused processes and missing links.</summary>
     public IEnumerable<string> MembershipWarnings() =>
         _bootstrap?.NotAdmitted is { } waiting ? [waiting]
@@ -257,7 +261,7 @@ internal sealed partial class Member : IBootstrapStore, IDisposable
             _otherClusters?.Poll(now);
             _duplicates?.Poll();
             _kind.BeginTurn(now);
-            _unsaved = _staleDirectories?.Poll(now, host, _kind.Newest, _kind.Reported, _history?.KeepMicros ?? 0);
+            _unsaved = _staleDirectories?.Poll(now, host, _kind.Newest, _kind.Reported, _history?.KeepMicros ?? _kind.KeepMicros);
             if (_unsaved is not null)
                 return Instant.Never; // an older copy
             _kind.Poll(now);

@@ -1,9 +1,9 @@
 namespace Quorate.Storage;
 
 /// <summary>
-/// What a member remembers about its past across a restart: one opaque record for each replica (history.md §2.3), its latest starts,
-/// and the members that have recognized its directory as an older copy (storage.md §6.5). There are two copies, of which the newer intact
-/// one counts. One is replaced durably. The other is overwritten without a sync, which is cheap and survives the end of the process.
+/// What a member remembers about its past across a restart: one opaque record for each replica (history.md §2.3), and what detects
+/// copies of directories (storage.md §6.5, §6.6). There are two copies of the file, of which the newer intact one counts. One is replaced
+/// durably. The other is overwritten without a sync, which is cheap and survives the end of the process.
 /// </summary>
 internal sealed class HistoryFile
 {
@@ -30,6 +30,12 @@ internal sealed class HistoryFile
     /// <summary>Gets the ids of the members that have seen a newer state of this directory.</summary>
     public byte[] Witnesses { get; private set; } = [];
 
+    /// <summary>Gets the ids of the members that have refused this directory because another process uses its member id.</summary>
+    public byte[] Refusers { get; private set; } = [];
+
+    /// <summary>Gets the newest receipt of each peer. A change is written with the next <see cref="Save"/>.</summary>
+    public SortedList<byte, ProgressReceipt> Receipts { get; } = [];
+
     /// <summary>Gets the positions of the latest starts, oldest first.</summary>
     public StartPosition[] Starts { get; private set; } = [];
 
@@ -54,8 +60,7 @@ internal sealed class HistoryFile
     public void AddStart(StartPosition start)
     {
         Starts = [.. Starts.TakeLast(RecentStarts.MaxCount - 1), start];
-        Save();
-        Sync();
+        SaveAndSync();
     }
 
     public void SetWitnesses(byte[] ids)
@@ -63,6 +68,20 @@ internal sealed class HistoryFile
         if (ids.AsSpan().SequenceEqual(Witnesses))
             return;
         Witnesses = ids;
+        SaveAndSync();
+    }
+
+    public void SetRefusers(byte[] ids)
+    {
+        if (ids.AsSpan().SequenceEqual(Refusers))
+            return;
+        Refusers = ids;
+        SaveAndSync();
+    }
+
+    /// <summary>Starts to write both copies in the background.</summary>
+    public void SaveAndSync()
+    {
         Save();
         Sync();
     }
@@ -102,6 +121,13 @@ internal sealed class HistoryFile
             w.Int32(partition);
             w.Sized(record);
         }
+        w.Sized(Refusers);
+        w.Int32(Receipts.Count);
+        foreach (var (peer, receipt) in Receipts)
+        {
+            w.Byte(peer);
+            receipt.Write(w);
+        }
     }
 
     private bool Read(ref ByteReader r)
@@ -115,6 +141,12 @@ internal sealed class HistoryFile
         _records.Clear();
         for (int left = r.Count(2 * sizeof(int)); left > 0; left--)
             _records[r.Int32()] = r.Sized().ToArray();
+        if (r.AtEnd)
+            return r.Ok; // the first writers of format 11 ended here
+        Refusers = r.Sized().ToArray();
+        Receipts.Clear();
+        for (int left = r.Count(1 + ProgressReceipt.Bytes); left > 0; left--)
+            Receipts[r.Byte()] = ProgressReceipt.Read(ref r);
         return r.Ok;
     }
 

@@ -3,6 +3,7 @@ using Quorate.Protocols.CasPaxos;
 using Quorate.Runtime.Membership;
 using Quorate.Runtime.Registers;
 using Quorate.Runtime.Tests.Support;
+using Quorate.Simulation;
 
 namespace Quorate.Runtime.Tests;
 
@@ -26,6 +27,32 @@ public class RegisterMemberTests
         for (byte id = 1; id <= 3; id++)
             Start(id, 1, 2, 3);
         _network.Until(() => _all.TrueForAll(static m => m.Node.Member.Serving));
+    }
+
+    private PlainNode StartOn(SimDisk disk, byte id, string? address = null, byte[]? listed = null)
+    {
+        var kind = new RegisterMember();
+        _all.Add(
+            (new PlainNode(_network, id, listed ?? [1, 2, 3], GroupProtocol.CasPaxos(new CasPaxosOptions()), kind, disk, address), kind)
+        );
+        return _all[^1].Node;
+    }
+
+    /// <summary>Starts three members on disks, stops the third, and returns it after it has restarted on a copy of its disk.</summary>
+    private PlainNode StartThreeAndCopyLast(out SimDisk copy, int missesWrite = 0)
+    {
+        for (byte id = 1; id <= 3; id++)
+            StartOn(new SimDisk(id), id);
+        _network.Until(() => _all.TrueForAll(static m => m.Node.Member.Serving));
+        Ask(2, ChangeKind.Write, "copied");
+        _all[2].Node.Endpoint.Kill();
+        if (missesWrite > 0)
+            _all[missesWrite - 1].Node.Endpoint.Kill();
+        copy = _all[2].Node.Disk.Copy(7);
+        var restarted = StartOn(_all[2].Node.Disk.Copy(8), 3);
+        _network.Until(() => restarted.Member.Serving);
+        Ask(3, ChangeKind.Write, "newer");
+        return restarted;
     }
 
     /// <summary>Returns the answer of the member at that index, or null if the register does not exist.</summary>
@@ -90,6 +117,96 @@ public class RegisterMemberTests
         _network.Until(() => _all[0].Kind.Group is { InactiveReason: not null } && !_all[0].Node.Member.Serving);
         Assert.Equal("kept", Ask(3, ChangeKind.Read));
         Assert.Contains("is in the group already", Change(1, MembershipChange.Add, 4), StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public void A_member_on_an_older_copy_is_suspended_and_discards_it()
+    {
+        StartThreeAndCopyLast(out var copy).Endpoint.Kill();
+
+        var stale = StartOn(copy, 3).Member;
+
+        _network.Until(() => stale.HasOlderCopy);
+        Assert.True(stale.Host!.IsSuspended);
+        _network.Until(() => stale.Failed is not null);
+        Assert.Equal(DiskFailure.OlderCopy, stale.Failed!.Failure);
+    }
+
+    [Fact]
+    public void Older_copies_at_a_majority_are_a_permanent_loss_at_all_members()
+    {
+        StartThreeAndCopyLast(out var third).Endpoint.Kill();
+        var second = _all[1].Node.Disk.Copy(9);
+        Ask(1, ChangeKind.Write, "newest");
+        _all[1].Node.Endpoint.Kill();
+
+        var copy = StartOn(second, 2);
+        StartOn(third, 3);
+
+        _network.Until(() => _all.TakeLast(2).Append(_all[0]).All(static m => m.Kind.QuorumLoss.Contains("permanently lost")));
+        Assert.False(_all[0].Node.Member.Serving);
+        _network.Until(() => copy.LogLines.Exists(static line => line.EndsWith(OlderCopyText.RewriteRegisters, StringComparison.Ordinal)));
+    }
+
+    [Theory, InlineData(false), InlineData(true)]
+    public void A_copy_that_has_voted_stops_the_group_until_it_is_emptied(bool restarts)
+    {
+        StartThreeAndCopyLast(out var disk, missesWrite: 2).Endpoint.Kill();
+        _network.Run(100);
+        _all[0].Node.Endpoint.Kill();
+        var second = StartOn(_all[1].Node.Disk.Copy(9), 2);
+        var copy = StartOn(disk, 3);
+        _network.Until(() => second.Member.Serving && copy.Member.Serving);
+        Ask(_all.Count - 1, ChangeKind.Write, "conflicting");
+        _network.Run(100);
+        if (restarts)
+            copy.Endpoint.Kill();
+
+        var first = StartOn(_all[0].Node.Disk.Copy(10), 1);
+        copy = restarts ? StartOn(disk.Copy(11), 3) : copy;
+
+        _network.Run(5_000);
+        Assert.All(_all.Where(m => m.Node == first || m.Node == second || m.Node == copy), static m =>
+        {
+            Assert.StartsWith("history conflict: member 3 may have voted", Assert.Single(m.Kind.Conflicts));
+            Assert.False(m.Node.Member.Serving);
+            Assert.Null(m.Node.Member.Failed);
+        });
+        copy.Endpoint.Kill();
+        var emptied = StartOn(new SimDisk(12), 3);
+        _network.Until(() => first.Member.Serving && second.Member.Serving && emptied.Member.Serving);
+    }
+
+    [Fact]
+    public void A_copy_from_when_the_member_was_the_only_voter_is_discarded()
+    {
+        var first = StartOn(new SimDisk(1), 1, listed: [1]);
+        _network.Until(() => first.Member.Serving);
+        var disk = first.Disk.Copy(7);
+        foreach (byte id in new byte[] { 2, 3 })
+        {
+            Assert.Null(Change(0, MembershipChange.Add, id));
+            StartOn(new SimDisk(id), id);
+            _network.Until(() => _all.TrueForAll(m => m.Kind.Configuration.VoterCount == id && m.Kind.Activity.Length == 0));
+        }
+        first.Endpoint.Kill();
+
+        var copy = StartOn(disk, 1).Member;
+
+        _network.Until(() => copy.Failed is { Failure: DiskFailure.OlderCopy });
+    }
+
+    [Fact]
+    public void A_second_process_on_a_copy_is_suspended_and_the_first_continues()
+    {
+        StartThreeAndCopyLast(out var copy);
+
+        var twin = StartOn(copy, 3, "elsewhere:1").Member;
+
+        _network.Until(() => twin.IsDuplicate);
+        _network.Run(5_000);
+        Assert.True(twin.Host!.IsSuspended && _all[^1].Kind.IsWithheld);
+        Assert.Equal("newer", Ask(3, ChangeKind.Read));
     }
 
     /// <summary>A waiting caller is told that the outcome is unknown.</summary>

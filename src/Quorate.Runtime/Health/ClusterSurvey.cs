@@ -15,12 +15,6 @@ internal sealed class ClusterSurvey(Member member)
     /// <summary>Determines whether a member is this one, or is linked and has introduced itself.</summary>
     public bool IsReachable(ReplicaId id) => id == Self || (member.Mesh.IsUp(id) && member.Facts.HasAnnounced(id));
 
-    /// <summary>Determines whether a member runs on an older copy of its directory (storage.md §6.5).</summary>
-    public bool HasOlderCopy(ReplicaId id) =>
-        id == Self
-            ? member.HasOlderCopy
-            : member.Mesh.IsUp(id) && (member.StaleDirectories.IsOlder(id) || member.Facts.Of(id) is { Directory.IsOlder: true });
-
     /// <summary>Surveys the root. Every member holds it, so no reports are needed.</summary>
     public PartitionHealth OfRoot()
     {
@@ -97,7 +91,7 @@ internal sealed class ClusterSurvey(Member member)
             return ReplicaCondition.Unreachable;
         if (member.History.IsExcluded(0, m.Id))
             return ReplicaCondition.Conflicting;
-        if (!m.Voter || m.Directory != directory || HasOlderCopy(m.Id))
+        if (!m.Voter || m.Directory != directory || member.RunsOnOlderCopy(m.Id))
             return ReplicaCondition.WithoutVote;
         return member.DiskSpace.IsFull(m.Id) ? ReplicaCondition.Behind : ReplicaCondition.Current;
     }

@@ -107,7 +107,7 @@ internal sealed class QuorumMonitor(Member member)
     /// <summary>Determines whether a member returned with a different directory than the recorded one.</summary>
     private bool HasLost(ConfiguredMember m) => member.DirectoryOf(m.Id) is not 0 and var now && m.Directory != 0 && now != m.Directory;
 
-    private bool IsUnusable(ConfiguredMember m) => HasLost(m) || member.Health.Survey.HasOlderCopy(m.Id);
+    private bool IsUnusable(ConfiguredMember m) => HasLost(m) || member.RunsOnOlderCopy(m.Id);
 
     private string TextOfLoss()
     {

@@ -65,7 +65,7 @@ internal static class ConflictMessages
         : $"do this for {ListFormat.Members(ids)}, one at a time: stop it, {MoveAway}";
 
     private static string Choose(MemberOptions options, int partition) =>
-        options.Protocol.Keyed ? "create new keys for all members with `quorate keys new`, and restore the data from a backup"
+        options.Protocol.Keyed ? Membership.OlderCopyText.RestoreWithNewKeys
         : partition == 0
             ? "stop all members, run `quorate recover --data DIR` at the member whose data you want to keep, move the data directories "
                 + "of the others away, and start all members"

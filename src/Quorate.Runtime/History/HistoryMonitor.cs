@@ -14,6 +14,10 @@ internal sealed class HistoryMonitor(Member member)
     private const long SaveMicros = 100_000;
     private const int SaveBytes = 16 * 1024;
 
+    /// <summary>How long a save is postponed while each poll finds <see cref="BusyEntries"/>. Saves would cost 2% of the CPU time.</summary>
+    private const long BusyMicros = 1_000_000;
+    private const long BusyEntries = 100;
+
     /// <summary>How long a verdict must stand before it is logged. The first reports of a conflict often change it.</summary>
     private const long LogMicros = 1_000_000;
 
@@ -24,6 +28,7 @@ internal sealed class HistoryMonitor(Member member)
     private string[] _logged = [];
     private long _nextPoll;
     private long _nextSave;
+    private long _entries;
     private long _nextSync = Instant.Never;
     private long _nextLog;
     private bool _hadOlderCopy;
@@ -116,10 +121,13 @@ internal sealed class HistoryMonitor(Member member)
         ConflictCount = StoppedCount = _shutOutCount = 0;
         _isAheadOfPeer = false;
         bool hasNews = false;
+        long entriesBefore = _entries;
+        _entries = 0;
         for (int i = 0; i < PartitionCount; i++)
         {
             var verifier = PartitionAt(i).History!;
             verifier.Poll(now);
+            _entries += PartitionAt(i).Host!.History.Known.Index;
             ConflictCount += verifier.Verdict == HistoryVerdict.None ? 0 : 1;
             StoppedCount += verifier.IsStopped ? 1 : 0;
             _shutOutCount += verifier.Succession.IsShutOut ? 1 : 0;
@@ -128,7 +136,7 @@ internal sealed class HistoryMonitor(Member member)
         }
         Mutants.Swap(Mutant.UncomparedCopyDiscarded, ref _isAheadOfPeer, false);
         _nextPoll = now.Micros + PollMicros;
-        if (hasNews || now.Micros >= _nextSave)
+        if (hasNews || now.Micros >= _nextSave + (_entries - entriesBefore >= BusyEntries ? BusyMicros : 0))
             Save();
         if (now.Micros >= _nextSync || (hasNews && (hadConflict || ConflictCount > 0)))
             Sync();

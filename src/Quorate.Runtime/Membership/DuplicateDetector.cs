@@ -8,13 +8,13 @@ namespace Quorate.Runtime.Membership;
 /// Detects that two processes use one member id (storage.md §6.6). The process that is not at the member's address must not take part,
 /// because several such copies could be a quorum. The members that refuse it raise a warning.
 /// </summary>
-/// <param name="wasFormed">Whether the directory belonged to the cluster before this start. Otherwise it is no copy.</param>
+/// <param name="wasFormed">Whether the directory belonged to the cluster before this start.</param>
 internal sealed class DuplicateDetector(Member member, bool wasFormed)
 {
     /// <summary>How long refusals must continue to prove a second process. Before that, the first one may just have lost power.</summary>
     private const long ProofMicros = 2 * LinkLimits.DuplicateMicros;
 
-    private readonly SortedList<byte, Refusals> _refusers = [];
+    private readonly SortedList<byte, Refusals> _refusers = Recall(member.Store.History.Refusers);
     private readonly SortedList<byte, (Refusals Times, HandshakeMessage Hello)> _callers = [];
 
     /// <summary>The first and the last of a series of refusals.</summary>
@@ -42,7 +42,8 @@ internal sealed class DuplicateDetector(Member member, bool wasFormed)
     /// <summary>Records a refusal. Claims are not authenticated, so a keyed group ignores them.</summary>
     public void OnRefusedBy(ReplicaId peer, ClusterClaim claim)
     {
-        if (claim.Cluster != member.ClusterId || !wasFormed || member.Options.Group is not null)
+        bool mayBeCopied = wasFormed || member.Facts.Of(peer) is not null; // it may have been copied since that peer accepted it
+        if (claim.Cluster != member.ClusterId || !mayBeCopied || member.Options.Group is not null)
             return;
         Refusals? earlier = _refusers.TryGetValue(peer.Value, out var known) ? known : null;
         bool wasProven = earlier is { IsProven: true };
@@ -51,8 +52,10 @@ internal sealed class DuplicateDetector(Member member, bool wasFormed)
         if (!claim.HasTwin || member.StaleDirectories.IsOlder(peer))
             return;
         var refusals = _refusers[peer.Value] = wasProven ? known with { Last = member.Now.Micros } : Refusals.After(earlier, member.Now);
-        if (refusals.IsProven && !wasProven)
-            member.Notes.Log(LogEvent.OlderCopy, 3, DescribeSelf());
+        if (!refusals.IsProven || wasProven)
+            return;
+        member.Notes.Log(LogEvent.OlderCopy, 3, DescribeSelf());
+        Save();
     }
 
     /// <summary>Records a second process with a peer's id, or a member of a cluster that expects its own member here.</summary>
@@ -71,8 +74,12 @@ internal sealed class DuplicateDetector(Member member, bool wasFormed)
     public void Poll()
     {
         for (int i = _refusers.Count - 1; i >= 0; i--)
-            if (member.Mesh.IsUpBothWays(new ReplicaId(_refusers.Keys[i])))
-                _refusers.RemoveAt(i);
+        {
+            if (!member.Mesh.IsUpBothWays(new ReplicaId(_refusers.Keys[i])))
+                continue;
+            _refusers.RemoveAt(i);
+            Save();
+        }
     }
 
     public IEnumerable<string> Warnings()
@@ -90,8 +97,18 @@ internal sealed class DuplicateDetector(Member member, bool wasFormed)
         }
     }
 
+    private static SortedList<byte, Refusals> Recall(byte[] refusers)
+    {
+        Mutants.Swap(Mutant.DuplicateForgottenAtRestart, ref refusers, []);
+        return new(refusers.ToDictionary(static id => id, static _ => new Refusals(-ProofMicros, 0)));
+    }
+
+    /// <summary>Makes the proven refusals outlast a restart, because their authors may be down by then.</summary>
+    private void Save() => member.Store.History.SetRefusers([.. _refusers.Where(static r => r.Value.IsProven).Select(static r => r.Key)]);
+
     private string DescribeSelf() =>
         $"another process already runs as member {member.Options.Self.Value}, according to "
         + $"{ListFormat.Members(_refusers.Keys.Select(static id => new ReplicaId(id)))}, so this process does not participate in the "
-        + "cluster. Stop it. To use a copy of a data directory, run `quorate recover` on the copy, and give it its own member list";
+        + "cluster until they accept it. Stop it. To use a copy of a data directory, run `quorate recover` on the copy, and give it "
+        + "its own member list";
 }

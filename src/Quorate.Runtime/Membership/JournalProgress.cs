@@ -18,12 +18,14 @@ internal sealed class JournalProgress(Member member)
         ulong mapped = member.Store.Mapped?.Written ?? 0;
         bool hasAdvanced = written + mapped != _sent[to.Value];
         Mutants.Swap(Mutant.ProgressOnlyAnnounced, ref hasAdvanced, false);
-        if (!hasAdvanced || !member.Facts.Has(to, MemberFeatures.Of(Since.JournalProgress)))
+        if (!hasAdvanced || !member.Facts.Has(to, MemberFeatures.Of(Since.JournalProgress) | MemberFeatures.RegisterProgress))
             return;
         if (member.Mesh.Begin(to, FrameKind.JournalProgress) is not { } w)
             return;
         w.UInt64(written);
         w.UInt64(mapped);
+        if (member.Options.Protocol.Keyed)
+            member.StaleDirectories.ReceiptFor(written).Write(w);
         member.Mesh.End(to);
         _sent[to.Value] = written + mapped;
     }

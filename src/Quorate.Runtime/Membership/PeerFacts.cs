@@ -30,6 +30,15 @@ internal readonly record struct PeerFact(
     /// <summary>Gets the positions of this start and of earlier ones. They are sent as long as <see cref="EarlierStarts"/>.</summary>
     public StartPosition[] StartPositions { get; init; } = [];
 
+    /// <summary>Gets the receiver's own receipt, which shows that its directory is an older copy.</summary>
+    public ProgressReceipt? Receipt { get; init; }
+
+    /// <summary>Gets the configuration of a register group. Other members send theirs with their history.</summary>
+    public ClusterConfiguration? Configuration { get; init; }
+
+    /// <summary>Gets a value indicating whether this member of a register group may have voted on an older copy.</summary>
+    public bool HasConflict { get; init; }
+
     /// <summary>Gets the bound address of the TLS client port, or an empty string.</summary>
     public string Secure { get; init; } = "";
 
@@ -68,6 +77,9 @@ internal static class MemberFeatures
 
     /// <summary>Messages between clients: a member without them is sent none.</summary>
     public const ulong Messages = 16;
+
+    /// <summary>A member of a register group, which has no rules levels, reads the frames of <see cref="JournalProgress"/>.</summary>
+    public const ulong RegisterProgress = 1UL << 32;
 
     /// <summary>The features of all rules levels that this release implements.</summary>
     public const ulong AllRules = (FirstLevel << (int)RulesLevel.Latest) - FirstLevel;
@@ -125,6 +137,11 @@ internal sealed class PeerFacts(Mesh mesh, PeerFact own)
 
         /// <summary>A list of <see cref="StartPosition"/>.</summary>
         StartPositions = 40,
+
+        /// <summary>A <see cref="ProgressReceipt"/>.</summary>
+        Receipt = 41,
+        Configuration = 42,
+        HasConflict = 43,
     }
 
     /// <summary>Derives the nonce of a process that starts now.</summary>
@@ -164,6 +181,10 @@ internal sealed class PeerFacts(Mesh mesh, PeerFact own)
     public void AnnounceUnlisted(IEnumerable<(int Partition, string Group)> unlisted) => Update(_own with { Unlisted = [.. unlisted] });
 
     public void Announce(MemberReport report) => Update(_own with { Report = report });
+
+    public void Announce(ClusterConfiguration configuration) => Update(_own with { Configuration = configuration });
+
+    public void AnnounceConflict(bool hasConflict) => Update(_own with { HasConflict = hasConflict });
 
     private void Update(in PeerFact changed)
     {
@@ -213,12 +234,7 @@ internal sealed class PeerFacts(Mesh mesh, PeerFact own)
         if (_own.Memory != MemoryLevel.Normal)
             Write(w, Tag.Memory, (ulong)_own.Memory);
         if (StaleDirectories is { } detector)
-            Write(w, detector.Own, detector.AckFor(peer));
-        if (StaleDirectories is not null)
-        {
-            Write(w, StaleDirectories.EarlierStartsFor(peer));
-            Write(w, StaleDirectories.StartPositionsFor(peer));
-        }
+            WriteDirectory(w, detector, peer);
         Write(w, Tag.Client, _own.Client);
         if (_own.Secure.Length > 0)
             Write(w, Tag.Secure, _own.Secure);
@@ -237,6 +253,40 @@ internal sealed class PeerFacts(Mesh mesh, PeerFact own)
         }
         mesh.End(peer);
     }
+
+    private void WriteDirectory(ByteWriter w, StaleDirectoryDetector detector, ReplicaId peer)
+    {
+        Write(w, detector.Own, detector.AckFor(peer));
+        Write(w, detector.EarlierStartsFor(peer));
+        Write(w, detector.StartPositionsFor(peer));
+        if (detector.ProofFor(peer) is { } receipt)
+        {
+            w.Byte((byte)Tag.Receipt);
+            w.Int32(ProgressReceipt.Bytes);
+            receipt.Write(w);
+        }
+        if (_own.Configuration is { } configuration)
+        {
+            w.Byte((byte)Tag.Configuration);
+            w.Sized(configuration.Encode());
+        }
+        if (_own.HasConflict)
+            Write(w, Tag.HasConflict, 1);
+    }
+
+    /// <summary>Reads a fact about data directories. Any other tag leaves the facts unchanged.</summary>
+    private static PeerFact ReadDirectory(in PeerFact fact, Tag tag, ReadOnlySpan<byte> value, ref ByteReader r) =>
+        tag switch
+        {
+            Tag.Directory => fact with { Directory = new DirectoryFact(r.UInt64(), r.UInt64(), r.UInt64(), r.Bool(), r.Bool()) },
+            Tag.Ack => fact with { Ack = new DirectoryAck(r.UInt64(), r.UInt64(), r.Bool()) },
+            Tag.StartPositions => fact with { StartPositions = StartPosition.Read(ref r) },
+            Tag.EarlierStarts => fact with { EarlierStarts = RecentStarts.Read(ref r) },
+            Tag.Receipt => fact with { Receipt = ProgressReceipt.Read(ref r) },
+            Tag.Configuration => fact with { Configuration = ClusterConfiguration.Decode(value) },
+            Tag.HasConflict => fact with { HasConflict = r.UInt64() != 0 },
+            _ => fact,
+        };
 
     /// <summary>Handles a frame. Returns false if it is malformed.</summary>
     public bool OnFrame(in Sender from, ReadOnlySpan<byte> body)
@@ -258,17 +308,6 @@ internal sealed class PeerFacts(Mesh mesh, PeerFact own)
                 fact = fact with { LowSpace = number.UInt64() != 0 };
             else if (tag == Tag.Memory)
                 fact = fact with { Memory = (MemoryLevel)Math.Min(number.UInt64(), (ulong)MemoryLevel.Exhausted) };
-            else if (tag == Tag.Directory)
-                fact = fact with
-                {
-                    Directory = new DirectoryFact(number.UInt64(), number.UInt64(), number.UInt64(), number.Bool(), number.Bool()),
-                };
-            else if (tag == Tag.Ack)
-                fact = fact with { Ack = new DirectoryAck(number.UInt64(), number.UInt64(), number.Bool()) };
-            else if (tag == Tag.StartPositions)
-                fact = fact with { StartPositions = StartPosition.Read(ref number) };
-            else if (tag == Tag.EarlierStarts)
-                fact = fact with { EarlierStarts = RecentStarts.Read(ref number) };
             else if (tag == Tag.Client && value.Length <= MaxTextBytes)
                 fact = fact with { Client = Encoding.UTF8.GetString(value) };
             else if (tag == Tag.Secure && value.Length <= MaxTextBytes)
@@ -283,6 +322,8 @@ internal sealed class PeerFacts(Mesh mesh, PeerFact own)
                 unlisted.Add((number.Int32(), Sanitize(value)));
             else if (tag == Tag.Report)
                 fact = fact with { Report = MemberReport.Decode(value, Of(from.Id)?.Report) };
+            else
+                fact = ReadDirectory(fact, tag, value, ref number);
             if (number.Failed || (tag == Tag.Report && fact.Report is null))
                 return false;
         }

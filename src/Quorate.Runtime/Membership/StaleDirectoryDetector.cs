@@ -70,6 +70,9 @@ internal sealed class StaleDirectoryDetector(
         /// <summary>The peer's assessment of this member's directory.</summary>
         public AckState OfThis;
 
+        /// <summary>Whether the peer has presented a receipt that this member's directory contradicts.</summary>
+        public bool HasProof;
+
         /// <summary>Whether the peer's directory is known to be stale.</summary>
         public bool IsOlder;
 
@@ -113,6 +116,22 @@ internal sealed class StaleDirectoryDetector(
 
     /// <summary>Determines whether a peer's directory is stale, in which case its messages are ignored.</summary>
     public bool IsOlder(ReplicaId peer) => Objects && _peers[peer.Value].IsOlder;
+
+    /// <summary>Determines whether this member has accepted a later start of a peer's directory.</summary>
+    public bool IsOutdated(ReplicaId peer, ulong directory, ulong run) =>
+        Objects && store.Identity.Seen.Of(peer) is { } known && known.Directory == directory && known.Run > run;
+
+    /// <summary>Determines whether a member has checked this start, and knows no newer state of the directory.</summary>
+    public bool IsAcceptedBy(ReplicaId id) => id == _self || _peers[id.Value].OfThis == AckState.Known;
+
+    public bool IsAcceptedByQuorum(ClusterConfiguration configuration) => HoldsQuorum(configuration, new Accepting(this));
+
+    /// <summary>Creates this process's receipt for a durable batch.</summary>
+    public ProgressReceipt ReceiptFor(ulong written) => ProgressReceipt.Create(store.Identity.Key, store.Identity.Run, ownNonce, written);
+
+    /// <summary>Gets the receipt that supports this member's objection to a peer, if there is one.</summary>
+    public ProgressReceipt? ProofFor(ReplicaId peer) =>
+        IsOlder(peer) && store.History.Receipts.TryGetValue(peer.Value, out var receipt) ? receipt : null;
 
     /// <summary>Skips the check, because a member that was bootstrapped in this run has no history.</summary>
     public void BeginAtOnce() => MayBegin = true;
@@ -191,6 +210,7 @@ internal sealed class StaleDirectoryDetector(
         bool hasObjected = ofThis == AckState.Older && store.History.Witnesses.AsSpan().Contains(from.Id.Value);
         ofThis = fact.Ack.IsOlder || hasObjected ? AckState.Older : AckState.Known;
         _hasObjection |= ofThis == AckState.Older;
+        _peers[from.Id.Value].HasProof = fact.Receipt is { } receipt && Contradicts(receipt);
     }
 
     /// <summary>Handles a frame of <see cref="JournalProgress"/>. Returns false if it is malformed.</summary>
@@ -198,9 +218,13 @@ internal sealed class StaleDirectoryDetector(
     {
         var r = new ByteReader(body);
         var progress = (r.UInt64(), r.UInt64());
-        if (r.Ok && !_peers[from.Value].IsOlder)
-            _peers[from.Value].Progress = progress;
-        return r.Ok;
+        ProgressReceipt? receipt = r.AtEnd ? null : ProgressReceipt.Read(ref r);
+        if (!r.Ok || _peers[from.Value].IsOlder)
+            return r.Ok;
+        _peers[from.Value].Progress = progress;
+        if (receipt is not null)
+            store.History.Receipts[from.Value] = receipt.Value;
+        return true;
     }
 
     /// <summary>Persists the last position that a peer has reported, because its process may have ended.</summary>
@@ -281,15 +305,7 @@ internal sealed class StaleDirectoryDetector(
     {
         if (!KnownByDirectory && !store.IdentityWriter.TryAbandonDirectory(source))
             return null; // retried in the next turn
-        string line =
-            $"{store.DataDirectory} was an older copy of this member's data directory. "
-            + (
-                KnownByDirectory
-                    ? "The copy lacks votes that the member cast later, so this identity cannot be used again. Create a new key in an empty "
-                        + "directory. Then replace the member with `quorate members approve`"
-                    : "The other members continue without this member. After a restart, this member starts with an empty directory "
-                        + "and copies the data from the others"
-            );
+        string line = OlderCopyText.Discarded(store.DataDirectory, KnownByDirectory);
         eventLog.Log(LogEvent.OlderCopy, 3, line);
         return new DiskException(KnownByDirectory ? DiskFailure.Broken : DiskFailure.OlderCopy, line);
     }
@@ -325,7 +341,7 @@ internal sealed class StaleDirectoryDetector(
         Mutants.Swap(Mutant.CopiesKnownByRunsAlone, ref older, same && fact.Run < known!.Value.Run);
         bool isNew = older != p.IsOlder || nonce != p.ProcessNonce;
         if (older != p.IsOlder)
-            LogStaleChange(from.Id, older);
+            eventLog.Log(LogEvent.OlderCopy, older ? 3 : 1, OlderCopyText.OfPeer(from.Id, older));
         p.IsOlder = older;
         p.ProcessNonce = nonce;
         if (older)
@@ -366,37 +382,36 @@ internal sealed class StaleDirectoryDetector(
             || Array.Exists(announced.EarlierStarts, start => start.Count == starts && start.ProcessNonce != process);
     }
 
-    private void LogStaleChange(ReplicaId peer, bool older) =>
-        eventLog.Log(
-            LogEvent.OlderCopy,
-            older ? 3 : 1,
-            older
-                ? $"the data directory of member {peer.Value} is an older copy: it lacks votes that the member cast later, so the "
-                    + "member's messages are ignored. If that member does not discard the copy itself, follow the advice in its log"
-                : $"the data directory of member {peer.Value} is no longer an older copy"
-        );
+    /// <summary>Determines whether an earlier process of this member has issued a receipt for a state that the directory lacks.</summary>
+    private bool Contradicts(ProgressReceipt receipt)
+    {
+        bool isAuthentic = receipt.IsAuthentic(store.Identity.Key);
+        Mutants.Swap(Mutant.ReceiptUnchecked, ref isAuthentic, true);
+        Mutants.Swap(Mutant.ReceiptIgnored, ref isAuthentic, false);
+        var own = new PeerFact(ownNonce, "", 0, Directory: Own)
+        {
+            EarlierStarts = [.. store.Identity.LatestStarts.SkipLast(1)],
+            StartPositions = store.History.Starts,
+        };
+        var issued = new SeenDirectory(_self, store.Identity.Directory, receipt.Run, receipt.ProcessNonce, receipt.Written);
+        return isAuthentic && (receipt.Run, receipt.ProcessNonce) != (Own.Run, ownNonce) && IsBehind(own, issued, knownMapped: 0);
+    }
 
     /// <summary>Returns false while this member's directory is stale.</summary>
     private bool CheckSelf(Instant now, ClusterConfiguration configuration, ClusterConfiguration? reported, long keepMicros)
     {
         byte[] witnesses = _hasObjection ? Witnesses(configuration, reported) : [];
-        bool isStale = witnesses.Length > 0 && witnesses.Length >= QuorumSystem.Witnesses(configuration);
+        bool isStale = witnesses.Length > 0 && (witnesses.Length >= QuorumSystem.Witnesses(configuration) || witnesses.Any(IsProven));
         store.History.SetWitnesses(isStale ? witnesses : []);
         if (!isStale)
         {
             _olderSince = Instant.Never;
             return true;
         }
-        var witness = new ReplicaId(witnesses[0]);
         if (_olderSince == Instant.Never)
             _olderSince = now.Micros;
         if (!_staleLogged)
-            eventLog.Log(
-                LogEvent.OlderCopy,
-                3,
-                $"{store.DataDirectory} is an older copy of this member's data directory: member {witness.Value} has seen a newer one. The "
-                    + "copy lacks votes that this member cast later, so this member does not participate in the cluster"
-            );
+            eventLog.Log(LogEvent.OlderCopy, 3, OlderCopyText.Found(store.DataDirectory, witnesses[0]));
         _staleLogged = true;
         if (now.Micros - _olderSince < Math.Max(ConfirmMicros, keepMicros))
             return false;
@@ -405,16 +420,17 @@ internal sealed class StaleDirectoryDetector(
         else if (now.Micros - _olderSince >= AdviceDelayMicros && !_adviceLogged)
         {
             _adviceLogged = true;
-            eventLog.Log(
-                LogEvent.OlderCopy,
-                3,
-                $"the other members are not a quorum, so {store.DataDirectory} is not discarded automatically. Start the missing members. "
-                    + "If they are lost, restore the newest copy of this directory, or restore all members together. "
-                    + $"As a last resort, form a new cluster from the data of member {witness.Value}: quorate recover"
-            );
+            string lastResort =
+                sessions is null ? OlderCopyText.RewriteRegisters
+                : KnownByDirectory ? OlderCopyText.RestoreWithNewKeys
+                : OlderCopyText.Recover(witnesses[0]);
+            eventLog.Log(LogEvent.OlderCopy, 3, OlderCopyText.Kept(store.DataDirectory, lastResort));
         }
         return false;
     }
+
+    /// <summary>Determines whether an objection needs no second witness. A saved one was sufficient when it was saved.</summary>
+    private bool IsProven(byte witness) => _peers[witness].HasProof || store.History.Witnesses.AsSpan().Contains(witness);
 
     /// <summary>
     /// Lists the peers that have seen a newer directory of this member. A peer that is itself stale does not count, because all members
@@ -458,6 +474,7 @@ internal sealed class StaleDirectoryDetector(
 
         // A quorum of the root misses the learners. With more than three voters, it can miss all other replicas of a partition.
         bool asksAll = configuration.Members.Length > configuration.VoterCount || (HoldsPartitions && configuration.VoterCount > 3);
+        asksAll |= configuration.Rule.Kind == QuorumKind.Byzantine; // the peer that answers may be faulty
         Mutants.Swap(Mutant.OnlyRootQuorumAsked, ref asksAll, false);
         bool isAlone = QuorumSystem.Reached(configuration, QuorumPhase.Election, new OnlyThis(this)) >= 1;
 #if MUTANTS
@@ -479,6 +496,11 @@ internal sealed class StaleDirectoryDetector(
     private readonly struct OnlyThis(StaleDirectoryDetector watch) : IVoterValues
     {
         public long ValueOf(ConfiguredMember voter) => voter.Id == watch._self ? 1 : 0;
+    }
+
+    private readonly struct Accepting(StaleDirectoryDetector watch) : IVoterValues
+    {
+        public long ValueOf(ConfiguredMember voter) => watch.IsAcceptedBy(voter.Id) ? 1 : 0;
     }
 
     private readonly struct NotAsked(StaleDirectoryDetector watch) : IVoterValues

@@ -23,6 +23,7 @@ public sealed class RegisterMember : IMemberKind
     private readonly List<(ConfiguredMember Member, long Until)> _gone = [];
     private Member? _member;
     private ReplicaHost? _host;
+    private RegisterConflicts? _conflicts;
     private ClusterConfiguration? _dialled;
     private bool _linksNotified;
     private bool _oldRemoved;
@@ -38,26 +39,39 @@ public sealed class RegisterMember : IMemberKind
     /// <summary>Gets the number of stored registers, not counting the one that holds the group's configuration.</summary>
     internal int Count => Group is { } group ? group.Registers.Count - (group.Registers.ContainsKey(Epoch.Key) ? 1 : 0) : 0;
 
-    /// <summary>Gets a value indicating whether another cluster or process keeps this member from serving (storage.md §6.6).</summary>
-    internal bool IsWithheld => _member!.ConflictWait is not null || _member.IsDuplicate;
+    /// <summary>Gets a value indicating whether a copy or another cluster keeps this member from serving (storage.md §6.5, §6.6).</summary>
+    internal bool IsWithheld => _member!.ConflictWait is not null || IsSuspended;
 
-    private ReplicaId Self => _member!.Options.Self;
+    /// <inheritdoc cref="RegisterConflicts.Messages"/>
+    internal string[] Conflicts => _conflicts?.Messages ?? [];
+
+    /// <summary>Gets the voters that run on older copies of their directories.</summary>
+    internal ReplicaId[] OlderCopies =>
+        _host is null
+            ? []
+            : [.. _member!.KnownConfiguration.Members.Where(m => m.Voter && _member.RunsOnOlderCopy(m.Id)).Select(static m => m.Id)];
 
     /// <summary>Gets what to do if so many voters came back without their records that no majority is left, or an empty string.</summary>
     internal string QuorumLoss =>
-        Group is { LossLogged: true }
-        && Health.FailureTolerance.Of(Configuration, id =>
-            _member!.DirectoryOf(id) is var now && (now == 0 || Configuration.Names(id, now))
-        ) < 0
-            ? "the quorum is permanently lost: too many voters came back without their records. If an old disk still exists, "
-                + "start its member with it. Otherwise, start all members with empty data directories, "
-                + "and write the registers again"
+        (Group is { LossLogged: true } || OlderCopies.Length > 0)
+        && Health.FailureTolerance.Of(_member!.KnownConfiguration, MayHaveRecords) < 0
+            ? "the quorum is permanently lost: too many voters came back without their current records. If the newest disk of such a "
+                + $"member still exists, start the member with it. Otherwise, {OlderCopyText.RewriteRegisters}"
             : "";
+
+    private ReplicaId Self => _member!.Options.Self;
+
+    private bool IsSuspended => _member!.HasOlderCopy || _member.IsDuplicate || _conflicts is { Copy.IsNone: false };
 
     ReplicaHost? IMemberKind.Host => _host;
     IReplicaState IMemberKind.State => Registers;
     ClusterConfiguration IMemberKind.Configuration => Configuration;
     ClusterConfiguration IMemberKind.Newest => Group is null ? _host!.Recorded!.Configuration : Configuration;
+    long IMemberKind.KeepMicros => _conflicts!.IsOwn ? long.MaxValue : 0;
+
+    /// <summary>Gets the configuration of a member that has recognized this one as an older copy.</summary>
+    ClusterConfiguration? IMemberKind.Reported =>
+        _member!.Store.History.Witnesses is [var witness, ..] ? _member.Facts.Of(new ReplicaId(witness))?.Configuration : null;
 
     /// <summary>Gets a value indicating whether the records are loaded, this member is in the group, and a majority is linked.</summary>
     bool IMemberKind.Serving
@@ -73,7 +87,7 @@ public sealed class RegisterMember : IMemberKind
                 if (!m.Voter)
                     continue;
                 voters++;
-                if (_member!.DirectoryOf(m.Id) is var directory and not 0 && directory == m.Directory)
+                if (_member!.DirectoryOf(m.Id) is var directory and not 0 && directory == m.Directory && !_member.RunsOnOlderCopy(m.Id))
                     here++;
             }
             return here > voters / 2;
@@ -91,12 +105,16 @@ public sealed class RegisterMember : IMemberKind
     void IMemberKind.Begin(Instant now, ReplicaHost host, ulong seed, ClusterConfiguration formed)
     {
         _host = host;
+        _conflicts = new RegisterConflicts(_member!);
         host.Start(now, Self, seed, formed);
     }
 
+    PeerFact IMemberKind.Listen(ulong life) => new(life, "", MemberFeatures.RegisterProgress);
+
     void IMemberKind.Poll(Instant now)
     {
-        _host!.Suspend(_member!.HasOlderCopy || _member.IsDuplicate);
+        _conflicts!.Poll(((IMemberKind)this).Newest, Group is null ? -1 : Registers.AppliedIndex);
+        _host!.Suspend(IsSuspended);
         _host.Poll(now);
         _linksNotified = _linksNotified || _member!.Linked.TryNotifyLinks(now, _host);
         if (Group is not { } group)
@@ -134,6 +152,10 @@ public sealed class RegisterMember : IMemberKind
                 : Configuration.With(new ConfiguredMember(id, _member!.DirectoryOf(id), false, address, Returning: true));
         _host!.Ask(ProposalKind.Configuration, next, default, (outcome, reason) => answer(ChangeOutcome.ErrorOf(outcome, reason)));
     }
+
+    private bool MayHaveRecords(ReplicaId id) =>
+        _member!.DirectoryOf(id) is var directory
+        && (directory == 0 || (_member.KnownConfiguration.Names(id, directory) && !_member.RunsOnOlderCopy(id)));
 
     private string? Validate(MembershipChange change, ReplicaId id, string address)
     {
@@ -199,6 +221,7 @@ public sealed class RegisterMember : IMemberKind
                 _gone.Add((m, now.Micros + DialRemovedMicros));
         _gone.RemoveAll(g => present.Find(g.Member.Id) is not null);
         _dialled = present;
-        _member!.Mesh.SetPeers(PeerAddresses.Of(Self, present.Members, _gone, _member.Options.Members));
+        _member!.Facts.Announce(present);
+        _member.Mesh.SetPeers(PeerAddresses.Of(Self, present.Members, _gone, _member.Options.Members));
     }
 }

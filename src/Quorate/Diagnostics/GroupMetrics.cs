@@ -15,6 +15,9 @@ public static class GroupMetrics
         new("quorate.registers.waiting", "{change}", "changes awaiting a response at this member", false, f => f.Waiting),
         new("quorate.registers.answered", "{change}", "changes completed at this member since startup", true, f => f.Answered),
         new("quorate.journal.low_space", "", "1 while changes are rejected for lack of disk space", false, f => f.LowSpace ? 1 : 0),
+        new("quorate.history.conflicts", "{replica}", "1 while a member that has voted on an older copy stops the group", false, f =>
+            f.HistoryConflicts
+        ),
     ];
 
     private static readonly MetricDefinition<RingMetrics>[] s_ring =

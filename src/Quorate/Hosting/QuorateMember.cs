@@ -478,7 +478,7 @@ public sealed partial class QuorateMember : IServed
             return null;
         if (member.Health.Quorum.Loss is { Length: > 0 } loss)
             return loss;
-        var present = member.Sessions.Configuration;
+        var present = member.KnownConfiguration;
         var self = member.Options.Self;
         if (present.Find(self) is null)
             return "this member is not in the cluster, or not any more: ask another one";

@@ -101,6 +101,7 @@ public sealed class RegisterGroup(QuorateOptions options, ILogger logger)
             Applied = state.AppliedIndex,
             Waiting = state.Waiting,
             Answered = state.Answered,
+            HistoryConflicts = Kind.Conflicts.Length,
         };
     }
 
@@ -120,6 +121,8 @@ public sealed class RegisterGroup(QuorateOptions options, ILogger logger)
             Epoch = Kind.Group?.Epoch.Number ?? 0,
             Change = Kind.Activity,
             QuorumLoss = Kind.QuorumLoss,
+            HistoryConflicts = Kind.Conflicts,
+            WithoutVote = [.. Kind.OlderCopies.Select(static id => (int)id.Value)],
             Applied = state.AppliedIndex,
             Nodes = Kind.Count,
             DataBytes = state.Table.Bytes,
@@ -147,4 +150,5 @@ internal sealed record RegisterMetrics : LoopMetrics
     public long Applied { get; init; }
     public int Waiting { get; init; }
     public long Answered { get; init; }
+    public int HistoryConflicts { get; init; }
 }

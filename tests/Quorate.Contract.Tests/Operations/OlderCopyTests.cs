@@ -32,6 +32,7 @@ public sealed class OlderCopyTests
             await member.UntilMetricAsync("quorate_history_conflicts", 1);
             await member.UntilMetricAsync("quorate_history_stopped", 1);
             (await member.SendAsync("GET /health/ready")).Expect(503);
+            (await member.SendAsync("GET " + Entry("b", "default"))).Expect(503, "because of a conflict");
         }
         await cluster[2].UntilAsync("/api/overview", response => response.Body.Contains("\"history-conflict\""));
 

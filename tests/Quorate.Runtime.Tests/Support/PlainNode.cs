@@ -2,33 +2,44 @@ using Quorate.Storage;
 
 namespace Quorate.Runtime.Tests.Support;
 
-/// <summary>A complete member of a register group or a standalone ring, at the storage level "memory". It has no client port.</summary>
+/// <summary>A complete member of a register group or a standalone ring. It has no client port.</summary>
 internal sealed class PlainNode : ITurnHandler, IEventLog, IRandomSource
 {
     private Prng _random;
 
-    public PlainNode(InMemoryNetwork network, byte id, IEnumerable<byte> listed, GroupProtocol protocol, IMemberKind kind)
+    /// <summary>Starts the member. Without a disk, it uses the storage level "memory".</summary>
+    public PlainNode(
+        InMemoryNetwork network,
+        byte id,
+        IEnumerable<byte> listed,
+        GroupProtocol protocol,
+        IMemberKind kind,
+        Simulation.SimDisk? disk = null,
+        string? address = null
+    )
     {
-        _random = new Prng(id);
+        Disk = disk ?? new Simulation.SimDisk(id);
+        address ??= $"m{id}:1";
+        _random = new Prng(disk is null ? id : (ulong)network.Micros + id);
         Id = new ReplicaId(id);
-        Endpoint = network.Open($"m{id}:1", this);
+        Endpoint = network.Open(address, this);
         Member = new Member(
             new MemberOptions
             {
                 Self = Id,
-                Members = [.. listed.Select(static i => (new ReplicaId(i), $"m{i}:1"))],
-                PeerAddress = $"m{id}:1",
+                Members = [.. listed.Select(i => (new ReplicaId(i), i == id ? address : $"m{i}:1"))],
+                PeerAddress = address,
                 CheckInvariants = true,
                 Protocol = protocol,
                 Storage = new StorageOptions
                 {
-                    DataDirectory = "nowhere",
+                    DataDirectory = "/data",
                     Self = Id,
-                    Level = StorageLevel.Memory,
+                    Level = disk is null ? StorageLevel.Memory : StorageLevel.Disk,
                     HasUnreplicatedRecords = protocol.Name == Registers.RegisterMember.Protocol,
                 },
             },
-            new Simulation.SimDisk(id),
+            Disk,
             Endpoint,
             this,
             this,
@@ -39,10 +50,15 @@ internal sealed class PlainNode : ITurnHandler, IEventLog, IRandomSource
 
     public ReplicaId Id { get; }
     public NetworkEndpoint Endpoint { get; }
+    public Simulation.SimDisk Disk { get; }
     public Member Member { get; }
     public List<string> LogLines { get; } = [];
 
-    public void BeginTurn(Instant now) => Member.BeginTurn(now);
+    public void BeginTurn(Instant now)
+    {
+        Disk.RunDue(now.Micros);
+        Member.BeginTurn(now);
+    }
 
     public void Poll(Instant now) => Member.Poll(now);
 

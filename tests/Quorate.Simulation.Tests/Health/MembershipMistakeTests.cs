@@ -160,6 +160,19 @@ public class MembershipMistakeTests
     }
 
     [Fact]
+    public void Copies_stay_suspended_if_they_restart_while_the_member_that_refused_them_is_down()
+    {
+        var cluster = WithRefusedTwins(out var twins);
+        cluster.Run(6_000_000);
+        cluster.Kill(1);
+
+        Array.ForEach(twins, static twin => twin.Kill());
+        Array.ForEach(twins, static twin => twin.Start());
+
+        cluster.Keep(() => !twins.Any(OperatedCluster.Serves), "OnlyOriginalsServe", 8_000_000);
+    }
+
+    [Fact]
     public void Members_that_restart_get_their_links_back_from_older_copies()
     {
         var cluster = WithRefusedTwins(out _);
@@ -235,8 +248,18 @@ public class MembershipMistakeTests
 
         cluster.Run(wakesAt - cluster.Schedule.NowMicros + 8_000_000);
 
-        cluster.Keep(() => moved.All(OperatedCluster.Serves), "CurrentProcessesServe", 3_000_000);
-        Assert.DoesNotContain([cluster[2], cluster[3]], OperatedCluster.Serves);
+        AssertCurrentProcessesServe();
+        cluster.Kill(1);
+        cluster.Start(1); // it dials the former processes first
+        cluster.Run(8_000_000);
+        AssertCurrentProcessesServe();
+
+        void AssertCurrentProcessesServe()
+        {
+            cluster.Keep(() => moved.Append(cluster[1]).All(OperatedCluster.Serves), "CurrentProcessesServe", 3_000_000);
+            Assert.DoesNotContain([cluster[2], cluster[3]], OperatedCluster.Serves);
+            Assert.Contains(cluster[1].Member.MembershipWarnings(), w => w.Contains($"it advertises {cluster[2].PeerAddress}"));
+        }
     }
 
     [Fact]

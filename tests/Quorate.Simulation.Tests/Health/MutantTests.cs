@@ -24,6 +24,10 @@ public class MutantTests
         [Mutant.LossJudgedWithoutPeers] = () => new MembershipMistakeTests().A_new_member_does_not_take_replaced_disks_for_a_lost_quorum(),
         [Mutant.DuplicateKeepsServing] = () =>
             new MembershipMistakeTests().Copies_that_a_member_refuses_as_duplicates_form_no_quorum("raft", false),
+        [Mutant.DuplicateForgottenAtRestart] = () =>
+            new MembershipMistakeTests().Copies_stay_suspended_if_they_restart_while_the_member_that_refused_them_is_down(),
+        [Mutant.FormerProcessDisplacesCurrent] = () =>
+            new MembershipMistakeTests().Members_that_have_moved_keep_serving_when_their_former_processes_wake_up(),
         [Mutant.CopyDisplacesOriginal] = () =>
             new MembershipMistakeTests().A_second_process_on_a_copy_of_a_directory_does_not_displace_the_member(),
         [Mutant.NewClusterIgnoresOldMembers] = () =>

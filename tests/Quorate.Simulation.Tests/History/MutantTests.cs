@@ -33,6 +33,8 @@ public class MutantTests
         [Mutant.RememberedEntriesReplaced] = () =>
             s_conflicts.A_restarted_replica_refuses_to_replace_the_entries_that_it_has_applied("raft"),
         [Mutant.ReportFromBeforeLossCompared] = s_conflicts.The_last_report_of_a_lost_member_is_no_conflict_after_an_accepted_loss,
+        [Mutant.ReceiptIgnored] = () => new ReceiptTests().One_witness_stops_more_copies_than_pbft_tolerates(3, false),
+        [Mutant.ReceiptUnchecked] = () => new ReceiptTests().A_forged_or_replayed_receipt_stops_no_member(),
         [Mutant.PbftTrustsReportedLoss] = s_conflicts.A_pbft_member_that_reports_an_accepted_loss_hides_no_conflict,
         [Mutant.RecentHistoryIgnored] = Killed,
         [Mutant.OnlyLastStartCompared] = new RecentCopyTests().A_copy_that_was_started_repeatedly_before_it_met_a_peer_is_recognized,

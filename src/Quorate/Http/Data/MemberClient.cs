@@ -21,8 +21,11 @@ internal sealed class MemberClient(QuorateMember member) : IAsyncDisposable
     private Task? _disposal;
 
     /// <summary>Returns a client with the caller's permissions. It may be used until the response ends.</summary>
+    /// <exception cref="QuorateUnavailableException">A conflict has stopped the member, so its peers may have other data.</exception>
     public ConnectedClient Open(HttpContext context)
     {
+        if (member.Metrics is { Serving: false } and ({ HasClusterConflict: true } or { StoppedByConflicts: > 0 }))
+            throw new QuorateUnavailableException("this member is not serving because of a conflict with other members: see its status");
         lock (_gate)
         {
             if (HttpCaller.Of(context) is not { Kind: CallerKind.User, User: var user })

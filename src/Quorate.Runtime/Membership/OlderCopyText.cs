@@ -1,0 +1,37 @@
+namespace Quorate.Runtime.Membership;
+
+/// <summary>Words the log lines about older copies of data directories (storage.md §6.5).</summary>
+internal static class OlderCopyText
+{
+    /// <summary>The only way to continue a register group whose quorum is lost.</summary>
+    public const string RewriteRegisters = "start all members with empty data directories, and write the registers again";
+
+    /// <summary>The only way to continue a group with keys whose quorum is lost.</summary>
+    public const string RestoreWithNewKeys = "create new keys for all members with `quorate keys new`, and restore the data from a backup";
+
+    public static string OfPeer(ReplicaId peer, bool isOlder) =>
+        isOlder
+            ? $"the data directory of member {peer.Value} is an older copy: it lacks votes that the member cast later, so the "
+                + "member's messages are ignored. If that member does not discard the copy itself, follow the advice in its log"
+            : $"the data directory of member {peer.Value} is no longer an older copy";
+
+    public static string Found(string directory, byte witness) =>
+        $"{directory} is an older copy of this member's data directory: member {witness} has seen a newer one. The "
+        + "copy lacks votes that this member cast later, so this member does not participate in the cluster";
+
+    public static string Kept(string directory, string lastResort) =>
+        $"the other members are not a quorum, so {directory} is not discarded automatically. Start the missing members. "
+        + $"If they are lost, restore the newest copy of this directory, or restore all members together. As a last resort, {lastResort}";
+
+    public static string Recover(byte witness) => $"form a new cluster from the data of member {witness}: quorate recover";
+
+    public static string Discarded(string directory, bool hasKeys) =>
+        $"{directory} was an older copy of this member's data directory. "
+        + (
+            hasKeys
+                ? "The copy lacks votes that the member cast later, so this identity cannot be used again. Create a new key in an empty "
+                    + "directory. Then replace the member with `quorate members approve`"
+                : "The other members continue without this member. After a restart, this member starts with an empty directory "
+                    + "and copies the data from the others"
+        );
+}
