@@ -212,9 +212,7 @@ internal static class MembersCommand
                 var answers = await MemberHttpClient.PostToEachAsync(http.Of(parsed), $"{Members}approve?{query}");
                 foreach (var (member, _, answer) in answers)
                     Console.WriteLine($"{member}: {answer}");
-                // A member that is asked after the change has been approved refuses it.
-                bool isEffective = answers.Any(static a => a.Done && a.Said.Contains("by enough members", StringComparison.Ordinal));
-                return isEffective || answers.All(static a => a.Done) ? 0 : 1;
+                return answers.All(a => a.Done) ? 0 : 1;
             })
         );
         return command;

@@ -10,6 +10,8 @@ internal sealed partial class CertifiedHost
 {
     private readonly List<(Approval Approval, Action<bool, string> Answer)> _approvals = [];
 
+    private string Scheduled => $"approved by enough members: effective after position {_state.Membership.Latest.Above}";
+
     /// <summary>
     /// Approves adding or replacing <paramref name="with"/>, or else removing <paramref name="without"/>. The answer reports the outcome
     /// once the approval is applied.
@@ -20,10 +22,14 @@ internal sealed partial class CertifiedHost
         var present = latest.Configuration;
         if (ValidateChange(present, with, without) is { } wrong)
         {
-            answer(false, wrong);
+            bool isApproved =
+                _state.Membership.Electorates is [.., var former, _]
+                && Equal(Change(former.Configuration, with, without), present)
+                && !Equal(former.Configuration, present);
+            answer(isApproved, isApproved ? Scheduled : wrong);
             return;
         }
-        var approval = new Approval(latest.Number, with is null ? present.Without(without) : present.With(with));
+        var approval = new Approval(latest.Number, Change(present, with, without));
         var asked = (approval, answer);
         _approvals.Add(asked);
         Ask(ProposalKind.Configuration, approval.Wanted, default, (outcome, reason) =>
@@ -61,6 +67,12 @@ internal sealed partial class CertifiedHost
         return new(_group.Formed.Protocol, _group.Formed.Members, all is [{ Number: 0 }] ? [] : all, _group.Rules);
     }
 
+    private static ClusterConfiguration Change(ClusterConfiguration from, ConfiguredMember? with, ReplicaId without) =>
+        with is null ? from.Without(without) : from.With(with);
+
+    private static bool Equal(ClusterConfiguration first, ClusterConfiguration second) =>
+        first.Encode().AsSpan().SequenceEqual(second.Encode());
+
     private static string? ValidateChange(ClusterConfiguration present, ConfiguredMember? with, ReplicaId without)
     {
         if (with is null)
@@ -80,20 +92,20 @@ internal sealed partial class CertifiedHost
     {
         if (origin != _self.Directory)
             return;
-        int at = _approvals.FindIndex(a =>
-            a.Approval.Number == approval.Number && a.Approval.Wanted.Encode().AsSpan().SequenceEqual(approval.Wanted.Encode())
-        );
+        int at = _approvals.FindIndex(a => a.Approval.Number == approval.Number && Equal(a.Approval.Wanted, approval.Wanted));
         if (at < 0)
             return; // of an earlier run
         var answer = _approvals[at].Answer;
         _approvals.RemoveAt(at);
         var latest = _state.Membership.Latest;
+        if (outcome == ApprovalOutcome.Void && Equal(latest.Configuration, approval.Wanted))
+            outcome = ApprovalOutcome.Scheduled; // enough other members were faster
         answer(
             outcome != ApprovalOutcome.Void,
             outcome switch
             {
                 ApprovalOutcome.Counted => $"approved; the change needs matching approvals from {latest.WeakQuorum} members",
-                ApprovalOutcome.Scheduled => $"approved by enough members: effective after position {latest.Above}",
+                ApprovalOutcome.Scheduled => Scheduled,
                 _ => "another change is under way, or came first; look at the members and say it again",
             }
         );

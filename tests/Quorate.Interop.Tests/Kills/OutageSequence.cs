@@ -114,7 +114,9 @@ internal sealed class OutageSequence(ProcessCluster cluster, ITestOutputHelper o
     private void ApproveNewKey(ClusterMember member)
     {
         string others = string.Join(',', cluster.Members.Where(other => other != member).Select(static other => other.HttpAddress));
-        TestedCommand.Run(["members", "approve", "--http", others, .. member.CreateKey().Split(' ')]).AssertSuccess();
+        string[] approve = ["members", "approve", "--http", others, .. member.CreateKey().Split(' ')];
+        TestedCommand.Run(approve).AssertSuccess();
+        TestedCommand.Run(approve).AssertSuccess(); // every member now finds the change approved
         member.KeysFile += ".new";
         File.WriteAllText(member.KeysFile, TestedCommand.Run("members", "keys", "--http", others).AssertSuccess());
     }
