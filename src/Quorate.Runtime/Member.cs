@@ -197,7 +197,7 @@ internal sealed partial class Member : IBootstrapStore, IDisposable
 
     private void StartFacts(PeerFact own)
     {
-        _facts = new PeerFacts(_mesh!, own with { Labels = _options.Labels, HttpLogin = _options.HttpLogin });
+        _facts = new PeerFacts(_mesh!, own with { Labels = _options.Labels, HttpLogin = _options.HttpLogin, IsDuplicate = IsDuplicate });
         _facts.StaleDirectories = _staleDirectories = new StaleDirectoryDetector(
             _kind.State as SessionHost,
             _store!,

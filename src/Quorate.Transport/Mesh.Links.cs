@@ -290,7 +290,8 @@ internal sealed partial class Mesh
             peer.HasRestartedHandshake |= dial.Stage == LinkStage.Handshaking;
             DropOutgoing(peer);
         }
-        peer.Failures = 0;
+        // If the peer advertises another address, the next failure must lead there, however often the peer calls meanwhile.
+        peer.Failures = peer.Address == theirs.Address ? 0 : Math.Min(peer.Failures, 1);
         peer.RedialAt = Peer.Soon;
     }
 

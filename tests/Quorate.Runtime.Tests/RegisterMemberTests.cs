@@ -177,8 +177,8 @@ public class RegisterMemberTests
         _network.Until(() => first.Member.Serving && second.Member.Serving && emptied.Member.Serving);
     }
 
-    [Fact]
-    public void A_copy_from_when_the_member_was_the_only_voter_is_discarded()
+    [Theory, InlineData(false), InlineData(true)]
+    public void A_copy_from_when_the_member_was_the_only_voter_is_discarded_unless_it_has_voted(bool votes)
     {
         var first = StartOn(new SimDisk(1), 1, listed: [1]);
         _network.Until(() => first.Member.Serving);
@@ -189,11 +189,18 @@ public class RegisterMemberTests
             StartOn(new SimDisk(id), id);
             _network.Until(() => _all.TrueForAll(m => m.Kind.Configuration.VoterCount == id && m.Kind.Activity.Length == 0));
         }
-        first.Endpoint.Kill();
-
+        _all.ForEach(static m => m.Node.Endpoint.Kill());
         var copy = StartOn(disk, 1).Member;
+        _network.Until(() => copy.Serving);
+        if (votes)
+            Ask(3, ChangeKind.Write, "alone");
 
-        _network.Until(() => copy.Failed is { Failure: DiskFailure.OlderCopy });
+        StartOn(_all[1].Node.Disk.Copy(8), 2);
+        StartOn(_all[2].Node.Disk.Copy(9), 3);
+
+        _network.Until(() => votes ? _all.TakeLast(3).All(static m => m.Kind.Conflicts.Length > 0) : copy.Failed is not null);
+        _network.Run(2_000);
+        Assert.Equal(votes ? null : DiskFailure.OlderCopy, copy.Failed?.Failure);
     }
 
     [Fact]

@@ -1,3 +1,4 @@
+using Quorate.Protocols.Quorums;
 using Quorate.Runtime.Health;
 using Quorate.Transport;
 using Quorate.Wire;
@@ -20,6 +21,9 @@ internal sealed class DuplicateDetector(Member member, bool wasFormed)
     /// <summary>The first and the last of a series of refusals.</summary>
     private readonly record struct Refusals(long First, long Last)
     {
+        /// <summary>Gets the value for refusals from before this start. It is neither proven nor recent.</summary>
+        public static Refusals Recalled => new(-ClusterAnswers.AnswerMicros, -ClusterAnswers.AnswerMicros);
+
         public bool IsProven => Last - First >= ProofMicros;
 
         public bool IsRecent(Instant now) => now.Micros - Last < ClusterAnswers.AnswerMicros;
@@ -52,10 +56,8 @@ internal sealed class DuplicateDetector(Member member, bool wasFormed)
         if (!claim.HasTwin || member.StaleDirectories.IsOlder(peer))
             return;
         var refusals = _refusers[peer.Value] = wasProven ? known with { Last = member.Now.Micros } : Refusals.After(earlier, member.Now);
-        if (!refusals.IsProven || wasProven)
-            return;
-        member.Notes.Log(LogEvent.OlderCopy, 3, DescribeSelf());
-        Save();
+        if (refusals.IsProven && !wasProven)
+            member.Notes.Log(LogEvent.OlderCopy, 3, DescribeSelf());
     }
 
     /// <summary>Records a second process with a peer's id, or a member of a cluster that expects its own member here.</summary>
@@ -69,17 +71,19 @@ internal sealed class DuplicateDetector(Member member, bool wasFormed)
 
     /// <summary>
     /// Forgets the refusals whose author has dialed this process. An accepted dial is not enough, because a restarted peer accepts the
-    /// process that calls first.
+    /// process that calls first. The author of an earlier start's refusal may be gone for good, so a quorum can overrule it.
     /// </summary>
     public void Poll()
     {
         for (int i = _refusers.Count - 1; i >= 0; i--)
         {
-            if (!member.Mesh.IsUpBothWays(new ReplicaId(_refusers.Keys[i])))
-                continue;
-            _refusers.RemoveAt(i);
-            Save();
+            bool isOverruled = _refusers.Values[i] == Refusals.Recalled && HasQuorumOfOriginals();
+            if (isOverruled || member.Mesh.IsUpBothWays(new ReplicaId(_refusers.Keys[i])))
+                _refusers.RemoveAt(i);
         }
+        if (_refusers.Count + member.Store.History.Refusers.Length > 0)
+            member.Store.History.SetRefusers([.. _refusers.Keys]);
+        member.Facts.AnnounceDuplicate(IsDuplicate);
     }
 
     public IEnumerable<string> Warnings()
@@ -100,15 +104,23 @@ internal sealed class DuplicateDetector(Member member, bool wasFormed)
     private static SortedList<byte, Refusals> Recall(byte[] refusers)
     {
         Mutants.Swap(Mutant.DuplicateForgottenAtRestart, ref refusers, []);
-        return new(refusers.ToDictionary(static id => id, static _ => new Refusals(-ProofMicros, 0)));
+        return new(refusers.ToDictionary(static id => id, static _ => Refusals.Recalled));
     }
 
-    /// <summary>Makes the proven refusals outlast a restart, because their authors may be down by then.</summary>
-    private void Save() => member.Store.History.SetRefusers([.. _refusers.Where(static r => r.Value.IsProven).Select(static r => r.Key)]);
+    /// <summary>Determines whether this process is a quorum with members that have dialed it, and that are no duplicates themselves.</summary>
+    private bool HasQuorumOfOriginals() => Membership.HasQuorum(member.KnownConfiguration, new Originals(member));
 
     private string DescribeSelf() =>
         $"another process already runs as member {member.Options.Self.Value}, according to "
         + $"{ListFormat.Members(_refusers.Keys.Select(static id => new ReplicaId(id)))}, so this process does not participate in the "
-        + "cluster until they accept it. Stop it. To use a copy of a data directory, run `quorate recover` on the copy, and give it "
-        + "its own member list";
+        + "cluster. Stop it, or restart it if the other process has been stopped. To use a copy of a data directory, run `quorate "
+        + "recover` on the copy, and give it its own member list";
+
+    private readonly struct Originals(Member member) : IVoterValues
+    {
+        public long ValueOf(ConfiguredMember voter) =>
+            voter.Id == member.Options.Self || (member.Mesh.IsUpBothWays(voter.Id) && member.Facts.Of(voter.Id) is { IsDuplicate: false })
+                ? 1
+                : 0;
+    }
 }

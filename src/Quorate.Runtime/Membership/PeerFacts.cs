@@ -39,6 +39,9 @@ internal readonly record struct PeerFact(
     /// <summary>Gets a value indicating whether this member of a register group may have voted on an older copy.</summary>
     public bool HasConflict { get; init; }
 
+    /// <inheritdoc cref="DuplicateDetector.IsDuplicate"/>
+    public bool IsDuplicate { get; init; }
+
     /// <summary>Gets the bound address of the TLS client port, or an empty string.</summary>
     public string Secure { get; init; } = "";
 
@@ -142,6 +145,7 @@ internal sealed class PeerFacts(Mesh mesh, PeerFact own)
         Receipt = 41,
         Configuration = 42,
         HasConflict = 43,
+        IsDuplicate = 44,
     }
 
     /// <summary>Derives the nonce of a process that starts now.</summary>
@@ -185,6 +189,12 @@ internal sealed class PeerFacts(Mesh mesh, PeerFact own)
     public void Announce(ClusterConfiguration configuration) => Update(_own with { Configuration = configuration });
 
     public void AnnounceConflict(bool hasConflict) => Update(_own with { HasConflict = hasConflict });
+
+    public void AnnounceDuplicate(bool isDuplicate)
+    {
+        if (isDuplicate != _own.IsDuplicate)
+            Update(_own with { IsDuplicate = isDuplicate });
+    }
 
     private void Update(in PeerFact changed)
     {
@@ -272,6 +282,8 @@ internal sealed class PeerFacts(Mesh mesh, PeerFact own)
         }
         if (_own.HasConflict)
             Write(w, Tag.HasConflict, 1);
+        if (_own.IsDuplicate)
+            Write(w, Tag.IsDuplicate, 1);
     }
 
     /// <summary>Reads a fact about data directories. Any other tag leaves the facts unchanged.</summary>
@@ -285,6 +297,7 @@ internal sealed class PeerFacts(Mesh mesh, PeerFact own)
             Tag.Receipt => fact with { Receipt = ProgressReceipt.Read(ref r) },
             Tag.Configuration => fact with { Configuration = ClusterConfiguration.Decode(value) },
             Tag.HasConflict => fact with { HasConflict = r.UInt64() != 0 },
+            Tag.IsDuplicate => fact with { IsDuplicate = r.UInt64() != 0 },
             _ => fact,
         };
 

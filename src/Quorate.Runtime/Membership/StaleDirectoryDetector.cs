@@ -350,6 +350,8 @@ internal sealed class StaleDirectoryDetector(
                 facts.Announce(from.Id); // only once, or two stale members would answer each other forever
             return;
         }
+        if (announced.IsDuplicate && !sameProcess)
+            return; // its start would make the member's own process look outdated
         bool save = !sameProcess || (known!.Value.Written != fact.Written && now.Micros - p.SavedAt >= SaveMicros);
         if (save)
             p.SavedAt = now.Micros;

@@ -12,6 +12,7 @@ internal sealed class RegisterConflicts(Member member)
 
     private readonly List<byte> _uninformed = [.. member.Store.History.RecordOf(RootPartition)];
     private long _records = -1;
+    private bool _hasVoted;
     private bool _isAnnounced;
 
     /// <summary>Gets a value indicating whether this member has voted on an older copy, or cannot rule that out.</summary>
@@ -38,6 +39,7 @@ internal sealed class RegisterConflicts(Member member)
     {
         bool hasVoted = _records >= 0 && records > _records && member.StaleDirectories.IsAcceptedByQuorum(configuration);
         _records = records;
+        _hasVoted |= hasVoted;
         UpdateUninformed(configuration, hasVoted);
         if (IsOwn != _isAnnounced)
             member.Facts.AnnounceConflict(_isAnnounced = IsOwn);
@@ -55,16 +57,24 @@ internal sealed class RegisterConflicts(Member member)
         {
             if (member.StaleDirectories.IsAcceptedBy(m.Id))
                 hasChanged |= _uninformed.Remove(m.Id.Value);
-            else if (hasVoted && !_uninformed.Contains(m.Id.Value))
-            {
-                _uninformed.Add(m.Id.Value);
-                hasChanged = true;
-            }
+            else if (hasVoted)
+                hasChanged |= TryAdd(m.Id.Value);
         }
+        foreach (byte witness in _hasVoted ? member.Store.History.Witnesses : [])
+            if (configuration.Find(new ReplicaId(witness)) is null) // it has joined after the copy was taken
+                hasChanged |= TryAdd(witness);
         if (!hasChanged)
             return;
         member.Store.History.SetRecord(RootPartition, [.. _uninformed]);
         member.Store.History.SaveAndSync();
+    }
+
+    private bool TryAdd(byte id)
+    {
+        if (_uninformed.Contains(id))
+            return false;
+        _uninformed.Add(id);
+        return true;
     }
 
     private ReplicaId FindCopy(ClusterConfiguration configuration)

@@ -87,6 +87,7 @@ internal static class ClusterSummary
             : tooFew ? Needed(s)
             : s.Damaged > 0
                 ? "damaged entries can prevent one. Start all members, and only as a last resort run `quorate members accept-loss`"
+            : s.MembershipWarnings.Count > 0 ? null
             : "an election is under way";
     }
 

@@ -163,13 +163,36 @@ public class MembershipMistakeTests
     public void Copies_stay_suspended_if_they_restart_while_the_member_that_refused_them_is_down()
     {
         var cluster = WithRefusedTwins(out var twins);
-        cluster.Run(6_000_000);
+        cluster.Run(500_000);
         cluster.Kill(1);
 
         Array.ForEach(twins, static twin => twin.Kill());
         Array.ForEach(twins, static twin => twin.Start());
 
         cluster.Keep(() => !twins.Any(OperatedCluster.Serves), "OnlyOriginalsServe", 8_000_000);
+    }
+
+    [Fact]
+    public void A_refused_copy_replaces_its_member_after_a_restart_although_the_member_that_refused_it_is_gone()
+    {
+        var cluster = new OperatedCluster(3);
+        cluster.StartReady();
+        cluster.Kill(3);
+        cluster.Run(3_000_000);
+        var twin = cluster.AddTwin(2, cluster[2].Disk.Copy(7));
+        cluster.List(twin, cluster[1], twin, cluster[3]);
+        twin.Start();
+        cluster.Until(() => twin.Member.IsDuplicate, "the copy is refused");
+        cluster.Run(500_000);
+        cluster.Kill(1, 2);
+        cluster.Start(3);
+        cluster.Keep(() => twin.Member.IsDuplicate, "OnlyOriginalsServe", 5_000_000);
+        Assert.Equal(twin.Member.Store.Identity.Run - 1, cluster[3].Member.Store.Identity.Seen.Of(new ReplicaId(2))!.Value.Run);
+
+        twin.Kill();
+        twin.Start();
+
+        cluster.Until(() => OperatedCluster.Serves(twin), "the copy serves");
     }
 
     [Fact]
@@ -244,7 +267,7 @@ public class MembershipMistakeTests
             cluster.List(member, [cluster[1], .. moved]);
             member.Start();
         }
-        cluster.Until(() => moved.All(OperatedCluster.Serves), "the moved members serve", PauseMicros);
+        cluster.Until(() => moved.All(m => OperatedCluster.Serves(m) && m.Member.Mesh.IsUpBothWays(new(1))), "they serve", PauseMicros);
 
         cluster.Run(wakesAt - cluster.Schedule.NowMicros + 8_000_000);
 
