@@ -21,11 +21,13 @@ internal sealed class BackupLink(string address) : IAsyncDisposable
 
     private readonly Socket _socket = new(SocketType.Stream, ProtocolType.Tcp) { NoDelay = true };
     private readonly SemaphoreSlim _oneRequest = new(1);
+    private readonly SemaphoreSlim _oneWrite = new(1);
     private readonly CancellationTokenSource _closing = new();
     private readonly ByteWriter _buffer = new(256);
     private Stream _stream = Stream.Null;
     private Task _pinging = Task.CompletedTask;
     private string? _failure;
+    private bool _supportsKeepAlive;
 
     public string Address => address;
     public ulong ClusterId { get; private set; }
@@ -57,6 +59,7 @@ internal sealed class BackupLink(string address) : IAsyncDisposable
                     for (int left = r.Count(5); left > 0; left--)
                         Members.Add((r.Byte(), r.Text()));
                     SupportsComplete = !r.AtEnd && r.Bool();
+                    _supportsKeepAlive = !r.AtEnd && r.Bool();
                     return true;
                 },
                 cancellationToken
@@ -98,6 +101,7 @@ internal sealed class BackupLink(string address) : IAsyncDisposable
         _socket.Dispose();
         _closing.Dispose();
         _oneRequest.Dispose();
+        _oneWrite.Dispose();
     }
 
     private async Task ConnectAsync(QuorateClientOptions options, CancellationToken cancellationToken)
@@ -116,7 +120,7 @@ internal sealed class BackupLink(string address) : IAsyncDisposable
     private async Task ExchangeAsync(CancellationTokenSource timeout)
     {
         var cancellationToken = timeout.Token;
-        await _stream.WriteAsync(_buffer.Array.AsMemory(0, _buffer.Length), cancellationToken).ConfigureAwait(false);
+        await WriteAsync(_buffer.Array.AsMemory(0, _buffer.Length), cancellationToken).ConfigureAwait(false);
         await _stream.ReadExactlyAsync(_buffer.Array.AsMemory(0, sizeof(int)), cancellationToken).ConfigureAwait(false);
         int length = BinaryPrimitives.ReadInt32LittleEndian(_buffer.Array);
         if (length < 1 || length > (Member == 0 ? TypedFrames.MaxBytes : BackupFormat.MaxContentBytes))
@@ -127,6 +131,19 @@ internal sealed class BackupLink(string address) : IAsyncDisposable
         {
             timeout.CancelAfter(TimeoutMillis);
             read += await _stream.ReadAtLeastAsync(_buffer.Array.AsMemory(read..length), 1, true, cancellationToken).ConfigureAwait(false);
+        }
+    }
+
+    private async Task WriteAsync(ReadOnlyMemory<byte> frame, CancellationToken cancellationToken)
+    {
+        await _oneWrite.WaitAsync(cancellationToken).ConfigureAwait(false);
+        try
+        {
+            await _stream.WriteAsync(frame, cancellationToken).ConfigureAwait(false);
+        }
+        finally
+        {
+            _oneWrite.Release();
         }
     }
 
@@ -177,13 +194,16 @@ internal sealed class BackupLink(string address) : IAsyncDisposable
         }
     }
 
-    /// <summary>Keeps the member's frozen replicas alive while the client reads from other members or waits for its destination.</summary>
+    /// <summary>Keeps the member's frozen replicas alive while the client reads slowly or elsewhere, or waits for its destination.</summary>
     private async Task PingAsync()
     {
         while (true)
         {
             await Task.Delay(BackupWire.IdleMillis / 6, _closing.Token).ConfigureAwait(false);
-            await RequestAsync(BackupFrame.Ping, null, static (ref _) => true, _closing.Token).ConfigureAwait(false);
+            if (_supportsKeepAlive)
+                await WriteAsync(BackupWire.KeepAlive.ToArray(), _closing.Token).ConfigureAwait(false);
+            else
+                await RequestAsync(BackupFrame.Ping, null, static (ref _) => true, _closing.Token).ConfigureAwait(false);
         }
     }
 

@@ -68,17 +68,31 @@ internal sealed class BackupConnection(Member member, ClientResources shares, Ba
     {
         if (_isClosed)
             return bytes.Length;
-        var frame = TypedFrames.Next(bytes, out bool broken, _isAuthorized ? MaxRequestBytes : ClientAccess.MaxLoginBytes);
+        int start = SkipKeepAlives(bytes, 0);
+        var frame = TypedFrames.Next(bytes[start..], out bool broken, _isAuthorized ? MaxRequestBytes : ClientAccess.MaxLoginBytes);
         if (frame.IsEmpty && !broken)
-            return 0;
+            return start;
+        int end = broken ? bytes.Length : SkipKeepAlives(bytes, start + sizeof(int) + frame.Length);
         // A client that does not wait for each response could make the member buffer the whole state.
         bool isEarly =
-            bytes.Length > 4 + frame.Length || own.Unsent > PartitionCopy.ResponseBytes || _access.IsLoggingIn || _cut.Pending is not null;
-        _idleAt = member.Now.Micros + BackupWire.IdleMillis * Instant.MicrosPerMilli;
+            !BackupWire.KeepAlive.StartsWith(bytes[end..])
+            || own.Unsent > PartitionCopy.ResponseBytes
+            || _access.IsLoggingIn
+            || _cut.Pending is not null;
+        RestartIdleTimeout();
         if (broken || isEarly || !Handle(frame))
             Abort(2, ClosingReasons.Undecodable);
-        return bytes.Length;
+        return end;
     }
+
+    private int SkipKeepAlives(ReadOnlySpan<byte> bytes, int position)
+    {
+        for (; _isAuthorized && bytes[position..].StartsWith(BackupWire.KeepAlive); position += BackupWire.KeepAlive.Length)
+            RestartIdleTimeout();
+        return position;
+    }
+
+    private void RestartIdleTimeout() => _idleAt = member.Now.Micros + BackupWire.IdleMillis * Instant.MicrosPerMilli;
 
     public void Poll(Instant now)
     {
@@ -225,6 +239,7 @@ internal sealed class BackupConnection(Member member, ClientResources shares, Ba
             response.Text(ClientEndpoints.Of(member, [configured], IsSecure));
         }
         response.Bool(true); // supports Complete
+        response.Bool(true); // supports KeepAlive
     }
 
     private void WriteReplicas(ByteWriter response)

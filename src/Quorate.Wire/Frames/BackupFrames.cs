@@ -18,6 +18,9 @@ internal static class BackupWire
     public const int SyncMillis = 5_000;
 
     public static ReadOnlySpan<byte> Magic => "quob"u8;
+
+    /// <summary>Gets the encoded <see cref="BackupFrame.KeepAlive"/>.</summary>
+    public static ReadOnlySpan<byte> KeepAlive => [1, 0, 0, 0, (byte)BackupFrame.KeepAlive];
 }
 
 /// <summary>The requests of a backup connection.</summary>
@@ -26,7 +29,7 @@ internal enum BackupFrame : byte
     /// <summary>
     /// Logs in and authorizes all later requests. UInt16 version; Text user; Text password. Response: UInt64 cluster; Byte member; Text
     /// the root's protocol; Int32 count; for each member, Byte id and Text client address, which is empty if unknown; Bool whether
-    /// the member supports <see cref="Complete"/>, which older members omit.
+    /// the member supports <see cref="Complete"/>; Bool whether it supports <see cref="KeepAlive"/>. Older members omit these two.
     /// </summary>
     Hello = 1,
 
@@ -65,4 +68,7 @@ internal enum BackupFrame : byte
 
     /// <summary>Reports that the backup is complete (backup.md §7). Int64 milliseconds since it started.</summary>
     Complete = 9,
+
+    /// <summary>Keeps the connection open. It has no fields and no response, and may be sent while a response is arriving.</summary>
+    KeepAlive = 10,
 }

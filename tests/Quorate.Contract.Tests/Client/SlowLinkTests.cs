@@ -1,5 +1,6 @@
 using System.Net.Http.Json;
 using System.Net.Security;
+using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
 using Quorate.TestKit.Jute;
 
@@ -82,6 +83,22 @@ public sealed class SlowLinkTests : IDisposable
             Task.Factory.StartNew(UploadZnode, TaskCreationOptions.LongRunning),
             backedUp
         );
+    }
+
+    [Fact, Trait("Tier", "Full")]
+    public async Task A_backup_completes_although_one_response_outlasts_the_members_idle_timeout()
+    {
+        const int BytesPerSecond = 20_000;
+        _cluster = await ProcessCluster.StartAsync(1);
+        _direct = QuorateClient.Create(_cluster.Servers);
+        await Map(_direct, "large").SetAsync(0, RandomNumberGenerator.GetBytes(40 * BytesPerSecond), Stop);
+        await using var relay = new Relay(_cluster[0].Address) { BytesPerSecond = BytesPerSecond };
+        await using var client = QuorateClient.Create(relay.Address);
+
+        var result = await client.BackupAsync(Stream.Null, null, Stop);
+
+        Assert.True(result.Bytes > 40 * BytesPerSecond);
+        Assert.DoesNotContain("made no request in time", _cluster[0].Output());
     }
 
     /// <summary>Each write first has to register its fence or to look up its partition, and the release must wait for that.</summary>

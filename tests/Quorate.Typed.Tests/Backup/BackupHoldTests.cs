@@ -138,6 +138,20 @@ public class BackupHoldTests
     }
 
     [Fact]
+    public void Keep_alives_before_after_and_without_requests_keep_the_state()
+    {
+        var backup = Open(1).Send(BackupFrame.KeepAlive).Send(BackupFrame.FreezeRoot, HoldMillis).Send(BackupFrame.KeepAlive);
+        for (int i = 0; i < 2; i++)
+        {
+            Network.Run(BackupWire.IdleMillis * 2 / 3);
+            backup.Send(BackupFrame.KeepAlive);
+        }
+
+        Assert.False(backup.IsClosed);
+        Assert.True(_cluster.Members[0].Backups.Bytes > 0);
+    }
+
+    [Fact]
     public void Invalid_requests_are_refused()
     {
         Assert.Contains("does not serve partition 99", Call(Open(1), BackupFrame.Freeze, 1, 99).Fields.Text());
