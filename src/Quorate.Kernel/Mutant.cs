@@ -161,6 +161,7 @@ enum Mutant
     OldClusterAdmitsEmptyMembers,
     LinksOutliveJoining,
     CopyDisplacesOriginal,
+    ShortListFormsSecondCluster,
     DuplicateKeepsServing,
     DuplicateForgottenAtRestart,
     FormerProcessDisplacesCurrent,

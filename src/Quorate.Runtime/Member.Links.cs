@@ -115,9 +115,15 @@ internal sealed partial class Member : IMeshHandler
         return isOutdated;
     }
 
+    public bool CountsOn(ReplicaId peer) => KnownConfiguration.Find(peer) is { Directory: not 0 };
+
     public void OnRefusedBy(ReplicaId dialed, ClusterClaim claim) => _duplicates?.OnRefusedBy(dialed, claim);
 
-    public void OnRefusing(in HandshakeMessage caller, RefusalReason reason) => _duplicates?.OnRefusing(caller, reason);
+    public void OnRefusing(in HandshakeMessage caller, RefusalReason reason)
+    {
+        _duplicates?.OnRefusing(caller, reason);
+        _otherClusters?.OnRefusing(caller, reason);
+    }
 
     public void OnOtherCluster(ReplicaId dialed, string address, ClusterClaim claim) => _otherClusters?.OnAnswer(dialed, address, claim);
 }

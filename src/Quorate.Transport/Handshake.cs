@@ -37,6 +37,12 @@ internal readonly record struct HandshakeMessage(
     /// <summary>"QRM1", which distinguishes members from other clients of the port.</summary>
     public const uint Magic = 0x314D5251;
 
+    /// <summary>
+    /// Gets a value indicating whether the target has been a member of the caller's cluster, and still is in its configuration. Older
+    /// releases reject this field, so it is sent only after a refusal that shows a newer one.
+    /// </summary>
+    public bool CountsOnTarget { get; init; }
+
     public void Write(ByteWriter into, FrameKind kind)
     {
         int start = Frame.Begin(into, kind);
@@ -56,6 +62,8 @@ internal readonly record struct HandshakeMessage(
         into.Int64(Link);
         WriteText(into, Address);
         WriteText(into, Http);
+        if (CountsOnTarget)
+            into.Bool(true);
     }
 
     /// <summary>Parses a handshake, or returns false if it is malformed. For a newer format, only <see cref="Format"/> is read.</summary>
@@ -80,7 +88,10 @@ internal readonly record struct HandshakeMessage(
         long link = reader.Int64();
         string address = ReadText(ref reader);
         string http = ReadText(ref reader);
-        message = new HandshakeMessage(format, cluster, id, target, directory, run, link, address, http);
+        message = new HandshakeMessage(format, cluster, id, target, directory, run, link, address, http)
+        {
+            CountsOnTarget = !reader.AtEnd && reader.Bool(),
+        };
         return reader.Ok && reader.AtEnd && id.Value is > 0 and < 255;
     }
 

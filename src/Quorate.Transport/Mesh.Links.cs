@@ -25,12 +25,7 @@ internal sealed partial class Mesh
 
     private void ScheduleRedial(Peer peer)
     {
-        if (peer.Failures > 0)
-            peer.Address = peer.NextAddress(_identity.ClusterId);
-        if (peer.Address == null)
-            return;
-        long wait = Math.Min(LinkLimits.MaxRedialMicros, LinkLimits.MinRedialMicros << Math.Min(peer.Failures++, 10));
-        peer.RedialAt = _now + Math.Min(LinkLimits.MaxRedialMicros, _jitter.Between(wait * 3 / 4, wait * 5 / 4));
+        peer.ScheduleRedial(_identity.ClusterId, _now, ref _jitter);
         WakeAt(peer.RedialAt);
     }
 
@@ -39,7 +34,10 @@ internal sealed partial class Mesh
         link.Connection = connection;
         connection.Urgent = true;
         if (_keys is null)
-            LocalHandshake(link.Peer.Id, link.Number).Write(connection.Output, FrameKind.Hello);
+            (LocalHandshake(link.Peer.Id, link.Number) with { CountsOnTarget = link.CountsOnTarget }).Write(
+                connection.Output,
+                FrameKind.Hello
+            );
         else
             SendSealedHello(_keys, link, connection.Output);
         connection.Flush();
@@ -105,7 +103,8 @@ internal sealed partial class Mesh
     internal void RefusedByPeer(OutgoingLink link, ReadOnlySpan<byte> body)
     {
         var peer = link.Peer;
-        if (Refusal.Read(body, peer.Id) is var (_, text, claim))
+        var refusal = Refusal.Read(body, peer.Id);
+        if (refusal is var (_, text, claim))
         {
             Refused(peer.Name, $"refuses this member: {text}");
             peer.SetDownReason($"it refuses this member: {text}");
@@ -114,6 +113,8 @@ internal sealed partial class Mesh
             _handler.OnRefusedBy(peer.Id, claim with { HasTwin = claim.HasTwin && peer.Listed.Contains(peer.DownAddress) });
         }
         RedialSlowly(peer);
+        if (refusal is { Reason: RefusalReason.OtherCluster, HasClaim: true } && _keys is null && _handler.CountsOn(peer.Id))
+            peer.ExpectAfter(link);
         _nextWake = Peer.Soon;
     }
 

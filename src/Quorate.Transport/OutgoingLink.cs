@@ -13,6 +13,9 @@ internal sealed class OutgoingLink(Mesh mesh, Peer peer, long number, long deadl
     /// <summary>The time at which the dial fails unless the link is established.</summary>
     public readonly long Deadline = deadline;
 
+    /// <inheritdoc cref="HandshakeMessage.CountsOnTarget"/>
+    public readonly bool CountsOnTarget = peer.TakeExpectation();
+
     public Connection? Connection;
     public LinkStage Stage = LinkStage.Connecting;
 

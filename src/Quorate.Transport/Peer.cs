@@ -28,6 +28,9 @@ internal sealed class Peer(ReplicaId id)
     /// <summary>The run of the process that last connected while another process with the same directory was connected.</summary>
     public ulong? DoubtedRun;
 
+    /// <summary>The address at which a member of another cluster has refused the last dial, and should learn that it is expected.</summary>
+    private string? _expectedAt;
+
     /// <summary>The time of the next dial. <see cref="Soon"/> means at the next poll.</summary>
     public long RedialAt = Instant.Never;
     public int Failures;
@@ -92,6 +95,23 @@ internal sealed class Peer(ReplicaId id)
         DownAddress = Address ?? "";
     }
 
+    /// <summary>Makes the next dial of a refused link's address state that the peer is expected. The first such dial starts at once.</summary>
+    public void ExpectAfter(OutgoingLink refused)
+    {
+        _expectedAt = DownAddress;
+        if (!refused.CountsOnTarget && Address == DownAddress)
+            RedialAt = Soon;
+    }
+
+    /// <summary>Determines whether a new dial states that. It does so only once, because an older release may answer next time.</summary>
+    public bool TakeExpectation()
+    {
+        if (_expectedAt != Address)
+            return false;
+        _expectedAt = null;
+        return true;
+    }
+
     /// <summary>Chooses one of the listed addresses for the first dial. If that dial fails, the usual order applies.</summary>
     public void StartAt(string address)
     {
@@ -109,8 +129,19 @@ internal sealed class Peer(ReplicaId id)
         UnansweredSince = Instant.Never;
     }
 
+    /// <summary>Chooses the address and the time of the next dial, with exponential backoff.</summary>
+    public void ScheduleRedial(ulong cluster, long now, ref Prng jitter)
+    {
+        if (Failures > 0)
+            Address = NextAddress(cluster);
+        if (Address == null)
+            return;
+        long wait = Math.Min(LinkLimits.MaxRedialMicros, LinkLimits.MinRedialMicros << Math.Min(Failures++, 10));
+        RedialAt = now + Math.Min(LinkLimits.MaxRedialMicros, jitter.Between(wait * 3 / 4, wait * 5 / 4));
+    }
+
     /// <summary>Gets the next address to try: its other listed addresses, then the one that it advertises while it is connected.</summary>
-    public string? NextAddress(ulong cluster)
+    private string? NextAddress(ulong cluster)
     {
         int at = Array.IndexOf(Listed, Address);
         if (at + 1 < Listed.Length)

@@ -25,6 +25,9 @@ internal readonly record struct Refusal(RefusalReason Reason, string Text, Clust
 {
     private const int ClusterDigits = 16;
 
+    /// <summary>Gets a value indicating whether the response has contained the claim, which older releases omit.</summary>
+    public bool HasClaim { get; private init; }
+
     public void Write(ByteWriter into, ushort format)
     {
         int start = Frame.Begin(into, FrameKind.Refusal);
@@ -50,10 +53,11 @@ internal readonly record struct Refusal(RefusalReason Reason, string Text, Clust
         r.UInt16();
         var reason = (RefusalReason)r.Byte();
         string text = HandshakeMessage.ReadText(ref r);
-        var claim = r.AtEnd
+        bool hasClaim = !r.AtEnd;
+        var claim = !hasClaim
             ? new ClusterClaim(dialed, reason == RefusalReason.OtherCluster ? ClusterIn(text) : 0)
             : new ClusterClaim(new ReplicaId(r.Byte()), r.UInt64(), r.UInt64(), r.Bool(), r.Bool(), r.Bool(), r.Bool());
-        return r.Ok && magic == HandshakeMessage.Magic ? new Refusal(reason, text, claim) : null;
+        return r.Ok && magic == HandshakeMessage.Magic ? new Refusal(reason, text, claim) { HasClaim = hasClaim } : null;
     }
 
     /// <summary>Older releases name their cluster only at the end of the text.</summary>

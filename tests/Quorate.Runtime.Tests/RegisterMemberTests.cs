@@ -133,23 +133,34 @@ public class RegisterMemberTests
     }
 
     [Fact]
-    public void Older_copies_at_a_majority_are_a_permanent_loss_at_all_members()
+    public void Older_copies_at_a_majority_stop_all_members_until_the_operator_accepts_their_values()
     {
-        StartThreeAndCopyLast(out var third).Endpoint.Kill();
-        var second = _all[1].Node.Disk.Copy(9);
-        Ask(1, ChangeKind.Write, "newest");
+        StartThreeAndCopyLast(out _);
+        _network.Run(100);
+        var (second, third) = (_all[1].Node.Disk.Copy(9), _all[3].Node.Disk.Copy(10));
+        Ask(0, ChangeKind.Write, "newest");
+        _network.Run(100);
         _all[1].Node.Endpoint.Kill();
+        _all[3].Node.Endpoint.Kill();
 
         var copy = StartOn(second, 2);
         StartOn(third, 3);
 
         _network.Until(() => _all.TakeLast(2).Append(_all[0]).All(static m => m.Kind.QuorumLoss.Contains("permanently lost")));
         Assert.False(_all[0].Node.Member.Serving);
-        _network.Until(() => copy.LogLines.Exists(static line => line.EndsWith(OlderCopyText.RewriteRegisters, StringComparison.Ordinal)));
+        _network.Run(100);
+        Assert.Matches("Do not empty the older copies at members 2, 3.* do this for member 1: stop every", _all[0].Kind.QuorumLoss);
+        _network.Until(() => copy.LogLines.Exists(static line => line.EndsWith(OlderCopyText.FollowStatus, StringComparison.Ordinal)));
+
+        _all[0].Node.Endpoint.Kill();
+        StartOn(new SimDisk(12), 1);
+
+        _network.Until(() => _all.TakeLast(3).All(static m => m.Node.Member.Serving) && _all[^1].Kind.Group!.Votes);
+        Assert.Equal("newer", Ask(_all.Count - 1, ChangeKind.Read));
     }
 
-    [Theory, InlineData(false), InlineData(true)]
-    public void A_copy_that_has_voted_stops_the_group_until_it_is_emptied(bool restarts)
+    [Theory, InlineData("runs"), InlineData("restarts"), InlineData("is down")]
+    public void A_copy_that_has_voted_stops_the_group_until_it_is_emptied(string state)
     {
         StartThreeAndCopyLast(out var disk, missesWrite: 2).Endpoint.Kill();
         _network.Run(100);
@@ -159,16 +170,19 @@ public class RegisterMemberTests
         _network.Until(() => second.Member.Serving && copy.Member.Serving);
         Ask(_all.Count - 1, ChangeKind.Write, "conflicting");
         _network.Run(100);
-        if (restarts)
+        if (state != "runs")
             copy.Endpoint.Kill();
 
         var first = StartOn(_all[0].Node.Disk.Copy(10), 1);
-        copy = restarts ? StartOn(disk.Copy(11), 3) : copy;
+        copy = state == "restarts" ? StartOn(disk.Copy(11), 3) : copy;
 
         _network.Run(5_000);
-        Assert.All(_all.Where(m => m.Node == first || m.Node == second || m.Node == copy), static m =>
+        Assert.All(_all.Where(m => m.Node == first || m.Node == second || (m.Node == copy && state != "is down")), static m =>
         {
-            Assert.StartsWith("history conflict: member 3 may have voted", Assert.Single(m.Kind.Conflicts));
+            Assert.Matches(
+                "^history conflict: member 3 may have voted.* Do this for member 3: stop every",
+                Assert.Single(m.Kind.Conflicts)
+            );
             Assert.False(m.Node.Member.Serving);
             Assert.Null(m.Node.Member.Failed);
         });
@@ -201,6 +215,24 @@ public class RegisterMemberTests
         _network.Until(() => votes ? _all.TakeLast(3).All(static m => m.Kind.Conflicts.Length > 0) : copy.Failed is not null);
         _network.Run(2_000);
         Assert.Equal(votes ? null : DiskFailure.OlderCopy, copy.Failed?.Failure);
+    }
+
+    [Fact]
+    public void Members_that_have_voted_with_successive_processes_of_one_directory_report_no_conflict()
+    {
+        StartThreeAndCopyLast(out _, missesWrite: 2).Endpoint.Kill();
+        _all[0].Node.Endpoint.Kill();
+        var second = StartOn(_all[1].Node.Disk.Copy(9), 2);
+        var third = StartOn(_all[3].Node.Disk.Copy(10), 3);
+        _network.Until(() => second.Member.Serving && third.Member.Serving);
+        Ask(_all.Count - 1, ChangeKind.Write, "newest");
+        third.Endpoint.Kill();
+
+        var first = StartOn(_all[0].Node.Disk.Copy(11), 1);
+
+        _network.Run(2_000);
+        Assert.True(first.Member.Serving && second.Member.Serving);
+        Assert.Equal("newest", Ask(_all.Count - 1, ChangeKind.Read));
     }
 
     [Fact]

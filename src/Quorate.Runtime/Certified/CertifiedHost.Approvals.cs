@@ -19,17 +19,15 @@ internal sealed partial class CertifiedHost
     public void Approve(ConfiguredMember? with, ReplicaId without, Action<bool, string> answer)
     {
         var latest = _state.Membership.Latest;
-        var present = latest.Configuration;
-        if (ValidateChange(present, with, without) is { } wrong)
+        var change = new KeyedChange(with, without);
+        if (change.Validate(latest.Configuration) is { } wrong)
         {
             bool isApproved =
-                _state.Membership.Electorates is [.., var former, _]
-                && Equal(Change(former.Configuration, with, without), present)
-                && !Equal(former.Configuration, present);
+                _state.Membership.Electorates is [.., var former, _] && change.Leads(former.Configuration, latest.Configuration);
             answer(isApproved, isApproved ? Scheduled : wrong);
             return;
         }
-        var approval = new Approval(latest.Number, Change(present, with, without));
+        var approval = new Approval(latest.Number, change.ApplyTo(latest.Configuration));
         var asked = (approval, answer);
         _approvals.Add(asked);
         Ask(ProposalKind.Configuration, approval.Wanted, default, (outcome, reason) =>
@@ -67,38 +65,20 @@ internal sealed partial class CertifiedHost
         return new(_group.Formed.Protocol, _group.Formed.Members, all is [{ Number: 0 }] ? [] : all, _group.Rules);
     }
 
-    private static ClusterConfiguration Change(ClusterConfiguration from, ConfiguredMember? with, ReplicaId without) =>
-        with is null ? from.Without(without) : from.With(with);
-
-    private static bool Equal(ClusterConfiguration first, ClusterConfiguration second) =>
-        first.Encode().AsSpan().SequenceEqual(second.Encode());
-
-    private static string? ValidateChange(ClusterConfiguration present, ConfiguredMember? with, ReplicaId without)
-    {
-        if (with is null)
-            return present.Find(without) is null
-                ? $"member {without.Value} is not in the configuration"
-                : KeyedGroup.RefusalOf(present.Members.Length - 1);
-        if (present.Find(with.Id) is { } former && (former.Directory == with.Directory || former.Key == with.Key))
-            return $"member {with.Id.Value} has this directory or this key already: whoever is replaced comes back with both new";
-        foreach (var m in present.Members)
-            if (m.Id != with.Id && (m.Directory == with.Directory || m.Key == with.Key || m.Address == with.Address))
-                return $"directory, key or address is that of member {m.Id.Value}";
-        return KeyedGroup.RefusalOf(present.With(with).Members.Length);
-    }
-
     /// <summary>Answers the operator if the applied approval is this member's.</summary>
     private void OnApproval(ulong origin, Approval approval, ApprovalOutcome outcome)
     {
         if (origin != _self.Directory)
             return;
-        int at = _approvals.FindIndex(a => a.Approval.Number == approval.Number && Equal(a.Approval.Wanted, approval.Wanted));
+        int at = _approvals.FindIndex(a =>
+            a.Approval.Number == approval.Number && KeyedChange.AreEqual(a.Approval.Wanted, approval.Wanted)
+        );
         if (at < 0)
             return; // of an earlier run
         var answer = _approvals[at].Answer;
         _approvals.RemoveAt(at);
         var latest = _state.Membership.Latest;
-        if (outcome == ApprovalOutcome.Void && Equal(latest.Configuration, approval.Wanted))
+        if (outcome == ApprovalOutcome.Void && KeyedChange.AreEqual(latest.Configuration, approval.Wanted))
             outcome = ApprovalOutcome.Scheduled; // enough other members were faster
         answer(
             outcome != ApprovalOutcome.Void,

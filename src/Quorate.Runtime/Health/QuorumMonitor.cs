@@ -71,13 +71,14 @@ internal sealed class QuorumMonitor(Member member)
         {
             if (IsInMemory)
                 return "The data is in memory only. To start over, stop all members and then start them again";
-            string intact = Named(Voters.Where(m => !IsUnusable(m)));
+            ConfiguredMember[] holders = [.. Configuration.Members.Where(m => m.Directory != 0 && !IsUnusable(m))]; // also learners
+            string intact = Named(holders);
             return "If the newest disk of such a member still exists, start the member with it. Otherwise, "
                 + (
                     IsByzantine || intact.Length == 0
                         ? "restore a backup"
                         : $"stop the member that has the newest data ({intact}), and run `quorate recover --data DIR` there"
-                            + (Voters.Count(m => !IsUnusable(m)) > 1 ? $", {AlsoAdvice}" : "")
+                            + (holders.Length > 1 ? $", {AlsoAdvice}" : "")
                 );
         }
     }

@@ -269,7 +269,7 @@ internal sealed class HistoryVerifier(Member member, Partition partition)
             configuration = new ClusterConfiguration(configuration.Members.Select(static m => m with { Voter = true }));
         var self = isOlderCopy ? default : (member.Options.Self, Directory);
         var judge = new ConflictJudge(configuration, self, _peers, id =>
-            !member.Options.Protocol.Keyed && member.StaleDirectories.IsOlder(id)
+            !member.Mesh.IsUp(id) || (!member.Options.Protocol.Keyed && member.StaleDirectories.IsOlder(id))
         );
         return (judge.Verdict, judge.HasQuorum);
     }

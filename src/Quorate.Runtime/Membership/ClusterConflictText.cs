@@ -30,6 +30,14 @@ internal static class ClusterConflictText
         $"{Heading}most of the listed members belong to cluster {ClusterIds.Format(listed)}, but this member's data directory belongs to "
         + $"cluster {ClusterIds.Format(own)} and was used at another address. Restart this member with the correct --data and --members";
 
+    /// <summary>Describes a cluster that dials most members of this one. The caller is null if it does not dial this member.</summary>
+    public static string Expected(HandshakeMessage? caller) =>
+        Heading
+        + (caller is { } c ? $"member {c.Id.Value} ({c.Address}) of cluster {ClusterIds.Format(c.Cluster)}" : "another cluster")
+        + " expects its own members at the addresses of this cluster. To join that cluster, stop all members of this one, and start them "
+        + "with empty data directories and the full --members list. To keep this cluster, stop the other one, or remove these members "
+        + "from it";
+
     public static string SeenBy(ReplicaId peer) => $"{Heading}the status of member {peer.Value} names the members of the other cluster";
 
     private static string Describe(ulong own, ulong origin, (ClusterClaim Claim, string Address)[] members)

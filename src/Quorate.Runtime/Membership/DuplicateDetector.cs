@@ -1,7 +1,6 @@
 using Quorate.Protocols.Quorums;
 using Quorate.Runtime.Health;
 using Quorate.Transport;
-using Quorate.Wire;
 
 namespace Quorate.Runtime.Membership;
 
@@ -60,10 +59,10 @@ internal sealed class DuplicateDetector(Member member, bool wasFormed)
             member.Notes.Log(LogEvent.OlderCopy, 3, DescribeSelf());
     }
 
-    /// <summary>Records a second process with a peer's id, or a member of a cluster that expects its own member here.</summary>
+    /// <summary>Records a second process with a peer's id.</summary>
     public void OnRefusing(in HandshakeMessage caller, RefusalReason reason)
     {
-        if (reason is not (RefusalReason.DuplicateId or RefusalReason.OtherCluster) || caller.Id == member.Options.Self)
+        if (reason != RefusalReason.DuplicateId || caller.Id == member.Options.Self)
             return;
         Refusals? earlier = _callers.TryGetValue(caller.Id.Value, out var known) ? known.Times : null;
         _callers[caller.Id.Value] = (Refusals.After(earlier, member.Now), caller);
@@ -90,15 +89,9 @@ internal sealed class DuplicateDetector(Member member, bool wasFormed)
     {
         if (IsDuplicate)
             yield return DescribeSelf();
-        bool isAlone = member.KnownConfiguration.Members.Length == 1 && member.ClusterConflict.Length == 0;
         foreach (var (_, caller) in _callers.Values.Where(c => c.Times.IsProven && c.Times.IsRecent(member.Now)))
-        {
             if (!HandshakeRules.AreDifferentClusters(member.ClusterId, caller.Cluster))
                 yield return $"a second process runs as member {caller.Id.Value} (it advertises {caller.Address}), and is refused: stop it";
-            else if (isAlone)
-                yield return $"member {caller.Id.Value} ({caller.Address}) of cluster {ClusterIds.Format(caller.Cluster)} expects its own "
-                    + "member at this address. To join that cluster, start this member with an empty directory and the full --members list";
-        }
     }
 
     private static SortedList<byte, Refusals> Recall(byte[] refusers)

@@ -3,8 +3,8 @@ namespace Quorate.Runtime.Membership;
 /// <summary>Words the log lines about older copies of data directories (storage.md §6.5).</summary>
 internal static class OlderCopyText
 {
-    /// <summary>The only way to continue a register group whose quorum is lost.</summary>
-    public const string RewriteRegisters = "start all members with empty data directories, and write the registers again";
+    /// <summary>The last resort in a register group, where it depends on the other members' directories.</summary>
+    public const string FollowStatus = "follow the advice of `quorate status`";
 
     /// <summary>The only way to continue a group with keys whose quorum is lost.</summary>
     public const string RestoreWithNewKeys = "create new keys for all members with `quorate keys new`, and restore the data from a backup";

@@ -21,6 +21,12 @@ internal enum ConflictFindings : byte
 
     /// <summary>The member has yielded, and locks of the rival may still be valid.</summary>
     AwaitsLocks = 8,
+
+    /// <summary>An unlisted cluster expects its own member at this member's address.</summary>
+    IsExpected = 16,
+
+    /// <summary>It has done so since this cluster was formed.</summary>
+    WasAlwaysExpected = 32,
 }
 
 /// <summary>
@@ -39,6 +45,7 @@ internal sealed class OtherClusters(Member member, ClusterBootstrap bootstrap, S
 
     private readonly ClusterAnswers _answers = new();
     private readonly SwappedDirectoryDetector _swap = new(member);
+    private readonly ExpectedAddress _expected = new(!wasFormed || member.Store.Identity.AwaitsOtherLocks);
     private readonly SortedList<byte, ConflictFindings> _reports = [];
     private ConflictFindings _own;
     private ConflictFindings _reported;
@@ -47,6 +54,9 @@ internal sealed class OtherClusters(Member member, ClusterBootstrap bootstrap, S
     private bool _hasChanged;
     private bool _hasServed;
     private bool _isAsking = true;
+
+    /// <summary>Whether this cluster was formed by members that another cluster still counts as its own.</summary>
+    private bool _isUnwanted;
 
     /// <summary>Gets the conflict and its remedy, or an empty string if no other cluster answers.</summary>
     public string Conflict { get; private set; } = "";
@@ -107,6 +117,22 @@ internal sealed class OtherClusters(Member member, ClusterBootstrap bootstrap, S
         _hasChanged = true;
     }
 
+    /// <summary>Records an unlisted caller that counts on a member with this id. A listed one is judged by its answers.</summary>
+    public void OnRefusing(in HandshakeMessage caller, RefusalReason reason)
+    {
+        bool isListed = (member.KnownConfiguration.Find(caller.Id) ?? member.Listed.Find(caller.Id)) is not null;
+        if (
+            reason != RefusalReason.OtherCluster
+            || !caller.CountsOnTarget
+            || isListed
+            || caller.Cluster == Origin?.Cluster
+            || !TrustsClaims
+        )
+            return;
+        _expected.OnCall(caller, member.Now);
+        _hasChanged = true;
+    }
+
     /// <summary>Records what a member of this cluster has seen, because the other cluster may reach only some members.</summary>
     public void OnReport(ReplicaId peer, ConflictFindings findings)
     {
@@ -127,13 +153,14 @@ internal sealed class OtherClusters(Member member, ClusterBootstrap bootstrap, S
             Begin(now);
         _hasServed = HasServed;
         bool isWaiting = _isAsking || WaitingFor is not null || member.Store.Identity.AwaitsOtherLocks;
-        if (_hasChanged || isWaiting || Conflict.Length > 0 || _reports.Count > 0)
+        if (_hasChanged || isWaiting || Conflict.Length > 0 || _reports.Count > 0 || _expected.Caller is not null)
             Update(now);
     }
 
     private void Begin(Instant now)
     {
         _begunAt = now.Micros;
+        _expected.OnFormed(now);
         bool resumesWait = member.Store.Identity.AwaitsOtherLocks;
         Mutants.Swap(Mutant.LockWaitForgottenAtRestart, ref resumesWait, false);
         if (resumesWait)
@@ -150,13 +177,14 @@ internal sealed class OtherClusters(Member member, ClusterBootstrap bootstrap, S
             if (member.Mesh.ClusterOf(peer) != member.ClusterId)
                 OnReport(peer, ConflictFindings.None);
         }
+        _hasChanged |= _expected.Expire(now);
         if (_answers.Expire(now) || _hasChanged)
             Evaluate();
         _isAsking = _isAsking && now.Micros < AsksUntil && (MayYield || _swap.HasMoved) && !HasAskedAll();
         if (now.Micros >= _locksExpireAt)
             _locksExpireAt = 0;
         Enforce(now);
-        NextWake = Math.Min(_answers.NextExpiry, _isAsking ? AsksUntil : Instant.Never);
+        NextWake = Math.Min(Math.Min(_answers.NextExpiry, _expected.ExpiresAt), _isAsking ? AsksUntil : Instant.Never);
         if (_locksExpireAt != 0)
             NextWake = Math.Min(NextWake, _locksExpireAt);
     }
@@ -176,6 +204,12 @@ internal sealed class OtherClusters(Member member, ClusterBootstrap bootstrap, S
         _own = _answers.IsEmpty && _swap.Owner == 0 ? ConflictFindings.None : ConflictFindings.Answers;
         if (rivals.Length > 0)
             _own |= MustYield(rivals) ? ConflictFindings.HasRival | ConflictFindings.Yields : ConflictFindings.HasRival;
+        if (_expected.Caller is not null && _answers.IsEmpty)
+            _own |= _expected.IsSinceFormation
+                ? ConflictFindings.IsExpected | ConflictFindings.WasAlwaysExpected
+                : ConflictFindings.IsExpected;
+        _isUnwanted = IsFoundByMajority(ConflictFindings.WasAlwaysExpected);
+        Mutants.Swap(Mutant.ShortListFormsSecondCluster, ref _isUnwanted, false);
         _reported = TrustsClaims ? _reports.Values.Aggregate(ConflictFindings.None, static (all, one) => all | one) : default;
         string conflict = DescribeConflict();
         if (conflict == Conflict)
@@ -193,9 +227,14 @@ internal sealed class OtherClusters(Member member, ClusterBootstrap bootstrap, S
             return ClusterConflictText.WrongDirectory(member.ClusterId, _swap.Owner);
         if (!_answers.IsEmpty)
             return ClusterConflictText.Of(member.ClusterId, Origin?.Cluster ?? 0, _answers.All);
+        if (IsFoundByMajority(ConflictFindings.IsExpected))
+            return ClusterConflictText.Expected(_expected.Caller);
         byte witness = _reports.FirstOrDefault(static report => report.Value.HasFlag(ConflictFindings.Answers)).Key;
         return witness == 0 ? "" : ClusterConflictText.SeenBy(new ReplicaId(witness));
     }
+
+    private bool IsFoundByMajority(ConflictFindings finding) =>
+        2 * _reports.Values.Append(_own).Count(findings => findings.HasFlag(finding)) > member.KnownConfiguration.Members.Length;
 
     /// <summary>Determines whether a cluster may have the same clients as this one. Any other has merely taken over an address.</summary>
     private bool IsRival(ClusterClaim claim)
@@ -233,7 +272,7 @@ internal sealed class OtherClusters(Member member, ClusterBootstrap bootstrap, S
         bool isHeldBack = root?.Partition.Sessions.Table.HoldBack is not null;
         bool restartsHoldBack = isHeldBack && findings.HasFlag(ConflictFindings.HasRival);
         Mutants.Swap(Mutant.NewClusterIgnoresOldMembers, ref restartsHoldBack, false);
-        bool yields = !isHeldBack && findings.HasFlag(ConflictFindings.Yields) && MayYield;
+        bool yields = !isHeldBack && ((findings.HasFlag(ConflictFindings.Yields) && MayYield) || _isUnwanted);
         if (yields && root is not null)
             _locksExpireAt = now.Micros + LockMicros;
         Mutants.Swap(Mutant.OtherClustersLocksNotAwaited, ref _locksExpireAt, 0);

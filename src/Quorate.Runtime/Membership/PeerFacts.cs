@@ -1,6 +1,7 @@
 using System.Text;
 using Quorate.Runtime.Health;
 using Quorate.Runtime.Memory;
+using Quorate.Runtime.Registers;
 using Quorate.Storage;
 using Quorate.Transport;
 using Quorate.Wire;
@@ -33,11 +34,8 @@ internal readonly record struct PeerFact(
     /// <summary>Gets the receiver's own receipt, which shows that its directory is an older copy.</summary>
     public ProgressReceipt? Receipt { get; init; }
 
-    /// <summary>Gets the configuration of a register group. Other members send theirs with their history.</summary>
-    public ClusterConfiguration? Configuration { get; init; }
-
-    /// <summary>Gets a value indicating whether this member of a register group may have voted on an older copy.</summary>
-    public bool HasConflict { get; init; }
+    /// <summary>Gets the facts of a member of a register group.</summary>
+    public RegisterFacts? Registers { get; init; }
 
     /// <inheritdoc cref="DuplicateDetector.IsDuplicate"/>
     public bool IsDuplicate { get; init; }
@@ -143,9 +141,10 @@ internal sealed class PeerFacts(Mesh mesh, PeerFact own)
 
         /// <summary>A <see cref="ProgressReceipt"/>.</summary>
         Receipt = 41,
-        Configuration = 42,
-        HasConflict = 43,
-        IsDuplicate = 44,
+
+        /// <summary>The <see cref="RegisterFacts"/>.</summary>
+        Registers = 42,
+        IsDuplicate = 43,
     }
 
     /// <summary>Derives the nonce of a process that starts now.</summary>
@@ -186,9 +185,7 @@ internal sealed class PeerFacts(Mesh mesh, PeerFact own)
 
     public void Announce(MemberReport report) => Update(_own with { Report = report });
 
-    public void Announce(ClusterConfiguration configuration) => Update(_own with { Configuration = configuration });
-
-    public void AnnounceConflict(bool hasConflict) => Update(_own with { HasConflict = hasConflict });
+    public void Announce(RegisterFacts registers) => Update(_own with { Registers = registers });
 
     public void AnnounceDuplicate(bool isDuplicate)
     {
@@ -275,19 +272,17 @@ internal sealed class PeerFacts(Mesh mesh, PeerFact own)
             w.Int32(ProgressReceipt.Bytes);
             receipt.Write(w);
         }
-        if (_own.Configuration is { } configuration)
+        if (_own.Registers is { } registers)
         {
-            w.Byte((byte)Tag.Configuration);
-            w.Sized(configuration.Encode());
+            w.Byte((byte)Tag.Registers);
+            w.Sized(registers.Encode());
         }
-        if (_own.HasConflict)
-            Write(w, Tag.HasConflict, 1);
         if (_own.IsDuplicate)
             Write(w, Tag.IsDuplicate, 1);
     }
 
     /// <summary>Reads a fact about data directories. Any other tag leaves the facts unchanged.</summary>
-    private static PeerFact ReadDirectory(in PeerFact fact, Tag tag, ReadOnlySpan<byte> value, ref ByteReader r) =>
+    private static PeerFact ReadDirectory(in PeerFact fact, Tag tag, ref ByteReader r) =>
         tag switch
         {
             Tag.Directory => fact with { Directory = new DirectoryFact(r.UInt64(), r.UInt64(), r.UInt64(), r.Bool(), r.Bool()) },
@@ -295,8 +290,7 @@ internal sealed class PeerFacts(Mesh mesh, PeerFact own)
             Tag.StartPositions => fact with { StartPositions = StartPosition.Read(ref r) },
             Tag.EarlierStarts => fact with { EarlierStarts = RecentStarts.Read(ref r) },
             Tag.Receipt => fact with { Receipt = ProgressReceipt.Read(ref r) },
-            Tag.Configuration => fact with { Configuration = ClusterConfiguration.Decode(value) },
-            Tag.HasConflict => fact with { HasConflict = r.UInt64() != 0 },
+            Tag.Registers => fact with { Registers = RegisterFacts.Read(ref r) },
             Tag.IsDuplicate => fact with { IsDuplicate = r.UInt64() != 0 },
             _ => fact,
         };
@@ -336,7 +330,7 @@ internal sealed class PeerFacts(Mesh mesh, PeerFact own)
             else if (tag == Tag.Report)
                 fact = fact with { Report = MemberReport.Decode(value, Of(from.Id)?.Report) };
             else
-                fact = ReadDirectory(fact, tag, value, ref number);
+                fact = ReadDirectory(fact, tag, ref number);
             if (number.Failed || (tag == Tag.Report && fact.Report is null))
                 return false;
         }

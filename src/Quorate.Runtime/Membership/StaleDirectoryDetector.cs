@@ -114,6 +114,18 @@ internal sealed class StaleDirectoryDetector(
         : store.Written != _announced ? _nextAnnounce
         : Instant.Never;
 
+    /// <summary>Gets a value indicating whether a linked peer's directory is stale.</summary>
+    public bool IgnoresAny
+    {
+        get
+        {
+            for (byte id = 1; id < 255; id++)
+                if (_peers[id].IsOlder && facts.IsLinked(new ReplicaId(id)))
+                    return true;
+            return false;
+        }
+    }
+
     /// <summary>Determines whether a peer's directory is stale, in which case its messages are ignored.</summary>
     public bool IsOlder(ReplicaId peer) => Objects && _peers[peer.Value].IsOlder;
 
@@ -367,7 +379,7 @@ internal sealed class StaleDirectoryDetector(
     /// Determines whether a start is stale. A valid start follows the known one and has everything that was durable before. A copy can
     /// reach a higher run number through a reboot or repeated starts, so the number of starts and their processes are compared too.
     /// </summary>
-    private static bool IsBehind(in PeerFact announced, in SeenDirectory known, ulong knownMapped)
+    public static bool IsBehind(in PeerFact announced, in SeenDirectory known, ulong knownMapped)
     {
         var fact = announced.Directory;
         foreach (var start in announced.StartPositions)
@@ -423,7 +435,7 @@ internal sealed class StaleDirectoryDetector(
         {
             _adviceLogged = true;
             string lastResort =
-                sessions is null ? OlderCopyText.RewriteRegisters
+                sessions is null ? OlderCopyText.FollowStatus
                 : KnownByDirectory ? OlderCopyText.RestoreWithNewKeys
                 : OlderCopyText.Recover(witnesses[0]);
             eventLog.Log(LogEvent.OlderCopy, 3, OlderCopyText.Kept(store.DataDirectory, lastResort));

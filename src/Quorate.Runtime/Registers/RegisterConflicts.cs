@@ -1,37 +1,35 @@
-using Quorate.Runtime.Health;
+using Quorate.Runtime.Membership;
 
 namespace Quorate.Runtime.Registers;
 
 /// <summary>
 /// Detects that an older copy has voted in a register group, which has no log to compare (history.md §8). A member records the voters that
 /// had not yet checked its directory when it voted. If one of them later recognizes a copy, two quorums may have decided different values.
+/// <see cref="VotingPartners"/> finds such a copy while it is down.
 /// </summary>
 internal sealed class RegisterConflicts(Member member)
 {
-    private const int RootPartition = 0;
+    // The keys of the records in the file "history".
+    private const int UninformedRecord = 0;
+    private const int PartnersRecord = 1;
 
-    private readonly List<byte> _uninformed = [.. member.Store.History.RecordOf(RootPartition)];
+    private readonly List<byte> _uninformed = [.. member.Store.History.RecordOf(UninformedRecord)];
+    private readonly VotingPartners _partners = new(member, PartnersRecord);
+    private RegisterFacts? _announced;
     private long _records = -1;
+    private long _linkChanges;
     private bool _hasVoted;
-    private bool _isAnnounced;
 
-    /// <summary>Gets a value indicating whether this member has voted on an older copy, or cannot rule that out.</summary>
-    public bool IsOwn => member.HasOlderCopy && member.Store.History.Witnesses.AsSpan().ContainsAny([.. _uninformed]);
-
-    /// <summary>Gets this member or a linked one that has voted on an older copy, or no member.</summary>
+    /// <summary>Gets a member that has voted on an older copy, according to this member or a linked one, or no member.</summary>
     public ReplicaId Copy { get; private set; }
 
     /// <summary>Gets the conflict and its remedy, or nothing.</summary>
-    public string[] Messages =>
-        Copy.IsNone
-            ? []
-            :
-            [
-                $"history conflict: {ListFormat.Members([Copy])} may have voted on an older copy of its data directory, so two quorums "
-                    + "may have acknowledged different values for a register. All members have stopped serving. To repair this, stop the "
-                    + $"applications that rely on the registers. Then stop {ListFormat.Members([Copy])}, move its data directory away, "
-                    + "and start it with an empty one. Each register keeps one of its values, so check them afterward",
-            ];
+    public string[] Messages => Copy.IsNone ? [] : [new RegisterAdvice(member, Copy).Conflict];
+
+    /// <summary>Gets a value indicating whether this member has voted on an older copy, or cannot rule that out.</summary>
+    private bool IsOwn => member.HasOlderCopy && member.Store.History.Witnesses.AsSpan().ContainsAny([.. _uninformed]);
+
+    public void OnFacts(ReplicaId peer, in PeerFact fact) => _partners.OnFacts(peer, fact);
 
     /// <param name="configuration">The group's members.</param>
     /// <param name="records">The number of durable records, or -1 until they are loaded.</param>
@@ -41,13 +39,16 @@ internal sealed class RegisterConflicts(Member member)
         _records = records;
         _hasVoted |= hasVoted;
         UpdateUninformed(configuration, hasVoted);
-        if (IsOwn != _isAnnounced)
-            member.Facts.AnnounceConflict(_isAnnounced = IsOwn);
-        var copy = IsOwn ? member.Options.Self : FindCopy(configuration);
+        bool hasNews = _partners.Update(configuration, hasVoted) || _linkChanges != member.Mesh.LinkChanges;
+        _linkChanges = member.Mesh.LinkChanges;
+        var found = IsOwn ? member.Options.Self : FindContradiction(configuration);
+        if (hasNews || _announced?.Copy != found || !ReferenceEquals(_announced.Configuration, configuration))
+            member.Facts.Announce(_announced = new RegisterFacts(configuration, found, _partners.States));
+        var copy = found.IsNone ? FindReported(configuration) : found;
         if (copy == Copy)
             return;
         Copy = copy;
-        member.Notes.Log(LogEvent.HistoryConflict, copy.IsNone ? 1 : 3, Messages is [var text] ? text : "the history conflict has ended");
+        member.Notes.Log(LogEvent.HistoryConflict, copy.IsNone ? 1 : 3, RegisterAdvice.LogLine(copy));
     }
 
     private void UpdateUninformed(ClusterConfiguration configuration, bool hasVoted)
@@ -65,7 +66,7 @@ internal sealed class RegisterConflicts(Member member)
                 hasChanged |= TryAdd(witness);
         if (!hasChanged)
             return;
-        member.Store.History.SetRecord(RootPartition, [.. _uninformed]);
+        member.Store.History.SetRecord(UninformedRecord, [.. _uninformed]);
         member.Store.History.SaveAndSync();
     }
 
@@ -77,11 +78,22 @@ internal sealed class RegisterConflicts(Member member)
         return true;
     }
 
-    private ReplicaId FindCopy(ClusterConfiguration configuration)
+    private ReplicaId FindContradiction(ClusterConfiguration configuration)
     {
         foreach (var m in configuration.Members)
-            if (member.Mesh.IsUp(m.Id) && member.Facts.Of(m.Id) is { HasConflict: true })
-                return m.Id;
+        foreach (var state in FactsOf(m.Id)?.Partners ?? [])
+            if (_partners.Contradicts(state) && configuration.Names(state.Member, state.Directory))
+                return state.Member;
         return ReplicaId.None;
     }
+
+    private ReplicaId FindReported(ClusterConfiguration configuration)
+    {
+        foreach (var m in configuration.Members)
+            if (FactsOf(m.Id) is { Copy: { IsNone: false } copy })
+                return copy;
+        return ReplicaId.None;
+    }
+
+    private RegisterFacts? FactsOf(ReplicaId peer) => member.Mesh.IsUp(peer) ? member.Facts.Of(peer)?.Registers : null;
 }

@@ -45,19 +45,13 @@ public sealed class RegisterMember : IMemberKind
     /// <inheritdoc cref="RegisterConflicts.Messages"/>
     internal string[] Conflicts => _conflicts?.Messages ?? [];
 
-    /// <summary>Gets the voters that run on older copies of their directories.</summary>
-    internal ReplicaId[] OlderCopies =>
-        _host is null
-            ? []
-            : [.. _member!.KnownConfiguration.Members.Where(m => m.Voter && _member.RunsOnOlderCopy(m.Id)).Select(static m => m.Id)];
+    /// <inheritdoc cref="RegisterAdvice.OlderCopies"/>
+    internal ReplicaId[] OlderCopies => _host is null ? [] : Advice.OlderCopies;
 
     /// <summary>Gets what to do if so many voters came back without their records that no majority is left, or an empty string.</summary>
-    internal string QuorumLoss =>
-        (Group is { LossLogged: true } || OlderCopies.Length > 0)
-        && Health.FailureTolerance.Of(_member!.KnownConfiguration, MayHaveRecords) < 0
-            ? "the quorum is permanently lost: too many voters came back without their current records. If the newest disk of such a "
-                + $"member still exists, start the member with it. Otherwise, {OlderCopyText.RewriteRegisters}"
-            : "";
+    internal string QuorumLoss => (Group is { LossLogged: true } || OlderCopies.Length > 0) && Advice.IsQuorumLost ? Advice.Loss : "";
+
+    private RegisterAdvice Advice => new(_member!, _conflicts!.Copy);
 
     private ReplicaId Self => _member!.Options.Self;
 
@@ -67,11 +61,11 @@ public sealed class RegisterMember : IMemberKind
     IReplicaState IMemberKind.State => Registers;
     ClusterConfiguration IMemberKind.Configuration => Configuration;
     ClusterConfiguration IMemberKind.Newest => Group is null ? _host!.Recorded!.Configuration : Configuration;
-    long IMemberKind.KeepMicros => _conflicts!.IsOwn ? long.MaxValue : 0;
+    long IMemberKind.KeepMicros => _conflicts!.Copy == Self ? long.MaxValue : 0;
 
     /// <summary>Gets the configuration of a member that has recognized this one as an older copy.</summary>
     ClusterConfiguration? IMemberKind.Reported =>
-        _member!.Store.History.Witnesses is [var witness, ..] ? _member.Facts.Of(new ReplicaId(witness))?.Configuration : null;
+        _member!.Store.History.Witnesses is [var witness, ..] ? _member.Facts.Of(new ReplicaId(witness))?.Registers?.Configuration : null;
 
     /// <summary>Gets a value indicating whether the records are loaded, this member is in the group, and a majority is linked.</summary>
     bool IMemberKind.Serving
@@ -100,12 +94,12 @@ public sealed class RegisterMember : IMemberKind
             ? formed.With(new ConfiguredMember(store.Identity.Self, store.Identity.Directory, false, ""))
             : stored?.Configuration;
 
-    void IMemberKind.Open(Instant now, Member member, BootstrapRecord? stored, string ownAddress) => _member = member;
+    void IMemberKind.Open(Instant now, Member member, BootstrapRecord? stored, string ownAddress) =>
+        (_member, _conflicts) = (member, new RegisterConflicts(member));
 
     void IMemberKind.Begin(Instant now, ReplicaHost host, ulong seed, ClusterConfiguration formed)
     {
         _host = host;
-        _conflicts = new RegisterConflicts(_member!);
         host.Start(now, Self, seed, formed);
     }
 
@@ -127,6 +121,8 @@ public sealed class RegisterMember : IMemberKind
     }
 
     void IMemberKind.OnLinkUp(Instant now, ReplicaId peer, ulong directory, ulong run) => _host?.OnLinkUp(now, peer, directory, run);
+
+    void IMemberKind.OnFacts(ReplicaId from, in PeerFact fact) => _conflicts!.OnFacts(from, fact);
 
     void IMemberKind.OnLinkDown(Instant now, ReplicaId peer) => _host?.OnLinkDown(now, peer);
 
@@ -152,10 +148,6 @@ public sealed class RegisterMember : IMemberKind
                 : Configuration.With(new ConfiguredMember(id, _member!.DirectoryOf(id), false, address, Returning: true));
         _host!.Ask(ProposalKind.Configuration, next, default, (outcome, reason) => answer(ChangeOutcome.ErrorOf(outcome, reason)));
     }
-
-    private bool MayHaveRecords(ReplicaId id) =>
-        _member!.DirectoryOf(id) is var directory
-        && (directory == 0 || (_member.KnownConfiguration.Names(id, directory) && !_member.RunsOnOlderCopy(id)));
 
     private string? Validate(MembershipChange change, ReplicaId id, string address)
     {
@@ -221,7 +213,6 @@ public sealed class RegisterMember : IMemberKind
                 _gone.Add((m, now.Micros + DialRemovedMicros));
         _gone.RemoveAll(g => present.Find(g.Member.Id) is not null);
         _dialled = present;
-        _member!.Facts.Announce(present);
-        _member.Mesh.SetPeers(PeerAddresses.Of(Self, present.Members, _gone, _member.Options.Members));
+        _member!.Mesh.SetPeers(PeerAddresses.Of(Self, present.Members, _gone, _member.Options.Members));
     }
 }

@@ -18,6 +18,9 @@ internal sealed record MemberMetrics : LoopMetrics
     /// <summary>Whether new sessions can be opened.</summary>
     public bool AcceptsClients { get; init; }
     public int HistoryConflicts { get; init; }
+
+    /// <summary>Gets a value indicating whether the member ignores a peer that runs on an older copy of its directory.</summary>
+    public bool KnowsOlderCopy { get; init; }
     public int StoppedByConflicts { get; init; }
     public int Damaged { get; init; }
     public long DamagedHighest { get; init; }

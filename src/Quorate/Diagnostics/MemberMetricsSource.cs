@@ -59,6 +59,7 @@ internal sealed class MemberMetricsSource(Member member, MemberFrontends fronten
                 Memory = MemoryMetrics.Of(member.Memory, frontends.Frontend.Shares.Memory),
                 AcceptsClients = member.Serving && sessions.AcceptsSessions,
                 HistoryConflicts = member.History.ConflictCount,
+                KnowsOlderCopy = formed && member.StaleDirectories.IgnoresAny,
                 StoppedByConflicts = member.History.StoppedCount,
                 Damaged = status.Marked,
                 DamagedHighest = status.MarkedHighest,

@@ -78,6 +78,7 @@ public sealed class OlderCopyTests
 
         copied.Start();
         await copied.UntilLogAsync("is an older copy of this member's data directory");
+        (await witness.UntilAsync(Entry("b", "default"), response => response.Body.Contains("because of a conflict"))).Expect(503);
         witness.Kill();
         lagging.Start();
         await copied.UntilLogAsync("the other members are not a quorum");

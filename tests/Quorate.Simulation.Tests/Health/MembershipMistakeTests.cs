@@ -285,18 +285,49 @@ public class MembershipMistakeTests
         }
     }
 
-    [Fact]
-    public void A_member_that_lists_only_itself_names_the_cluster_that_expects_it()
+    [Theory, InlineData(1), InlineData(2)]
+    public void Emptied_members_with_a_short_list_wait_while_their_cluster_expects_them(int count)
     {
         var cluster = new OperatedCluster(3);
         cluster.StartReady();
-        cluster.Kill(3);
-        cluster.Wipe(3);
-        cluster.List(3, 3);
+        int[] emptied = [.. Enumerable.Range(4 - count, count)];
+        cluster.Kill(emptied);
+        cluster.Wipe(emptied);
+        Array.ForEach(emptied, id => cluster.List(id, emptied));
 
-        cluster.StartReady(3);
+        for (int starts = 0; starts < 2; starts++)
+        {
+            cluster.Kill(emptied);
+            cluster.Start(emptied);
+            cluster.Run(1_000_000);
+            cluster.Keep(() => !emptied.Any(id => OperatedCluster.Serves(cluster[id])), "OneClusterServes", 2 * OperatedCluster.LockMicros);
+        }
 
-        cluster.Until(() => cluster[3].Member.MembershipWarnings().Any(static w => w.Contains("expects its own member")), "it warns");
+        Assert.Contains("expects its own members", cluster[3].Member.ClusterConflict);
+        cluster.Kill([.. Enumerable.Range(1, 3 - count)]);
+        cluster.Until(() => IsReady(cluster[3]), "the new cluster serves");
+        cluster.Run(5_000_000);
+        cluster.Start(1);
+        cluster.Until(() => cluster[3].Member.ClusterConflict.Length > 0, "a later call raises an alert");
+        cluster.Keep(() => IsReady(cluster[3]), "ServingClusterContinues", 5_000_000);
+    }
+
+    [Fact]
+    public void A_learner_is_named_as_the_source_for_a_recovery()
+    {
+        var cluster = new OperatedCluster(4);
+        Array.ForEach([1, 2, 3], id => cluster.List(id, 1, 2, 3));
+        cluster.StartReady(1, 2, 3);
+        cluster.Change(MembershipChange.Add, 4, at: cluster.Leader.Number);
+        cluster.StartReady(4);
+        cluster.Run(1_000_000);
+        cluster.Kill(1, 2, 3);
+        cluster.Wipe(1, 2, 3);
+        Array.ForEach([1, 2, 3], id => cluster.List(id));
+
+        cluster.Start(1, 2, 3);
+
+        cluster.Until(() => cluster[4].Member.Health.Quorum.Loss.Contains("(member 4), and run `quorate recover"), "it names itself");
     }
 
     [Fact]

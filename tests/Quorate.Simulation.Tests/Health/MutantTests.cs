@@ -28,6 +28,8 @@ public class MutantTests
             new MembershipMistakeTests().Copies_stay_suspended_if_they_restart_while_the_member_that_refused_them_is_down(),
         [Mutant.FormerProcessDisplacesCurrent] = () =>
             new MembershipMistakeTests().Members_that_have_moved_keep_serving_when_their_former_processes_wake_up(),
+        [Mutant.ShortListFormsSecondCluster] = () =>
+            new MembershipMistakeTests().Emptied_members_with_a_short_list_wait_while_their_cluster_expects_them(2),
         [Mutant.CopyDisplacesOriginal] = () =>
             new MembershipMistakeTests().A_second_process_on_a_copy_of_a_directory_does_not_displace_the_member(),
         [Mutant.NewClusterIgnoresOldMembers] = () =>

@@ -258,6 +258,22 @@ public class HistoryConflictTests
     }
 
     [Fact]
+    public void A_member_that_is_down_confirms_no_history()
+    {
+        var fork = new ForkedCluster("raft");
+        fork.Copy(restarts: true);
+        fork.WriteFirstHistory();
+        fork.WriteSecondHistory(writes: 8);
+        fork.Cluster.Run(2_000_000);
+        fork.Copied[0].Kill();
+
+        fork.First.Start();
+
+        fork.RunWithoutFirst();
+        Assert.All([fork.First, fork.Last], member => Assert.Equal(HistoryVerdict.Undecided, fork.VerdictAt(member)));
+    }
+
+    [Fact]
     public void A_lying_member_stops_no_pbft_replica()
     {
         var fork = new ForkedCluster("pbft");

@@ -24,7 +24,11 @@ internal sealed class MemberClient(QuorateMember member) : IAsyncDisposable
     /// <exception cref="QuorateUnavailableException">A conflict has stopped the member, so its peers may have other data.</exception>
     public ConnectedClient Open(HttpContext context)
     {
-        if (member.Metrics is { Serving: false } and ({ HasClusterConflict: true } or { StoppedByConflicts: > 0 }))
+        if (
+            member.Metrics
+            is { Serving: false }
+                and ({ HasClusterConflict: true } or { StoppedByConflicts: > 0 } or { KnowsOlderCopy: true })
+        )
             throw new QuorateUnavailableException("this member is not serving because of a conflict with other members: see its status");
         lock (_gate)
         {

@@ -1,0 +1,32 @@
+using Quorate.Runtime.Signatures;
+
+namespace Quorate.Runtime.Certified;
+
+/// <summary>A membership change in a group with keys. Its refusals are written to the audit log, so their wording is frozen.</summary>
+/// <param name="With">The member to add or replace, or <see langword="null"/>.</param>
+/// <param name="Without">Otherwise, the member to remove.</param>
+internal readonly record struct KeyedChange(ConfiguredMember? With, ReplicaId Without)
+{
+    public static bool AreEqual(ClusterConfiguration first, ClusterConfiguration second) =>
+        first.Encode().AsSpan().SequenceEqual(second.Encode());
+
+    public ClusterConfiguration ApplyTo(ClusterConfiguration present) => With is null ? present.Without(Without) : present.With(With);
+
+    /// <summary>Determines whether this change is what has turned one configuration into the next.</summary>
+    public bool Leads(ClusterConfiguration from, ClusterConfiguration to) => Validate(from) is null && AreEqual(ApplyTo(from), to);
+
+    /// <summary>Returns why the change cannot be made, or <see langword="null"/>.</summary>
+    public string? Validate(ClusterConfiguration present)
+    {
+        if (With is not { } with)
+            return present.Find(Without) is null
+                ? $"member {Without.Value} is not in the configuration"
+                : KeyedGroup.RefusalOf(present.Members.Length - 1);
+        if (present.Find(with.Id) is { } former && (former.Directory == with.Directory || former.Key == with.Key))
+            return $"member {with.Id.Value} has this directory or this key already: whoever is replaced comes back with both new";
+        foreach (var m in present.Members)
+            if (m.Id != with.Id && (m.Directory == with.Directory || m.Key == with.Key || m.Address == with.Address))
+                return $"directory, key or address is that of member {m.Id.Value}";
+        return KeyedGroup.RefusalOf(present.With(with).Members.Length);
+    }
+}
