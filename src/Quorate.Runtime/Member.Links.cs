@@ -1,6 +1,7 @@
 using Quorate.Runtime.Bootstrap;
 using Quorate.Runtime.Membership;
 using Quorate.Runtime.Replica;
+using Quorate.Runtime.Sessions;
 using Quorate.Transport;
 
 namespace Quorate.Runtime;
@@ -115,7 +116,10 @@ internal sealed partial class Member : IMeshHandler
         return isOutdated;
     }
 
-    public bool CountsOn(ReplicaId peer) => KnownConfiguration.Find(peer) is { Directory: not 0 };
+    public bool CountsOn(ReplicaId peer) =>
+        KnownConfiguration.Find(peer) is { Directory: not 0 }
+        && KnownConfiguration.Names(_options.Self, Store.Identity.Directory)
+        && !(_kind is SessionMember && Removed);
 
     public void OnRefusedBy(ReplicaId dialed, ClusterClaim claim) => _duplicates?.OnRefusedBy(dialed, claim);
 

@@ -70,7 +70,7 @@ internal interface IMeshHandler
     /// <summary>Determines whether this member has accepted a later start of the directory that a process uses.</summary>
     bool IsOutdated(in HandshakeMessage process) => false;
 
-    /// <summary>Determines whether the configuration lists a peer that has joined the cluster.</summary>
+    /// <summary>Determines whether the configuration lists both this member and a peer that has joined the cluster.</summary>
     bool CountsOn(ReplicaId peer) => false;
 
     /// <summary>Called whenever a dial is refused. The claim is not authenticated.</summary>

@@ -99,8 +99,8 @@ internal sealed class Peer(ReplicaId id)
     public void ExpectAfter(OutgoingLink refused)
     {
         _expectedAt = DownAddress;
-        if (!refused.CountsOnTarget && Address == DownAddress)
-            RedialAt = Soon;
+        if (!refused.CountsOnTarget)
+            (Address, RedialAt) = (DownAddress, Soon);
     }
 
     /// <summary>Determines whether a new dial states that. It does so only once, because an older release may answer next time.</summary>

@@ -15,12 +15,14 @@ internal enum HistoryVerdict : byte
 /// <summary>Decides which side of a conflict may continue (history.md §4).</summary>
 /// <param name="self">This replica, or no member if its directory is an older copy.</param>
 /// <param name="peers">The other replicas.</param>
-/// <param name="isUnreliable">Tests whether a peer runs on an older copy, or is down and therefore cannot be checked.</param>
+/// <param name="isOlderCopy">Tests whether this member knows that a peer runs on an older copy.</param>
+/// <param name="isLinked">Tests whether a peer is linked. One that is down confirms nothing, because it may be an undetected copy.</param>
 internal sealed class ConflictJudge(
     ClusterConfiguration configuration,
     (ReplicaId Id, ulong Directory) self,
     List<PeerHistory> peers,
-    Func<ReplicaId, bool> isUnreliable
+    Func<ReplicaId, bool> isOlderCopy,
+    Func<ReplicaId, bool> isLinked
 )
 {
     private readonly long _highestConflict = peers.Select(static p => p.ConflictAt).DefaultIfEmpty().Max();
@@ -54,11 +56,12 @@ internal sealed class ConflictJudge(
         return peers.Count(p => filter(p) && (!isByzantine || configuration.IsVoter(p.Id, p.Directory))) >= needed;
     }
 
-    private bool Confirms(PeerHistory peer) => peer.ConflictAt == 0 && peer.Latest?.History.Index >= _highestConflict && IsIntact(peer);
+    private bool Confirms(PeerHistory peer) =>
+        peer.ConflictAt == 0 && peer.Latest?.History.Index >= _highestConflict && IsIntact(peer) && isLinked(peer.Id);
 
     private bool ReportsQuorum(PeerHistory peer) => peer.Latest?.Has(ReportTraits.HasQuorum) == true && IsIntact(peer);
 
-    private bool IsIntact(PeerHistory peer) => !peer.Latest!.Has(ReportTraits.IsOlderCopy) && !isUnreliable(peer.Id);
+    private bool IsIntact(PeerHistory peer) => !peer.Latest!.Has(ReportTraits.IsOlderCopy) && !isOlderCopy(peer.Id);
 
     private bool Confirms(ConfiguredMember voter) =>
         (voter.Id, voter.Directory) == self || peers.Exists(p => p.Id == voter.Id && p.Directory == voter.Directory && Confirms(p));

@@ -268,9 +268,8 @@ internal sealed class HistoryVerifier(Member member, Partition partition)
         if (_host.Core is PrimaryBackupCore) // its only voter may be a primary that has removed the replicas that it ignores
             configuration = new ClusterConfiguration(configuration.Members.Select(static m => m with { Voter = true }));
         var self = isOlderCopy ? default : (member.Options.Self, Directory);
-        var judge = new ConflictJudge(configuration, self, _peers, id =>
-            !member.Mesh.IsUp(id) || (!member.Options.Protocol.Keyed && member.StaleDirectories.IsOlder(id))
-        );
+        bool IsOlder(ReplicaId id) => !member.Options.Protocol.Keyed && member.StaleDirectories.IsOlder(id);
+        var judge = new ConflictJudge(configuration, self, _peers, IsOlder, member.Mesh.IsUp);
         return (judge.Verdict, judge.HasQuorum);
     }
 

@@ -205,6 +205,8 @@ internal sealed class StaleDirectoryDetector(
         if (facts.Of(peer) is not { Directory.Run: not 0 } theirs || (!p.IsOlder && store.Identity.Seen.Saved < p.Owed))
             return default;
         p.Owed = 0;
+        if (!p.IsOlder && theirs.IsDuplicate && store.Identity.Seen.Of(peer)?.Incarnation != theirs.ProcessNonce)
+            return default; // its start is not recorded
         return new DirectoryAck(theirs.Directory.Run, theirs.ProcessNonce, IsOlder(peer));
     }
 

@@ -313,6 +313,23 @@ public class MembershipMistakeTests
     }
 
     [Fact]
+    public void A_removed_member_that_keeps_running_stops_no_new_cluster()
+    {
+        var cluster = new OperatedCluster(4);
+        cluster.StartReady();
+        cluster.Change(MembershipChange.Remove, cluster.Leader.Number == 4 ? 3 : 4, at: cluster.Leader.Number);
+        cluster.Until(() => cluster.Members.Any(static m => m.Member.Removed), "the member knows of its removal");
+        int[] others = [.. cluster.Members.Where(static m => !m.Member.Removed).Select(static m => m.Number)];
+        cluster.Kill(others);
+        cluster.Wipe(others);
+        Array.ForEach(others, id => cluster.List(id, others));
+
+        cluster.StartReady(others);
+
+        cluster.Keep(() => others.All(id => IsReady(cluster[id])), "StrangerStopsNothing", 5_000_000);
+    }
+
+    [Fact]
     public void A_learner_is_named_as_the_source_for_a_recovery()
     {
         var cluster = new OperatedCluster(4);
