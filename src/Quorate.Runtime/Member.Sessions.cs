@@ -73,7 +73,10 @@ internal sealed partial class Member
     public Messages.Messenger? Messages => Root.Messages;
 
     /// <summary>Gets whether this member was removed from the cluster, and no later configuration in its log adds it again.</summary>
-    public bool Removed => Root.Farewell.RemovedAt is > 0 and var at && at >= Status.ConfigurationIndex;
+    public bool Removed =>
+        Root.Farewell.RemovedAt is > 0 and var at
+        && at >= Status.ConfigurationIndex
+        && !(Sessions.ConfigurationIndex > at && Sessions.Configuration.Find(_options.Self) is not null);
 
     /// <summary>Gets the bound address of the client port.</summary>
     public string ClientAddress => Root.ClientAddress;

@@ -120,6 +120,20 @@ public class RegisterMemberTests
     }
 
     [Fact]
+    public void An_emptied_member_is_reported_and_not_ready_until_it_votes()
+    {
+        StartThreeAndCopyLast(out _).Endpoint.Kill();
+
+        var emptied = StartOn(new SimDisk(12), 3).Member;
+
+        _network.Until(() => emptied.Serving);
+        Assert.False(emptied.HasCaughtUp);
+        Assert.All([_all[0], _all[1], _all[^1]], static m => Assert.Equal([new ReplicaId(3)], m.Kind.WithoutVote));
+        _network.Until(() => emptied.HasCaughtUp && _all[0].Kind.WithoutVote.Length == 0);
+        Assert.True(_all[0].Kind.Configuration.IsVoter(new ReplicaId(3), emptied.Store.Identity.Directory));
+    }
+
+    [Fact]
     public void A_member_on_an_older_copy_is_suspended_and_discards_it()
     {
         StartThreeAndCopyLast(out var copy).Endpoint.Kill();
@@ -215,6 +229,51 @@ public class RegisterMemberTests
         _network.Until(() => votes ? _all.TakeLast(3).All(static m => m.Kind.Conflicts.Length > 0) : copy.Failed is not null);
         _network.Run(2_000);
         Assert.Equal(votes ? null : DiskFailure.OlderCopy, copy.Failed?.Failure);
+    }
+
+    [Fact]
+    public void The_only_current_member_is_kept_if_one_copy_knows_a_newer_state_of_the_other()
+    {
+        StartThreeAndCopyLast(out var third).Endpoint.Kill();
+        var second = _all[1].Node.Disk.Copy(9);
+        Ask(1, ChangeKind.Write, "newest");
+        _all[1].Node.Endpoint.Kill();
+        var copy = StartOn(second, 2).Member;
+        var olderCopy = StartOn(third, 3).Member;
+        _network.Until(() => copy.HasOlderCopy && olderCopy.HasOlderCopy);
+        _network.Run(100);
+        Assert.EndsWith("write the registers again", _all[0].Kind.QuorumLoss, StringComparison.Ordinal);
+
+        _all[0].Node.Endpoint.Kill();
+        StartOn(new SimDisk(12), 1);
+
+        _network.Run(3_000);
+        Assert.Null(olderCopy.Failed); // an emptied member does not make the others a quorum
+    }
+
+    [Fact]
+    public void Copies_of_replaced_directories_that_have_voted_cause_a_conflict()
+    {
+        StartThreeAndCopyLast(out _).Endpoint.Kill();
+        _all[1].Node.Endpoint.Kill();
+        SimDisk[] copies = [_all[1].Node.Disk.Copy(9), _all[3].Node.Disk.Copy(10)];
+        PlainNode[] running = [StartOn(copies[0].Copy(11), 2), StartOn(copies[1].Copy(12), 3)];
+        for (byte id = 2; id <= 3; id++)
+        {
+            _network.Run(1_000);
+            running[id - 2].Endpoint.Kill();
+            var emptied = running[id - 2] = StartOn(new SimDisk(id), id);
+            _network.Until(() => emptied.Member.HasCaughtUp);
+        }
+        Array.ForEach([_all[0].Node, .. running], static node => node.Endpoint.Kill());
+        running = [StartOn(copies[0], 2), StartOn(copies[1], 3)];
+        _network.Until(() => running.All(static node => node.Member.Serving));
+        _network.Run(100);
+        Ask(_all.Count - 1, ChangeKind.Write, "conflicting");
+
+        StartOn(_all[0].Node.Disk.Copy(13), 1);
+
+        _network.Until(() => _all.TakeLast(3).All(static m => m.Kind.Conflicts.Length > 0));
     }
 
     [Fact]

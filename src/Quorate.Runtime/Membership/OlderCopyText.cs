@@ -7,7 +7,8 @@ internal static class OlderCopyText
     public const string FollowStatus = "follow the advice of `quorate status`";
 
     /// <summary>The only way to continue a group with keys whose quorum is lost.</summary>
-    public const string RestoreWithNewKeys = "create new keys for all members with `quorate keys new`, and restore the data from a backup";
+    public const string RestoreWithNewKeys =
+        "create new keys for all members with `quorate keys new`, and write the data again, or restore a backup with `--as-raft`";
 
     public static string OfPeer(ReplicaId peer, bool isOlder) =>
         isOlder

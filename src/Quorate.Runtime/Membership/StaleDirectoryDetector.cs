@@ -136,6 +136,15 @@ internal sealed class StaleDirectoryDetector(
     /// <summary>Determines whether a member has checked this start, and knows no newer state of the directory.</summary>
     public bool IsAcceptedBy(ReplicaId id) => id == _self || _peers[id.Value].OfThis == AckState.Known;
 
+    /// <summary>Determines whether a peer has seen a newer state of this member's directory.</summary>
+    public bool IsRejectedBy(ReplicaId peer) => _peers[peer.Value].OfThis == AckState.Older;
+
+    /// <summary>Gets the newest batch that a peer's process has reported as durable, or 0 if another process has been accepted.</summary>
+    public ulong WrittenBy(ReplicaId peer, ulong processNonce) =>
+        store.Identity.Seen.Of(peer) is { } known && known.Incarnation == processNonce
+            ? Math.Max(known.Written, _peers[peer.Value].Progress.Written)
+            : 0;
+
     public bool IsAcceptedByQuorum(ClusterConfiguration configuration) => HoldsQuorum(configuration, new Accepting(this));
 
     /// <summary>Creates this process's receipt for a durable batch.</summary>
@@ -180,6 +189,8 @@ internal sealed class StaleDirectoryDetector(
     }
 
     private PeerFacts Facts => facts;
+
+    private ulong? DirectoryOf(ReplicaId peer) => store.Identity.Seen.Of(peer)?.Directory;
 
     /// <summary>Gets the facts that this member announces about its directory.</summary>
     public DirectoryFact Own => new(store.Identity.Run, store.WrittenAtStart, store.Written, MayBegin, IsStale);
@@ -525,13 +536,14 @@ internal sealed class StaleDirectoryDetector(
             voter.Id == watch._self || watch._peers[voter.Id.Value].OfThis == AckState.None ? 1 : 0;
     }
 
-    /// <summary>Selects the peers that are linked, participating and not stale.</summary>
+    /// <summary>Selects the peers that are linked, participating, and neither stale nor emptied.</summary>
     private readonly struct IntactPeers(StaleDirectoryDetector watch) : IVoterValues
     {
         public long ValueOf(ConfiguredMember voter) =>
             voter.Id != watch._self
             && !watch._peers[voter.Id.Value].IsOlder
             && watch.Facts.IsLinked(voter.Id)
+            && watch.DirectoryOf(voter.Id) == voter.Directory
             && watch.Facts.Of(voter.Id) is { Directory: { Begun: true, IsOlder: false } }
                 ? 1
                 : 0;

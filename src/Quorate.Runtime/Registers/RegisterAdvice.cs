@@ -12,6 +12,14 @@ internal sealed class RegisterAdvice(Member member, ReplicaId copy)
     /// <summary>Gets the voters that use older copies of their directories.</summary>
     public ReplicaId[] OlderCopies => VotersWhere(IsOlder);
 
+    /// <summary>Gets the running members whose votes do not count yet. All members of a register group are meant to vote.</summary>
+    public ReplicaId[] WithoutVote =>
+        [
+            .. member
+                .KnownConfiguration.Members.Where(m => member.DirectoryOf(m.Id) != 0 && !(m.Voter && IsCurrent(m.Id)))
+                .Select(static m => m.Id),
+        ];
+
     /// <summary>Gets a value indicating whether the voters that have their current records, or are unreachable, are no majority.</summary>
     public bool IsQuorumLost => !AreQuorum(id => !HasLost(id) && !IsOlder(id));
 
@@ -22,8 +30,9 @@ internal sealed class RegisterAdvice(Member member, ReplicaId copy)
 
     private string Remedy =>
         AreQuorum(IsCurrent) ? $"Do this for {ListFormat.Members(OlderCopies)}: {MoveAway}"
-        : !IsQuorumLost ? "Do not empty any data directory. First start the missing members, and read this status again"
-        : !AreQuorum(IsOlder) ? $"{Newest} start all members with empty data directories, and write the registers again"
+        : !IsQuorumLost || VotersWhere(id => member.DirectoryOf(id) == 0).Length > 0
+            ? "Do not empty any data directory. First start the missing members, and read this status again. If they are lost, start them empty"
+        : !AreQuorum(MayContinue) ? $"{Newest} start all members with empty data directories, and write the registers again"
         : $"Do not empty the older copies at {ListFormat.Members(OlderCopies)}. {Newest} only the values in the copies can be kept. "
             + $"For that, do this for {ListFormat.Members(VotersWhere(id => !IsOlder(id) && !HasLost(id)))}: {MoveAway}";
 
@@ -36,6 +45,15 @@ internal sealed class RegisterAdvice(Member member, ReplicaId copy)
         + "acknowledged different values for a register. All members have stopped serving";
 
     private bool IsOlder(ReplicaId id) => id == copy || member.RunsOnOlderCopy(id);
+
+    /// <summary>Determines whether a copy would vote if only copies remained. None of those may know a newer state of it.</summary>
+    private bool MayContinue(ReplicaId id) =>
+        member.RunsOnOlderCopy(id)
+        && (
+            id == member.Options.Self
+                ? !RegisterConflicts.IsBehindCopy(member, member.KnownConfiguration)
+                : member.Facts.Of(id)?.Registers is { IsBehindCopy: false }
+        );
 
     private bool IsCurrent(ReplicaId id) => member.DirectoryOf(id) != 0 && !HasLost(id) && !IsOlder(id);
 

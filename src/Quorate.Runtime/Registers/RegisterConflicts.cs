@@ -1,4 +1,5 @@
 using Quorate.Runtime.Membership;
+using Quorate.Storage;
 
 namespace Quorate.Runtime.Registers;
 
@@ -29,6 +30,15 @@ internal sealed class RegisterConflicts(Member member)
     /// <summary>Gets a value indicating whether this member has voted on an older copy, or cannot rule that out.</summary>
     private bool IsOwn => member.HasOlderCopy && member.Store.History.Witnesses.AsSpan().ContainsAny([.. _uninformed]);
 
+    /// <inheritdoc cref="RegisterFacts.IsBehindCopy"/>
+    public static bool IsBehindCopy(Member member, ClusterConfiguration configuration)
+    {
+        foreach (var m in configuration.Members)
+            if (member.StaleDirectories.IsRejectedBy(m.Id) && member.RunsOnOlderCopy(m.Id))
+                return true;
+        return false;
+    }
+
     public void OnFacts(ReplicaId peer, in PeerFact fact) => _partners.OnFacts(peer, fact);
 
     /// <param name="configuration">The group's members.</param>
@@ -42,8 +52,12 @@ internal sealed class RegisterConflicts(Member member)
         bool hasNews = _partners.Update(configuration, hasVoted) || _linkChanges != member.Mesh.LinkChanges;
         _linkChanges = member.Mesh.LinkChanges;
         var found = IsOwn ? member.Options.Self : FindContradiction(configuration);
-        if (hasNews || _announced?.Copy != found || !ReferenceEquals(_announced.Configuration, configuration))
-            member.Facts.Announce(_announced = new RegisterFacts(configuration, found, _partners.States));
+        bool isBehindCopy = IsBehindCopy(member, configuration);
+        bool isAnnounced =
+            ReferenceEquals(_announced?.Configuration, configuration)
+            && (_announced!.Copy, _announced.IsBehindCopy) == (found, isBehindCopy);
+        if (hasNews || !isAnnounced)
+            member.Facts.Announce(_announced = new RegisterFacts(configuration, found, isBehindCopy, _partners.States));
         var copy = found.IsNone ? FindReported(configuration) : found;
         if (copy == Copy)
             return;
@@ -82,9 +96,24 @@ internal sealed class RegisterConflicts(Member member)
     {
         foreach (var m in configuration.Members)
         foreach (var state in FactsOf(m.Id)?.Partners ?? [])
-            if (_partners.Contradicts(state) && configuration.Names(state.Member, state.Directory))
+        {
+            if (!_partners.Contradicts(state))
+                continue;
+            if (!IsResolved(state, configuration, FactsOf(m.Id)!.Configuration))
                 return state.Member;
+            _partners.Forget(state.Directory);
+            _announced = null;
+        }
         return ReplicaId.None;
+    }
+
+    /// <summary>Determines whether the copied member has been emptied since the two sides met, or belongs to neither of them.</summary>
+    private bool IsResolved(in SeenDirectory copied, ClusterConfiguration own, ClusterConfiguration other)
+    {
+        var id = copied.Member;
+        ulong present = member.DirectoryOf(id);
+        bool isEmptied = present != 0 && present != copied.Directory && !own.Names(id, present) && !other.Names(id, present);
+        return isEmptied || (own.Find(id) ?? other.Find(id)) is null;
     }
 
     private ReplicaId FindReported(ClusterConfiguration configuration)

@@ -26,7 +26,7 @@ public sealed class RegisterMember : IMemberKind
     private RegisterConflicts? _conflicts;
     private ClusterConfiguration? _dialled;
     private bool _linksNotified;
-    private bool _oldRemoved;
+    private bool _hasCaughtUp;
 
     internal RegisterState Registers { get; } = new();
 
@@ -45,11 +45,12 @@ public sealed class RegisterMember : IMemberKind
     /// <inheritdoc cref="RegisterConflicts.Messages"/>
     internal string[] Conflicts => _conflicts?.Messages ?? [];
 
-    /// <inheritdoc cref="RegisterAdvice.OlderCopies"/>
-    internal ReplicaId[] OlderCopies => _host is null ? [] : Advice.OlderCopies;
+    /// <inheritdoc cref="RegisterAdvice.WithoutVote"/>
+    internal ReplicaId[] WithoutVote => _host is null ? [] : Advice.WithoutVote;
 
     /// <summary>Gets what to do if so many voters came back without their records that no majority is left, or an empty string.</summary>
-    internal string QuorumLoss => (Group is { LossLogged: true } || OlderCopies.Length > 0) && Advice.IsQuorumLost ? Advice.Loss : "";
+    internal string QuorumLoss =>
+        (Group is { LossLogged: true } || (_host is not null && Advice.OlderCopies.Length > 0)) && Advice.IsQuorumLost ? Advice.Loss : "";
 
     private RegisterAdvice Advice => new(_member!, _conflicts!.Copy);
 
@@ -61,6 +62,7 @@ public sealed class RegisterMember : IMemberKind
     IReplicaState IMemberKind.State => Registers;
     ClusterConfiguration IMemberKind.Configuration => Configuration;
     ClusterConfiguration IMemberKind.Newest => Group is null ? _host!.Recorded!.Configuration : Configuration;
+    bool IMemberKind.HasCaughtUp => _hasCaughtUp;
     long IMemberKind.KeepMicros => _conflicts!.Copy == Self ? long.MaxValue : 0;
 
     /// <summary>Gets the configuration of a member that has recognized this one as an older copy.</summary>
@@ -114,9 +116,9 @@ public sealed class RegisterMember : IMemberKind
         if (Group is not { } group)
             return;
         Dial(now);
-        if (_oldRemoved || !group.Votes)
+        if (_hasCaughtUp || !group.Votes)
             return;
-        _oldRemoved = true;
+        _hasCaughtUp = true;
         _member!.Store.RemoveOldDirectories(); // not needed any more once this one votes (storage.md §2.1)
     }
 

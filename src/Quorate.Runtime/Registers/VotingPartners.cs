@@ -9,15 +9,23 @@ namespace Quorate.Runtime.Registers;
 /// </summary>
 internal sealed class VotingPartners(Member member, int record)
 {
-    private readonly SortedList<byte, Partner> _partners = Read(member.Store.History.RecordOf(record));
+    /// <summary>The number of directories that are remembered. Replaced ones stay, because a copy of them can return.</summary>
+    private const int MaxPartners = 2 * Limits.MaxVoters;
+
+    /// <summary>The shortest interval between two saves of a new journal position.</summary>
+    private const long SaveMicros = 100_000;
+
+    private readonly List<Partner> _partners = Read(member.Store.History.RecordOf(record));
 
     /// <summary>The first facts of each peer's process. Only those list its earlier starts.</summary>
     private readonly SortedList<byte, PeerFact> _starts = [];
+    private long _nextSave;
+    private bool _hasNewPositions;
 
-    private sealed record Partner(ulong Directory, PeerFact Start);
+    /// <param name="State">The newest state that the process is known to have reached.</param>
+    private readonly record struct Partner(SeenDirectory State, PeerFact Start);
 
-    /// <summary>Gets the newest known state of each partner's process.</summary>
-    public SeenDirectory[] States => [.. _partners.Select(p => StateOf(new ReplicaId(p.Key), p.Value))];
+    public SeenDirectory[] States => [.. _partners.Select(static p => p.State)];
 
     public void OnFacts(ReplicaId peer, in PeerFact fact)
     {
@@ -25,71 +33,79 @@ internal sealed class VotingPartners(Member member, int record)
             _starts[peer.Value] = fact;
     }
 
-    /// <summary>Records the partners of a vote, and forgets replaced directories. Returns whether anything has changed.</summary>
+    /// <summary>Records the partners of a vote, and follows their journals. Returns whether there is a new partner.</summary>
     public bool Update(ClusterConfiguration configuration, bool hasVoted)
     {
         bool hasChanged = false;
-        for (int i = _partners.Count - 1; i >= 0; i--)
-        {
-            var id = new ReplicaId(_partners.Keys[i]);
-            if (member.Store.Identity.Seen.Of(id)?.Directory == _partners.Values[i].Directory)
-                continue;
-            _partners.RemoveAt(i);
-            hasChanged = true;
-        }
-        foreach (var m in hasVoted && LacksVoter(configuration) ? configuration.Members : [])
+        bool lacksVoter = LacksVoter(configuration);
+        foreach (var m in hasVoted && lacksVoter ? configuration.Members : [])
             hasChanged |= m.Voter && TryAdd(m);
-        if (hasChanged)
-            Save();
+        for (int i = 0; lacksVoter && i < _partners.Count; i++)
+            FollowJournal(i);
+        if (hasChanged || (_hasNewPositions && member.Now.Micros >= _nextSave))
+            Save(isDurable: hasChanged);
         return hasChanged;
     }
 
     /// <summary>Determines whether a state that another member has seen is no predecessor of this member's partner.</summary>
     public bool Contradicts(in SeenDirectory other) =>
-        _partners.TryGetValue(other.Member.Value, out var own)
-        && own.Directory == other.Directory
-        && own.Start.ProcessNonce != other.Incarnation
-        && own.Start.Directory.Run >= other.Run // otherwise the other member decides
-        && StaleDirectoryDetector.IsBehind(own.Start, other, knownMapped: 0);
+        IndexOf(other.Directory) is >= 0 and var i
+        && _partners[i].State.Incarnation != other.Incarnation
+        && _partners[i].State.Run >= other.Run // otherwise the other member decides
+        && StaleDirectoryDetector.IsBehind(_partners[i].Start, other, knownMapped: 0);
 
-    private static SortedList<byte, Partner> Read(ReadOnlySpan<byte> saved)
+    /// <summary>Forgets a directory whose conflict the operator has resolved.</summary>
+    public void Forget(ulong directory)
     {
-        var partners = new SortedList<byte, Partner>();
+        _partners.RemoveAt(IndexOf(directory));
+        Save(isDurable: true);
+    }
+
+    private static List<Partner> Read(ReadOnlySpan<byte> saved)
+    {
+        List<Partner> partners = [];
         for (var r = new ByteReader(saved); r.Ok && !r.AtEnd; )
         {
-            var (id, directory, nonce) = (r.Byte(), r.UInt64(), r.UInt64());
-            var start = new PeerFact(nonce, "", 0, Directory: new DirectoryFact(r.UInt64(), r.UInt64(), r.UInt64(), true, false))
+            var state = RegisterFacts.ReadState(ref r);
+            var start = new PeerFact(state.Incarnation, "", 0, Directory: new DirectoryFact(state.Run, r.UInt64(), 0, true, false))
             {
                 EarlierStarts = RecentStarts.Read(ref r),
                 StartPositions = StartPosition.Read(ref r),
             };
-            partners[id] = new Partner(directory, start);
+            partners.Add(new Partner(state, start));
         }
         return partners;
     }
 
-    private void Save()
+    private void Save(bool isDurable)
     {
         var w = new ByteWriter(256);
-        foreach (var (id, (directory, start)) in _partners)
+        foreach (var (state, start) in _partners)
         {
-            w.Byte(id);
-            w.UInt64(directory);
-            w.UInt64(start.ProcessNonce);
-            w.UInt64(start.Directory.Run);
+            RegisterFacts.WriteState(w, state);
             w.UInt64(start.Directory.WrittenAtStart);
-            w.UInt64(start.Directory.Written);
             RecentStarts.Write(w, start.EarlierStarts);
             StartPosition.Write(w, start.StartPositions);
         }
         member.Store.History.SetRecord(record, w.Written.ToArray());
-        member.Store.History.SaveAndSync();
+        member.Store.History.Save();
+        if (isDurable)
+            member.Store.History.Sync();
+        (_hasNewPositions, _nextSave) = (false, member.Now.Micros + SaveMicros);
+    }
+
+    private int IndexOf(ulong directory)
+    {
+        for (int i = 0; i < _partners.Count; i++)
+            if (_partners[i].State.Directory == directory)
+                return i;
+        return -1;
     }
 
     private bool LacksVoter(ClusterConfiguration configuration)
     {
         foreach (var m in configuration.Members)
-            if (m.Voter && m.Id != member.Options.Self && !member.Mesh.IsUpBothWays(m.Id))
+            if (m.Voter && member.DirectoryOf(m.Id) != m.Directory)
                 return true;
         return false;
     }
@@ -102,14 +118,24 @@ internal sealed class VotingPartners(Member member, int record)
             && !member.RunsOnOlderCopy(voter.Id);
         if (!takesPart || !_starts.TryGetValue(voter.Id.Value, out var start))
             return false;
-        if (_partners.TryGetValue(voter.Id.Value, out var known) && known.Start.ProcessNonce == start.ProcessNonce)
+        int known = IndexOf(voter.Directory);
+        if (known >= 0 && _partners[known].State.Incarnation == start.ProcessNonce)
             return false;
-        _partners[voter.Id.Value] = new Partner(voter.Directory, start);
+        if (known >= 0 || _partners.Count == MaxPartners)
+            _partners.RemoveAt(Math.Max(known, 0));
+        _partners.Add(
+            new(new SeenDirectory(voter.Id, voter.Directory, start.Directory.Run, start.ProcessNonce, start.Directory.Written), start)
+        );
         return true;
     }
 
-    private SeenDirectory StateOf(ReplicaId id, Partner partner) =>
-        member.Store.Identity.Seen.Of(id) is { } seen && seen.Incarnation == partner.Start.ProcessNonce
-            ? seen
-            : new(id, partner.Directory, partner.Start.Directory.Run, partner.Start.ProcessNonce, partner.Start.Directory.Written);
+    private void FollowJournal(int index)
+    {
+        var state = _partners[index].State;
+        ulong written = member.StaleDirectories.WrittenBy(state.Member, state.Incarnation);
+        if (written <= state.Written)
+            return;
+        _partners[index] = _partners[index] with { State = state with { Written = written } };
+        _hasNewPositions = true;
+    }
 }

@@ -52,6 +52,8 @@ public abstract class PumpedGroup<TMember> : IServed, IRunnable, IMetricsSource
     /// <inheritdoc/>
     public bool IsServing => _runner.IsServing;
 
+    bool IServed.IsReady => IsServing && Published is { CaughtUp: true };
+
     MemberRunner IRunnable.Runner => _runner;
 
     /// <summary>The kind-specific part of the member. Use it only on the event loop.</summary>

@@ -122,7 +122,7 @@ public sealed class RegisterGroup(QuorateOptions options, ILogger logger)
             Change = Kind.Activity,
             QuorumLoss = Kind.QuorumLoss,
             HistoryConflicts = Kind.Conflicts,
-            WithoutVote = [.. Kind.OlderCopies.Select(static id => (int)id.Value)],
+            WithoutVote = [.. Kind.WithoutVote.Select(static id => (int)id.Value)],
             Applied = state.AppliedIndex,
             Nodes = Kind.Count,
             DataBytes = state.Table.Bytes,

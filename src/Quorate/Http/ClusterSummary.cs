@@ -15,7 +15,7 @@ internal static class ClusterSummary
     public static (string Level, string Text) Of(MemberStatus s)
     {
         if (s.Role == "removed")
-            return (Error, "this member was removed from the cluster: stop it, or add it again");
+            return (Error, Removed(s));
         if (s.Role == "forming")
             return s.MembershipWarnings is [var notAdmitted] ? (Warning, WithResources(s, notAdmitted)) : Forming(s);
         var missing = s.Members.Where(m => !m.Linked).ToArray();
@@ -28,6 +28,10 @@ internal static class ClusterSummary
             return (Warning, string.Join("; ", troubles));
         return (Ok, s.Members.Count == 1 ? "this member is alone and up to date" : $"all {Text(s.Members.Count)} members are up to date");
     }
+
+    private static string Removed(MemberStatus s) =>
+        "this member was removed from the cluster: stop it, or add it again"
+        + (s.HistoryConflicts.Count > 0 ? ", but only with an empty data directory, because its history conflicts with the cluster's" : "");
 
     /// <summary>Appends the warnings that may explain an outage, such as an expired certificate.</summary>
     private static string WithResources(MemberStatus s, string text) => string.Join("; ", s.ResourceWarnings.Prepend(text));
