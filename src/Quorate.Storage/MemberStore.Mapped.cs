@@ -5,11 +5,13 @@ namespace Quorate.Storage;
 /// <summary>
 /// Manages a companion store at level mapped, which shares this store's disk and lifetime but never syncs (partitions.md §4.6). Its
 /// directory id derives from this store's identity and changes after a reboot, which invalidates its files. Once its identity and
-/// assignments exist, a marker in this store's folder records that id, and only then may it promise anything. If the marker exists but the
-/// store is unreadable, the identity counts the loss like a reboot, before any handshake.
+/// assignments exist, a marker in this store's folder records that id and the run, and only then may it promise anything. If the marker
+/// exists but the store is unreadable or older, the identity counts the loss like a reboot, before any handshake.
 /// </summary>
 internal sealed partial class MemberStore
 {
+    private const int MarkBytes = 2 * sizeof(ulong);
+
     private UnsyncedDisk? _mappedDisk;
 
     /// <summary>Gets the companion store, or null if it has not been used since the machine booted.</summary>
@@ -55,7 +57,8 @@ internal sealed partial class MemberStore
         }
         if (!_disk.Exists(MappedMark))
             return true;
-        if (ReadMark() != Identity.Mapped)
+        var mark = ReadMark();
+        if (mark.Directory != Identity.Mapped)
         {
             RemoveMapped();
             return true;
@@ -63,7 +66,7 @@ internal sealed partial class MemberStore
         var disk = new UnsyncedDisk(_disk) { IsShared = true };
         try
         {
-            if (ReadMappedIdentity(disk) is { } identity)
+            if (ReadMappedIdentity(disk, mark.Run) is { } identity)
                 Mapped = Recover(disk, identity, isNew: false);
             else
                 RemoveMapped(); // its creation was interrupted before it promised anything, and the disk may be full now
@@ -82,9 +85,9 @@ internal sealed partial class MemberStore
 
     /// <summary>
     /// Reads the companion's identity, or returns null if its journal was never started. Throws <see cref="StorageRefusal"/> if a file is
-    /// missing.
+    /// missing, or is from before the last run that has used the store.
     /// </summary>
-    private IdentityFile? ReadMappedIdentity(UnsyncedDisk disk)
+    private IdentityFile? ReadMappedIdentity(UnsyncedDisk disk, ulong lastRun)
     {
         string path = StorePaths.Identity(MappedRoot),
             assignments = StorePaths.Assignments(MappedFolder);
@@ -92,6 +95,7 @@ internal sealed partial class MemberStore
             ?? throw new StorageRefusal($"{path} is missing or damaged");
         string? missing =
             identity.Directory != Identity.Mapped ? $"{path} belongs to another directory id"
+            : identity.Run < lastRun ? $"{MappedRoot} is an older copy"
             : _disk.Exists(assignments) ? null
             : $"{assignments} is missing";
         if (identity.Begun && missing is null)
@@ -120,6 +124,8 @@ internal sealed partial class MemberStore
             if (isNew)
                 WriteMark();
             identity.TakeFrom((Identity.Mapped, Identity.Run));
+            if (!isNew)
+                WriteMark(); // afterward, so that a kill leaves no marker that is newer than the store
             var store = Recover(disk, MappedRoot, null, MappedOptions, identity, Opening.Seed, _eventLog, fresh: isNew);
             _mappedDisk = disk;
             return store;
@@ -142,17 +148,20 @@ internal sealed partial class MemberStore
 
     private void WriteMark()
     {
-        Span<byte> mark = stackalloc byte[8];
+        Span<byte> mark = stackalloc byte[MarkBytes];
         BinaryPrimitives.WriteUInt64LittleEndian(mark, Identity.Mapped);
+        BinaryPrimitives.WriteUInt64LittleEndian(mark[sizeof(ulong)..], Identity.Run);
         using var file = _disk.Open(MappedMark, create: true);
         file.Write(0, mark); // no sync is needed, because a reboot changes the id
     }
 
-    private ulong ReadMark()
+    /// <summary>Reads the marker. Earlier releases write no run, which reads as 0.</summary>
+    private (ulong Directory, ulong Run) ReadMark()
     {
-        Span<byte> mark = stackalloc byte[8];
+        Span<byte> mark = stackalloc byte[MarkBytes];
         using var file = _disk.Open(MappedMark, create: false);
-        return file.Read(0, mark) == mark.Length ? BinaryPrimitives.ReadUInt64LittleEndian(mark) : 0;
+        var r = new ByteReader(mark[..file.Read(0, mark)]);
+        return (r.UInt64(), r.UInt64());
     }
 
     /// <summary>Deletes an obsolete companion store. The marker is deleted last, so an interrupted start repeats this.</summary>

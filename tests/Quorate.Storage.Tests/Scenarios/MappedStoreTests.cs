@@ -25,6 +25,30 @@ public class MappedStoreTests
         Assert.Equal((member.Store.Identity.Run, 2ul), (member.Store.Mapped.Identity.Run, member.Store.Identity.Starts));
     }
 
+    [Fact]
+    public void A_mapped_store_from_an_earlier_run_counts_as_lost()
+    {
+        using var member = new TestMember(StorageLevel.Disk, simulated: true);
+        member.Open();
+        ulong before = member.Store.OpenMapped().Identity.Directory;
+        member.Settle();
+        string path = member.Sim!.Paths.Single(static p =>
+            p.StartsWith(Folder, StringComparison.Ordinal) && p.EndsWith("/identity", StringComparison.Ordinal)
+        );
+        byte[] older;
+        using (var file = member.Sim.Open(path, create: false))
+            file.Read(0, older = new byte[file.Length]);
+        member.KillAndOpen();
+        member.Kill();
+        using (var file = member.Sim.Open(path, create: false))
+            file.Write(0, older);
+
+        member.Open();
+
+        Assert.Null(member.Store.Mapped);
+        Assert.NotEqual(before, member.Store.Identity.Mapped);
+    }
+
     /// <summary>Its votes are in files that are not read, so it must not keep its identity as a voter.</summary>
     [Fact]
     public void A_mapped_store_in_the_former_layout_counts_as_lost()
