@@ -194,7 +194,7 @@ public class RegisterMemberTests
         Assert.All(_all.Where(m => m.Node == first || m.Node == second || (m.Node == copy && state != "is down")), static m =>
         {
             Assert.Matches(
-                "^history conflict: member 3 may have voted.* Do this for member 3: stop every",
+                "^history conflict: member 3 may have voted.* (Do this for member 3: stop every|status of member 1$)",
                 Assert.Single(m.Kind.Conflicts)
             );
             Assert.False(m.Node.Member.Serving);

@@ -70,24 +70,18 @@ internal sealed partial class CertifiedHost
     {
         if (origin != _self.Directory)
             return;
-        int at = _approvals.FindIndex(a =>
-            a.Approval.Number == approval.Number && KeyedChange.AreEqual(a.Approval.Wanted, approval.Wanted)
-        );
-        if (at < 0)
-            return; // of an earlier run
-        var answer = _approvals[at].Answer;
-        _approvals.RemoveAt(at);
+        // The core may have signed another number than the applied one, and an operator may have repeated the command meanwhile.
+        var waiting = _approvals.FindAll(a => KeyedChange.AreEqual(a.Approval.Wanted, approval.Wanted));
+        _approvals.RemoveAll(waiting.Contains);
         var latest = _state.Membership.Latest;
         if (outcome == ApprovalOutcome.Void && KeyedChange.AreEqual(latest.Configuration, approval.Wanted))
             outcome = ApprovalOutcome.Scheduled; // enough other members were faster
-        answer(
-            outcome != ApprovalOutcome.Void,
-            outcome switch
-            {
-                ApprovalOutcome.Counted => $"approved; the change needs matching approvals from {latest.WeakQuorum} members",
-                ApprovalOutcome.Scheduled => Scheduled,
-                _ => "another change is under way, or came first; look at the members and say it again",
-            }
-        );
+        string text = outcome switch
+        {
+            ApprovalOutcome.Counted => $"approved; the change needs matching approvals from {latest.WeakQuorum} members",
+            ApprovalOutcome.Scheduled => Scheduled,
+            _ => "another change is under way, or came first; look at the members and say it again",
+        };
+        waiting.ForEach(a => a.Answer(outcome != ApprovalOutcome.Void, text));
     }
 }

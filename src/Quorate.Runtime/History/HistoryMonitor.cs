@@ -42,6 +42,9 @@ internal sealed class HistoryMonitor(Member member)
     /// <summary>Gets the number of those replicas that have stopped.</summary>
     public int StoppedCount { get; private set; }
 
+    /// <summary>Gets the number of superseded replicas, once they have been logged. A partition that moves is superseded briefly.</summary>
+    public int SupersededCount => _logged.Length > 0 && ConflictCount == 0 ? _shutOutCount : 0;
+
     /// <summary>Gets how long this member must keep its directory after it was recognized as an older copy (history.md §4).</summary>
     public long KeepMicros =>
         ConflictCount > 0 ? long.MaxValue

@@ -91,8 +91,12 @@ internal sealed class DuplicateDetector(Member member, bool wasFormed)
             yield return DescribeSelf();
         foreach (var (_, caller) in _callers.Values.Where(c => c.Times.IsProven && c.Times.IsRecent(member.Now)))
             if (!HandshakeRules.AreDifferentClusters(member.ClusterId, caller.Cluster))
-                yield return $"a second process runs as member {caller.Id.Value} (it advertises {caller.Address}), and is refused: stop it";
+                yield return $"a second process runs as member {caller.Id.Value} (it advertises {AddressesOf(caller)}), and is refused: stop it";
     }
+
+    /// <summary>With a keys file, both processes advertise the same peer address, so only the HTTP address tells them apart.</summary>
+    private string AddressesOf(in HandshakeMessage caller) =>
+        member.Options.Group is not null && caller.Http.Length > 0 ? $"the HTTP address {caller.Http}" : caller.Address;
 
     private static SortedList<byte, Refusals> Recall(byte[] refusers)
     {

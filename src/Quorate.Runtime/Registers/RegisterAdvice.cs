@@ -9,8 +9,9 @@ internal sealed class RegisterAdvice(Member member, ReplicaId copy)
     private const string MoveAway = "stop every process with that id, move its data directory away, and start it with an empty one";
     private const string Newest = "If the newest disks of these members still exist, start them with those. Otherwise,";
 
-    /// <summary>Gets the voters that use older copies of their directories.</summary>
-    public ReplicaId[] OlderCopies => VotersWhere(IsOlder);
+    /// <summary>Gets the members that use older copies of their directories.</summary>
+    public ReplicaId[] OlderCopies =>
+        [.. VotersWhere(member.RunsOnOlderCopy).Append(copy).Where(static id => !id.IsNone).Distinct().Order()];
 
     /// <summary>Gets the running members whose votes do not count yet. All members of a register group are meant to vote.</summary>
     public ReplicaId[] WithoutVote =>
@@ -29,7 +30,9 @@ internal sealed class RegisterAdvice(Member member, ReplicaId copy)
         $"{Describe(copy)}. Stop the applications that rely on the registers, and check the registers after the repair. {Remedy}";
 
     private string Remedy =>
-        AreQuorum(IsCurrent) ? $"Do this for {ListFormat.Members(OlderCopies)}: {MoveAway}"
+        member.Store.History.Witnesses is [var witness, ..]
+            ? $"This member's knowledge is outdated, so follow the advice in the status of member {witness}"
+        : AreQuorum(IsCurrent) ? $"Do this for {ListFormat.Members(OlderCopies)}: {MoveAway}"
         : !IsQuorumLost || VotersWhere(id => member.DirectoryOf(id) == 0).Length > 0
             ? "Do not empty any data directory. First start the missing members, and read this status again. If they are lost, start them empty"
         : !AreQuorum(MayContinue) ? $"{Newest} start all members with empty data directories, and write the registers again"
@@ -47,13 +50,7 @@ internal sealed class RegisterAdvice(Member member, ReplicaId copy)
     private bool IsOlder(ReplicaId id) => id == copy || member.RunsOnOlderCopy(id);
 
     /// <summary>Determines whether a copy would vote if only copies remained. None of those may know a newer state of it.</summary>
-    private bool MayContinue(ReplicaId id) =>
-        member.RunsOnOlderCopy(id)
-        && (
-            id == member.Options.Self
-                ? !RegisterConflicts.IsBehindCopy(member, member.KnownConfiguration)
-                : member.Facts.Of(id)?.Registers is { IsBehindCopy: false }
-        );
+    private bool MayContinue(ReplicaId id) => member.RunsOnOlderCopy(id) && member.Facts.Of(id)?.Registers is { IsBehindCopy: false };
 
     private bool IsCurrent(ReplicaId id) => member.DirectoryOf(id) != 0 && !HasLost(id) && !IsOlder(id);
 

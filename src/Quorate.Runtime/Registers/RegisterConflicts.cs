@@ -31,7 +31,7 @@ internal sealed class RegisterConflicts(Member member)
     private bool IsOwn => member.HasOlderCopy && member.Store.History.Witnesses.AsSpan().ContainsAny([.. _uninformed]);
 
     /// <inheritdoc cref="RegisterFacts.IsBehindCopy"/>
-    public static bool IsBehindCopy(Member member, ClusterConfiguration configuration)
+    private bool IsBehindCopy(ClusterConfiguration configuration)
     {
         foreach (var m in configuration.Members)
             if (member.StaleDirectories.IsRejectedBy(m.Id) && member.RunsOnOlderCopy(m.Id))
@@ -52,7 +52,7 @@ internal sealed class RegisterConflicts(Member member)
         bool hasNews = _partners.Update(configuration, hasVoted) || _linkChanges != member.Mesh.LinkChanges;
         _linkChanges = member.Mesh.LinkChanges;
         var found = IsOwn ? member.Options.Self : FindContradiction(configuration);
-        bool isBehindCopy = IsBehindCopy(member, configuration);
+        bool isBehindCopy = IsBehindCopy(configuration);
         bool isAnnounced =
             ReferenceEquals(_announced?.Configuration, configuration)
             && (_announced!.Copy, _announced.IsBehindCopy) == (found, isBehindCopy);

@@ -62,6 +62,8 @@ internal static class ClusterSummary
             return $"this member is not serving, and {s.ClusterConflict}";
         if (s.QuorumLoss.Length > 0)
             return s.QuorumLoss + found + damage;
+        if (s is { Protocol: "totem", Role: "learner" } && !s.WithoutVote.Contains(s.Id))
+            return $"this member is not serving: with totem, only voters serve. Run `quorate members promote {Text(s.Id)}`{found}{damage}";
         if (s.Change.Length > 0)
             return $"this member is not serving: {s.Change}{found}{damage}";
         bool tooFew = s.MayFail < 0;

@@ -191,6 +191,20 @@ public class ClusterSummaryTests
     }
 
     [Fact]
+    public void A_totem_learner_names_its_promotion_instead_of_an_election() =>
+        AssertSummary(
+            "error",
+            "this member is not serving: with totem, only voters serve. Run `quorate members promote 1`",
+            Status(View(1), View(2), View(3)) with
+            {
+                Protocol = "totem",
+                Role = "learner",
+                Serving = false,
+                Leader = 0,
+            }
+        );
+
+    [Fact]
     public void A_missing_vote_an_unfinished_start_and_troubled_groups_are_warnings()
     {
         var fine = Status(View(1), View(2), View(3));

@@ -78,10 +78,12 @@ public sealed class OlderCopyTests
 
         copied.Start();
         await copied.UntilLogAsync("is an older copy of this member's data directory");
+        await witness.UntilLevelAsync("error", "came back without current data");
         (await witness.UntilAsync(Entry("b", "default"), response => response.Body.Contains("because of a conflict"))).Expect(503);
         witness.Kill();
         lagging.Start();
         await copied.UntilLogAsync("the other members are not a quorum");
+        await lagging.UntilLevelAsync("error", "came back without current data");
         (await lagging.SendAsync("GET /health/ready")).Expect(503);
         await AssertFirstHistoryAsync(cluster, "default", start: [witness]);
     }
