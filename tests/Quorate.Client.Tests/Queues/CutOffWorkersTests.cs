@@ -10,8 +10,7 @@ public class CutOffWorkersTests(MemberFixture member) : IClassFixture<MemberFixt
 
     private readonly int[] _completed = new int[s_items],
         _unknown = new int[s_items];
-    private int _lost,
-        _disposed;
+    private int _disposed;
 
     [Fact]
     public async Task Every_item_is_completed_exactly_once()
@@ -19,6 +18,7 @@ public class CutOffWorkersTests(MemberFixture member) : IClassFixture<MemberFixt
         await using var client = member.Connect();
         var queue = client.GetWorkQueue<int>("cut", s_options);
         await Task.WhenAll(Enumerable.Range(0, s_items).Select(i => queue.AddAsync(i)));
+        await LoseItemAsync();
         using var stop = new CancellationTokenSource();
         var workers = Enumerable.Range(0, Workers).Select(i => WorkAsync(new Random(i), stop.Token)).ToArray();
         await Wait.UntilAsync(async () => await queue.CountAsync() == 0);
@@ -31,7 +31,25 @@ public class CutOffWorkersTests(MemberFixture member) : IClassFixture<MemberFixt
             Assert.True(isOnce, $"item {i}: completed {_completed[i]} times, {_unknown[i]} unknown");
         }
         Assert.True(_completed.Sum() > s_items / 2, $"{_completed.Sum()} are known to be completed");
-        Assert.True(_lost > 0 && _disposed > 0, $"{_lost} were lost, {_disposed} clients disposed while they worked");
+        Assert.True(_disposed > 0, "no client was disposed while it worked");
+    }
+
+    private static QuorateClient Connect(Relay proxy) =>
+        QuorateClient.Create(
+            new QuorateClientOptions { ConnectionString = proxy.Address, SessionTimeout = TimeSpan.FromMilliseconds(500) }
+        );
+
+    /// <summary>Holds an item through an outage. The random cuts lose only about two items per run, and sometimes none.</summary>
+    private async Task LoseItemAsync()
+    {
+        await using var proxy = new Relay(member.Address);
+        await using var client = Connect(proxy);
+        var item = await client.GetWorkQueue<int>("cut", s_options).TakeAsync();
+        proxy.IsOpen = false;
+        proxy.Cut();
+        await Wait.UntilAsync(() => item.Lost.IsCancellationRequested);
+        proxy.IsOpen = true;
+        await Assert.ThrowsAsync<QuorateLostException>(() => item.CompleteAsync());
     }
 
     private async Task WorkAsync(Random random, CancellationToken stop)
@@ -39,9 +57,7 @@ public class CutOffWorkersTests(MemberFixture member) : IClassFixture<MemberFixt
         while (!stop.IsCancellationRequested)
         {
             await using var proxy = new Relay(member.Address);
-            await using var client = QuorateClient.Create(
-                new QuorateClientOptions { ConnectionString = proxy.Address, SessionTimeout = TimeSpan.FromMilliseconds(500) }
-            );
+            await using var client = Connect(proxy);
             var queue = client.GetWorkQueue<int>("cut", s_options);
             using var leaving = CancellationTokenSource.CreateLinkedTokenSource(stop);
             var cutting = CutAsync(proxy, random.Next(), leaving.Token);
@@ -109,7 +125,7 @@ public class CutOffWorkersTests(MemberFixture member) : IClassFixture<MemberFixt
         }
         catch (QuorateLostException)
         {
-            Interlocked.Increment(ref _lost);
+            Assert.True(item.Lost.IsCancellationRequested);
         }
         catch (Exception unknown) when (unknown is QuorateOutcomeUnknownException or QuorateUnavailableException or ObjectDisposedException)
         {
