@@ -162,6 +162,7 @@ enum Mutant
     LinksOutliveJoining,
     CopyDisplacesOriginal,
     ShortListFormsSecondCluster,
+    CorrectedListEndsWait,
     DuplicateKeepsServing,
     DuplicateForgottenAtRestart,
     FormerProcessDisplacesCurrent,
@@ -193,6 +194,9 @@ enum Mutant
     OutdatedVotersJudgeCopy,
     ReceiptIgnored,
     ReceiptUnchecked,
+    ReplacedDirectoryForgotten,
+    NeededCopyDiscarded,
+    ForgottenStartUnnoticed,
 
     // Verified histories (history.md)
     HistoryHashesBallots,

@@ -129,6 +129,9 @@ internal static class Since
     /// <summary>Members report to each other with which members they are linked.</summary>
     public const RulesLevel LinkReports = RulesLevel.V9;
 
+    /// <summary>A member reports to a peer with an older copy whether a group still needs that peer.</summary>
+    public const RulesLevel NeededCopies = RulesLevel.V9;
+
     /// <summary>A member accepts a frame of another member in pieces.</summary>
     public const RulesLevel FramePieces = RulesLevel.V9;
 }

@@ -58,6 +58,9 @@ internal interface IMemberKind
     /// <summary>Gets how long the member must keep its directory after it was recognized as an older copy (history.md §4).</summary>
     long KeepMicros => 0;
 
+    /// <summary>Describes why the cluster cannot continue without a peer's directory, or returns an empty string if it can.</summary>
+    string DescribeNeedOf(ReplicaId peer) => "";
+
     /// <summary>Opens the client ports, and returns the facts to announce to peers.</summary>
     PeerFact Listen(ulong life) => new(life, "", 0);
 

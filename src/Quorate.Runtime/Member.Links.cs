@@ -25,7 +25,7 @@ internal sealed partial class Member : IMeshHandler
     public void OnLinkDown(ReplicaId peer)
     {
         _bootstrap?.OnLinkDown(peer);
-        _staleDirectories?.SaveProgress(peer);
+        _peerDirectories?.SaveProgress(peer);
         _memory?.OnReport(peer, Runtime.Memory.MemoryLevel.Normal);
         _kind.OnLinkDown(_now, peer);
     }
@@ -46,12 +46,13 @@ internal sealed partial class Member : IMeshHandler
                 _staleDirectories!.OnFacts(from, _now);
                 if (_facts.Of(from.Id) is not { } fact)
                     return true;
+                _facts.AnnounceNeed(from.Id, RunsOnOlderCopy(from.Id) ? _kind.DescribeNeedOf(from.Id) : null);
                 _memory?.OnReport(from.Id, fact.Memory);
                 _kind.OnFacts(from.Id, fact);
                 return true;
-            case FrameKind.JournalProgress when _staleDirectories is not null:
-                return _staleDirectories.OnProgress(from.Id, body);
-            case FrameKind.Protocol or FrameKind.Session or FrameKind.Partition when _staleDirectories?.IsOlder(from.Id) == true:
+            case FrameKind.JournalProgress when _peerDirectories is not null:
+                return _peerDirectories.OnProgress(from.Id, body);
+            case FrameKind.Protocol or FrameKind.Session or FrameKind.Partition when _peerDirectories?.IsOlder(from.Id) == true:
                 return true;
             default:
                 return _kind.OnFrame(_now, from, kind, body);
@@ -86,7 +87,7 @@ internal sealed partial class Member : IMeshHandler
 
     public void OnBulkBegin(Sender from, ReadOnlySpan<byte> header, long length)
     {
-        if (_staleDirectories?.IsOlder(from.Id) == true)
+        if (_peerDirectories?.IsOlder(from.Id) == true)
             return;
         var partition = _receiving[from.Id.Value] = _kind.PartitionOf(PeerFrames.PartitionOf(ref header));
         partition?.Guarded(new BodyPart(from, header) { Now = _now, Length = length }, static (p, body) => p.OnBulkBegin(body), true);
@@ -107,11 +108,11 @@ internal sealed partial class Member : IMeshHandler
 
     public ClusterClaim Describe(ClusterClaim claim) => _otherClusters?.Describe(claim) ?? claim;
 
-    public bool IsOlderCopy(ReplicaId peer) => _staleDirectories?.IsOlder(peer) == true;
+    public bool IsOlderCopy(ReplicaId peer) => _peerDirectories?.IsOlder(peer) == true;
 
     public bool IsOutdated(in HandshakeMessage process)
     {
-        bool isOutdated = _staleDirectories?.IsOutdated(process.Id, process.Directory, process.Run) == true;
+        bool isOutdated = _peerDirectories?.IsOutdated(process.Id, process.Directory, process.Run) == true;
         Mutants.Swap(Mutant.FormerProcessDisplacesCurrent, ref isOutdated, false);
         return isOutdated;
     }

@@ -30,6 +30,7 @@ internal sealed partial class Member : IBootstrapStore, IDisposable
     private ImportFormation? _import;
     private PeerFacts? _facts;
     private StaleDirectoryDetector? _staleDirectories;
+    private PeerDirectories? _peerDirectories;
     private OtherClusters? _otherClusters;
     private DuplicateDetector? _duplicates;
     private WaitingJoiners? _joiners;
@@ -69,6 +70,8 @@ internal sealed partial class Member : IBootstrapStore, IDisposable
 
     public StaleDirectoryDetector StaleDirectories => _staleDirectories!;
 
+    public PeerDirectories PeerDirectories => _peerDirectories!;
+
     /// <summary>Gets a value indicating whether peers have recognized this member's data directory as an older copy.</summary>
     public bool HasOlderCopy => _staleDirectories is { IsStale: true };
 
@@ -105,12 +108,13 @@ internal sealed partial class Member : IBootstrapStore, IDisposable
 
     /// <summary>Determines whether this member or a linked one is known to run on an older copy of its directory.</summary>
     public bool RunsOnOlderCopy(ReplicaId id) =>
-        id == _options.Self ? HasOlderCopy : Mesh.IsUp(id) && (StaleDirectories.IsOlder(id) || Facts.Of(id) is { Directory.IsOlder: true });
+        id == _options.Self ? HasOlderCopy : Mesh.IsUp(id) && (PeerDirectories.IsOlder(id) || Facts.Of(id) is { Directory.IsOlder: true });
 
-    /// <summary>Describes the members that wait to be added, which may be this one, refused processes and missing links.</summary>
+    /// <summary>Describes members that wait to be added, older copies, refused processes and missing links.</summary>
     public IEnumerable<string> MembershipWarnings() =>
         _bootstrap?.NotAdmitted is { } waiting ? [waiting]
-        : _bootstrap is not null && Formed ? _duplicates!.Warnings().Concat(_joiners!.Warnings()).Concat(Links.Warnings())
+        : _bootstrap is not null && Formed
+            ? [.. OlderCopyText.Warnings(this), .. _duplicates!.Warnings(), .. _joiners!.Warnings(), .. Links.Warnings()]
         : [];
 
     /// <summary>Gets the root's replica, or <see langword="null"/> before bootstrap.</summary>
@@ -198,24 +202,20 @@ internal sealed partial class Member : IBootstrapStore, IDisposable
     private void StartFacts(PeerFact own)
     {
         _facts = new PeerFacts(_mesh!, own with { Labels = _options.Labels, HttpLogin = _options.HttpLogin, IsDuplicate = IsDuplicate });
-        _facts.StaleDirectories = _staleDirectories = new StaleDirectoryDetector(
-            _kind.State as SessionHost,
-            _store!,
-            Seed,
-            _facts,
-            Notes,
-            own.ProcessNonce
-        )
+        _peerDirectories = new PeerDirectories(_kind.State as SessionHost, _store!, _facts, Notes);
+        _staleDirectories = new StaleDirectoryDetector(_peerDirectories, _store!, Seed, _facts, Notes, own.ProcessNonce)
         {
             KnownByDirectory = _options.Storage.Prepared,
+            HoldsRegisters = _kind.State is not SessionHost,
             Listed = [.. _options.Members.Select(static m => m.Id)],
         };
+        _facts.Directories = (_staleDirectories, _peerDirectories);
         if (_wasFormed)
             _staleDirectories.RecordStart();
         else
             _staleDirectories.BeginAtOnce();
         if (Host?.Recorded is { } present)
-            _staleDirectories.Know(present.Configuration);
+            _peerDirectories.Know(present.Configuration);
     }
 
     /// <summary>Gets the time of the current turn.</summary>
@@ -311,7 +311,7 @@ internal sealed partial class Member : IBootstrapStore, IDisposable
             return;
         _closing = true;
         _history?.Stop();
-        _staleDirectories?.SaveProgress();
+        _peerDirectories?.SaveProgress();
         _kind.Stop();
         _store!.BeginClose();
     }

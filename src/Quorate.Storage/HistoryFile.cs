@@ -36,6 +36,8 @@ internal sealed class HistoryFile
     /// <summary>Gets the newest receipt of each peer. A change is written with the next <see cref="Save"/>.</summary>
     public SortedList<byte, ProgressReceipt> Receipts { get; } = [];
 
+    public ReplacedDirectories Replaced { get; } = new();
+
     /// <summary>Gets the positions of the latest starts, oldest first.</summary>
     public StartPosition[] Starts { get; private set; } = [];
 
@@ -60,6 +62,12 @@ internal sealed class HistoryFile
     public void AddStart(StartPosition start)
     {
         Starts = [.. Starts.TakeLast(RecentStarts.MaxCount - 1), start];
+        SaveAndSync();
+    }
+
+    public void AddReplaced(SeenDirectory replaced)
+    {
+        Replaced.Add(replaced);
         SaveAndSync();
     }
 
@@ -128,6 +136,7 @@ internal sealed class HistoryFile
             w.Byte(peer);
             receipt.Write(w);
         }
+        Replaced.Write(w);
     }
 
     private bool Read(ref ByteReader r)
@@ -147,6 +156,7 @@ internal sealed class HistoryFile
         Receipts.Clear();
         for (int left = r.Count(1 + ProgressReceipt.Bytes); left > 0; left--)
             Receipts[r.Byte()] = ProgressReceipt.Read(ref r);
+        Replaced.Read(ref r);
         return r.Ok;
     }
 

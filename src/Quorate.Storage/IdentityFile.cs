@@ -73,7 +73,7 @@ internal sealed class IdentityFile : IDisposable
     public SeenDirectories Seen { get; } = new();
 
     /// <summary>Gets the number of entries of <see cref="Seen"/> that fit into a slot beside the bootstrap state.</summary>
-    public int MaxSeen => (SlotBytes - OtherFieldsBytes - _bootstrapState.Length) / SeenDirectories.Bytes;
+    public int MaxSeen => (SlotBytes - OtherFieldsBytes - _bootstrapState.Length) / SeenDirectory.Bytes;
 
     /// <summary>Gets the 128 random bits that start every journal header. They must never be sent or logged (storage.md §1.3).</summary>
     internal ReadOnlySpan<byte> Key => _key;

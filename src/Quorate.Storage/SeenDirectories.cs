@@ -6,9 +6,6 @@ namespace Quorate.Storage;
 /// </summary>
 internal sealed class SeenDirectories
 {
-    /// <summary>The size of an entry.</summary>
-    internal const int Bytes = 33;
-
     /// <summary>The number of entries. It exceeds the number of members, so that removed ones do not displace one that is down.</summary>
     private const int MaxEntries = Limits.MaxMembers + 32;
 
@@ -50,20 +47,14 @@ internal sealed class SeenDirectories
     {
         w.Int32(Math.Min(_seen.Count, max));
         foreach (var s in _seen.TakeLast(max))
-        {
-            w.Byte(s.Member.Value);
-            w.UInt64(s.Directory);
-            w.UInt64(s.Run);
-            w.UInt64(s.Incarnation);
-            w.UInt64(s.Written);
-        }
+            s.Write(w);
     }
 
     internal void Read(ref ByteReader r)
     {
         _seen.Clear();
-        for (int left = r.Count(Bytes); left > 0; left--)
-            _seen.Add(new SeenDirectory(new ReplicaId(r.Byte()), r.UInt64(), r.UInt64(), r.UInt64(), r.UInt64()));
+        for (int left = r.Count(SeenDirectory.Bytes); left > 0; left--)
+            _seen.Add(SeenDirectory.Read(ref r));
     }
 }
 

@@ -42,8 +42,13 @@ internal static class HandshakeRules
         : theirs.Id != peer.Id ? $"was expected at {peer.Address}, but member {theirs.Id.Value} answered: the member lists differ"
         : AreDifferentClusters(own.ClusterId, theirs.Cluster) ? DescribeClusters(own, theirs)
         : FindRival(peer, theirs, now) is { RemoteHandshake: var current } && Succeeds(current, theirs, handler)
-            ? $"has moved to {current.Address}, but its former process still answers at {peer.Address}"
+            ? DescribeFormerProcess(current.Address, peer.Address)
         : null;
+
+    private static string DescribeFormerProcess(string advertised, string? dialed) =>
+        advertised == dialed
+            ? $"has been started again elsewhere, but its former process still answers at {dialed}"
+            : $"has moved to {advertised}, but its former process still answers at {dialed}";
 
     /// <summary>Determines whether a caller takes the link from a process with the same directory id that is still sending.</summary>
     public static bool Displaces(Peer peer, in HandshakeMessage caller, IMeshHandler handler) =>

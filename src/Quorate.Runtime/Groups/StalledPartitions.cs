@@ -54,8 +54,12 @@ internal static class StalledPartitions
             .Select(static r => r.Id)
             .Distinct()
             .OrderBy(static id => id.Value);
+        bool hasNoCopy = lost.All(static p => p.Replicas.All(static r => r.Condition == ReplicaCondition.WithoutVote));
+        string remedy = hasNoCopy
+            ? "No replica is left. Start the member with its former data directory. If that is lost, restore a backup, or run "
+                + $"`quorate groups delete {group.Name} --force`"
+            : $"If a member still has a copy, stop it and run `quorate recover --data DIR --group {group.Name}` there";
         return $"{ListFormat.Partitions([.. lost.Select(static p => p.Number)])} cannot elect a leader, because the data of "
-            + $"{ListFormat.Members(emptied)} is lost: do not empty another data directory. If a member still has a copy, stop it and run "
-            + $"`quorate recover --data DIR --group {group.Name}` there";
+            + $"{ListFormat.Members(emptied)} is lost: do not empty another data directory. {remedy}";
     }
 }

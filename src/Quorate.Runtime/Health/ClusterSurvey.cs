@@ -48,6 +48,17 @@ internal sealed class ClusterSurvey(Member member)
         return isUnreported ? health with { HasLeader = health.CanElect } : health;
     }
 
+    /// <inheritdoc cref="IMemberKind.DescribeNeedOf"/>
+    public string DescribeNeedOf(ReplicaId peer)
+    {
+        if (!member.Serving)
+            return "the other members are not serving"; // so the catalog may be outdated
+        var needing = member.Groups!.Catalog.Groups.FirstOrDefault(group =>
+            group.State == GroupState.Listed && group.Partitions.Any(p => Of(group, p).Needs(peer))
+        );
+        return needing is null ? "" : $"group {needing.Name} cannot continue without this member";
+    }
+
     /// <summary>Lists the condition of every member in a gossip group.</summary>
     public IReadOnlyList<(ReplicaId Id, ReplicaCondition Condition)> OfGossip(GroupRow group) =>
         [

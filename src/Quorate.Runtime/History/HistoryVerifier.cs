@@ -268,7 +268,7 @@ internal sealed class HistoryVerifier(Member member, Partition partition)
         if (_host.Core is PrimaryBackupCore) // its only voter may be a primary that has removed the replicas that it ignores
             configuration = new ClusterConfiguration(configuration.Members.Select(static m => m with { Voter = true }));
         var self = isOlderCopy ? default : (member.Options.Self, Directory);
-        bool IsOlder(ReplicaId id) => !member.Options.Protocol.Keyed && member.StaleDirectories.IsOlder(id);
+        bool IsOlder(ReplicaId id) => !member.Options.Protocol.Keyed && member.PeerDirectories.IsOlder(id);
         var judge = new ConflictJudge(configuration, self, _peers, IsOlder, member.Mesh.IsUp);
         return (judge.Verdict, judge.HasQuorum);
     }

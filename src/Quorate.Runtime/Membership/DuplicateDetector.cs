@@ -52,7 +52,7 @@ internal sealed class DuplicateDetector(Member member, bool wasFormed)
         bool wasProven = earlier is { IsProven: true };
         if (!claim.HasTwin && !wasProven)
             _refusers.Remove(peer.Value); // the peer has since found the other process to be gone or outdated
-        if (!claim.HasTwin || member.StaleDirectories.IsOlder(peer))
+        if (!claim.HasTwin || member.PeerDirectories.IsOlder(peer))
             return;
         var refusals = _refusers[peer.Value] = wasProven ? known with { Last = member.Now.Micros } : Refusals.After(earlier, member.Now);
         if (refusals.IsProven && !wasProven)

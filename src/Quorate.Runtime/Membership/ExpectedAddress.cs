@@ -3,8 +3,8 @@ using Quorate.Transport;
 namespace Quorate.Runtime.Membership;
 
 /// <summary>
-/// Detects that another cluster dials this member's address and id, although this member does not list that cluster's members. Emptied
-/// members with a short list have then formed a second cluster (storage.md §6.6).
+/// Detects that another cluster dials this member's address and id, although its configuration lacks the caller. Emptied members
+/// with a short list have then formed a second cluster (storage.md §6.6).
 /// </summary>
 /// <param name="isNew">Whether this member's cluster may be new: the member has started empty, or was waiting when it stopped.</param>
 internal sealed class ExpectedAddress(bool isNew)

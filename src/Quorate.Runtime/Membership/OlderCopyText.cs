@@ -10,10 +10,20 @@ internal static class OlderCopyText
     public const string RestoreWithNewKeys =
         "create new keys for all members with `quorate keys new`, and write the data again, or restore a backup with `--as-raft`";
 
+    /// <summary>Lists the older copies that a member knows of, for its status. A register group has its own advice.</summary>
+    public static IEnumerable<string> Warnings(Member member)
+    {
+        if (member.StaleDirectories.HoldsRegisters)
+            return [];
+        if (member.Store.History.Witnesses is [var witness, ..])
+            return [member.StaleDirectories.Advice ?? Found(member.Store.DataDirectory, witness)];
+        return member.KnownConfiguration.Members.Where(m => member.RunsOnOlderCopy(m.Id)).Select(static m => OfPeer(m.Id, isOlder: true));
+    }
+
     public static string OfPeer(ReplicaId peer, bool isOlder) =>
         isOlder
             ? $"the data directory of member {peer.Value} is an older copy: it lacks votes that the member cast later, so the "
-                + "member's messages are ignored. If that member does not discard the copy itself, follow the advice in its log"
+                + "member's messages are ignored. If that member does not discard the copy itself, follow the advice in its status"
             : $"the data directory of member {peer.Value} is no longer an older copy";
 
     public static string Found(string directory, byte witness) =>
@@ -21,8 +31,13 @@ internal static class OlderCopyText
         + "copy lacks votes that this member cast later, so this member does not participate in the cluster";
 
     public static string Kept(string directory, string lastResort) =>
-        $"the other members are not a quorum, so {directory} is not discarded automatically. Start the missing members. "
+        $"{directory} is an older copy, but the other members are not a quorum, so it is not discarded. Start the missing members. "
         + $"If they are lost, restore the newest copy of this directory, or restore all members together. As a last resort, {lastResort}";
+
+    public static string Needed(string directory, string reason) =>
+        $"{directory} is an older copy, but {reason}, so it is not discarded. Start any missing members, or start this member with its "
+        + "newest directory. If that is lost, and only this copy has a partition, stop all members and run `quorate recover --data DIR "
+        + "--also COPY` at another member. Otherwise, move this directory away, and start this member with an empty one";
 
     public static string Recover(byte witness) => $"form a new cluster from the data of member {witness}: quorate recover";
 

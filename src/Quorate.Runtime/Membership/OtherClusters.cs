@@ -92,8 +92,11 @@ internal sealed class OtherClusters(Member member, ClusterBootstrap bootstrap, S
     /// <summary>Gets the end of the wait for first answers. It is later if a cluster answers, which may still dial back.</summary>
     private long AsksUntil => _begunAt + (_answers.IsEmpty ? LinkLimits.DialMicros : ClusterAnswers.AnswerMicros);
 
+    /// <summary>Gets how long a member waits after it has yielded. A register group only waits for the other cluster's next call.</summary>
     private long LockMicros =>
-        member.Options.Sessions.MaxTimeoutMillis * Instant.MicrosPerMilli + 2 * member.Options.Sessions.ServeWithoutLeaderMicros;
+        root is null
+            ? ClusterAnswers.AnswerMicros
+            : member.Options.Sessions.MaxTimeoutMillis * Instant.MicrosPerMilli + 2 * member.Options.Sessions.ServeWithoutLeaderMicros;
 
     /// <inheritdoc cref="IMeshHandler.Describe"/>
     public ClusterClaim Describe(ClusterClaim claim) =>
@@ -117,10 +120,11 @@ internal sealed class OtherClusters(Member member, ClusterBootstrap bootstrap, S
         _hasChanged = true;
     }
 
-    /// <summary>Records an unlisted caller that counts on a member with this id. A listed one is judged by its answers.</summary>
+    /// <summary>Records a caller that counts on a member with this id. One in the configuration is judged by its answers.</summary>
     public void OnRefusing(in HandshakeMessage caller, RefusalReason reason)
     {
-        bool isListed = (member.KnownConfiguration.Find(caller.Id) ?? member.Listed.Find(caller.Id)) is not null;
+        bool isListed = member.KnownConfiguration.Find(caller.Id) is not null;
+        Mutants.Swap(Mutant.CorrectedListEndsWait, ref isListed, isListed || member.Listed.Find(caller.Id) is not null);
         if (
             reason != RefusalReason.OtherCluster
             || !caller.CountsOnTarget
@@ -204,11 +208,12 @@ internal sealed class OtherClusters(Member member, ClusterBootstrap bootstrap, S
         _own = _answers.IsEmpty && _swap.Owner == 0 ? ConflictFindings.None : ConflictFindings.Answers;
         if (rivals.Length > 0)
             _own |= MustYield(rivals) ? ConflictFindings.HasRival | ConflictFindings.Yields : ConflictFindings.HasRival;
-        if (_expected.Caller is not null && _answers.IsEmpty)
+        if (_expected.Caller is not null)
             _own |= _expected.IsSinceFormation
                 ? ConflictFindings.IsExpected | ConflictFindings.WasAlwaysExpected
                 : ConflictFindings.IsExpected;
-        _isUnwanted = IsFoundByMajority(ConflictFindings.WasAlwaysExpected);
+        bool remainsUnwanted = member.Store.Identity.AwaitsOtherLocks && _own.HasFlag(ConflictFindings.WasAlwaysExpected);
+        _isUnwanted = remainsUnwanted || IsFoundByMajority(ConflictFindings.WasAlwaysExpected);
         Mutants.Swap(Mutant.ShortListFormsSecondCluster, ref _isUnwanted, false);
         _reported = TrustsClaims ? _reports.Values.Aggregate(ConflictFindings.None, static (all, one) => all | one) : default;
         string conflict = DescribeConflict();
@@ -225,9 +230,9 @@ internal sealed class OtherClusters(Member member, ClusterBootstrap bootstrap, S
     {
         if (_swap.Owner != 0)
             return ClusterConflictText.WrongDirectory(member.ClusterId, _swap.Owner);
-        if (!_answers.IsEmpty)
+        if (!_answers.IsEmpty && !_isUnwanted)
             return ClusterConflictText.Of(member.ClusterId, Origin?.Cluster ?? 0, _answers.All);
-        if (IsFoundByMajority(ConflictFindings.IsExpected))
+        if (_isUnwanted || IsFoundByMajority(ConflictFindings.IsExpected))
             return ClusterConflictText.Expected(_expected.Caller);
         byte witness = _reports.FirstOrDefault(static report => report.Value.HasFlag(ConflictFindings.Answers)).Key;
         return witness == 0 ? "" : ClusterConflictText.SeenBy(new ReplicaId(witness));
@@ -273,7 +278,7 @@ internal sealed class OtherClusters(Member member, ClusterBootstrap bootstrap, S
         bool restartsHoldBack = isHeldBack && findings.HasFlag(ConflictFindings.HasRival);
         Mutants.Swap(Mutant.NewClusterIgnoresOldMembers, ref restartsHoldBack, false);
         bool yields = !isHeldBack && ((findings.HasFlag(ConflictFindings.Yields) && MayYield) || _isUnwanted);
-        if (yields && root is not null)
+        if (yields)
             _locksExpireAt = now.Micros + LockMicros;
         Mutants.Swap(Mutant.OtherClustersLocksNotAwaited, ref _locksExpireAt, 0);
         member.Store.IdentityWriter.SaveLockWait(_locksExpireAt != 0);
@@ -283,7 +288,7 @@ internal sealed class OtherClusters(Member member, ClusterBootstrap bootstrap, S
         WaitingFor =
             _swap.Owner != 0 ? Restart
             : yields ? Shutdown
-            : _locksExpireAt != 0 || joinsWait ? Locks
+            : _locksExpireAt != 0 || joinsWait ? (root is null ? FirstAnswers : Locks)
             : _isAsking ? FirstAnswers
             : null;
         if (root is not null && (restartsHoldBack || WaitingFor != before))

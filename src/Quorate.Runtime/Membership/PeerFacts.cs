@@ -34,6 +34,12 @@ internal readonly record struct PeerFact(
     /// <summary>Gets the receiver's own receipt, which shows that its directory is an older copy.</summary>
     public ProgressReceipt? Receipt { get; init; }
 
+    /// <summary>
+    /// Gets why the cluster cannot continue without the receiver's older copy, or an empty string if it can. It is <see langword="null"/>
+    /// until the sender knows of the copy.
+    /// </summary>
+    public string? Need { get; init; }
+
     /// <summary>Gets the facts of a member of a register group.</summary>
     public RegisterFacts? Registers { get; init; }
 
@@ -105,6 +111,7 @@ internal sealed class PeerFacts(Mesh mesh, PeerFact own)
     private readonly bool[] _dropped = new bool[256]; // the newest facts did not fit into its link
     private readonly ulong[] _early = new ulong[256]; // the directory whose facts arrived before its link came up, or 0
     private readonly bool[] _knowsFeatures = new bool[256]; // of the process that its link leads to
+    private readonly string?[] _needs = new string?[256];
     private PeerFact _own = own;
 
     private enum Tag : byte
@@ -145,6 +152,7 @@ internal sealed class PeerFacts(Mesh mesh, PeerFact own)
         /// <summary>The <see cref="RegisterFacts"/>.</summary>
         Registers = 42,
         IsDuplicate = 43,
+        Need = 44,
     }
 
     /// <summary>Derives the nonce of a process that starts now.</summary>
@@ -167,8 +175,8 @@ internal sealed class PeerFacts(Mesh mesh, PeerFact own)
     /// <summary>Determines whether a peer has announced its facts since its link came up.</summary>
     public bool HasAnnounced(ReplicaId peer) => _received[peer.Value];
 
-    /// <summary>Gets or sets the source of the directory facts.</summary>
-    public StaleDirectoryDetector? StaleDirectories { get; set; }
+    /// <summary>Gets or sets the sources of the directory facts.</summary>
+    public (StaleDirectoryDetector Own, PeerDirectories Peers)? Directories { get; set; }
 
     /// <summary>Determines whether a peer is linked in both directions. Otherwise it cannot announce its facts.</summary>
     public bool IsLinked(ReplicaId peer) => mesh.IsUpBothWays(peer);
@@ -191,6 +199,15 @@ internal sealed class PeerFacts(Mesh mesh, PeerFact own)
     {
         if (isDuplicate != _own.IsDuplicate)
             Update(_own with { IsDuplicate = isDuplicate });
+    }
+
+    /// <summary>Sets the <see cref="PeerFact.Need"/> for one peer.</summary>
+    public void AnnounceNeed(ReplicaId peer, string? need)
+    {
+        if (need == _needs[peer.Value])
+            return;
+        _needs[peer.Value] = need;
+        Announce(peer);
     }
 
     private void Update(in PeerFact changed)
@@ -240,8 +257,8 @@ internal sealed class PeerFacts(Mesh mesh, PeerFact own)
             Write(w, Tag.LowSpace, 1);
         if (_own.Memory != MemoryLevel.Normal)
             Write(w, Tag.Memory, (ulong)_own.Memory);
-        if (StaleDirectories is { } detector)
-            WriteDirectory(w, detector, peer);
+        if (Directories is var (detector, peers))
+            WriteDirectory(w, detector, peers, peer);
         Write(w, Tag.Client, _own.Client);
         if (_own.Secure.Length > 0)
             Write(w, Tag.Secure, _own.Secure);
@@ -261,12 +278,12 @@ internal sealed class PeerFacts(Mesh mesh, PeerFact own)
         mesh.End(peer);
     }
 
-    private void WriteDirectory(ByteWriter w, StaleDirectoryDetector detector, ReplicaId peer)
+    private void WriteDirectory(ByteWriter w, StaleDirectoryDetector detector, PeerDirectories peers, ReplicaId peer)
     {
-        Write(w, detector.Own, detector.AckFor(peer));
+        Write(w, detector.Own, peers.AckFor(peer));
         Write(w, detector.EarlierStartsFor(peer));
         Write(w, detector.StartPositionsFor(peer));
-        if (detector.ProofFor(peer) is { } receipt)
+        if (peers.ProofFor(peer) is { } receipt)
         {
             w.Byte((byte)Tag.Receipt);
             w.Int32(ProgressReceipt.Bytes);
@@ -279,6 +296,8 @@ internal sealed class PeerFacts(Mesh mesh, PeerFact own)
         }
         if (_own.IsDuplicate)
             Write(w, Tag.IsDuplicate, 1);
+        if (_needs[peer.Value] is { } need)
+            Write(w, Tag.Need, need);
     }
 
     /// <summary>Reads a fact about data directories. Any other tag leaves the facts unchanged.</summary>
@@ -321,12 +340,14 @@ internal sealed class PeerFacts(Mesh mesh, PeerFact own)
                 fact = fact with { Secure = Encoding.UTF8.GetString(value) };
             else if (tag == Tag.HttpLogin && value.Length <= MaxTextBytes)
                 fact = fact with { HttpLogin = Encoding.UTF8.GetString(value) };
+            else if (tag == Tag.Need)
+                fact = fact with { Need = Sanitize(value[..Math.Min(value.Length, MaxTextBytes)]) };
             else if (tag == Tag.Labels && value.Length <= MaxLabelsBytes)
                 fact = fact with { Labels = Labels.Parse(Encoding.UTF8.GetString(value), isChoice: false, out _) ?? [] };
             else if (tag == Tag.Closed && value.Length <= sizeof(int) + MaxTextBytes)
-                closed.Add((number.Int32(), Sanitize(value)));
+                closed.Add((number.Int32(), Sanitize(number.Bytes(number.Remaining))));
             else if (tag == Tag.Unlisted && value.Length <= sizeof(int) + MaxTextBytes)
-                unlisted.Add((number.Int32(), Sanitize(value)));
+                unlisted.Add((number.Int32(), Sanitize(number.Bytes(number.Remaining))));
             else if (tag == Tag.Report)
                 fact = fact with { Report = MemberReport.Decode(value, Of(from.Id)?.Report) };
             else
@@ -393,9 +414,7 @@ internal sealed class PeerFacts(Mesh mesh, PeerFact own)
 
     /// <summary>Removes control characters, because the text is shown on terminals.</summary>
     private static string Sanitize(ReadOnlySpan<byte> value) =>
-        value.Length < sizeof(int)
-            ? ""
-            : string.Concat(Encoding.UTF8.GetString(value[sizeof(int)..]).Where(static c => !char.IsControl(c)));
+        string.Concat(Encoding.UTF8.GetString(value).Where(static c => !char.IsControl(c)));
 
     private static void Write(ByteWriter w, Tag tag, string text)
     {

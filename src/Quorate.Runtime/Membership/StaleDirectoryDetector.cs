@@ -1,6 +1,5 @@
 using Quorate.Protocols.Quorums;
 using Quorate.Runtime.Replica;
-using Quorate.Runtime.Sessions;
 using Quorate.Storage;
 
 namespace Quorate.Runtime.Membership;
@@ -11,16 +10,16 @@ namespace Quorate.Runtime.Membership;
 /// <code>
 /// 1. Each member announces its directory's run number, its process nonce, its earlier starts, and its journal position at startup and now.
 ///    <see cref="JournalProgress"/> also reports the position before each acknowledgment.
-/// 2. Peers persist and acknowledge this. A peer that has seen a later state reports the directory as stale and ignores the member.
+/// 2. Peers persist and acknowledge this (<see cref="PeerDirectories"/>). A peer that has seen a later state reports the directory as
+///    stale and ignores the member.
 /// 3. A starting member does not participate until every quorum that includes it has a peer that acknowledged it, or until the start
 ///    timeout expires.
-/// 4. A stale member does not participate, even after a restart. If the others form a quorum, it discards its directory, unless that holds
-///    a conflicting history. Otherwise it waits and logs what the operator can do.
+/// 4. A stale member does not participate, even after a restart. If all partitions can continue without it, it discards its directory,
+///    unless that holds a conflicting history. Otherwise it waits and reports what the operator can do.
 /// </code>
 /// </summary>
-/// <remarks>Register groups have no <paramref name="sessions"/>.</remarks>
 internal sealed class StaleDirectoryDetector(
-    SessionHost? sessions,
+    PeerDirectories peerDirectories,
     MemberStore store,
     IRandomSource source,
     PeerFacts facts,
@@ -33,9 +32,6 @@ internal sealed class StaleDirectoryDetector(
 
     /// <summary>The interval at which a growing journal position is announced.</summary>
     private const long AnnounceIntervalMicros = 1_000_000;
-
-    /// <summary>The interval at which a peer's journal position is persisted.</summary>
-    private const long SaveMicros = 10_000_000;
 
     /// <summary>How long a stale member waits before discarding its directory, so that it learns whether others are stale too.</summary>
     private const long ConfirmMicros = 1_000_000;
@@ -52,10 +48,7 @@ internal sealed class StaleDirectoryDetector(
     private ulong _announced = store.Written;
     private bool _changed;
     private bool _staleLogged;
-    private bool _adviceLogged;
     private bool _discards;
-    private bool _votesInRoot;
-    private bool _hasJoined;
     private bool _hasObjection = store.History.Witnesses.Length > 0;
 
     private enum AckState : byte
@@ -72,24 +65,6 @@ internal sealed class StaleDirectoryDetector(
 
         /// <summary>Whether the peer has presented a receipt that this member's directory contradicts.</summary>
         public bool HasProof;
-
-        /// <summary>Whether the peer's directory is known to be stale.</summary>
-        public bool IsOlder;
-
-        /// <summary>The peer's process nonce at the last check.</summary>
-        public ulong ProcessNonce;
-
-        /// <summary>The version that must be durable before the peer is acknowledged, or 0 after the acknowledgment.</summary>
-        public long Owed;
-
-        /// <summary>The time at which the peer's position was last persisted.</summary>
-        public long SavedAt;
-
-        /// <summary>The newest batches that the last accepted process has reported as durable, in its two journals.</summary>
-        public (ulong Written, ulong Mapped) Progress;
-
-        /// <summary>The position that <see cref="SaveProgress(ReplicaId)"/> last persisted for that process.</summary>
-        public ulong SavedWritten;
     }
 
     /// <summary>
@@ -97,6 +72,12 @@ internal sealed class StaleDirectoryDetector(
     /// automatically.
     /// </summary>
     public bool KnownByDirectory { get; init; }
+
+    /// <summary>Gets a value indicating whether the member belongs to a register group.</summary>
+    public bool HoldsRegisters { get; init; }
+
+    /// <summary>Gets why a stale directory is kept and what to do, or <see langword="null"/>.</summary>
+    public string? Advice { get; private set; }
 
     /// <summary>Gets the members that the settings list. An outdated configuration may lack some of them.</summary>
     public ReplicaId[] Listed { get; init; } = [];
@@ -114,45 +95,16 @@ internal sealed class StaleDirectoryDetector(
         : store.Written != _announced ? _nextAnnounce
         : Instant.Never;
 
-    /// <summary>Gets a value indicating whether a linked peer's directory is stale.</summary>
-    public bool IgnoresAny
-    {
-        get
-        {
-            for (byte id = 1; id < 255; id++)
-                if (_peers[id].IsOlder && facts.IsLinked(new ReplicaId(id)))
-                    return true;
-            return false;
-        }
-    }
-
-    /// <summary>Determines whether a peer's directory is stale, in which case its messages are ignored.</summary>
-    public bool IsOlder(ReplicaId peer) => Objects && _peers[peer.Value].IsOlder;
-
-    /// <summary>Determines whether this member has accepted a later start of a peer's directory.</summary>
-    public bool IsOutdated(ReplicaId peer, ulong directory, ulong run) =>
-        Objects && store.Identity.Seen.Of(peer) is { } known && known.Directory == directory && known.Run > run;
-
     /// <summary>Determines whether a member has checked this start, and knows no newer state of the directory.</summary>
     public bool IsAcceptedBy(ReplicaId id) => id == _self || _peers[id.Value].OfThis == AckState.Known;
 
     /// <summary>Determines whether a peer has seen a newer state of this member's directory.</summary>
     public bool IsRejectedBy(ReplicaId peer) => _peers[peer.Value].OfThis == AckState.Older;
 
-    /// <summary>Gets the newest batch that a peer's process has reported as durable, or 0 if another process has been accepted.</summary>
-    public ulong WrittenBy(ReplicaId peer, ulong processNonce) =>
-        store.Identity.Seen.Of(peer) is { } known && known.Incarnation == processNonce
-            ? Math.Max(known.Written, _peers[peer.Value].Progress.Written)
-            : 0;
-
     public bool IsAcceptedByQuorum(ClusterConfiguration configuration) => HoldsQuorum(configuration, new Accepting(this));
 
     /// <summary>Creates this process's receipt for a durable batch.</summary>
     public ProgressReceipt ReceiptFor(ulong written) => ProgressReceipt.Create(store.Identity.Key, store.Identity.Run, ownNonce, written);
-
-    /// <summary>Gets the receipt that supports this member's objection to a peer, if there is one.</summary>
-    public ProgressReceipt? ProofFor(ReplicaId peer) =>
-        IsOlder(peer) && store.History.Receipts.TryGetValue(peer.Value, out var receipt) ? receipt : null;
 
     /// <summary>Skips the check, because a member that was bootstrapped in this run has no history.</summary>
     public void BeginAtOnce() => MayBegin = true;
@@ -163,34 +115,6 @@ internal sealed class StaleDirectoryDetector(
         if (!store.Identity.Seen.IsEmpty)
             store.History.AddStart(new StartPosition(store.Identity.Run, store.WrittenAtStart, store.Mapped?.WrittenAtStart ?? 0));
     }
-
-    /// <summary>Records this member's role in the root.</summary>
-    public void Know(ClusterConfiguration configuration)
-    {
-        _votesInRoot = configuration.IsVoter(_self, store.Identity.Directory);
-        _hasJoined = configuration.Names(_self, store.Identity.Directory);
-    }
-
-    /// <summary>Gets or sets a value indicating whether this member has held a replica of a group's partition since it started.</summary>
-    public bool HoldsPartitions { get; set; }
-
-    /// <summary>Gets a value indicating whether this member may vote in any partition.</summary>
-    private bool Votes => _votesInRoot || HoldsPartitions;
-
-    /// <summary>Gets a value indicating whether this member rejects stale peers. An empty member would have no source for its data.</summary>
-    private bool Objects
-    {
-        get
-        {
-            bool objects = Votes || _hasJoined;
-            Mutants.Swap(Mutant.LearnerTrustsOlderCopy, ref objects, _votesInRoot);
-            return objects;
-        }
-    }
-
-    private PeerFacts Facts => facts;
-
-    private ulong? DirectoryOf(ReplicaId peer) => store.Identity.Seen.Of(peer)?.Directory;
 
     /// <summary>Gets the facts that this member announces about its directory.</summary>
     public DirectoryFact Own => new(store.Identity.Run, store.WrittenAtStart, store.Written, MayBegin, IsStale);
@@ -209,24 +133,14 @@ internal sealed class StaleDirectoryDetector(
         return positions;
     }
 
-    /// <summary>Gets the acknowledgment for a peer. It is empty until the peer's facts are durable.</summary>
-    public DirectoryAck AckFor(ReplicaId peer)
-    {
-        ref var p = ref _peers[peer.Value];
-        if (facts.Of(peer) is not { Directory.Run: not 0 } theirs || (!p.IsOlder && store.Identity.Seen.Saved < p.Owed))
-            return default;
-        p.Owed = 0;
-        if (!p.IsOlder && theirs.IsDuplicate && store.Identity.Seen.Of(peer)?.Incarnation != theirs.ProcessNonce)
-            return default; // its start is not recorded
-        return new DirectoryAck(theirs.Directory.Run, theirs.ProcessNonce, IsOlder(peer));
-    }
-
     /// <summary>Processes a peer's facts and its acknowledgment of this member.</summary>
     public void OnFacts(in Sender from, Instant now)
     {
         if (facts.Of(from.Id) is not { Directory.Run: not 0 } fact)
             return; // release 0.1.0 sends no directory facts
-        CheckPeer(from, fact, now);
+        if (store.Identity.Seen.Of(from.Id) is { } known && known.Directory != from.Directory)
+            _peers[from.Id.Value].OfThis = AckState.None; // its earlier directory has answered
+        peerDirectories.Check(from, fact, now);
         if (fact.Ack.ProcessNonce != ownNonce || fact.Ack.Run != store.Identity.Run)
             return; // absent, or meant for an earlier process
 
@@ -238,40 +152,19 @@ internal sealed class StaleDirectoryDetector(
         _peers[from.Id.Value].HasProof = fact.Receipt is { } receipt && Contradicts(receipt);
     }
 
-    /// <summary>Handles a frame of <see cref="JournalProgress"/>. Returns false if it is malformed.</summary>
-    public bool OnProgress(ReplicaId from, ReadOnlySpan<byte> body)
+    /// <summary>Records that a log contains requests from a start that this directory does not remember.</summary>
+    /// <param name="witness">A member that has that log.</param>
+    public void OnForgottenStart(ReplicaId witness)
     {
-        var r = new ByteReader(body);
-        var progress = (r.UInt64(), r.UInt64());
-        ProgressReceipt? receipt = r.AtEnd ? null : ProgressReceipt.Read(ref r);
-        if (!r.Ok || _peers[from.Value].IsOlder)
-            return r.Ok;
-        _peers[from.Value].Progress = progress;
-        if (receipt is not null)
-            store.History.Receipts[from.Value] = receipt.Value;
-        return true;
-    }
-
-    /// <summary>Persists the last position that a peer has reported, because its process may have ended.</summary>
-    public void SaveProgress(ReplicaId peer)
-    {
-        ref var p = ref _peers[peer.Value];
-        if (p.Progress.Written > p.SavedWritten && store.Identity.Seen.Of(peer) is { } known)
-        {
-            p.SavedWritten = Math.Max(known.Written, p.Progress.Written);
-            store.Identity.Seen.Set(known with { Written = p.SavedWritten }, save: true);
-        }
-    }
-
-    /// <summary>Persists the positions of all peers, because this member stops.</summary>
-    public void SaveProgress()
-    {
-        for (byte id = 1; id < 255; id++)
-            SaveProgress(new ReplicaId(id));
+        if (IsStale)
+            return;
+        _peers[witness.Value].OfThis = AckState.Older;
+        _hasObjection = true;
+        store.History.SetWitnesses([witness.Value]);
     }
 
     /// <summary>
-    /// Announces changes, and starts the core once the directory is known to be current. If it is stale and the others form a quorum,
+    /// Announces changes, and starts the core once the directory is known to be current. If it is stale and the others do not need it,
     /// discards it and returns the error that stops the member.
     /// </summary>
     /// <param name="reported">A newer configuration that a peer has reported, because that of a stale directory may be outdated.</param>
@@ -287,7 +180,7 @@ internal sealed class StaleDirectoryDetector(
         _now = now.Micros;
         if (_began == Instant.Never)
             _began = now.Micros;
-        Know(configuration);
+        peerDirectories.Know(configuration);
         bool begun = MayBegin;
         bool older = IsStale;
         Mutants.Swap(Mutant.ConflictingCopyDiscarded, ref keepMicros, 0);
@@ -295,7 +188,8 @@ internal sealed class StaleDirectoryDetector(
         if (CheckSelf(now, configuration, reported, keepMicros) && !MayBegin)
             MayBegin = HasAsked(now, configuration);
         _changed |= begun != MayBegin || older != IsStale;
-        Announce(now, configuration);
+        Announce(now);
+        peerDirectories.SendOwedAcks(configuration);
         if (_discards)
             return DiscardDirectory();
         if (host.Held && MayBegin)
@@ -303,23 +197,15 @@ internal sealed class StaleDirectoryDetector(
         return null;
     }
 
-    private void Announce(Instant now, ClusterConfiguration configuration)
+    /// <summary>A stale member repeats its facts, so that its peers report whether they still need it.</summary>
+    private void Announce(Instant now)
     {
-        if (store.Written != _announced && now.Micros >= _nextAnnounce)
-            _changed = true;
-        if (_changed)
-        {
-            _changed = false;
-            _announced = store.Written;
-            _nextAnnounce = now.Micros + AnnounceIntervalMicros;
-            facts.Announce();
-        }
-        foreach (var m in configuration.Members)
-        {
-            var owed = _peers[m.Id.Value].Owed;
-            if (owed != 0 && store.Identity.Seen.Saved >= owed)
-                facts.Announce(m.Id);
-        }
+        if (!_changed && !((IsStale || store.Written != _announced) && now.Micros >= _nextAnnounce))
+            return;
+        _changed = false;
+        _announced = store.Written;
+        _nextAnnounce = now.Micros + AnnounceIntervalMicros;
+        facts.Announce();
     }
 
     /// <summary>
@@ -344,71 +230,6 @@ internal sealed class StaleDirectoryDetector(
         return peers;
     }
 
-    private void CheckPeer(in Sender from, in PeerFact announced, Instant now)
-    {
-        ref var p = ref _peers[from.Id.Value];
-        var (fact, nonce) = (announced.Directory, announced.ProcessNonce);
-        if (nonce != p.ProcessNonce)
-            SaveProgress(from.Id);
-        var known = store.Identity.Seen.Of(from.Id);
-        bool same = known is { } k && k.Directory == from.Directory;
-        if (known is not null && !same)
-            p.OfThis = AckState.None; // its earlier directory has answered
-        bool sameProcess = same && known!.Value.Run == fact.Run && known.Value.Incarnation == nonce;
-        var applied = sessions?.Table.PositionOf(from.Id.Value) ?? default; // covers starts that happened while this member was down
-        bool older =
-            Objects
-            && (
-                (applied.Directory == from.Directory && applied.Run > fact.Run)
-                || (same && !sameProcess && IsBehind(announced, known!.Value, p.Progress.Mapped))
-            );
-        Mutants.Swap(Mutant.OlderCopyBelieved, ref older, false);
-        Mutants.Swap(Mutant.CopiesKnownByRunsAlone, ref older, same && fact.Run < known!.Value.Run);
-        bool isNew = older != p.IsOlder || nonce != p.ProcessNonce;
-        if (older != p.IsOlder)
-            eventLog.Log(LogEvent.OlderCopy, older ? 3 : 1, OlderCopyText.OfPeer(from.Id, older));
-        p.IsOlder = older;
-        p.ProcessNonce = nonce;
-        if (older)
-        {
-            if (isNew)
-                facts.Announce(from.Id); // only once, or two stale members would answer each other forever
-            return;
-        }
-        if (announced.IsDuplicate && !sameProcess)
-            return; // its start would make the member's own process look outdated
-        bool save = !sameProcess || (known!.Value.Written != fact.Written && now.Micros - p.SavedAt >= SaveMicros);
-        if (save)
-            p.SavedAt = now.Micros;
-        store.Identity.Seen.Set(new SeenDirectory(from.Id, from.Directory, fact.Run, nonce, fact.Written), save);
-        if (sameProcess)
-            return;
-        p.Owed = store.Identity.Seen.Version;
-        p.Progress = default;
-        p.SavedWritten = 0;
-    }
-
-    /// <summary>
-    /// Determines whether a start is stale. A valid start follows the known one and has everything that was durable before. A copy can
-    /// reach a higher run number through a reboot or repeated starts, so the number of starts and their processes are compared too.
-    /// </summary>
-    public static bool IsBehind(in PeerFact announced, in SeenDirectory known, ulong knownMapped)
-    {
-        var fact = announced.Directory;
-        foreach (var start in announced.StartPositions)
-        {
-            bool keepsMapped = start.Run / DirectoryIds.OneLoss == known.Run / DirectoryIds.OneLoss;
-            if (start.Run > known.Run && (start.Written < known.Written || (keepsMapped && start.Mapped < knownMapped)))
-                return true;
-        }
-        var starts = known.Run % DirectoryIds.OneLoss;
-        var process = known.Incarnation;
-        return fact.Run <= known.Run
-            || fact.Run % DirectoryIds.OneLoss <= starts
-            || fact.WrittenAtStart < known.Written
-            || Array.Exists(announced.EarlierStarts, start => start.Count == starts && start.ProcessNonce != process);
-    }
-
     /// <summary>Determines whether an earlier process of this member has issued a receipt for a state that the directory lacks.</summary>
     private bool Contradicts(ProgressReceipt receipt)
     {
@@ -421,7 +242,9 @@ internal sealed class StaleDirectoryDetector(
             StartPositions = store.History.Starts,
         };
         var issued = new SeenDirectory(_self, store.Identity.Directory, receipt.Run, receipt.ProcessNonce, receipt.Written);
-        return isAuthentic && (receipt.Run, receipt.ProcessNonce) != (Own.Run, ownNonce) && IsBehind(own, issued, knownMapped: 0);
+        return isAuthentic
+            && (receipt.Run, receipt.ProcessNonce) != (Own.Run, ownNonce)
+            && PeerDirectories.IsBehind(own, issued, knownMapped: 0);
     }
 
     /// <summary>Returns false while this member's directory is stale.</summary>
@@ -433,6 +256,7 @@ internal sealed class StaleDirectoryDetector(
         if (!isStale)
         {
             _olderSince = Instant.Never;
+            Advice = null;
             return true;
         }
         if (_olderSince == Instant.Never)
@@ -442,18 +266,44 @@ internal sealed class StaleDirectoryDetector(
         _staleLogged = true;
         if (now.Micros - _olderSince < Math.Max(ConfirmMicros, keepMicros))
             return false;
-        if (Membership.HasQuorum(reported ?? configuration, new IntactPeers(this)))
-            _discards = true;
-        else if (now.Micros - _olderSince >= AdviceDelayMicros && !_adviceLogged)
-        {
-            _adviceLogged = true;
-            string lastResort =
-                sessions is null ? OlderCopyText.FollowStatus
-                : KnownByDirectory ? OlderCopyText.RestoreWithNewKeys
-                : OlderCopyText.Recover(witnesses[0]);
-            eventLog.Log(LogEvent.OlderCopy, 3, OlderCopyText.Kept(store.DataDirectory, lastResort));
-        }
+        var members = reported ?? configuration;
+        _discards = Membership.HasQuorum(members, new Counted(voter => IsIntact(voter) && NeedOf(voter.Id) == ""));
+        if (!_discards && now.Micros - _olderSince >= AdviceDelayMicros)
+            Advise(members, witnesses[0]);
         return false;
+    }
+
+    private void Advise(ClusterConfiguration configuration, byte witness)
+    {
+        string lastResort =
+            HoldsRegisters ? OlderCopyText.FollowStatus
+            : KnownByDirectory ? OlderCopyText.RestoreWithNewKeys
+            : OlderCopyText.Recover(witness);
+        string? need = Membership.HasQuorum(configuration, new Counted(IsIntact))
+            ? configuration.Members.Where(IsIntact).Select(m => NeedOf(m.Id)).FirstOrDefault(static text => text?.Length > 0)
+            : null;
+        string advice = need is null
+            ? OlderCopyText.Kept(store.DataDirectory, lastResort)
+            : OlderCopyText.Needed(store.DataDirectory, need);
+        if (advice != Advice)
+            eventLog.Log(LogEvent.OlderCopy, 3, advice);
+        Advice = advice;
+    }
+
+    /// <summary>Determines whether a peer is linked, participating, and neither stale nor emptied.</summary>
+    private bool IsIntact(ConfiguredMember voter) =>
+        voter.Id != _self
+        && !peerDirectories.HasFoundOlder(voter.Id)
+        && facts.IsLinked(voter.Id)
+        && store.Identity.Seen.Of(voter.Id)?.Directory == voter.Directory
+        && facts.Of(voter.Id) is { Directory: { Begun: true, IsOlder: false } };
+
+    /// <summary>Gets a peer's <see cref="PeerFact.Need"/>. Earlier releases report none.</summary>
+    private string? NeedOf(ReplicaId peer)
+    {
+        string? need = facts.Has(peer, MemberFeatures.Of(Since.NeededCopies)) ? facts.Of(peer)!.Value.Need : "";
+        Mutants.Swap(Mutant.NeededCopyDiscarded, ref need, "");
+        return need;
     }
 
     /// <summary>Determines whether an objection needs no second witness. A saved one was sufficient when it was saved.</summary>
@@ -470,9 +320,9 @@ internal sealed class StaleDirectoryDetector(
         Mutants.Swap(Mutant.LearnerIsNoWitness, ref trustsLearners, false);
         for (byte id = 1; id < 255; id++)
         {
-            if (_peers[id] is not { OfThis: AckState.Older, IsOlder: false })
-                continue;
             var peer = new ReplicaId(id);
+            if (!IsRejectedBy(peer) || peerDirectories.HasFoundOlder(peer))
+                continue;
             if (trustsLearners ? MayBeMember(peer, configuration, reported) : configuration.Find(peer) is { Voter: true })
                 found = [.. found, id];
         }
@@ -486,7 +336,7 @@ internal sealed class StaleDirectoryDetector(
     private bool MayBeMember(ReplicaId peer, ClusterConfiguration configuration, ClusterConfiguration? reported) =>
         (configuration.Find(peer) ?? reported?.Find(peer)) is not null
         || store.History.Witnesses.AsSpan().Contains(peer.Value)
-        || (sessions is null && Array.IndexOf(Listed, peer) >= 0);
+        || (HoldsRegisters && Array.IndexOf(Listed, peer) >= 0);
 
     /// <summary>
     /// Determines whether the start check is complete: this member has no vote, every quorum with it includes a peer that has answered, or
@@ -494,13 +344,14 @@ internal sealed class StaleDirectoryDetector(
     /// </summary>
     private bool HasAsked(Instant now, ClusterConfiguration configuration)
     {
-        bool mustAsk = Votes && now.Micros - _began < StartTimeoutMicros;
+        bool mustAsk = peerDirectories.Votes && now.Micros - _began < StartTimeoutMicros;
         Mutants.Swap(Mutant.BeganUnasked, ref mustAsk, false);
         if (!mustAsk)
             return true;
 
         // A quorum of the root misses the learners. With more than three voters, it can miss all other replicas of a partition.
-        bool asksAll = configuration.Members.Length > configuration.VoterCount || (HoldsPartitions && configuration.VoterCount > 3);
+        bool asksAll =
+            configuration.Members.Length > configuration.VoterCount || (peerDirectories.HoldsPartitions && configuration.VoterCount > 3);
         asksAll |= configuration.Rule.Kind == QuorumKind.Byzantine; // the peer that answers may be faulty
         Mutants.Swap(Mutant.OnlyRootQuorumAsked, ref asksAll, false);
         bool isAlone = QuorumSystem.Reached(configuration, QuorumPhase.Election, new OnlyThis(this)) >= 1;
@@ -536,16 +387,8 @@ internal sealed class StaleDirectoryDetector(
             voter.Id == watch._self || watch._peers[voter.Id.Value].OfThis == AckState.None ? 1 : 0;
     }
 
-    /// <summary>Selects the peers that are linked, participating, and neither stale nor emptied.</summary>
-    private readonly struct IntactPeers(StaleDirectoryDetector watch) : IVoterValues
+    private readonly struct Counted(Func<ConfiguredMember, bool> counts) : IVoterValues
     {
-        public long ValueOf(ConfiguredMember voter) =>
-            voter.Id != watch._self
-            && !watch._peers[voter.Id.Value].IsOlder
-            && watch.Facts.IsLinked(voter.Id)
-            && watch.DirectoryOf(voter.Id) == voter.Directory
-            && watch.Facts.Of(voter.Id) is { Directory: { Begun: true, IsOlder: false } }
-                ? 1
-                : 0;
+        public long ValueOf(ConfiguredMember voter) => counts(voter) ? 1 : 0;
     }
 }

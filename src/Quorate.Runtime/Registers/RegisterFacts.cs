@@ -14,21 +14,10 @@ internal sealed record RegisterFacts(ClusterConfiguration Configuration, Replica
         var configuration = ClusterConfiguration.Decode(r.Sized());
         var copy = new ReplicaId(r.Byte());
         bool isBehindCopy = r.Bool();
-        var partners = new SeenDirectory[r.Count(SeenDirectories.Bytes)];
+        var partners = new SeenDirectory[r.Count(SeenDirectory.Bytes)];
         for (int i = 0; i < partners.Length; i++)
-            partners[i] = ReadState(ref r);
+            partners[i] = SeenDirectory.Read(ref r);
         return configuration is null ? null : new RegisterFacts(configuration, copy, isBehindCopy, partners);
-    }
-
-    public static SeenDirectory ReadState(ref ByteReader r) => new(new ReplicaId(r.Byte()), r.UInt64(), r.UInt64(), r.UInt64(), r.UInt64());
-
-    public static void WriteState(ByteWriter w, in SeenDirectory state)
-    {
-        w.Byte(state.Member.Value);
-        w.UInt64(state.Directory);
-        w.UInt64(state.Run);
-        w.UInt64(state.Incarnation);
-        w.UInt64(state.Written);
     }
 
     public byte[] Encode()
@@ -39,7 +28,7 @@ internal sealed record RegisterFacts(ClusterConfiguration Configuration, Replica
         w.Bool(IsBehindCopy);
         w.Int32(Partners.Length);
         foreach (var partner in Partners)
-            WriteState(w, partner);
+            partner.Write(w);
         return w.Written.ToArray();
     }
 }

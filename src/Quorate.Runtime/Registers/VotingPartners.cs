@@ -52,7 +52,7 @@ internal sealed class VotingPartners(Member member, int record)
         IndexOf(other.Directory) is >= 0 and var i
         && _partners[i].State.Incarnation != other.Incarnation
         && _partners[i].State.Run >= other.Run // otherwise the other member decides
-        && StaleDirectoryDetector.IsBehind(_partners[i].Start, other, knownMapped: 0);
+        && PeerDirectories.IsBehind(_partners[i].Start, other, knownMapped: 0);
 
     /// <summary>Forgets a directory whose conflict the operator has resolved.</summary>
     public void Forget(ulong directory)
@@ -66,7 +66,7 @@ internal sealed class VotingPartners(Member member, int record)
         List<Partner> partners = [];
         for (var r = new ByteReader(saved); r.Ok && !r.AtEnd; )
         {
-            var state = RegisterFacts.ReadState(ref r);
+            var state = SeenDirectory.Read(ref r);
             var start = new PeerFact(state.Incarnation, "", 0, Directory: new DirectoryFact(state.Run, r.UInt64(), 0, true, false))
             {
                 EarlierStarts = RecentStarts.Read(ref r),
@@ -82,7 +82,7 @@ internal sealed class VotingPartners(Member member, int record)
         var w = new ByteWriter(256);
         foreach (var (state, start) in _partners)
         {
-            RegisterFacts.WriteState(w, state);
+            state.Write(w);
             w.UInt64(start.Directory.WrittenAtStart);
             RecentStarts.Write(w, start.EarlierStarts);
             StartPosition.Write(w, start.StartPositions);
@@ -132,7 +132,7 @@ internal sealed class VotingPartners(Member member, int record)
     private void FollowJournal(int index)
     {
         var state = _partners[index].State;
-        ulong written = member.StaleDirectories.WrittenBy(state.Member, state.Incarnation);
+        ulong written = member.PeerDirectories.WrittenBy(state.Member, state.Incarnation);
         if (written <= state.Written)
             return;
         _partners[index] = _partners[index] with { State = state with { Written = written } };

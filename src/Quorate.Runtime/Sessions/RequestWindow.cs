@@ -103,11 +103,33 @@ internal sealed class RequestWindow(SessionContext context) : RequestRing
         }
     }
 
+    /// <summary>
+    /// Determines whether an applied position of this member belongs to this process. One that it has not issued yet shows that its
+    /// directory is an older copy, whose run number was already used (storage.md §6.5).
+    /// </summary>
+    public bool HasIssued(in StreamPosition position)
+    {
+        bool isOwn = context.IsOwn(position);
+        bool isForgotten = isOwn
+            ? position.Number >= NextNumber
+            : position.Directory == context.Origin.Directory && position.Run > context.Origin.Run;
+        Mutants.Swap(Mutant.ForgottenStartUnnoticed, ref isForgotten, false);
+        if (isForgotten && context.Veto.ForgottenStartWitness.IsNone)
+            context.Veto.ForgottenStartWitness = FindWitness();
+        return isOwn && context.Veto.ForgottenStartWitness.IsNone;
+    }
+
+    private ReplicaId FindWitness() =>
+        context
+            .Configuration.Members.Select(static m => m.Id)
+            .Prepend(context.Status.Leader)
+            .FirstOrDefault(id => !id.IsNone && id != context.Self);
+
     /// <summary>Continues the stream after the last number that an installed snapshot contains.</summary>
     public void ResumeAfterSnapshot()
     {
         var position = context.Table.PositionOf(context.Self.Value);
-        long covered = context.IsOwn(position) ? position.Number : 0;
+        long covered = HasIssued(position) ? position.Number : 0;
         while (Count > 0 && FirstNumber <= covered)
             RemoveFirst();
         if (Count == 0 && FirstNumber <= covered)

@@ -118,7 +118,7 @@ internal sealed class ServingGate(SessionContext context, SessionClients clients
     /// <summary>Returns whether only the proof is missing, and it may still arrive.</summary>
     private bool MayBeSilent() => !_suspended && !HasProof && context.NowMicros < ProvenUntil + SilentMicros && IsFitToServe();
 
-    private bool IsFitToServe() => context.IsConfigured && AppliedRecently() && holdBack.AdmitsClients() && context.Veto.WaitingFor is null;
+    private bool IsFitToServe() => context.IsConfigured && AppliedRecently() && holdBack.AdmitsClients() && !context.Veto.IsActive;
 
     /// <summary>
     /// Disconnects clients whose sessions could expire during the silence. A session expires its timeout plus twice ServeWithoutLeader
@@ -142,7 +142,7 @@ internal sealed class ServingGate(SessionContext context, SessionClients clients
     }
 
     private string DescribeCause() =>
-        context.IsHistoryInDoubt ? "this member's history may differ from that of the others"
+        context.IsHistoryInDoubt || !context.Veto.ForgottenStartWitness.IsNone ? "this member's history may differ from that of the others"
         : !context.IsConfigured ? "this member's data directory is not listed in the last configuration that it applied"
         : context.Veto.WaitingFor is { } awaited ? $"waiting for {awaited}"
         : !HasProof ? "no contact with a leader that has a quorum"

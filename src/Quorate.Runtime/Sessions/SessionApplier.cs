@@ -32,7 +32,7 @@ internal sealed class SessionApplier(SessionContext context, RequestWindow windo
     {
         _table.Advance(command.Member, command.Position);
         long number = command.Position.Number;
-        bool mine = command.Member == context.Self.Value && context.IsOwn(command.Position);
+        bool mine = command.Member == context.Self.Value && window.HasIssued(command.Position);
         Mutants.Swap(Mutant.WaiterFoundByNumberAlone, ref mine, window.Count > 0 && number == window.FirstNumber);
         SessionConnection? connection = null;
         if (mine)

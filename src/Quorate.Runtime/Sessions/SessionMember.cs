@@ -164,7 +164,7 @@ internal sealed class SessionMember(IFrontendFactory frontends) : IMemberKind
         Fences = new FenceLookups(member, Partition, _groups);
         Families = new FamilyLookups(member, _groups);
         _groups.Start(now);
-        member.StaleDirectories.HoldsPartitions = _groups.Assignments.Any(static a => a.State == AssignmentState.Begun);
+        member.PeerDirectories.HoldsPartitions = _groups.Assignments.Any(static a => a.State == AssignmentState.Begun);
     }
 
     public void BeginReading(Instant now)
@@ -178,7 +178,12 @@ internal sealed class SessionMember(IFrontendFactory frontends) : IMemberKind
         Partition.Frontend.BeginReading(); // last, when every partition knows whether it may still serve
     }
 
-    public void BeginTurn(Instant now) => Partition.BeginTurn(now);
+    public void BeginTurn(Instant now)
+    {
+        if (!Sessions.Veto.ForgottenStartWitness.IsNone)
+            _member!.StaleDirectories.OnForgottenStart(Sessions.Veto.ForgottenStartWitness);
+        Partition.BeginTurn(now);
+    }
 
     public void Poll(Instant now)
     {
@@ -193,7 +198,7 @@ internal sealed class SessionMember(IFrontendFactory frontends) : IMemberKind
         CheckMemberList();
         _groups?.Poll(now);
         if (_groups is { All.Count: > 0 })
-            _member!.StaleDirectories.HoldsPartitions = true;
+            _member!.PeerDirectories.HoldsPartitions = true;
         Fences?.Poll(now);
         Families?.Poll(now);
         _member!.History.Poll(now);
@@ -233,6 +238,8 @@ internal sealed class SessionMember(IFrontendFactory frontends) : IMemberKind
         _peers?.OnLinkUp(now, peer);
         _messages?.OnLinkUp(peer);
     }
+
+    public string DescribeNeedOf(ReplicaId peer) => _groups is null ? "" : _member!.Health.Survey.DescribeNeedOf(peer);
 
     public void OnFacts(ReplicaId peer, in PeerFact fact) => _messages?.OnFacts(peer, (fact.Features & MemberFeatures.Messages) != 0);
 

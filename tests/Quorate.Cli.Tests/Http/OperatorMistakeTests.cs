@@ -64,6 +64,24 @@ public sealed class OperatorMistakeTests
     }
 
     [Fact]
+    public async Task An_emptied_register_member_with_a_short_list_still_waits_with_the_corrected_one()
+    {
+        await using var cluster = new EmbeddedCluster { Configure = static options => options.Protocol = "caspaxos" };
+        string list = EmbeddedCluster.MemberList(1, 2);
+        await using var first = StartRegisters(cluster, "1", 1, list);
+        await using (var second = StartRegisters(cluster, "2", 2, list))
+            await cluster.WaitUntilAsync(() => first.IsServing && second.IsServing);
+        static bool IsUnwanted(MemberStatus s) => !s.Serving && s.ClusterConflict.Contains("expects its own members");
+        await using (var emptied = StartRegisters(cluster, "empty", 2, list.Split(',')[1]))
+            await cluster.WaitUntilAsync(async () => IsUnwanted(await emptied.StatusAsync()));
+
+        await using var corrected = StartRegisters(cluster, "empty", 2, list);
+
+        await cluster.WaitUntilAsync(async () => await corrected.StatusAsync() is { UptimeSeconds: > 5 } status && IsUnwanted(status));
+        Assert.False(corrected.Serving.IsCompleted);
+    }
+
+    [Fact]
     public async Task A_member_that_was_never_added_and_its_cluster_name_the_command()
     {
         await using var cluster = new EmbeddedCluster();

@@ -293,11 +293,11 @@ public class MembershipMistakeTests
         int[] emptied = [.. Enumerable.Range(4 - count, count)];
         cluster.Kill(emptied);
         cluster.Wipe(emptied);
-        Array.ForEach(emptied, id => cluster.List(id, emptied));
 
-        for (int starts = 0; starts < 2; starts++)
+        foreach (int[] list in new[] { emptied, [1, 2, 3], emptied })
         {
             cluster.Kill(emptied);
+            Array.ForEach(emptied, id => cluster.List(id, list));
             cluster.Start(emptied);
             cluster.Run(1_000_000);
             cluster.Keep(() => !emptied.Any(id => OperatedCluster.Serves(cluster[id])), "OneClusterServes", 2 * OperatedCluster.LockMicros);

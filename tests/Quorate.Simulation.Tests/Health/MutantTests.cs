@@ -28,8 +28,8 @@ public class MutantTests
             new MembershipMistakeTests().Copies_stay_suspended_if_they_restart_while_the_member_that_refused_them_is_down(),
         [Mutant.FormerProcessDisplacesCurrent] = () =>
             new MembershipMistakeTests().Members_that_have_moved_keep_serving_when_their_former_processes_wake_up(),
-        [Mutant.ShortListFormsSecondCluster] = () =>
-            new MembershipMistakeTests().Emptied_members_with_a_short_list_wait_while_their_cluster_expects_them(2),
+        [Mutant.ShortListFormsSecondCluster] = ShortList,
+        [Mutant.CorrectedListEndsWait] = ShortList,
         [Mutant.CopyDisplacesOriginal] = () =>
             new MembershipMistakeTests().A_second_process_on_a_copy_of_a_directory_does_not_displace_the_member(),
         [Mutant.NewClusterIgnoresOldMembers] = () =>
@@ -62,6 +62,9 @@ public class MutantTests
     [MemberData(nameof(Planted))]
     public void A_planted_bug_fails_its_test(Mutant mutant) =>
         PlantedBug.AssertFails(mutant, s_tests[mutant], static e => e is XunitException or BreachException);
+
+    private static void ShortList() =>
+        new MembershipMistakeTests().Emptied_members_with_a_short_list_wait_while_their_cluster_expects_them(2);
 
     private static void LaterOldMembers() =>
         new TwoClustersTests().Later_one_old_member_is_an_alert_and_an_old_quorum_stops_the_cluster_until_its_locks_expire();

@@ -156,17 +156,18 @@ internal sealed class OperatedCluster : IMemberWorld
     }
 
     /// <summary>Creates a group with one partition, and returns the number of that partition.</summary>
-    public int CreateGroup(string protocol)
+    public int CreateGroup(string protocol, int replicas = 0)
     {
-        new GroupOperator(Fabric, Servers(), NewClock()).Create("shop", protocol, 1);
+        new GroupOperator(Fabric, Servers(), NewClock()).Create("shop", protocol, 1, replicas);
         Until(() => this[1].Member.Groups!.Catalog.Groups is [{ State: GroupState.Listed }], "the group is listed");
         return this[1].Member.Groups!.Catalog.Groups[0].Partitions[0].Number;
     }
 
     /// <summary>Writes values, by default enough for a snapshot and a log after it, and closes the session.</summary>
-    public void Write(int partition = 0, int minWrites = 20, int valueBytes = 1_000)
+    /// <param name="at">The member that the client uses, or 0 for any.</param>
+    public void Write(int partition = 0, int minWrites = 20, int valueBytes = 1_000, int at = 0)
     {
-        var writer = new PartitionWriter(Fabric, Servers(), NewClock(), partition)
+        var writer = new PartitionWriter(Fabric, at == 0 ? Servers() : [this[at].ClientAddress], NewClock(), partition)
         {
             Concurrency = 1,
             ValueBytes = valueBytes,

@@ -250,7 +250,7 @@ public class SupersededQuorumTests
         cluster.Kill(2, 3);
         SimDisk[] copies = [cluster[2].Disk.Copy(7), cluster[3].Disk.Copy(7)];
         cluster.StartReady(2, 3);
-        cluster.Replace(2, 3);
+        cluster.Replace(2, 3, 1); // member 1 would otherwise recognize them as older copies
         cluster.Write();
         newest = cluster.RestartOn(copies, 2, 3);
         AssertNoneServes(cluster);
