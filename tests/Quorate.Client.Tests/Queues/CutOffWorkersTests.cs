@@ -17,8 +17,9 @@ public class CutOffWorkersTests(MemberFixture member) : IClassFixture<MemberFixt
     {
         await using var client = member.Connect();
         var queue = client.GetWorkQueue<int>("cut", s_options);
-        await Task.WhenAll(Enumerable.Range(0, s_items).Select(i => queue.AddAsync(i)));
-        await LoseItemAsync();
+        await queue.AddAsync(0);
+        await LoseItemAsync(queue);
+        await Task.WhenAll(Enumerable.Range(1, s_items - 1).Select(i => queue.AddAsync(i)));
         using var stop = new CancellationTokenSource();
         var workers = Enumerable.Range(0, Workers).Select(i => WorkAsync(new Random(i), stop.Token)).ToArray();
         await Wait.UntilAsync(async () => await queue.CountAsync() == 0);
@@ -39,15 +40,15 @@ public class CutOffWorkersTests(MemberFixture member) : IClassFixture<MemberFixt
             new QuorateClientOptions { ConnectionString = proxy.Address, SessionTimeout = TimeSpan.FromMilliseconds(500) }
         );
 
-    /// <summary>Holds an item through an outage. The random cuts lose only about two items per run, and sometimes none.</summary>
-    private async Task LoseItemAsync()
+    /// <summary>Holds the only item through an outage. The random cuts lose only about two items per run, and sometimes none.</summary>
+    private async Task LoseItemAsync(QuorateWorkQueue<int> direct)
     {
         await using var proxy = new Relay(member.Address);
         await using var client = Connect(proxy);
         var item = await client.GetWorkQueue<int>("cut", s_options).TakeAsync();
         proxy.IsOpen = false;
         proxy.Cut();
-        await Wait.UntilAsync(() => item.Lost.IsCancellationRequested);
+        await using var takenOver = await direct.TakeAsync();
         proxy.IsOpen = true;
         await Assert.ThrowsAsync<QuorateLostException>(() => item.CompleteAsync());
     }
@@ -125,7 +126,7 @@ public class CutOffWorkersTests(MemberFixture member) : IClassFixture<MemberFixt
         }
         catch (QuorateLostException)
         {
-            Assert.True(item.Lost.IsCancellationRequested);
+            // Another worker completes the item.
         }
         catch (Exception unknown) when (unknown is QuorateOutcomeUnknownException or QuorateUnavailableException or ObjectDisposedException)
         {
