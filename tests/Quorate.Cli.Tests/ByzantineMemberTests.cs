@@ -61,9 +61,9 @@ public sealed class ByzantineMemberTests
         await WriteAndReadDirectlyAsync(keys, all);
         await CaughtAsync(members[1..]).WaitAsync(s_timeout); // it also sent false messages to the other members
         await Task.Run(() => SignBadly(group, all[1])).WaitAsync(s_timeout);
-        Assert.True(
-            (await Task.Run(() => TrustTheFirstResponse(group, all)).WaitAsync(s_timeout)).SizeBreaches > 0,
-            "no member returned false data to direct clients"
+        await Wait.UntilAsync(
+            async () => (await Task.Run(() => TrustTheFirstResponse(group, all)).WaitAsync(s_timeout)).SizeBreaches > 0,
+            "a member returns false data to direct clients"
         );
     }
 

@@ -74,6 +74,9 @@ public class LockTests(MemberFixture member) : IClassFixture<MemberFixture>
         }
         for (int i = 0; i < (int)Amounts.Of(200, 400); i++)
             await Try(i % 2 == 0 ? one : two, random.Next(1500));
+        // On a busy machine, all of these delays can be on one side of the round trip.
+        for (int i = 0; i < 12 && (granted == 0 || canceled == 0); i++)
+            await Try(one, granted == 0 ? 1500 << i : 0);
         Assert.True(granted > 0 && canceled > 0, $"{granted} were granted and {canceled} canceled, so no race occurred");
         // Every grant that raced with a cancellation was released.
         await using var free = await one.GetLock("race").TryAcquireAsync(s_timeout);

@@ -63,11 +63,12 @@ public class WorkQueueTests(MemberFixture member) : IClassFixture<MemberFixture>
             canceled = 0;
         var random = new Random(1);
         await queue.AddAsync(1);
-        for (int i = 0; i < 300; i++)
+        // On a busy machine, only the rounds without a delay cancel in time.
+        for (int i = 0; i < 300 || (canceled <= 10 && i < 3_000); i++)
         {
             using var cancellation = new CancellationTokenSource();
             var taking = queue.TakeAsync(cancellation.Token);
-            for (int spins = random.Next(60); spins > 0; spins--)
+            for (int spins = i < 300 ? random.Next(60) : 0; spins > 0; spins--)
                 await Task.Yield();
             await cancellation.CancelAsync();
             try

@@ -44,6 +44,7 @@ public sealed class LinksTests
             WaitForProgress(racers, "continues while the leader cannot send", atLeast: 1);
             relays.Heal();
             WaitForProgress(racers, "continues after healing");
+            Wait.Until(() => racers.Sum(static r => Lines(r, "refused").Count()) > 10, "enough stale writes are refused");
 
             foreach (var worker in workers)
                 worker.Signal(ChildProcess.SigTerm);
@@ -115,8 +116,6 @@ public sealed class LinksTests
                 highest = Math.Max(highest, answered.Dequeue()[0]);
             Assert.True(write[0] >= highest, $"a write under token {write[0]} was accepted after one under {highest}");
         }
-        int refused = racers.Sum(r => Lines(r, "refused").Count());
-        Assert.True(refused > 10, $"only {refused} writes were refused as stale");
     }
 
     private static void NothingLost(ChildProcess[] racers, ChildProcess sum)

@@ -41,6 +41,7 @@ public sealed class TypedTests
             sleeper.Signal(ChildProcess.SigCont);
             Wait.Until(() => Ends(sleeper).Count == 1, "the paused holder learns of its loss");
             Assert.True(Ends(sleeper)[0].WasLost);
+            Wait.Until(() => racers.Sum(static r => Ends(r).Count) >= 30, "enough grants have ended");
             foreach (var worker in all)
                 worker.Signal(ChildProcess.SigTerm);
             foreach (var worker in all)
