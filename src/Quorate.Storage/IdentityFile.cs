@@ -60,8 +60,8 @@ internal sealed class IdentityFile : IDisposable
     public ReadOnlyMemory<byte> BootstrapState => _bootstrapState;
     public bool Formed { get; private set; }
 
-    /// <summary>Gets whether the member waits for the locks of another cluster to time out (storage.md §6.6).</summary>
-    public bool AwaitsOtherLocks { get; private set; }
+    /// <summary>Gets why the member waits for another cluster, if it does.</summary>
+    public ClusterWait Wait { get; private set; }
 
     /// <summary>Gets whether the cluster has ever had partition groups. Releases without groups then refuse this directory.</summary>
     public bool KnowsGroups => _format >= GroupsFormat;
@@ -240,9 +240,9 @@ internal sealed class IdentityFile : IDisposable
         SaveBoth();
     }
 
-    internal void MarkLockWait(bool isWaiting)
+    internal void MarkWait(ClusterWait wait)
     {
-        AwaitsOtherLocks = isWaiting;
+        Wait = wait;
         SaveBoth();
     }
 
@@ -314,7 +314,7 @@ internal sealed class IdentityFile : IDisposable
         w.Sized(_bootstrapState);
         Seen.Write(w, MaxSeen);
         RecentStarts.Write(w, LatestStarts);
-        w.Bool(AwaitsOtherLocks);
+        w.Byte((byte)Wait);
         _slot.AsSpan().Clear();
         w.Written.CopyTo(_slot);
         System.Buffers.Binary.BinaryPrimitives.WriteUInt32LittleEndian(
@@ -386,7 +386,7 @@ internal sealed class IdentityFile : IDisposable
         _bootstrapState = r.Sized().ToArray();
         Seen.Read(ref r); // all zeros if the first release wrote the slot
         LatestStarts = RecentStarts.Read(ref r);
-        AwaitsOtherLocks = r.Bool();
+        Wait = (ClusterWait)r.Byte();
         return r.Failed ? "the identity cannot be parsed; restore the file from a backup" : null;
     }
 

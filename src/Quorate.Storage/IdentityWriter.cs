@@ -45,14 +45,14 @@ internal sealed class IdentityWriter(IDisk disk, string path, IdentityFile ident
         }
     }
 
-    /// <summary>Sets <see cref="IdentityFile.AwaitsOtherLocks"/>. It does nothing during another write, so the caller repeats it.</summary>
-    public void SaveLockWait(bool isWaiting)
+    /// <summary>Sets <see cref="IdentityFile.Wait"/>. It does nothing during another write, so the caller repeats it.</summary>
+    public void SaveWait(ClusterWait wait)
     {
-        if (IsSaving || identity.AwaitsOtherLocks == isWaiting)
+        if (IsSaving || identity.Wait == wait)
             return;
         try
         {
-            identity.MarkLockWait(isWaiting);
+            identity.MarkWait(wait);
         }
         catch (DiskException failure)
         {

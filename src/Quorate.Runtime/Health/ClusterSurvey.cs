@@ -54,9 +54,13 @@ internal sealed class ClusterSurvey(Member member)
         if (!member.Serving)
             return "the other members are not serving"; // so the catalog may be outdated
         var needing = member.Groups!.Catalog.Groups.FirstOrDefault(group =>
-            group.State == GroupState.Listed && group.Partitions.Any(p => Of(group, p).Needs(peer))
+            group.State == GroupState.Listed && group.Partitions.Any(p => Needs(group, Of(group, p)))
         );
         return needing is null ? "" : $"group {needing.Name} cannot continue without this member";
+
+        // A replica without a vote may be the last one that a recovery can use.
+        bool Needs(GroupRow group, PartitionHealth health) =>
+            health.Needs(peer) || (!group.IsVolatile && !health.HasLeader && health.ConditionOf(peer) is not null);
     }
 
     /// <summary>Lists the condition of every member in a gossip group.</summary>

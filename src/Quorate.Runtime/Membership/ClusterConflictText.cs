@@ -35,8 +35,8 @@ internal static class ClusterConflictText
         Heading
         + (caller is { } c ? $"member {c.Id.Value} ({c.Address}) of cluster {ClusterIds.Format(c.Cluster)}" : "another cluster")
         + " expects its own members at the addresses of this cluster. To join that cluster, stop all members of this one, and start them "
-        + "with empty data directories and the full --members list. To keep this cluster, stop the other one, or remove these members "
-        + "from it";
+        + "with empty data directories and the full --members list. To keep this cluster, list only its members, and stop the other one "
+        + "or remove these members from it";
 
     public static string SeenBy(ReplicaId peer) => $"{Heading}the status of member {peer.Value} names the members of the other cluster";
 

@@ -6,7 +6,7 @@ namespace Quorate.Runtime.Membership;
 /// Detects that another cluster dials this member's address and id, although its configuration lacks the caller. Emptied members
 /// with a short list have then formed a second cluster (storage.md §6.6).
 /// </summary>
-/// <param name="isNew">Whether this member's cluster may be new: the member has started empty, or was waiting when it stopped.</param>
+/// <param name="isNew">Whether this member has started empty, so that its cluster may be new.</param>
 internal sealed class ExpectedAddress(bool isNew)
 {
     private long _formedAt = Instant.Never;

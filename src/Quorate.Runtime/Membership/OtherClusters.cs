@@ -1,5 +1,6 @@
 using Quorate.Runtime.Bootstrap;
 using Quorate.Runtime.Sessions;
+using Quorate.Storage;
 using Quorate.Transport;
 
 namespace Quorate.Runtime.Membership;
@@ -45,7 +46,7 @@ internal sealed class OtherClusters(Member member, ClusterBootstrap bootstrap, S
 
     private readonly ClusterAnswers _answers = new();
     private readonly SwappedDirectoryDetector _swap = new(member);
-    private readonly ExpectedAddress _expected = new(!wasFormed || member.Store.Identity.AwaitsOtherLocks);
+    private readonly ExpectedAddress _expected = new(isNew: !wasFormed);
     private readonly SortedList<byte, ConflictFindings> _reports = [];
     private ConflictFindings _own;
     private ConflictFindings _reported;
@@ -73,6 +74,11 @@ internal sealed class OtherClusters(Member member, ClusterBootstrap bootstrap, S
 
     private ClusterOrigin? Origin => bootstrap.Formed?.Origin;
 
+    private ClusterWait SavedWait => member.Store.Identity.Wait;
+
+    /// <summary>Gets a value indicating whether the settings list a member that this cluster's configuration lacks.</summary>
+    private bool ListsStranger => member.Options.Members.Any(listed => member.KnownConfiguration.Find(listed.Id) is null);
+
     /// <summary>Gets a value indicating whether the member has served since its start.</summary>
     private bool HasServed => _hasServed || member.Serving;
 
@@ -92,11 +98,8 @@ internal sealed class OtherClusters(Member member, ClusterBootstrap bootstrap, S
     /// <summary>Gets the end of the wait for first answers. It is later if a cluster answers, which may still dial back.</summary>
     private long AsksUntil => _begunAt + (_answers.IsEmpty ? LinkLimits.DialMicros : ClusterAnswers.AnswerMicros);
 
-    /// <summary>Gets how long a member waits after it has yielded. A register group only waits for the other cluster's next call.</summary>
     private long LockMicros =>
-        root is null
-            ? ClusterAnswers.AnswerMicros
-            : member.Options.Sessions.MaxTimeoutMillis * Instant.MicrosPerMilli + 2 * member.Options.Sessions.ServeWithoutLeaderMicros;
+        member.Options.Sessions.MaxTimeoutMillis * Instant.MicrosPerMilli + 2 * member.Options.Sessions.ServeWithoutLeaderMicros;
 
     /// <inheritdoc cref="IMeshHandler.Describe"/>
     public ClusterClaim Describe(ClusterClaim claim) =>
@@ -124,7 +127,6 @@ internal sealed class OtherClusters(Member member, ClusterBootstrap bootstrap, S
     public void OnRefusing(in HandshakeMessage caller, RefusalReason reason)
     {
         bool isListed = member.KnownConfiguration.Find(caller.Id) is not null;
-        Mutants.Swap(Mutant.CorrectedListEndsWait, ref isListed, isListed || member.Listed.Find(caller.Id) is not null);
         if (
             reason != RefusalReason.OtherCluster
             || !caller.CountsOnTarget
@@ -156,7 +158,7 @@ internal sealed class OtherClusters(Member member, ClusterBootstrap bootstrap, S
         if (_begunAt == Instant.Never)
             Begin(now);
         _hasServed = HasServed;
-        bool isWaiting = _isAsking || WaitingFor is not null || member.Store.Identity.AwaitsOtherLocks;
+        bool isWaiting = _isAsking || WaitingFor is not null || SavedWait != ClusterWait.None;
         if (_hasChanged || isWaiting || Conflict.Length > 0 || _reports.Count > 0 || _expected.Caller is not null)
             Update(now);
     }
@@ -165,7 +167,8 @@ internal sealed class OtherClusters(Member member, ClusterBootstrap bootstrap, S
     {
         _begunAt = now.Micros;
         _expected.OnFormed(now);
-        bool resumesWait = member.Store.Identity.AwaitsOtherLocks;
+        _hasChanged |= SavedWait == ClusterWait.Unwanted;
+        bool resumesWait = SavedWait != ClusterWait.None;
         Mutants.Swap(Mutant.LockWaitForgottenAtRestart, ref resumesWait, false);
         if (resumesWait)
             _locksExpireAt = now.Micros + LockMicros;
@@ -208,13 +211,7 @@ internal sealed class OtherClusters(Member member, ClusterBootstrap bootstrap, S
         _own = _answers.IsEmpty && _swap.Owner == 0 ? ConflictFindings.None : ConflictFindings.Answers;
         if (rivals.Length > 0)
             _own |= MustYield(rivals) ? ConflictFindings.HasRival | ConflictFindings.Yields : ConflictFindings.HasRival;
-        if (_expected.Caller is not null)
-            _own |= _expected.IsSinceFormation
-                ? ConflictFindings.IsExpected | ConflictFindings.WasAlwaysExpected
-                : ConflictFindings.IsExpected;
-        bool remainsUnwanted = member.Store.Identity.AwaitsOtherLocks && _own.HasFlag(ConflictFindings.WasAlwaysExpected);
-        _isUnwanted = remainsUnwanted || IsFoundByMajority(ConflictFindings.WasAlwaysExpected);
-        Mutants.Swap(Mutant.ShortListFormsSecondCluster, ref _isUnwanted, false);
+        EvaluateCalls();
         _reported = TrustsClaims ? _reports.Values.Aggregate(ConflictFindings.None, static (all, one) => all | one) : default;
         string conflict = DescribeConflict();
         if (conflict == Conflict)
@@ -224,6 +221,21 @@ internal sealed class OtherClusters(Member member, ClusterBootstrap bootstrap, S
             member.Notes.Log(LogEvent.ClusterConflict, 3, conflict);
         else
             member.Notes.Log(LogEvent.ClusterConflict, 1, "no member of another cluster answers any more");
+    }
+
+    /// <summary>An unwanted member stays so while it is called or has the corrected list, because its data is still the wrong one.</summary>
+    private void EvaluateCalls()
+    {
+        bool wasUnwanted = SavedWait == ClusterWait.Unwanted;
+        bool isCalled = _expected.Caller is not null;
+        if (isCalled)
+            _own |= ConflictFindings.IsExpected;
+        if (isCalled && (wasUnwanted || _expected.IsSinceFormation))
+            _own |= ConflictFindings.WasAlwaysExpected;
+        bool hasFullList = wasUnwanted && ListsStranger;
+        Mutants.Swap(Mutant.CorrectedListEndsWait, ref hasFullList, false);
+        _isUnwanted = hasFullList || (wasUnwanted && isCalled) || IsFoundByMajority(ConflictFindings.WasAlwaysExpected);
+        Mutants.Swap(Mutant.ShortListFormsSecondCluster, ref _isUnwanted, false);
     }
 
     private string DescribeConflict()
@@ -278,17 +290,21 @@ internal sealed class OtherClusters(Member member, ClusterBootstrap bootstrap, S
         bool restartsHoldBack = isHeldBack && findings.HasFlag(ConflictFindings.HasRival);
         Mutants.Swap(Mutant.NewClusterIgnoresOldMembers, ref restartsHoldBack, false);
         bool yields = !isHeldBack && ((findings.HasFlag(ConflictFindings.Yields) && MayYield) || _isUnwanted);
-        if (yields)
+        if (yields && (root is not null || _isUnwanted))
             _locksExpireAt = now.Micros + LockMicros;
         Mutants.Swap(Mutant.OtherClustersLocksNotAwaited, ref _locksExpireAt, 0);
-        member.Store.IdentityWriter.SaveLockWait(_locksExpireAt != 0);
+        member.Store.IdentityWriter.SaveWait(
+            _locksExpireAt == 0 ? ClusterWait.None
+            : _isUnwanted || SavedWait == ClusterWait.Unwanted ? ClusterWait.Unwanted
+            : ClusterWait.Locks
+        );
         bool joinsWait = !HasServed && _reported.HasFlag(ConflictFindings.AwaitsLocks);
         Mutants.Swap(Mutant.JoinerSkipsLockWait, ref joinsWait, false);
         string? before = WaitingFor;
         WaitingFor =
             _swap.Owner != 0 ? Restart
             : yields ? Shutdown
-            : _locksExpireAt != 0 || joinsWait ? (root is null ? FirstAnswers : Locks)
+            : _locksExpireAt != 0 || joinsWait ? Locks
             : _isAsking ? FirstAnswers
             : null;
         if (root is not null && (restartsHoldBack || WaitingFor != before))

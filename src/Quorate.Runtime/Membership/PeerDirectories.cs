@@ -201,7 +201,8 @@ internal sealed class PeerDirectories(SessionHost? sessions, MemberStore store, 
         ulong knownMapped = isLatest ? _peers[from.Id.Value].Progress.Mapped : 0;
         bool isBehind = known is { } seen && !IsSameProcess(announced, seen) && IsBehind(announced, seen, knownMapped);
         var applied = sessions?.Table.PositionOf(from.Id.Value) ?? default; // covers starts that happened while this member was down
-        bool isStale = Objects && (isBehind || (applied.Directory == from.Directory && applied.Run > announced.Directory.Run));
+        isBehind |= applied.Directory == from.Directory && DirectoryIds.IsForgotten(applied.Run, announced.Directory.Run);
+        bool isStale = Objects && isBehind;
         Mutants.Swap(Mutant.OlderCopyBelieved, ref isStale, false);
         Mutants.Swap(Mutant.CopiesKnownByRunsAlone, ref isStale, isLatest && announced.Directory.Run < latest!.Value.Run);
         return isStale;

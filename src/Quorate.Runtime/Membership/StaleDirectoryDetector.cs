@@ -46,6 +46,7 @@ internal sealed class StaleDirectoryDetector(
     private long _olderSince = Instant.Never;
     private long _now;
     private ulong _announced = store.Written;
+    private byte _forgottenStartWitness;
     private bool _changed;
     private bool _staleLogged;
     private bool _discards;
@@ -156,11 +157,8 @@ internal sealed class StaleDirectoryDetector(
     /// <param name="witness">A member that has that log.</param>
     public void OnForgottenStart(ReplicaId witness)
     {
-        if (IsStale)
-            return;
-        _peers[witness.Value].OfThis = AckState.Older;
+        _forgottenStartWitness = witness.Value;
         _hasObjection = true;
-        store.History.SetWitnesses([witness.Value]);
     }
 
     /// <summary>
@@ -307,7 +305,8 @@ internal sealed class StaleDirectoryDetector(
     }
 
     /// <summary>Determines whether an objection needs no second witness. A saved one was sufficient when it was saved.</summary>
-    private bool IsProven(byte witness) => _peers[witness].HasProof || store.History.Witnesses.AsSpan().Contains(witness);
+    private bool IsProven(byte witness) =>
+        witness == _forgottenStartWitness || _peers[witness].HasProof || store.History.Witnesses.AsSpan().Contains(witness);
 
     /// <summary>
     /// Lists the peers that have seen a newer directory of this member. A peer that is itself stale does not count, because all members
@@ -315,13 +314,13 @@ internal sealed class StaleDirectoryDetector(
     /// </summary>
     private byte[] Witnesses(ClusterConfiguration configuration, ClusterConfiguration? reported)
     {
-        byte[] found = [];
+        byte[] found = _forgottenStartWitness == 0 ? [] : [_forgottenStartWitness]; // this member has seen the proof itself
         bool trustsLearners = configuration.Rule.Kind != QuorumKind.Byzantine; // there, only the number of faulty voters is bounded
         Mutants.Swap(Mutant.LearnerIsNoWitness, ref trustsLearners, false);
         for (byte id = 1; id < 255; id++)
         {
             var peer = new ReplicaId(id);
-            if (!IsRejectedBy(peer) || peerDirectories.HasFoundOlder(peer))
+            if (id == _forgottenStartWitness || !IsRejectedBy(peer) || peerDirectories.HasFoundOlder(peer))
                 continue;
             if (trustsLearners ? MayBeMember(peer, configuration, reported) : configuration.Find(peer) is { Voter: true })
                 found = [.. found, id];

@@ -1,4 +1,5 @@
 using Quorate.Runtime.Frontends;
+using Quorate.Storage;
 
 namespace Quorate.Runtime.Sessions;
 
@@ -112,7 +113,7 @@ internal sealed class RequestWindow(SessionContext context) : RequestRing
         bool isOwn = context.IsOwn(position);
         bool isForgotten = isOwn
             ? position.Number >= NextNumber
-            : position.Directory == context.Origin.Directory && position.Run > context.Origin.Run;
+            : position.Directory == context.Origin.Directory && DirectoryIds.IsForgotten(position.Run, context.Origin.Run);
         Mutants.Swap(Mutant.ForgottenStartUnnoticed, ref isForgotten, false);
         if (isForgotten && context.Veto.ForgottenStartWitness.IsNone)
             context.Veto.ForgottenStartWitness = FindWitness();

@@ -9,6 +9,9 @@ internal static class DirectoryIds
     /// <summary>The amount added to a run when unsynced data may have been lost. The low 32 bits count the starts.</summary>
     public const ulong OneLoss = 1UL << 32;
 
+    /// <summary>Determines whether a run of the same directory is neither the present one nor one of its predecessors.</summary>
+    public static bool IsForgotten(ulong run, ulong present) => run > present || (run < present && run % OneLoss >= present % OneLoss);
+
     /// <summary>Gets the id of the memory store, which changes with every run.</summary>
     public static ulong InMemory(ulong directory, ulong run)
     {

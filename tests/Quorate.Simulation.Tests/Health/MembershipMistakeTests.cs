@@ -293,23 +293,36 @@ public class MembershipMistakeTests
         int[] emptied = [.. Enumerable.Range(4 - count, count)];
         cluster.Kill(emptied);
         cluster.Wipe(emptied);
+        int[] others = [.. Enumerable.Range(1, 3 - count)];
 
-        foreach (int[] list in new[] { emptied, [1, 2, 3], emptied })
-        {
-            cluster.Kill(emptied);
-            Array.ForEach(emptied, id => cluster.List(id, list));
-            cluster.Start(emptied);
-            cluster.Run(1_000_000);
-            cluster.Keep(() => !emptied.Any(id => OperatedCluster.Serves(cluster[id])), "OneClusterServes", 2 * OperatedCluster.LockMicros);
-        }
+        Restart(list: emptied);
+        AssertEmptiedWait();
+        cluster.Kill(others);
+        Restart(list: [1, 2, 3]);
+        AssertEmptiedWait();
+        Restart(list: emptied);
+        cluster.Run(5_000_000); // the calls resume late, but during the wait
+        cluster.Start(others);
+        AssertEmptiedWait();
 
         Assert.Contains("expects its own members", cluster[3].Member.ClusterConflict);
-        cluster.Kill([.. Enumerable.Range(1, 3 - count)]);
+        cluster.Kill(others);
         cluster.Until(() => IsReady(cluster[3]), "the new cluster serves");
         cluster.Run(5_000_000);
         cluster.Start(1);
         cluster.Until(() => cluster[3].Member.ClusterConflict.Length > 0, "a later call raises an alert");
         cluster.Keep(() => IsReady(cluster[3]), "ServingClusterContinues", 5_000_000);
+
+        void Restart(int[] list)
+        {
+            cluster.Kill(emptied);
+            Array.ForEach(emptied, id => cluster.List(id, list));
+            cluster.Start(emptied);
+            cluster.Run(1_000_000);
+        }
+
+        void AssertEmptiedWait() =>
+            cluster.Keep(() => !emptied.Any(id => OperatedCluster.Serves(cluster[id])), "OneClusterServes", 2 * OperatedCluster.LockMicros);
     }
 
     [Fact]

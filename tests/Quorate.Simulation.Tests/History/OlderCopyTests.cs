@@ -89,6 +89,13 @@ public class OlderCopyTests
         cluster.Until(() => !cluster[2].Alive, "the copy is discarded", 10_000_000);
     }
 
+    [Theory]
+    [InlineData(5, 6, false), InlineData(6, 6, false), InlineData(7, 6, true)]
+    [InlineData(5, DirectoryIds.OneLoss + 6, false), InlineData(6, DirectoryIds.OneLoss + 6, true)]
+    [InlineData(DirectoryIds.OneLoss + 5, 6, true)]
+    public void A_reboot_does_not_hide_a_forgotten_start(ulong logged, ulong present, bool isForgotten) =>
+        Assert.Equal(isForgotten, DirectoryIds.IsForgotten(logged, present));
+
     private static SimDisk CopyAndRestart(OperatedCluster cluster, int id)
     {
         cluster.Kill(id);
