@@ -209,7 +209,6 @@ enum Mutant
     OneAccuserStopsPbft,
     ConflictForgottenAtRestart,
     ConflictingCopyDiscarded,
-    UncomparedCopyDiscarded,
     StoppedReplicaMovedAway,
     HistoryComparedAcrossRollbacks,
     AcceptedLossRemembered,

@@ -55,8 +55,8 @@ internal interface IMemberKind
     /// <summary>Gets a configuration that a peer has reported as committed, if it is newer than any in this member's log.</summary>
     ClusterConfiguration? Reported => null;
 
-    /// <summary>Gets how long the member must keep its directory after it was recognized as an older copy (history.md §4).</summary>
-    long KeepMicros => 0;
+    /// <summary>Gets a value indicating whether the directory holds a conflicting history, so that it must be kept.</summary>
+    bool HasConflict => false;
 
     /// <summary>Describes why the cluster cannot continue without a peer's directory, or returns an empty string if it can.</summary>
     string DescribeNeedOf(ReplicaId peer) => "";

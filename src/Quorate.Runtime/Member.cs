@@ -261,7 +261,7 @@ internal sealed partial class Member : IBootstrapStore, IDisposable
             _otherClusters?.Poll(now);
             _duplicates?.Poll();
             _kind.BeginTurn(now);
-            _unsaved = _staleDirectories?.Poll(now, host, _kind.Newest, _kind.Reported, _history?.KeepMicros ?? _kind.KeepMicros);
+            _unsaved = _staleDirectories?.Poll(now, host, _kind.Newest, _kind.Reported, _kind.HasConflict);
             if (_unsaved is not null)
                 return Instant.Never; // an older copy
             _kind.Poll(now);

@@ -52,8 +52,8 @@ internal sealed class ClusterSurvey(Member member)
     public string DescribeNeedOf(ReplicaId peer)
     {
         if (!member.Serving)
-            return "the other members are not serving"; // so the catalog may be outdated
-        var needing = member.Groups!.Catalog.Groups.FirstOrDefault(group =>
+            return "the other members are not serving"; // so their logs and their catalog may be outdated
+        var needing = member.Groups?.Catalog.Groups.FirstOrDefault(group =>
             group.State == GroupState.Listed && group.Partitions.Any(p => Needs(group, Of(group, p)))
         );
         return needing is null ? "" : $"group {needing.Name} cannot continue without this member";

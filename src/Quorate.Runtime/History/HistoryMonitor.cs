@@ -21,9 +21,6 @@ internal sealed class HistoryMonitor(Member member)
     /// <summary>How long a verdict must stand before it is logged. The first reports of a conflict often change it.</summary>
     private const long LogMicros = 1_000_000;
 
-    /// <summary>How long an older copy waits for peers to reach the end of its history.</summary>
-    private const long CompareMicros = 5_000_000;
-
     private string[] _previous = [];
     private string[] _logged = [];
     private long _nextPoll;
@@ -33,7 +30,6 @@ internal sealed class HistoryMonitor(Member member)
     private long _nextLog;
     private bool _hadOlderCopy;
     private bool _wasDuplicate;
-    private bool _isAheadOfPeer;
     private int _shutOutCount;
 
     /// <summary>Gets the number of this member's replicas that know of a conflict.</summary>
@@ -44,12 +40,6 @@ internal sealed class HistoryMonitor(Member member)
 
     /// <summary>Gets the number of superseded replicas, once they have been logged. A partition that moves is superseded briefly.</summary>
     public int SupersededCount => _logged.Length > 0 && ConflictCount == 0 ? _shutOutCount : 0;
-
-    /// <summary>Gets how long this member must keep its directory after it was recognized as an older copy (history.md §4).</summary>
-    public long KeepMicros =>
-        ConflictCount > 0 ? long.MaxValue
-        : _isAheadOfPeer ? CompareMicros
-        : 0;
 
     private int PartitionCount => member.Host is null ? 0 : 1 + (member.Groups?.All.Count ?? 0);
 
@@ -122,7 +112,6 @@ internal sealed class HistoryMonitor(Member member)
         (_hadOlderCopy, _wasDuplicate) = (member.HasOlderCopy, member.IsDuplicate);
         bool hadConflict = ConflictCount > 0;
         ConflictCount = StoppedCount = _shutOutCount = 0;
-        _isAheadOfPeer = false;
         bool hasNews = false;
         long entriesBefore = _entries;
         _entries = 0;
@@ -134,10 +123,8 @@ internal sealed class HistoryMonitor(Member member)
             ConflictCount += verifier.Verdict == HistoryVerdict.None ? 0 : 1;
             StoppedCount += verifier.IsStopped ? 1 : 0;
             _shutOutCount += verifier.Succession.IsShutOut ? 1 : 0;
-            _isAheadOfPeer |= _hadOlderCopy && verifier.IsAheadOfPeer;
             hasNews |= verifier.HasUnsavedNews && IsUnsaved(PartitionAt(i));
         }
-        Mutants.Swap(Mutant.UncomparedCopyDiscarded, ref _isAheadOfPeer, false);
         _nextPoll = now.Micros + PollMicros;
         if (hasNews || now.Micros >= _nextSave + (_entries - entriesBefore >= BusyEntries ? BusyMicros : 0))
             Save();

@@ -35,9 +35,6 @@ internal sealed class HistoryVerifier(Member member, Partition partition)
     /// <summary>Gets a value indicating whether the saved record is outdated. A replica without peers needs none.</summary>
     public bool IsUnsaved => (HasUnsavedNews || _savedIndex != _own.Known.Index) && (_peers.Count > 0 || _savedIndex > 0);
 
-    /// <summary>Gets a value indicating whether a linked peer has applied less, so a conflict may still appear.</summary>
-    public bool IsAheadOfPeer => _peers.Exists(p => p.Latest?.History.Index < _own.Known.Index && member.Mesh.IsUp(p.Id));
-
     /// <summary>Gets the linked peers that report that a conflict has stopped their replicas.</summary>
     public ReplicaId[] StoppedPeers =>
         [.. _peers.Where(p => p.Latest?.Has(ReportTraits.IsStopped) == true && member.Mesh.IsUp(p.Id)).Select(static p => p.Id).Order()];

@@ -80,7 +80,7 @@ internal sealed class DuplicateDetector(Member member, bool wasFormed)
             if (isOverruled || member.Mesh.IsUpBothWays(new ReplicaId(_refusers.Keys[i])))
                 _refusers.RemoveAt(i);
         }
-        if (_refusers.Count + member.Store.History.Refusers.Length > 0)
+        if (!IsSaved(member.Store.History.Refusers))
             member.Store.History.SetRefusers([.. _refusers.Keys]);
         member.Facts.AnnounceDuplicate(IsDuplicate);
     }
@@ -92,6 +92,14 @@ internal sealed class DuplicateDetector(Member member, bool wasFormed)
         foreach (var (_, caller) in _callers.Values.Where(c => c.Times.IsProven && c.Times.IsRecent(member.Now)))
             if (!HandshakeRules.AreDifferentClusters(member.ClusterId, caller.Cluster))
                 yield return $"a second process runs as member {caller.Id.Value} (it advertises {AddressesOf(caller)}), and is refused: stop it";
+    }
+
+    private bool IsSaved(byte[] saved)
+    {
+        foreach (byte id in saved)
+            if (!_refusers.ContainsKey(id))
+                return false;
+        return saved.Length == _refusers.Count;
     }
 
     /// <summary>With a keys file, both processes advertise the same peer address, so only the HTTP address tells them apart.</summary>

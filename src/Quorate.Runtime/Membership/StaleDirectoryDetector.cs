@@ -166,13 +166,13 @@ internal sealed class StaleDirectoryDetector(
     /// discards it and returns the error that stops the member.
     /// </summary>
     /// <param name="reported">A newer configuration that a peer has reported, because that of a stale directory may be outdated.</param>
-    /// <param name="keepMicros">How long a stale directory must be kept, because it may hold a conflicting history.</param>
+    /// <param name="hasConflict">Whether the directory holds a conflicting history, and must therefore be kept.</param>
     public DiskException? Poll(
         Instant now,
         ReplicaHost host,
         ClusterConfiguration configuration,
         ClusterConfiguration? reported,
-        long keepMicros
+        bool hasConflict
     )
     {
         _now = now.Micros;
@@ -181,9 +181,9 @@ internal sealed class StaleDirectoryDetector(
         peerDirectories.Know(configuration);
         bool begun = MayBegin;
         bool older = IsStale;
-        Mutants.Swap(Mutant.ConflictingCopyDiscarded, ref keepMicros, 0);
+        Mutants.Swap(Mutant.ConflictingCopyDiscarded, ref hasConflict, false);
         Mutants.Swap(Mutant.OutdatedVotersJudgeCopy, ref reported, null);
-        if (CheckSelf(now, configuration, reported, keepMicros) && !MayBegin)
+        if (CheckSelf(now, configuration, reported, hasConflict) && !MayBegin)
             MayBegin = HasAsked(now, configuration);
         _changed |= begun != MayBegin || older != IsStale;
         Announce(now);
@@ -246,7 +246,7 @@ internal sealed class StaleDirectoryDetector(
     }
 
     /// <summary>Returns false while this member's directory is stale.</summary>
-    private bool CheckSelf(Instant now, ClusterConfiguration configuration, ClusterConfiguration? reported, long keepMicros)
+    private bool CheckSelf(Instant now, ClusterConfiguration configuration, ClusterConfiguration? reported, bool hasConflict)
     {
         byte[] witnesses = _hasObjection ? Witnesses(configuration, reported) : [];
         bool isStale = witnesses.Length > 0 && (witnesses.Length >= QuorumSystem.Witnesses(configuration) || witnesses.Any(IsProven));
@@ -262,7 +262,7 @@ internal sealed class StaleDirectoryDetector(
         if (!_staleLogged)
             eventLog.Log(LogEvent.OlderCopy, 3, OlderCopyText.Found(store.DataDirectory, witnesses[0]));
         _staleLogged = true;
-        if (now.Micros - _olderSince < Math.Max(ConfirmMicros, keepMicros))
+        if (hasConflict || now.Micros - _olderSince < ConfirmMicros)
             return false;
         var members = reported ?? configuration;
         _discards = Membership.HasQuorum(members, new Counted(voter => IsIntact(voter) && NeedOf(voter.Id) == ""));
@@ -301,6 +301,7 @@ internal sealed class StaleDirectoryDetector(
     {
         string? need = facts.Has(peer, MemberFeatures.Of(Since.NeededCopies)) ? facts.Of(peer)!.Value.Need : "";
         Mutants.Swap(Mutant.NeededCopyDiscarded, ref need, "");
+        Mutants.Swap(Mutant.ConflictingCopyDiscarded, ref need, ""); // peers that a conflict has stopped also report a need
         return need;
     }
 

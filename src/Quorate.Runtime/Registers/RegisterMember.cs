@@ -63,7 +63,7 @@ public sealed class RegisterMember : IMemberKind
     ClusterConfiguration IMemberKind.Configuration => Configuration;
     ClusterConfiguration IMemberKind.Newest => Group is null ? _host!.Recorded!.Configuration : Configuration;
     bool IMemberKind.HasCaughtUp => _hasCaughtUp;
-    long IMemberKind.KeepMicros => _conflicts!.Copy == Self ? long.MaxValue : 0;
+    bool IMemberKind.HasConflict => _conflicts!.Copy == Self;
 
     /// <summary>Gets the configuration of a member that has recognized this one as an older copy.</summary>
     ClusterConfiguration? IMemberKind.Reported =>

@@ -51,6 +51,7 @@ internal sealed class SessionMember(IFrontendFactory frontends) : IMemberKind
     public IReplicaState State => Sessions;
     public bool Serving => Sessions.Serving;
     public bool HasCaughtUp => _member!.Health.Readiness.HasCaughtUp;
+    public bool HasConflict => _member!.History.ConflictCount > 0;
     public ClusterConfiguration Configuration => Sessions.Configuration;
 
     /// <summary>Gets the newer of the applied configuration and the latest one in this member's log.</summary>
@@ -239,7 +240,7 @@ internal sealed class SessionMember(IFrontendFactory frontends) : IMemberKind
         _messages?.OnLinkUp(peer);
     }
 
-    public string DescribeNeedOf(ReplicaId peer) => _groups is null ? "" : _member!.Health.Survey.DescribeNeedOf(peer);
+    public string DescribeNeedOf(ReplicaId peer) => _member!.Health.Survey.DescribeNeedOf(peer);
 
     public void OnFacts(ReplicaId peer, in PeerFact fact) => _messages?.OnFacts(peer, (fact.Features & MemberFeatures.Messages) != 0);
 

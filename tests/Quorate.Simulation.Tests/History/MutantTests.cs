@@ -41,8 +41,6 @@ public class MutantTests
         [Mutant.PbftTrustsReportedLoss] = s_conflicts.A_pbft_member_that_reports_an_accepted_loss_hides_no_conflict,
         [Mutant.RecentHistoryIgnored] = Killed,
         [Mutant.OnlyLastStartCompared] = new RecentCopyTests().A_copy_that_was_started_repeatedly_before_it_met_a_peer_is_recognized,
-        [Mutant.UncomparedCopyDiscarded] =
-            s_conflicts.A_replica_that_remembers_nothing_stops_before_it_applies_entries_of_the_other_history,
         [Mutant.UnconfirmedHistoryPrevails] = Undecided,
         [Mutant.ConflictForgottenAtRestart] = Undecided,
         [Mutant.ConflictingCopyDiscarded] = Undecided,

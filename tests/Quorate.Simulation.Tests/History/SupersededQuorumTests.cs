@@ -39,6 +39,7 @@ public class SupersededQuorumTests
     {
         var cluster = WithReplacedDisksBack(protocol, out var newest);
         Assert.Contains("has continued without this data directory", Assert.Single(cluster[2].Member.History.Describe()));
+        Assert.Equal([0, 1, 1], cluster.Members.Select(static m => m.Member.History.SupersededCount));
         cluster.Kill();
         cluster.Start(2, 3);
         AssertNoneServes(cluster);
