@@ -197,6 +197,7 @@ enum Mutant
     ReplacedDirectoryForgotten,
     NeededCopyDiscarded,
     ForgottenStartUnnoticed,
+    IdlePeerProgressUnsaved,
 
     // Verified histories (history.md)
     HistoryHashesBallots,

@@ -43,7 +43,7 @@ internal sealed partial class Member : IMeshHandler
             case FrameKind.Facts when _facts is not null:
                 if (!_facts.OnFrame(from, body))
                     return false;
-                _staleDirectories!.OnFacts(from, _now);
+                _staleDirectories!.OnFacts(from);
                 if (_facts.Of(from.Id) is not { } fact)
                     return true;
                 _facts.AnnounceNeed(from.Id, RunsOnOlderCopy(from.Id) ? _kind.DescribeNeedOf(from.Id) : null);

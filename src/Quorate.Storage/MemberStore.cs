@@ -46,6 +46,9 @@ internal sealed partial class MemberStore : IDisposable
     /// <summary>Gets whether the directory id was generated at this start, so that no earlier state counts.</summary>
     public bool Fresh { get; }
 
+    /// <summary>Gets the warning that this store has started empty beside data of another storage level, or null.</summary>
+    public string? OtherLevel { get; private set; }
+
     /// <summary>Gets the damaged data that recovery found and that is still needed, by file and offset (§2.1).</summary>
     public IReadOnlyList<StorageDamage> Damage => Journal.Damage;
 
@@ -113,9 +116,12 @@ internal sealed partial class MemberStore : IDisposable
             var identity = OpenIdentity(disk, root, options, source, out bool fresh);
             try
             {
-                if (fresh && options.DerivedIdentity is null)
-                    LogOtherLevel(given, options, eventLog);
-                return Recover(disk, root, held, options, identity, source, eventLog, fresh);
+                string? otherLevel = fresh && options.DerivedIdentity is null ? DescribeOtherLevel(given, options) : null;
+                if (otherLevel is not null)
+                    eventLog.Log(LogEvent.DataDirectory, 2, otherLevel);
+                var store = Recover(disk, root, held, options, identity, source, eventLog, fresh);
+                store.OtherLevel = otherLevel;
+                return store;
             }
             catch
             {
@@ -138,24 +144,15 @@ internal sealed partial class MemberStore : IDisposable
             _ => disk,
         };
 
-    /// <summary>
-    /// Warns if the directory holds data of another storage level. Otherwise a single member would start empty without explanation.
-    /// </summary>
-    private static void LogOtherLevel(IDisk disk, StorageOptions options, IEventLog eventLog)
-    {
-        foreach (var level in new[] { StorageLevel.Disk, StorageLevel.Mapped })
-        {
-            if (level == options.Level || !disk.Exists(StorePaths.Identity(StorePaths.Root(options with { Level = level }))))
-                continue;
-            eventLog.Log(
-                LogEvent.DataDirectory,
-                2,
+    private static string? DescribeOtherLevel(IDisk disk, StorageOptions options) =>
+        new[] { StorageLevel.Disk, StorageLevel.Mapped }
+            .Where(level => level != options.Level && disk.Exists(StorePaths.Identity(StorePaths.Root(options with { Level = level }))))
+            .Select(level =>
                 $"{options.DataDirectory} holds data of storage level {Name(level)}; "
-                    + $"this member uses level {Name(options.Level)}, so it starts without that data. "
-                    + $"The data is left unchanged; to use it again, set storage={Name(level)}"
-            );
-        }
-    }
+                + $"this member uses level {Name(options.Level)}, so it starts without that data. "
+                + $"The data is left unchanged; to use it again, set storage={Name(level)}"
+            )
+            .FirstOrDefault();
 
     private static string Name(StorageLevel level) => level.ToString().ToLowerInvariant();
 

@@ -27,19 +27,15 @@ internal sealed class SeenDirectories
         return null;
     }
 
-    /// <summary>
-    /// Replaces the entry of a member. With <paramref name="save"/>, a write is scheduled; otherwise the entry is included in the next
-    /// write.
-    /// </summary>
-    public void Set(in SeenDirectory seen, bool save)
+    /// <summary>Replaces the entry of a member, and schedules a write.</summary>
+    public void Set(in SeenDirectory seen)
     {
         var member = seen.Member;
         _seen.RemoveAll(s => s.Member == member);
         if (_seen.Count == MaxEntries)
             _seen.RemoveAt(0);
         _seen.Add(seen);
-        if (save)
-            Version++;
+        Version++;
     }
 
     /// <summary>Writes the most recently updated entries, up to <paramref name="max"/>.</summary>

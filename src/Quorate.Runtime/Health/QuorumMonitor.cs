@@ -77,8 +77,9 @@ internal sealed class QuorumMonitor(Member member)
                 + (
                     IsByzantine || intact.Length == 0
                         ? "restore a backup"
-                        : $"stop the member that has the newest data ({intact}), and run `quorate recover --data DIR` there"
+                        : $"stop all members, and at the one that has the newest data ({intact}), run `quorate recover --data DIR`"
                             + (holders.Length > 1 ? $", {AlsoAdvice}" : "")
+                            + ". Then start that member, and the others with empty directories"
                 );
         }
     }

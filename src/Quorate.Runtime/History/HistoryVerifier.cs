@@ -50,6 +50,10 @@ internal sealed class HistoryVerifier(Member member, Partition partition)
 
     private ulong Directory => partition.Sessions.Directory;
 
+    /// <summary>Gets whether this is the root of an emptied member. It learns the present members only from their reports.</summary>
+    private bool MayLackMembers =>
+        partition.Number == 0 && _host.Store.Journal.Partition(0).Map.Last == 0 && !Configuration.Names(member.Options.Self, Directory);
+
     private ClusterConfiguration Configuration =>
         _host.Begun && _host.Core.Configuration is { Members.Length: > 0 } latest ? latest : _host.Recorded!.Configuration;
 
@@ -78,6 +82,9 @@ internal sealed class HistoryVerifier(Member member, Partition partition)
         if (SavedHistory.Decode(saved, Directory) is { } record)
             Remember(record);
         _own.Changed = OnOwnChange;
+        for (byte id = 1; id < 255 && MayLackMembers; id++)
+            if (member.Mesh.IsUp(new ReplicaId(id)))
+                Add(new ReplicaId(id));
         Judge();
     }
 
@@ -98,7 +105,7 @@ internal sealed class HistoryVerifier(Member member, Partition partition)
     /// <param name="store">The directory id of the peer's store at the partition's storage level.</param>
     public void OnLinkUp(ReplicaId id, ulong store)
     {
-        if ((Configuration.Find(id) is null ? Find(id) : Add(id)) is not { } peer)
+        if ((Configuration.Find(id) is null && !MayLackMembers ? Find(id) : Add(id)) is not { } peer)
             return;
         if (ReplicaAssignment.IncarnationOf(peer.Directory, store) is null)
             Update(peer, store, static (peer, store, _) => peer.Reset(store));
@@ -147,7 +154,8 @@ internal sealed class HistoryVerifier(Member member, Partition partition)
                 || (peer.Latest is { } latest && (isDue || latest.Has(ReportTraits.IsShutOut)) && peer.SentIndex != _own.Known.Index)
             )
                 Send(peer);
-            if (configuration.Find(peer.Id) is null && (peer.ConflictAt == 0 || (!IsStopped && !member.Mesh.IsUp(peer.Id))))
+            bool isConnected = member.Mesh.IsUp(peer.Id) || member.Mesh.AdvertisedBy(peer.Id) is not null; // it may not be dialed yet
+            if (configuration.Find(peer.Id) is null && (peer.ConflictAt == 0 || (!IsStopped && !isConnected)))
                 Remove(peer);
         }
         if (isDue)
@@ -264,11 +272,21 @@ internal sealed class HistoryVerifier(Member member, Partition partition)
         var configuration = Configuration;
         if (_host.Core is PrimaryBackupCore) // its only voter may be a primary that has removed the replicas that it ignores
             configuration = new ClusterConfiguration(configuration.Members.Select(static m => m with { Voter = true }));
-        var self = isOlderCopy ? default : (member.Options.Self, Directory);
+        var self = isOlderCopy || IsRejectedByQuorum() ? default : (member.Options.Self, Directory);
         bool IsOlder(ReplicaId id) => !member.Options.Protocol.Keyed && member.PeerDirectories.IsOlder(id);
         var judge = new ConflictJudge(configuration, self, _peers, IsOlder, member.Mesh.IsUp);
         return (judge.Verdict, judge.HasQuorum);
     }
+
+    /// <summary>Detects a copy that is a quorum of its own outdated configuration, which lacks the peers that have recognized it.</summary>
+    private bool IsRejectedByQuorum() =>
+        !member.Options.Protocol.Keyed
+        && _peers.Exists(p =>
+            p.ConflictAt > 0
+            && p.Latest?.Has(ReportTraits.HasQuorum) == true
+            && member.StaleDirectories.IsRejectedBy(p.Id)
+            && !member.PeerDirectories.IsOlder(p.Id)
+        );
 
     private void Send(PeerHistory peer, bool isNewLink = false)
     {

@@ -10,11 +10,13 @@ namespace Quorate.Runtime.Membership;
 /// <remarks>Register groups have no <paramref name="sessions"/>.</remarks>
 internal sealed class PeerDirectories(SessionHost? sessions, MemberStore store, PeerFacts facts, IEventLog eventLog)
 {
-    /// <summary>The interval at which a peer's journal position is persisted.</summary>
+    /// <summary>The longest time for which a peer's journal position stays unsaved.</summary>
     private const long SaveMicros = 10_000_000;
 
     private readonly ReplicaId _self = store.Identity.Self;
     private readonly Peer[] _peers = new Peer[256];
+    private long _saveAt = Instant.Never;
+    private bool _hasProgress;
     private bool _votesInRoot;
     private bool _hasJoined;
 
@@ -29,14 +31,8 @@ internal sealed class PeerDirectories(SessionHost? sessions, MemberStore store, 
         /// <summary>The version that must be durable before the peer is acknowledged, or 0 after the acknowledgment.</summary>
         public long Owed;
 
-        /// <summary>The time at which the peer's position was last persisted.</summary>
-        public long SavedAt;
-
         /// <summary>The newest batches that the last accepted process has reported as durable, in its two journals.</summary>
         public (ulong Written, ulong Mapped) Progress;
-
-        /// <summary>The position that <see cref="SaveProgress(ReplicaId)"/> last persisted for that process.</summary>
-        public ulong SavedWritten;
     }
 
     /// <summary>Records this member's role in the root.</summary>
@@ -107,9 +103,17 @@ internal sealed class PeerDirectories(SessionHost? sessions, MemberStore store, 
         return new DirectoryAck(theirs.Directory.Run, theirs.ProcessNonce, IsOlder(peer));
     }
 
-    /// <summary>Sends the acknowledgments whose facts have become durable.</summary>
-    public void SendOwedAcks(ClusterConfiguration configuration)
+    /// <summary>
+    /// Persists positions when they are due, and sends the acknowledgments whose facts have become durable. It needs no timer, because a
+    /// member with peers wakes several times per second.
+    /// </summary>
+    public void Poll(Instant now, ClusterConfiguration configuration)
     {
+        Mutants.Swap(Mutant.IdlePeerProgressUnsaved, ref _hasProgress, false);
+        if (_hasProgress)
+            _saveAt = Math.Min(_saveAt, now.Micros + SaveMicros);
+        if (now.Micros >= _saveAt)
+            SaveProgress();
         foreach (var m in configuration.Members)
         {
             long owed = _peers[m.Id.Value].Owed;
@@ -127,6 +131,7 @@ internal sealed class PeerDirectories(SessionHost? sessions, MemberStore store, 
         if (!r.Ok || _peers[from.Value].IsOlder)
             return r.Ok;
         _peers[from.Value].Progress = progress;
+        _hasProgress = true;
         if (receipt is not null)
             store.History.Receipts[from.Value] = receipt.Value;
         return true;
@@ -135,23 +140,23 @@ internal sealed class PeerDirectories(SessionHost? sessions, MemberStore store, 
     /// <summary>Persists the last position that a peer has reported, because its process may have ended.</summary>
     public void SaveProgress(ReplicaId peer)
     {
-        ref var p = ref _peers[peer.Value];
-        if (p.Progress.Written > p.SavedWritten && store.Identity.Seen.Of(peer) is { } known)
-        {
-            p.SavedWritten = Math.Max(known.Written, p.Progress.Written);
-            store.Identity.Seen.Set(known with { Written = p.SavedWritten }, save: true);
-        }
+        ulong written = _peers[peer.Value].Progress.Written;
+        if (store.Identity.Seen.Of(peer) is { } known && written > known.Written)
+            store.Identity.Seen.Set(known with { Written = written });
     }
 
-    /// <summary>Persists the positions of all peers, because this member stops.</summary>
+    /// <summary>Persists the positions of all peers, and their receipts.</summary>
     public void SaveProgress()
     {
+        if (_hasProgress && store.History.Receipts.Count > 0)
+            store.History.SaveAndSync();
+        (_hasProgress, _saveAt) = (false, Instant.Never);
         for (byte id = 1; id < 255; id++)
             SaveProgress(new ReplicaId(id));
     }
 
     /// <summary>Checks the start that a peer has announced, and records it unless it is stale.</summary>
-    public void Check(in Sender from, in PeerFact announced, Instant now)
+    public void Check(in Sender from, in PeerFact announced)
     {
         ref var p = ref _peers[from.Id.Value];
         if (announced.ProcessNonce != p.ProcessNonce)
@@ -163,7 +168,7 @@ internal sealed class PeerDirectories(SessionHost? sessions, MemberStore store, 
         p.IsOlder = isOlder;
         p.ProcessNonce = announced.ProcessNonce;
         if (!isOlder)
-            Record(from, announced, now);
+            Record(from, announced);
         else if (isNew)
             facts.Announce(from.Id); // only once, or two stale members would answer each other forever
     }
@@ -208,7 +213,7 @@ internal sealed class PeerDirectories(SessionHost? sessions, MemberStore store, 
         return isStale;
     }
 
-    private void Record(in Sender from, in PeerFact announced, Instant now)
+    private void Record(in Sender from, in PeerFact announced)
     {
         ref var p = ref _peers[from.Id.Value];
         var fact = announced.Directory;
@@ -218,14 +223,14 @@ internal sealed class PeerDirectories(SessionHost? sessions, MemberStore store, 
             return; // its start would make the member's own process look outdated
         if (known is { } former && former.Directory != from.Directory && !store.Journal.IsInMemory)
             store.History.AddReplaced(former);
-        bool save = !isSameProcess || (known!.Value.Written != fact.Written && now.Micros - p.SavedAt >= SaveMicros);
-        if (save)
-            p.SavedAt = now.Micros;
-        store.Identity.Seen.Set(new SeenDirectory(from.Id, from.Directory, fact.Run, announced.ProcessNonce, fact.Written), save);
         if (isSameProcess)
+        {
+            _hasProgress |= fact.Written > p.Progress.Written;
+            p.Progress.Written = Math.Max(p.Progress.Written, fact.Written);
             return;
+        }
+        store.Identity.Seen.Set(new SeenDirectory(from.Id, from.Directory, fact.Run, announced.ProcessNonce, fact.Written));
         p.Owed = store.Identity.Seen.Version;
         p.Progress = default;
-        p.SavedWritten = 0;
     }
 }

@@ -135,13 +135,13 @@ internal sealed class StaleDirectoryDetector(
     }
 
     /// <summary>Processes a peer's facts and its acknowledgment of this member.</summary>
-    public void OnFacts(in Sender from, Instant now)
+    public void OnFacts(in Sender from)
     {
         if (facts.Of(from.Id) is not { Directory.Run: not 0 } fact)
             return; // release 0.1.0 sends no directory facts
         if (store.Identity.Seen.Of(from.Id) is { } known && known.Directory != from.Directory)
             _peers[from.Id.Value].OfThis = AckState.None; // its earlier directory has answered
-        peerDirectories.Check(from, fact, now);
+        peerDirectories.Check(from, fact);
         if (fact.Ack.ProcessNonce != ownNonce || fact.Ack.Run != store.Identity.Run)
             return; // absent, or meant for an earlier process
 
@@ -187,7 +187,7 @@ internal sealed class StaleDirectoryDetector(
             MayBegin = HasAsked(now, configuration);
         _changed |= begun != MayBegin || older != IsStale;
         Announce(now);
-        peerDirectories.SendOwedAcks(configuration);
+        peerDirectories.Poll(now, configuration);
         if (_discards)
             return DiscardDirectory();
         if (host.Held && MayBegin)

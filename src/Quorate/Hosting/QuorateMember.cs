@@ -447,7 +447,10 @@ public sealed partial class QuorateMember : IServed
             WaitingFor = member.Health.Readiness.WaitingFor,
             QuorumLoss = member.Health.Quorum.Loss,
             ClusterConflict = member.ClusterConflict,
-            MembershipWarnings = [.. member.MembershipWarnings().Append(member.Health.Quorum.Absence).OfType<string>()],
+            MembershipWarnings =
+            [
+                .. member.MembershipWarnings().Concat([member.Health.Quorum.Absence, member.Store.OtherLevel]).OfType<string>(),
+            ],
             ClusterMayFail = health.MayFail,
             SafeToStop = health.IsSafeToStop,
             WhyNotSafeToStop = health.UnsafeToStopReason,

@@ -66,9 +66,11 @@ internal static class ClusterSummary
             return $"this member is not serving: with totem, only voters serve. Run `quorate members promote {Text(s.Id)}`{found}{damage}";
         if (s.Change.Length > 0)
             return $"this member is not serving: {s.Change}{found}{damage}";
+        if (s.WithoutVote.Contains(s.Id) && s.MembershipWarnings.Count > 0)
+            return $"this member is not serving{found}{damage}"; // the warning names the cause
         bool tooFew = s.MayFail < 0;
         if (s.Leader == 0 && NoLeader(s, tooFew) is { } reason)
-            return $"no leader: {reason}{found}{damage}";
+            return $"{(s.Protocol == Runtime.Registers.RegisterMember.Protocol ? "no quorum" : "no leader")}: {reason}{found}{damage}";
         if (tooFew)
             return $"this member is not serving: {Needed(s)}{found}{damage}";
         if (s.WaitingFor == Runtime.Health.Readiness.OldLocks)

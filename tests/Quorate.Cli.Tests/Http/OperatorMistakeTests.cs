@@ -95,6 +95,19 @@ public sealed class OperatorMistakeTests
     }
 
     [Fact]
+    public async Task A_member_that_starts_empty_beside_data_of_another_storage_level_warns()
+    {
+        await using var cluster = await EmbeddedCluster.StartAsync(1);
+        await cluster[1].StopAsync();
+        var options = cluster[1].Options;
+        options.Storage = "memory";
+
+        cluster.Start(options);
+
+        await cluster.WaitForStatusAsync(1, static s => s is { Serving: true, Level: "warning" } && s.Summary.Contains("set storage=disk"));
+    }
+
+    [Fact]
     public async Task The_status_of_members_of_two_clusters_fails()
     {
         await using var first = await ProcessCluster.StartAsync(1);

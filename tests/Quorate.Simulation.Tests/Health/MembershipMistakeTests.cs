@@ -357,7 +357,7 @@ public class MembershipMistakeTests
 
         cluster.Start(1, 2, 3);
 
-        cluster.Until(() => cluster[4].Member.Health.Quorum.Loss.Contains("(member 4), and run `quorate recover"), "it names itself");
+        cluster.Until(() => cluster.Members.All(static m => m.Member.Health.Quorum.Loss.Contains("newest data (member 4)")), "all name it");
     }
 
     [Fact]

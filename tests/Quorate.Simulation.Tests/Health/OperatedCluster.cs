@@ -50,8 +50,11 @@ internal sealed class OperatedCluster : IMemberWorld
 
     public bool FormWithQuorum { get; init; }
 
+    /// <summary>Gets or sets a value indicating whether undetected older copies may serve, and write a second history.</summary>
+    public bool AllowsConflicts { get; set; }
+
     /// <summary>Gets a checker without a history, because the clusters have different ones.</summary>
-    public DigestChecker Digests => new();
+    public DigestChecker Digests => new() { AllowsConflicts = AllowsConflicts };
 
     public long SnapshotBytes { get; init; } = 16 * 1024;
 
@@ -243,7 +246,7 @@ internal sealed class OperatedCluster : IMemberWorld
 
     public void OnTurn(SimMember member)
     {
-        if (member.Member.Host is null || !_appliedAtStart.TryGetValue(member, out var atStart))
+        if (AllowsConflicts || member.Member.Host is null || !_appliedAtStart.TryGetValue(member, out var atStart))
             return;
         foreach (var partition in (member.Member.Groups?.All ?? []).Prepend(member.Member.FindPartition(0)!))
         {

@@ -80,7 +80,9 @@ internal sealed class ForkedCluster
     public void Copy(bool restarts, long idleMicros = 0)
     {
         Last.Kill();
-        Cluster.Run(idleMicros);
+
+        // A primary-backup replica needs a current root to learn its view, so the root's log must not fork too.
+        Cluster.Run(Math.Max(idleMicros, Cluster.Group?.Protocol == GroupRow.PrimaryBackup ? 25_000_000 : 0));
         Write(1);
         Cluster.Run(100_000);
         _copies = Array.ConvertAll(Copied, static member => member.Disk.Copy(7));

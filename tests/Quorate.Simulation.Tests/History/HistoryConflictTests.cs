@@ -67,7 +67,7 @@ public class HistoryConflictTests
         fork.RunWithoutFirst();
         AssertOutvoted(fork, stored);
         Assert.True(fork.HasLogged(fork.First, protocol == "pbft" ? "replace member 1" : "stop member 1, move its data directory away"));
-        Assert.Equal(0, ClusterHealth.Of(fork.Last.Member).MayFail);
+        Assert.Equal(protocol == GroupRow.PrimaryBackup ? 1 : 0, ClusterHealth.Of(fork.Last.Member).MayFail);
         if (storage is not null)
             Assert.True(fork.Last.Member.Health.Survey.ReportOf(new ReplicaId(1))!.Find(fork.Writer.Partition)!.Value.IsStopped);
         if (protocol == "pbft")

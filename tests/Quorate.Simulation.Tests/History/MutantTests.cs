@@ -19,6 +19,8 @@ public class MutantTests
         [Mutant.ReplacedDirectoryForgotten] = () => new OlderCopyTests().A_copy_is_recognized_although_its_member_has_run_empty(1),
         [Mutant.NeededCopyDiscarded] = () => new OlderCopyTests().A_copy_is_kept_while_a_partition_needs_its_member("raft", 1),
         [Mutant.ForgottenStartUnnoticed] = () => new OlderCopyTests().A_copy_recognizes_itself_by_the_requests_of_a_forgotten_start(60),
+        [Mutant.IdlePeerProgressUnsaved] =
+            new OlderCopyTests().A_copy_that_lacks_the_last_write_of_an_idle_cluster_is_recognized_after_all_were_killed,
         [Mutant.SoleVoterBeginsUnasked] = SoleVoter,
         [Mutant.OutdatedVotersJudgeCopy] = SoleVoter,
         [Mutant.SupersededReplicaContinues] = () =>

@@ -67,6 +67,25 @@ public class OlderCopyTests
         cluster.Write(partition);
     }
 
+    [Fact]
+    public void A_copy_that_lacks_the_last_write_of_an_idle_cluster_is_recognized_after_all_were_killed()
+    {
+        var cluster = new OperatedCluster(3);
+        cluster.StartReady();
+        int partition = cluster.CreateGroup("raft", replicas: 1);
+        var holder = cluster.Members.First(m => m.Member.FindPartition(partition) is not null);
+        cluster.Run(2_000_000);
+        var copy = holder.Disk.Copy(7);
+        cluster.Write(partition, minWrites: 1);
+        cluster.Run(11_000_000);
+        cluster.Kill();
+        holder.Disk = copy;
+
+        cluster.Start();
+
+        cluster.Until(() => holder.Member.HasOlderCopy, "the copy is recognized", 1_000_000);
+    }
+
     /// <summary>Member 3 never met the forgotten start. Its requests arrive as entries, or in a snapshot if there are many.</summary>
     [Theory, InlineData(1), InlineData(60)]
     public void A_copy_recognizes_itself_by_the_requests_of_a_forgotten_start(int writes)

@@ -34,6 +34,24 @@ public class SupersededQuorumTests
         cluster.Keep(() => cluster[1].Alive && !OperatedCluster.Serves(cluster[1]), "CopyWaits", 8_000_000);
     }
 
+    [Fact]
+    public void Such_a_copy_is_outvoted_if_it_has_served_alone()
+    {
+        var cluster = Grown("raft", out var copy);
+        cluster.AllowsConflicts = true;
+        cluster.List(1, 1);
+        cluster.Separate(cluster[1], cluster[2]);
+        cluster.Separate(cluster[1], cluster[3]);
+        cluster.RestartOn([copy], 1);
+        cluster.Write(at: 1);
+
+        cluster.Fabric.Heal();
+
+        bool IsOutvoted() => cluster[1].Member.History.Describe() is [var conflict] && conflict.Contains("confirms the other history");
+        cluster.Until(IsOutvoted, "the copy is outvoted", 10_000_000);
+        cluster.Keep(IsOutvoted, "CopyWaits", 3_000_000);
+    }
+
     [Theory, InlineData("raft"), InlineData("zab"), FullData("multi-paxos"), FullData("totem")]
     public void Copies_of_replaced_disks_form_no_quorum_even_after_a_restart(string protocol)
     {
