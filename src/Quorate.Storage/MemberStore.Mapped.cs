@@ -40,6 +40,14 @@ internal sealed partial class MemberStore
         return Mapped = Recover(disk, identity, isNew: true);
     }
 
+    /// <summary>Detects that only the main store was replaced by a copy. A restore rewinds the run, and then lists no starts.</summary>
+    private static bool IsOlderThanMapped(IDisk disk, string root, IdentityFile identity)
+    {
+        string path = StorePaths.Identity(StorePaths.MappedRoot(root, Path.GetFileName(StorePaths.Folder(root, identity.Directory))));
+        using var mapped = identity.LatestStarts.Length > 0 && disk.Exists(path) ? IdentityFile.Open(disk, path) : null;
+        return mapped?.Run > identity.Run;
+    }
+
     /// <summary>Reopens the companion store at startup. Returns false if it should exist but is lost.</summary>
     private bool TryReopenMapped()
     {

@@ -322,6 +322,14 @@ internal sealed partial class MemberStore : IDisposable
             return made;
         }
         var identity = IdentityFile.Load(disk, root, options);
+        if (IsOlderThanMapped(disk, root, identity))
+        {
+            identity.Dispose();
+            throw new StorageRefusal(
+                $"{root} is an older copy: {root}.mapped was used by a later start. Put the newest {root} back. If it is lost, empty "
+                    + $"{options.DataDirectory} and let this member rejoin, or create a new cluster from the copy with `quorate recover`"
+            );
+        }
         if (options.Level == StorageLevel.Mapped && !BootIds.AreSame(identity.BootId, disk.BootId))
         {
             // The reboot lost the unsynced data, so the directory needs a new id (§5).

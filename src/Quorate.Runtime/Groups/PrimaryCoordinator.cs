@@ -151,7 +151,7 @@ internal sealed class PrimaryCoordinator(Member member, ICatalog catalog, Intern
         string waits = whole.Length switch
         {
             0 => $"partition {partition} has no replica any more that has everything",
-            1 => $"partition {partition} waits for member {whole[0]}, which alone has everything: start it",
+            1 => $"partition {partition} waits for member {whole[0]}, which alone has everything: start it with its newest data directory",
             _ => $"partition {partition} waits for one of the members {string.Join(", ", whole)}, which have everything: start one",
         };
         var heir = WatchOf(now, partition).MinBehind(now.Micros, row);

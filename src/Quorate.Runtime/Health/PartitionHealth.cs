@@ -68,6 +68,7 @@ internal sealed record PartitionHealth(
     public bool Needs(ReplicaId member)
     {
         bool needs = Counts(member) && (!HasLeader || Tolerance(id => id != member && ConditionOf(id) == ReplicaCondition.Current) < 0);
+        needs |= !HasLeader && ConditionOf(member) == ReplicaCondition.Conflicting;
         Mutants.Swap(Mutant.SafeToStopCountsLinks, ref needs, Replicas.Count(static r => r.Condition != ReplicaCondition.Unreachable) < 3);
         return needs;
     }

@@ -19,7 +19,7 @@ internal sealed record MemberMetrics : LoopMetrics
     public bool AcceptsClients { get; init; }
     public int HistoryConflicts { get; init; }
 
-    /// <summary>Gets a value indicating whether the member ignores a peer that runs on an older copy of its directory.</summary>
+    /// <summary>Gets a value indicating whether the member is a duplicate, or ignores a peer that runs on an older copy.</summary>
     public bool KnowsOlderCopy { get; init; }
     public int StoppedByConflicts { get; init; }
     public int Damaged { get; init; }

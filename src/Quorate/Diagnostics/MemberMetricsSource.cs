@@ -59,7 +59,7 @@ internal sealed class MemberMetricsSource(Member member, MemberFrontends fronten
                 Memory = MemoryMetrics.Of(member.Memory, frontends.Frontend.Shares.Memory),
                 AcceptsClients = member.Serving && sessions.AcceptsSessions,
                 HistoryConflicts = member.History.ConflictCount + member.History.SupersededCount,
-                KnowsOlderCopy = formed && member.PeerDirectories.IgnoresAny,
+                KnowsOlderCopy = formed && (member.PeerDirectories.IgnoresAny || member.IsDuplicate),
                 StoppedByConflicts = member.History.StoppedCount + member.History.SupersededCount,
                 Damaged = status.Marked,
                 DamagedHighest = status.MarkedHighest,

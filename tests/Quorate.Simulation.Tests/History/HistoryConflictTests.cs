@@ -37,6 +37,21 @@ public class HistoryConflictTests
     }
 
     [Fact]
+    public void No_replica_of_an_undecided_partition_is_safe_to_stop()
+    {
+        var fork = new ForkedCluster("raft", GroupRow.Disk);
+        fork.Copy(restarts: true, idleMicros: 25_000_000);
+        fork.WriteFirstHistory();
+        fork.WriteSecondHistory();
+
+        fork.First.Start();
+        fork.RunWithoutFirst();
+
+        var health = fork.Last.Member.Health.Survey.Of(fork.Cluster.Group!, fork.Cluster.Group!.Partitions[0]);
+        Assert.Equal((ReplicaCondition.Conflicting, true), (health.ConditionOf(new(3)), health.Needs(new(3))));
+    }
+
+    [Fact]
     public void An_empty_member_names_the_conflict_that_has_stopped_its_peers()
     {
         var fork = new ForkedCluster("raft");

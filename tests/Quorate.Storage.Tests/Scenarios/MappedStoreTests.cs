@@ -49,6 +49,26 @@ public class MappedStoreTests
         Assert.NotEqual(before, member.Store.Identity.Mapped);
     }
 
+    [Fact]
+    public void A_main_store_from_before_the_mapped_one_is_refused_at_every_start()
+    {
+        using var member = new TestMember(StorageLevel.Disk, simulated: true);
+        member.Options = member.Options with { ProcessNonce = 1 };
+        member.Open();
+        member.Store.OpenMapped();
+        member.Settle();
+        byte[] older;
+        using (var file = member.Sim!.Open("/data/disk/identity", create: false))
+            file.Read(0, older = new byte[file.Length]);
+        member.KillAndOpen();
+        member.Kill();
+        using (var file = member.Sim.Open("/data/disk/identity", create: false))
+            file.Write(0, older);
+
+        for (int start = 0; start < 2; start++)
+            Assert.StartsWith("/data/disk is an older copy", Assert.Throws<StorageRefusal>(() => member.Open()).Message);
+    }
+
     /// <summary>Its votes are in files that are not read, so it must not keep its identity as a voter.</summary>
     [Fact]
     public void A_mapped_store_in_the_former_layout_counts_as_lost()
