@@ -32,6 +32,9 @@ internal sealed class IdentityFile : IDisposable
 
     private IdentityFile(IDiskFile file) => _file = file;
 
+    /// <summary>The place that a cluster has given to a directory before its identity exists (joining.md §4).</summary>
+    internal sealed record Seat(ulong Directory, ulong Cluster, byte[] Bootstrap, ClusterWait Wait);
+
     /// <summary>Gets the directory's random id.</summary>
     public ulong Directory { get; private set; }
     public ulong ClusterId { get; private set; }
@@ -122,7 +125,14 @@ internal sealed class IdentityFile : IDisposable
     }
 
     /// <summary>Writes a new identity under a temporary name, and then renames it (§6.1).</summary>
-    internal static IdentityFile Create(IDisk disk, string root, string path, StorageOptions options, IRandomSource source)
+    internal static IdentityFile Create(
+        IDisk disk,
+        string root,
+        string path,
+        StorageOptions options,
+        IRandomSource source,
+        Seat? seat = null
+    )
     {
         string part = path + StorePaths.Part;
         if (disk.Exists(part))
@@ -137,7 +147,13 @@ internal sealed class IdentityFile : IDisposable
         try
         {
             identity.GenerateIds(source);
-            identity.SaveBoth();
+            if (seat is null)
+                identity.SaveBoth();
+            else
+            {
+                (identity.Directory, identity.Wait) = (seat.Directory, seat.Wait);
+                identity.Save(seat.Cluster, seat.Bootstrap, formed: true);
+            }
             disk.Rename(part, path);
             disk.SyncDirectory(root);
             return identity;
@@ -258,14 +274,19 @@ internal sealed class IdentityFile : IDisposable
         SaveBoth();
     }
 
-    private void GenerateIds(IRandomSource source)
+    internal static ulong NewDirectoryId(IRandomSource source)
     {
         Span<byte> bytes = stackalloc byte[8];
         do
         {
             source.Fill(bytes);
-            Directory = BitConverter.ToUInt64(bytes);
-        } while (Directory == 0);
+        } while (BitConverter.ToUInt64(bytes) == 0);
+        return BitConverter.ToUInt64(bytes);
+    }
+
+    private void GenerateIds(IRandomSource source)
+    {
+        Directory = NewDirectoryId(source);
         source.Fill(_key);
         Begun = false;
     }

@@ -7,6 +7,7 @@ namespace Quorate.Storage;
 /// old one until it has caught up.
 /// <code>
 /// DATA/disk/identity                          two slots (storage.md §6.1); level mapped uses DATA/mapped/ instead
+/// DATA/disk/join                              the state of an instance that joins by itself (joining.md §2)
 /// DATA/disk/identity.next                     the identity of a cluster being recovered from this member's data
 /// DATA/disk/identity.DIRECTORY-ID             a former identity; its journal is kept while this file exists
 /// DATA/disk/DIRECTORY-ID/NUMBER.segment       the ring (§1)

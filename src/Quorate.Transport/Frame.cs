@@ -85,6 +85,9 @@ internal enum FrameKind : byte
 
     /// <summary>A query for the key family of a map, or its answer (keys.md §8). It needs <see cref="Since.FamilyLookups"/>.</summary>
     Families = 41,
+
+    /// <summary>The only frame of a connection between two instances that join by themselves (joining.md §2). No link carries it.</summary>
+    Card = 42,
 }
 
 /// <summary>The result of parsing a frame.</summary>

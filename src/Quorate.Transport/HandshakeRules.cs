@@ -3,6 +3,8 @@ namespace Quorate.Transport;
 /// <summary>Decides whether a handshake may become a link, and words the refusals. README.md lists the rules.</summary>
 internal static class HandshakeRules
 {
+    private const string Replaced = "has an id that belongs to another data directory";
+
     public static bool AreDifferentClusters(ulong first, ulong second) => first != 0 && second != 0 && first != second;
 
     /// <summary>Determines whether either direction of a peer's link leads to another cluster.</summary>
@@ -14,7 +16,7 @@ internal static class HandshakeRules
     }
 
     /// <summary>Returns why a member refuses a hello, or the default value if its identity allows the link.</summary>
-    public static (RefusalReason Reason, string Text) ValidateHello(MeshIdentity own, in HandshakeMessage theirs)
+    public static (RefusalReason Reason, string Text) ValidateHello(MeshIdentity own, in HandshakeMessage theirs, IMeshHandler handler)
     {
         int self = own.Self.Value;
         if (theirs.Format > own.FormatNumber)
@@ -31,8 +33,8 @@ internal static class HandshakeRules
                 RefusalReason.WrongTarget,
                 $"it dialed member {theirs.Target.Value}, but reached member {self}: the member lists differ"
             );
-        return AreDifferentClusters(own.ClusterId, theirs.Cluster)
-            ? (RefusalReason.OtherCluster, "it " + DescribeClusters(own, theirs))
+        return AreDifferentClusters(own.ClusterId, theirs.Cluster) ? (RefusalReason.OtherCluster, "it " + DescribeClusters(own, theirs))
+            : handler.IsReplaced(theirs.Id, theirs.Directory) ? (RefusalReason.WrongTarget, "it " + Replaced)
             : default;
     }
 
@@ -41,6 +43,7 @@ internal static class HandshakeRules
         theirs.Format > own.FormatNumber ? $"uses format {theirs.Format}, but this member supports at most {own.FormatNumber}"
         : theirs.Id != peer.Id ? $"was expected at {peer.Address}, but member {theirs.Id.Value} answered: the member lists differ"
         : AreDifferentClusters(own.ClusterId, theirs.Cluster) ? DescribeClusters(own, theirs)
+        : handler.IsReplaced(theirs.Id, theirs.Directory) ? Replaced
         : FindRival(peer, theirs, now) is { RemoteHandshake: var current } && Succeeds(current, theirs, handler)
             ? DescribeFormerProcess(current.Address, peer.Address)
         : null;

@@ -252,7 +252,7 @@ internal sealed partial class Mesh
 
     private (RefusalReason Reason, string Text) ValidateHandshake(in HandshakeMessage theirs)
     {
-        if (HandshakeRules.ValidateHello(_identity, theirs) is { Reason: not 0 } refusal)
+        if (HandshakeRules.ValidateHello(_identity, theirs, _handler) is { Reason: not 0 } refusal)
             return refusal;
         // A wiped member returns with a new directory id. If the former directory is still sending, the id is a duplicate.
         return

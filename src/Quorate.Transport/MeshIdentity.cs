@@ -67,6 +67,9 @@ internal interface IMeshHandler
     /// <summary>Determines whether the process that is linked under an id is known to run on an older copy of its directory.</summary>
     bool IsOlderCopy(ReplicaId peer) => false;
 
+    /// <summary>Determines whether a member id has passed to another directory for good (joining.md §4.1).</summary>
+    bool IsReplaced(ReplicaId peer, ulong directory) => false;
+
     /// <summary>Determines whether this member has accepted a later start of the directory that a process uses.</summary>
     bool IsOutdated(in HandshakeMessage process) => false;
 

@@ -151,9 +151,13 @@ internal sealed class Peer(ReplicaId id)
             : Listed[0];
     }
 
-    /// <summary>Gets the address that it advertises if it is connected and belongs to the cluster, or null.</summary>
+    /// <summary>Gets the address that it advertises if it is connected and belongs to the cluster, or is a listed member that has lost its disk.</summary>
     public string? AdvertisedAddress(ulong cluster) =>
-        In?.RemoteHandshake is { Cluster: not 0, Address.Length: > 0 } theirs && theirs.Cluster == cluster ? theirs.Address : null;
+        cluster != 0
+        && In?.RemoteHandshake is { Address.Length: > 0 } theirs
+        && (theirs.Cluster == cluster || (theirs.Cluster == 0 && Listed.Length > 0))
+            ? theirs.Address
+            : null;
 
     /// <summary>Sends a ping. Its round trip counts from the start of the turn, if that is later than the last poll.</summary>
     public ulong Ping(long now, long turn)

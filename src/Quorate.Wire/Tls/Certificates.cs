@@ -27,6 +27,10 @@ internal sealed class Certificates
             log(2, $"{files.Certificate}: {expiry}, so members and clients will reject it");
     }
 
+    /// <summary>Wraps an identity that is in no file, and therefore never changes.</summary>
+    public Certificates(TlsIdentity identity) =>
+        (_files, _log, _read, _seen, _current) = (new TlsFiles(""), static (_, _) => { }, "", "", identity);
+
     public TlsIdentity Current => _current;
 
     /// <summary>

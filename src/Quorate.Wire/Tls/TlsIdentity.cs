@@ -32,6 +32,16 @@ internal sealed class TlsIdentity
             Authorities = ReadAuthorities(files);
     }
 
+    /// <summary>Creates an identity that is in no file. It trusts every certificate of one authority, whatever its name.</summary>
+    public TlsIdentity(X509Certificate2 certificate, X509Certificate2 authority)
+    {
+        Rules = new TlsRules { ServerName = ServerNameCheck.None };
+        (Versions, CipherSuites) = Rules.Resolve();
+        Certificate = KeyStores.WithStoredKey(certificate);
+        Context = ClientContext = ContextOf(Certificate, []);
+        Authorities = [authority];
+    }
+
     public TlsRules Rules { get; }
 
     public SslProtocols Versions { get; }
