@@ -199,6 +199,18 @@ enum Mutant
     ForgottenStartUnnoticed,
     IdlePeerProgressUnsaved,
 
+    // Joining and leaving automatically (joining.md)
+    FormedBeforeAllAnswered,
+    FormedWithoutAgreement,
+    CandidateForgetsCluster,
+    NewDisposableClusterServesAtOnce,
+    FormerOwnerOfIdAccepted,
+    OldConfigurationRemovesMember,
+    LostVoterDemotedWithoutSpare,
+    DemotionLosesQuorum,
+    MemberRemovedWithData,
+    DepartureSkipsHandover,
+
     // Verified histories (history.md)
     HistoryHashesBallots,
     HistoryNotInSnapshot,

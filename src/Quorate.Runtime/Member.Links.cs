@@ -104,7 +104,9 @@ internal sealed partial class Member : IMeshHandler
 
     public string? DescribeQuorum(ReplicaId peer) => VoterReachability.With(peer, _kind.Configuration, _options.Self, _mesh!);
 
-    public bool Admits(ReplicaId peer, ulong directory) => _kind.Admits(peer, directory);
+    public bool Admits(ReplicaId peer, ulong directory) => _kind.Admits(peer, directory) && !IsReplaced(peer, directory);
+
+    public bool IsReplaced(ReplicaId peer, ulong directory) => Managed?.IsReplaced(peer, directory) == true;
 
     public ClusterClaim Describe(ClusterClaim claim) => _otherClusters?.Describe(claim) ?? claim;
 

@@ -78,6 +78,11 @@ internal sealed partial class Member
         && at >= Status.ConfigurationIndex
         && !(Sessions.ConfigurationIndex > at && Sessions.Configuration.Find(_options.Self) is not null);
 
+    /// <inheritdoc cref="RemovalNotifier.RemovedAt"/>
+    public long RemovedAt => Root.Farewell.RemovedAt;
+
+    public IEnumerable<ReplicaId> RecentlyRemoved => Root.Farewell.RecentlyRemoved.Select(static removed => removed.Member.Id);
+
     /// <summary>Gets the bound address of the client port.</summary>
     public string ClientAddress => Root.ClientAddress;
 

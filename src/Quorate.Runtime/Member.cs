@@ -81,10 +81,12 @@ internal sealed partial class Member : IBootstrapStore, IDisposable
     /// <inheritdoc cref="PeerFrames.Progress"/>
     public JournalProgress? Progress { get; private set; }
 
+    public Joining.ManagedMember? Managed => _options.Instance?.Managed;
+
     public Health.PeerLinks Links => _links!;
 
     /// <inheritdoc cref="OtherClusters.Conflict"/>
-    public string ClusterConflict => _otherClusters?.Conflict ?? "";
+    public string ClusterConflict => Managed?.Conflict is { Length: > 0 } rival ? rival : _otherClusters?.Conflict ?? "";
 
     /// <inheritdoc cref="OtherClusters.WaitingFor"/>
     public string? ConflictWait => _otherClusters?.WaitingFor;
@@ -135,7 +137,7 @@ internal sealed partial class Member : IBootstrapStore, IDisposable
     public ClusterConfiguration Listed => new([.. _options.Members.Select(m => new ConfiguredMember(m.Id, 0, true, m.Address))]);
 
     /// <summary>Gets the failed write of the journal or identity file that must stop the member (storage.md §2.5, §6.1).</summary>
-    public DiskException? Failed => _unsaved ?? _import?.Failed ?? _store?.Failed;
+    public DiskException? Failed => _unsaved ?? Managed?.Failed ?? _import?.Failed ?? _store?.Failed;
 
     /// <summary>
     /// Opens the store, starts listening and starts the member. If it throws StorageRefusal, DiskException or NetworkException, no client
@@ -182,6 +184,7 @@ internal sealed partial class Member : IBootstrapStore, IDisposable
         if (_bootstrap is not null)
             StartFacts(fact);
         _kind.Start(now);
+        _options.Instance?.Attach(this);
         StartMemory();
     }
 
@@ -235,6 +238,7 @@ internal sealed partial class Member : IBootstrapStore, IDisposable
             _mesh!.AfterGap();
         _now = now;
         _mesh!.BeginTurn(now);
+        _options.Instance?.BeginTurn(now);
         if (!_closing)
             _kind.BeginReading(now);
     }

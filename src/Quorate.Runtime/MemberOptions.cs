@@ -40,6 +40,9 @@ internal sealed class MemberOptions
     /// <summary>Gets the HTTP address that is announced to peers, or an empty string.</summary>
     public string HttpAddress { get; init; } = "";
 
+    /// <summary>Gets the instance that has found this member's cluster, or <see langword="null"/> if the members are listed.</summary>
+    public Joining.Instance? Instance { get; init; }
+
     public string ClusterName { get; init; } = "quorate";
 
     /// <summary>

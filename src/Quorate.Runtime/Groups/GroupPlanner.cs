@@ -42,6 +42,7 @@ internal sealed class GroupPlanner(
     private long _movesPlanned;
     private long _planMovesAt;
     private bool _skipsPause;
+    private bool _shrinksToDrain;
 
     public required StuckDeletions StuckDeletions { get; init; }
 
@@ -126,12 +127,23 @@ internal sealed class GroupPlanner(
         }
     }
 
+    /// <summary>Makes the planner follow an autopilot, which replaces members sooner and lets them depart (joining.md §6).</summary>
+    public void Automate(long replaceAfterMicros) =>
+        (ReplaceAfterMicros, CancelAfterMicros, _shrinksToDrain) = (
+            replaceAfterMicros,
+            Math.Min(CancelAfterMicros, replaceAfterMicros),
+            true
+        );
+
+    public void Rebalance() => client.Enqueue(GroupOperation.Balance, static w => w.Bool(true));
+
     /// <summary>Describes the members for <see cref="MovePlanner"/>.</summary>
     public MemberAvailability Members(Func<ReplicaId, long> awayFor) =>
         new(member.Sessions.Configuration, awayFor)
         {
             ReplaceAfter = ReplaceAfterMicros,
             CancelAfter = CancelAfterMicros,
+            ShrinksToDrain = _shrinksToDrain,
             For = stores.MembersFor,
             Sites = new Sites(LabelsOf),
             Level = member.Rules.Level,

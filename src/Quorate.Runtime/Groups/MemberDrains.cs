@@ -43,6 +43,17 @@ internal sealed class MemberDrains(Member member, ICatalog catalog, InternalClie
             + $"quorate members keep {id.Value}";
     }
 
+    /// <summary>Determines whether a partition names a member, or it has gossip data that no other member has.</summary>
+    public bool HoldsData(ReplicaId id) =>
+        catalog.Groups.Any(g => g.Partitions.Any(p => p.Names(id))) || ValidateGossipHandover(id) is not null;
+
+    /// <summary>Determines whether the catalog says anything about a member id that would also apply to a new member with that id.</summary>
+    public bool IsNamed(ReplicaId id) =>
+        catalog.Groups.Any(g =>
+            g.Drained.Contains(id.Value)
+            || g.Partitions.Any(p => p.Names(id) || (p.StateIn(g) != GroupState.Listed && p.HasReportedOver(id)))
+        );
+
     /// <summary>Explains why a running member may have gossip data that no other has. It cannot hand that over once removed.</summary>
     private string? ValidateGossipHandover(ReplicaId id)
     {

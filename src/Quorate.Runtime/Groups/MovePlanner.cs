@@ -24,6 +24,9 @@ internal readonly record struct MemberAvailability(ClusterConfiguration Root, Fu
     /// <summary>Gets the rules in force. Resizing a partition and moving it back need <see cref="Since.ReplicaCounts"/>.</summary>
     public RulesLevel Level { get; init; }
 
+    /// <summary>Gets a value indicating whether a partition shrinks if no member can take the replica of a drained one.</summary>
+    public bool ShrinksToDrain { get; init; }
+
     public ClusterConfiguration Of(GroupRow group) => For?.Invoke(group) ?? Root;
 
     /// <summary>Gets how long the target of a move may be unreachable before another one is chosen.</summary>
@@ -214,10 +217,18 @@ internal sealed class MovePlanner
                 (IsOut(group, p, m), MustVacate(group, m.Id), !_sites.Suits(group, m.Id), Shared(m, p, m.Id), _load[m.Id.Value])
             );
         }
+        if (_members.ShrinksToDrain && MustShrink(group, p))
+            return present.MaxBy(m => (IsOut(group, p, m), group.Drained.Contains(m.Id.Value))); // the others stay a quorum
         if (group.Replicas > 0 || group.Drained.Count == 0 || present.Length <= Eligible(group).Count())
             return null;
         return Array.Find(present, m => group.Drained.Contains(m.Id.Value) && _members.AwayFor(m.Id) > 0);
     }
+
+    /// <summary>Determines whether a drained member's replica has no other place, while a staying member has one of its own.</summary>
+    private bool MustShrink(GroupRow group, GroupPartition p) =>
+        Array.Find(p.Present.Members, m => group.Drained.Contains(m.Id.Value)) is { } drained
+        && Array.Exists(p.Present.Members, m => !group.Drained.Contains(m.Id.Value) && !IsOut(group, p, m))
+        && ChooseTarget(group, p, drained.Id) is null;
 
     /// <summary>Determines whether a replica is of no use to its partition now: its member is unreachable, or has lost it.</summary>
     private bool IsOut(GroupRow group, GroupPartition p, ConfiguredMember m) =>

@@ -81,6 +81,9 @@ internal sealed class Membership(SessionHost sessions, IEventLog eventLog, Windo
     /// <summary>Gets a value indicating whether this is the membership of the root, and so of the whole cluster.</summary>
     public bool IsRoot { get; init; } = true;
 
+    /// <summary>Gets a value indicating whether no other directory can take over a member's id (joining.md §4.1).</summary>
+    public bool KeepsDirectories { get; init; }
+
     /// <summary>Gets the rules levels of the members. Only the root needs them.</summary>
     public RulesMonitor? Levels { get; init; }
 
@@ -126,6 +129,12 @@ internal sealed class Membership(SessionHost sessions, IEventLog eventLog, Windo
         if (NextStep(sessions.Configuration, sessions.Self, _stepped, _linked, id => CaughtUp(id, now)) is not { } step)
             return;
         _stepped = step.Id;
+        if (
+            KeepsDirectories
+            && sessions.Configuration.Find(step.Id) is { Directory: not 0 } named
+            && named.Directory != _linked[step.Id.Value]
+        )
+            return;
         Propose(step.Next, (_, _) => { });
     }
 
@@ -284,7 +293,7 @@ internal sealed class Membership(SessionHost sessions, IEventLog eventLog, Windo
     }
 
     /// <summary>Determines whether a member has recently reported that it applied nearly all committed entries.</summary>
-    private bool CaughtUp(ReplicaId id, Instant now)
+    public bool CaughtUp(ReplicaId id, Instant now)
     {
         var (applied, heardAt) = sessions.ReportOf(id);
         return now.Micros - heardAt < 500_000 && applied + 10_000 >= sessions.AppliedIndex && applied > 0;
@@ -296,7 +305,8 @@ internal sealed class Membership(SessionHost sessions, IEventLog eventLog, Windo
         if (!IsRoot || OtherPartitionsRecovering || sessions.ConfigurationIndex == _votesSince)
             return;
         _votesSince = sessions.ConfigurationIndex;
-        if (Host is not null && sessions.Configuration.IsVoter(sessions.Self, store.Identity.Directory))
+        bool mayStayLearner = KeepsDirectories && sessions.Configuration.Names(sessions.Self, store.Identity.Directory);
+        if (Host is not null && (mayStayLearner || sessions.Configuration.IsVoter(sessions.Self, store.Identity.Directory)))
             store.RemoveOldDirectories();
     }
 }

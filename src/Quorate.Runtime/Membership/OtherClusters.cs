@@ -172,7 +172,7 @@ internal sealed class OtherClusters(Member member, ClusterBootstrap bootstrap, S
         Mutants.Swap(Mutant.LockWaitForgottenAtRestart, ref resumesWait, false);
         if (resumesWait)
             _locksExpireAt = now.Micros + LockMicros;
-        if (wasFormed && TrustsClaims)
+        if (wasFormed && TrustsClaims && member.Options.Instance is null)
             _swap.Begin();
     }
 

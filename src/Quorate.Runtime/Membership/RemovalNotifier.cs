@@ -24,6 +24,12 @@ internal sealed class RemovalNotifier(SessionHost sessions, Mesh mesh, IEventLog
     /// <summary>Gets the highest index at which a serving peer reported this member as removed, or 0.</summary>
     public long RemovedAt => _removedAt;
 
+    /// <summary>
+    /// Gets the index of the configuration that has admitted a managed member, which reports its removal itself. A lagging peer may know only
+    /// an older one.
+    /// </summary>
+    public long? AdmittedAt { get; init; }
+
     /// <summary>Gets the recently removed members, which are still dialed so that they can be notified.</summary>
     public IReadOnlyList<(ConfiguredMember Member, long Until)> RecentlyRemoved => _removed;
 
@@ -96,11 +102,11 @@ internal sealed class RemovalNotifier(SessionHost sessions, Mesh mesh, IEventLog
         long index = r.Int64();
         if (r.Failed)
             return false;
-        if (index < sessions.ConfigurationIndex || index <= _removedAt)
+        if (index < sessions.ConfigurationIndex || index <= Math.Max(_removedAt, AdmittedAt ?? 0))
             return true;
         bool first = _removedAt == 0;
         _removedAt = index;
-        if (first)
+        if (first && AdmittedAt is null)
             eventLog.Log(
                 LogEvent.Removed,
                 3,

@@ -27,6 +27,7 @@ internal sealed class SessionMember(IFrontendFactory frontends) : IMemberKind
     private FailureDetectorHost? _peers;
     private Messenger? _messages;
     private long _peersIndex = -1;
+    private IReadOnlyList<(ReplicaId Id, string Address)>? _foundPeers;
     private bool _peersCurrent;
     private bool _listCompared;
 
@@ -103,9 +104,10 @@ internal sealed class SessionMember(IFrontendFactory frontends) : IMemberKind
         var membership = new Membership.Membership(sessions, member.Notes, Options.Windows, member.Store, ownAddress)
         {
             Levels = member.Rules,
+            KeepsDirectories = Options.Instance is not null,
         };
         _partition = new Partition(0, sessions, frontend, membership, member.Linked) { GridMicros = Options.Agreement.RootsGridMicros };
-        _notifier = new RemovalNotifier(sessions, member.Mesh, member.Notes);
+        _notifier = new RemovalNotifier(sessions, member.Mesh, member.Notes) { AdmittedAt = Options.Instance?.Directory.AdmittedAt };
         _loads = new PeerLoads(member.Mesh, sessions, now);
         _ages = new AgeExchange(member, sessions);
         if (Options.Release.Length == 0)
@@ -164,6 +166,8 @@ internal sealed class SessionMember(IFrontendFactory frontends) : IMemberKind
         _groups = new GroupHost(member, catalog, new PartitionIO(member.Network, member.Seed, member.Notes, frontends));
         Fences = new FenceLookups(member, Partition, _groups);
         Families = new FamilyLookups(member, _groups);
+        if (Options.Instance is { Settings.ReplaceAfterMicros: var replaceAfter })
+            _groups.Planner.Automate(replaceAfter);
         _groups.Start(now);
         member.PeerDirectories.HoldsPartitions = _groups.Assignments.Any(static a => a.State == AssignmentState.Begun);
     }
@@ -184,6 +188,7 @@ internal sealed class SessionMember(IFrontendFactory frontends) : IMemberKind
         if (!Sessions.Veto.ForgottenStartWitness.IsNone)
             _member!.StaleDirectories.OnForgottenStart(Sessions.Veto.ForgottenStartWitness);
         Partition.BeginTurn(now);
+        Options.Instance?.Poll(now);
     }
 
     public void Poll(Instant now)
@@ -225,7 +230,7 @@ internal sealed class SessionMember(IFrontendFactory frontends) : IMemberKind
                 wake = Math.Min(wake, Math.Min(_peers.NextWake, _messages!.NextWake));
             if (Host is null)
                 return wake;
-            wake = Math.Min(wake, _member!.Health.Quorum.NextWake);
+            wake = Math.Min(wake, Math.Min(_member!.Health.Quorum.NextWake, Options.Instance?.NextWake ?? Instant.Never));
             return Math.Min(Math.Min(wake, _diskSpace!.NextWake), Math.Min(Partition.NextWake(0), _notifier!.NextWake));
         }
     }
@@ -326,13 +331,22 @@ internal sealed class SessionMember(IFrontendFactory frontends) : IMemberKind
         long applied = Sessions.ConfigurationIndex;
         var logged = Host!.Recorded is { } r && r.Index > applied ? r : null;
         long index = logged?.Index ?? applied;
-        if (_peersCurrent && _peersIndex == index)
+        var found = _member!.Managed?.Addresses;
+        if (_peersCurrent && _peersIndex == index && found == _foundPeers)
             return;
-        _peersCurrent = true;
-        _peersIndex = index;
+        (_peersCurrent, _peersIndex, _foundPeers) = (true, index, found);
         var mesh = _member!.Mesh;
         var configuration = logged?.Configuration ?? Configuration;
-        mesh.SetPeers(PeerAddresses.Of(Options.Self, configuration.Members, _notifier!.RecentlyRemoved, Options.Members));
+        mesh.SetPeers(
+            found is { Count: > 0 }
+                ? PeerAddresses.Of(
+                    Options.Self,
+                    [],
+                    [.. _notifier!.RecentlyRemoved.Where(gone => !found.Any(m => m.Id == gone.Member.Id))],
+                    found
+                )
+                : PeerAddresses.Of(Options.Self, configuration.Members, _notifier!.RecentlyRemoved, Options.Members)
+        );
         if (!configuration.HasServerLines)
             return;
 
@@ -353,7 +367,7 @@ internal sealed class SessionMember(IFrontendFactory frontends) : IMemberKind
         _listCompared = true;
         if (Options.Servers.Count > 0)
             CompareServers();
-        else if (Options.ListedAddress.Length > 0)
+        else if (Options.ListedAddress.Length > 0 && Options.Instance is null)
             CompareLists(); // otherwise it was started without a list
     }
 

@@ -194,7 +194,7 @@ internal abstract class SimMachine(Schedule schedule, int number, SimClock clock
             );
     }
 
-    protected void SeeDirectory() => Directory = Store!.Identity.Directory;
+    protected void SeeDirectory() => Directory = Store?.Identity.Directory ?? 0;
 
     /// <summary>Opens the storage, recovers and starts the process.</summary>
     protected abstract void Boot();

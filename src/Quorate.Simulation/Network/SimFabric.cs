@@ -38,6 +38,9 @@ internal sealed class SimFabric(Schedule schedule, ulong seed, Trace trace)
     /// <summary>The TCP window: the maximum bytes in flight or unread in one direction of a connection.</summary>
     public int WindowBytes { get; set; } = 256 * 1024;
 
+    /// <summary>Gets or sets the name server. It returns the address of a machine, or <see langword="null"/> for an unknown name.</summary>
+    public Func<string, string?>? Resolve { get; set; }
+
     public SimNetwork AddMachine(Action wake)
     {
         var machine = new SimNetwork(this, _machines.Count, wake);
@@ -139,6 +142,7 @@ internal sealed class SimFabric(Schedule schedule, ulong seed, Trace trace)
     internal void Connect(SimConnection dialer, string address)
     {
         long began = Schedule.NowMicros;
+        address = Resolve?.Invoke(address) ?? address;
         if (!TryParse(address, out int to) || to >= _machines.Count)
         {
             dialer.Home.ClosedLater(dialer, "no such host", 1);

@@ -22,7 +22,7 @@ using Quorate.ZooKeeper;
 namespace Quorate.Simulation.Served;
 
 /// <summary>A machine that runs a real member. As in the real event loop, a turn delivers input, polls it and sends output.</summary>
-internal sealed class SimMember : SimMachine, IFrontendFactory, IApplyObserver
+internal class SimMember : SimMachine, IFrontendFactory, IApplyObserver
 {
     public const int MaxEntryBytes = 24 * 1024;
 
@@ -88,6 +88,17 @@ internal sealed class SimMember : SimMachine, IFrontendFactory, IApplyObserver
     public long InputDelayMicros { get; init; } = 3;
 
     public SimNetwork Network { get; }
+
+    /// <summary>Gets the instance that has chosen the member's id, or <see langword="null"/> if the id is the machine's number.</summary>
+    public Runtime.Joining.Instance? Instance { get; protected set; }
+
+    /// <summary>Gets the labels of its next start.</summary>
+    public IReadOnlyList<Label> Labels { get; init; } = [];
+
+    protected IRandomSource Seed => _seed;
+
+    private ReplicaId Self => Instance?.Id ?? new ReplicaId((byte)Number);
+
     public override bool Alive => _member is not null;
     public Member Member => _member!;
     public PartitionStateMachine Machine => (PartitionStateMachine)Member.Sessions.Machine;
@@ -330,7 +341,7 @@ internal sealed class SimMember : SimMachine, IFrontendFactory, IApplyObserver
         {
             DataDirectory = "/data",
             Level = _world.Level,
-            Self = new ReplicaId((byte)Number),
+            Self = Self,
             SegmentBytes = (_world.Keys is null ? 1 : 2) * SegmentBytes,
             MaxEntryBytes = _world.Keys is null ? EntryBytes : 64 * 1024,
             SnapshotDueBytes = _world.SnapshotBytes,
@@ -355,9 +366,11 @@ internal sealed class SimMember : SimMachine, IFrontendFactory, IApplyObserver
     private MemberOptions Options() =>
         new()
         {
-            Self = new ReplicaId((byte)Number),
+            Self = Self,
             Group = _world.Keys?.Group,
             Signatures = _world.Keys?.SignaturesOf(this),
+            Instance = Instance,
+            Labels = Labels,
             Members = _world.ListedFor(this),
             PeerAddress = _world.ListedFor(this) is [{ Address.Length: 0 }] ? null : PeerAddress,
             ClientAddress = ClientAddress,
@@ -370,7 +383,7 @@ internal sealed class SimMember : SimMachine, IFrontendFactory, IApplyObserver
             Protocol = GroupProtocol.Find(_world.Protocol, Agreement)!,
             Quorums = _world.Quorums,
             FormWithQuorum = _world.FormWithQuorum,
-            Peers = FrameFilter is null ? null : new PeerTap(Network, FrameFilter),
+            Peers = FrameFilter is null ? Instance?.Peers : new PeerTap(Network, FrameFilter),
             Sessions = FrameLimits with
             {
                 ServeWithoutLeaderMicros = ServeMicros,

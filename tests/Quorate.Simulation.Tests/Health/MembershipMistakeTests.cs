@@ -85,6 +85,20 @@ public class MembershipMistakeTests
     }
 
     [Fact]
+    public void A_member_with_both_a_new_address_and_an_empty_disk_rejoins()
+    {
+        var cluster = new OperatedCluster(3);
+        cluster.StartReady();
+        cluster.Kill(3);
+        var replacement = cluster.AddTwin(3, new SimDisk(11));
+        cluster.List(replacement, cluster[1], cluster[2], replacement);
+
+        replacement.Start();
+
+        cluster.Until(() => cluster[1].Member.Sessions.Configuration.IsVoter(new(3), replacement.Directory), "it votes", 5_000_000);
+    }
+
+    [Fact]
     public void A_second_process_on_a_copy_of_a_directory_does_not_displace_the_member()
     {
         var cluster = new OperatedCluster(3);

@@ -1,0 +1,157 @@
+using Quorate.Transport;
+
+namespace Quorate.Runtime.Joining;
+
+/// <summary>Receives the results of a <see cref="CardPort"/>.</summary>
+internal interface ICardHandler
+{
+    InstanceCard CreateCard();
+
+    /// <param name="address">The address that was dialed, or the advertised one of a caller.</param>
+    void OnCard(string address, InstanceCard card);
+
+    void OnFailure(string address, string reason);
+}
+
+/// <summary>
+/// Exchanges cards on the peer port (joining.md §2). It listens for the lifetime of the instance, and passes every other connection to the
+/// member's mesh, which uses it as its network.
+/// </summary>
+internal sealed class CardPort(INetwork network, ICardHandler handler) : INetwork
+{
+    private const int MaxCardBytes = 64 * 1024;
+
+    /// <summary>It exceeds the timeout of a TLS handshake, whose failure tells whether the connection was accepted.</summary>
+    private const long ExchangeMicros = 6_000_000;
+
+    private readonly List<Exchange> _open = [];
+    private Func<Connection, IConnectionOwner?>? _acceptLink;
+    private string _bound = "";
+    private long _now;
+
+    /// <summary>Gets the number of exchanges that this instance has started, and that have not ended.</summary>
+    public int Dialed { get; private set; }
+
+    /// <exception cref="NetworkException">The address cannot be bound.</exception>
+    public void Open(string address) => _bound = network.Listen(address, Accept);
+
+    public void Ask(string address)
+    {
+        var exchange = new Exchange(this, address, _now + ExchangeMicros);
+        try
+        {
+            exchange.Connection = network.Connect(address, exchange);
+            _open.Add(exchange);
+            Dialed++;
+        }
+        catch (NetworkException failure)
+        {
+            handler.OnFailure(address, failure.Message);
+        }
+    }
+
+    /// <summary>Ends the exchanges that have timed out.</summary>
+    public void Poll(Instant now)
+    {
+        _now = now.Micros;
+        while (_open is [var oldest, ..] && oldest.Deadline <= _now)
+            Fail(oldest, oldest.IsConnected ? "it accepts connections, but does not respond" : LinkReasons.NoAnswer);
+    }
+
+    Connection INetwork.Connect(string address, IConnectionOwner owner) => network.Connect(address, owner);
+
+    string INetwork.Listen(string address, Func<Connection, IConnectionOwner?> accept)
+    {
+        _acceptLink = accept;
+        return _bound;
+    }
+
+    void INetwork.FlushPeers() => network.FlushPeers();
+
+    private Exchange? Accept(Connection connection)
+    {
+        if (_open.Count - Dialed >= LinkLimits.MaxPendingHandshakes)
+            return null;
+        _open.Add(new Exchange(this, null, _now + ExchangeMicros) { Connection = connection });
+        return _open[^1];
+    }
+
+    private int Receive(Exchange exchange, ReadOnlySpan<byte> bytes)
+    {
+        if (bytes.Length <= Frame.HeaderBytes)
+            return 0;
+        if (exchange.Address is null && (FrameKind)bytes[Frame.HeaderBytes] != FrameKind.Card)
+            return PassToMesh(exchange, bytes);
+        var result = Frame.Read(bytes, MaxCardBytes, out var kind, out var body, out _);
+        if (result == FrameReadResult.Incomplete)
+            return 0;
+        if (result != FrameReadResult.Complete || kind != FrameKind.Card || InstanceCard.Decode(body) is not { } card)
+        {
+            Fail(exchange, "it sent unrecognized data");
+            return bytes.Length;
+        }
+        End(exchange);
+        handler.OnCard(exchange.Address ?? card.Address, card);
+        if (exchange.Address is null)
+            SendCard(exchange.Connection!);
+        exchange.Connection!.Close();
+        return bytes.Length;
+    }
+
+    private int PassToMesh(Exchange exchange, ReadOnlySpan<byte> bytes)
+    {
+        End(exchange);
+        var connection = exchange.Connection!;
+        if (_acceptLink?.Invoke(connection) is { } link)
+            return (connection.Owner = link).OnBytes(connection, bytes);
+        connection.Abort();
+        return bytes.Length;
+    }
+
+    private void SendCard(Connection connection)
+    {
+        int start = Frame.Begin(connection.Output, FrameKind.Card);
+        handler.CreateCard().Write(connection.Output);
+        Frame.End(connection.Output, start);
+        connection.Flush();
+    }
+
+    private void Fail(Exchange exchange, string reason, bool isClosed = false)
+    {
+        if (!End(exchange))
+            return; // the card has arrived together with the end of the connection
+        if (!isClosed)
+            exchange.Connection!.Abort();
+        if (exchange.Address is { } address)
+            handler.OnFailure(address, reason);
+    }
+
+    private bool End(Exchange exchange)
+    {
+        bool wasOpen = _open.Remove(exchange);
+        Dialed -= wasOpen && exchange.Address is not null ? 1 : 0;
+        return wasOpen;
+    }
+
+    /// <param name="address">The dialed address, or <see langword="null"/> for an incoming connection.</param>
+    private sealed class Exchange(CardPort port, string? address, long deadline) : IConnectionOwner
+    {
+        public string? Address => address;
+
+        public long Deadline => deadline;
+
+        public Connection? Connection { get; set; }
+
+        public bool IsConnected { get; private set; }
+
+        public void OnConnected(Connection connection)
+        {
+            (Connection, IsConnected) = (connection, true);
+            port.SendCard(connection);
+        }
+
+        public int OnBytes(Connection connection, ReadOnlySpan<byte> bytes) => port.Receive(this, bytes);
+
+        public void OnClosed(Connection connection, string reason) => port.Fail(this, reason, isClosed: true);
+    }
+}

@@ -1,0 +1,92 @@
+using Quorate.Transport;
+
+namespace Quorate.Runtime.Joining;
+
+/// <summary>The result of the last exchange with an address.</summary>
+internal enum ContactState : byte
+{
+    NotAsked,
+    Answers,
+
+    /// <summary>No process listens there, or one of another cluster name.</summary>
+    Vacant,
+
+    /// <summary>The address cannot be reached, so a process may run there.</summary>
+    Silent,
+
+    /// <summary>A process runs there, but sends no card. It may be paused, have another secret, or lack --join.</summary>
+    Unusable,
+}
+
+/// <summary>How often an address is asked.</summary>
+internal enum Urgency : byte
+{
+    Never,
+
+    /// <summary>It takes turns with the other such addresses.</summary>
+    Background,
+
+    /// <summary>A rule waits for it.</summary>
+    Urgent,
+}
+
+/// <summary>An address in an <see cref="InstanceView"/>.</summary>
+internal sealed class Contact(string address)
+{
+    /// <summary>How long a silent address counts as a running instance (joining.md §3.1).</summary>
+    public const long SilenceMicros = 10_000_000;
+
+    private long _silentSince;
+
+    public string Address => address;
+
+    public ContactState State { get; private set; }
+
+    /// <summary>Gets the last card, even if the address no longer answers.</summary>
+    public InstanceCard? Card { get; private set; }
+
+    public long HeardAt { get; private set; }
+
+    /// <summary>Gets why the last exchange failed.</summary>
+    public string Failure { get; private set; } = "";
+
+    public bool IsDiscovered { get; set; }
+
+    /// <summary>Gets or sets when the address was last discovered, heard from, or named by a card.</summary>
+    public long MentionedAt { get; set; }
+
+    /// <summary>Gets or sets when the last exchange began or ended.</summary>
+    public long AskedAt { get; set; } = long.MinValue / 2;
+
+    public bool IsBeingAsked { get; set; }
+
+    /// <summary>Gets the card if the address has answered the last exchange.</summary>
+    public InstanceCard? Answer => State == ContactState.Answers ? Card : null;
+
+    /// <summary>Determines whether it is known what runs at the address, or the address has been silent for long enough.</summary>
+    public bool IsSettled(long now) =>
+        State is ContactState.Answers or ContactState.Vacant || (State == ContactState.Silent && now - _silentSince >= SilenceMicros);
+
+    /// <summary>Determines whether the instance with <see cref="Card"/> may still be running.</summary>
+    public bool MayRun(long now) => Card is not null && (State == ContactState.Answers || !IsSettled(now));
+
+    public void OnCard(InstanceCard card, long now) =>
+        (State, Card, HeardAt, MentionedAt, AskedAt, IsBeingAsked) = (ContactState.Answers, card, now, now, now, false);
+
+    public void OnStranger() => (State, Card, IsBeingAsked) = (ContactState.Vacant, null, false);
+
+    public void OnFailure(string reason, long now)
+    {
+        IsBeingAsked = false;
+        Failure = reason.StartsWith("TLS", StringComparison.Ordinal) ? reason : LinkReasons.Normalize(reason);
+        var state = Failure switch
+        {
+            LinkReasons.Refused => ContactState.Vacant,
+            LinkReasons.NoAnswer or LinkReasons.NoHost or LinkReasons.NoRoute => ContactState.Silent,
+            _ => ContactState.Unusable,
+        };
+        if (state != State)
+            _silentSince = now;
+        State = state;
+    }
+}

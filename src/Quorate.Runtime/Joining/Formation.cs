@@ -1,0 +1,169 @@
+using Quorate.Runtime.Bootstrap;
+using Quorate.Storage;
+using Quorate.Wire;
+
+namespace Quorate.Runtime.Joining;
+
+/// <summary>Agrees with the other candidates on the one proposal from which a cluster forms (joining.md §3).</summary>
+internal sealed class Formation(Instance instance, long startedAt)
+{
+    private const string Agreeing = "waiting for all instances to agree on a new cluster";
+
+    private BootstrapRecord? _agreement = instance.Directory.Agreement is { Length: > 0 } stored ? BootstrapRecord.Decode(stored) : null;
+    private long _proposerSeenAt;
+    private ulong _awaited;
+
+    /// <summary>Gets the id that the cluster has if the agreed proposal succeeds, or 0.</summary>
+    public ulong AgreedCluster => _agreement?.ClusterId ?? 0;
+
+    private JoinSettings Settings => instance.Settings;
+
+    private JoinDirectory Directory => instance.Directory;
+
+    private InstanceView View => instance.View;
+
+    private ulong Proposer => _agreement?.Members[0].Directory ?? 0;
+
+    private bool IsProposer => Proposer == Directory.Directory;
+
+    public InstanceCard Describe(InstanceCard card, bool mayForm) =>
+        card with
+        {
+            FormsWith = mayForm && Settings.MayForm ? Settings.Voters : 0,
+            Agreement = _agreement,
+            LastProposal = Directory.LastProposal,
+        };
+
+    /// <summary>Selects the unsettled addresses and the awaited candidate. A proposer awaits all that have not agreed.</summary>
+    public bool IsUrgent(Contact contact) =>
+        contact.Answer is not { } card
+        || card.Directory == _awaited
+        || (IsProposer && card.FormsWith > 0 && card.Agreement?.ClusterId != AgreedCluster);
+
+    /// <summary>Takes the next step while no member is known, and returns what the candidate is waiting for.</summary>
+    public string Poll(long now)
+    {
+        if (!Settings.MayForm)
+            return "waiting for an existing cluster, because allowForming is false";
+        InstanceCard[] others =
+        [
+            .. View
+                .Contacts.Where(c => c.MayRun(now) && c.Card!.FormsWith > 0)
+                .OrderByDescending(static c => c.HeardAt)
+                .Select(static c => c.Card!)
+                .DistinctBy(static c => c.Directory)
+                .OrderBy(static c => c.Directory),
+        ];
+        if (_agreement is not null && !IsProposer && IsStillProposed(now))
+            return Agreeing;
+        var lowest = others.FirstOrDefault(other => other.Directory < Directory.Directory);
+        _awaited = lowest?.Directory ?? 0;
+        if (FindObstacle(others, now) is { } obstacle)
+            return obstacle;
+        if (lowest is null)
+            Propose(others);
+        else if (lowest.Agreement is { } proposal && proposal.Members[0].Directory == lowest.Directory)
+            Agree(proposal, now);
+        else
+            Withdraw();
+        return others.Length + 1 < Settings.Voters
+            ? $"waiting for more instances: a new cluster needs {Settings.Voters}, and this one sees {others.Length + 1}"
+            : Agreeing;
+    }
+
+    /// <summary>Withdraws this candidate's own proposal. Its number is never used again.</summary>
+    public void Withdraw()
+    {
+        if (IsProposer)
+            Store(null);
+    }
+
+    /// <summary>Makes this candidate a member. Clients of a lost disposable cluster may hold locks, so its founders wait (§3.2).</summary>
+    /// <param name="admittedAt">The index of a configuration that names this directory.</param>
+    public void TakeSeat(ReplicaId id, BootstrapRecord record, long admittedAt)
+    {
+        bool awaitsLocks = Settings.IsDisposable && record.Members.Length > 1 && record.Contains(id, Directory.Directory);
+        Mutants.Swap(Mutant.NewDisposableClusterServesAtOnce, ref awaitsLocks, false);
+        Directory.Admit(id, record.ClusterId, record.Encode(), admittedAt, awaitsLocks ? ClusterWait.Locks : ClusterWait.None);
+        string cluster = $"cluster {ClusterIds.Format(record.ClusterId)} ({Settings.ClusterName})";
+        instance.EventLog.Log(
+            LogEvent.Formed,
+            1,
+            IsProposer ? $"{cluster} formed: {record.Configuration}" : $"joining {cluster} as member {id.Value}"
+        );
+    }
+
+    /// <summary>
+    /// Determines whether the proposer may still decide the agreed proposal, and otherwise gives it up. A silent proposer may have decided,
+    /// so this candidate then takes a new directory id, which that cluster does not name.
+    /// </summary>
+    private bool IsStillProposed(long now)
+    {
+        _awaited = Proposer;
+        var contact = View.Contacts.Where(c => c.Card?.Directory == Proposer).MaxBy(static c => c.HeardAt);
+        _proposerSeenAt = Math.Max(_proposerSeenAt, contact?.HeardAt ?? startedAt);
+        if (contact?.Card is { } card && card.LastProposal >= _agreement!.Number && card.Agreement?.ClusterId != AgreedCluster)
+            Store(null);
+        else if (now - _proposerSeenAt >= Contact.SilenceMicros)
+        {
+            _agreement = null;
+            Directory.Renew();
+        }
+        return _agreement is not null;
+    }
+
+    private string? FindObstacle(InstanceCard[] others, long now)
+    {
+        if (View.DiscoveryFailure.Length > 0)
+            return $"no cluster forms while the discovery fails: {View.DiscoveryFailure}";
+        var unsettled = View.Contacts.Where(c => !c.IsSettled(now)).MaxBy(static c => c.State);
+        Mutants.Swap(Mutant.FormedBeforeAllAnswered, ref unsettled, null);
+        if (unsettled is { State: ContactState.Unusable })
+            return $"no cluster forms while {unsettled.Address} cannot be asked ({unsettled.Failure}): it may belong to a cluster "
+                + "that is paused or starting, has another clusterSecret, or was started without --join";
+        if (unsettled is not null || now - startedAt < Settings.FormingDelayMicros)
+            return "looking for other instances";
+        if (Array.Find(others, other => other.Kind != instance.Kind || other.FormsWith != Settings.Voters) is { } different)
+            return $"no cluster forms while the settings differ: {different.Address} has {different.Kind} and {different.FormsWith} "
+                + $"voters, but this instance has {instance.Kind} and {Settings.Voters}";
+        return null;
+    }
+
+    private void Agree(BootstrapRecord proposal, long now)
+    {
+        Store(proposal);
+        _proposerSeenAt = now;
+    }
+
+    private void Propose(InstanceCard[] others)
+    {
+        ConfiguredMember[] founders =
+        [
+            new(new ReplicaId(1), Directory.Directory, true, Settings.Address),
+            .. others
+                .Take(Settings.Voters - 1)
+                .Select(static (card, i) => new ConfiguredMember(new((byte)(i + 2)), card.Directory, true, card.Address)),
+        ];
+        if (founders.Length < Settings.Voters)
+            Withdraw();
+        else if (_agreement is null || !_agreement.Members.SequenceEqual(founders))
+            Store(
+                new BootstrapRecord(Directory.LastProposal + 1, new(founders), Settings.Protocol) { LargeRequests = Settings.LargeRequests }
+            );
+        else if (HaveAllAgreed(others))
+            TakeSeat(founders[0].Id, _agreement, admittedAt: 0);
+    }
+
+    private bool HaveAllAgreed(InstanceCard[] others)
+    {
+        Mutants.Swap(Mutant.FormedWithoutAgreement, ref others, []);
+        ulong cluster = AgreedCluster;
+        return Array.TrueForAll(others, other => other.Agreement?.ClusterId == cluster);
+    }
+
+    private void Store(BootstrapRecord? agreement)
+    {
+        _agreement = agreement;
+        Directory.SaveAgreement(agreement?.Encode() ?? [], IsProposer ? agreement!.Number : Directory.LastProposal);
+    }
+}

@@ -1,0 +1,101 @@
+using Quorate.Storage;
+
+namespace Quorate.Runtime.Joining;
+
+/// <summary>
+/// One process that finds its cluster by itself (joining.md). Its host polls it until it has an <see cref="Id"/>, and then starts a member
+/// with it, which polls it from then on. If the member fails with <see cref="DiskFailure.OlderCopy"/>, the host starts a new instance.
+/// </summary>
+internal sealed class Instance : ICardHandler, IDisposable
+{
+    private const long PollMicros = 50_000;
+
+    private readonly CardPort _port;
+    private readonly Candidate? _candidate;
+    private long _now;
+
+    /// <exception cref="StorageRefusal">The data directory cannot be used.</exception>
+    /// <exception cref="NetworkException">The peer address cannot be bound.</exception>
+    public Instance(JoinSettings settings, JoinDirectory directory, INetwork network, IEventLog eventLog, Instant now)
+    {
+        (Settings, Directory, EventLog, _now) = (settings, directory, eventLog, now.Micros);
+        Kind = $"protocol {settings.Protocol}" + (settings.LargeRequests ? " and large requests" : "");
+        View = new InstanceView(settings);
+        _port = new CardPort(network, this);
+        _port.Open(settings.ListenAddress);
+        _port.Poll(now);
+        if (directory.Id.IsNone)
+            _candidate = new Candidate(this, now.Micros);
+    }
+
+    public JoinSettings Settings { get; }
+
+    public JoinDirectory Directory { get; }
+
+    public IEventLog EventLog { get; }
+
+    public InstanceView View { get; }
+
+    /// <summary>Gets the network for the member's links.</summary>
+    public INetwork Peers => _port;
+
+    /// <summary>Gets the member id, which is none while the instance is a candidate.</summary>
+    public ReplicaId Id => Directory.Id;
+
+    /// <summary>Gets the member's part, or <see langword="null"/> until the member has started.</summary>
+    public ManagedMember? Managed { get; private set; }
+
+    /// <summary>Gets what the instance is doing or waiting for, or an empty string.</summary>
+    public string Activity => Managed?.Activity ?? _candidate?.Activity ?? "";
+
+    public long NextWake { get; private set; }
+
+    /// <summary>Gets the text of <see cref="InstanceCard.Kind"/>.</summary>
+    public string Kind { get; }
+
+    /// <inheritdoc cref="InstanceView.Discover"/>
+    public void Discover(IReadOnlyList<string> addresses, string failure = "") => View.Discover(addresses, failure, _now);
+
+    /// <summary>Takes over a member that has just opened its store.</summary>
+    public void Attach(Member member) => Managed = new ManagedMember(this, member);
+
+    /// <summary>Sets the time, before the turn reads its input.</summary>
+    public void BeginTurn(Instant now) => _now = now.Micros;
+
+    /// <exception cref="DiskException">The file `join` or the identity cannot be written.</exception>
+    public void Poll(Instant now)
+    {
+        _now = now.Micros;
+        if (_now < NextWake)
+            return;
+        NextWake = _now + (Managed is { IsIdle: true } ? InstanceView.AskMicros : PollMicros);
+        _port.Poll(now);
+        if (Managed is { } managed)
+        {
+            managed.Poll(now);
+            View.Ask(_port, managed.UrgencyOf, _now);
+        }
+        else if (Id.IsNone)
+        {
+            _candidate!.Poll(_now);
+            if (Id.IsNone)
+                View.Ask(_port, _candidate.UrgencyOf, _now);
+        }
+    }
+
+    public void Dispose() => Directory.Dispose();
+
+    InstanceCard ICardHandler.CreateCard()
+    {
+        var card = new InstanceCard(Settings.ClusterName, Directory.Directory, Settings.Address)
+        {
+            Kind = Kind,
+            Acquaintances = View.Acquaintances,
+        };
+        return Managed?.Describe(card) ?? _candidate!.Describe(card);
+    }
+
+    void ICardHandler.OnCard(string address, InstanceCard card) => View.OnCard(address, card, Directory.Directory, _now);
+
+    void ICardHandler.OnFailure(string address, string reason) => View.OnFailure(address, reason, _now);
+}

@@ -1,0 +1,34 @@
+namespace Quorate.Runtime.Joining;
+
+/// <summary>The settings of an instance that finds its cluster by itself (joining.md).</summary>
+internal sealed record JoinSettings
+{
+    public required string ClusterName { get; init; }
+
+    /// <summary>Gets the address at which other instances reach this one.</summary>
+    public required string Address { get; init; }
+
+    public required string ListenAddress { get; init; }
+
+    public string Protocol { get; init; } = Bootstrap.BootstrapRecord.Raft;
+
+    /// <inheritdoc cref="MemberOptions.LargeRequests"/>
+    public bool LargeRequests { get; init; }
+
+    public int Voters { get; init; } = 3;
+
+    /// <summary>Gets the number of staying members beyond which instances are standbys.</summary>
+    public int MaxMembers { get; init; } = 7;
+
+    /// <summary>Gets a value indicating whether the disk ends with the process, so that a stop is a departure.</summary>
+    public bool IsDisposable { get; init; }
+
+    public bool MayForm { get; init; } = true;
+
+    /// <summary>Gets how long an instance runs before it may form a cluster. It must exceed the staleness of the discovery.</summary>
+    public long FormingDelayMicros { get; init; }
+
+    public long ReplaceAfterMicros { get; init; } = 600_000_000;
+
+    public long LeaveTimeoutMicros { get; init; } = 25_000_000;
+}

@@ -1,0 +1,183 @@
+using Quorate.Runtime.Bootstrap;
+using Quorate.Wire;
+
+namespace Quorate.Runtime.Joining;
+
+/// <summary>
+/// The part of an <see cref="Instance"/> that accompanies its member. It finds moved peers and other clusters, notices the member's removal,
+/// and runs the departure and the autopilot (joining.md §4.2, §6).
+/// </summary>
+internal sealed class ManagedMember
+{
+    /// <summary>How long a member without a log waits for any sign that its cluster has ever had a leader.</summary>
+    private const long StillbornMicros = 30_000_000;
+
+    private readonly Instance _instance;
+    private readonly Member _member;
+    private readonly AutopilotHost _autopilot;
+    private readonly Departure _departure;
+    private readonly BootstrapRecord _record;
+    private ConfigurationAt? _reported;
+    private long _lifeSeenAt;
+
+    public ManagedMember(Instance instance, Member member)
+    {
+        (_instance, _member, _lifeSeenAt) = (instance, member, member.Now.Micros);
+        _autopilot = new AutopilotHost(instance, member);
+        _departure = new Departure(instance, member);
+        _record = BootstrapRecord.Decode(member.Store.Identity.BootstrapState.Span)!;
+    }
+
+    /// <summary>Gets the addresses at which members were last found. The list is replaced when it changes.</summary>
+    public IReadOnlyList<(ReplicaId Id, string Address)> Addresses { get; private set; } = [];
+
+    /// <summary>Gets the description of another cluster with this name, or an empty string.</summary>
+    public string Conflict { get; private set; } = "";
+
+    /// <summary>Gets the error with which the member stops in order to join again, or <see langword="null"/>.</summary>
+    public DiskException? Failed { get; private set; }
+
+    public bool IsDeparting => _departure.HasBegun;
+
+    /// <inheritdoc cref="Departure.HasEnded"/>
+    public bool HasDeparted => _departure.HasEnded;
+
+    public string Activity => _autopilot.Activity.Length > 0 || !IsDeparting ? _autopilot.Activity : "this member is departing";
+
+    /// <summary>Gets a value indicating whether nothing is in progress, so that it may be polled less often.</summary>
+    public bool IsIdle => !IsDeparting && !_autopilot.IsBusy && _member.Serving;
+
+    /// <summary>Gets the newest configuration that this member has logged or seen on a card.</summary>
+    private ConfigurationAt Newest => _reported?.Index > Own.Index ? _reported : Own;
+
+    private ConfigurationAt Own =>
+        _member.Host!.Recorded is { } logged && logged.Index >= _member.Sessions.ConfigurationIndex ? logged : Applied;
+
+    private ConfigurationAt Applied =>
+        _member.Sessions.Configuration.Members.Length > 0
+            ? new(_member.Sessions.ConfigurationIndex, _member.Sessions.Configuration)
+            : new(0, _record.Configuration);
+
+    private ulong Directory => _member.Store.Identity.Directory;
+
+    private bool HasLog => _member.Store.Journal.Partition(0).Map.Last > 0;
+
+    /// <summary>Starts the departure, which a member with a persistent disk skips.</summary>
+    public void Depart() => _departure.Begin();
+
+    /// <summary>Determines whether a peer's id belongs to another directory, so that it must not have a link (§4.1).</summary>
+    public bool IsReplaced(ReplicaId peer, ulong directory)
+    {
+        bool isCurrent = _member.Host is not null && Newest.Index >= _instance.Directory.AdmittedAt;
+        bool isReplaced = isCurrent && Newest.Configuration.Find(peer) is { Directory: not 0 } named && named.Directory != directory;
+        Mutants.Swap(Mutant.FormerOwnerOfIdAccepted, ref isReplaced, false);
+        return isReplaced;
+    }
+
+    public InstanceCard Describe(InstanceCard card) =>
+        card with
+        {
+            IsDeparting = IsDeparting,
+            Member = new MemberCard(_member.Options.Self, _record, _reported?.Index > Applied.Index ? _reported : Applied)
+            {
+                Leader = _member.Status.Leader,
+                IsServing = _member.Serving,
+                HasLog = HasLog,
+            },
+        };
+
+    /// <summary>An address is urgent if it may lead to a missing member. A linked peer needs no cards, unless this member departs.</summary>
+    public Urgency UrgencyOf(Contact contact)
+    {
+        if (IsDeparting)
+            return Urgency.Urgent;
+        if (contact.Answer is { Member: null })
+            return Urgency.Background;
+        if (!_member.Serving)
+            return Urgency.Urgent;
+        if (contact.Answer is { Member.Id: var id } card && _member.DirectoryOf(id) == card.Directory)
+            return Urgency.Never;
+        return Array.Exists(Newest.Configuration.Members, IsMissing) ? Urgency.Urgent : Urgency.Background;
+    }
+
+    public void Poll(Instant now)
+    {
+        foreach (var m in Newest.Configuration.Members)
+            _instance.View.Mention(m.Address, now.Micros);
+        InstanceCard[] members = [.. _instance.View.Answers.Where(static card => card.Member is not null)];
+        InstanceCard[] peers = Array.FindAll(members, card => card.Member!.Cluster == _member.ClusterId);
+        if (
+            peers.MaxBy(static card => card.Member!.Applied.Index)?.Member!.Applied is { } newest
+            && newest.Index > (_reported?.Index ?? -1)
+        )
+            _reported = newest;
+        if (HasLog || Array.Exists(peers, static card => card.Member!.HasLog))
+            _lifeSeenAt = now.Micros;
+        UpdateAddresses(peers);
+        UpdateConflict(Array.Find(members, card => card.Member!.Cluster != _member.ClusterId && card.Member.HasLog));
+        _departure.Poll(now.Micros, Newest.Configuration);
+        if (FindReasonToLeave(now.Micros) is { } reason)
+            Leave(reason);
+        else
+            _autopilot.Poll(now.Micros);
+    }
+
+    private bool IsMissing(ConfiguredMember m) => m.Id != _member.Options.Self && !_member.Mesh.IsUp(m.Id);
+
+    private void UpdateAddresses(InstanceCard[] peers)
+    {
+        var configuration = Newest.Configuration;
+        List<(ReplicaId, string)> addresses = [.. configuration.Members.Select(m => (m.Id, KnownAddressOf(m)))];
+        if (!addresses.SequenceEqual(Addresses))
+            Addresses = addresses;
+
+        string KnownAddressOf(ConfiguredMember m) =>
+            _member.DirectoryOf(m.Id) == m.Directory && _member.Mesh.AdvertisedBy(m.Id) is { Length: > 0 } advertised
+                ? advertised
+                : Array.Find(peers, card => card.Directory == m.Directory)?.Address ?? m.Address;
+    }
+
+    private void UpdateConflict(InstanceCard? rival)
+    {
+        if (rival is null == (Conflict.Length == 0))
+            return;
+        Conflict = rival is null
+            ? ""
+            : $"two clusters are named {_instance.Settings.ClusterName}: {rival.Address} belongs to cluster "
+                + $"{ClusterIds.Format(rival.Member!.Cluster)}, but this member belongs to cluster {ClusterIds.Format(_member.ClusterId)}. "
+                + "They are never merged. Stop all instances of one, and start them with empty data directories";
+        _member.Notes.Log(
+            LogEvent.ClusterConflict,
+            rival is null ? 1 : 3,
+            rival is null ? "no other cluster of this name answers any more" : Conflict
+        );
+    }
+
+    private string? FindReasonToLeave(long now)
+    {
+        var self = _member.Options.Self;
+        long namedAt = Math.Max(_instance.Directory.AdmittedAt, Own.Configuration.Names(self, Directory) ? Own.Index : 0);
+        Mutants.Swap(Mutant.OldConfigurationRemovesMember, ref namedAt, -1);
+        bool Excludes(ConfigurationAt? committed) => committed?.Index > namedAt && !committed.Configuration.Names(self, Directory);
+        if (Excludes(_reported) || Excludes(Applied) || (_member.Removed && _member.RemovedAt > namedAt))
+            return "this member was removed from the cluster";
+        if (Directory != _instance.Directory.Directory)
+            return "this member has abandoned its data directory";
+        return now - _lifeSeenAt >= StillbornMicros ? "no member of this cluster that has any data answers" : null;
+    }
+
+    private void Leave(string reason)
+    {
+        if (HasDeparted || Failed is not null)
+            return;
+        _instance.Directory.MarkRemoved();
+        if (IsDeparting)
+        {
+            _departure.End("this member has left the cluster");
+            return;
+        }
+        string line = $"{reason}. Its data is set aside, and it joins again under a new identity";
+        _member.Notes.Log(LogEvent.Removed, 2, line);
+        Failed = new DiskException(DiskFailure.OlderCopy, line);
+    }
+}

@@ -1,0 +1,219 @@
+using Quorate.Runtime.Joining;
+using Quorate.Simulation.Checkers;
+using Quorate.Simulation.Groups;
+using Quorate.Simulation.Network;
+using Quorate.Simulation.Served;
+using Quorate.Simulation.Tests.Groups;
+using Quorate.Simulation.Time;
+using Quorate.Storage;
+using Quorate.Wire;
+
+namespace Quorate.Simulation.Tests.Joining;
+
+/// <summary>Simulates identical instances that come and go, and checks the invariants of joining.md §1 after every turn.</summary>
+internal sealed class Fleet : IMemberWorld
+{
+    private const long Second = 1_000_000;
+
+    /// <summary>The DNS name of all running instances.</summary>
+    private const string ClientName = "shop:2181";
+
+    private readonly List<SimInstance> _all = [];
+    private readonly Dictionary<int, DigestChecker> _digests = [];
+    private Prng _seeds;
+    private ulong _servingCluster;
+    private (long Index, int Voters) _configuration;
+
+    public Fleet(string protocol = "raft", ulong seed = 1, bool isDisposable = true)
+    {
+        _seeds = new Prng(seed);
+        Protocol = protocol;
+        Fabric = new SimFabric(Schedule, seed, new Trace(null));
+        Fabric.Resolve = name =>
+            name == ClientName && Running is { Length: > 0 } running ? running[Below(running.Length)].ClientAddress : null;
+        Discovery = _ => [.. Running.Select(static instance => instance.PeerAddress)];
+        Settings = new JoinSettings
+        {
+            ClusterName = "shop",
+            Address = "",
+            ListenAddress = "",
+            Protocol = protocol,
+            IsDisposable = isDisposable,
+            FormingDelayMicros = Second / 2,
+            ReplaceAfterMicros = 5 * Second,
+        };
+    }
+
+    public Schedule Schedule { get; } = new();
+
+    public SimFabric Fabric { get; }
+
+    public string Protocol { get; }
+
+    public DigestChecker Digests => DigestsOf(0);
+
+    public long SnapshotBytes => 16 * 1024;
+
+    public long TrailingBytes => 4 * 1024;
+
+    public long RecentBytes => 1 << 20;
+
+    /// <summary>Gets or sets the settings of the instances that are added from now on.</summary>
+    public JoinSettings Settings { get; set; }
+
+    /// <summary>Gets or sets what an instance resolves. By default, it finds all running instances.</summary>
+    public Func<SimInstance, string[]> Discovery { get; set; }
+
+    /// <summary>Gets or sets what happens after an instance has stored its identity, before its member starts.</summary>
+    public Action<SimInstance> OnAdmitted { get; set; } = static _ => { };
+
+    /// <summary>Gets or sets a value indicating whether a test violates the assumption of joining.md §3.1 on purpose.</summary>
+    public bool AllowsSecondCluster { get; set; }
+
+    public List<string> LogLines { get; } = [];
+
+    public IReadOnlyList<SimInstance> All => _all;
+
+    public SimInstance[] Running => [.. _all.Where(static instance => instance.Alive)];
+
+    public SimInstance[] Members => [.. _all.Where(static instance => instance.IsMember)];
+
+    public SimInstance? Leader => Array.Find(Members, static instance => instance.Member.Sessions.Leading && instance.Serves);
+
+    public ClusterConfiguration Configuration => Leader?.Member.Sessions.Configuration ?? ClusterConfiguration.None;
+
+    public SimInstance[] Voters => [.. Members.Where(m => Configuration.IsVoter(m.Instance!.Id, m.Instance.Directory.Directory))];
+
+    public GroupRow? Group => Leader?.Member.Groups!.Catalog.Groups is [var only] ? only : null;
+
+    public long Below(long bound) => _seeds.Below(bound);
+
+    public DigestChecker DigestsOf(int partition) =>
+        AllowsSecondCluster ? new()
+        : _digests.TryGetValue(partition, out var known) ? known
+        : _digests[partition] = new();
+
+    public IReadOnlyList<(ReplicaId Id, string Address)> ListedFor(SimMember member) => [(member.Instance!.Id, member.PeerAddress)];
+
+    /// <summary>Starts an instance at a new address, by default with an empty disk.</summary>
+    public SimInstance Add(string zone = "", SimDisk? disk = null)
+    {
+        var instance = new SimInstance(this, _all.Count + 1, NewClock(), disk ?? new SimDisk(_seeds.Next()), _seeds.Next())
+        {
+            Settings = Settings,
+            Labels = zone.Length == 0 ? [] : [new Label(Labels.Zone, zone)],
+        };
+        _all.Add(instance);
+        instance.Start();
+        return instance;
+    }
+
+    /// <summary>Starts instances, and runs until they are ready.</summary>
+    public SimInstance[] AddReady(int count)
+    {
+        SimInstance[] added = [.. Enumerable.Range(0, count).Select(_ => Add())];
+        Until(() => added.All(static instance => instance.IsReady), "the new instances are ready");
+        return added;
+    }
+
+    /// <summary>Stops instances gracefully and at once, and runs until they have exited.</summary>
+    public void Stop(params SimInstance[] instances)
+    {
+        Array.ForEach(instances, static instance => instance.Stop());
+        Until(() => !instances.Any(static instance => instance.Alive), "the instances have stopped");
+    }
+
+    /// <summary>Runs until the configuration has exactly the running members, with this many voters.</summary>
+    public void UntilSettled(int voters, long timeoutMicros = 60 * Second) =>
+        Until(
+            () =>
+                Running.All(static instance => instance.IsReady)
+                && Configuration.Members.Length == Math.Min(Running.Length, Settings.MaxMembers)
+                && Members.Length == Configuration.Members.Length
+                && (Voters.Length, Configuration.VoterCount) == (voters, voters),
+            $"the cluster has settled with {voters} voters",
+            timeoutMicros
+        );
+
+    public void Separate(IEnumerable<SimInstance> first, IEnumerable<SimInstance> second)
+    {
+        foreach (var (a, b) in first.SelectMany(a => second.Select(b => (a.Network.Number, b.Network.Number))))
+        {
+            Fabric.Block(a, b);
+            Fabric.Block(b, a);
+        }
+    }
+
+    /// <summary>Creates the only group, and runs until it is listed.</summary>
+    public void CreateGroup(string protocol, int partitions, int replicas = 0)
+    {
+        new GroupOperator(Fabric, [ClientName], NewClock()).Create("shop", protocol, partitions, replicas);
+        Until(() => Group is { State: GroupState.Listed }, "the group is listed");
+    }
+
+    /// <summary>Starts a client that writes continuously.</summary>
+    public PartitionWriter NewWriter(int partition) =>
+        new(Fabric, [ClientName], NewClock(), partition) { Concurrency = 1, PauseMicros = 100_000 };
+
+    public void Run(long micros) => Schedule.RunFor(micros);
+
+    public void Keep(Func<bool> holds, string invariant, long micros)
+    {
+        for (long end = Schedule.NowMicros + micros; Schedule.NowMicros < end; Run(10_000))
+            if (!holds())
+                throw new BreachException(invariant, EndOfLog());
+    }
+
+    public void Until(Func<bool> isReached, string what, long timeoutMicros = 60 * Second)
+    {
+        for (long end = Schedule.NowMicros + timeoutMicros; !isReached(); Run(10_000))
+            if (Schedule.NowMicros >= end)
+                throw new BreachException("Progress", $"timed out waiting until {what}: {EndOfLog()}");
+    }
+
+    public void OnLogged(SimMember member, int level, string text)
+    {
+        if (level > 0 && !text.Contains("snapshot") && !text.Contains("disconnected"))
+            LogLines.Add($"{Schedule.NowMicros / 1_000} ms n{member.Number}({member.Instance?.Id.Value}) {text}");
+    }
+
+    public void OnTurn(SimMember member)
+    {
+        if (!member.Member.Sessions.Leading || AllowsSecondCluster)
+            return;
+        if (_servingCluster != 0 && _servingCluster != member.Member.ClusterId)
+            throw new BreachException("OneCluster", EndOfLog());
+        _servingCluster = member.Member.ClusterId;
+        var sessions = member.Member.Sessions;
+        if (sessions.ConfigurationIndex < _configuration.Index)
+            return;
+        int voters = sessions.Configuration.VoterCount;
+        bool hasDeparture = _all.Exists(static instance => instance.IsStopping);
+        if (voters < Math.Min(_configuration.Voters, Settings.Voters) && voters % 2 == 0 && !hasDeparture)
+            throw new BreachException("VotersKept", EndOfLog());
+        _configuration = (sessions.ConfigurationIndex, voters);
+        var named = member.Member.Groups!.Catalog.Groups.SelectMany(static g => g.Partitions).SelectMany(static p => p.Present.Members);
+        if (named.Any(m => sessions.Configuration.Find(m.Id) is null))
+            throw new BreachException("LastCopyKept", EndOfLog());
+    }
+
+    /// <summary>A member that was removed starts again in the same process, as a candidate.</summary>
+    public void OnStopped(SimMember member)
+    {
+        bool joinsAgain = member.Member.Failed is { Failure: DiskFailure.OlderCopy };
+        member.Kill();
+        if (joinsAgain)
+            member.Start();
+    }
+
+    /// <summary>Expects a new cluster, because all disks are lost.</summary>
+    public void ForgetCluster()
+    {
+        (_servingCluster, _configuration) = (0, default);
+        _digests.Clear();
+    }
+
+    public string EndOfLog() => string.Join('\n', LogLines.TakeLast(40).Prepend($"at {Schedule.NowMicros / 1_000} ms"));
+
+    private SimClock NewClock() => new(_seeds.Below(1L << 40), 0, 1_700_000_000_000);
+}
