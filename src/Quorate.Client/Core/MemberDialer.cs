@@ -38,7 +38,7 @@ internal sealed class MemberDialer
     public void AddRootAddresses()
     {
         if (_root is not null)
-            Servers.Add(_root.All);
+            Servers.Add(_root.All, isComplete: true);
     }
 
     /// <summary>Records a refused handshake, and the comma-separated replicas to which the member has referred the client.</summary>

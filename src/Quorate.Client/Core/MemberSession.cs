@@ -365,7 +365,7 @@ internal sealed class MemberSession(
     /// <summary>Adds the comma-separated addresses that the connected member has reported.</summary>
     public void LearnAddresses(string addresses, ulong cluster = 0)
     {
-        var usable = dialer.Servers.Learn(addresses, dialer.Server);
+        var usable = dialer.Servers.Learn(addresses, dialer.Server, isComplete: IsRoot);
         if (!IsRoot)
         {
             dialer.OnServed(usable);

@@ -39,7 +39,7 @@ internal sealed class ServerList(IReadOnlyList<string> given, int first)
     /// Adds the comma-separated addresses that a member reported, and returns the usable ones. Loopback addresses count only if that member
     /// was reached at one, because those of another machine may lead to a different cluster here.
     /// </summary>
-    public IReadOnlyList<string> Learn(string addresses, string member)
+    public IReadOnlyList<string> Learn(string addresses, string member, bool isComplete = false)
     {
         string[] usable =
         [
@@ -47,14 +47,19 @@ internal sealed class ServerList(IReadOnlyList<string> given, int first)
                 .Split(',', StringSplitOptions.RemoveEmptyEntries | StringSplitOptions.TrimEntries)
                 .Where(address => IsLoopback(member) || !IsLoopback(address)),
         ];
-        Add(usable);
+        Add(usable, isComplete);
         return usable;
     }
 
     /// <summary>Adds addresses. At the limit, each replaces the oldest learned one that is not among them.</summary>
-    public void Add(IReadOnlyList<string> addresses)
+    /// <param name="isComplete">
+    /// Whether they are those of all members. If one is new, the members have changed, and the addresses of the former ones are dropped.
+    /// </param>
+    public void Add(IReadOnlyList<string> addresses, bool isComplete = false)
     {
         List<string> all = [.. All];
+        if (isComplete && !addresses.All(all.Contains))
+            all = [.. given, .. all.Skip(given.Count).Where(addresses.Contains)];
         foreach (string address in addresses)
         {
             if (all.Contains(address))
