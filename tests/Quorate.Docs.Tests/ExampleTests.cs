@@ -121,7 +121,7 @@ public sealed partial class ExampleTests : IDisposable
     [GeneratedRegex(@"[0-9.]+:2181(,[0-9.]+:2181)*")]
     private static partial Regex ClientAddresses();
 
-    [GeneratedRegex(@"[0-9.]+:7101")]
+    [GeneratedRegex(@"[0-9.]+:7101|myapp:7101")]
     private static partial Regex PeerAddress();
 
     [GeneratedRegex("\"(/var/lib/app/quorate|quorate-data|data/commit)\"")]

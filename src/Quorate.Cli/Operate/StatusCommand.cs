@@ -40,7 +40,7 @@ internal static class StatusCommand
                         else
                             Show(status, parsed.GetValue(verbose));
                         passed &= asksStop ? status.SafeToStop == true : status is { Serving: true, ClusterConflict.Length: 0 };
-                        if (status.Role != "forming")
+                        if (status.Role is not ("forming" or Hosting.CandidateStatus.Joining or Hosting.CandidateStatus.Standby))
                             clusters.Add(status.Cluster);
                     }
                     catch (CommandException silent) when (targets.Addresses.Count > 1)

@@ -13,6 +13,10 @@ internal static class ServeCommand
     [
         "id",
         "members",
+        "join",
+        "clusterName",
+        "advertise",
+        "voters",
         "keys",
         "data",
         "zookeeper",
@@ -56,6 +60,7 @@ internal static class ServeCommand
             "--import",
             "Form the cluster from the data and sessions of the stopped ZooKeeper server that --zoo-cfg describes; safe to leave on"
         );
+        var disposable = Flag.Switch("--disposable", HelpOf(Settings.Find("disposable")!));
         var labels = Settings.Find("labels")!;
         var label = Flag.Repeated("--label", "KEY=VALUE", HelpOf(labels), "--labels");
         var parent = new Option<bool>("--until-input-ends")
@@ -70,7 +75,7 @@ internal static class ServeCommand
         );
         foreach (var (_, option) in flags)
             command.Options.Add(option);
-        foreach (var option in new Option[] { label, import, service, parent })
+        foreach (var option in new Option[] { disposable, label, import, service, parent })
             command.Options.Add(option);
         var sources = new ZooCfgOptions(command);
         command.SetAction(parsed =>
@@ -80,6 +85,8 @@ internal static class ServeCommand
                 .Select(f => new GivenSetting(f.Key, parsed.GetValue(f.Option)!, f.Option.Name));
             if (parsed.GetValue(label) is { Length: > 0 } said)
                 given = given.Append(new GivenSetting(labels.Name, string.Join(',', said), label.Name));
+            if (parsed.GetValue(disposable))
+                given = given.Append(new GivenSetting("disposable", "true", disposable.Name));
             if (parsed.GetValue(import))
                 given = given.Append(new GivenSetting("import", "true", import.Name));
             QuorateOptions Load() => sources.Load(parsed, given).Valid();

@@ -109,7 +109,7 @@ internal static class Server
             if (stop.IsCancellationRequested)
                 lifecycle.Stopping(interrupt.Reason);
             var closing = monitoring?.DisposeAsync().AsTask() ?? Task.CompletedTask;
-            ended = await StopAsync(member, httpServer ?? await OpenedAsync(opening));
+            ended = await StopAsync(member, options, httpServer ?? await OpenedAsync(opening));
             await closing;
         }
         return ended;
@@ -149,10 +149,11 @@ internal static class Server
         return opening.IsCompletedSuccessfully ? opening.Result : null;
     }
 
-    private static async Task<Exception?> StopAsync(IServed member, HttpServer? httpServer)
+    private static async Task<Exception?> StopAsync(IServed member, QuorateOptions options, HttpServer? httpServer)
     {
         var stopped = member.StopAsync();
-        if (await Task.WhenAny(stopped, Task.Delay(s_stopTimeout)) != stopped)
+        var departure = TimeSpan.FromMilliseconds(options.Disposable ? options.LeaveTimeoutMs : 0);
+        if (await Task.WhenAny(stopped, Task.Delay(s_stopTimeout + departure)) != stopped)
             return new TimeoutException("the member did not stop in time; all acknowledged writes are on disk");
         if (httpServer is not null)
             await httpServer.DisposeAsync();

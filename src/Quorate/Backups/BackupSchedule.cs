@@ -59,12 +59,20 @@ internal sealed class BackupSchedule
     private async Task RunAsync(CancellationToken stop)
     {
         BackupFolder? folder = null;
+        var owner = new WeakReference(null);
         for (TimeSpan pause; ; await Task.Delay(pause, stop).ConfigureAwait(false))
         {
             try
             {
-                if (folder is null)
+                // An instance that joins by itself may be a standby, or have another identity than at the last backup.
+                var runner = MemberRunner.Of(_member);
+                if (runner.Candidacy is not null)
+                    pause = AtMostInterval(s_maxRetry);
+                else if (folder is null || owner.Target != runner.Member)
+                {
+                    owner.Target = runner.Member;
                     (folder, pause) = await ResumeAsync(stop).ConfigureAwait(false);
+                }
                 else
                     pause = await TakeAsync(folder, stop).ConfigureAwait(false);
             }

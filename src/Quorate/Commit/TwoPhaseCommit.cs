@@ -91,7 +91,7 @@ public sealed class TwoPhaseCommit : IAsyncDisposable
                 throw new QuorateConfigurationException(no.Message.ReplaceLineEndings(" "), no);
             throw;
         }
-        _logTask = Task.Run(() => new EventLogWriter(options.Logger, _turn.Self.Value).DrainAsync(_eventLog));
+        _logTask = Task.Run(() => new EventLogWriter(options.Logger, () => _turn.Self.Value).DrainAsync(_eventLog));
         _eventLoop = new EventLoop(_network, _turn, _eventLog, "quorate-commit")
         {
             Ended = OnEnded,

@@ -26,6 +26,7 @@ public sealed partial class QuorateOptions
     public string? Check() =>
         CheckAddresses()
         ?? CheckTls()
+        ?? InstanceSettings.Check(this)
         ?? CheckProtocol()
         ?? CheckLabels()
         ?? CheckGroups()
@@ -38,7 +39,7 @@ public sealed partial class QuorateOptions
 
     private string? CheckAddresses()
     {
-        if (Id is < 1 or > 254)
+        if (Id is < 1 or > 254 && Join.Length == 0)
             return InvalidValue("id", Id, "a number from 1 to 254");
         if (TryParseMembers(Members, out var members) is { } reason)
             return $"members: {reason}";

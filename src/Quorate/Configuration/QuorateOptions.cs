@@ -42,7 +42,14 @@ public sealed partial class QuorateOptions
     /// Gets or sets the HOST:PORT for ZooKeeper and .NET clients. Port 0 picks a free port. The default is <c>127.0.0.1:2181</c>.
     /// With <c>none</c>, clients can connect only to <see cref="SecureClientPort"/>.
     /// </summary>
-    public string ZooKeeper { get; set; } = "127.0.0.1:2181";
+    /// <remarks>With <see cref="Join"/>, the default is port 2181 at the host on which this instance listens for the others.</remarks>
+    public string ZooKeeper
+    {
+        get => GivenZooKeeper ?? "127.0.0.1:2181";
+        set => GivenZooKeeper = value;
+    }
+
+    internal string? GivenZooKeeper { get; private set; }
 
     /// <summary>
     /// Gets or sets the HOST:PORT of this member's HTTP API, which is advertised to the other members. If the value is empty or
@@ -229,7 +236,12 @@ public sealed partial class QuorateOptions
 
     /// <summary>Gets or sets the size of each log segment file, in bytes.</summary>
     /// <remarks>A segment must be large enough for four log entries of the maximum size and a checkpoint record.</remarks>
-    public int SegmentBytes { get; set; } = Limits.SegmentBytes;
+    /// <remarks>With <see cref="Join"/>, the default is half as large, so that an empty member takes less disk space.</remarks>
+    public int SegmentBytes
+    {
+        get => _segmentBytes ?? (Join.Length > 0 && EntryBytes <= Limits.MaxEntryBytes ? Limits.SegmentBytes / 2 : Limits.SegmentBytes);
+        set => _segmentBytes = value;
+    }
 
     /// <summary>Gets or sets how much the log must grow before the next snapshot is taken, in bytes.</summary>
     public long SnapshotDueBytes { get; set; } = Limits.SnapshotDueBytes;

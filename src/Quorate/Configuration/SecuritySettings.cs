@@ -8,7 +8,14 @@ internal static class SecuritySettings
         EffectOfEmpty(setting) is not null
         || setting.Name is "tlsProtocols" or "tlsCipherSuites"
         || setting.Name.StartsWith("tlsMembers", StringComparison.Ordinal)
-        || setting.Name is "tlsKey" or "tlsPassword" or "tlsAuthorityPassword" or "httpChanges" or "keys" or "4lw.commands.whitelist";
+        || setting.Name
+            is "tlsKey"
+                or "tlsPassword"
+                or "tlsAuthorityPassword"
+                or "httpChanges"
+                or "keys"
+                or "clusterSecret"
+                or "4lw.commands.whitelist";
 
     /// <summary>Returns which protection is off while the setting is empty, or null if none is.</summary>
     public static string? EffectOfEmpty(Setting setting) =>

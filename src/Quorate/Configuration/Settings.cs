@@ -60,6 +60,7 @@ public static class Settings
             (o, v) => o.Peer = v,
             o => o.Peer
         ),
+        .. InstanceSettings.All,
         Text("data", "DIR", "the directory for the log, snapshots and member identity", (o, v) => o.Data = v, o => o.Data) with
         {
             Alias = "dataDir",
@@ -469,7 +470,7 @@ public static class Settings
             get
         );
 
-    private static Setting Number(
+    internal static Setting Number(
         string name,
         string value,
         string about,
@@ -477,7 +478,7 @@ public static class Settings
         Func<QuorateOptions, int> get
     ) => Integer(name, value, about, SettingUnit.None, int.MaxValue, (o, v) => put(o, (int)v), o => get(o));
 
-    private static Setting Millis(string name, string about, Action<QuorateOptions, int> put, Func<QuorateOptions, int> get) =>
+    internal static Setting Millis(string name, string about, Action<QuorateOptions, int> put, Func<QuorateOptions, int> get) =>
         Integer(name, "MS", about, SettingUnit.Millis, int.MaxValue, (o, v) => put(o, (int)v), o => get(o));
 
     private static Setting Bytes(

@@ -30,7 +30,7 @@ internal readonly record struct LogState(DateTimeOffset At, int Member, string T
 }
 
 /// <summary>Writes log events to an <see cref="ILogger"/>. The kind of event becomes the event ID and name.</summary>
-internal sealed class EventLogWriter(ILogger logger, int member)
+internal sealed class EventLogWriter(ILogger logger, Func<int> member)
 {
     /// <summary>Writes queued events until the queue is completed.</summary>
     public async Task DrainAsync(EventLogQueue events)
@@ -69,7 +69,7 @@ internal sealed class EventLogWriter(ILogger logger, int member)
         logger.Log(
             level,
             new EventId((int)logged.Kind, logged.Kind.ToString()),
-            new LogState(logged.At, member, text),
+            new LogState(logged.At, member(), text),
             null,
             static (state, _) => state.Text
         );

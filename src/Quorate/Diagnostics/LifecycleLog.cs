@@ -19,7 +19,10 @@ internal sealed class LifecycleLog(QuorateOptions options, IEventLog eventLog)
             options.Storage == "memory"
                 ? "no persistent data (storage memory)"
                 : $"data {Path.GetFullPath(options.Data)} (storage {options.Storage})";
-        string who = string.Create(CultureInfo.InvariantCulture, $"member {options.Id}, {size}, protocol {options.Protocol}");
+        string who =
+            options.Join.Length > 0
+                ? $"an instance of cluster {options.ClusterName} at {options.Join}, protocol {options.Protocol}"
+                : string.Create(CultureInfo.InvariantCulture, $"member {options.Id}, {size}, protocol {options.Protocol}");
         eventLog.Log(LogEvent.Started, 1, $"quorate {QuorateVersion.Text} starts: {who}, {data}, process {Environment.ProcessId}");
         foreach (var notice in options.Notices)
             eventLog.Log(LogEvent.Setting, notice.Level, notice.Text);

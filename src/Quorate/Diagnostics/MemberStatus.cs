@@ -144,9 +144,20 @@ public sealed record MemberStatus
 
     /// <summary>
     /// Gets the member's role: <c>forming</c>, <c>standalone</c>, <c>leader</c>, <c>follower</c>, <c>candidate</c>, <c>learner</c> or
-    /// <c>removed</c>. In leaderless protocols, the role is <c>peer</c>, or <c>aside</c> while the member is excluded from its group.
+    /// <c>removed</c>. In leaderless protocols, the role is <c>peer</c>, or <c>aside</c> while the member is excluded from its group. An
+    /// instance that joins by itself is <c>joining</c> or <c>standby</c> while it is no member.
     /// </summary>
     public required string Role { get; init; }
+
+    /// <summary>
+    /// Gets what an instance that joins by itself is doing or waiting for, or an empty string. At the leader, that includes the next change
+    /// of the members and its reason.
+    /// </summary>
+    public string Autopilot
+    {
+        get => field ?? "";
+        init;
+    }
 
     /// <summary>Gets a value indicating whether the member is in a quorum, is caught up and serves clients.</summary>
     public required bool Serving { get; init; }

@@ -59,17 +59,20 @@ internal sealed class MemberRunner : IAsyncDisposable
     private readonly TaskCompletionSource<Exception?> _ended = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private SocketNetwork? _network;
     private FileDisk? _disk;
-    private MemberTurn? _turn;
+    private volatile MemberTurn? _turn;
+    private volatile InstanceTurn? _instance;
+    private volatile bool _isStopping;
     private EventLoop? _eventLoop;
     private Timer? _tickTimer;
     private Task _logTask = Task.CompletedTask;
+    private Task _discovery = Task.CompletedTask;
     private long _began;
 
     public MemberRunner(IRunnable kind, QuorateOptions options, ILogger logger)
     {
         _kind = kind;
         Options = options;
-        _log = new EventLogWriter(logger, options.Id);
+        _log = new EventLogWriter(logger, () => options.Id);
         Lifecycle = new LifecycleLog(options, EventLog);
         Http = options.Http == "none" ? "" : options.Http;
     }
@@ -102,6 +105,15 @@ internal sealed class MemberRunner : IAsyncDisposable
     /// <inheritdoc cref="MemberOptions.Import"/>
     public ImportedState? Import { get; private set; }
 
+    /// <summary>Gets or sets the host of an instance that joins by itself. Set it before the start.</summary>
+    public JoinHost? Join { get; set; }
+
+    /// <summary>Gets the instance that has found the member's cluster, or null. Only the event loop may use it.</summary>
+    public Runtime.Joining.Instance? Instance => _instance?.Instance;
+
+    /// <inheritdoc cref="InstanceTurn.Candidacy"/>
+    public string? Candidacy => _ended.Task.IsCompleted ? null : _instance?.Candidacy;
+
     public SocketNetwork Network => _network!;
     public FileDisk Disk => _disk!;
     public MemberTls? Tls { get; private set; }
@@ -117,7 +129,9 @@ internal sealed class MemberRunner : IAsyncDisposable
 
     /// <summary>Whether the event loop has run within the last ten seconds.</summary>
     public bool IsLive =>
-        !_ended.Task.IsCompleted && _turn is { Ended: false } turn && BootClock.Micros() - turn.Metrics.AtMicros < LiveMicros;
+        Candidacy is not null
+            ? BootClock.Micros() - _instance!.PolledAt < LiveMicros
+            : !_ended.Task.IsCompleted && _turn is { Ended: false } turn && BootClock.Micros() - turn.Metrics.AtMicros < LiveMicros;
 
     public bool IsServing => !_ended.Task.IsCompleted && Metrics is { Serving: true };
 
@@ -131,7 +145,8 @@ internal sealed class MemberRunner : IAsyncDisposable
     /// <summary>Returns the peer listen address, from the peer setting or the member list, or null if there is none.</summary>
     public string? PeerListenAddress(IReadOnlyList<(byte Id, string Address)> members)
     {
-        string place = Options.Peer.Length > 0 ? Options.Peer : members.First(m => m.Id == Options.Id).Address;
+        string place = Join?.Settings.ListenAddress
+            ?? (Options.Peer.Length > 0 ? Options.Peer : members.First(m => m.Id == Options.Id).Address);
         if (place.Length == 0)
             return null;
         EnsureCanListen("peer", place);
@@ -175,6 +190,7 @@ internal sealed class MemberRunner : IAsyncDisposable
         }
         Lifecycle.Opened(_disk!.BootId);
         _eventLoop!.Start();
+        _discovery = Join?.DiscoverAsync((found, failure) => Post(() => Instance!.Discover(found, failure)), _ended.Task) ?? _discovery;
         _tickTimer = new Timer(_ => Tick(), null, s_tickInterval, s_tickInterval);
     }
 
@@ -187,23 +203,47 @@ internal sealed class MemberRunner : IAsyncDisposable
         _network = SocketNetwork.ForThisPlatform(EventLog);
         _disk = new FileDisk(_network.Wakeup.Signal);
         Import = new ImportStart(_disk, Options, EventLog).Run(ImportCancellation);
-        _turn = _kind.Open();
-        _turn.History = History;
-        _turn.Served = _serving.SetResult;
-        _turn.BecameReady = _ready.SetResult;
-        _eventLoop = new EventLoop(_network, _turn, EventLog, "quorate-" + Options.Id.ToString(CultureInfo.InvariantCulture))
+        if (Join is null)
         {
-            Ended = OnEnded,
-        };
-        _turn.EventLoop = _eventLoop;
-        _turn.Member.Start(BootClock.Now());
+            var turn = OpenMember();
+            _eventLoop = NewEventLoop(turn, "quorate-" + Options.Id.ToString(CultureInfo.InvariantCulture));
+            StartMember(turn);
+            return;
+        }
+        var instance = Join.Open(_network, Tls?.ForMembers(_network), _disk, EventLog);
+        Options.Id = 0;
+        _instance = new InstanceTurn(instance, () => StartMember(OpenMember())) { StoodBy = () => _ready.TrySetResult() };
+        _eventLoop = NewEventLoop(_instance, "quorate");
+        _turn = null; // releases the data of a former member
+        _instance.TryStartMember();
+    }
+
+    private EventLoop NewEventLoop(IPollable pollable, string name) =>
+        new(_network!, pollable, EventLog, name) { Ended = OnEnded, IsStarting = true };
+
+    private MemberTurn OpenMember()
+    {
+        Options.Id = Instance?.Id.Value ?? Options.Id;
+        var turn = _kind.Open();
+        turn.History = History;
+        turn.Served = () => _serving.TrySetResult();
+        turn.BecameReady = () => _ready.TrySetResult();
+        return _turn = turn;
+    }
+
+    private MemberTurn StartMember(MemberTurn turn)
+    {
+        turn.EventLoop = _eventLoop;
+        turn.Member.Start(BootClock.Now());
         _kind.Started();
+        return turn;
     }
 
     private void Tick()
     {
         Tls?.ReloadIfChanged();
-        _kind.Tick();
+        if (Candidacy is null && _turn is not null)
+            _kind.Tick();
     }
 
     /// <summary>Flushes pending writes and stops the member. Idempotent.</summary>
@@ -215,15 +255,25 @@ internal sealed class MemberRunner : IAsyncDisposable
             return;
         }
         Lifecycle.Stopping("shutdown requested");
-        if (_turn is { Ended: false } turn)
-            _eventLoop.Post(turn.Retire);
+        _isStopping = true;
+        RequestStop();
         await _ended.Task.ConfigureAwait(false);
         await _logTask.ConfigureAwait(false);
+    }
+
+    private void RequestStop()
+    {
+        var loop = _eventLoop!;
+        if (_instance is { } instance)
+            loop.Post(() => instance.Stop(loop));
+        else if (_turn is { Ended: false } turn)
+            loop.Post(turn.Retire);
     }
 
     public async ValueTask DisposeAsync()
     {
         await StopAsync().ConfigureAwait(false);
+        await _discovery.ConfigureAwait(false);
         if (_tickTimer is not null)
             await _tickTimer.DisposeAsync().ConfigureAwait(false);
     }
@@ -232,9 +282,16 @@ internal sealed class MemberRunner : IAsyncDisposable
     /// <exception cref="QuorateException">The member is not running.</exception>
     public void Post(Action<Member> query, Action<Exception> failed)
     {
-        if (_eventLoop is null || _turn is null)
-            throw new QuorateException("the member is not running");
         var turn = _turn;
+        if (_instance is not null && (turn is null || Candidacy is not null))
+        {
+            failed(
+                AdminErrors.Create($"no cluster is formed yet, or this instance is no member of it: {Candidacy ?? "it is not running"}")
+            );
+            return;
+        }
+        if (_eventLoop is null || turn is null)
+            throw new QuorateException("the member is not running");
         _eventLoop.Post(() =>
         {
             try
@@ -294,12 +351,40 @@ internal sealed class MemberRunner : IAsyncDisposable
         failure = HeapLimit.Explain(failure);
         _kind.Ending(failure?.Message ?? "asked to");
         if (failure is not null)
-            _turn!.Member.Dispose();
+            _turn?.Member.Dispose();
         _kind.Close();
+        Instance?.Dispose();
         _disk!.Dispose();
-        Lifecycle.Ended(failure ?? _turn!.Failed);
+        failure ??= Candidacy is null ? _turn!.Failed : null;
+        if (Join is not null && failure is DiskException { Failure: DiskFailure.OlderCopy })
+        {
+            if (_isStopping)
+                failure = null;
+            else if ((failure = JoinAgain()) is null)
+                return;
+        }
+        Lifecycle.Ended(failure);
         EventLog.End();
-        _ended.TrySetResult(failure ?? _turn!.Failed);
+        _ended.TrySetResult(failure);
+    }
+
+    /// <summary>Starts a new instance after the member has given up its identity. Returns the failure, if any.</summary>
+    private Exception? JoinAgain()
+    {
+        try
+        {
+            Open();
+        }
+        catch (Exception failure) when (failure is DiskException or StorageRefusal or NetworkException)
+        {
+            _disk!.Dispose();
+            _network!.Dispose();
+            return failure;
+        }
+        _eventLoop!.Start();
+        if (_isStopping)
+            RequestStop(); // the request may have reached the former event loop
+        return null;
     }
 
     private void Release(NewDirectory directory)
@@ -307,10 +392,11 @@ internal sealed class MemberRunner : IAsyncDisposable
         _kind.Ending("closed");
         _turn?.Member.Dispose();
         _kind.Close();
+        Instance?.Dispose();
         directory.Undo(_disk);
         _disk?.Dispose();
         _network?.Dispose();
-        _eventLoop = null;
+        (_eventLoop, _instance) = (null, null);
         EventLog.End();
         _logTask.GetAwaiter().GetResult(); // flushes the log before the error is reported
     }

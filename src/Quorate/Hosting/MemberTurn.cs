@@ -68,6 +68,9 @@ internal sealed class MemberTurn(Member member, TurnClock clock, IMetricsSource 
     {
         if (_retiringUntil != 0 || Ended)
             return;
+        member.Managed?.Depart();
+        if (member.Managed is { HasDeparted: false })
+            return; // Poll calls this again
         _retiringUntil = clock.Now.Micros + HandOverMicros;
         Recording?.Ask(RecordAsk.Retire);
         member.Retire();
@@ -94,6 +97,8 @@ internal sealed class MemberTurn(Member member, TurnClock clock, IMetricsSource 
         Recording?.Poll();
         long wake = member.Poll(now);
         Publish(now);
+        if (member.Managed is { HasDeparted: true })
+            Retire();
         if (member.Failed is { } failed)
             End(failed);
         else if (_closingUntil != 0)

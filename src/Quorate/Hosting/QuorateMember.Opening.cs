@@ -53,9 +53,9 @@ public sealed partial class QuorateMember : IRunnable
 #endif
 
     private IReadOnlyList<(byte Id, string Address)> Members =>
-        _keyedIdentity is null
-            ? Options.ParseMembers()
-            : [.. _keyedIdentity.Group.Latest.Members.Select(static m => (m.Id.Value, m.Address))];
+        _runner.Join is { } join ? [((byte)Options.Id, join.Settings.Address)]
+        : _keyedIdentity is null ? Options.ParseMembers()
+        : [.. _keyedIdentity.Group.Latest.Members.Select(static m => (m.Id.Value, m.Address))];
 
     /// <summary>Null in groups without keys.</summary>
     private KeyedIdentity? OpenKeyedIdentity()
@@ -81,13 +81,14 @@ public sealed partial class QuorateMember : IRunnable
         _links = _keyedIdentity is null
             ? null
             : new LinkThread(_signatures!, _keyedIdentity.Key, _keyedIdentity.Self, _keyedIdentity.Group, network.Wakeup.Signal);
-        _users = Options.Users.Length == 0 ? null : new UsersFile(Options.Users, notes, network.Post);
+        _users ??= Options.Users.Length == 0 ? null : new UsersFile(Options.Users, notes, action => _runner.Network.Post(action));
         if (AuditLog.IsInDataDirectory(Options))
             disk.CreateDirectory(Options.Data);
-        _audit = Options.AuditLog.Length == 0 ? null : new AuditLog(Options.AuditLog, Options.Id, notes);
+        _audit ??= Options.AuditLog.Length == 0 ? null : new AuditLog(Options.AuditLog, Options.Id, notes);
+        _audit?.Member = Options.Id;
         if (_audit is not null)
             _recording?.Name<IAudit>("audit", _audit);
-        _meter = new LoadMeter(_runner);
+        _meter ??= new LoadMeter(_runner);
         var frontend = FrontendSettings();
         OpenFrontends(frontend);
         var member = new Member(
@@ -161,6 +162,12 @@ public sealed partial class QuorateMember : IRunnable
         _firstStart?.Dispose();
         _signatures?.Dispose();
         _links?.Dispose();
+        if (_runner.Join is null)
+            return;
+
+        // The instance may continue as a standby.
+        _users?.Unsubscribe<AccessGate>();
+        (_frontends, _tree) = (null, null);
     }
 
     private FrontendOptions FrontendSettings() =>
@@ -202,7 +209,7 @@ public sealed partial class QuorateMember : IRunnable
         _tree = machine.Tree;
         var process = _recording is { } record ? record.Name("process", new ProcessMetrics(record.Metric)) : new ProcessMetrics();
         var access = AuthenticationSettings.AnonymousAccessOf(Options);
-        _memberLogin = _users?.Http ?? (access == AnonymousAccess.Unrestricted ? null : new HttpLogin());
+        _memberLogin ??= _users?.Http ?? (access == AnonymousAccess.Unrestricted ? null : new HttpLogin());
         var anonymous =
             access == AnonymousAccess.Unrestricted ? null : new AnonymousRules(access, _users is not null, _tree, _memberLogin!.Verify);
         _frontends = new MemberFrontends(
@@ -223,7 +230,7 @@ public sealed partial class QuorateMember : IRunnable
         var self = new ReplicaId((byte)Options.Id);
         var members = Members;
         var secure = _runner.Tls?.ForClients(_runner.Network);
-        var peers = _runner.Tls?.ForMembers(_runner.Network);
+        var peers = _runner.Instance?.Peers ?? _runner.Tls?.ForMembers(_runner.Network);
         if (secure is not null)
             _recording?.Name("secure clients", secure);
         if (peers is not null)
@@ -236,7 +243,8 @@ public sealed partial class QuorateMember : IRunnable
         {
             Self = self,
             Members = [.. members.Select(static m => (new ReplicaId(m.Id), m.Address))],
-            PeerAddress = _runner.PeerListenAddress(members),
+            Instance = _runner.Instance,
+            PeerAddress = _runner.Join?.Settings.ListenAddress ?? _runner.PeerListenAddress(members),
             Peers = peers,
             ClientAddress = PortSettings.PlainAddress(Options),
             HttpAddress = Http,

@@ -113,8 +113,8 @@ public sealed partial class QuorateMember : IServed
     /// <inheritdoc/>
     public bool IsServing => _runner.IsServing && Metrics.AcceptsClients;
 
-    /// <summary>Gets a value indicating whether the member serves clients and has caught up after starting.</summary>
-    public bool IsReady => IsServing && Metrics.CaughtUp;
+    /// <summary>Gets a value indicating whether the member serves clients and has caught up after starting, or is a standby.</summary>
+    public bool IsReady => (IsServing && Metrics.CaughtUp) || _runner.Candidacy == Runtime.Joining.Candidate.StandingBy;
 
     /// <summary>Gets the leader's ID, or 0 if this member knows of no leader.</summary>
     public int Leader => Metrics.Leader;
@@ -134,6 +134,7 @@ public sealed partial class QuorateMember : IServed
                 $"totem: '{Options.Totem}' has no znode tree: use {nameof(RingGroup)} or `quorate serve`"
             );
         _keyedIdentity = OpenKeyedIdentity();
+        _runner.Join = Options.Join.Length > 0 ? new JoinHost(Options) : null;
         var members = Members;
         if (PortSettings.PlainAddress(Options) is { } plain)
             MemberRunner.EnsureCanListen("zookeeper", plain);
@@ -190,6 +191,8 @@ public sealed partial class QuorateMember : IServed
     /// <inheritdoc/>
     public async Task<MemberStatus> StatusAsync(CancellationToken cancellationToken = default)
     {
+        if (_runner.Candidacy is { } activity)
+            return CandidateStatus.Of(_runner, activity);
         var (status, configuration) = await QueryAsync(
                 member => (Describe(member), member.Formed ? member.KnownConfiguration : null),
                 cancellationToken
@@ -456,6 +459,7 @@ public sealed partial class QuorateMember : IServed
             WhyNotSafeToStop = health.UnsafeToStopReason,
             MemoryWarnings = [.. member.Memory.Warnings()],
             BackupFailure = Backups?.Failure,
+            Autopilot = member.Options.Instance?.Activity ?? "",
             WithoutVote = [.. health.WithoutVote.Select(static id => (int)id.Value)],
         };
     }

@@ -39,7 +39,8 @@ internal sealed class ZnodeAgeFile(QuorateMember member)
             await ((Task)member.Ended).WaitAsync(s_interval).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             if (member.Ended.IsCompleted)
                 return;
-            await SaveAsync().ConfigureAwait(false);
+            // An instance that joins by itself may have no member at the moment.
+            await SaveAsync().ConfigureAwait(member.Options.Join.Length > 0 ? ConfigureAwaitOptions.SuppressThrowing : default);
         }
     }
 

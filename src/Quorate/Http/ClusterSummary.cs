@@ -16,6 +16,8 @@ internal static class ClusterSummary
     {
         if (s.Role == "removed")
             return (Error, Removed(s));
+        if (s.Role is Hosting.CandidateStatus.Joining or Hosting.CandidateStatus.Standby)
+            return (s.Role == Hosting.CandidateStatus.Standby ? Ok : Warning, $"this instance is no member: {s.Autopilot}");
         if (s.Role == "forming")
             return s.MembershipWarnings is [var notAdmitted] ? (Warning, WithResources(s, notAdmitted)) : Forming(s);
         var missing = s.Members.Where(m => !m.Linked).ToArray();
@@ -117,6 +119,8 @@ internal static class ClusterSummary
             yield return Missing(s, missing) + Tolerance(s);
         foreach (string problem in MembershipProblems(s))
             yield return problem;
+        if (s.Autopilot.Length > 0)
+            yield return $"autopilot: {s.Autopilot}";
         if (FullDisks(s) is { } full)
             yield return full;
         foreach (string warning in s.MemoryWarnings.Concat(s.ResourceWarnings))

@@ -22,7 +22,6 @@ internal sealed class AuditLog : IAudit
     private static readonly TimeSpan s_pause = TimeSpan.FromSeconds(1);
 
     private readonly string _path;
-    private readonly int _member;
     private readonly IEventLog _eventLog;
     private readonly Channel<(DateTimeOffset At, AuditedChange Change)> _changes;
     private readonly ArrayBufferWriter<byte> _batch = new(4096);
@@ -34,7 +33,7 @@ internal sealed class AuditLog : IAudit
     public AuditLog(string path, int member, IEventLog eventLog)
     {
         _path = Path.GetFullPath(path);
-        _member = member;
+        Member = member;
         _eventLog = eventLog;
         if (Append([]) is { } wrong)
             throw new QuorateConfigurationException("auditLog: " + wrong);
@@ -44,6 +43,9 @@ internal sealed class AuditLog : IAudit
         );
         _writing = Task.Run(WriteAsync);
     }
+
+    /// <summary>Gets or sets the member id of the next lines. It changes if an instance joins again.</summary>
+    public int Member { get; set; }
 
     /// <summary>The HTTP client on whose behalf the current task runs; null for a call from the application.</summary>
     public static AsyncLocal<(string Who, string From)?> Caller { get; } = new();
@@ -136,7 +138,7 @@ internal sealed class AuditLog : IAudit
         {
             json.WriteStartObject();
             json.WriteString("time", at.UtcDateTime.ToString("yyyy-MM-ddTHH:mm:ss.fffZ", CultureInfo.InvariantCulture));
-            json.WriteNumber("member", _member);
+            json.WriteNumber("member", Member);
             json.WriteString("who", change.Who);
             if (change.From.Length > 0)
                 json.WriteString("from", change.From);

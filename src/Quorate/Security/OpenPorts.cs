@@ -12,10 +12,7 @@ internal static class OpenPorts
         var open = new List<string>();
         if (hasClientPort && IsExposed(options.ZooKeeper) && !AuthenticationSettings.RequiresProof(options.Compatibility))
             open.Add($"the client port ({options.ZooKeeper}) lets any client read and write");
-        bool checksPeers =
-            options.PeerTlsFiles is not null
-            && PortSettings.PeerCertificateMode(options.Compatibility) == Wire.Tls.ClientCertificatePolicy.Need;
-        if (peer is not null && IsExposed(peer) && options.Keys.Length == 0 && !checksPeers)
+        if (peer is not null && IsExposed(peer) && options.Keys.Length + options.ClusterSecret.Length == 0 && !ChecksPeers(options))
             open.Add($"the peer port ({peer}) accepts any caller as a member");
         if (
             options.Http is not ("" or "none")
@@ -26,6 +23,11 @@ internal static class OpenPorts
         string ports = open.Count == 1 ? "an unsecured port" : "unsecured ports";
         return open.Count == 0 ? null : $"other machines can reach {ports}: {string.Join("; ", open)}. See docs/security.md";
     }
+
+    /// <summary>Determines whether the peer port requires a member's certificate.</summary>
+    public static bool ChecksPeers(QuorateOptions options) =>
+        options.PeerTlsFiles is not null
+        && PortSettings.PeerCertificateMode(options.Compatibility) == Wire.Tls.ClientCertificatePolicy.Need;
 
     private static bool IsExposed(string address) => Address.Parse(address, out _) is { IsLoopback: false };
 }

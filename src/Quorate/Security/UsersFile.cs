@@ -34,6 +34,14 @@ internal sealed class UsersFile : IUsers
 
     public event Action? Changed;
 
+    /// <summary>Removes the handlers of <see cref="Changed"/> that belong to objects of a type.</summary>
+    public void Unsubscribe<T>()
+    {
+        foreach (var handler in Delegate.EnumerateInvocationList(Changed))
+            if (handler.Target is T)
+                Changed -= handler;
+    }
+
     public HttpLogin Http { get; } = new();
 
     /// <summary>The password of <see cref="Member"/> for this run of the process.</summary>

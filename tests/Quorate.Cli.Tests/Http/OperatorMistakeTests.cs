@@ -132,7 +132,7 @@ public sealed class OperatorMistakeTests
         Assert.True(events.FlushAsync().IsCompleted);
         Assert.False(flushed.IsCompleted);
         events.End();
-        await new Hosting.EventLogWriter(logger, 1).DrainAsync(events);
+        await new Hosting.EventLogWriter(logger, static () => 1).DrainAsync(events);
 
         Assert.True(flushed.IsCompleted);
         Assert.Equal(Hosting.EventLogQueue.Capacity - 1, logger.Collector.Count);

@@ -1,0 +1,67 @@
+using Quorate.Runtime.Joining;
+using Quorate.Transport.Sockets;
+
+namespace Quorate.Hosting;
+
+/// <summary>Drives an instance on the event loop: as a candidate until it has an id, and then through its member's turn.</summary>
+/// <param name="startMember">Opens and starts the member.</param>
+internal sealed class InstanceTurn(Instance instance, Func<MemberTurn> startMember) : IPollable
+{
+    private MemberTurn? _member;
+    private bool _isStopped;
+    private volatile string? _activity = instance.Activity;
+    private long _polledAt = BootClock.Micros();
+
+    public Instance Instance => instance;
+
+    /// <summary>Gets what the candidate is doing, or <see langword="null"/> once it is a member. Thread-safe.</summary>
+    public string? Candidacy => _activity;
+
+    /// <summary>Gets the time of the candidate's last turn. Thread-safe.</summary>
+    public long PolledAt => Volatile.Read(ref _polledAt);
+
+    /// <summary>Raised on the event loop while the instance is a standby.</summary>
+    public Action? StoodBy { get; init; }
+
+    /// <summary>Starts the member if the instance has an id, and returns whether there is a member.</summary>
+    public bool TryStartMember()
+    {
+        if (_member is null && !instance.Id.IsNone)
+            (_member, _activity) = (startMember(), null);
+        return _member is not null;
+    }
+
+    /// <summary>Begins a graceful stop. A candidate holds nothing, so its loop ends at once.</summary>
+    public void Stop(EventLoop loop)
+    {
+        _isStopped = _member is null;
+        if (_member is null)
+            loop.Stop();
+        else
+            _member.Retire();
+    }
+
+    public void BeginTurn(Instant now)
+    {
+        if (_member is null)
+            instance.BeginTurn(now);
+        else
+            _member.BeginTurn(now);
+    }
+
+    public long Poll(Instant now)
+    {
+        if (_member is not null)
+            return _member.Poll(now);
+        if (_isStopped)
+            return Instant.Never; // it must not take a seat in its last turn
+        instance.Poll(now);
+        if (TryStartMember())
+            return now.Micros;
+        _activity = instance.Activity;
+        Volatile.Write(ref _polledAt, now.Micros);
+        if (_activity == Candidate.StandingBy)
+            StoodBy?.Invoke();
+        return instance.NextWake;
+    }
+}
