@@ -33,6 +33,7 @@ internal static class Server
 
     private static async Task<int> RunAsync(QuorateOptions options, Interrupt interrupt)
     {
+        interrupt.CleanupTime += DepartureTime(options);
         var given = options.Notices;
         while (true)
         {
@@ -152,14 +153,16 @@ internal static class Server
     private static async Task<Exception?> StopAsync(IServed member, QuorateOptions options, HttpServer? httpServer)
     {
         var stopped = member.StopAsync();
-        var departure = TimeSpan.FromMilliseconds(options.Disposable ? options.LeaveTimeoutMs : 0);
-        if (await Task.WhenAny(stopped, Task.Delay(s_stopTimeout + departure)) != stopped)
+        if (await Task.WhenAny(stopped, Task.Delay(s_stopTimeout + DepartureTime(options))) != stopped)
             return new TimeoutException("the member did not stop in time; all acknowledged writes are on disk");
         if (httpServer is not null)
             await httpServer.DisposeAsync();
         await member.DisposeAsync();
         return await member.Ended;
     }
+
+    private static TimeSpan DepartureTime(QuorateOptions options) =>
+        TimeSpan.FromMilliseconds(options.Disposable ? options.LeaveTimeoutMs : 0);
 
     /// <summary>Stops the member when standard input is closed, so that it does not outlive its parent process.</summary>
     private static void StopWhenInputCloses(Interrupt interrupt) =>

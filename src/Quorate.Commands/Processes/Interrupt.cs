@@ -13,15 +13,14 @@ internal sealed class Interrupt : IDisposable
     // It is never disposed, because a signal can arrive while the command ends.
     private readonly CancellationTokenSource _source = new();
     private readonly TerminationSignals _signals;
-    private readonly TimeSpan _cleanupTime;
     private readonly Timer _exit;
     private string? _reason;
     private int _signal;
 
-    /// <param name="cleanupTime">The time after an interruption at which the process exits even if the command is blocked.</param>
+    /// <param name="cleanupTime">The initial <see cref="CleanupTime"/>.</param>
     public Interrupt(TimeSpan? cleanupTime = null)
     {
-        _cleanupTime = cleanupTime ?? s_cleanupTime;
+        CleanupTime = cleanupTime ?? s_cleanupTime;
         _exit = new Timer(_ => Environment.Exit(ExitCode));
         lock (s_active)
             s_active.Add(this);
@@ -36,6 +35,9 @@ internal sealed class Interrupt : IDisposable
 
     /// <summary>Gets whether a command has been interrupted and has not ended yet.</summary>
     public static bool IsPending => Any(static interrupt => interrupt.Token.IsCancellationRequested);
+
+    /// <summary>Gets or sets the time after an interruption at which the process exits even if the command is blocked.</summary>
+    public TimeSpan CleanupTime { get; set; }
 
     public CancellationToken Token => _source.Token;
 
@@ -58,7 +60,7 @@ internal sealed class Interrupt : IDisposable
     {
         if (Interlocked.CompareExchange(ref _reason, reason, null) is not null)
             return;
-        _exit.Change(_cleanupTime, Timeout.InfiniteTimeSpan); // does nothing after Dispose
+        _exit.Change(CleanupTime, Timeout.InfiniteTimeSpan); // does nothing after Dispose
         _source.Cancel();
     }
 
