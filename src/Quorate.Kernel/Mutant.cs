@@ -206,6 +206,7 @@ enum Mutant
     NewDisposableClusterServesAtOnce,
     FormerOwnerOfIdAccepted,
     OldConfigurationRemovesMember,
+    StaleRequestAdmitted,
     LostVoterDemotedWithoutSpare,
     DemotionLosesQuorum,
     MemberRemovedWithData,

@@ -24,8 +24,11 @@ internal interface IAudit
     /// <summary>The name of an HTTP client with the operator's key, and of the application around a member.</summary>
     const string Operator = "operator";
 
-    /// <summary>Gets the name under which a certificate is recorded. It must not pass for the operator.</summary>
-    static string NameOf(string certificate) => certificate == Operator ? "CN=" + certificate : certificate;
+    /// <summary>The name under which a leader changes the membership by itself (joining.md §5).</summary>
+    const string Autopilot = "(autopilot)";
+
+    /// <summary>Gets the name under which a certificate is recorded. It must not pass for the operator or the autopilot.</summary>
+    static string NameOf(string certificate) => certificate is Operator or Autopilot ? "CN=" + certificate : certificate;
 
     void Changed(in AuditedChange change);
 }

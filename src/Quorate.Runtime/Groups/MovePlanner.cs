@@ -347,7 +347,7 @@ internal sealed class MovePlanner
         var others = Eligible(group).ToList();
         var free = others.Where(m => !partition.Names(m.Id)).ToList();
         string head = going.IsNone
-            ? $"partition {partition.Number} cannot get more than {replicas} replicas: "
+            ? $"partition {partition.Number} cannot get more than {replicas} replica{(replicas == 1 ? "" : "s")}: "
             : $"member {going.Value} keeps its replica of partition {partition.Number}: ";
         if (free.Count == 0)
         {

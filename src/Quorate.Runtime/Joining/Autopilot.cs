@@ -57,13 +57,16 @@ internal sealed class Autopilot(ObservedMember[] members, int target)
     private readonly ObservedMember[] _spares = Array.FindAll(members, static m => m is { Votes: false, IsStaying: true, IsHealthy: true });
 
     /// <summary>Gets a value indicating whether a candidate is waiting, and the cluster has a place for it.</summary>
+    public bool ExpectsCandidate { get; init; }
+
+    /// <summary>Gets a value indicating whether such a candidate has confirmed its request.</summary>
     public bool CanAdmit { get; init; }
 
     /// <summary>Gets a value indicating whether departures have waited long enough for members that are still joining.</summary>
     public bool IsOverdue { get; init; }
 
     private bool AwaitsSuccessor =>
-        !IsOverdue && Array.Exists(members, static m => m is { Votes: false, IsStaying: true, IsHealthy: false });
+        !IsOverdue && (ExpectsCandidate || Array.Exists(members, static m => m is { Votes: false, IsStaying: true, IsHealthy: false }));
 
     public AutopilotStep Next() =>
         (CanAdmit ? new(AutopilotAction.Admit, default, "it has asked to join") : (AutopilotStep?)null)

@@ -1,3 +1,5 @@
+using Quorate.Runtime.Frontends;
+using Quorate.Runtime.Membership;
 using Quorate.Wire;
 
 namespace Quorate.Runtime.Joining;
@@ -22,6 +24,8 @@ internal sealed class AutopilotHost(Instance instance, Member member)
     private long _departuresSince = Instant.Never;
     private long _balanceAt = Instant.Never;
     private long _knownIndex = -1;
+    private long _roomSince = Instant.Never;
+    private int _memberCount;
 
     /// <summary>Gets the last step or what the autopilot is waiting for, or an empty string.</summary>
     public string Activity { get; private set; } = "";
@@ -37,30 +41,27 @@ internal sealed class AutopilotHost(Instance instance, Member member)
     {
         if (!member.Sessions.Leading)
         {
-            (_notBefore, _departuresSince, _knownIndex, Activity, IsBusy) = (0, Instant.Never, -1, "", false);
+            (_notBefore, _departuresSince, _roomSince, _knownIndex) = (0, Instant.Never, Instant.Never, -1);
+            (Activity, IsBusy) = ("", false);
             _seenAt.Clear();
             return;
         }
         if (now < _notBefore || member.Membership.ValidateLeadership() is not null || RecordMove())
             return;
-        var candidates = instance
-            .View.Contacts.Where(c => c.Answer is { Member: null } && now - c.HeardAt < RequestMicros)
-            .Select(static c => c.Card!)
-            .Where(IsAdmissible)
-            .ToList();
+        List<Contact> candidates = [.. instance.View.Contacts.Where(c => now - c.HeardAt < RequestMicros && IsAdmissible(c.Answer))];
         ObservedMember[] observed = Array.ConvertAll(Present.Members, m => Observe(m, candidates, now));
         _departuresSince = Array.Exists(observed, static m => m.IsDeparting) ? Math.Min(_departuresSince, now) : Instant.Never;
-        var autopilot = new Autopilot(observed, instance.Settings.Voters)
+        UpdateRoom(observed, now);
+        bool expectsCandidate = _roomSince != Instant.Never && candidates.Count > 0;
+        var confirmed = expectsCandidate ? candidates.Find(c => !NeedsConfirmation(c))?.Card : null;
+        var step = new Autopilot(observed, instance.Settings.Voters)
         {
-            CanAdmit =
-                candidates.Count > 0
-                && observed.Count(static m => m.IsStaying) < instance.Settings.MaxMembers
-                && observed.Length < Math.Min(Limits.MaxMembers, member.Store.Identity.MaxSeen + 1),
+            CanAdmit = confirmed is not null,
+            ExpectsCandidate = expectsCandidate,
             IsOverdue = now - _departuresSince >= SuccessorMicros,
-        };
-        var step = autopilot.Next();
-        IsBusy = step.Action != AutopilotAction.None || _departuresSince != Instant.Never;
-        Execute(step, candidates, now);
+        }.Next();
+        IsBusy = step.Action != AutopilotAction.None || _departuresSince != Instant.Never || expectsCandidate;
+        Execute(step, confirmed, now);
         Balance(
             isQuiet: step.Action == AutopilotAction.None
                 && Array.TrueForAll(observed, static m => m is { IsHealthy: true, IsStaying: true }),
@@ -68,8 +69,28 @@ internal sealed class AutopilotHost(Instance instance, Member member)
         );
     }
 
-    private bool IsAdmissible(InstanceCard card) =>
-        card.Kind == instance.Kind && !Array.Exists(Present.Members, m => m.Directory == card.Directory);
+    /// <summary>Determines whether a candidate's card is older than the place it could take. It may have stopped or joined since.</summary>
+    public bool NeedsConfirmation(Contact candidate)
+    {
+        bool isOlder = _roomSince != Instant.Never && candidate.HeardAt <= _roomSince;
+        Mutants.Swap(Mutant.StaleRequestAdmitted, ref isOlder, false);
+        return isOlder;
+    }
+
+    private void UpdateRoom(ObservedMember[] observed, long now)
+    {
+        bool hasRoom =
+            observed.Count(static m => m.IsStaying) < instance.Settings.MaxMembers
+            && observed.Length < Math.Min(Limits.MaxMembers, member.Store.Identity.MaxSeen + 1);
+        _roomSince =
+            !hasRoom ? Instant.Never
+            : observed.Length < _memberCount ? now
+            : Math.Min(_roomSince, now);
+        _memberCount = observed.Length;
+    }
+
+    private bool IsAdmissible(InstanceCard? card) =>
+        card is { Member: null } && card.Kind == instance.Kind && !Array.Exists(Present.Members, m => m.Directory == card.Directory);
 
     private bool IsLinked(ConfiguredMember m) =>
         member.DirectoryOf(m.Id) == m.Directory && (m.Id == member.Options.Self || member.Mesh.IsUpBothWays(m.Id));
@@ -81,13 +102,17 @@ internal sealed class AutopilotHost(Instance instance, Member member)
             string? address = m.Id == member.Options.Self ? instance.Settings.Address : member.Mesh.AdvertisedBy(m.Id);
             if (!IsLinked(m) || address is not { Length: > 0 } || address == m.Address)
                 continue;
-            Propose(Present.With(m with { Address = address }), $"recording the new address of member {m.Id.Value}");
+            Propose(
+                Present.With(m with { Address = address }),
+                $"recording the new address of member {m.Id.Value}",
+                Audit("move", m.Id, address)
+            );
             return true;
         }
         return false;
     }
 
-    private ObservedMember Observe(ConfiguredMember m, List<InstanceCard> candidates, long now)
+    private ObservedMember Observe(ConfiguredMember m, List<Contact> candidates, long now)
     {
         bool isSelf = m.Id == member.Options.Self;
         var labels = isSelf ? member.Options.Labels : member.Facts.Of(m.Id)?.Labels ?? [];
@@ -110,7 +135,7 @@ internal sealed class AutopilotHost(Instance instance, Member member)
     }
 
     /// <summary>An absent member is lost at once if another directory has taken its address.</summary>
-    private MemberCondition ConditionOf(ConfiguredMember m, List<InstanceCard> candidates, long now)
+    private MemberCondition ConditionOf(ConfiguredMember m, List<Contact> candidates, long now)
     {
         if (IsLinked(m) || !_seenAt.TryGetValue(m.Directory, out long seenAt))
             _seenAt[m.Directory] = seenAt = now;
@@ -119,33 +144,33 @@ internal sealed class AutopilotHost(Instance instance, Member member)
                 ? MemberCondition.Healthy
                 : MemberCondition.Behind;
         bool isDisplaced =
-            candidates.Exists(c => c.Address == m.Address)
+            candidates.Exists(c => c.Card!.Address == m.Address)
             || Array.Exists(Present.Members, other => other.Address == m.Address && IsLinked(other));
         return isDisplaced || now - seenAt >= instance.Settings.ReplaceAfterMicros ? MemberCondition.Lost : MemberCondition.Absent;
     }
 
-    private void Execute(AutopilotStep step, List<InstanceCard> candidates, long now)
+    private void Execute(AutopilotStep step, InstanceCard? candidate, long now)
     {
         var subject = Present.Find(step.Member);
         string why = $"member {step.Member.Value}, because {step.Reason}";
         switch (step.Action)
         {
             case AutopilotAction.Admit:
-                Admit(candidates[0]);
+                Admit(candidate!);
                 break;
             case AutopilotAction.Promote:
-                Propose(Present.With(subject! with { Voter = true, Returning = false }), $"promoting {why}");
+                Propose(Present.With(subject! with { Voter = true, Returning = false }), $"promoting {why}", Audit("promote", step.Member));
                 break;
             case AutopilotAction.Demote:
-                Propose(Present.With(subject! with { Voter = false }), $"demoting {why}");
+                Propose(Present.With(subject! with { Voter = false }), $"demoting {why}", Audit("demote", step.Member));
                 break;
             case AutopilotAction.Remove:
                 _seenAt.Remove(subject!.Directory);
-                Propose(Present.Without(step.Member), $"removing {why}");
+                Propose(Present.Without(step.Member), $"removing {why}", Audit("remove", step.Member));
                 break;
             case AutopilotAction.Transfer:
                 Report($"transferring the leadership to {why}");
-                member.Host!.Ask(ProposalKind.Transfer, null, step.Member, static (_, _) => { });
+                member.Host!.Ask(ProposalKind.Transfer, null, step.Member, Audit("transfer", step.Member));
                 _notBefore = now + PauseMicros;
                 break;
             case AutopilotAction.Drain:
@@ -167,7 +192,8 @@ internal sealed class AutopilotHost(Instance instance, Member member)
         if (!id.IsNone)
             Propose(
                 Present.With(new ConfiguredMember(id, candidate.Directory, false, candidate.Address)),
-                $"admitting {candidate.Address} as member {id.Value}"
+                $"admitting {candidate.Address} as member {id.Value}",
+                Audit("add", id, candidate.Address)
             );
     }
 
@@ -192,11 +218,20 @@ internal sealed class AutopilotHost(Instance instance, Member member)
         member.Groups!.Planner.Rebalance();
     }
 
-    private void Propose(ClusterConfiguration next, string activity)
+    private void Propose(ClusterConfiguration next, string activity, Action<AnswerKind, string?> answer)
     {
         Report(activity);
-        member.Membership.Propose(next, static (_, _) => { }); // a step that fails is chosen again
+        member.Membership.Propose(next, answer);
     }
+
+    /// <summary>Returns the receiver of a step's outcome. A refused step has changed nothing, and is chosen again.</summary>
+    private Action<AnswerKind, string?> Audit(string change, ReplicaId id, string address = "") =>
+        (outcome, reason) =>
+        {
+            string result = ChangeOutcome.ErrorOf(outcome, reason) is { } error ? "unknown: " + error : IAudit.Done;
+            if (outcome is AnswerKind.Done or AnswerKind.Unknown)
+                instance.Audit?.Changed(new(IAudit.Autopilot, "", "member " + change, $"{id.Value} {address}".TrimEnd(), result));
+        };
 
     private void Report(string activity)
     {

@@ -1,3 +1,4 @@
+using Quorate.Runtime.Frontends;
 using Quorate.Storage;
 
 namespace Quorate.Runtime.Joining;
@@ -33,6 +34,8 @@ internal sealed class Instance : ICardHandler, IDisposable
     public JoinDirectory Directory { get; }
 
     public IEventLog EventLog { get; }
+
+    public IAudit? Audit { get; set; }
 
     public InstanceView View { get; }
 

@@ -92,7 +92,7 @@ internal sealed class ManagedMember
         if (IsDeparting)
             return Urgency.Urgent;
         if (contact.Answer is { Member: null })
-            return Urgency.Background;
+            return _autopilot.NeedsConfirmation(contact) ? Urgency.Urgent : Urgency.Background;
         if (!_member.Serving)
             return Urgency.Urgent;
         if (contact.Answer is { Member.Id: var id } card && _member.DirectoryOf(id) == card.Directory)

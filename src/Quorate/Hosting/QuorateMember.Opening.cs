@@ -86,6 +86,7 @@ public sealed partial class QuorateMember : IRunnable
             disk.CreateDirectory(Options.Data);
         _audit ??= Options.AuditLog.Length == 0 ? null : new AuditLog(Options.AuditLog, Options.Id, notes);
         _audit?.Member = Options.Id;
+        _runner.Instance?.Audit = _audit;
         if (_audit is not null)
             _recording?.Name<IAudit>("audit", _audit);
         _meter ??= new LoadMeter(_runner);

@@ -80,6 +80,19 @@ public class DeploymentTests
     }
 
     [Fact]
+    public void A_standby_that_stops_together_with_a_member_is_not_admitted()
+    {
+        var fleet = Formed("raft", 3, maxMembers: 3);
+        var standby = fleet.AddReady(1)[0];
+        fleet.Run(2 * Second);
+
+        standby.LosePower();
+        fleet.Stop(fleet.Members.First(member => member != fleet.Leader));
+
+        Assert.DoesNotContain(fleet.LogLines, line => line.Contains($"admitting {standby.PeerAddress}"));
+    }
+
+    [Fact]
     public void Departures_wait_for_a_member_that_is_restarting()
     {
         var fleet = Formed("raft", 3);

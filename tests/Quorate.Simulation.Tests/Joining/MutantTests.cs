@@ -18,6 +18,7 @@ public class MutantTests
         [Mutant.NewDisposableClusterServesAtOnce] = s_forming.After_a_total_loss_a_disposable_cluster_waits_for_the_old_locks,
         [Mutant.FormerOwnerOfIdAccepted] = s_deployment.A_former_owner_of_an_id_gets_no_link_and_joins_again,
         [Mutant.OldConfigurationRemovesMember] = s_deployment.A_new_member_that_knows_only_older_configurations_keeps_its_identity,
+        [Mutant.StaleRequestAdmitted] = s_deployment.A_standby_that_stops_together_with_a_member_is_not_admitted,
         [Mutant.LostVoterDemotedWithoutSpare] = s_deployment.A_stop_with_a_persistent_disk_changes_no_membership,
         [Mutant.DemotionLosesQuorum] = s_deployment.A_departure_beside_a_dead_voter_keeps_the_quorum,
         [Mutant.MemberRemovedWithData] = s_deployment.A_lost_member_with_the_only_copy_of_a_partition_is_never_removed,
