@@ -38,7 +38,8 @@ public sealed class JoinTests : IAsyncLifetime
     [Fact]
     public async Task A_member_that_is_removed_joins_again_in_the_same_process()
     {
-        var leader = Start(0, static o => o.Voters = 1);
+        string audit = _cluster.PathOf("audit");
+        var leader = Start(0, o => (o.Voters, o.AuditLog) = (1, audit));
         await _cluster.WaitUntilReadyAsync(leader);
         await WriteAsync(leader);
         var removed = Start(1, static o => o.Voters = 1);
@@ -50,6 +51,11 @@ public sealed class JoinTests : IAsyncLifetime
         await _cluster.WaitUntilAsync(() => removed.IsReady && removed.Options.Id is not 0 and var id && id != formerId);
         await AssertWrittenAsync(removed);
         Assert.Single(Directory.GetFiles(Path.Join(removed.Options.Data, "disk"), "identity.*"), static file => !file.EndsWith("identity"));
+        await leader.DisposeAsync();
+        Assert.Contains(
+            $"\"who\":\"(autopilot)\",\"what\":\"member add\",\"name\":\"{formerId} {_peers[1]}\",\"outcome\":\"done\"",
+            await File.ReadAllTextAsync(audit)
+        );
     }
 
     [Fact]
@@ -87,13 +93,8 @@ public sealed class JoinTests : IAsyncLifetime
     [Fact]
     public async Task The_command_takes_the_secret_from_the_environment_and_needs_little_disk_space()
     {
-        string data = _cluster.PathOf("command");
         await _cluster.WaitUntilReadyAsync(Start(0, static o => o.Voters = 1));
-        string[] command = [TestedCommand.Path, "serve", "--join", _peers[0], "--cluster-name", "shop", "--voters", "1", "--disposable"];
-        using var serve = ChildProcess.Start(
-            [.. command, "--data", data, "--peer", _peers[1], "--zookeeper", "127.0.0.1:0", "--http", "none"],
-            new ChildOptions { Environment = [("QUORATE_CLUSTER_SECRET", Secret)] }
-        );
+        using var serve = Serve();
         await serve.WaitForOutputAsync("ready: id=2 ");
 
         serve.Signal(ChildProcess.SigTerm);
@@ -101,10 +102,26 @@ public sealed class JoinTests : IAsyncLifetime
         Assert.Equal(0, serve.WaitForExitCode());
         Assert.Contains("this member has left the cluster", serve.Output);
         Assert.InRange(
-            new DirectoryInfo(data).EnumerateFiles("*", SearchOption.AllDirectories).Sum(static file => file.Length),
+            new DirectoryInfo(_cluster.PathOf("command")).EnumerateFiles("*", SearchOption.AllDirectories).Sum(static file => file.Length),
             1,
             160_000_000
         );
+    }
+
+    /// <summary>Other commands are ended 20 s after a signal.</summary>
+    [Theory, InlineData(1), FullData(22)]
+    public async Task The_command_waits_for_a_successor_until_the_leave_timeout(int seconds)
+    {
+        using var serve = Serve("--set", $"leaveTimeoutMs={seconds}s", "--set", "replaceAfterMs=600s");
+        await serve.WaitForOutputAsync("ready: id=1 ");
+        var successor = Start(0, static o => o.Voters = 1);
+        await _cluster.WaitUntilReadyAsync(successor);
+        await successor.StopAsync();
+
+        serve.Signal(ChildProcess.SigTerm);
+
+        Assert.Equal(0, serve.WaitForExitCode(seconds + Wait.Seconds));
+        Assert.Contains("the departure did not finish within leaveTimeoutMs", serve.Output);
     }
 
     [Theory]
@@ -112,6 +129,7 @@ public sealed class JoinTests : IAsyncLifetime
     [InlineData("members", "1=127.0.0.1:1", "join: cannot be combined with a list of members")]
     [InlineData("storage", "memory", "join: needs storage=disk")]
     [InlineData("join", "myapp", "join: 'myapp' is not HOST:PORT")]
+    [InlineData("join", "a:7101 b:7101, c:7101", null)]
     [InlineData("join", "", "clusterName: this setting applies only together with 'join'")]
     [InlineData("clusterName", "", "clusterName: 'join' needs a name")]
     [InlineData("clusterSecret", "123456789012345", "at least 16 characters"), InlineData("clusterSecret", "1234567890123456", null)]
@@ -153,6 +171,14 @@ public sealed class JoinTests : IAsyncLifetime
         options.ElectionTimeoutMs = EmbeddedCluster.ElectionTimeoutMs;
         configure(options);
         return _cluster.Start(options);
+    }
+
+    private ChildProcess Serve(params string[] flags)
+    {
+        string[] command = [TestedCommand.Path, "serve", "--join", _peers[0], "--cluster-name", "shop", "--voters", "1", "--disposable"];
+        string[] places = ["--data", _cluster.PathOf("command"), "--peer", _peers[1], "--zookeeper", "127.0.0.1:0", "--http", "none"];
+        var environment = new ChildOptions { Environment = [("QUORATE_CLUSTER_SECRET", Secret)] };
+        return ChildProcess.Start([.. command, .. places, .. flags], environment);
     }
 
     private async Task WriteAsync(QuorateMember member)

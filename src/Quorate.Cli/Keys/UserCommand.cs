@@ -25,7 +25,10 @@ internal static class UserCommand
         var rights = new (Right Right, Option<string?> Option)[]
         {
             (Right.Read, new("--read") { Description = "Name prefixes that the user may read; * for all" }),
-            (Right.Write, new("--write") { Description = "Name prefixes that the user may write; * for all, which implies --manage '*'" }),
+            (
+                Right.Write,
+                new("--write") { Description = "Name prefixes that the user may write; * for all, which also allows managing groups" }
+            ),
             (Right.Hold, new("--hold") { Description = "Name prefixes of locks, elections and semaphores that the user may acquire" }),
             (Right.Manage, new("--manage") { Description = "Name prefixes of groups that the user may manage; * makes an administrator" }),
         };

@@ -39,7 +39,7 @@ internal static class StatusCommand
                             Console.WriteLine(StatusText.SafeToStop(status));
                         else
                             Show(status, parsed.GetValue(verbose));
-                        passed &= asksStop ? status.SafeToStop == true : status is { Serving: true, ClusterConflict.Length: 0 };
+                        passed &= asksStop ? status.SafeToStop == true : IsWorking(status);
                         if (status.Role is not ("forming" or Hosting.CandidateStatus.Joining or Hosting.CandidateStatus.Standby))
                             clusters.Add(status.Cluster);
                     }
@@ -57,9 +57,14 @@ internal static class StatusCommand
         return command;
     }
 
+    private static bool IsWorking(MemberStatus status) =>
+        status is { Serving: true, ClusterConflict.Length: 0 } or { Role: Hosting.CandidateStatus.Standby };
+
     internal static void Show(MemberStatus status, bool verbose)
     {
         Console.WriteLine(status.Summary);
+        if (status.Role is Hosting.CandidateStatus.Joining or Hosting.CandidateStatus.Standby)
+            return; // it has no id, log or peers yet
         var about = new Table().Border(TableBorder.Rounded).HideHeaders().AddColumns("", "");
         foreach (var (name, value) in StatusText.About(status, verbose))
             about.AddRow(new Text(name), new Text(value));

@@ -107,9 +107,10 @@ internal static class RestoreCommand
                 : "\nStart the other members with EMPTY data directories:\n"
                     + $"    quorate serve --id N --data DIR --members {settings.Members}{protocol}{storage}";
         string start =
-            settings.Compatibility.DataDir.Length == 0
-                ? $"quorate serve --data {restore.Target.Data}{storage}{others}"
-                : "quorate serve --zoo-cfg FILE --import\nStart any other members in the same way, after emptying their quorate directories.";
+            settings.Join.Length > 0
+                ? $"quorate serve --join {settings.Join} --cluster-name {settings.ClusterName} --data {restore.Target.Data}"
+            : settings.Compatibility.DataDir.Length == 0 ? $"quorate serve --data {restore.Target.Data}{storage}{others}"
+            : "quorate serve --zoo-cfg FILE --import\nStart any other members in the same way, after emptying their quorate directories.";
         Console.WriteLine(
             $"""
             Restored this backup as the new cluster {ClusterIds.Format(cluster)}:

@@ -93,7 +93,7 @@ internal static class InstanceSettings
 
     /// <summary>Splits the value of <see cref="QuorateOptions.Join"/>.</summary>
     public static string[] Seeds(QuorateOptions options) =>
-        options.Join.Split(',', StringSplitOptions.RemoveEmptyEntries | StringSplitOptions.TrimEntries);
+        options.Join.Split([',', ' '], StringSplitOptions.RemoveEmptyEntries | StringSplitOptions.TrimEntries);
 
     public static string? Check(QuorateOptions options) =>
         options.Join.Length == 0 ? CheckUnused(options) : CheckAddresses(options) ?? CheckCombination(options) ?? CheckNumbers(options);
