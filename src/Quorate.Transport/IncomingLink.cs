@@ -37,6 +37,9 @@ internal sealed class IncomingLink(Mesh mesh, Connection connection) : IConnecti
     /// <summary>Whether a complete frame arrived since the last notice.</summary>
     public bool HasCompletedFrame;
 
+    /// <summary>Whether a piece or a part of a bulk transfer arrived since the last notice.</summary>
+    public bool HasReceivedPart;
+
     /// <summary>The number of the last ping that arrived.</summary>
     public ulong LastPing;
 
@@ -66,6 +69,7 @@ internal sealed class IncomingLink(Mesh mesh, Connection connection) : IConnecti
     /// Returns true at intervals while something large is arriving. A frame that was not sent in pieces holds up the peer's pings and
     /// pongs. The last pong is then repeated, and none is expected, so that neither end closes a link on which bytes are moving.
     /// </summary>
+    /// <remarks>A small frame that the network has split does not count, because it would postpone the retry of a lost request.</remarks>
     public bool NoticeArrival(long now)
     {
         if (!IsArriving || now < NextNoticeAt)
@@ -81,9 +85,10 @@ internal sealed class IncomingLink(Mesh mesh, Connection connection) : IConnecti
                 peer.UnansweredSince = now;
         }
         HasReceived = true;
-        IsArriving = HasCompletedFrame = false;
+        bool isLarge = HasReceivedPart || !HasCompletedFrame;
+        IsArriving = HasCompletedFrame = HasReceivedPart = false;
         NextNoticeAt = now + LinkLimits.ArrivalNoticeMicros;
-        return true;
+        return isLarge;
     }
 
     /// <summary>Gets the remote address without its port, which changes with each attempt.</summary>

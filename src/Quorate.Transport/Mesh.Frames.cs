@@ -7,7 +7,8 @@ internal sealed partial class Mesh
     {
         var peer = link.Peer!;
         link.HasReceived = link.HasCompletedFrame = true;
-        link.IsArriving |= kind is FrameKind.Piece or FrameKind.Bulk;
+        if (kind is FrameKind.Piece or FrameKind.Bulk)
+            link.IsArriving = link.HasReceivedPart = true;
         FramesReceived++;
         switch (kind)
         {

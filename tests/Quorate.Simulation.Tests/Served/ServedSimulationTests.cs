@@ -21,6 +21,7 @@ public class ServedSimulationTests
     // The same happened with a new leader.
     [InlineData("raft", 11_095)]
     // For each refused part of a snapshot, a lagging member waited half of a timeout that had doubled to 25 s.
+    // Heartbeats that the network had split also counted as an arriving reply, so it never asked again for a lost part.
     [InlineData("pbft", 128)]
     public void Earlier_failures_stay_fixed(string protocol, ulong seed) =>
         SeededRun.AssertPasses(seed, Options with { Protocol = protocol });
