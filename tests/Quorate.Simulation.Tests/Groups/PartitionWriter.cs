@@ -16,7 +16,17 @@ internal sealed class PartitionWriter : SingleCoreClient
         _concurrency;
     private bool _closes;
 
-    public PartitionWriter(SimFabric fabric, IReadOnlyList<string> servers, SimClock clock, int partition, string name = "client")
+    /// <param name="root">The writer of partition 0, from which this one learns the members as a real client's session does.</param>
+    /// <param name="watchesAddresses">Whether it is told when the members change.</param>
+    public PartitionWriter(
+        SimFabric fabric,
+        IReadOnlyList<string> servers,
+        SimClock clock,
+        int partition,
+        string name = "client",
+        PartitionWriter? root = null,
+        bool watchesAddresses = false
+    )
         : base(
             fabric,
             clock,
@@ -27,6 +37,8 @@ internal sealed class PartitionWriter : SingleCoreClient
                 Name = "of " + partition,
                 SessionTimeoutMillis = 4_000,
                 Partition = partition,
+                Root = root?.Core.Servers,
+                WatchesAddresses = watchesAddresses,
             }
         )
     {

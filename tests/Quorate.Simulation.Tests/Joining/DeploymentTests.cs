@@ -318,7 +318,8 @@ public class DeploymentTests
 
     private static PartitionWriter[] Writers(Fleet fleet)
     {
-        PartitionWriter[] writers = [fleet.NewWriter(0), .. fleet.Group!.Partitions.Select(p => fleet.NewWriter(p.Number))];
+        var root = fleet.NewWriter(0, null);
+        PartitionWriter[] writers = [root, .. fleet.Group!.Partitions.Select(p => fleet.NewWriter(p.Number, root))];
         fleet.Until(() => writers.All(static writer => writer.Written > 0), "all clients have written");
         Array.ForEach(writers, static writer => writer.LongestMicros = 0);
         return writers;

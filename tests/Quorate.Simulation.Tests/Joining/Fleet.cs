@@ -151,9 +151,14 @@ internal sealed class Fleet : IMemberWorld
         Until(() => Group is { State: GroupState.Listed }, "the group is listed");
     }
 
-    /// <summary>Starts a client that writes continuously.</summary>
-    public PartitionWriter NewWriter(int partition) =>
-        new(Fabric, [ClientName], NewClock(), partition) { Concurrency = 1, PauseMicros = 100_000 };
+    /// <summary>Starts a client's session that writes continuously.</summary>
+    /// <param name="root">The client's session with partition 0, or <see langword="null"/> to start that one.</param>
+    public PartitionWriter NewWriter(int partition, PartitionWriter? root) =>
+        new(Fabric, [ClientName], NewClock(), partition, root: root, watchesAddresses: root is null)
+        {
+            Concurrency = 1,
+            PauseMicros = 100_000,
+        };
 
     public void Run(long micros) => Schedule.RunFor(micros);
 
