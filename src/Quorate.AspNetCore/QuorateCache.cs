@@ -13,10 +13,12 @@ internal sealed class QuorateCache(BlockingMap map, long? sizeLimit)
 #endif
 {
     private readonly RecentRenewals _renewals = new();
+    private readonly TagReads _tagReads = new();
 
     public byte[]? Get(string key) => Blocking.Run(() => ReadAsync(key, null, isArray: true, default));
 
-    public Task<byte[]?> GetAsync(string key, CancellationToken token = default) => ReadAsync(key, null, isArray: true, token);
+    public Task<byte[]?> GetAsync(string key, CancellationToken token = default) =>
+        _tagReads.Order(key, ReadAsync(key, null, isArray: true, token));
 
     public bool TryGet(string key, IBufferWriter<byte> destination)
     {
@@ -27,7 +29,7 @@ internal sealed class QuorateCache(BlockingMap map, long? sizeLimit)
     public async ValueTask<bool> TryGetAsync(string key, IBufferWriter<byte> destination, CancellationToken token = default)
     {
         ArgumentNullException.ThrowIfNull(destination);
-        return await ReadAsync(key, destination, isArray: false, token).ConfigureAwait(false) is not null;
+        return await _tagReads.Order(key, ReadAsync(key, destination, isArray: false, token)).ConfigureAwait(false) is not null;
     }
 
     public void Set(string key, byte[] value, DistributedCacheEntryOptions options) =>

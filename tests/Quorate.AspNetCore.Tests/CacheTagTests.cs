@@ -37,6 +37,23 @@ public class CacheTagTests(Instances instances) : IClassFixture<Instances>
             Assert.Equal("fresh", await second.GetOrCreateAsync(product.Key, _ => ValueTask.FromResult("fresh"), tags: ["products"]));
     }
 
+    /// <summary>Most tags are in another partition than their entry, so either reply can be the first.</summary>
+    [Fact]
+    public async Task An_invalidation_counts_even_if_the_entry_is_read_faster_than_its_tag()
+    {
+        var byKey = new QuorateGroupOptions { Partitions = 4, PartitionBy = QuoratePartitionBy.Key };
+        await instances.Member.Groups.CreateAsync("racing", byKey);
+        var first = await StartAsync("racing", "tags");
+        int[] numbers = [.. Enumerable.Range(0, 100)];
+        await Task.WhenAll(numbers.Select(i => first.SetAsync($"product:{i}", "stale", tags: [$"tag:{i}"]).AsTask()));
+        await Task.WhenAll(numbers.Select(i => first.RemoveByTagAsync($"tag:{i}").AsTask()));
+
+        var second = await StartAsync("racing", "tags");
+
+        foreach (int i in numbers)
+            Assert.Equal("fresh", await second.GetOrCreateAsync($"product:{i}", _ => ValueTask.FromResult("fresh"), tags: [$"tag:{i}"]));
+    }
+
     /// <summary>Checks a limitation of <see cref="HybridCache"/> that docs/aspnetcore.md states.</summary>
     [Fact]
     public async Task An_instance_reads_the_invalidation_of_a_tag_only_once()
