@@ -1,5 +1,6 @@
 using Quorate;
 using Quorate.AspNetCore;
+using Quorate.Client;
 
 namespace Microsoft.Extensions.Configuration;
 
@@ -52,12 +53,13 @@ public static class QuorateConfigurationExtensions
         configure?.Invoke(options);
         if (!string.IsNullOrWhiteSpace(options.ConnectionString))
             return builder.Add(new MapConfigurationSource(options, map, optional));
-        return optional
-            ? builder
-            : throw new QuorateConfigurationException(
-                $"Cannot load the settings from the map \"{map}\": \"ConnectionStrings:quorate\" is not set. Set it to member addresses, "
-                    + "such as \"10.0.0.1:2181,10.0.0.2:2181\", in a configuration source that is added before AddQuorate."
-            );
+        string error =
+            $"Cannot load the settings from the map \"{map}\": \"ConnectionStrings:quorate\" is not set. Set it to member addresses, "
+            + "such as \"10.0.0.1:2181,10.0.0.2:2181\", in a configuration source that is added before AddQuorate.";
+        if (!optional)
+            throw new QuorateConfigurationException(error);
+        new ClientLog(options.LoggerFactory).Log(LogEvent.ClientWork, 3, error);
+        return builder.Add(new MapSettings(map));
     }
 
     /// <summary>A plain builder has no values yet, so its sources are built on trial. A stream can be read only once.</summary>

@@ -34,6 +34,7 @@ internal static class CommandHelp
             [
                 "status",
                 "members",
+                "autopilot",
                 "groups",
                 "sessions",
                 "break",

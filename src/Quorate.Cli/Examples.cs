@@ -149,6 +149,9 @@ internal static class Examples
             "accept-loss" => ["quorate members accept-loss --http 127.0.0.1:8081 --indexes 20,22-25"],
             "publish" => ["quorate publish news 'the office is open'", "quorate publish jobs '{\"id\":5}' --one"],
             "subscribe" => ["quorate subscribe news", "quorate subscribe news --json"],
+            "autopilot" => ["quorate autopilot pause", "quorate autopilot resume"],
+            "pause" => ["quorate autopilot pause --http 10.0.0.1:8080"],
+            "resume" => ["quorate autopilot resume --http 10.0.0.1:8080"],
             "transfer-leadership" => ["quorate transfer-leadership --to 2"],
             "recover" => ["quorate recover --data /var/lib/quorate", "quorate recover --data /var/lib/quorate --group orders"],
             "bench" =>
@@ -174,7 +177,13 @@ internal static class Examples
                 "quorate sim --seed 42 --picture world.html",
                 "quorate sim --scenario tests/Quorate.Simulation.Tests/Scenarios/joiner.txt",
             ],
-            "chaos" => ["quorate chaos", "quorate chaos --kills 200 --against zookeeper", "quorate chaos --seconds 30 --nodes 5 --seed 7"],
+            "chaos" =>
+            [
+                "quorate chaos",
+                "quorate chaos --kills 200 --against zookeeper",
+                "quorate chaos --seconds 30 --nodes 5 --seed 7",
+                "quorate chaos --deploy 30",
+            ],
             "replay" => ["quorate replay /var/lib/quorate/record", "quorate replay record --key record.key --trace"],
             "explore" =>
             [

@@ -91,6 +91,7 @@ internal static class Program
             UserCommand.Create(),
             SettingsCommand.Create(),
             TransferCommand.Create(),
+            AutopilotCommand.Create(),
             RecoverCommand.Create(),
             .. RuntimeFeature.IsDynamicCodeSupported ? LabCommands() : [],
         ]);

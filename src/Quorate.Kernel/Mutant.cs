@@ -211,6 +211,7 @@ enum Mutant
     DemotionLosesQuorum,
     MemberRemovedWithData,
     DepartureSkipsHandover,
+    PauseBlocksDeparture,
 
     // Verified histories (history.md)
     HistoryHashesBallots,

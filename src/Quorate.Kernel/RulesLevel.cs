@@ -37,6 +37,9 @@ internal enum RulesLevel : byte
     /// <summary>Watches without gaps, token buckets, tag markers, skipped revoked waiters, and frames in pieces.</summary>
     V9 = 9,
 
+    /// <summary>Forwarded membership changes, the pause of the autopilot, and a catalog that forgets removed members.</summary>
+    V10 = 10,
+
     /// <summary>The highest level that this release implements.</summary>
-    Latest = V9,
+    Latest = V10,
 }

@@ -134,4 +134,10 @@ internal static class Since
 
     /// <summary>A member accepts a frame of another member in pieces.</summary>
     public const RulesLevel FramePieces = RulesLevel.V9;
+
+    /// <summary>A leader accepts an operator's membership change from another member.</summary>
+    public const RulesLevel ForwardedChanges = RulesLevel.V10;
+
+    /// <summary>The catalog records a pause of the autopilot, and forgets the former replicas of removed members.</summary>
+    public const RulesLevel Autopilot = RulesLevel.V10;
 }

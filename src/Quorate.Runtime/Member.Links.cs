@@ -26,7 +26,8 @@ internal sealed partial class Member : IMeshHandler
     {
         _bootstrap?.OnLinkDown(peer);
         _peerDirectories?.SaveProgress(peer);
-        _memory?.OnReport(peer, Runtime.Memory.MemoryLevel.Normal);
+        _memory?.OnReport(peer, Runtime.Memory.MemoryLevel.Normal, []);
+        _changes?.OnLinkDown(peer);
         _kind.OnLinkDown(_now, peer);
     }
 
@@ -47,7 +48,7 @@ internal sealed partial class Member : IMeshHandler
                 if (_facts.Of(from.Id) is not { } fact)
                     return true;
                 _facts.AnnounceNeed(from.Id, RunsOnOlderCopy(from.Id) ? _kind.DescribeNeedOf(from.Id) : null);
-                _memory?.OnReport(from.Id, fact.Memory);
+                _memory?.OnReport(from.Id, fact.Memory, fact.FullGroups);
                 _kind.OnFacts(from.Id, fact);
                 return true;
             case FrameKind.JournalProgress when _peerDirectories is not null:

@@ -14,12 +14,14 @@ internal sealed partial class Member
     private MemoryMonitor? _memory;
     private Groups.DecisionHold? _hold;
     private Reconfigurer? _reconfigurer;
+    private ChangeForwarder? _changes;
 
     private SessionMember Root => (SessionMember)_kind;
 
     public SessionHost Sessions => Root.Partition.Sessions;
     public Membership.Membership Membership => Root.Partition.Membership;
     public Reconfigurer Reconfigurer => _reconfigurer ??= new(this);
+    public ChangeForwarder Changes => _changes ??= new(this);
 
     /// <summary>Gets the host of this member's group partitions, or <see langword="null"/> if groups are not supported.</summary>
     public Groups.GroupHost? Groups => Root.Groups;

@@ -361,6 +361,8 @@ internal sealed partial class Member : IBootstrapStore, IDisposable
         Seed.Fill(seed);
         var host = MakeHost();
         host.Held = _wasFormed;
+        if (_bootstrap?.Formed!.FirstEpoch is > 0 and { } firstEpoch)
+            Sessions.SetFirstEpoch(firstEpoch);
         _kind.Begin(_now, host, BitConverter.ToUInt64(seed), _bootstrap?.Formed!.Configuration ?? Listed);
     }
 

@@ -88,6 +88,9 @@ internal enum FrameKind : byte
 
     /// <summary>The only frame of a connection between two instances that join by themselves (joining.md §2). No link carries it.</summary>
     Card = 42,
+
+    /// <summary>An operator's membership change for the leader, or its answer. It needs <see cref="Since.ForwardedChanges"/>.</summary>
+    Changes = 43,
 }
 
 /// <summary>The result of parsing a frame.</summary>

@@ -1,6 +1,7 @@
 using Microsoft.AspNetCore.Builder;
 using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Diagnostics.HealthChecks;
 using Microsoft.Extensions.Options;
 
 namespace Quorate.AspNetCore.Tests;
@@ -117,6 +118,10 @@ public class ConfigurationTests : IAsyncLifetime
         Assert.Matches("No member answered for 0.5 s.*; tried 127.0.0.1:", missing.Message);
         configuration.AddQuorate(optional: true);
         Assert.Null(configuration["Rate"]);
+        var services = new ServiceCollection().AddLogging().AddSingleton<IConfiguration>(configuration);
+        await using var provider = services.AddHealthChecks().AddQuorateSettings().Services.BuildServiceProvider();
+        var report = await provider.GetRequiredService<HealthCheckService>().CheckHealthAsync();
+        Assert.Equal("the settings in the Quorate map \"settings\" have not been loaded", report.Entries["quorate-settings"].Description);
     }
 
     private static Task NextReload(IConfiguration configuration)

@@ -8,6 +8,8 @@ public sealed class JoinTests : IAsyncLifetime
 {
     private const string Secret = "the secret of the tests";
 
+    private static readonly ChildOptions s_withSecret = new() { Environment = [("QUORATE_CLUSTER_SECRET", Secret)] };
+
     private readonly EmbeddedCluster _cluster = new();
     private readonly string[] _peers = [.. Ports.Free(5).Select(static port => $"127.0.0.1:{port}")];
 
@@ -56,6 +58,90 @@ public sealed class JoinTests : IAsyncLifetime
             $"\"who\":\"(autopilot)\",\"what\":\"member add\",\"name\":\"{formerId} {_peers[1]}\",\"outcome\":\"done\"",
             await File.ReadAllTextAsync(audit)
         );
+    }
+
+    [Fact]
+    public async Task An_operator_pauses_the_admissions_through_any_member()
+    {
+        string audit = _cluster.PathOf("audit");
+        var leader = Start(0, static o => o.Voters = 1);
+        await _cluster.WaitUntilReadyAsync(leader);
+        using var serve = Serve("--http", $"127.0.0.1:{Ports.Free()}", "--audit-log", audit);
+        await serve.WaitForOutputAsync("ready: id=2 ");
+        string http = serve.Output.Split("http=")[1].Split('\n')[0].Trim();
+
+        TestedCommand.Run("autopilot", "pause", "--http", http).AssertSuccess();
+
+        var waiting = Start(2, static o => o.Voters = 1);
+        await _cluster.WaitUntilAsync(async () => (await waiting.StatusAsync()).Summary.Contains("an operator has paused"));
+        Assert.True((await leader.StatusAsync()).AutopilotPaused);
+        await _cluster.WaitUntilAsync(() => TestedCommand.Run("status", "--http", http).Output.Contains("paused"));
+        await _cluster.WaitUntilAsync(() => File.ReadAllText(audit).Contains("\"what\":\"autopilot pause\""));
+        await leader.ResumeAutopilotAsync();
+        await _cluster.WaitUntilReadyAsync(waiting);
+    }
+
+    [Theory, InlineData("restart"), InlineData("recover"), InlineData("restore")]
+    public async Task A_new_cluster_issues_every_token_above_its_floor(string afterward)
+    {
+        const long floor = 1L << 55;
+        static void Single(QuorateOptions o) => (o.Voters, o.MaxSessionTimeout) = (1, 4000);
+        var first = Start(0, static o => (o.Voters, o.MaxSessionTimeout, o.TokensAbove) = (1, 4000, floor));
+        string backup = _cluster.PathOf("backup");
+        long token;
+        await using (var client = await _cluster.ConnectAsync(first))
+            token = await AssertAboveAsync(client.GetGroup("default"), floor);
+        TestedCommand.Run("backup", backup, "--servers", first.ZooKeeper).AssertSuccess();
+        await first.StopAsync();
+        if (afterward == "recover")
+            TestedCommand.Run("recover", "--data", first.Options.Data, "--yes").AssertSuccess();
+        if (afterward == "restore")
+            RunAsInstance("restore", backup, "--data", _cluster.PathOf("1"), "--max-lease", "4").AssertSuccess();
+
+        await using var later = await _cluster.ConnectAsync(Start(afterward == "restore" ? 1 : 0, Single));
+
+        await AssertAboveAsync(later.GetGroup("default"), token);
+        await later.Groups.CreateAsync("orders", new QuorateGroupOptions { Partitions = 1 });
+        await AssertAboveAsync(later.GetGroup("orders"), floor);
+
+        static async Task<long> AssertAboveAsync(QuorateGroup group, long token)
+        {
+            await using var grant = await group.GetLock("night").AcquireAsync();
+            Assert.InRange(grant.Fence.Token, token + 1, long.MaxValue);
+            Assert.InRange(await group.GetIdGenerator("invoices").NextAsync(), floor + 1, long.MaxValue);
+            return grant.Fence.Token;
+        }
+    }
+
+    [Fact]
+    public async Task After_a_recovery_new_instances_take_the_ids_and_replicas_of_the_lost_ones()
+    {
+        static void Configure(QuorateOptions o) => (o.Voters, o.Groups, o.MaxSessionTimeout) = (2, "orders=1", 4000);
+        QuorateMember[] lost = [Start(0, Configure), Start(1, Configure)];
+        await using (var client = await _cluster.ConnectAsync(lost[0]))
+        {
+            await _cluster.WaitUntilAsync(async () => (await lost[0].StatusAsync()).Groups is [{ State: "serving" }]);
+            await client.GetGroup("orders").GetCounter("sold").IncrementAsync();
+        }
+        await Task.WhenAll(lost.Select(static member => member.StopAsync()));
+        TestedCommand.Run("recover", "--data", lost[0].Options.Data, "--yes").AssertSuccess();
+
+        var survivor = Start(0, Configure);
+        var successor = Start(2, Configure);
+
+        await _cluster.WaitUntilReadyAsync(survivor, successor);
+        await _cluster.WaitUntilAsync(async () =>
+            await survivor.StatusAsync() is { Members: [{ Voter: true }, { Voter: true }], Level: "ok" }
+        );
+        Assert.Equal(lost[1].Options.Id, successor.Options.Id);
+    }
+
+    [Fact]
+    public async Task An_instance_without_its_users_file_fails_before_it_takes_an_id()
+    {
+        await _cluster.WaitUntilReadyAsync(Start(0, static o => o.Voters = 1));
+
+        Assert.Throws<QuorateConfigurationException>(() => Start(1, o => o.Users = _cluster.PathOf("missing")));
     }
 
     [Fact]
@@ -136,6 +222,8 @@ public sealed class JoinTests : IAsyncLifetime
     [InlineData("voters", "8", "from 1 to 7"), InlineData("voters", "7", null), InlineData("voters", "0", "from 1 to 7")]
     [InlineData("maxMembers", "2", "from 3 to 32"), InlineData("maxMembers", "32", null), InlineData("maxMembers", "33", "from 3 to 32")]
     [InlineData("replaceAfterMs", "1999", "at least 2000"), InlineData("replaceAfterMs", "2000", null)]
+    [InlineData("tokensAbove", "2305843009213693951", null)]
+    [InlineData("statefulSetPod", "my-shop-12", null), InlineData("statefulSetPod", "shop", "is not the name of a StatefulSet's pod")]
     [InlineData("advertise", "0.0.0.0:7101", "advertise: '0.0.0.0:7101' is not")]
     public void Settings_are_validated(string name, string value, string? error)
     {
@@ -176,10 +264,19 @@ public sealed class JoinTests : IAsyncLifetime
     private ChildProcess Serve(params string[] flags)
     {
         string[] command = [TestedCommand.Path, "serve", "--join", _peers[0], "--cluster-name", "shop", "--voters", "1", "--disposable"];
-        string[] places = ["--data", _cluster.PathOf("command"), "--peer", _peers[1], "--zookeeper", "127.0.0.1:0", "--http", "none"];
-        var environment = new ChildOptions { Environment = [("QUORATE_CLUSTER_SECRET", Secret)] };
-        return ChildProcess.Start([.. command, .. places, .. flags], environment);
+        string[] places = ["--data", _cluster.PathOf("command"), "--peer", _peers[1], "--zookeeper", "127.0.0.1:0"];
+        return ChildProcess.Start(
+            [.. command, .. places, .. flags.Contains("--http") ? flags : [.. flags, "--http", "none"]],
+            s_withSecret
+        );
     }
+
+    /// <summary>Runs a command with the environment of an instance, as in a pod.</summary>
+    private static ProcessResult RunAsInstance(params string[] arguments) =>
+        ChildProcess.Run(
+            [TestedCommand.Path, .. arguments],
+            options: new() { Environment = [.. s_withSecret.Environment, ("QUORATE_JOIN", "myapp:7101"), ("QUORATE_CLUSTER_NAME", "shop")] }
+        );
 
     private async Task WriteAsync(QuorateMember member)
     {

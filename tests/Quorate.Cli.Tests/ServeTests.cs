@@ -87,7 +87,7 @@ public partial class ServeTests
         (alone, _, http) = Serve(data, "--members", one);
         using (alone)
         {
-            Assert.Equal(0, TestedCommand.Run("members", "add", "2", two, "--http", http.ToString()).Code);
+            Assert.Equal("", TestedCommand.Run("members", "add", "2", two, "--http", http.ToString()).Error);
             Assert.Contains(
                 "start it",
                 TestedCommand.Run("members", "promote", "2", "--http", http.ToString()).Error,

@@ -13,14 +13,14 @@ public sealed class FullReplicaTests
         var member = new PbftCluster(members: members)[1].Member;
         var sessions = member.Sessions;
         for (int i = 0; i < faulty; i++)
-            member.Memory.OnReport(new ReplicaId((byte)(2 + i)), MemoryLevel.Exhausted);
+            member.Memory.OnReport(new ReplicaId((byte)(2 + i)), MemoryLevel.Exhausted, []);
         Assert.Null(sessions.RefuseForMemory(CapacityNeed.Data));
 
         var honest = new ReplicaId((byte)members);
-        member.Memory.OnReport(honest, MemoryLevel.Full);
+        member.Memory.OnReport(honest, MemoryLevel.Full, []);
         Assert.NotNull(sessions.RefuseForMemory(CapacityNeed.Data));
         Assert.True(sessions.HasReserve);
-        member.Memory.OnReport(honest, MemoryLevel.Exhausted);
+        member.Memory.OnReport(honest, MemoryLevel.Exhausted, []);
         Assert.False(sessions.HasReserve);
     }
 }

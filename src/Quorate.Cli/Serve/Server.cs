@@ -139,7 +139,7 @@ internal static class Server
     private static IServed Create(QuorateOptions options, ServeLog log) =>
         options.Protocol == RegisterMember.Protocol ? new RegisterGroup(options, log)
         : options.IsRingAlone ? new RingGroup(options, log)
-        : new QuorateMember(options, log);
+        : new QuorateMember(options, log) { OwnsProcess = true };
 
     /// <summary>Returns the HTTP server that a failed start left open, or null if the server itself failed to start.</summary>
     private static async Task<HttpServer?> OpenedAsync(Task<HttpServer>? opening)
@@ -162,7 +162,7 @@ internal static class Server
     }
 
     private static TimeSpan DepartureTime(QuorateOptions options) =>
-        TimeSpan.FromMilliseconds(options.Disposable ? options.LeaveTimeoutMs : 0);
+        TimeSpan.FromMilliseconds(options.Disposable || options.StatefulSetPod.Length > 0 ? options.LeaveTimeoutMs : 0);
 
     /// <summary>Stops the member when standard input is closed, so that it does not outlive its parent process.</summary>
     private static void StopWhenInputCloses(Interrupt interrupt) =>

@@ -13,7 +13,7 @@ namespace Microsoft.Extensions.DependencyInjection;
 /// <summary>Provides extension methods that register a <see cref="QuorateClient"/>, its health check and leader services.</summary>
 public static class QuorateClientServiceCollectionExtensions
 {
-    private const string DefaultName = "quorate";
+    internal const string DefaultName = "quorate";
 
     /// <summary>
     /// Registers a singleton <see cref="QuorateClient"/> that uses the connection string in <c>ConnectionStrings:quorate</c>.
@@ -25,9 +25,19 @@ public static class QuorateClientServiceCollectionExtensions
     /// <param name="configure">A callback that configures the client's options.</param>
     public static IServiceCollection AddQuorateClient(this IServiceCollection services, Action<QuorateClientOptions>? configure = null)
     {
-        Configure(services, DefaultName, configure);
-        services.TryAddSingleton(provider => Create(provider, DefaultName));
+        AddDefaultClient(services, configure).ValidateOnStart();
         return services;
+    }
+
+    /// <summary>Registers the default client. Its options are validated when it is first used.</summary>
+    internal static OptionsBuilder<QuorateClientOptions> AddDefaultClient(
+        IServiceCollection services,
+        Action<QuorateClientOptions>? configure
+    )
+    {
+        var options = Configure(services, DefaultName, configure);
+        services.TryAddSingleton(provider => Create(provider, DefaultName));
+        return options;
     }
 
     /// <summary>
@@ -43,7 +53,7 @@ public static class QuorateClientServiceCollectionExtensions
     )
     {
         ArgumentException.ThrowIfNullOrEmpty(name);
-        Configure(services, name, configure);
+        Configure(services, name, configure).ValidateOnStart();
         services.TryAddKeyedSingleton(name, (provider, _) => Create(provider, name));
         return services;
     }
@@ -97,6 +107,24 @@ public static class QuorateClientServiceCollectionExtensions
     }
 
     /// <summary>
+    /// Adds the health check <c>quorate-settings</c>, tagged <c>ready</c>. It fails until the settings in a Quorate map have been loaded.
+    /// </summary>
+    /// <param name="builder">The health checks builder.</param>
+    public static IHealthChecksBuilder AddQuorateSettings(this IHealthChecksBuilder builder)
+    {
+        ArgumentNullException.ThrowIfNull(builder);
+        builder.Services.PostConfigure<HealthCheckServiceOptions>(static o => o.TryAdd(SettingsHealthCheck.CreateRegistration()));
+        return builder;
+    }
+
+    /// <summary>Adds a check unless one has its name. A second one would make every health request fail.</summary>
+    internal static void TryAdd(this HealthCheckServiceOptions options, HealthCheckRegistration check)
+    {
+        if (!options.Registrations.Any(other => other.Name == check.Name))
+            options.Registrations.Add(check);
+    }
+
+    /// <summary>
     /// Registers a hosted service that runs only on the application instance that is the current leader of an election. Use this method in
     /// place of <c>AddHostedService</c>.
     /// </summary>
@@ -124,7 +152,11 @@ public static class QuorateClientServiceCollectionExtensions
         ));
     }
 
-    private static void Configure(IServiceCollection services, string name, Action<QuorateClientOptions>? configure)
+    private static OptionsBuilder<QuorateClientOptions> Configure(
+        IServiceCollection services,
+        string name,
+        Action<QuorateClientOptions>? configure
+    )
     {
         ArgumentNullException.ThrowIfNull(services);
         var options = services.AddOptions<QuorateClientOptions>(name);
@@ -140,7 +172,7 @@ public static class QuorateClientServiceCollectionExtensions
             options.Configure(configure);
         services.AddSingleton<IValidateOptions<QuorateClientOptions>>(new ClientOptionsCheck(name));
         services.TryAddSingleton<HostedClients>();
-        options.ValidateOnStart();
+        return options;
     }
 
     private static QuorateClient Create(IServiceProvider provider, string name) =>

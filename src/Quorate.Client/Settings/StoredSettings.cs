@@ -2,13 +2,13 @@ using System.Text;
 using System.Text.Json;
 using Microsoft.Extensions.Configuration;
 
-namespace Quorate.AspNetCore;
+namespace Quorate.Client;
 
 /// <summary>
 /// Converts map entries to settings, as the JSON provider converts appsettings.json: a string or number is one setting, and an object or
 /// array has one for each of its members. Bytes that are not JSON are taken as UTF-8 text.
 /// </summary>
-internal sealed class SettingValues(ISet<string> unreadable)
+internal sealed class StoredSettings(ISet<string> unreadable)
 {
     private readonly Dictionary<string, string?> _settings = new(StringComparer.OrdinalIgnoreCase);
 
@@ -18,7 +18,7 @@ internal sealed class SettingValues(ISet<string> unreadable)
     /// </summary>
     public static Dictionary<string, string?> Of(IEnumerable<KeyValuePair<string, byte[]>> entries, ISet<string> unreadable)
     {
-        var values = new SettingValues(unreadable);
+        var values = new StoredSettings(unreadable);
         foreach (var (key, value) in entries)
             values.Add(key, value);
         return values._settings;

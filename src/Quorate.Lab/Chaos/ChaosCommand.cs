@@ -2,6 +2,7 @@ using System.CommandLine;
 using System.Diagnostics;
 using System.Globalization;
 using Quorate.Commands;
+using Quorate.Lab.Chaos.Deployments;
 using Quorate.Lab.Chaos.Members;
 using Quorate.Runtime;
 
@@ -38,6 +39,11 @@ internal static class ChaosCommand
             "DIR",
             "Directory for data and logs, kept after a violation; default: a temporary directory"
         );
+        var deploy = Flag.Optional<int?>(
+            "--deploy",
+            "N",
+            "Instead of injecting faults, replace N instances that use --join, then scale the cluster and kill a voter"
+        );
         var keep = Flag.Switch("--keep", "Keep the data and logs even if the run passes");
         var protocol = Flag.WithDefault("--protocol", string.Join('|', GroupProtocol.Names), "raft", "Consensus protocol");
         var command = new Command(
@@ -53,6 +59,7 @@ internal static class ChaosCommand
             seed,
             clients,
             against,
+            deploy,
             directory,
             keep,
         };
@@ -73,6 +80,14 @@ internal static class ChaosCommand
                 CommandException.ThrowIfNotAllowed(["zookeeper"], "--against", other);
             if (parsed.GetValue(against) is not null && ZooKeeperEnsemble.Missing() is { } missing)
                 throw new CommandException("--against zookeeper: " + missing);
+            if (parsed.GetValue(deploy) is { } replacements)
+                CheckDeployment(
+                    replacements,
+                    parsed.GetValue(protocol)!,
+                    new Option[] { seconds, kills, nodes, seed, clients, against }.FirstOrDefault(o =>
+                        parsed.GetResult(o) is { Implicit: false }
+                    )
+                );
             string place = parsed.GetValue(directory) is { } given
                 ? Path.GetFullPath(given)
                 : Directory.CreateTempSubdirectory("quorate-chaos-").FullName;
@@ -88,10 +103,32 @@ internal static class ChaosCommand
                 Kills = parsed.GetValue(kills) ?? int.MaxValue,
                 Seconds = parsed.GetValue(seconds) ?? (parsed.GetValue(kills) is null ? 60 : double.MaxValue),
             };
+            if (parsed.GetValue(deploy) is { } total)
+                return Interrupt.Run(cancelled => OnOneThread(() => Deploy(options, total, parsed.GetValue(keep), cancelled)));
             bool compare = parsed.GetValue(against) is not null;
             return Interrupt.Run(cancelled => OnOneThread(() => Run(options, compare, parsed.GetValue(keep), cancelled)), s_checkTime);
         });
         return command;
+    }
+
+    private static void CheckDeployment(int replacements, string protocol, Option? ofFaults)
+    {
+        if (replacements is < 1 or > 10_000)
+            throw new CommandException("--deploy: must be from 1 to 10000");
+        if (ofFaults is not null)
+            throw new CommandException($"--deploy: cannot be combined with {ofFaults.Name}");
+        CommandException.ThrowIfNotAllowed(InstanceSettings.Protocols, "--protocol", protocol);
+    }
+
+    /// <summary>A violation is an exception, so the logs are then kept.</summary>
+    private static int Deploy(ChaosOptions options, int replacements, bool keep, CancellationToken cancelled)
+    {
+        Console.WriteLine($"data and logs are in {options.Directory}");
+        using (var fleet = new InstanceFleet(options, cancelled))
+            new DeploymentRun(fleet, cancelled).Run(replacements);
+        if (!keep)
+            Directory.Delete(options.Directory, recursive: true);
+        return 0;
     }
 
     private static int Run(ChaosOptions options, bool against, bool keep, CancellationToken cancelled)

@@ -12,6 +12,7 @@ namespace Quorate.Primitives.Groups;
 /// 2, name: UInt32 the highest epoch that a group of this name has used; it outlives the group. The empty name stands for all names
 /// 3, first number of an offer (big-endian): the group's name; once one of its partitions was renewed, there is a row for each of them
 /// 4, number of a primary-backup partition (big-endian): its view (the primary and the in-sync replicas)
+/// 5: no value; it exists while the autopilot is paused
 /// </code>
 /// </summary>
 internal static class CatalogRows
@@ -22,6 +23,7 @@ internal static class CatalogRows
     private const byte Epoch = 2;
     private const byte Numbers = 3;
     private const byte Views = 4;
+    private const byte Pause = 5;
 
     public static CatalogHead Head(Rows rows) => rows.TryGet(default, out var head) ? CatalogHead.Read(head.Value) : new CatalogHead();
 
@@ -92,11 +94,22 @@ internal static class CatalogRows
                 rows.Delete(Key(partition.Number, Views));
     }
 
+    public static bool IsPaused(Rows rows) => rows.TryGet([Pause], out _);
+
+    public static void PutPause(Rows rows, bool isPaused)
+    {
+        Put(rows, Head(rows)); // its version signals the change
+        if (isPaused)
+            rows.Put([Pause], []);
+        else
+            rows.Delete([Pause]);
+    }
+
     /// <summary>Returns the highest epoch that a group of this name can have used, even in a lost cluster, or 0 for none.</summary>
     public static uint HighestEpoch(Rows rows, string name)
     {
         uint own = rows.TryGet(Key(Epoch, name), out var row) ? BinaryPrimitives.ReadUInt32LittleEndian(row.Value) : 0;
-        return name.Length == 0 ? own : Math.Max(own, HighestEpoch(rows, ""));
+        return Math.Max(own, name.Length == 0 ? rows.IdFloor.FirstEpoch : HighestEpoch(rows, ""));
     }
 
     public static uint HighestEpochOfAll(Rows rows)

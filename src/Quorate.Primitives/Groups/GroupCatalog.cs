@@ -39,6 +39,8 @@ internal sealed partial class GroupCatalog(IViewRules? views = null) : IPrimitiv
             GroupOperation.BeginAnew => Recover(ref arguments, rows, answer),
             GroupOperation.Abandon => Abandon(ref arguments, rows),
             GroupOperation.SetReplicas => SetReplicas(ref arguments, rows),
+            GroupOperation.Pause when rows.Level >= Since.Autopilot => AutopilotCommands.Pause(ref arguments, rows),
+            GroupOperation.Prune when rows.Level >= Since.Autopilot => AutopilotCommands.Prune(ref arguments, rows),
             _ => throw new FunctionException("the leader's release knows no such change of groups"),
         };
     }

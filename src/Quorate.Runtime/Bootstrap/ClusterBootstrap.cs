@@ -25,6 +25,10 @@ internal sealed record BootstrapRecord(
     private const byte FormatWithRules = 3;
     private const byte LargeRequestsFlag = 0x80;
     private const byte ImportFlag = 0x40;
+    private const byte FirstEpochFlag = 0x20;
+
+    /// <summary>Gets the epoch in which all tokens begin (joining.md §3.2). Older releases can decode the record only if it is 0.</summary>
+    public uint FirstEpoch { get; init; }
 
     /// <summary>Gets the ZooKeeper data that the cluster starts from, if any. Older releases cannot decode such a record.</summary>
     public ImportedState? Import { get; init; }
@@ -44,6 +48,8 @@ internal sealed record BootstrapRecord(
             : FormatWithProtocol;
         if (Import is not null)
             format |= ImportFlag;
+        if (FirstEpoch > 0)
+            format |= FirstEpochFlag;
         w.Byte(LargeRequests ? (byte)(format | LargeRequestsFlag) : format);
         w.Int64(Number);
         w.Sized(Configuration.Encode());
@@ -52,6 +58,8 @@ internal sealed record BootstrapRecord(
         if (Rules.Length > 0)
             w.Text(Rules);
         Import?.Write(w);
+        if (FirstEpoch > 0)
+            w.UInt32(FirstEpoch);
         Origin?.Write(w);
         return w.Written.ToArray();
     }
@@ -61,7 +69,7 @@ internal sealed record BootstrapRecord(
     {
         var r = new ByteReader(bytes);
         int flags = r.Byte();
-        int format = flags & ~(LargeRequestsFlag | ImportFlag);
+        int format = flags & ~(LargeRequestsFlag | ImportFlag | FirstEpochFlag);
         if (format is not (FormatRaft or FormatWithProtocol or FormatWithRules))
             return null;
         long number = r.Int64();
@@ -69,6 +77,7 @@ internal sealed record BootstrapRecord(
         string protocol = format == FormatRaft ? Raft : r.Text();
         string rules = format == FormatWithRules ? r.Text() : "";
         var import = (flags & ImportFlag) == 0 ? null : ImportedState.Read(ref r);
+        uint firstEpoch = (flags & FirstEpochFlag) == 0 ? 0 : r.UInt32();
         var origin = r.AtEnd ? null : ClusterOrigin.Read(ref r);
         if (!r.Ok || configuration is null || configuration.Members.Any(static m => m.Id.Value is 0 or byte.MaxValue))
             return null;
@@ -76,6 +85,7 @@ internal sealed record BootstrapRecord(
         {
             LargeRequests = (flags & LargeRequestsFlag) != 0,
             Import = import,
+            FirstEpoch = firstEpoch,
             Origin = origin,
         };
     }

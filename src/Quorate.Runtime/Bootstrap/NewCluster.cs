@@ -28,7 +28,7 @@ internal sealed class NewCluster : IDisposable
     /// <param name="above">Every token and version of the new cluster, in every partition of every group, is greater than this.</param>
     public NewCluster(Survivor survivor, IDisk disk, IRandomSource source, IEventLog eventLog, long above = 0)
     {
-        _usedEpoch = RecoveryEpochs.EpochOf(above);
+        _usedEpoch = Math.Max(RecoveryEpochs.EpochOf(above), survivor.Formed.FirstEpoch);
         _survivor = survivor;
         _disk = disk;
         _store = MemberStore.BeginSuccessor(disk, survivor.Storage, source, eventLog);

@@ -15,7 +15,7 @@ internal class OfflineReplica
     public OfflineReplica(Mesh mesh, ReplicaId self, int number, IStateMachine machine, uint firstEpoch, IEventLog eventLog)
     {
         Number = number;
-        _firstEpoch = firstEpoch;
+        _firstEpoch = number == 0 ? 0 : firstEpoch; // the bootstrap record of a recovered root has none, so its term must include it
         Sessions = new SessionHost(
             self,
             0,
@@ -26,7 +26,7 @@ internal class OfflineReplica
             OfflineEnvironment.Instance,
             eventLog
         );
-        if (number != 0)
+        if (firstEpoch != 0)
             Sessions.Table.SetFirstEpoch(firstEpoch);
     }
 

@@ -17,7 +17,7 @@ internal sealed class Survivor : IDisposable
         _disk = disk;
         _store = store;
         Formed = formed;
-        Root = new SurvivingReplica(store, 0, machine, formed.Configuration, 0, eventLog);
+        Root = new SurvivingReplica(store, 0, machine, formed.Configuration, formed.FirstEpoch, eventLog);
         DiscardedEntries = Root.DiscardedEntries;
     }
 

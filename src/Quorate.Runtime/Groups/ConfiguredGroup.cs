@@ -11,6 +11,9 @@ internal sealed record ConfiguredGroup(string Name)
     public string? Storage { get; init; }
     public bool? IsByKey { get; init; }
 
+    /// <summary>Gets the bytes that this member's replicas of the group may use. It applies to an existing group too.</summary>
+    public long? MemoryBudget { get; init; }
+
     /// <summary>Gets the required labels (<see cref="GroupRow.Labels"/>). An empty list matches any existing group.</summary>
     public IReadOnlyList<Label> Labels { get; init; } = [];
 }

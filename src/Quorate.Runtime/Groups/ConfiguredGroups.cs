@@ -82,6 +82,8 @@ internal sealed class ConfiguredGroups(IReadOnlyList<ConfiguredGroup> wanted, IC
             differs.Add($"the storage level {present.Storage} instead of {storage}");
         if (wanted.IsByKey is { } isByKey && isByKey != present.IsByKey)
             differs.Add(isByKey ? "partitioning by name instead of by key" : "partitioning by key instead of by name");
+        if (wanted.MemoryBudget is not null && present.Protocol == GroupRow.Gossip)
+            differs.Add("the protocol gossip, which ignores a memoryBudget of its own");
         if (wanted.Labels.Count > 0 && !wanted.Labels.SequenceEqual(present.Labels))
             differs.Add(
                 $"{(present.Labels.Count == 0 ? "no labels" : Labels.Text(present.Labels))} instead of {Labels.Text(wanted.Labels)}"

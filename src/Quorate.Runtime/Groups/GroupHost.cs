@@ -376,6 +376,7 @@ internal sealed partial class GroupHost
         ulong directory = store.DirectoryOf(assignment.Partition);
         var sessions = new SessionHost(options.Self, directory, store.Identity.Run, settings, machine, frames, _io.Seed, notes)
         {
+            Group = assignment.Group,
             Share = _window,
             Time = _member.Sessions.Time,
             Veto = _member.Sessions.Veto,
@@ -383,8 +384,7 @@ internal sealed partial class GroupHost
             Signal = bulkhead.Signal,
         };
         store.Journal.Partition(assignment.Partition).Signal = bulkhead.Signal;
-        sessions.Table.SetFirstEpoch(assignment.Epoch);
-        (machine as IIdIssuingMachine)?.SetFirstEpoch(assignment.Epoch);
+        sessions.SetFirstEpoch(assignment.Epoch);
         var frontend = _io.Frontends.CreatePartitionFrontend(machine, sessions, _member, assignment.Partition, assignment.Keys);
         sessions.SetFrontend(frontend);
         bool isHeld = !_member.StaleDirectories.MayBegin; // an older copy would vote twice

@@ -21,6 +21,9 @@ internal sealed class GroupPlanner(
 {
     private const long CheckIntervalMicros = 250_000;
 
+    /// <summary>The same interval while a member departs. A move takes about six checks, and a departure has a deadline.</summary>
+    private const long HurriedMicros = 25_000;
+
     /// <summary>The interval at which moves are planned while the catalog is unchanged.</summary>
     private const long IdleMicros = 1_000_000;
 
@@ -39,10 +42,11 @@ internal sealed class GroupPlanner(
     private readonly PartitionMover _mover = new(member, client);
     private readonly ConfiguredGroups _configured = new(member.Options.Groups, catalog, client, eventLog);
     private long _next;
+    private long _interval = CheckIntervalMicros;
     private long _movesPlanned;
     private long _planMovesAt;
     private bool _skipsPause;
-    private bool _shrinksToDrain;
+    private bool _isAutomated;
 
     public required StuckDeletions StuckDeletions { get; init; }
 
@@ -53,7 +57,7 @@ internal sealed class GroupPlanner(
     public long CancelAfterMicros { get; set; } = 60_000_000;
 
     /// <summary>Gets the next deadline. It has some slack, so that an idle member plans in a turn for heartbeats.</summary>
-    public long NextWake => IsIdle || _next == 0 ? Instant.Never : _next + CheckIntervalMicros / 4;
+    public long NextWake => IsIdle || _next == 0 ? Instant.Never : _next + _interval / 4;
 
     private bool IsIdle => catalog.Version == 0 && _configured.IsEmpty;
 
@@ -70,7 +74,8 @@ internal sealed class GroupPlanner(
 
     private void Check(Instant now, IReadOnlyList<Partition> here)
     {
-        _next = now.Micros + CheckIntervalMicros;
+        _interval = member.Managed is { Departures.IsAnyLinked: true } ? HurriedMicros : CheckIntervalMicros;
+        _next = now.Micros + _interval;
         CheckLedPartitions(now, here);
         if (!member.Sessions.Leading)
         {
@@ -129,21 +134,32 @@ internal sealed class GroupPlanner(
 
     /// <summary>Makes the planner follow an autopilot, which replaces members sooner and lets them depart (joining.md §6).</summary>
     public void Automate(long replaceAfterMicros) =>
-        (ReplaceAfterMicros, CancelAfterMicros, _shrinksToDrain) = (
-            replaceAfterMicros,
-            Math.Min(CancelAfterMicros, replaceAfterMicros),
-            true
-        );
+        (ReplaceAfterMicros, CancelAfterMicros, _isAutomated) = (replaceAfterMicros, Math.Min(CancelAfterMicros, replaceAfterMicros), true);
 
     public void Rebalance() => client.Enqueue(GroupOperation.Balance, static w => w.Bool(true));
+
+    /// <summary>Pauses or resumes the autopilot. The answer is an error message, or <see langword="null"/> on success.</summary>
+    public void Pause(bool isPaused, Action<string?> answer)
+    {
+        const string unknown = "the leader changed: repeat this command" + ChangeOutcome.MayHappen;
+        if (member.Rules.Validate(Since.Autopilot) is { } refusal)
+            answer(refusal);
+        else
+            client.Enqueue(
+                GroupOperation.Pause,
+                w => w.Bool(isPaused),
+                code => answer(code == AnswerCode.Done ? null : unknown),
+                () => answer(unknown)
+            );
+    }
 
     /// <summary>Describes the members for <see cref="MovePlanner"/>.</summary>
     public MemberAvailability Members(Func<ReplicaId, long> awayFor) =>
         new(member.Sessions.Configuration, awayFor)
         {
-            ReplaceAfter = ReplaceAfterMicros,
+            ReplaceAfter = _isAutomated && catalog.IsPaused ? long.MaxValue : ReplaceAfterMicros,
             CancelAfter = CancelAfterMicros,
-            ShrinksToDrain = _shrinksToDrain,
+            ShrinksToDrain = _isAutomated,
             For = stores.MembersFor,
             Sites = new Sites(LabelsOf),
             Level = member.Rules.Level,
@@ -191,7 +207,7 @@ internal sealed class GroupPlanner(
         if (planner.IsEven && catalog.Groups.Any(static g => g.Balances))
             client.Enqueue(GroupOperation.Balance, static w => w.Bool(false));
         else
-            ForgetRemovedMembers();
+            member.Groups!.Drains.ForgetRemovedMembers(areGoneForGood: _isAutomated);
     }
 
     /// <summary>Describes stalled partitions, blocked moves and closed replicas. The text is replicated in the catalog.</summary>
@@ -235,23 +251,6 @@ internal sealed class GroupPlanner(
             return "";
         string more = closed.Count == 1 ? "" : $" (and {closed.Count - 1} more replicas)";
         return $"partition {closed[0].Number} is closed at member {closed[0].Member.Value}{more}: {closed[0].Why}";
-    }
-
-    /// <summary>Ends the drain of a member that has left the cluster, so that it may hold replicas if it is added again.</summary>
-    private void ForgetRemovedMembers()
-    {
-        foreach (var group in catalog.Groups)
-        foreach (byte drained in group.Drained)
-        {
-            if (member.Sessions.Configuration.Find(new ReplicaId(drained)) is not null)
-                continue;
-            client.Enqueue(GroupOperation.Drain, w =>
-            {
-                w.Byte(drained);
-                w.Bool(false);
-            });
-            return;
-        }
     }
 
     /// <summary>Takes the next step for a group. Returns true if a command was queued.</summary>

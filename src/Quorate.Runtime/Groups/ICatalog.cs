@@ -16,6 +16,9 @@ internal interface ICatalog
     /// <summary>Gets the number that the next offered partition will have.</summary>
     int Next { get; }
 
+    /// <summary>Gets a value indicating whether an operator has paused the autopilot (joining.md §5).</summary>
+    bool IsPaused { get; }
+
     /// <summary>
     /// Gets the encoded view of a primary-backup partition, or <see langword="null"/> if it has not changed since its creation. The same
     /// array is returned until the row changes.

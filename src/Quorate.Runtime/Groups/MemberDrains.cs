@@ -84,6 +84,29 @@ internal sealed class MemberDrains(Member member, ICatalog catalog, InternalClie
             lost
         );
 
+    /// <summary>Ends the drain of a member that has left the cluster, so that it may hold replicas if it is added again.</summary>
+    /// <param name="areGoneForGood">Whether a removed directory never returns, so that partitions need not remember it either.</param>
+    public void ForgetRemovedMembers(bool areGoneForGood)
+    {
+        bool IsRemoved(byte id) => member.Sessions.Configuration.Find(new ReplicaId(id)) is null;
+        if (catalog.Groups.SelectMany(static g => g.Drained).FirstOrDefault(IsRemoved) is not 0 and var drained)
+            Drain(new ReplicaId(drained), drains: false);
+        else if (areGoneForGood && member.Rules.Level >= Since.Autopilot)
+            foreach (var group in catalog.Groups)
+                Prune(group, [.. group.Partitions.SelectMany(static p => p.Left).Select(static left => left.Id.Value).Where(IsRemoved)]);
+    }
+
+    private void Prune(GroupRow group, byte[] removed)
+    {
+        if (removed.Length > 0)
+            client.Enqueue(GroupOperation.Prune, w =>
+            {
+                w.Text(group.Name);
+                w.Int64(group.Version);
+                w.Sized([.. removed.Distinct()]);
+            });
+    }
+
     /// <summary>Cancels the drain of a member. The answer is <see langword="null"/> when that is committed, or if there is none.</summary>
     public void Keep(ReplicaId id, Action<string?> answer)
     {

@@ -34,6 +34,18 @@ internal sealed record ObservedMember(ReplicaId Id, bool Votes, MemberCondition 
     public bool IsStaying => !IsDeparting && Condition != MemberCondition.Lost;
 }
 
+/// <summary>Whether a candidate is about to join.</summary>
+internal enum Admission : byte
+{
+    None,
+
+    /// <summary>A candidate is waiting, and the cluster has a place for it.</summary>
+    Expected,
+
+    /// <summary>Such a candidate has confirmed its request.</summary>
+    Confirmed,
+}
+
 internal enum AutopilotAction : byte
 {
     None,
@@ -53,29 +65,41 @@ internal readonly record struct AutopilotStep(AutopilotAction Action, ReplicaId 
 /// <param name="target">The wanted number of voters.</param>
 internal sealed class Autopilot(ObservedMember[] members, int target)
 {
+    public const string Paused = "an operator has paused all automatic changes. Run `quorate autopilot resume` to continue";
+
     private readonly ObservedMember[] _voters = Array.FindAll(members, static m => m.Votes);
     private readonly ObservedMember[] _spares = Array.FindAll(members, static m => m is { Votes: false, IsStaying: true, IsHealthy: true });
 
-    /// <summary>Gets a value indicating whether a candidate is waiting, and the cluster has a place for it.</summary>
-    public bool ExpectsCandidate { get; init; }
+    public Admission Admission { get; init; }
 
-    /// <summary>Gets a value indicating whether such a candidate has confirmed its request.</summary>
-    public bool CanAdmit { get; init; }
+    /// <summary>Gets a value indicating whether an operator has paused the changes. That has no effect while a member departs.</summary>
+    public bool IsPaused { get; init; }
 
     /// <summary>Gets a value indicating whether departures have waited long enough for members that are still joining.</summary>
     public bool IsOverdue { get; init; }
 
     private bool AwaitsSuccessor =>
-        !IsOverdue && (ExpectsCandidate || Array.Exists(members, static m => m is { Votes: false, IsStaying: true, IsHealthy: false }));
+        !IsOverdue
+        && (Admission != Admission.None || Array.Exists(members, static m => m is { Votes: false, IsStaying: true, IsHealthy: false }));
 
     public AutopilotStep Next() =>
-        (CanAdmit ? new(AutopilotAction.Admit, default, "it has asked to join") : (AutopilotStep?)null)
+        Pause()
+        ?? Admit()
         ?? Transfer()
         ?? DemoteSurplus()
         ?? Promote()
         ?? HandOverVote()
         ?? Vacate()
         ?? new(AutopilotAction.None, default, DescribeWait());
+
+    private AutopilotStep? Pause()
+    {
+        bool hasDeparture = Array.Exists(members, static m => m.IsDeparting);
+        Mutants.Swap(Mutant.PauseBlocksDeparture, ref hasDeparture, false);
+        return IsPaused && !hasDeparture ? new(AutopilotAction.None, default, Paused) : null;
+    }
+
+    private AutopilotStep? Admit() => Admission == Admission.Confirmed ? new(AutopilotAction.Admit, default, "it has asked to join") : null;
 
     private AutopilotStep? Transfer() =>
         Array.Exists(_voters, static m => m is { IsLeader: true, IsDeparting: true })
@@ -161,12 +185,17 @@ internal sealed class Autopilot(ObservedMember[] members, int target)
     private string DescribeWait() =>
         members.Where(static m => !m.IsStaying).MinBy(static m => m.Id) switch
         {
-            null => "",
+            null => DescribeAbsence(),
             { IsDeparting: false, Votes: true } m => $"member {m.Id.Value} is lost, and keeps its vote until another instance can take it",
             { HoldsData: true } m =>
                 $"member {m.Id.Value} is {(m.IsDeparting ? "departing" : "lost")}, and is removed when its data has moved",
             var m => $"member {m.Id.Value} is departing, and waits for a successor",
         };
+
+    private string DescribeAbsence() =>
+        Array.Find(members, static m => m.Condition == MemberCondition.Absent) is { } absent
+            ? $"member {absent.Id.Value} is absent, and is replaced if it does not return within replaceAfterMs"
+            : "";
 
     /// <summary>Counts the staying voters of a zone. Members without the label have no zone in common.</summary>
     private int VotersIn(string zone) => zone.Length == 0 ? 0 : _voters.Count(m => m.IsStaying && m.Zone == zone);

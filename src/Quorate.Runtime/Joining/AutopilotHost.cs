@@ -1,31 +1,27 @@
 using Quorate.Runtime.Frontends;
 using Quorate.Runtime.Membership;
-using Quorate.Wire;
 
 namespace Quorate.Runtime.Joining;
 
-/// <summary>Observes the members while this one leads the root, and carries out the steps of the <see cref="Autopilot"/> (joining.md §5).</summary>
+/// <summary>Carries out the steps of the <see cref="Autopilot"/> while this member leads the root (joining.md §5).</summary>
 internal sealed class AutopilotHost(Instance instance, Member member)
 {
-    /// <summary>How long a candidate's card counts as a request.</summary>
-    private const long RequestMicros = 2_000_000;
-
     /// <summary>How long a departure waits for a member that is still joining.</summary>
     private const long SuccessorMicros = 5_000_000;
 
     /// <summary>How long a transfer may take before the next step.</summary>
-    private const long PauseMicros = 2 * InstanceView.AskMicros;
+    private const long TransferMicros = 2 * InstanceView.AskMicros;
 
     /// <summary>How long the members must be unchanged and healthy before the groups are balanced.</summary>
     private const long BalanceMicros = 10_000_000;
 
-    private readonly Dictionary<ulong, long> _seenAt = [];
+    private readonly MemberObserver _observer = new(instance, member);
     private long _notBefore;
     private long _departuresSince = Instant.Never;
     private long _balanceAt = Instant.Never;
     private long _knownIndex = -1;
-    private long _roomSince = Instant.Never;
-    private int _memberCount;
+
+    public Admissions Admissions { get; } = new(instance, member);
 
     /// <summary>Gets the last step or what the autopilot is waiting for, or an empty string.</summary>
     public string Activity { get; private set; } = "";
@@ -35,72 +31,45 @@ internal sealed class AutopilotHost(Instance instance, Member member)
 
     private ClusterConfiguration Present => member.Sessions.Configuration;
 
-    private IReadOnlyList<GroupRow> Groups => member.Groups?.Catalog.Groups ?? [];
-
     public void Poll(long now)
     {
         if (!member.Sessions.Leading)
         {
-            (_notBefore, _departuresSince, _roomSince, _knownIndex) = (0, Instant.Never, Instant.Never, -1);
-            (Activity, IsBusy) = ("", false);
-            _seenAt.Clear();
+            Reset();
             return;
         }
         if (now < _notBefore || member.Membership.ValidateLeadership() is not null || RecordMove())
             return;
-        List<Contact> candidates = [.. instance.View.Contacts.Where(c => now - c.HeardAt < RequestMicros && IsAdmissible(c.Answer))];
-        ObservedMember[] observed = Array.ConvertAll(Present.Members, m => Observe(m, candidates, now));
-        _departuresSince = Array.Exists(observed, static m => m.IsDeparting) ? Math.Min(_departuresSince, now) : Instant.Never;
-        UpdateRoom(observed, now);
-        bool expectsCandidate = _roomSince != Instant.Never && candidates.Count > 0;
-        var confirmed = expectsCandidate ? candidates.Find(c => !NeedsConfirmation(c))?.Card : null;
-        var step = new Autopilot(observed, instance.Settings.Voters)
+        var requests = Admissions.Requests(now);
+        var observed = _observer.Observe(requests, now);
+        bool hasDeparture = Array.Exists(observed, static m => m.IsDeparting);
+        _departuresSince = hasDeparture ? Math.Min(_departuresSince, now) : Instant.Never;
+        var autopilot = new Autopilot(observed, instance.Settings.Voters)
         {
-            CanAdmit = confirmed is not null,
-            ExpectsCandidate = expectsCandidate,
+            Admission = Admissions.Update(observed, requests, now),
             IsOverdue = now - _departuresSince >= SuccessorMicros,
-        }.Next();
-        IsBusy = step.Action != AutopilotAction.None || _departuresSince != Instant.Never || expectsCandidate;
-        Execute(step, confirmed, now);
-        Balance(
-            isQuiet: step.Action == AutopilotAction.None
-                && Array.TrueForAll(observed, static m => m is { IsHealthy: true, IsStaying: true }),
-            now
-        );
+            IsPaused = instance.Managed!.IsPaused,
+        };
+        var step = autopilot.Next();
+        IsBusy = step.Action != AutopilotAction.None || hasDeparture || autopilot is { Admission: not Admission.None, IsPaused: false };
+        Execute(step, requests, now);
+        Balance(isQuiet: !IsBusy && !autopilot.IsPaused && Array.TrueForAll(observed, static m => m.IsHealthy), now);
     }
 
-    /// <summary>Determines whether a candidate's card is older than the place it could take. It may have stopped or joined since.</summary>
-    public bool NeedsConfirmation(Contact candidate)
+    private void Reset()
     {
-        bool isOlder = _roomSince != Instant.Never && candidate.HeardAt <= _roomSince;
-        Mutants.Swap(Mutant.StaleRequestAdmitted, ref isOlder, false);
-        return isOlder;
+        (_notBefore, _departuresSince, _knownIndex, IsBusy) = (0, Instant.Never, -1, false);
+        Report("");
+        Admissions.Reset();
+        _observer.Reset();
     }
-
-    private void UpdateRoom(ObservedMember[] observed, long now)
-    {
-        bool hasRoom =
-            observed.Count(static m => m.IsStaying) < instance.Settings.MaxMembers
-            && observed.Length < Math.Min(Limits.MaxMembers, member.Store.Identity.MaxSeen + 1);
-        _roomSince =
-            !hasRoom ? Instant.Never
-            : observed.Length < _memberCount ? now
-            : Math.Min(_roomSince, now);
-        _memberCount = observed.Length;
-    }
-
-    private bool IsAdmissible(InstanceCard? card) =>
-        card is { Member: null } && card.Kind == instance.Kind && !Array.Exists(Present.Members, m => m.Directory == card.Directory);
-
-    private bool IsLinked(ConfiguredMember m) =>
-        member.DirectoryOf(m.Id) == m.Directory && (m.Id == member.Options.Self || member.Mesh.IsUpBothWays(m.Id));
 
     private bool RecordMove()
     {
         foreach (var m in Present.Members)
         {
             string? address = m.Id == member.Options.Self ? instance.Settings.Address : member.Mesh.AdvertisedBy(m.Id);
-            if (!IsLinked(m) || address is not { Length: > 0 } || address == m.Address)
+            if (!_observer.IsLinked(m) || address is not { Length: > 0 } || address == m.Address)
                 continue;
             Propose(
                 Present.With(m with { Address = address }),
@@ -112,51 +81,14 @@ internal sealed class AutopilotHost(Instance instance, Member member)
         return false;
     }
 
-    private ObservedMember Observe(ConfiguredMember m, List<Contact> candidates, long now)
-    {
-        bool isSelf = m.Id == member.Options.Self;
-        var labels = isSelf ? member.Options.Labels : member.Facts.Of(m.Id)?.Labels ?? [];
-        var observed = new ObservedMember(m.Id, m.Voter, ConditionOf(m, candidates, now))
-        {
-            IsLeader = isSelf,
-            IsDeparting = isSelf
-                ? instance.Managed!.IsDeparting
-                : instance.View.Contacts.Where(c => c.Card?.Directory == m.Directory).MaxBy(static c => c.HeardAt)?.Card!.IsDeparting
-                    == true,
-            Zone = labels.FirstOrDefault(static label => label.Key == Labels.Zone).Value ?? "",
-        };
-        return observed.IsStaying
-            ? observed
-            : observed with
-            {
-                HoldsData = member.Groups?.Drains.HoldsData(m.Id) == true,
-                AcceptsReplicas = Groups.Any(g => !g.Drained.Contains(m.Id.Value)),
-            };
-    }
-
-    /// <summary>An absent member is lost at once if another directory has taken its address.</summary>
-    private MemberCondition ConditionOf(ConfiguredMember m, List<Contact> candidates, long now)
-    {
-        if (IsLinked(m) || !_seenAt.TryGetValue(m.Directory, out long seenAt))
-            _seenAt[m.Directory] = seenAt = now;
-        if (IsLinked(m))
-            return m.Id == member.Options.Self || member.Membership.CaughtUp(m.Id, member.Now)
-                ? MemberCondition.Healthy
-                : MemberCondition.Behind;
-        bool isDisplaced =
-            candidates.Exists(c => c.Card!.Address == m.Address)
-            || Array.Exists(Present.Members, other => other.Address == m.Address && IsLinked(other));
-        return isDisplaced || now - seenAt >= instance.Settings.ReplaceAfterMicros ? MemberCondition.Lost : MemberCondition.Absent;
-    }
-
-    private void Execute(AutopilotStep step, InstanceCard? candidate, long now)
+    private void Execute(AutopilotStep step, List<Contact> requests, long now)
     {
         var subject = Present.Find(step.Member);
         string why = $"member {step.Member.Value}, because {step.Reason}";
         switch (step.Action)
         {
             case AutopilotAction.Admit:
-                Admit(candidate!);
+                Admit(Admissions.Next(requests));
                 break;
             case AutopilotAction.Promote:
                 Propose(Present.With(subject! with { Voter = true, Returning = false }), $"promoting {why}", Audit("promote", step.Member));
@@ -165,16 +97,16 @@ internal sealed class AutopilotHost(Instance instance, Member member)
                 Propose(Present.With(subject! with { Voter = false }), $"demoting {why}", Audit("demote", step.Member));
                 break;
             case AutopilotAction.Remove:
-                _seenAt.Remove(subject!.Directory);
+                _observer.Forget(subject!);
                 Propose(Present.Without(step.Member), $"removing {why}", Audit("remove", step.Member));
                 break;
             case AutopilotAction.Transfer:
                 Report($"transferring the leadership to {why}");
                 member.Host!.Ask(ProposalKind.Transfer, null, step.Member, Audit("transfer", step.Member));
-                _notBefore = now + PauseMicros;
+                _notBefore = now + TransferMicros;
                 break;
             case AutopilotAction.Drain:
-                Drain(step.Member, why, now);
+                Drain(why, now);
                 break;
             default:
                 Report(step.Reason);
@@ -182,37 +114,27 @@ internal sealed class AutopilotHost(Instance instance, Member member)
         }
     }
 
-    private void Admit(InstanceCard candidate)
+    private void Admit(ConfiguredMember? learner)
     {
-        var id = MemberIds.Next(
-            Present,
-            id => member.Mesh.AdvertisedBy(id) is not null || member.Groups?.Drains.IsNamed(id) == true,
-            member.RecentlyRemoved
-        );
-        if (!id.IsNone)
-            Propose(
-                Present.With(new ConfiguredMember(id, candidate.Directory, false, candidate.Address)),
-                $"admitting {candidate.Address} as member {id.Value}",
-                Audit("add", id, candidate.Address)
-            );
+        if (learner is { Id: var id, Address: var address })
+            Propose(Present.With(learner), $"admitting {address} as member {id.Value}", Audit("add", id, address));
     }
 
     /// <summary>Drains all departing members at once, so that no replica moves to one of them.</summary>
-    private void Drain(ReplicaId first, string why, long now)
+    private void Drain(string why, long now)
     {
         Report($"draining {why}");
-        member.Groups!.Drains.Drain(first, drains: true);
-        foreach (var card in instance.View.Answers)
-            if (card is { IsDeparting: true, Member.Id: var id } && id != first && Present.Names(id, card.Directory))
-                member.Groups.Drains.Drain(id, drains: true);
+        foreach (var m in Array.FindAll(Present.Members, instance.Managed!.Departures.Contains))
+            member.Groups!.Drains.Drain(m.Id, drains: true);
         _notBefore = now + InstanceView.AskMicros;
     }
 
+    /// <summary>The command is also sent without groups. It raises the rules level, so that a pause works while a member is absent.</summary>
     private void Balance(bool isQuiet, long now)
     {
         if (member.Sessions.ConfigurationIndex != _knownIndex || !isQuiet)
             (_knownIndex, _balanceAt) = (member.Sessions.ConfigurationIndex, now + BalanceMicros);
-        if (now < _balanceAt || Groups.Count == 0)
+        if (now < _balanceAt)
             return;
         _balanceAt = Instant.Never;
         member.Groups!.Planner.Rebalance();
@@ -235,8 +157,11 @@ internal sealed class AutopilotHost(Instance instance, Member member)
 
     private void Report(string activity)
     {
-        if (activity != Activity && activity.Length > 0)
+        if (activity == Activity)
+            return;
+        if (activity.Length > 0)
             member.Notes.Log(LogEvent.Configuration, 1, $"autopilot: {activity}");
+        member.Facts.AnnounceAutopilot(activity);
         Activity = activity;
     }
 }

@@ -92,7 +92,7 @@ internal sealed class Candidate(Instance instance, long startedAt)
             _leader = leader.Address;
         return member.Applied.Configuration.Members.Length >= instance.Settings.MaxMembers && member.IsServing
             ? StandingBy
-            : $"waiting for member {leader.Id.Value} to admit this instance";
+            : $"waiting for member {leader.Id.Value} to admit this instance{(member.IsPaused ? ", but " + Autopilot.Paused : "")}";
     }
 
     /// <summary>Returns the most current card of the cluster to join: the one that it has agreed to found, or the only one that counts.</summary>

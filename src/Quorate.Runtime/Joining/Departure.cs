@@ -1,7 +1,7 @@
 namespace Quorate.Runtime.Joining;
 
-/// <summary>Decides how long a stopping member with a disposable disk waits for its removal (joining.md §6).</summary>
-internal sealed class Departure(Instance instance, Member member)
+/// <summary>Decides how long a member that stops for good waits for its removal (joining.md §6).</summary>
+internal sealed class Departure(Instance instance, Member member, KnownDepartures departures)
 {
     /// <summary>How long the member must have seen no successor. It covers an exchange with every address.</summary>
     private const long LastMicros = 3 * InstanceView.AskMicros;
@@ -15,13 +15,16 @@ internal sealed class Departure(Instance instance, Member member)
     /// <summary>Gets a value indicating whether the member may now stop.</summary>
     public bool HasEnded { get; private set; }
 
+    /// <summary>Gets a value indicating whether no other member stays, so that the departure depends on a candidate.</summary>
+    public bool SeeksSuccessor { get; private set; }
+
     public void Begin()
     {
-        HasEnded |= !instance.Settings.IsDisposable;
-        if (HasBegun || HasEnded)
+        if (HasBegun)
             return;
         _deadline = member.Now.Micros + instance.Settings.LeaveTimeoutMicros;
         member.Notes.Log(LogEvent.Configuration, 1, "departing: this member hands over its vote and its data before it stops");
+        member.Facts.AnnounceDeparture();
         member.Groups?.Gossip?.Retire();
     }
 
@@ -33,6 +36,7 @@ internal sealed class Departure(Instance instance, Member member)
             return;
         }
         instance.Directory.SaveDeparture(isDeparting: true);
+        SeeksSuccessor = Array.TrueForAll(configuration.Members, departures.Contains);
         _aloneSince = HasSuccessor(configuration) ? Instant.Never : Math.Min(_aloneSince, now);
         if (now - _aloneSince >= LastMicros)
             End("no other instance stays, so this member stops without a handover");
@@ -50,11 +54,12 @@ internal sealed class Departure(Instance instance, Member member)
     /// <summary>Determines whether any instance may stay. A member that is unreachable or restarting may.</summary>
     private bool HasSuccessor(ClusterConfiguration configuration)
     {
-        bool Stays(Contact c) =>
-            c.Answer is { } card
-                ? !card.IsDeparting && card.Kind == instance.Kind && (card.Member is null || card.Member.Cluster == member.ClusterId)
-                : c.Card is not { IsDeparting: true } && Array.Exists(configuration.Members, m => m.Address == c.Address);
-        bool hasSuccessor = instance.View.Contacts.Any(Stays);
+        bool IsUnlistedAndStays(InstanceCard card) =>
+            !card.IsDeparting
+            && card.Kind == instance.Kind
+            && (card.Member is null || card.Member.Cluster == member.ClusterId)
+            && !Array.Exists(configuration.Members, m => m.Directory == card.Directory);
+        bool hasSuccessor = !SeeksSuccessor || instance.View.Answers.Any(IsUnlistedAndStays);
         Mutants.Swap(Mutant.DepartureSkipsHandover, ref hasSuccessor, false);
         return hasSuccessor;
     }

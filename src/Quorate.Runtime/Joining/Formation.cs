@@ -62,6 +62,8 @@ internal sealed class Formation(Instance instance, long startedAt)
             return obstacle;
         if (lowest is null)
             Propose(others);
+        else if (lowest.Agreement?.FirstEpoch < Settings.FirstEpoch)
+            return $"no cluster forms while the settings differ: {lowest.Address} has a lower tokensAbove than this instance";
         else if (lowest.Agreement is { } proposal && proposal.Members[0].Directory == lowest.Directory)
             Agree(proposal, now);
         else
@@ -146,9 +148,13 @@ internal sealed class Formation(Instance instance, long startedAt)
         ];
         if (founders.Length < Settings.Voters)
             Withdraw();
-        else if (_agreement is null || !_agreement.Members.SequenceEqual(founders))
+        else if (_agreement?.FirstEpoch != Settings.FirstEpoch || !_agreement.Members.SequenceEqual(founders))
             Store(
-                new BootstrapRecord(Directory.LastProposal + 1, new(founders), Settings.Protocol) { LargeRequests = Settings.LargeRequests }
+                new BootstrapRecord(Directory.LastProposal + 1, new(founders), Settings.Protocol)
+                {
+                    LargeRequests = Settings.LargeRequests,
+                    FirstEpoch = Settings.FirstEpoch,
+                }
             );
         else if (HaveAllAgreed(others))
             TakeSeat(founders[0].Id, _agreement, admittedAt: 0);

@@ -90,6 +90,9 @@ internal sealed record MemberCard(ReplicaId Id, BootstrapRecord Record, Configur
     /// <summary>Gets a value indicating whether it has stored any entry. Otherwise its cluster may never have had a leader.</summary>
     public bool HasLog { get; init; }
 
+    /// <inheritdoc cref="Groups.ICatalog.IsPaused"/>
+    public bool IsPaused { get; init; }
+
     public static MemberCard? Read(ref ByteReader r)
     {
         var id = new ReplicaId(r.Byte());
@@ -106,6 +109,7 @@ internal sealed record MemberCard(ReplicaId Id, BootstrapRecord Record, Configur
             Leader = new ReplicaId(r.Byte()),
             IsServing = r.Bool(),
             HasLog = r.Bool(),
+            IsPaused = !r.AtEnd && r.Bool(),
         };
     }
 
@@ -118,5 +122,6 @@ internal sealed record MemberCard(ReplicaId Id, BootstrapRecord Record, Configur
         w.Byte(Leader.Value);
         w.Bool(IsServing);
         w.Bool(HasLog);
+        w.Bool(IsPaused);
     }
 }

@@ -23,6 +23,9 @@ internal sealed record JoinSettings
     /// <summary>Gets a value indicating whether the disk ends with the process, so that a stop is a departure.</summary>
     public bool IsDisposable { get; init; }
 
+    /// <inheritdoc cref="Bootstrap.BootstrapRecord.FirstEpoch"/>
+    public uint FirstEpoch { get; init; }
+
     public bool MayForm { get; init; } = true;
 
     /// <summary>Gets how long an instance runs before it may form a cluster. It must exceed the staleness of the discovery.</summary>

@@ -24,7 +24,8 @@ internal sealed class ManagedMember
     {
         (_instance, _member, _lifeSeenAt) = (instance, member, member.Now.Micros);
         _autopilot = new AutopilotHost(instance, member);
-        _departure = new Departure(instance, member);
+        Departures = new KnownDepartures(instance.View, member);
+        _departure = new Departure(instance, member, Departures);
         _record = BootstrapRecord.Decode(member.Store.Identity.BootstrapState.Span)!;
     }
 
@@ -42,7 +43,17 @@ internal sealed class ManagedMember
     /// <inheritdoc cref="Departure.HasEnded"/>
     public bool HasDeparted => _departure.HasEnded;
 
-    public string Activity => _autopilot.Activity.Length > 0 || !IsDeparting ? _autopilot.Activity : "this member is departing";
+    public KnownDepartures Departures { get; }
+
+    /// <inheritdoc cref="Groups.ICatalog.IsPaused"/>
+    public bool IsPaused => _member.Groups!.Catalog.IsPaused;
+
+    /// <summary>Gets what the leader's autopilot is doing or waiting for, or an empty string.</summary>
+    public string Activity =>
+        (_member.Sessions.Leading ? _autopilot.Activity : _member.Facts.Of(_member.Status.Leader)?.Autopilot) is { Length: > 0 } activity
+            ? activity
+        : IsDeparting ? "this member is departing"
+        : "";
 
     /// <summary>Gets a value indicating whether nothing is in progress, so that it may be polled less often.</summary>
     public bool IsIdle => !IsDeparting && !_autopilot.IsBusy && _member.Serving;
@@ -62,7 +73,7 @@ internal sealed class ManagedMember
 
     private bool HasLog => _member.Store.Journal.Partition(0).Map.Last > 0;
 
-    /// <summary>Starts the departure, which a member with a persistent disk skips.</summary>
+    /// <summary>Starts the departure of a member that does not return with its disk.</summary>
     public void Depart() => _departure.Begin();
 
     /// <summary>Determines whether a peer's id belongs to another directory, so that it must not have a link (§4.1).</summary>
@@ -83,21 +94,22 @@ internal sealed class ManagedMember
                 Leader = _member.Status.Leader,
                 IsServing = _member.Serving,
                 HasLog = HasLog,
+                IsPaused = IsPaused,
             },
         };
 
-    /// <summary>An address is urgent if it may lead to a missing member. A linked peer needs no cards, unless this member departs.</summary>
+    /// <summary>
+    /// An address is urgent if it may lead to a missing member or to a successor. A linked peer never is: each exchange costs a TLS
+    /// handshake, and many of them would prolong the election during which this member does not serve.
+    /// </summary>
     public Urgency UrgencyOf(Contact contact)
     {
-        if (IsDeparting)
-            return Urgency.Urgent;
-        if (contact.Answer is { Member: null })
-            return _autopilot.NeedsConfirmation(contact) ? Urgency.Urgent : Urgency.Background;
-        if (!_member.Serving)
-            return Urgency.Urgent;
         if (contact.Answer is { Member.Id: var id } card && _member.DirectoryOf(id) == card.Directory)
-            return Urgency.Never;
-        return Array.Exists(Newest.Configuration.Members, IsMissing) ? Urgency.Urgent : Urgency.Background;
+            return _member.Serving ? Urgency.Never : Urgency.Background;
+        bool isUrgent = contact.Answer is { Member: null }
+            ? _autopilot.Admissions.NeedsConfirmation(contact)
+            : !_member.Serving || Array.Exists(Newest.Configuration.Members, IsMissing);
+        return isUrgent || _departure.SeeksSuccessor ? Urgency.Urgent : Urgency.Background;
     }
 
     public void Poll(Instant now)
@@ -115,6 +127,7 @@ internal sealed class ManagedMember
             _lifeSeenAt = now.Micros;
         UpdateAddresses(peers);
         UpdateConflict(Array.Find(members, card => card.Member!.Cluster != _member.ClusterId && card.Member.HasLog));
+        Departures.Update(Newest.Configuration, IsDeparting);
         _departure.Poll(now.Micros, Newest.Configuration);
         if (FindReasonToLeave(now.Micros) is { } reason)
             Leave(reason);

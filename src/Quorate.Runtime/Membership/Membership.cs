@@ -5,13 +5,14 @@ using Quorate.Storage;
 
 namespace Quorate.Runtime.Membership;
 
-/// <summary>A membership operation that an operator requests. Keep cancels the drain of a member.</summary>
+/// <summary>A membership operation that an operator requests. Keep cancels a drain, and Voters replaces all voters.</summary>
 internal enum MembershipChange : byte
 {
     Add,
     Remove,
     Promote,
     Keep,
+    Voters,
 }
 
 /// <summary>
@@ -21,6 +22,9 @@ internal enum MembershipChange : byte
 /// </summary>
 internal sealed class Membership(SessionHost sessions, IEventLog eventLog, WindowCapacity capacity, MemberStore store, string ownAddress)
 {
+    /// <summary>The refusal while an earlier change has not been applied. The same request can succeed a moment later.</summary>
+    public const string Busy = "another change is under way";
+
     private const long RetryMicros = 250_000;
 
     private readonly ulong[] _linked = new ulong[256];
@@ -186,7 +190,7 @@ internal sealed class Membership(SessionHost sessions, IEventLog eventLog, Windo
     /// <summary>Explains why no change can be proposed now. If it returns null, the applied configuration is the latest.</summary>
     public string? ValidateLeadership() =>
         !sessions.Leading || Host is null ? "this member does not lead"
-        : _asked || sessions.ConfigurationIndex != Host.Status.ConfigurationIndex ? "another change is under way"
+        : _asked || sessions.ConfigurationIndex != Host.Status.ConfigurationIndex ? Busy
         : null;
 
     private void ProposeAsked(ClusterConfiguration next, Action<string?> answer) =>

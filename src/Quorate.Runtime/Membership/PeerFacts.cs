@@ -63,6 +63,15 @@ internal readonly record struct PeerFact(
 
     public MemoryLevel Memory { get; init; }
 
+    /// <summary>Gets the groups whose own memory budget is used up at the member.</summary>
+    public string[] FullGroups { get; init; } = [];
+
+    /// <summary>Gets a value indicating whether the member is departing (joining.md §6).</summary>
+    public bool IsDeparting { get; init; }
+
+    /// <summary>Gets what the member's autopilot is doing or waiting for. It is empty unless the member leads.</summary>
+    public string Autopilot { get; init; } = "";
+
     /// <summary>Gets its labels. They are empty if its release has no labels.</summary>
     public IReadOnlyList<Label> Labels { get; init; } = [];
 }
@@ -153,6 +162,11 @@ internal sealed class PeerFacts(Mesh mesh, PeerFact own)
         Registers = 42,
         IsDuplicate = 43,
         Need = 44,
+        IsDeparting = 45,
+        Autopilot = 46,
+
+        /// <summary>Repeated for each group: its name.</summary>
+        FullGroup = 47,
     }
 
     /// <summary>Derives the nonce of a process that starts now.</summary>
@@ -194,6 +208,12 @@ internal sealed class PeerFacts(Mesh mesh, PeerFact own)
     public void Announce(MemberReport report) => Update(_own with { Report = report });
 
     public void Announce(RegisterFacts registers) => Update(_own with { Registers = registers });
+
+    public void AnnounceFullGroups(string[] groups) => Update(_own with { FullGroups = groups });
+
+    public void AnnounceDeparture() => Update(_own with { IsDeparting = true });
+
+    public void AnnounceAutopilot(string activity) => Update(_own with { Autopilot = activity });
 
     public void AnnounceDuplicate(bool isDuplicate)
     {
@@ -253,10 +273,7 @@ internal sealed class PeerFacts(Mesh mesh, PeerFact own)
             return;
         Write(w, Tag.ProcessNonce, _own.ProcessNonce);
         Write(w, Tag.Features, _own.Features);
-        if (_own.LowSpace)
-            Write(w, Tag.LowSpace, 1);
-        if (_own.Memory != MemoryLevel.Normal)
-            Write(w, Tag.Memory, (ulong)_own.Memory);
+        WriteCondition(w);
         if (Directories is var (detector, peers))
             WriteDirectory(w, detector, peers, peer);
         Write(w, Tag.Client, _own.Client);
@@ -277,6 +294,35 @@ internal sealed class PeerFacts(Mesh mesh, PeerFact own)
         }
         mesh.End(peer);
     }
+
+    private void WriteCondition(ByteWriter w)
+    {
+        if (_own.LowSpace)
+            Write(w, Tag.LowSpace, 1);
+        if (_own.Memory != MemoryLevel.Normal)
+            Write(w, Tag.Memory, (ulong)_own.Memory);
+        foreach (string group in _own.FullGroups)
+            Write(w, Tag.FullGroup, group);
+        if (_own.IsDeparting)
+            Write(w, Tag.IsDeparting, 1);
+        if (_own.Autopilot.Length > 0)
+            Write(w, Tag.Autopilot, _own.Autopilot);
+    }
+
+    /// <summary>Reads a fact about the member's condition or its data directory.</summary>
+    private static PeerFact ReadCondition(in PeerFact fact, Tag tag, ref ByteReader r) =>
+        tag switch
+        {
+            Tag.LowSpace => fact with { LowSpace = r.UInt64() != 0 },
+            Tag.Memory => fact with { Memory = (MemoryLevel)Math.Min(r.UInt64(), (ulong)MemoryLevel.Exhausted) },
+            Tag.FullGroup when fact.FullGroups.Length < GroupRow.MaxGroups => fact with { FullGroups = [.. fact.FullGroups, Text(ref r)] },
+            Tag.IsDeparting => fact with { IsDeparting = r.UInt64() != 0 },
+            Tag.Autopilot => fact with { Autopilot = Text(ref r) },
+            Tag.Need => fact with { Need = Text(ref r) },
+            _ => ReadDirectory(fact, tag, ref r),
+        };
+
+    private static string Text(ref ByteReader r) => Sanitize(r.Bytes(Math.Min(r.Remaining, MaxTextBytes)));
 
     private void WriteDirectory(ByteWriter w, StaleDirectoryDetector detector, PeerDirectories peers, ReplicaId peer)
     {
@@ -330,18 +376,12 @@ internal sealed class PeerFacts(Mesh mesh, PeerFact own)
                 fact = fact with { ProcessNonce = number.UInt64() };
             else if (tag == Tag.Features)
                 fact = fact with { Features = number.UInt64() };
-            else if (tag == Tag.LowSpace)
-                fact = fact with { LowSpace = number.UInt64() != 0 };
-            else if (tag == Tag.Memory)
-                fact = fact with { Memory = (MemoryLevel)Math.Min(number.UInt64(), (ulong)MemoryLevel.Exhausted) };
             else if (tag == Tag.Client && value.Length <= MaxTextBytes)
                 fact = fact with { Client = Encoding.UTF8.GetString(value) };
             else if (tag == Tag.Secure && value.Length <= MaxTextBytes)
                 fact = fact with { Secure = Encoding.UTF8.GetString(value) };
             else if (tag == Tag.HttpLogin && value.Length <= MaxTextBytes)
                 fact = fact with { HttpLogin = Encoding.UTF8.GetString(value) };
-            else if (tag == Tag.Need)
-                fact = fact with { Need = Sanitize(value[..Math.Min(value.Length, MaxTextBytes)]) };
             else if (tag == Tag.Labels && value.Length <= MaxLabelsBytes)
                 fact = fact with { Labels = Labels.Parse(Encoding.UTF8.GetString(value), isChoice: false, out _) ?? [] };
             else if (tag == Tag.Closed && value.Length <= sizeof(int) + MaxTextBytes)
@@ -351,7 +391,7 @@ internal sealed class PeerFacts(Mesh mesh, PeerFact own)
             else if (tag == Tag.Report)
                 fact = fact with { Report = MemberReport.Decode(value, Of(from.Id)?.Report) };
             else
-                fact = ReadDirectory(fact, tag, ref number);
+                fact = ReadCondition(fact, tag, ref number);
             if (number.Failed || (tag == Tag.Report && fact.Report is null))
                 return false;
         }

@@ -28,6 +28,8 @@ internal sealed class MemoryGauge(MemoryLimits limits)
     }
 
     /// <summary>A level ends 1/64 below the threshold at which it begins, so that it does not change with every write.</summary>
-    private bool Reaches(long bytes, long threshold, MemoryLevel level) =>
-        bytes >= (Level >= level ? threshold - threshold / 64 : threshold);
+    public static bool Reaches(long bytes, long threshold, bool hasReached) =>
+        bytes >= (hasReached ? threshold - threshold / 64 : threshold);
+
+    private bool Reaches(long bytes, long threshold, MemoryLevel level) => Reaches(bytes, threshold, Level >= level);
 }

@@ -32,6 +32,10 @@ internal sealed record MemoryLimits(long Data, long Clients)
     public static MemoryLimits For(long heapBytes) =>
         new(Math.Max((heapBytes - WorkingBytes) / 5 * 2, Math.Max(heapBytes / 16, MinData)), Math.Max(heapBytes / 4, MinClients));
 
+    /// <summary>Returns the default budgets of a member that leaves most of the heap to the application in its process.</summary>
+    public static MemoryLimits ForGuest(long heapBytes) =>
+        new(Math.Clamp(heapBytes / 20 * 3, MinData, For(heapBytes).Data), Math.Max(heapBytes / 10, MinClients));
+
     /// <summary>The usage from which the member warns.</summary>
     public long Warning => Data / 5 * 4;
 

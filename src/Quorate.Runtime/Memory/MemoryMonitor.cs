@@ -24,6 +24,7 @@ internal sealed class MemoryMonitor(Member member)
     private readonly ReplayLimit _replay = new(member);
     private readonly MemoryGauge _gauge = new(member.Options.Memory);
     private readonly MemoryLevel[] _reported = new MemoryLevel[256];
+    private readonly GroupBudgets _groups = new(member);
     private MemoryUse _partitions;
     private int _fullPeers;
     private long _measureAt;
@@ -53,15 +54,27 @@ internal sealed class MemoryMonitor(Member member)
 
     /// <summary>Decides whether the replicas have memory for a new write, and counts a refusal.</summary>
     /// <returns>The error message, or <see langword="null"/> if the write is accepted.</returns>
-    public string? Refuse(CapacityNeed need, ClusterConfiguration replicas)
+    public string? Refuse(CapacityNeed need, string group, ClusterConfiguration replicas)
     {
         var full = FullReplica(need, replicas);
         if (full.IsNone)
-            return null;
+            return need == CapacityNeed.Data ? RefuseForGroup(group, replicas) : null;
         Refused++;
         return need == CapacityNeed.Data
             ? $"the memory budget of member {full.Value} is used up, so writes that add data are refused: delete data or raise memoryBudget"
             : $"the memory budget of member {full.Value} and its reserve are used up: release locks, delete data or raise memoryBudget";
+    }
+
+    /// <summary>Determines whether no budget can refuse a write to a partition of this group.</summary>
+    public bool HasMemory(string group, ClusterConfiguration replicas) => !IsAnyFull && _groups.FullReplica(group, replicas).IsNone;
+
+    private string? RefuseForGroup(string group, ClusterConfiguration replicas)
+    {
+        if (_groups.FullReplica(group, replicas) is not { IsNone: false } full)
+            return null;
+        Refused++;
+        return $"the memory budget of group {group} is used up at member {full.Value}, so writes that add data to it are refused: "
+            + "delete data or raise that budget in the setting groups";
     }
 
     /// <inheritdoc cref="Frontends.ISessions.ExpandedBytesElsewhere"/>
@@ -104,6 +117,8 @@ internal sealed class MemoryMonitor(Member member)
             yield return $"the memory budget of member {m.Id.Value} is {(level == MemoryLevel.High ? "nearly " : "")}used up{usage}: "
                 + EffectOf(level);
         }
+        foreach (string warning in _groups.Warnings())
+            yield return warning;
     }
 
     private static string EffectOf(MemoryLevel level) =>
@@ -115,8 +130,9 @@ internal sealed class MemoryMonitor(Member member)
         };
 
     /// <summary>Records the level that another member has announced. A link that goes down resets it to normal.</summary>
-    public void OnReport(ReplicaId peer, MemoryLevel level)
+    public void OnReport(ReplicaId peer, MemoryLevel level, string[] fullGroups)
     {
+        _groups.OnReport(peer, fullGroups);
         _fullPeers += (level >= MemoryLevel.Full ? 1 : 0) - (_reported[peer.Value] >= MemoryLevel.Full ? 1 : 0);
         _reported[peer.Value] = level;
     }
@@ -161,6 +177,7 @@ internal sealed class MemoryMonitor(Member member)
             _partitions += partition.Measured ??= Measure(partition.Sessions, partition.Host!, groups.IsInMemory(partition));
         }
         _replay.OnPartitionsMeasured(groups.All);
+        _groups.OnMeasured(groups.All);
     }
 
     private MemoryUse Measure(SessionHost sessions, ReplicaHost host, bool isInMemory)

@@ -75,6 +75,19 @@ internal enum RecordAsk : byte
     CloseSession,
 }
 
+/// <summary>Converts between membership changes and their recorded kinds.</summary>
+internal static class RecordAsks
+{
+    /// <summary>The kinds, in the order of <see cref="Membership.MembershipChange"/>.</summary>
+    private static ReadOnlySpan<RecordAsk> Changes =>
+        [RecordAsk.Add, RecordAsk.Remove, RecordAsk.Promote, RecordAsk.Keep, RecordAsk.Voters];
+
+    public static RecordAsk Of(Membership.MembershipChange change) => Changes[(int)change];
+
+    public static Membership.MembershipChange? ChangeOf(RecordAsk ask) =>
+        Changes.IndexOf(ask) is >= 0 and var at ? (Membership.MembershipChange)at : null;
+}
+
 /// <summary>The kinds of recorded disk calls.</summary>
 internal enum DiskCall : byte
 {

@@ -238,10 +238,21 @@ internal sealed class SessionHost : ISessions, IReplicaState
     public bool HasWindowFor(int bytes) => _window.Accepts(bytes);
 
     public int MaxRequestBytes => _context.Options.MaxEntryBytes - Command.HeaderBytes - StreamRequest.HeaderBytes - 1024;
-    public bool HasMemory => Memory is not { IsAnyFull: true };
+
+    /// <summary>Gets the name of the partition's group, or an empty string for the root.</summary>
+    public string Group { get; init; } = "";
+
+    public bool HasMemory => Memory?.HasMemory(Group, Configuration) != false;
     public bool HasReserve => Memory is null || Memory.FullReplica(CapacityNeed.Reserve, Configuration).IsNone;
 
-    public string? RefuseForMemory(CapacityNeed need) => Memory?.Refuse(need, Configuration);
+    /// <summary>Makes versions and generated ids begin in this epoch. Call it before any state is loaded.</summary>
+    public void SetFirstEpoch(uint epoch)
+    {
+        Table.SetFirstEpoch(epoch);
+        (Machine as IIdIssuingMachine)?.SetFirstEpoch(epoch);
+    }
+
+    public string? RefuseForMemory(CapacityNeed need) => Memory?.Refuse(need, Group, Configuration);
 
     public long ExpandedBytesElsewhere => Memory?.ExpandedBytesExcept(this) ?? 0;
 

@@ -271,6 +271,7 @@ internal sealed class SessionMember(IFrontendFactory frontends) : IMemberKind
             FrameKind.Families => Families is null || Families.OnFrame(from.Id, body),
             FrameKind.DecisionHold => _groups is null || _member!.Hold.OnFrame(from.Id, body),
             FrameKind.Reconfig => Host is null || _member!.Reconfigurer.OnFrame(from.Id, body),
+            FrameKind.Changes => Host is null || Options.Group is not null || _member!.Changes.OnFrame(from.Id, body),
             FrameKind.History => _member!.History.OnFrame(from.Id, body),
             FrameKind.Ages => _ages!.OnFrame(from.Id, body),
             FrameKind.Load => _loads!.OnFrame(from, body, Partition.Status.Commit),

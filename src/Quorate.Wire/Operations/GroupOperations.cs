@@ -143,4 +143,13 @@ internal enum GroupOperation : byte
 
     /// <summary>Reads groups. Text group (empty for all). Answer: Done, Int32 count; each Sized <see cref="GroupRow"/>, by name.</summary>
     Describe = 22,
+
+    /// <summary>From a member: pauses or resumes the autopilot. It needs <see cref="Since.Autopilot"/>. Bool paused. Answer: Done.</summary>
+    Pause = 23,
+
+    /// <summary>
+    /// From the root's leader: drops removed members from <see cref="GroupPartition.Left"/>. It needs <see cref="Since.Autopilot"/>. Text
+    /// group; Int64 version as for Offer; Sized member ids. Answer: Done, or No if the row has changed.
+    /// </summary>
+    Prune = 24,
 }

@@ -279,6 +279,8 @@ internal static class OperationTable
             MemberOnly((byte)GroupOperation.Epoch, "epoch");
             MemberOnly((byte)GroupOperation.BeginAnew, "beginanew");
             MemberOnly((byte)GroupOperation.Abandon, "abandon");
+            MemberOnly((byte)GroupOperation.Pause, "pause");
+            MemberOnly((byte)GroupOperation.Prune, "prune");
         }
 
         private void Peers()
@@ -355,6 +357,8 @@ internal static class OperationTable
         {
             foreach (string change in (string[])["add", "remove", "keep", "promote", "voters", "accept-loss", "approve"])
                 Http("/api/members/" + change, Permission.Manage, None, HttpVerb.Post);
+            Http("/api/autopilot/pause", Permission.Manage, None, HttpVerb.Post);
+            Http("/api/autopilot/resume", Permission.Manage, None, HttpVerb.Post);
             Http("/api/transfer", Permission.Manage, None, HttpVerb.Post);
             Http("/api/members/keys", Permission.None, None, HttpVerb.Post); // it lists public keys
             Http("/api/login", Permission.None, None, HttpVerb.Get, HttpVerb.Head, HttpVerb.Post, HttpVerb.Delete);

@@ -48,9 +48,10 @@ internal sealed class RestoredStore : IEventLog, IDisposable
         if (_restore.AsRaft)
             loader.Root.Sessions.Table.ForgetOrderedState();
         uint usedEpoch = RecoveryEpochs.EpochOf(_restore.Above);
+        uint highestEpoch = Math.Max(loader.Root.Sessions.Table.Epoch, _contents.HighestEpoch); // groups begin above a root's first epoch
         ulong term = Recover(loader.Root, formed.Configuration, RecoveryEpochs.OfRoot(usedEpoch, RandomOffset));
         var catalog = new OfflineCatalog(loader.Root.Sessions);
-        var jump = catalog.SkipNumbers(Math.Max(usedEpoch, _contents.HighestEpoch), RandomOffset);
+        var jump = catalog.SkipNumbers(Math.Max(usedEpoch, highestEpoch), RandomOffset);
         var kept = loader.Groups.ToDictionary(static g => g.Name, static _ => new List<(int, ClusterConfiguration, ulong)>());
         string address = formed.Configuration.Find(Self)!.Address;
         loader.ReadGroups((group, row, replica) => kept[group.Name].Add(WritePartition(group, row, replica, address, jump)), WriteGossip);

@@ -10,7 +10,7 @@ internal static class InstanceSettings
     private const int MinSecretLength = 16;
     private const int MaxVoters = Limits.MaxVoters - 2; // a replacement votes before its predecessor stops voting
 
-    private static readonly string[] s_protocols = [BootstrapRecord.Raft, "zab", "multi-paxos"];
+    public static string[] Protocols { get; } = [BootstrapRecord.Raft, "zab", "multi-paxos"];
 
     public static Setting[] All { get; } =
     [
@@ -85,9 +85,25 @@ internal static class InstanceSettings
         ),
         Millis(
             "leaveTimeoutMs",
-            "with 'disposable': how long a stop waits for the handover",
+            "with 'disposable' or 'statefulSetPod': how long a stop waits for the handover",
             (o, v) => o.LeaveTimeoutMs = v,
             o => o.LeaveTimeoutMs
+        ),
+        Integer(
+            "tokensAbove",
+            "TOKEN",
+            "with 'join': the tokens, versions and generated IDs of a newly formed cluster are greater than this",
+            SettingUnit.None,
+            RecoveryEpochs.LargestEstimate,
+            (o, v) => o.TokensAbove = v,
+            o => o.TokensAbove
+        ),
+        Text(
+            "statefulSetPod",
+            "NAME",
+            "with 'join': this instance's Kubernetes pod; a stop hands over the vote and the data if its StatefulSet was scaled down",
+            (o, v) => o.StatefulSetPod = v,
+            o => o.StatefulSetPod
         ),
     ];
 
@@ -117,11 +133,13 @@ internal static class InstanceSettings
             return "clusterName: 'join' needs a name of 1 to 64 characters, which keeps instances from joining another cluster by mistake";
         if (options.ClusterSecret.Length is > 0 and < MinSecretLength)
             return $"clusterSecret: the secret must have at least {MinSecretLength} characters; create one with `openssl rand -hex 24`";
+        if (options.StatefulSetPod.Length > 0 && Hosting.StatefulSetPod.Parse(options.StatefulSetPod) is null)
+            return $"statefulSetPod: '{options.StatefulSetPod}' is not the name of a StatefulSet's pod, such as quorate-2";
         return null;
     }
 
     private static string? CheckCombination(QuorateOptions options) =>
-        !s_protocols.Contains(options.Protocol)
+        !Protocols.Contains(options.Protocol)
             ? $"join: not supported with the protocol {options.Protocol}; use raft, zab or multi-paxos, or list the members"
         : options.Members.Length > 0 || options.Compatibility.Servers.Count > 0
             ? "join: cannot be combined with a list of members; remove one of them"
@@ -143,9 +161,10 @@ internal static class InstanceSettings
         ?? Range("maxMembers", options.MaxMembers, options.Voters, Limits.MaxMembers / 2)
         ?? Range("formingDelayMs", options.FormingDelayMs, 0, int.MaxValue)
         ?? Range("replaceAfterMs", options.ReplaceAfterMs, 2_000, int.MaxValue)
-        ?? Range("leaveTimeoutMs", options.LeaveTimeoutMs, 0, int.MaxValue);
+        ?? Range("leaveTimeoutMs", options.LeaveTimeoutMs, 0, int.MaxValue)
+        ?? Range("tokensAbove", options.TokensAbove, 0, RecoveryEpochs.LargestEstimate);
 
-    private static string? Range(string name, int value, int min, int max) =>
+    private static string? Range(string name, long value, long min, long max) =>
         value >= min && value <= max
             ? null
             : string.Create(

@@ -38,7 +38,7 @@ internal static class PortSettings
             : files with
             {
                 Authority = hasOwnTrust ? options.TlsMembers : options.TlsAuthority,
-                Rules = PeerRules(more),
+                Rules = PeerRules(more, dialsAnyAddress: options.Join.Length > 0),
                 AuthorityPassword = hasOwnPassword ? more.TlsMembersAuthorityPassword : options.TlsAuthorityPassword,
             };
     }
@@ -67,14 +67,15 @@ internal static class PortSettings
             ?? CheckListener("prometheus", more.Prometheus, options);
     }
 
-    private static TlsRules PeerRules(CompatibilityOptions options) =>
+    /// <param name="dialsAnyAddress">Whether peers are dialed at discovered IP addresses, which no certificate can list.</param>
+    private static TlsRules PeerRules(CompatibilityOptions options, bool dialsAnyAddress = false) =>
         new(options.TlsMembersProtocols, options.TlsMembersCipherSuites)
         {
             ServerName = options.TlsMembersVerifyHosts switch
             {
                 "none" => ServerNameCheck.None,
                 "server" or "both" => ServerNameCheck.HostOrAddress,
-                _ => ServerNameCheck.Dialed,
+                _ => dialsAnyAddress ? ServerNameCheck.None : ServerNameCheck.Dialed,
             },
             ChecksClientName = options.TlsMembersVerifyHosts == "both",
             UsesReverseDns = options.TlsMembersReverseDns,

@@ -3,6 +3,7 @@ using System.Text.RegularExpressions;
 using Quorate.Client;
 using Quorate.Primitives.Groups;
 using Quorate.Runtime.Groups;
+using Quorate.Runtime.Memory;
 using Quorate.Wire;
 
 namespace Quorate;
@@ -10,7 +11,16 @@ namespace Quorate;
 // Declared partition groups and member labels.
 public sealed partial class QuorateOptions
 {
-    private static readonly string[] s_groupOptions = ["partitions", "replicas", "protocol", "storage", "label", "partition-by"];
+    private static readonly string[] s_groupOptions =
+    [
+        "partitions",
+        "replicas",
+        "protocol",
+        "storage",
+        "label",
+        "partition-by",
+        "memoryBudget",
+    ];
     private string _groups = "";
     private string _labels = "";
 
@@ -46,13 +56,13 @@ public sealed partial class QuorateOptions
     /// </summary>
     /// <remarks>
     /// The number after a group's name is its partition count. The count may be followed by colon-separated options: a protocol,
-    /// <c>replicas=N</c>, <c>storage=mapped</c> or <c>storage=memory</c>, <c>partition-by=key</c>, and any number of labels. For example,
-    /// <c>label=disk=ssd</c> requires members with the label <c>disk=ssd</c>.
+    /// <c>replicas=N</c>, <c>storage=mapped</c> or <c>storage=memory</c>, <c>partition-by=key</c>, <c>memoryBudget=SIZE</c>, and any
+    /// number of labels. For example, <c>label=disk=ssd</c> requires members with the label <c>disk=ssd</c>.
     /// </remarks>
     public string Groups
     {
         get => _groups;
-        set => _groups = string.Join(',', SettingValues.SplitList(AroundColon().Replace(value, ":")));
+        set => _groups = string.Join(',', SettingValues.SplitList(AroundColon().Replace(BeforeSizeUnit().Replace(value, ""), ":")));
     }
 
     /// <summary>Call after <see cref="Check"/>.</summary>
@@ -85,6 +95,8 @@ public sealed partial class QuorateOptions
                 return $"groups: '{part}': {RefusalTexts.Reword(level)}";
             if (group is { IsByKey: true, Protocol: GroupRow.Gossip })
                 return $"groups: '{part}': a gossip group has no partitions";
+            if (group is { MemoryBudget: not null, Protocol: GroupRow.Gossip })
+                return $"groups: '{part}': a gossip group cannot have its own memoryBudget";
             if (!names.Add(group.Name))
                 return $"groups: {group.Name} appears twice in {Groups}";
         }
@@ -128,6 +140,10 @@ public sealed partial class QuorateOptions
             "" or "partitions" when isNumber => (group with { Partitions = number }, ""),
             "replicas" when isNumber => (group with { Replicas = number }, ""),
             "storage" => (group with { Storage = value.ToLowerInvariant() }, ""),
+            "memoryBudget" => SettingValues.Number(value, SettingUnit.Bytes, MemoryLimits.MinData, MemoryLimits.Max, out long bytes)
+                is { } wrong
+                ? (group, $"memoryBudget is a size of at least 1MiB, and '{value}' {wrong}")
+                : (group with { MemoryBudget = bytes }, ""),
             "partition-by" => SettingValues.MatchChoice(value, ["name", "key"]) is ("name" or "key") and var by
                 ? (group with { IsByKey = by == "key" }, "")
                 : (group, $"partition-by is name or key, not '{value}'"),
@@ -208,6 +224,10 @@ public sealed partial class QuorateOptions
     /// <summary>cache.labels, cache.labels.0, cache.labels.zone, cache.labels.zone.0.</summary>
     [GeneratedRegex(@"^(?<group>.+?)[.:]labels?(?:[.:](?<key>\D.*?)?(?:(?<=[.:])\d+|[.:]\d+)?)?$", RegexOptions.IgnoreCase)]
     private static partial Regex LabelsOfGroup();
+
+    /// <summary>The space in memoryBudget=64 MiB, which would otherwise start the next group.</summary>
+    [GeneratedRegex(@"(?<=budget\s*=\s*[\d.]+)\s+(?=[kmgt]i?b\b)", RegexOptions.IgnoreCase)]
+    private static partial Regex BeforeSizeUnit();
 
     [GeneratedRegex(@"\s*:\s*")]
     private static partial Regex AroundColon();

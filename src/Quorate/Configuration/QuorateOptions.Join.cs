@@ -90,6 +90,23 @@ public sealed partial class QuorateOptions
     /// <summary>Gets or sets how long a stop with <see cref="Disposable"/> waits for its handover, in milliseconds. The default is 25,000.</summary>
     public int LeaveTimeoutMs { get; set; } = 25_000;
 
+    /// <summary>
+    /// Gets or sets a number that all fencing tokens, versions and generated IDs of a newly formed cluster exceed. After the loss of every
+    /// disk, set it to the highest such value that another system has stored. It has no effect on an existing cluster.
+    /// </summary>
+    public long TokensAbove { get; set; }
+
+    /// <summary>
+    /// Gets or sets the name of the Kubernetes pod, in a StatefulSet, that runs this instance. A graceful stop then hands over the
+    /// member's vote and data if the StatefulSet was scaled down below this pod. The pod's service account must be able to read it.
+    /// </summary>
+    [AllowNull]
+    public string StatefulSetPod
+    {
+        get => field ?? "";
+        set;
+    }
+
     private static bool IsLiteral(string seed) =>
         Address.Parse(seed, out _) is { Host: var host } && (host == "localhost" || System.Net.IPAddress.TryParse(host, out _));
 }

@@ -489,7 +489,7 @@ public static class Settings
         long max = int.MaxValue
     ) => Integer(name, "BYTES", about, SettingUnit.Bytes, max, put, get);
 
-    private static Setting Integer(
+    internal static Setting Integer(
         string name,
         string value,
         string about,

@@ -150,7 +150,7 @@ public sealed record MemberStatus
     public required string Role { get; init; }
 
     /// <summary>
-    /// Gets what an instance that joins by itself is doing or waiting for, or an empty string. At the leader, that includes the next change
+    /// Gets what an instance that joins by itself is doing or waiting for, or an empty string. At a member, that includes the next change
     /// of the members and its reason.
     /// </summary>
     public string Autopilot
@@ -158,6 +158,9 @@ public sealed record MemberStatus
         get => field ?? "";
         init;
     }
+
+    /// <summary>Gets whether an operator has paused the autopilot, or <see langword="null"/> if this is no member with one.</summary>
+    public bool? AutopilotPaused { get; init; }
 
     /// <summary>Gets a value indicating whether the member is in a quorum, is caught up and serves clients.</summary>
     public required bool Serving { get; init; }

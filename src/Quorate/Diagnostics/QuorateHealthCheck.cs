@@ -14,7 +14,7 @@ internal sealed class QuorateHealthCheck(QuorateMember member, bool ready) : IHe
 
     private HealthCheckResult Check() =>
         !member.IsLive ? HealthCheckResult.Unhealthy("the member's event loop is stalled or stopped")
-        : ready && !member.IsServing ? HealthCheckResult.Unhealthy("not in a quorum, or not caught up")
-        : ready && !member.IsReady ? HealthCheckResult.Unhealthy("still catching up after startup")
-        : HealthCheckResult.Healthy();
+        : !ready || member.IsReady ? HealthCheckResult.Healthy()
+        : member.IsServing ? HealthCheckResult.Unhealthy("still catching up after startup")
+        : HealthCheckResult.Unhealthy("not in a quorum, or not caught up");
 }

@@ -37,7 +37,7 @@ internal sealed class HostedMember(
     public async Task StoppedAsync(CancellationToken cancellationToken)
     {
         // The container disposes clients later. Without another member their sessions would stay, and hold their locks after a restart.
-        if (clients is not null && member.SoleMemberOf is { } cluster)
+        if (clients is not null && member.ClusterThatMayEnd is { } cluster)
             await clients.DisposeClientsOfAsync(cluster).ConfigureAwait(false);
         member.Lifecycle.Stopping("the application is shutting down");
         await member.StopAsync().ConfigureAwait(false);

@@ -32,9 +32,12 @@ internal sealed class InstanceTurn(Instance instance, Func<MemberTurn> startMemb
     }
 
     /// <summary>Begins a graceful stop. A candidate holds nothing, so its loop ends at once.</summary>
-    public void Stop(EventLoop loop)
+    /// <param name="isForGood">Whether the member does not return with its disk, and therefore departs first.</param>
+    public void Stop(EventLoop loop, bool isForGood)
     {
         _isStopped = _member is null;
+        if (isForGood)
+            instance.Managed?.Depart();
         if (_member is null)
             loop.Stop();
         else

@@ -1,5 +1,6 @@
 using System.Net;
 using System.Net.Sockets;
+using Quorate.Runtime.Bootstrap;
 using Quorate.Runtime.Joining;
 using Quorate.Storage;
 using Quorate.Transport.Sockets;
@@ -86,6 +87,7 @@ internal sealed class JoinHost
             Voters = options.Voters,
             MaxMembers = options.MaxMembers,
             IsDisposable = options.Disposable,
+            FirstEpoch = options.TokensAbove == 0 ? 0 : RecoveryEpochs.EpochOf(options.TokensAbove) + RecoveryEpochs.RootJump,
             MayForm = options.AllowForming,
             FormingDelayMicros = options.FormingDelayMs * Instant.MicrosPerMilli,
             ReplaceAfterMicros = options.ReplaceAfterMs * Instant.MicrosPerMilli,

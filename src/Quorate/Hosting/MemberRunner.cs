@@ -22,6 +22,12 @@ internal interface IRunnable
     /// <summary>Creates the member and its services, once the network and disk are open. The runner starts it.</summary>
     MemberTurn Open();
 
+    /// <summary>Called before an instance looks for its cluster.</summary>
+    void OpenCandidate()
+    {
+        // Optional.
+    }
+
     /// <summary>Called after the member has started, before the event loop's first turn.</summary>
     void Started()
     {
@@ -62,6 +68,7 @@ internal sealed class MemberRunner : IAsyncDisposable
     private volatile MemberTurn? _turn;
     private volatile InstanceTurn? _instance;
     private volatile bool _isStopping;
+    private volatile bool _isScaledAway;
     private EventLoop? _eventLoop;
     private Timer? _tickTimer;
     private Task _logTask = Task.CompletedTask;
@@ -210,6 +217,7 @@ internal sealed class MemberRunner : IAsyncDisposable
             StartMember(turn);
             return;
         }
+        _kind.OpenCandidate();
         var instance = Join.Open(_network, Tls?.ForMembers(_network), _disk, EventLog);
         Options.Id = 0;
         _instance = new InstanceTurn(instance, () => StartMember(OpenMember())) { StoodBy = () => _ready.TrySetResult() };
@@ -242,8 +250,7 @@ internal sealed class MemberRunner : IAsyncDisposable
     private void Tick()
     {
         Tls?.ReloadIfChanged();
-        if (Candidacy is null && _turn is not null)
-            _kind.Tick();
+        _kind.Tick();
     }
 
     /// <summary>Flushes pending writes and stops the member. Idempotent.</summary>
@@ -255,6 +262,8 @@ internal sealed class MemberRunner : IAsyncDisposable
             return;
         }
         Lifecycle.Stopping("shutdown requested");
+        if (!_isStopping && !_ended.Task.IsCompleted && StatefulSetPod.Parse(Options.StatefulSetPod) is { } pod)
+            _isScaledAway |= await pod.IsScaledAwayAsync(EventLog).ConfigureAwait(false);
         _isStopping = true;
         RequestStop();
         await _ended.Task.ConfigureAwait(false);
@@ -265,7 +274,7 @@ internal sealed class MemberRunner : IAsyncDisposable
     {
         var loop = _eventLoop!;
         if (_instance is { } instance)
-            loop.Post(() => instance.Stop(loop));
+            loop.Post(() => instance.Stop(loop, isForGood: Options.Disposable || _isScaledAway));
         else if (_turn is { Ended: false } turn)
             loop.Post(turn.Retire);
     }

@@ -68,8 +68,7 @@ internal sealed class MemberTurn(Member member, TurnClock clock, IMetricsSource 
     {
         if (_retiringUntil != 0 || Ended)
             return;
-        member.Managed?.Depart();
-        if (member.Managed is { HasDeparted: false })
+        if (member.Managed is { IsDeparting: true, HasDeparted: false })
             return; // Poll calls this again
         _retiringUntil = clock.Now.Micros + HandOverMicros;
         Recording?.Ask(RecordAsk.Retire);

@@ -36,7 +36,11 @@ public sealed partial class QuorateMember : IRunnable
     MemberRunner IRunnable.Runner => _runner;
 
     /// <summary>The memory budgets, with defaults from the heap limit of this process, which follows a container's limit.</summary>
-    internal Runtime.Memory.MemoryLimits Memory => Options.MemoryLimitsFor(GC.GetGCMemoryInfo().TotalAvailableMemoryBytes);
+    internal Runtime.Memory.MemoryLimits Memory =>
+        Options.MemoryLimitsFor(GC.GetGCMemoryInfo().TotalAvailableMemoryBytes, isEmbedded: !OwnsProcess);
+
+    /// <summary>Gets a value indicating whether no application shares the process with this member.</summary>
+    internal bool OwnsProcess { get; init; }
 
     /// <summary>The audit log; null if there is none, or the member has not started.</summary>
     internal AuditLog? Audit => _audit;
@@ -81,10 +85,7 @@ public sealed partial class QuorateMember : IRunnable
         _links = _keyedIdentity is null
             ? null
             : new LinkThread(_signatures!, _keyedIdentity.Key, _keyedIdentity.Self, _keyedIdentity.Group, network.Wakeup.Signal);
-        _users ??= Options.Users.Length == 0 ? null : new UsersFile(Options.Users, notes, action => _runner.Network.Post(action));
-        if (AuditLog.IsInDataDirectory(Options))
-            disk.CreateDirectory(Options.Data);
-        _audit ??= Options.AuditLog.Length == 0 ? null : new AuditLog(Options.AuditLog, Options.Id, notes);
+        OpenAccessFiles();
         _audit?.Member = Options.Id;
         _runner.Instance?.Audit = _audit;
         if (_audit is not null)
@@ -119,6 +120,18 @@ public sealed partial class QuorateMember : IRunnable
         return turn;
     }
 
+    /// <summary>A candidate opens these files too, so that it does not take a member id that it cannot use.</summary>
+    void IRunnable.OpenCandidate() => OpenAccessFiles();
+
+    private void OpenAccessFiles()
+    {
+        var notes = _runner.EventLog;
+        _users ??= Options.Users.Length == 0 ? null : new UsersFile(Options.Users, notes, action => _runner.Network.Post(action));
+        if (AuditLog.IsInDataDirectory(Options))
+            _runner.Disk.CreateDirectory(Options.Data);
+        _audit ??= Options.AuditLog.Length == 0 ? null : new AuditLog(Options.AuditLog, Options.Id, notes);
+    }
+
     void IRunnable.Started()
     {
         _firstStart?.Complete(_runner.Member!);
@@ -129,6 +142,8 @@ public sealed partial class QuorateMember : IRunnable
     void IRunnable.Tick()
     {
         _users?.ReloadIfChanged();
+        if (_runner.Candidacy is not null || _runner.Member is null)
+            return;
         if (!Monitor.TryEnter(_meter!)) // the previous measurement is blocked on a slow disk
         {
             _runner.Post(static () => { });

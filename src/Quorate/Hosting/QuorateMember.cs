@@ -46,9 +46,11 @@ public sealed partial class QuorateMember : IServed
     /// <summary>Gets whether a host starts the member. If so, waiting for the member before the host has started also starts it.</summary>
     internal bool IsHosted { get; init; }
 
-    /// <summary>Gets the id of the cluster if this member serves it alone.</summary>
-    internal ulong? SoleMemberOf =>
-        IsServing && _runner.Member is { Sessions.Configuration.Members.Length: 1 } sole ? sole.ClusterId : null;
+    /// <summary>Gets the id of the cluster if this member serves it alone, or all instances may be stopping together.</summary>
+    internal ulong? ClusterThatMayEnd =>
+        IsServing && _runner.Member is { } member && (member.Sessions.Configuration.Members.Length == 1 || Options.Join.Length > 0)
+            ? member.ClusterId
+            : null;
 
     /// <summary>Gets a task that completes when the member first serves clients.</summary>
     /// <remarks>
@@ -207,9 +209,9 @@ public sealed partial class QuorateMember : IServed
     /// <param name="id">The new member's ID.</param>
     /// <param name="address">The new member's peer address, as HOST:PORT.</param>
     /// <param name="cancellationToken">Cancels the wait, but not the change.</param>
-    /// <exception cref="QuorateException">This member is not the leader, or the change was rejected or timed out.</exception>
+    /// <exception cref="QuorateException">There is no leader, or the change was rejected or timed out.</exception>
     public Task AddAsync(byte id, string address, CancellationToken cancellationToken = default) =>
-        ChangeAsync(MembershipChange.Add, id, address, cancellationToken);
+        ChangeAsync(new(MembershipChange.Add, [id], address), cancellationToken);
 
     /// <summary>Removes a member from the cluster.</summary>
     /// <remarks>
@@ -219,46 +221,44 @@ public sealed partial class QuorateMember : IServed
     /// <param name="id">The ID of the member to remove.</param>
     /// <param name="cancellationToken">Cancels the wait, but not the change.</param>
     /// <exception cref="QuorateException">
-    /// This member is not the leader, the drain is still in progress, or the change was rejected or timed out.
+    /// There is no leader, the drain is still in progress, or the change was rejected or timed out.
     /// </exception>
     public Task RemoveAsync(byte id, CancellationToken cancellationToken = default) =>
-        ChangeAsync(MembershipChange.Remove, id, "", cancellationToken);
+        ChangeAsync(new(MembershipChange.Remove, [id]), cancellationToken);
 
     /// <summary>
     /// Cancels a removal that <see cref="RemoveAsync"/> started. You can cancel while the cluster is still moving that member's replicas to
     /// other members.
     /// </summary>
     public Task KeepAsync(byte id, CancellationToken cancellationToken = default) =>
-        ChangeAsync(MembershipChange.Keep, id, "", cancellationToken);
+        ChangeAsync(new(MembershipChange.Keep, [id]), cancellationToken);
 
     /// <summary>
     /// Promotes a learner, which is a member that does not vote, to a voter. The learner must have caught up with the leader.
     /// </summary>
     /// <param name="id">The learner's ID.</param>
     /// <param name="cancellationToken">Cancels the wait, but not the change.</param>
-    /// <exception cref="QuorateException">This member is not the leader, or the change was rejected or timed out.</exception>
+    /// <exception cref="QuorateException">There is no leader, or the change was rejected or timed out.</exception>
     public Task PromoteAsync(byte id, CancellationToken cancellationToken = default) =>
-        ChangeAsync(MembershipChange.Promote, id, "", cancellationToken);
+        ChangeAsync(new(MembershipChange.Promote, [id]), cancellationToken);
 
     /// <summary>Replaces the set of voters in one step.</summary>
     /// <remarks>Current voters that are not in the new set become learners. Only ZAB can change more than one voter at a time.</remarks>
     /// <param name="ids">The IDs of the new voters.</param>
     /// <param name="cancellationToken">Cancels the wait, but not the change.</param>
-    /// <exception cref="QuorateException">This member is not the leader, or the change was rejected or timed out.</exception>
+    /// <exception cref="QuorateException">There is no leader, or the change was rejected or timed out.</exception>
     public Task SetVotersAsync(IReadOnlyList<byte> ids, CancellationToken cancellationToken = default) =>
-        AuditLog.RecordAsync(
-            _audit,
-            "member voters",
-            string.Join(',', ids),
-            ChangeAsync(
-                (member, answer) =>
-                {
-                    _recording?.Ask(RecordAsk.Voters, [.. ids.Select(static id => (long)id)]);
-                    member.Membership.SetVoters([.. ids.Select(static id => new ReplicaId(id))], answer);
-                },
-                cancellationToken
-            )
-        );
+        ChangeAsync(new(MembershipChange.Voters, [.. ids]), cancellationToken);
+
+    /// <summary>Pauses the automatic changes of a cluster that uses <see cref="QuorateOptions.Join"/>, until they are resumed.</summary>
+    /// <remarks>The pause applies to the whole cluster, and outlasts restarts. A departing member is still replaced.</remarks>
+    /// <param name="cancellationToken">Cancels the wait, but not the change.</param>
+    /// <exception cref="QuorateException">The member has no autopilot, there is no leader, or the change timed out.</exception>
+    public Task PauseAutopilotAsync(CancellationToken cancellationToken = default) => SetPauseAsync(isPaused: true, cancellationToken);
+
+    /// <summary>Ends the pause that <see cref="PauseAutopilotAsync"/> began.</summary>
+    /// <inheritdoc cref="PauseAutopilotAsync" path="/param|/exception"/>
+    public Task ResumeAutopilotAsync(CancellationToken cancellationToken = default) => SetPauseAsync(isPaused: false, cancellationToken);
 
     /// <summary>Approves a membership change of a PBFT cluster.</summary>
     /// <remarks>
@@ -356,43 +356,52 @@ public sealed partial class QuorateMember : IServed
         await _runner.DisposeAsync().ConfigureAwait(false);
     }
 
-    private Task ChangeAsync(MembershipChange change, byte id, string address, CancellationToken cancellationToken) =>
+    private Task SetPauseAsync(bool isPaused, CancellationToken cancellationToken) =>
         AuditLog.RecordAsync(
             _audit,
-            "member " + change.ToString().ToLowerInvariant(),
-            $"{id} {address}".TrimEnd(),
-            ChangeAsync(
-                (member, answer) =>
-                {
-                    var ask = change switch
-                    {
-                        MembershipChange.Add => RecordAsk.Add,
-                        MembershipChange.Remove => RecordAsk.Remove,
-                        MembershipChange.Keep => RecordAsk.Keep,
-                        _ => RecordAsk.Promote,
-                    };
-                    _recording?.Ask(ask, [id], address);
-                    member.Change(change, new ReplicaId(id), address, answer);
-                },
-                cancellationToken
-            )
+            isPaused ? "autopilot pause" : "autopilot resume",
+            "",
+            Options.Join.Length == 0
+                ? Task.FromException(AdminErrors.Create("this member has no autopilot, because it was started without --join"))
+                : ExecuteAsync(WithLeader((member, answer) => member.Groups!.Planner.Pause(isPaused, answer)), cancellationToken)
         );
 
-    private Task ChangeAsync(Action<Member, Action<string?>> change, CancellationToken cancellationToken) =>
-        _keyedIdentity is null
-            ? ExecuteAsync(
-                (member, answer) =>
-                {
-                    if (NoLeaderReason(member) is { } nobody)
-                        answer(nobody);
-                    else
-                        change(member, answer);
-                },
-                cancellationToken
-            )
-            : Task.FromException(
-                AdminErrors.Create("no single member changes a group in which some may lie: see `quorate members approve`")
-            );
+    private Task ChangeAsync(ChangeRequest request, CancellationToken cancellationToken) =>
+        AuditLog.RecordAsync(
+            _audit,
+            "member " + request.Change.ToString().ToLowerInvariant(),
+            $"{string.Join(',', request.Ids)} {request.Address}".TrimEnd(),
+            SubmitAsync(request, cancellationToken)
+        );
+
+    /// <summary>Waits up to five seconds for an earlier change, which may be one that the cluster has begun by itself.</summary>
+    private async Task SubmitAsync(ChangeRequest request, CancellationToken cancellationToken)
+    {
+        if (_keyedIdentity is not null)
+            throw AdminErrors.Create("no single member changes a group in which some may lie: see `quorate members approve`");
+        var submit = WithLeader(
+            (member, answer) =>
+            {
+                _recording?.Ask(RecordAsks.Of(request.Change), Array.ConvertAll(request.Ids, static id => (long)id), request.Address);
+                member.Changes.Submit(request, answer);
+            }
+        );
+        string? error;
+        int retries = 50;
+        while ((error = await _runner.QueryAsync(submit, cancellationToken).ConfigureAwait(false)) == Membership.Busy && retries-- > 0)
+            await Task.Delay(100, cancellationToken).ConfigureAwait(false);
+        if (error is not null)
+            throw AdminErrors.Create(error);
+    }
+
+    private static Action<Member, Action<string?>> WithLeader(Action<Member, Action<string?>> operation) =>
+        (member, answer) =>
+        {
+            if (NoLeaderReason(member) is { } reason)
+                answer(reason);
+            else
+                operation(member, answer);
+        };
 
     /// <summary>Runs an operation on the event loop. It answers null on success, or an error, which is thrown.</summary>
     private async Task ExecuteAsync(Action<Member, Action<string?>> ask, CancellationToken cancellationToken)
@@ -460,6 +469,7 @@ public sealed partial class QuorateMember : IServed
             MemoryWarnings = [.. member.Memory.Warnings()],
             BackupFailure = Backups?.Failure,
             Autopilot = member.Options.Instance?.Activity ?? "",
+            AutopilotPaused = member.Managed?.IsPaused,
             WithoutVote = [.. health.WithoutVote.Select(static id => (int)id.Value)],
         };
     }

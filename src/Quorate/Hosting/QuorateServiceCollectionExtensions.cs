@@ -12,7 +12,8 @@ namespace Microsoft.Extensions.DependencyInjection;
 /// </remarks>
 public static class QuorateServiceCollectionExtensions
 {
-    /// <summary>Adds a member that starts and stops with the host. Further calls configure the same member.</summary>
+    /// <summary>Adds a member that starts and stops with the host, and its client. Further calls configure the same member.</summary>
+    /// <remarks>With <see cref="QuorateOptions.Join"/>, it also adds the member's health checks.</remarks>
     /// <param name="services">The service collection.</param>
     /// <param name="configure">Sets the member's options.</param>
     /// <returns>The service collection.</returns>

@@ -14,7 +14,7 @@ namespace Quorate.Shell;
 /// <summary>Extension methods that add an embedded member and its health checks to an application.</summary>
 public static class QuorateServices
 {
-    /// <summary>Adds a member that starts and stops with the host. Further calls configure the same member.</summary>
+    /// <summary>Adds a member that starts and stops with the host, and its client. Further calls configure the same member.</summary>
     /// <param name="services">The service collection.</param>
     /// <param name="configure">Sets the member's options.</param>
     /// <returns>The service collection.</returns>
@@ -33,7 +33,7 @@ public static class QuorateServices
         return AddHosting(services);
     }
 
-    /// <summary>Registers the services that start and stop the member and publish its metrics.</summary>
+    /// <summary>Registers the services that start and stop the member, its metrics, its client and its health checks.</summary>
     internal static IServiceCollection AddHosting(IServiceCollection services)
     {
         services.AddMetrics();
@@ -42,6 +42,19 @@ public static class QuorateServices
             provider.GetService<IMeterFactory>()
         ));
         services.TryAddEnumerable(ServiceDescriptor.Singleton<IHostedService, HostedMember>());
+        if (!services.Any(static service => service.ServiceType == typeof(QuorateClient) && !service.IsKeyedService))
+            QuorateClientServiceCollectionExtensions.AddDefaultClient(services, configure: null);
+        services.TryAddEnumerable(ServiceDescriptor.Singleton<IPostConfigureOptions<QuorateClientOptions>, OwnClient>());
+        services.AddHealthChecks();
+        services
+            .AddOptions<HealthCheckServiceOptions>()
+            .PostConfigure<QuorateMember>(
+                static (checks, member) =>
+                {
+                    if (member.Options.Join.Length > 0) // an application without it may have a health endpoint that must not change
+                        AddChecks(checks);
+                }
+            );
         return services;
     }
 
@@ -89,22 +102,22 @@ public static class QuorateServices
         key.StartsWith("Groups:", StringComparison.OrdinalIgnoreCase) && !own.GetSection(key).GetChildren().Any();
 
     /// <summary>Adds the health checks <c>quorate-live</c> and <c>quorate-ready</c>, tagged <c>live</c> and <c>ready</c>.</summary>
-    public static IHealthChecksBuilder AddQuorate(this IHealthChecksBuilder builder) =>
-        builder
-            .Add(
-                new HealthCheckRegistration(
-                    "quorate-live",
-                    p => new QuorateHealthCheck(p.GetRequiredService<QuorateMember>(), ready: false),
+    public static IHealthChecksBuilder AddQuorate(this IHealthChecksBuilder builder)
+    {
+        builder.Services.Configure<HealthCheckServiceOptions>(AddChecks);
+        return builder;
+    }
+
+    private static void AddChecks(HealthCheckServiceOptions checks)
+    {
+        foreach (string tag in (string[])["live", "ready"])
+            checks.TryAdd(
+                new(
+                    "quorate-" + tag,
+                    p => new QuorateHealthCheck(p.GetRequiredService<QuorateMember>(), ready: tag == "ready"),
                     null,
-                    ["live"]
-                )
-            )
-            .Add(
-                new HealthCheckRegistration(
-                    "quorate-ready",
-                    p => new QuorateHealthCheck(p.GetRequiredService<QuorateMember>(), ready: true),
-                    null,
-                    ["ready"]
+                    [tag]
                 )
             );
+    }
 }

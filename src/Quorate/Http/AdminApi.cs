@@ -8,7 +8,7 @@ namespace Quorate.Http;
 
 /// <summary>
 /// The administration routes of a <see cref="QuorateMember"/>: GET /api/members; POST /api/members/ add, remove, keep, promote, voters,
-/// approve, keys and accept-loss; and POST /api/transfer.
+/// approve, keys and accept-loss; POST /api/transfer; and POST /api/autopilot/ pause and resume.
 /// </summary>
 internal sealed class AdminApi(QuorateMember member)
 {
@@ -22,6 +22,8 @@ internal sealed class AdminApi(QuorateMember member)
             LeaderRoute(Members + "promote", (query, stop) => member.PromoteAsync(Id(query), stop)),
             LeaderRoute(Members + "voters", (query, stop) => member.SetVotersAsync(Ids(query), stop)),
             LeaderRoute("/api/transfer", (query, stop) => member.TransferAsync(query.ContainsKey("to") ? Id(query, "to") : (byte)0, stop)),
+            LeaderRoute("/api/autopilot/pause", (_, stop) => member.PauseAutopilotAsync(stop)),
+            LeaderRoute("/api/autopilot/resume", (_, stop) => member.ResumeAutopilotAsync(stop)),
             LocalRoute("accept-loss", async context =>
             {
                 var accepting = member.AcceptLossAsync(Indexes(context.Request.Query), context.RequestAborted);
@@ -45,7 +47,7 @@ internal sealed class AdminApi(QuorateMember member)
     private static HttpRoute LocalRoute(string name, RequestDelegate answer) =>
         new(Members + name, context => Reply.HandleAsync(context, 409, () => answer(context)));
 
-    /// <summary>Creates a route for a change that only the leader can make. Other members respond with the leader's address.</summary>
+    /// <summary>Creates a route for a change that needs a leader. A refusal contains the leader's address.</summary>
     private HttpRoute LeaderRoute(string path, Func<IQueryCollection, CancellationToken, Task> change) =>
         new(path, context => Reply.HandleAsync(context, 409, async () =>
             {

@@ -21,6 +21,22 @@ public sealed partial class ChaosTests(ITestOutputHelper output)
             }
             : new() { { "raft", 4 } };
 
+    [Theory, InlineData("raft", 300), InlineData("zab", 9), InlineData("multi-paxos", 9)]
+    [Trait("Tier", "Full")]
+    public void Deployments_lose_no_write_no_change_and_no_lock(string protocol, int replacements)
+    {
+        string directory = Path.Combine(Scratch.NewDirectory(), "instances");
+
+        var (code, text, error) = ChildProcess.Run(
+            [TestedCommand.Path, "chaos", "--deploy", $"{replacements}", "--protocol", protocol, "--data", directory],
+            300 + 10 * replacements
+        );
+
+        output.WriteLine(text);
+        Assert.True(code == 0, text + error);
+        Assert.Matches("(?s)start first.*stop first.*all at once.*scale.*kill a voter.*no violation in [1-9]", text);
+    }
+
     [Theory]
     [MemberData(nameof(Kills))]
     public void All_guarantees_hold_while_members_are_killed_and_paused(string protocol, int kills)

@@ -30,6 +30,10 @@ public class DeploymentTests
         fleet.UntilSettled(voters: 3);
         AssertWritten(fleet, writers);
         Assert.DoesNotContain(fleet.LogLines, static line => line.Contains("leaveTimeoutMs"));
+        fleet.Until(
+            () => fleet.Group?.Partitions.SelectMany(static p => p.Left).All(left => fleet.Configuration.Find(left.Id) is not null) == true,
+            "the catalog has forgotten the removed members"
+        );
     }
 
     [Theory, InlineData("raft", 3), InlineData(GroupRow.PrimaryBackup, 0)]
@@ -90,6 +94,57 @@ public class DeploymentTests
         fleet.Stop(fleet.Members.First(member => member != fleet.Leader));
 
         Assert.DoesNotContain(fleet.LogLines, line => line.Contains($"admitting {standby.PeerAddress}"));
+    }
+
+    /// <summary>Each exchange costs a TLS handshake. Hundreds per second have starved the elections of real processes.</summary>
+    [Fact]
+    public void Members_that_depart_together_exchange_few_cards()
+    {
+        var fleet = Formed("raft", 7);
+        var all = fleet.Running;
+        all[0].Kill(); // it may return, so the others wait
+        long begun = fleet.Schedule.NowMicros;
+        HashSet<(Runtime.Joining.Contact, long)> exchanges = [];
+        void Count() => exchanges.UnionWith(all[1..].SelectMany(static i => i.Instance!.View.Contacts).Select(static c => (c, c.HeardAt)));
+        Count();
+        int before = exchanges.Count;
+
+        Array.ForEach(all[1..], static instance => instance.Stop());
+        for (; fleet.Schedule.NowMicros < begun + 2 * Second; fleet.Run(10_000))
+            Count();
+
+        Assert.InRange(exchanges.Count - before, 0, 30);
+    }
+
+    [Fact]
+    public void A_pause_outlasts_its_leader_and_stops_all_automatic_changes()
+    {
+        var fleet = Formed("raft", 4);
+        fleet.CreateGroup("raft", partitions: 2);
+        Pause(fleet, isPaused: true);
+        var before = (fleet.Leader!.Member.Sessions.ConfigurationIndex, Moves: fleet.Group!.Partitions.Sum(static p => p.Moves));
+
+        fleet.Leader.Kill();
+        var added = fleet.Add();
+        fleet.Run(15 * Second);
+
+        Assert.Equal(before, (fleet.Leader.Member.Sessions.ConfigurationIndex, fleet.Group.Partitions.Sum(static p => p.Moves)));
+        Assert.All(fleet.Running, static instance => Assert.EndsWith(Runtime.Joining.Autopilot.Paused, instance.Instance!.Activity));
+        Pause(fleet, isPaused: false);
+        fleet.UntilSettled(voters: 3, 10 * Second);
+        Assert.True(added.IsMember);
+    }
+
+    [Fact]
+    public void A_member_departs_during_a_pause()
+    {
+        var fleet = Formed("raft", 3);
+        Pause(fleet, isPaused: true);
+        fleet.Add();
+
+        fleet.Running[0].Stop();
+
+        fleet.UntilSettled(voters: 3, 10 * Second);
     }
 
     [Fact]
@@ -298,6 +353,14 @@ public class DeploymentTests
             victim.Start();
         while (fleet.Running.Count(static instance => !instance.IsStopping) < 5)
             fleet.Add();
+    }
+
+    private static void Pause(Fleet fleet, bool isPaused)
+    {
+        string? error = "there is no answer";
+        fleet.Members.First(member => member != fleet.Leader).Member.Groups!.Planner.Pause(isPaused, answer => error = answer);
+        fleet.Run(Second);
+        Assert.Null(error);
     }
 
     private static Fleet Formed(

@@ -22,6 +22,7 @@ public class MutantTests
         [Mutant.LostVoterDemotedWithoutSpare] = s_deployment.A_stop_with_a_persistent_disk_changes_no_membership,
         [Mutant.DemotionLosesQuorum] = s_deployment.A_departure_beside_a_dead_voter_keeps_the_quorum,
         [Mutant.MemberRemovedWithData] = s_deployment.A_lost_member_with_the_only_copy_of_a_partition_is_never_removed,
+        [Mutant.PauseBlocksDeparture] = s_deployment.A_member_departs_during_a_pause,
         [Mutant.DepartureSkipsHandover] = s_deployment.Standbys_take_over_when_all_members_depart,
     };
 

@@ -69,9 +69,9 @@ internal sealed class SimInstance(Fleet fleet, int number, SimClock clock, SimDi
 
     private void MemberTurn()
     {
-        if (IsStopping)
+        if (IsStopping && Settings.IsDisposable)
             Instance!.Managed!.Depart();
-        if (Instance!.Managed!.HasDeparted)
+        if (IsStopping && Instance!.Managed is not { IsDeparting: true, HasDeparted: false })
             Retire();
         base.Turn();
     }

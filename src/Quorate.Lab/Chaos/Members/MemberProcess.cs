@@ -29,6 +29,8 @@ internal sealed class MemberProcess : IDisposable
 
     public long Kill() => Signal(Signals.Kill);
 
+    public void Terminate() => Signal(Signals.Term);
+
     public long Stop() => Signal(Signals.Stop);
 
     public void Continue() => Signals.Send(_process.Id, Signals.Continue);

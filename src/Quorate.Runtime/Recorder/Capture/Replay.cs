@@ -337,20 +337,8 @@ internal sealed class Replay
         Trace($"asked: {ask} {(ask == RecordAsk.WriteInSession ? "" : text)} {string.Join(',', numbers)}");
         switch (ask)
         {
-            case RecordAsk.Add or RecordAsk.Remove or RecordAsk.Promote:
-                var change = ask switch
-                {
-                    RecordAsk.Add => MembershipChange.Add,
-                    RecordAsk.Remove => MembershipChange.Remove,
-                    _ => MembershipChange.Promote,
-                };
-                _member.Change(change, new ReplicaId((byte)numbers[0]), text, static _ => { });
-                break;
-            case RecordAsk.Keep:
-                _member.Change(MembershipChange.Keep, new ReplicaId((byte)numbers[0]), "", static _ => { });
-                break;
-            case RecordAsk.Voters:
-                _member.Membership.SetVoters([.. numbers.Select(static n => new ReplicaId((byte)n))], static _ => { });
+            case var _ when RecordAsks.ChangeOf(ask) is { } change:
+                _member.Changes.Submit(new(change, Array.ConvertAll(numbers, static id => (byte)id), text), static _ => { });
                 break;
             case RecordAsk.Transfer:
                 _member.Host!.Ask(ProposalKind.Transfer, null, new ReplicaId((byte)numbers[0]), static (_, _) => { });

@@ -158,7 +158,9 @@ internal static class ClusterAdvice
         List<AdviceStep> steps = [.. Reconnect([m])];
         if ((s.ClusterMayFail ?? s.MayFail) <= 0)
             steps.Add(new("Do not stop or restart another member until it is back."));
-        if (s.Serving && !IsRingAlone(s))
+        if (s is { Serving: true, AutopilotPaused: false })
+            steps.Add(new("If it is lost, start another instance. The cluster then replaces it after replaceAfterMs."));
+        else if (s.Serving && !IsRingAlone(s))
         {
             var lost =
                 s.Protocol == "pbft"

@@ -22,6 +22,8 @@ export interface Status {
   summary: string;
   level: 'ok' | 'warning' | 'error';
   serving: boolean;
+  autopilot: string;
+  autopilotPaused: boolean | null;
   leader: number;
   protocol: string;
   version: string;

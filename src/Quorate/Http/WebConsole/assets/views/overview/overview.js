@@ -3,6 +3,7 @@ import { clock } from '../../lib/format.js';
 import { healthOf } from '../../lib/health.js';
 import { loaded } from '../../ui/feedback.js';
 import { Card, PageHeader } from '../../ui/layout.js';
+import { Autopilot } from './autopilot.js';
 import { Details, Events, Groups } from './details.js';
 import { Load, RangeSelect } from './load.js';
 import { Members } from './members.js';
@@ -10,6 +11,9 @@ import { useReport } from './report.js';
 import { Tiles } from './tiles.js';
 
 const icons = { ok: 'M7 12.5l3.5 3.5 6.5-7.5', warning: 'M12 7v6M12 17v0', error: 'M8 8l8 8M16 8l-8 8' };
+
+/** An instance that is no member has no report. @param {import('../../lib/types.js').Status} status */
+const isCandidate = ({ role }) => role === 'joining' || role === 'standby';
 
 /** @param {import('../../lib/types.js').ViewProps} props */
 export function Overview({ status, params }) {
@@ -20,7 +24,8 @@ export function Overview({ status, params }) {
       h('svg', { viewBox: '0 0 24 24', 'aria-hidden': true }, h('path', { d: icons[level] })),
       h('p', { role: 'status' }, headline, details && h('small', null, ' ', details)),
       report && h('small', null, `${poll.error ? 'Last' : 'As'} reported by member ${status.id} at ${clock(report.time)}`)),
-    !report ? loaded(poll, () => null) : h(Fragment, null,
+    status.autopilotPaused != null && h(Autopilot, { status }),
+    isCandidate(status) ? null : !report ? loaded(poll, () => null) : h(Fragment, null,
       report.advice.length > 0 && h(Card, { title: 'What to do' },
         report.advice.map(advice => h(Advice, { key: advice.title, ...advice }))),
       h(Tiles, { status, report }),

@@ -1,0 +1,24 @@
+using Microsoft.Extensions.Configuration;
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Diagnostics.HealthChecks;
+
+namespace Quorate.Client;
+
+/// <summary>Fails until every Quorate map in the application's configuration has been read.</summary>
+internal sealed class SettingsHealthCheck(IConfiguration configuration) : IHealthCheck
+{
+    public static HealthCheckRegistration CreateRegistration() =>
+        new("quorate-settings", static provider => new SettingsHealthCheck(provider.GetRequiredService<IConfiguration>()), null, ["ready"]);
+
+    public Task<HealthCheckResult> CheckHealthAsync(HealthCheckContext context, CancellationToken cancellationToken = default) =>
+        Task.FromResult(
+            (configuration as IConfigurationRoot)?.Providers.OfType<MapSettings>().ToArray() switch
+            {
+                null or [] => HealthCheckResult.Unhealthy("the configuration has no Quorate map: call Configuration.AddQuorate"),
+                var maps when Array.Find(maps, static map => !map.Loaded.IsCompleted) is { } missing => HealthCheckResult.Unhealthy(
+                    $"the settings in {missing} have not been loaded"
+                ),
+                _ => HealthCheckResult.Healthy(),
+            }
+        );
+}

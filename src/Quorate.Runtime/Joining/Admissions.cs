@@ -1,0 +1,59 @@
+namespace Quorate.Runtime.Joining;
+
+/// <summary>Decides at the leader whether a candidate may join, and under which id (joining.md §4).</summary>
+internal sealed class Admissions(Instance instance, Member member)
+{
+    /// <summary>How long a candidate's card counts as a request.</summary>
+    private const long RequestMicros = 2_000_000;
+
+    private long _openSince = Instant.Never;
+    private int _memberCount;
+
+    private ClusterConfiguration Present => member.Sessions.Configuration;
+
+    /// <summary>Gets an id that a recovery or a restore has left without a directory. Its successor receives its replicas at once.</summary>
+    private ConfiguredMember? Vacancy => Array.Find(Present.Members, static m => m is { Directory: 0, Returning: true });
+
+    public void Reset() => _openSince = Instant.Never;
+
+    /// <summary>Returns the candidates that have recently asked to join.</summary>
+    public List<Contact> Requests(long now) =>
+        [.. instance.View.Contacts.Where(c => now - c.HeardAt < RequestMicros && IsAdmissible(c.Answer))];
+
+    /// <summary>Determines whether a candidate's card is older than the place it could take. It may have stopped or joined since.</summary>
+    public bool NeedsConfirmation(Contact candidate)
+    {
+        bool isOlder = _openSince != Instant.Never && candidate.HeardAt <= _openSince;
+        Mutants.Swap(Mutant.StaleRequestAdmitted, ref isOlder, false);
+        return isOlder;
+    }
+
+    /// <summary>Notes whether the cluster has a place for another member, and returns the state of the requests for it.</summary>
+    public Admission Update(ObservedMember[] observed, List<Contact> requests, long now)
+    {
+        bool hasPlace =
+            observed.Count(static m => m.IsStaying) < instance.Settings.MaxMembers
+            && observed.Length < Math.Min(Limits.MaxMembers, member.Store.Identity.MaxSeen + 1);
+        _openSince =
+            !hasPlace && Vacancy is null ? Instant.Never
+            : observed.Length < _memberCount ? now
+            : Math.Min(_openSince, now);
+        _memberCount = observed.Length;
+        return _openSince == Instant.Never || requests.Count == 0 ? Admission.None
+            : requests.TrueForAll(NeedsConfirmation) ? Admission.Expected
+            : Admission.Confirmed;
+    }
+
+    /// <summary>Returns the first confirmed candidate as a learner, or <see langword="null"/> if no id is free.</summary>
+    public ConfiguredMember? Next(List<Contact> requests)
+    {
+        var card = requests.Find(c => !NeedsConfirmation(c))!.Card!;
+        var id = Vacancy?.Id ?? MemberIds.Next(Present, IsTaken, member.RecentlyRemoved);
+        return id.IsNone ? null : new ConfiguredMember(id, card.Directory, false, card.Address);
+    }
+
+    private bool IsTaken(ReplicaId id) => member.Mesh.AdvertisedBy(id) is not null || member.Groups?.Drains.IsNamed(id) == true;
+
+    private bool IsAdmissible(InstanceCard? card) =>
+        card is { Member: null } && card.Kind == instance.Kind && !Array.Exists(Present.Members, m => m.Directory == card.Directory);
+}

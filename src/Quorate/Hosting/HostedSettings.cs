@@ -1,0 +1,56 @@
+using Microsoft.Extensions.Hosting;
+using Microsoft.Extensions.Logging;
+using Quorate.Client;
+
+namespace Quorate.Hosting;
+
+/// <summary>Loads the application's settings through its default client, and follows them until the host has stopped.</summary>
+internal sealed class HostedSettings : IHostedService, IDisposable
+{
+    private static readonly TimeSpan s_firstWarning = TimeSpan.FromSeconds(2);
+    private static readonly TimeSpan s_warningInterval = TimeSpan.FromSeconds(30);
+
+    private static readonly Action<ILogger, MapSettings, string, Exception?> s_warn = LoggerMessage.Define<MapSettings, string>(
+        LogLevel.Warning,
+        default,
+        "The settings in {Map} have not been loaded, because the cluster is not available yet. {Effect}"
+    );
+
+    private readonly CancellationTokenSource _stopping = new();
+    private readonly MapSettings _settings;
+    private readonly ILogger _logger;
+    private readonly Task _following;
+
+    public HostedSettings(MapSettings settings, ConnectedClient client, ILogger logger)
+    {
+        (_settings, _logger) = (settings, logger);
+        _following = settings.FollowAsync(client, _stopping.Token);
+    }
+
+    /// <summary>Blocks until the settings are loaded, like any configuration provider.</summary>
+    /// <exception cref="OperationCanceledException">The application is stopping.</exception>
+    /// <exception cref="QuorateException">The member has stopped.</exception>
+    public void WaitUntilLoaded(Task<Exception?> memberEnded, CancellationToken stopping)
+    {
+        var outcome = Task.WhenAny(_settings.Loaded, memberEnded);
+        for (var timeout = s_firstWarning; !outcome.Wait(timeout, stopping); timeout = s_warningInterval)
+            s_warn(_logger, _settings, "The application starts when they are.", null);
+        if (!_settings.Loaded.IsCompleted)
+            throw new QuorateException($"Cannot load the settings in {_settings}: the member has stopped. {memberEnded.Result?.Message}");
+    }
+
+    public Task StartAsync(CancellationToken cancellationToken)
+    {
+        if (!_settings.Loaded.IsCompleted)
+            s_warn(_logger, _settings, "The application runs without them, and is not ready until they are.", null);
+        return Task.CompletedTask;
+    }
+
+    public async Task StopAsync(CancellationToken cancellationToken)
+    {
+        await _stopping.CancelAsync().ConfigureAwait(false);
+        await _following.ConfigureAwait(false);
+    }
+
+    public void Dispose() => _stopping.Cancel();
+}

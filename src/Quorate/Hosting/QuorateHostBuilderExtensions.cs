@@ -1,0 +1,73 @@
+using Microsoft.Extensions.Configuration;
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Logging;
+using Quorate;
+using Quorate.Client;
+using Quorate.Hosting;
+using Quorate.Shell;
+
+namespace Microsoft.Extensions.Hosting;
+
+/// <summary>Provides an extension method that embeds Quorate in an application with one call.</summary>
+public static class QuorateHostBuilderExtensions
+{
+    /// <summary>
+    /// Adds a member that starts and stops with the host, a <see cref="QuorateClient"/> for its cluster, its health checks, and optionally
+    /// the application settings that the cluster stores.
+    /// </summary>
+    /// <param name="builder">The application's builder.</param>
+    /// <param name="configure">Sets the member's options, after those in the configuration section <c>Quorate</c>.</param>
+    /// <param name="settingsMap">
+    /// The map whose entries become settings, and override those of earlier sources. The map may be empty. The settings are available from
+    /// the start of the host on, and are reloaded when they change.
+    /// </param>
+    /// <param name="waitForSettings">
+    /// Whether the host creates its services only after the settings have been loaded. Otherwise, it logs a warning and starts without
+    /// them, and the health check <c>quorate-settings</c> fails until they arrive.
+    /// </param>
+    /// <returns>The builder.</returns>
+    public static IHostApplicationBuilder AddQuorate(
+        this IHostApplicationBuilder builder,
+        Action<QuorateOptions>? configure = null,
+        string? settingsMap = null,
+        bool waitForSettings = true
+    )
+    {
+        ArgumentNullException.ThrowIfNull(builder);
+        if (builder.Configuration.GetSection("Quorate") is var section && section.Exists())
+            QuorateServices.AddQuorate(builder.Services, section);
+        QuorateServices.AddQuorate(builder.Services, configure ?? (static _ => { }));
+        var checks = QuorateServices.AddQuorate(builder.Services.AddHealthChecks());
+        if (settingsMap is null)
+            return builder;
+        ArgumentException.ThrowIfNullOrEmpty(settingsMap);
+        var settings = new MapSettings(settingsMap);
+        builder.Configuration.Add(settings);
+        checks.AddQuorateSettings();
+
+        // The host creates all hosted services before it starts any, and their constructors may read settings. So this one comes first.
+        builder.Services.Insert(0, ServiceDescriptor.Singleton<IHostedService>(provider => Load(settings, waitForSettings, provider)));
+        return builder;
+    }
+
+    private static HostedSettings Load(MapSettings settings, bool waits, IServiceProvider provider)
+    {
+        var member = provider.GetRequiredService<QuorateMember>();
+        member.StartOnce();
+        var client =
+            provider.GetRequiredService<QuorateClient>() as ConnectedClient
+            ?? throw new NotSupportedException($"Cannot load the settings in {settings}: Quorate did not create the registered client.");
+        var hosted = new HostedSettings(settings, client, provider.GetRequiredService<ILogger<QuorateClient>>());
+        try
+        {
+            if (waits)
+                hosted.WaitUntilLoaded(member.Ended, provider.GetRequiredService<IHostApplicationLifetime>().ApplicationStopping);
+            return hosted;
+        }
+        catch
+        {
+            hosted.Dispose();
+            throw;
+        }
+    }
+}
