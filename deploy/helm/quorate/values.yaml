@@ -1,7 +1,17 @@
-# The number of members, at most 9 in a new cluster. To change it later, follow "Change the number of members" in docs/deployment.md.
+# The number of members. See "Change the number of members" in docs/deployment.md.
 replicas: 3
-# Allows an installation with more than 9 members, because their volumes already contain a cluster.
+# States that the volumes already contain a cluster. With join, the pods then never form one. Without it, more than 9 can be installed.
 existingCluster: false
+
+join:
+  # The pods choose their ids and voters by themselves, so that changing replicas is enough to scale. It needs secretName or tls.secretName.
+  enabled: false
+  # A Secret with the key "secret", with which the pods authenticate each other if TLS is not used.
+  secretName: ""
+  # The number of pods that form the cluster, and that vote.
+  voters: 3
+  # How long a pod that is scaled away may take to hand over its data.
+  leaveSeconds: 600
 
 image:
   # Build the image with deploy/Dockerfile, and push it to your registry.

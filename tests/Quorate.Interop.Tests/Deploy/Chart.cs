@@ -28,13 +28,19 @@ internal sealed class Chart(params string[] options)
 
     private Container Pod(int index)
     {
-        var fields = new Dictionary<YamlNode, string> { ["metadata.labels['apps.kubernetes.io/pod-index']"] = $"{index}" };
+        var fields = new Dictionary<YamlNode, string>
+        {
+            ["metadata.labels['apps.kubernetes.io/pod-index']"] = $"{index}",
+            ["metadata.name"] = $"{_set["metadata"]["name"]}-{index}",
+        };
         var environment = new Dictionary<string, string>();
         foreach (var variable in ContainerSpec["env"].Items())
         {
-            environment[variable["name"].ToString()] = variable.Fields().TryGetValue("value", out var value)
-                ? environment.Aggregate($"{value}", static (text, v) => text.Replace($"$({v.Key})", v.Value, StringComparison.Ordinal))
-                : fields[variable["valueFrom"]["fieldRef"]["fieldPath"]];
+            environment[variable["name"].ToString()] =
+                variable.Fields().TryGetValue("value", out var value)
+                    ? environment.Aggregate($"{value}", static (text, v) => text.Replace($"$({v.Key})", v.Value, StringComparison.Ordinal))
+                : variable["valueFrom"].Fields().TryGetValue("fieldRef", out var field) ? fields[field["fieldPath"]]
+                : $"the content of the Secret {variable["valueFrom"]["secretKeyRef"]["name"]}";
         }
         var mounts = new List<(string, string)>();
         foreach (var mount in ContainerSpec["volumeMounts"].Items().Where(static mount => mount["mountPath"].ToString() != "/tmp"))
@@ -42,11 +48,20 @@ internal sealed class Chart(params string[] options)
             var secret = PodSpec["volumes"].Named(mount["name"])?["secret"]["secretName"];
             mounts.Add((secret?.ToString() ?? $"{mount["name"]}-{index}", mount["mountPath"].ToString()));
         }
+        if (PodSpec["automountServiceAccountToken"].ToString() == "true")
+        {
+            mounts.Add(ApiServer.Account);
+            (environment["KUBERNETES_SERVICE_HOST"], environment["KUBERNETES_SERVICE_PORT"]) = (Containers.Outsider.Host, ApiServer.Port);
+        }
+        string service = $"{_set["spec"]["serviceName"]}.prod.svc.cluster.local";
         return new Container(
-            $"{_set["metadata"]["name"]}-{index}.{_set["spec"]["serviceName"]}.prod.svc.cluster.local",
+            $"{fields["metadata.name"]}.{service}",
             [.. environment.Select(static v => $"{v.Key}={v.Value}")],
             ContainerSpec.Fields().TryGetValue("args", out var arguments) ? arguments.Strings() : [],
             [.. mounts]
-        );
+        )
+        {
+            Service = service,
+        };
     }
 }

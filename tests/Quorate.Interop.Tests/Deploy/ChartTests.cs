@@ -67,8 +67,7 @@ public sealed class ChartTests
         Assert.All(s_probes, probe => Assert.Equal("200", containers.StatusCodeOf(chart.ProbeUrl(pods[1], probe))));
         Assert.Equal("403", containers.StatusCodeOf($"http://{pods[1].Host}:8080/api/maps/colors/sky"));
 
-        // Only the leader's pod can read the key that the change needs.
-        Assert.Contains(pods, pod => containers.TryExec(pod, "quorate", "members", "add", "4", grown[3].Host + ":7101").Code == 0);
+        containers.Exec(pods[0], "quorate", "members", "add", "4", grown[3].Host + ":7101");
         foreach (var pod in grown.Reverse())
             containers.Start(pod);
         Assert.Contains(grown, pod => containers.TryExec(pod, "quorate", "members", "promote", "4").Code == 0);

@@ -4,7 +4,11 @@ using System.Text.Json;
 namespace Quorate.Interop.Tests.Deploy;
 
 /// <summary>What a deployment file specifies for one container. A mount maps a volume's name to a path.</summary>
-internal sealed record Container(string Host, string[] Environment, string[] Arguments, (string Volume, string Path)[] Mounts);
+internal sealed record Container(string Host, string[] Environment, string[] Arguments, (string Volume, string Path)[] Mounts)
+{
+    /// <summary>Gets the DNS name that resolves to all containers of its kind, or an empty string.</summary>
+    public string Service { get; init; } = "";
+}
 
 /// <summary>
 /// Stands in for a container engine. Each container gets its own network and mount namespaces on a private bridge, so that the host names,
@@ -38,9 +42,10 @@ internal sealed class Containers : IDisposable
 
     public Containers(IEnumerable<Container> containers)
     {
-        _hosts = [.. containers.Select(static c => c.Host), Outsider.Host];
+        Container[] all = [.. containers, Outsider];
+        _hosts = [.. all.Select(static c => c.Host)];
         _network = ChildProcess.Start(["unshare", "--net", "--mount", "bash", "-c", Network, $"{_hosts.Count}"]);
-        File.WriteAllLines(HostsFile, ["127.0.0.1 localhost", .. _hosts.Select(static (host, i) => $"10.0.0.{i + 1} {host}")]);
+        File.WriteAllLines(HostsFile, ["127.0.0.1 localhost", .. all.Select(static (c, i) => $"10.0.0.{i + 1} {c.Host} {c.Service}")]);
         WaitUntilReady(_network);
     }
 
@@ -62,6 +67,19 @@ internal sealed class Containers : IDisposable
         }
         foreach (var container in containers)
             WaitUntilReady(_running[container.Host]);
+    }
+
+    /// <summary>Starts another program in a container, and waits until it prints "ready".</summary>
+    public void Run(Container container, params string[] command) =>
+        WaitUntilReady(_running[container.Host] = ChildProcess.Start(Inside(container, command)));
+
+    /// <summary>Sends SIGTERM to all of these members at once, and returns their logs when they have exited.</summary>
+    public string[] Terminate(params Container[] containers)
+    {
+        var children = Array.ConvertAll(containers, container => _running[container.Host]);
+        Array.ForEach(children, static child => child.Signal(ChildProcess.SigTerm));
+        Assert.All(children, static child => Assert.Equal(0, child.WaitForExitCode()));
+        return Array.ConvertAll(children, static child => child.Output);
     }
 
     public void Stop(Container container)

@@ -38,6 +38,7 @@ public enum Needs
     SparkAndFlink = 1 << 16,
     Gcc = 1 << 20,
     Wine = 1 << 21,
+    Python = 1 << 22,
 }
 
 /// <summary>A fact that is skipped if a prerequisite is missing. With CI=true, it runs and fails instead.</summary>

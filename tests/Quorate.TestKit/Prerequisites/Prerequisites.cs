@@ -15,6 +15,7 @@ public static class Prerequisites
     [
         (Needs.ZooKeeper, () => File.Exists(Java.Program), "java (Debian package default-jre-headless)"),
         (Needs.ZooKeeper, () => File.Exists("/usr/share/java/zookeeper.jar"), "ZooKeeper 3.8.0 (Debian package zookeeper)"),
+        (Needs.Python, () => File.Exists(Python), "python3 (Debian package python3)"),
         (Needs.Kazoo, () => Directory.Exists($"{PythonPackages}/kazoo"), "kazoo (Debian package python3-kazoo)"),
         (Needs.KazooSasl, () => Directory.Exists($"{PythonPackages}/puresasl"), "pure-sasl (Debian package python3-pure-sasl)"),
         (Needs.CommandLineC, () => File.Exists(CliMt), "cli_mt (Debian package zookeeper-bin)"),

@@ -53,13 +53,41 @@ app.kubernetes.io/managed-by: {{ .Release.Service }}
 {{- end -}}
 {{- end }}
 
+{{/* The values of join as JSON. An upgrade of an earlier release with --reuse-values has no defaults for them. */}}
+{{- define "quorate.join" -}}
+{{ mergeOverwrite (dict "enabled" false "secretName" "" "voters" 3 "leaveSeconds" 600) (.Values.join | default dict) | toJson }}
+{{- end }}
+
+{{/* Nothing here depends on replicas, so scaling restarts no pod. Every pod is a member, because a standby serves no clients. */}}
+{{- define "quorate.joinEnv" -}}
+{{- $join := include "quorate.join" . | fromJson -}}
+- { name: POD, valueFrom: { fieldRef: { fieldPath: metadata.name } } }
+- { name: QUORATE_JOIN, value: "{{ include "quorate.domain" . }}:7101" }
+- { name: QUORATE_ADVERTISE, value: "$(POD).{{ include "quorate.domain" . }}:7101" }
+- { name: QUORATE_CLUSTERNAME, value: {{ include "quorate.name" . | quote }} }
+- { name: QUORATE_VOTERS, value: "{{ $join.voters }}" }
+- { name: QUORATE_MAXMEMBERS, value: "32" }
+- { name: QUORATE_ALLOWFORMING, value: "{{ not .Values.existingCluster }}" }
+- { name: QUORATE_STATEFULSETPOD, value: "$(POD)" }
+- { name: QUORATE_LEAVETIMEOUTMS, value: "{{ $join.leaveSeconds }}s" }
+{{- if $join.secretName }}
+- { name: QUORATE_CLUSTERSECRET, valueFrom: { secretKeyRef: { name: {{ quote $join.secretName }}, key: secret } } }
+{{- end }}
+{{- end }}
+
 {{- define "quorate.env" -}}
-{{- $self := printf "%s-$(QUORATE_ID).%s:%s" (include "quorate.name" .) (include "quorate.domain" .) (include "quorate.clientPort" .) -}}
+{{- $joins := (include "quorate.join" . | fromJson).enabled -}}
+{{- $pod := $joins | ternary "$(POD)" (printf "%s-$(QUORATE_ID)" (include "quorate.name" .)) -}}
+{{- $self := printf "%s.%s:%s" $pod (include "quorate.domain" .) (include "quorate.clientPort" .) -}}
+{{- if $joins -}}
+{{ include "quorate.joinEnv" . }}
+{{- else -}}
 - name: QUORATE_ID
   valueFrom:
     fieldRef:
       fieldPath: metadata.labels['apps.kubernetes.io/pod-index']
 - { name: QUORATE_MEMBERS, value: {{ include "quorate.members" . | quote }} }
+{{- end }}
 - { name: QUORATE_PEER, value: "0.0.0.0:7101" }
 {{- if .Values.tls.secretName }}
 - { name: QUORATE_ZOOKEEPER, value: "127.0.0.1:2181" }

@@ -1,4 +1,14 @@
-{{- if and .Release.IsInstall (gt (int .Values.replicas) 9) (not .Values.existingCluster) -}}
+{{- $join := include "quorate.join" . | fromJson -}}
+{{- $forms := and .Release.IsInstall (not .Values.existingCluster) -}}
+{{- if $join.enabled -}}
+{{- if eq (empty $join.secretName) (empty .Values.tls.secretName) -}}
+{{ fail "join.enabled: set either join.secretName or tls.secretName, so that the pods can authenticate each other." }}
+{{- else if gt (int .Values.replicas) 32 -}}
+{{ fail "replicas: at most 32 are possible with join.enabled." }}
+{{- else if and $forms (lt (int .Values.replicas) (int $join.voters)) -}}
+{{ fail "replicas: a new cluster needs join.voters pods. Install more, or lower join.voters. If the volumes already contain a cluster, set existingCluster=true." }}
+{{- end -}}
+{{- else if and $forms (gt (int .Values.replicas) 9) -}}
 {{ fail "replicas: at most 9 members can form a cluster. Install fewer, and then add the others (docs/deployment.md). If the volumes already contain a cluster, set existingCluster=true." }}
 {{- end -}}
 {{- $scheme := include "quorate.scheme" . -}}
@@ -26,7 +36,11 @@ spec:
         {{- $scrape := dict "prometheus.io/scrape" "true" "prometheus.io/port" "8080" "prometheus.io/scheme" $scheme }}
         {{- mergeOverwrite $scrape (include "quorate.texts" .Values.podAnnotations | fromJson) | toYaml | nindent 8 }}
     spec:
-      automountServiceAccountToken: false
+      automountServiceAccountToken: {{ $join.enabled }}
+      {{- if $join.enabled }}
+      serviceAccountName: {{ include "quorate.name" . }}
+      terminationGracePeriodSeconds: {{ add $join.leaveSeconds 30 }}
+      {{- end }}
       enableServiceLinks: false
       imagePullSecrets: {{ toJson .Values.imagePullSecrets }}
       nodeSelector: {{ include "quorate.texts" .Values.nodeSelector }}
