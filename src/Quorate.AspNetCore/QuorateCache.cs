@@ -5,7 +5,7 @@ using Quorate.Client;
 namespace Quorate.AspNetCore;
 
 /// <summary>Implements .NET's distributed cache interfaces over a map whose entries have a time to live.</summary>
-internal sealed class QuorateCache(BlockingMap map, long? sizeLimit)
+internal sealed class QuorateCache(BlockingMap map, long? sizeLimit, TimeSpan timeout)
 #if NET9_0_OR_GREATER
     : IBufferDistributedCache
 #else
@@ -13,12 +13,12 @@ internal sealed class QuorateCache(BlockingMap map, long? sizeLimit)
 #endif
 {
     private readonly RecentRenewals _renewals = new();
-    private readonly TagReads _tagReads = new();
+    private readonly TagReads _tagReads = new(timeout);
 
     public byte[]? Get(string key) => Blocking.Run(() => ReadAsync(key, null, isArray: true, default));
 
     public Task<byte[]?> GetAsync(string key, CancellationToken token = default) =>
-        _tagReads.Order(key, ReadAsync(key, null, isArray: true, token));
+        _tagReads.Order(key, ReadAsync(key, null, isArray: true, token), token);
 
     public bool TryGet(string key, IBufferWriter<byte> destination)
     {
@@ -29,7 +29,7 @@ internal sealed class QuorateCache(BlockingMap map, long? sizeLimit)
     public async ValueTask<bool> TryGetAsync(string key, IBufferWriter<byte> destination, CancellationToken token = default)
     {
         ArgumentNullException.ThrowIfNull(destination);
-        return await _tagReads.Order(key, ReadAsync(key, destination, isArray: false, token)).ConfigureAwait(false) is not null;
+        return await _tagReads.Order(key, ReadAsync(key, destination, isArray: false, token), token).ConfigureAwait(false) is not null;
     }
 
     public void Set(string key, byte[] value, DistributedCacheEntryOptions options) =>

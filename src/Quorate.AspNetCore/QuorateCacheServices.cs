@@ -42,7 +42,8 @@ public static class QuorateCacheServiceCollectionExtensions
         ArgumentOutOfRangeException.ThrowIfNegativeOrZero(options.SizeLimit ?? 1, "options.SizeLimit");
         return services.AddSingleton<IDistributedCache>(provider => new QuorateCache(
             new BlockingMap(provider.FindQuorate(), options.Group, options.Map, options.Timeout),
-            options.SizeLimit
+            options.SizeLimit,
+            options.Timeout
         ));
     }
 

@@ -94,7 +94,10 @@ internal sealed class Autopilot(ObservedMember[] members, int target)
 
     private AutopilotStep? Pause()
     {
-        bool hasDeparture = Array.Exists(members, static m => m.IsDeparting);
+        // The data of a member that has failed during its departure cannot move during the pause, so that departure would never end.
+        bool hasDeparture = Array.Exists(members, static m =>
+            m is { IsDeparting: true } and not { Votes: false, HoldsData: true, Condition: MemberCondition.Absent }
+        );
         Mutants.Swap(Mutant.PauseBlocksDeparture, ref hasDeparture, false);
         return IsPaused && !hasDeparture ? new(AutopilotAction.None, default, Paused) : null;
     }

@@ -43,6 +43,8 @@ internal sealed class JoinHost
 
     public JoinSettings Settings { get; }
 
+    public bool IsOnLoopback => Address.Parse(Settings.ListenAddress, out _)!.Value.IsLoopback;
+
     /// <summary>Opens the data directory and the peer port.</summary>
     /// <param name="peers">The network with the member certificates, or <see langword="null"/> if there are none.</param>
     public Instance Open(SocketNetwork network, INetwork? peers, IDisk disk, IEventLog eventLog)

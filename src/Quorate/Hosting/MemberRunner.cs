@@ -63,12 +63,12 @@ internal sealed class MemberRunner : IAsyncDisposable
     private readonly TaskCompletionSource _serving = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private readonly TaskCompletionSource _ready = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private readonly TaskCompletionSource<Exception?> _ended = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    private readonly Lazy<Task<bool>> _isForGood;
     private SocketNetwork? _network;
     private FileDisk? _disk;
     private volatile MemberTurn? _turn;
     private volatile InstanceTurn? _instance;
     private volatile bool _isStopping;
-    private volatile bool _isScaledAway;
     private EventLoop? _eventLoop;
     private Timer? _tickTimer;
     private Task _logTask = Task.CompletedTask;
@@ -81,6 +81,7 @@ internal sealed class MemberRunner : IAsyncDisposable
         Options = options;
         _log = new EventLogWriter(logger, () => options.Id);
         Lifecycle = new LifecycleLog(options, EventLog);
+        _isForGood = new(IsStopForGoodAsync);
         Http = options.Http == "none" ? "" : options.Http;
     }
 
@@ -262,19 +263,23 @@ internal sealed class MemberRunner : IAsyncDisposable
             return;
         }
         Lifecycle.Stopping("shutdown requested");
-        if (!_isStopping && !_ended.Task.IsCompleted && StatefulSetPod.Parse(Options.StatefulSetPod) is { } pod)
-            _isScaledAway |= await pod.IsScaledAwayAsync(EventLog).ConfigureAwait(false);
+        if (!_ended.Task.IsCompleted)
+            await _isForGood.Value.ConfigureAwait(false);
         _isStopping = true;
         RequestStop();
         await _ended.Task.ConfigureAwait(false);
         await _logTask.ConfigureAwait(false);
     }
 
+    private async Task<bool> IsStopForGoodAsync() =>
+        Options.Disposable
+        || (StatefulSetPod.Parse(Options.StatefulSetPod) is { } pod && await pod.IsScaledAwayAsync(EventLog).ConfigureAwait(false));
+
     private void RequestStop()
     {
         var loop = _eventLoop!;
         if (_instance is { } instance)
-            loop.Post(() => instance.Stop(loop, isForGood: Options.Disposable || _isScaledAway));
+            loop.Post(() => instance.Stop(loop, isForGood: _isForGood is { IsValueCreated: true, Value.Result: true }));
         else if (_turn is { Ended: false } turn)
             loop.Post(turn.Retire);
     }

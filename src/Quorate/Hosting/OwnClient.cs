@@ -1,5 +1,6 @@
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Options;
+using Quorate.Client;
 using Quorate.Http.Data;
 using Quorate.Shell;
 
@@ -15,8 +16,8 @@ internal sealed class OwnClient(IServiceProvider services) : IPostConfigureOptio
             return;
         var member = services.GetRequiredService<QuorateMember>();
         member.StartOnce(); // the start chooses the addresses
-        bool isSecure = options.Tls is not null || given.Contains("tls", StringComparison.OrdinalIgnoreCase);
-        options.ConnectionString = string.Join(',', AddressesOf(member, isSecure)) + given;
+        options.ConnectionString = "localhost" + given; // only in order to read its options
+        options.ConnectionString = string.Join(',', AddressesOf(member, isSecure: ConnectionString.Apply(options).Tls is not null)) + given;
     }
 
     /// <summary>A standby serves no clients, so they also get the addresses of the other instances, which use the same port.</summary>
@@ -32,11 +33,12 @@ internal sealed class OwnClient(IServiceProvider services) : IPostConfigureOptio
                 $"The embedded member has no fixed {(isSecure ? "TLS" : "plain")} client port for the application's client. "
                     + $"Set '{(isSecure ? "secureClientPort" : "zookeeper")}' to an address with a port, or set \"ConnectionStrings:quorate\"."
             );
-        return InstanceSettings
-            .Seeds(options)
-            .Select(seed => Address.Parse(seed, out _)!.Value with { Port = address.Port })
-            .Prepend(address)
-            .Select(static at => at.ToString())
-            .Distinct();
+        var seeds = Array.ConvertAll(InstanceSettings.Seeds(options), static seed => Address.Parse(seed, out _)!.Value);
+        if (Address.Parse(own!, out _)!.Value.IsLoopback && MemberRunner.Of(member).Join is { IsOnLoopback: false })
+            throw new QuorateConfigurationException(
+                $"The client port {own} is on loopback, so the client of a standby instance could reach no member. Give the client TLS "
+                    + "options in order to use 'secureClientPort', or set 'zookeeper' to an address that other instances can reach."
+            );
+        return seeds.Select(seed => seed with { Port = address.Port }).Prepend(address).Select(static at => at.ToString()).Distinct();
     }
 }

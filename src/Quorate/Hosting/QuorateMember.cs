@@ -211,7 +211,7 @@ public sealed partial class QuorateMember : IServed
     /// <param name="cancellationToken">Cancels the wait, but not the change.</param>
     /// <exception cref="QuorateException">There is no leader, or the change was rejected or timed out.</exception>
     public Task AddAsync(byte id, string address, CancellationToken cancellationToken = default) =>
-        ChangeAsync(new(MembershipChange.Add, [id], address), cancellationToken);
+        ChangeAsync(new(MembershipChange.Add, [id], address ?? throw new ArgumentNullException(nameof(address))), cancellationToken);
 
     /// <summary>Removes a member from the cluster.</summary>
     /// <remarks>

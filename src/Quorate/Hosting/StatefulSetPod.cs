@@ -1,3 +1,4 @@
+using System.Diagnostics;
 using System.Globalization;
 using System.Net;
 using System.Security.Cryptography.X509Certificates;
@@ -12,7 +13,7 @@ namespace Quorate.Hosting;
 internal sealed partial record StatefulSetPod(string Set, int Ordinal)
 {
     private const string Account = "/var/run/secrets/kubernetes.io/serviceaccount/";
-    private const int Attempts = 3;
+    private static readonly TimeSpan s_retryTime = TimeSpan.FromSeconds(15);
     private static readonly TimeSpan s_timeout = TimeSpan.FromSeconds(2);
 
     /// <summary>Splits a pod's name, or returns <see langword="null"/> if it does not end with an ordinal.</summary>
@@ -24,8 +25,8 @@ internal sealed partial record StatefulSetPod(string Set, int Ordinal)
     /// <summary>Determines whether other pods remain, but not this one. Without an answer, it logs a warning and assumes a restart.</summary>
     public async Task<bool> IsScaledAwayAsync(IEventLog eventLog)
     {
-        string failure = "";
-        for (int attempt = 0; attempt < Attempts; attempt++)
+        Exception failure;
+        for (var clock = Stopwatch.StartNew(); ; await Task.Delay(500).ConfigureAwait(false))
         {
             try
             {
@@ -33,13 +34,15 @@ internal sealed partial record StatefulSetPod(string Set, int Ordinal)
             }
             catch (Exception error) when (error is not OutOfMemoryException)
             {
-                failure = error.GetBaseException().Message;
+                failure = error;
+                if (!IsTransient(error) || clock.Elapsed >= s_retryTime)
+                    break;
             }
         }
         eventLog.Log(
             LogEvent.Configuration,
             2,
-            $"statefulSetPod: cannot read the StatefulSet {Set}, so this stop counts as a restart: {failure.TrimEnd('.')}. "
+            $"statefulSetPod: cannot read the StatefulSet {Set}, so this stop counts as a restart: {failure.GetBaseException().Message.TrimEnd('.')}. "
                 + "If the StatefulSet was scaled down, restore its replicas, allow the pods to read it, and scale down again"
         );
         return false;
@@ -47,6 +50,9 @@ internal sealed partial record StatefulSetPod(string Set, int Ordinal)
 
     [GeneratedRegex(@"^(?<set>[a-z0-9][a-z0-9.-]*)-(?<ordinal>[0-9]{1,9})\z")]
     private static partial Regex PodName();
+
+    private static bool IsTransient(Exception error) =>
+        error is TaskCanceledException or HttpRequestException { StatusCode: null or >= HttpStatusCode.TooManyRequests };
 
     private bool Excludes(string json)
     {

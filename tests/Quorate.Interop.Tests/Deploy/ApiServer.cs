@@ -8,13 +8,13 @@ internal sealed class ApiServer
     public static readonly (string Volume, string Path) Account = ("account", "/run/secrets/kubernetes.io/serviceaccount");
 
     private const string Program = """
-        import http.server, os, ssl, sys
+        import http.server, os, ssl, sys, time
         os.chdir(sys.argv[1])
         class Handler(http.server.BaseHTTPRequestHandler):
             def do_GET(self):
                 allowed = self.path == '/apis/apps/v1/namespaces/prod/statefulsets/quorate' and self.headers['Authorization'] == 'Bearer pod'
                 body = open('set.json', 'rb').read() if allowed else b''
-                self.send_response(200 if body else 403)
+                self.send_response(503 if time.time() < os.path.getmtime('set.json') + 2 and body else 200 if body else 403)
                 self.send_header('Content-Length', len(body))
                 self.end_headers()
                 self.wfile.write(body)
@@ -41,6 +41,7 @@ internal sealed class ApiServer
         containers.Run(Containers.Outsider with { Mounts = [Account] }, Prerequisites.Python, "-c", Program, Account.Path, Port);
     }
 
+    /// <summary>Sets the replicas. The server then answers with 503 for two seconds, so the pods must retry.</summary>
     public void Scale(int replicas) => Write("set.json", $$"""{ "spec": { "replicas": {{replicas}}, "ordinals": { "start": 1 } } }""");
 
     private void Write(string name, string text) => File.WriteAllText(Path.Combine(_volume, name), text);

@@ -136,6 +136,23 @@ public class DeploymentTests
     }
 
     [Fact]
+    public void A_member_that_fails_during_its_departure_does_not_end_the_pause()
+    {
+        var fleet = Formed("raft", 4);
+        fleet.CreateGroup("raft", partitions: 4);
+        Pause(fleet, isPaused: true);
+        var departing = fleet.Voters.First(voter => voter != fleet.Leader);
+        departing.Stop();
+        fleet.Run(5_000);
+
+        departing.Kill();
+        fleet.Run(10 * Second);
+
+        var added = fleet.Add();
+        fleet.Keep(() => !added.IsMember, "NoAdmissionDuringPause", 3 * Second);
+    }
+
+    [Fact]
     public void A_member_departs_during_a_pause()
     {
         var fleet = Formed("raft", 3);
