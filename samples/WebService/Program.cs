@@ -6,9 +6,7 @@ var builder = WebApplication.CreateBuilder(args);
 builder.Services.AddQuorate(builder.Configuration.GetSection("Quorate"));
 builder.Services.AddHealthChecks().AddQuorate();
 
-// For locks and elections, connect a client to the embedded member:
-//
-//   builder.Services.AddQuorateClient(o => o.ConnectionString = "127.0.0.1:2181");
+// For locks and elections, use the client that AddQuorate has registered:
 //
 //   app.MapPost("/orders", async (Quorate.QuorateClient quorate) =>
 //   {

@@ -49,6 +49,22 @@ public sealed class GuestTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task A_client_port_that_standbys_could_not_reach_is_refused()
+    {
+        var host = await StartAsync(b =>
+            b.Services.AddQuorate(o =>
+            {
+                Configure(o, 1, voters: 1);
+                (o.Peer, o.ClusterSecret) = ($"0.0.0.0:{_port}", "sixteen letters!");
+            })
+        );
+
+        var refused = Assert.Throws<QuorateConfigurationException>(host.Services.GetRequiredService<QuorateClient>);
+
+        Assert.Contains("is on loopback, so the client of a standby instance could reach no member", refused.Message);
+    }
+
+    [Fact]
     public async Task No_service_reads_a_default_in_place_of_a_stored_setting()
     {
         var first = await StartAsync(b => b.AddQuorate(o => Configure(o, 1, voters: 1), settingsMap: "settings"));

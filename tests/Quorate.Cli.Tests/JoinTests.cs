@@ -194,6 +194,16 @@ public sealed class JoinTests : IAsyncLifetime
         );
     }
 
+    [Fact]
+    public async Task A_leftover_id_is_ignored_with_a_warning()
+    {
+        using var serve = Serve("--id", "2");
+
+        await serve.WaitForOutputAsync("ready: id=1 ");
+
+        Assert.Contains("id: ignored, because 'join' assigns the IDs", serve.Output);
+    }
+
     /// <summary>Other commands are ended 20 s after a signal.</summary>
     [Theory, InlineData(1), FullData(22)]
     public async Task The_command_waits_for_a_successor_until_the_leave_timeout(int seconds)

@@ -55,6 +55,8 @@ internal static class ServeSettings
                 reader.Add($"{image.MountedFile ?? ImageVariables.Origin}: ignored, because {conflict}");
             if (zooCfg is "")
                 reader.Add($"{EnvironmentSettings.ZooCfg} is empty, so it is ignored");
+            if (options.Join.Length > 0 && reader.IsGiven("id"))
+                reader.Add("id: ignored, because 'join' assigns the IDs");
             zoo?.Conclude(reader);
             // Otherwise the HTTP port would bypass the permissions of the client port.
             bool isProtected = options.Users.Length > 0 || !Hosting.AuthenticationSettings.IsHttpOpen(options);
