@@ -143,7 +143,7 @@ public class DeploymentTests
         Pause(fleet, isPaused: true);
         var departing = fleet.Voters.First(voter => voter != fleet.Leader);
         departing.Stop();
-        fleet.Run(5_000);
+        fleet.Until(() => !fleet.Voters.Contains(departing), "the member has handed over its vote");
 
         departing.Kill();
         fleet.Run(10 * Second);
