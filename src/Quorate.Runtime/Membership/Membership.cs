@@ -32,6 +32,7 @@ internal sealed class Membership(SessionHost sessions, IEventLog eventLog, Windo
     private long _next;
     private long _votesSince = -1;
     private bool _asked;
+    private string? _postponed;
     private ReplicaId _stepped;
 
     /// <summary>
@@ -241,11 +242,15 @@ internal sealed class Membership(SessionHost sessions, IEventLog eventLog, Windo
     public void Propose(ClusterConfiguration next, Action<AnswerKind, string?> answer)
     {
         _asked = true;
-        eventLog.Log(LogEvent.Configuration, 1, $"proposing the configuration {next}");
+        string wanted = next.ToString();
+        bool isRetry = wanted == _postponed; // it is repeated many times per second while a member catches up
+        if (!isRetry)
+            eventLog.Log(LogEvent.Configuration, 1, $"proposing the configuration {wanted}");
         Host!.Ask(ProposalKind.Configuration, next, default, (outcome, reason) =>
         {
             _asked = false;
-            if (ChangeOutcome.ErrorOf(outcome, reason) is { } error)
+            _postponed = outcome == AnswerKind.Busy ? wanted : null;
+            if (ChangeOutcome.ErrorOf(outcome, reason) is { } error && !(isRetry && outcome == AnswerKind.Busy))
                 eventLog.Log(LogEvent.Configuration, 1, $"the configuration change did not complete: {error}");
             answer(outcome, reason);
         });

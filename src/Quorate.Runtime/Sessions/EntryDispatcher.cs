@@ -122,6 +122,8 @@ internal sealed class EntryDispatcher(
     /// <summary>Applies a configuration at the current position.</summary>
     public void ApplyConfiguration(ClusterConfiguration configuration)
     {
+        // A new member replays the changes from before its time, which may be thousands.
+        bool isOwn = (configuration.Find(context.Self) ?? context.Configuration.Find(context.Self)) is not null;
         SetUnloggedConfiguration(configuration);
         ConfigurationIndex = context.AppliedIndex;
         _table.Votes.Discard(); // a member id may belong to another machine from here on
@@ -130,7 +132,8 @@ internal sealed class EntryDispatcher(
             if (configuration.Find(new ReplicaId(m)) is null)
                 _table.Advance(m, default);
 #endif
-        context.Log.Log(LogEvent.Configuration, 1, $"configuration at index {context.AppliedIndex}: {configuration}");
+        if (isOwn)
+            context.Log.Log(LogEvent.Configuration, 1, $"configuration at index {context.AppliedIndex}: {configuration}");
     }
 
     /// <summary>

@@ -55,6 +55,20 @@ public class DeploymentTests
     }
 
     [Fact]
+    public void A_new_member_does_not_log_the_changes_before_its_admission()
+    {
+        var fleet = Formed("raft", 4);
+        fleet.Stop(fleet.Running[..1]);
+        fleet.LogLines.Clear();
+
+        var added = fleet.AddReady(1)[0];
+
+        Assert.All(fleet.LogLines.Where(static line => line.Contains("configuration at index")).DefaultIfEmpty(""), line =>
+            Assert.Contains(added.PeerAddress, line)
+        );
+    }
+
+    [Fact]
     public void A_new_member_that_knows_only_older_configurations_keeps_its_identity()
     {
         var fleet = Formed("raft", 3, isDisposable: false);
