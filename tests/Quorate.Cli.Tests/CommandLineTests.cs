@@ -83,6 +83,9 @@ public class CommandLineTests
     [InlineData("sim --scenario /no/such/file", "there is no file /no/such/file")]
     [InlineData("chaos --nodes 4", "--nodes")]
     [InlineData("chaos --against etcd", "--against")]
+    [InlineData("chaos --deploy 10001", "--deploy: must be from 1 to 10000")]
+    [InlineData("chaos --deploy 3 --kills 1", "--deploy: cannot be combined with --kills")]
+    [InlineData("chaos --deploy 3 --command /no/such/file", "--command: /no/such/file does not exist")]
     public void A_usage_error_is_one_line_and_exit_code_2(string arguments, string message)
     {
         using var directory = new TemporaryDirectory();

@@ -44,6 +44,11 @@ internal static class ChaosCommand
             "N",
             "Instead of injecting faults, replace N instances that use --join, then scale the cluster and kill a voter"
         );
+        var server = Flag.Optional<string?>(
+            "--command",
+            "FILE",
+            "With --deploy: the quorate executable that the instances run; default: this one"
+        );
         var keep = Flag.Switch("--keep", "Keep the data and logs even if the run passes");
         var protocol = Flag.WithDefault("--protocol", string.Join('|', GroupProtocol.Names), "raft", "Consensus protocol");
         var command = new Command(
@@ -60,6 +65,7 @@ internal static class ChaosCommand
             clients,
             against,
             deploy,
+            server,
             directory,
             keep,
         };
@@ -88,6 +94,8 @@ internal static class ChaosCommand
                         parsed.GetResult(o) is { Implicit: false }
                     )
                 );
+            if (parsed.GetValue(server) is { } file && (parsed.GetValue(deploy) is null || !File.Exists(file)))
+                throw new CommandException(File.Exists(file) ? "--command: needs --deploy" : $"--command: {file} does not exist");
             string place = parsed.GetValue(directory) is { } given
                 ? Path.GetFullPath(given)
                 : Directory.CreateTempSubdirectory("quorate-chaos-").FullName;
@@ -103,8 +111,9 @@ internal static class ChaosCommand
                 Kills = parsed.GetValue(kills) ?? int.MaxValue,
                 Seconds = parsed.GetValue(seconds) ?? (parsed.GetValue(kills) is null ? 60 : double.MaxValue),
             };
+            IReadOnlyList<string> program = parsed.GetValue(server) is { } build ? [Path.GetFullPath(build)] : CommandProcess.Self;
             if (parsed.GetValue(deploy) is { } total)
-                return Interrupt.Run(cancelled => OnOneThread(() => Deploy(options, total, parsed.GetValue(keep), cancelled)));
+                return Interrupt.Run(cancelled => OnOneThread(() => Deploy(options, program, total, parsed.GetValue(keep), cancelled)));
             bool compare = parsed.GetValue(against) is not null;
             return Interrupt.Run(cancelled => OnOneThread(() => Run(options, compare, parsed.GetValue(keep), cancelled)), s_checkTime);
         });
@@ -121,10 +130,10 @@ internal static class ChaosCommand
     }
 
     /// <summary>A violation is an exception, so the logs are then kept.</summary>
-    private static int Deploy(ChaosOptions options, int replacements, bool keep, CancellationToken cancelled)
+    private static int Deploy(ChaosOptions options, IReadOnlyList<string> program, int replacements, bool keep, CancellationToken cancelled)
     {
         Console.WriteLine($"data and logs are in {options.Directory}");
-        using (var fleet = new InstanceFleet(options, cancelled))
+        using (var fleet = new InstanceFleet(options, program, cancelled))
             new DeploymentRun(fleet, cancelled).Run(replacements);
         if (!keep)
             Directory.Delete(options.Directory, recursive: true);

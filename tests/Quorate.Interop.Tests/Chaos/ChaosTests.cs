@@ -28,7 +28,18 @@ public sealed partial class ChaosTests(ITestOutputHelper output)
         string directory = Path.Combine(Scratch.NewDirectory(), "instances");
 
         var (code, text, error) = ChildProcess.Run(
-            [TestedCommand.Path, "chaos", "--deploy", $"{replacements}", "--protocol", protocol, "--data", directory],
+            [
+                TestedCommand.Path,
+                "chaos",
+                "--deploy",
+                $"{replacements}",
+                "--protocol",
+                protocol,
+                "--data",
+                directory,
+                "--command",
+                TestedCommand.Path,
+            ],
             300 + 10 * replacements
         );
 

@@ -14,7 +14,7 @@ internal sealed record FleetInstance(string Host, string Directory, MemberProces
 /// Runs disposable instances of one cluster. Each gets a new loopback address and an empty directory, and is told the addresses of those
 /// that run when it starts. One thread must start them all.
 /// </summary>
-internal sealed class InstanceFleet(ChaosOptions options, CancellationToken cancelled) : IDisposable
+internal sealed class InstanceFleet(ChaosOptions options, IReadOnlyList<string> program, CancellationToken cancelled) : IDisposable
 {
     private static readonly TimeSpan s_timeout = TimeSpan.FromMinutes(2);
 
@@ -92,7 +92,7 @@ internal sealed class InstanceFleet(ChaosOptions options, CancellationToken canc
         string[] cluster = ["--join", join, "--cluster-name", "chaos", "--disposable", "--protocol", options.Protocol];
         string[] places = ["--peer", $"{host}:{_ports.Peer}", "--zookeeper", $"{host}:{_ports.Client}", "--http", $"{host}:{_ports.Http}"];
         string[] settings = ["--set", "clusterSecret=the secret of chaos", "--set", "maxSessionTimeout=10s", "--data", data];
-        var process = new MemberProcess([.. CommandProcess.Self, "serve", .. cluster, .. places, .. settings], data + ".log");
+        var process = new MemberProcess([.. program, "serve", .. cluster, .. places, .. settings], data + ".log");
         _running.Add(new FleetInstance(host, data, process));
         return _running[^1];
     }
