@@ -28,12 +28,15 @@ internal sealed class Admissions(Instance instance, Member member)
         return isOlder;
     }
 
-    /// <summary>Notes whether the cluster has a place for another member, and returns the state of the requests for it.</summary>
+    /// <summary>Returns the requests that may be granted. A full cluster admits only a candidate whose zone needs a voter.</summary>
+    public List<Contact> Eligible(ObservedMember[] observed, List<Contact> requests) =>
+        IsFull(observed) && Vacancy is null ? requests.FindAll(c => NeedsZone(observed, c.Card!.Zone)) : requests;
+
+    /// <summary>Notes whether the cluster has a place for another member, and returns the state of the eligible requests for it.</summary>
     public Admission Update(ObservedMember[] observed, List<Contact> requests, long now)
     {
         bool hasPlace =
-            observed.Count(static m => m.IsStaying) < instance.Settings.MaxMembers
-            && observed.Length < Math.Min(Limits.MaxMembers, member.Store.Identity.MaxSeen + 1);
+            (!IsFull(observed) || requests.Count > 0) && observed.Length < Math.Min(Limits.MaxMembers, member.Store.Identity.MaxSeen + 1);
         _openSince =
             !hasPlace && Vacancy is null ? Instant.Never
             : observed.Length < _memberCount ? now
@@ -51,6 +54,20 @@ internal sealed class Admissions(Instance instance, Member member)
         var id = Vacancy?.Id ?? MemberIds.Next(Present, IsTaken, member.RecentlyRemoved);
         return id.IsNone ? null : new ConfiguredMember(id, card.Directory, false, card.Address);
     }
+
+    /// <summary>Determines whether voters share a zone, and no member could spread them. Only a healthy member's zone is known.</summary>
+    private static bool NeedsZone(ObservedMember[] observed, string zone)
+    {
+        string[] voting = [.. observed.Where(static m => m is { Votes: true, Zone.Length: > 0 }).Select(static m => m.Zone)];
+        return zone.Length > 0
+            && !voting.Contains(zone)
+            && voting.Distinct().Count() < voting.Length
+            && Array.TrueForAll(observed, m =>
+                m is { IsHealthy: true, IsStaying: true } && (m.Zone.Length == 0 || voting.Contains(m.Zone))
+            );
+    }
+
+    private bool IsFull(ObservedMember[] observed) => observed.Count(static m => m.IsStaying) >= instance.Settings.MaxMembers;
 
     private bool IsTaken(ReplicaId id) => member.Mesh.AdvertisedBy(id) is not null || member.Groups?.Drains.IsNamed(id) == true;
 

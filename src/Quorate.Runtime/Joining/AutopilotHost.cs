@@ -42,6 +42,7 @@ internal sealed class AutopilotHost(Instance instance, Member member)
             return;
         var requests = Admissions.Requests(now);
         var observed = _observer.Observe(requests, now);
+        requests = Admissions.Eligible(observed, requests);
         bool hasDeparture = Array.Exists(observed, static m => m.IsDeparting);
         _departuresSince = hasDeparture ? Math.Min(_departuresSince, now) : Instant.Never;
         var autopilot = new Autopilot(observed, instance.Settings.Voters)

@@ -93,6 +93,7 @@ internal sealed class Instance : ICardHandler, IDisposable
         var card = new InstanceCard(Settings.ClusterName, Directory.Directory, Settings.Address)
         {
             Kind = Kind,
+            Zone = Settings.Zone,
             Acquaintances = View.Acquaintances,
         };
         return Managed?.Describe(card) ?? _candidate!.Describe(card);

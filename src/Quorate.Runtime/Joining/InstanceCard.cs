@@ -26,6 +26,9 @@ internal sealed record InstanceCard(string ClusterName, ulong Directory, string 
 
     public bool IsDeparting { get; init; }
 
+    /// <inheritdoc cref="JoinSettings.Zone"/>
+    public string Zone { get; init; } = "";
+
     /// <summary>Gets addresses that have recently answered it.</summary>
     public string[] Acquaintances { get; init; } = [];
 
@@ -55,6 +58,7 @@ internal sealed record InstanceCard(string ClusterName, ulong Directory, string 
             LastProposal = r.Int64(),
             IsDeparting = r.Bool(),
             Acquaintances = r.Text().Split(',', StringSplitOptions.RemoveEmptyEntries),
+            Zone = r.Text(),
             Member = r.Bool() ? MemberCard.Read(ref r) : null,
         };
         return r.Ok && card.IsValid ? card : null;
@@ -71,6 +75,7 @@ internal sealed record InstanceCard(string ClusterName, ulong Directory, string 
         w.Int64(LastProposal);
         w.Bool(IsDeparting);
         w.Text(string.Join(',', Acquaintances));
+        w.Text(Zone);
         w.Bool(Member is not null);
         Member?.Write(w);
     }

@@ -15,6 +15,9 @@ internal sealed record JoinSettings
     /// <inheritdoc cref="MemberOptions.LargeRequests"/>
     public bool LargeRequests { get; init; }
 
+    /// <summary>Gets the value of the label <c>zone</c>, or an empty string.</summary>
+    public string Zone { get; init; } = "";
+
     public int Voters { get; init; } = 3;
 
     /// <summary>Gets the number of staying members beyond which instances are standbys.</summary>

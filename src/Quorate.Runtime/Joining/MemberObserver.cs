@@ -27,7 +27,7 @@ internal sealed class MemberObserver(Instance instance, Member member)
         {
             IsLeader = isSelf,
             IsDeparting = instance.Managed!.Departures.Contains(m),
-            Zone = labels.FirstOrDefault(static label => label.Key == Labels.Zone).Value ?? "",
+            Zone = Labels.ValueOf(labels, Labels.Zone),
         };
         return observed.IsStaying
             ? observed

@@ -86,6 +86,7 @@ internal sealed class JoinHost
             ListenAddress = listen,
             Protocol = options.Protocol,
             LargeRequests = options.EntryBytes > Limits.MaxEntryBytes,
+            Zone = Wire.Labels.ValueOf(options.ParsedLabels(), Wire.Labels.Zone),
             Voters = options.Voters,
             MaxMembers = options.MaxMembers,
             IsDisposable = options.Disposable,

@@ -314,6 +314,20 @@ public class DeploymentTests
     }
 
     [Fact]
+    public void A_full_cluster_admits_one_standby_from_a_zone_that_needs_a_voter()
+    {
+        var fleet = new Fleet(isDisposable: false);
+        fleet.Settings = fleet.Settings with { MaxMembers = 3 };
+        Array.ForEach(["a", "a", "b"], zone => fleet.Add(zone));
+        fleet.UntilSettled(voters: 3);
+
+        Array.ForEach(["a", "c", "c", "d"], zone => fleet.Add(zone));
+
+        fleet.Until(() => fleet.Voters.DistinctBy(static v => v.Labels[0]).Count() == 3, "three zones vote");
+        fleet.Keep(() => fleet.Members.Length == 4, "OneMemberBeyondTheLimit", 5 * Second);
+    }
+
+    [Fact]
     public void Groups_are_balanced_over_new_members()
     {
         var fleet = Formed("raft", 3);

@@ -100,7 +100,7 @@ internal sealed class Fleet : IMemberWorld
     {
         var instance = new SimInstance(this, _all.Count + 1, NewClock(), disk ?? new SimDisk(_seeds.Next()), _seeds.Next())
         {
-            Settings = Settings,
+            Settings = Settings with { Zone = zone },
             Labels = zone.Length == 0 ? [] : [new Label(Labels.Zone, zone)],
         };
         _all.Add(instance);
