@@ -114,6 +114,12 @@ public sealed class JoinTests : IAsyncLifetime
     }
 
     [Fact]
+    public void A_restore_ignores_a_secret_that_is_exported_without_the_other_settings() =>
+        ChildProcess
+            .Run([TestedCommand.Path, "restore", Restore.SampleData.FirstFormat, "--data", _cluster.PathOf("1")], options: s_withSecret)
+            .AssertSuccess();
+
+    [Fact]
     public async Task After_a_recovery_new_instances_take_the_ids_and_replicas_of_the_lost_ones()
     {
         static void Configure(QuorateOptions o) => (o.Voters, o.Groups, o.MaxSessionTimeout) = (2, "orders=1", 4000);

@@ -52,7 +52,7 @@ internal static class RestoreCommand
             var flags = new[] { data, id, members }
                 .Where(flag => parsed.GetValue(flag) is not null)
                 .Select(flag => new GivenSetting(flag.Name[2..], parsed.GetValue(flag)!, flag.Name));
-            var settings = sources.Load(parsed, flags);
+            var settings = sources.Load(parsed, flags, unused: "clusterSecret"); // it may be exported for `serve`, and is not stored
             if (settings.Zoo is null && parsed.GetValue(data) is null)
                 throw new CommandException("restore needs --data DIR or --zoo-cfg FILE");
             var restore = new ClusterRestore(settings.Valid())

@@ -42,10 +42,11 @@ internal sealed class ZooCfgOptions
         return loaded.Options;
     }
 
-    public LoadedSettings Load(ParseResult parsed, IEnumerable<GivenSetting> flags) =>
+    /// <param name="unused">A setting that is not read from the environment.</param>
+    public LoadedSettings Load(ParseResult parsed, IEnumerable<GivenSetting> flags, string unused = "") =>
         ServeSettings.Load(
             parsed.GetValue(_config),
-            ServeCommand.Environment(),
+            ServeCommand.Environment().Where(v => !EnvironmentSettings.Of([v]).Any(given => Settings.Find(given.Name)?.Name == unused)),
             parsed.GetValue(_set) ?? [],
             flags,
             parsed.GetValue(_zooCfg)
