@@ -18,10 +18,10 @@ public sealed class RestoredClusterTests
         await old.StopAsync();
         backup.Position = 0;
         string list = EmbeddedCluster.MemberList(4, 5, 6);
-        QuorateMember[] empty = [cluster.Start(cluster.Options("5", 5, list)), cluster.Start(cluster.Options("6", 6, list))];
-        var (contents, clusterId) = new ClusterRestore(cluster.Options("4", 4, list)).Run(backup);
+        QuorateMember[] empty = [cluster.Start(OptionsOf(5)), cluster.Start(OptionsOf(6))];
+        var (contents, clusterId) = new ClusterRestore(OptionsOf(4)).Run(backup);
         Assert.NotEqual(contents.Header.ClusterId, clusterId);
-        var first = cluster.Start(cluster.Options("4", 4, list));
+        var first = cluster.Start(OptionsOf(4));
         await cluster.WaitUntilAsync(async () =>
             await first.StatusAsync() is { Serving: true, ClusterMayFail: 1, SafeToStop: true } status
             && status.Groups.All(static g => g is { Moving: 0, Trouble: "" })
@@ -29,5 +29,14 @@ public sealed class RestoredClusterTests
         await first.StopAsync();
         await using var client = await cluster.ConnectAsync(empty[0]);
         await SampleData.CheckAsync(client, empty[0].ZooKeeper);
+
+        // Like every cluster of the test kit, it needs the long election timeout, or its leaders step down on a busy machine.
+        QuorateOptions OptionsOf(int id)
+        {
+            var options = cluster.Options($"{id}", id, list);
+            (options.MinSessionTimeout, options.MaxSessionTimeout) = (4_000, 4_000);
+            options.ElectionTimeoutMs = EmbeddedCluster.ElectionTimeoutMs;
+            return options;
+        }
     }
 }

@@ -29,7 +29,7 @@ public sealed partial class ChaosTests(ITestOutputHelper output)
 
         var (code, text, error) = ChildProcess.Run(
             [
-                TestedCommand.Path,
+                TestedCommand.Managed,
                 "chaos",
                 "--deploy",
                 $"{replacements}",

@@ -14,5 +14,5 @@ export function Autopilot({ status: { autopilot, autopilotPaused: isPaused } }) 
   const onClick = () => run(() => request(`api/autopilot/${isPaused ? 'resume' : 'pause'}`, { method: 'POST' }));
   return h(Card, { title: 'Autopilot', actions: h(Button, { disabled: busy, onClick }, isPaused ? 'Resume' : 'Pause') },
     h(ErrorNotice, { error }),
-    h('p', null, autopilot ? sentence(autopilot) : 'No change is in progress. The cluster admits, promotes and replaces members by itself.'));
+    h('p', null, autopilot ? sentence(autopilot) : 'No change is in progress. The cluster admits and replaces members by itself.'));
 }
