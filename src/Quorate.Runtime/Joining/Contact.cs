@@ -36,7 +36,13 @@ internal sealed class Contact(string address)
     /// <summary>How long a silent address counts as a running instance (joining.md §3.1).</summary>
     public const long SilenceMicros = 10_000_000;
 
+    /// <summary>It is shorter than the time for which a candidate's card counts as a request.</summary>
+    private const long MaxPauseMicros = 1_500_000;
+
+    private const int PausePerDuration = 8;
+
     private long _silentSince;
+    private long _lastDuration;
 
     public string Address => address;
 
@@ -60,6 +66,9 @@ internal sealed class Contact(string address)
 
     public bool IsBeingAsked { get; set; }
 
+    /// <summary>Gets the minimum time until the next exchange. Slow handshakes mean that one side lacks processor time.</summary>
+    public long PauseMicros { get; private set; }
+
     /// <summary>Gets the card if the address has answered the last exchange.</summary>
     public InstanceCard? Answer => State == ContactState.Answers ? Card : null;
 
@@ -70,14 +79,16 @@ internal sealed class Contact(string address)
     /// <summary>Determines whether the instance with <see cref="Card"/> may still be running.</summary>
     public bool MayRun(long now) => Card is not null && (State == ContactState.Answers || !IsSettled(now));
 
-    public void OnCard(InstanceCard card, long now) =>
+    public void OnCard(InstanceCard card, long now)
+    {
+        MeasureExchange(now);
         (State, Card, HeardAt, MentionedAt, AskedAt, IsBeingAsked) = (ContactState.Answers, card, now, now, now, false);
+    }
 
     public void OnStranger() => (State, Card, IsBeingAsked) = (ContactState.Vacant, null, false);
 
     public void OnFailure(string reason, long now)
     {
-        IsBeingAsked = false;
         Failure = reason.StartsWith("TLS", StringComparison.Ordinal) ? reason : LinkReasons.Normalize(reason);
         var state = Failure switch
         {
@@ -85,8 +96,20 @@ internal sealed class Contact(string address)
             LinkReasons.NoAnswer or LinkReasons.NoHost or LinkReasons.NoRoute => ContactState.Silent,
             _ => ContactState.Unusable,
         };
+        if (state == ContactState.Unusable)
+            MeasureExchange(now);
         if (state != State)
             _silentSince = now;
-        State = state;
+        (State, IsBeingAsked) = (state, false);
+    }
+
+    /// <summary>It takes two slow exchanges to cause a pause, because the first one of a process also loads the TLS library.</summary>
+    private void MeasureExchange(long now)
+    {
+        if (!IsBeingAsked)
+            return;
+        long duration = now - AskedAt;
+        PauseMicros = Math.Min(PausePerDuration * Math.Min(duration, _lastDuration), MaxPauseMicros);
+        (_lastDuration, AskedAt) = (duration, now);
     }
 }

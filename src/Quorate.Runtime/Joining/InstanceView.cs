@@ -90,7 +90,10 @@ internal sealed class InstanceView(JoinSettings settings)
             if (Contacts[i] is { IsDiscovered: false, IsBeingAsked: false } contact && now - contact.MentionedAt >= ExpiryMicros)
                 _contacts.RemoveAt(i);
         long interval = AskMicros * Math.Max(1, _contacts.Count / SmallView);
-        Contact[] due = [.. Contacts.Where(c => !c.IsBeingAsked && now - c.AskedAt >= interval).OrderBy(static c => c.AskedAt)];
+        Contact[] due =
+        [
+            .. Contacts.Where(c => !c.IsBeingAsked && now - c.AskedAt >= Math.Max(interval, c.PauseMicros)).OrderBy(static c => c.AskedAt),
+        ];
         foreach (var contact in due)
         {
             // Silent addresses take long, so they must not delay one that answers.

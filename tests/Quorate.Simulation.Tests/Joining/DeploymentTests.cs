@@ -130,6 +130,23 @@ public class DeploymentTests
         Assert.InRange(exchanges.Count - before, 0, 30);
     }
 
+    /// <summary>An exchange takes at least 150 ms here, so the pause is 1.2 s instead of 250 ms.</summary>
+    [Fact]
+    public void A_candidate_asks_less_often_when_its_exchanges_are_slow()
+    {
+        var fleet = Formed("raft", 3);
+        Array.ForEach(fleet.Running[1..], static instance => instance.Kill());
+        fleet.Fabric.Usual = new(50_000, 1_000);
+        var candidate = fleet.Add();
+        fleet.Run(3 * Second);
+        HashSet<long> answers = [];
+
+        for (long end = fleet.Schedule.NowMicros + 6 * Second; fleet.Schedule.NowMicros < end; fleet.Run(10_000))
+            answers.Add(candidate.Instance!.View.Contacts.Max(static contact => contact.HeardAt));
+
+        Assert.InRange(answers.Count, 3, 8);
+    }
+
     [Fact]
     public void A_pause_outlasts_its_leader_and_stops_all_automatic_changes()
     {
