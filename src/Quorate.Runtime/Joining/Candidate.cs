@@ -8,6 +8,8 @@ internal sealed class Candidate(Instance instance, long startedAt)
     /// <summary>The activity of a standby.</summary>
     public const string StandingBy = "standing by, because the cluster has enough members";
 
+    private const string FormsAgain = "If none of them runs for 30 s, the waiting instances form a new, EMPTY cluster";
+
     /// <summary>How long no member of a disposable cluster must have been running before a candidate forgets that cluster.</summary>
     private const long ForgetMicros = 30_000_000;
 
@@ -71,7 +73,8 @@ internal sealed class Candidate(Instance instance, long startedAt)
     private string Join(InstanceCard[] members)
     {
         if (members.Length == 0)
-            return "waiting for the members of the existing cluster, which no longer answer. If they are lost, restart this instance";
+            return "waiting for the members of the existing cluster, which no longer answer. "
+                + (instance.Settings is { IsDisposable: true, MayForm: true } ? FormsAgain : "If they are lost, restart this instance");
         if (Choose(members) is not { } newest)
             return $"two clusters are named {instance.Settings.ClusterName}, so this instance joins neither: stop one of them";
         var member = newest.Member!;
@@ -82,7 +85,7 @@ internal sealed class Candidate(Instance instance, long startedAt)
             _formation.TakeSeat(seat.Id, member.Record, member.Applied.Index);
             return "";
         }
-        if (member.Applied.Configuration.Find(member.Leader) is not { } leader)
+        if (member.Applied.Configuration.Find(member.Leader) is not { } leader || (!member.IsServing && IsGone(leader.Address)))
             return $"waiting for cluster {ClusterIds.Format(member.Cluster)} to have a leader";
         if (
             View.Contacts.Any(c =>
@@ -94,6 +97,9 @@ internal sealed class Candidate(Instance instance, long startedAt)
             ? StandingBy
             : $"waiting for member {leader.Id.Value} to admit this instance{(member.IsPaused ? ", but " + Autopilot.Paused : "")}";
     }
+
+    private bool IsGone(string address) =>
+        View.Contacts.Any(c => c.Address == address && c.State is ContactState.Vacant or ContactState.Silent);
 
     /// <summary>Returns the most current card of the cluster to join: the one that it has agreed to found, or the only one that counts.</summary>
     private InstanceCard? Choose(InstanceCard[] members)

@@ -130,6 +130,22 @@ public class DeploymentTests
         Assert.InRange(exchanges.Count - before, 0, 30);
     }
 
+    [Fact]
+    public void A_standby_reports_that_the_leader_is_gone_and_that_an_empty_cluster_will_form()
+    {
+        var fleet = Formed("raft", 4, maxMembers: 4);
+        var members = fleet.Members;
+        var standby = fleet.AddReady(1)[0];
+
+        Array.ForEach(fleet.Voters, static voter => voter.Kill());
+        fleet.Run(8 * Second);
+        Assert.EndsWith("to have a leader", standby.Instance!.Activity);
+
+        members.Single(static member => member.Alive).Kill();
+        fleet.Run(8 * Second);
+        Assert.EndsWith("form a new, EMPTY cluster", standby.Instance.Activity);
+    }
+
     /// <summary>An exchange takes at least 150 ms here, so the pause is 1.2 s instead of 250 ms.</summary>
     [Fact]
     public void A_candidate_asks_less_often_when_its_exchanges_are_slow()
