@@ -27,9 +27,9 @@ public class PackageTests(PackageFeed feed)
         Assert.Equal([$"Quorate.Client [{feed.VersionOf("Quorate")}]", "Snappier 1.3.2"], Dependencies(metadata));
     }
 
-    /// <summary>The client needs only a few abstractions, so it runs without ASP.NET Core.</summary>
+    /// <summary>The client needs only a few Microsoft.Extensions packages, so it runs without ASP.NET Core.</summary>
     [Fact]
-    public void The_client_package_depends_only_on_abstractions()
+    public void The_client_package_depends_only_on_extension_packages()
     {
         using var package = ZipFile.OpenRead(feed.FileOf("Quorate.Client"));
         AssertAssemblies(package, ".Client", ".Kernel", ".Wire");
@@ -38,7 +38,7 @@ public class PackageTests(PackageFeed feed)
             Assert.NotNull(package.GetEntry(file));
         Assert.Equal(
             [
-                "Microsoft.Extensions.Configuration.Abstractions 10.0.0",
+                "Microsoft.Extensions.Configuration 10.0.0",
                 "Microsoft.Extensions.Diagnostics.HealthChecks 10.0.0",
                 "Microsoft.Extensions.Hosting.Abstractions 10.0.0",
                 "Microsoft.Extensions.Logging.Abstractions 10.0.0",
@@ -56,6 +56,7 @@ public class PackageTests(PackageFeed feed)
             .Where(name => name.StartsWith("Microsoft.", StringComparison.Ordinal));
         Assert.Equal(
             [
+                "Microsoft.Extensions.Configuration",
                 "Microsoft.Extensions.Configuration.Abstractions",
                 "Microsoft.Extensions.DependencyInjection.Abstractions",
                 "Microsoft.Extensions.Diagnostics.HealthChecks",
@@ -92,7 +93,6 @@ public class PackageTests(PackageFeed feed)
                 $"Quorate.Client [{feed.VersionOf("Quorate.Client")}]",
                 "Microsoft.AspNetCore.DataProtection 10.0.7",
                 "Microsoft.Extensions.Caching.Abstractions 10.0.0",
-                "Microsoft.Extensions.Configuration 10.0.0",
                 "System.Threading.RateLimiting 10.0.0",
             ],
             Dependencies(MetadataOf(package, "Quorate.AspNetCore"))
