@@ -253,6 +253,24 @@ public sealed class JoinTests : IAsyncLifetime
             Assert.Contains(error, options.Check());
     }
 
+    [Theory]
+    [InlineData("", -1, 150)]
+    [InlineData("myapp:7101", -1, 500), InlineData("myapp:7101", 60_000, 500)]
+    [InlineData("myapp:7101", 2_000, 250), InlineData("myapp:7101", 500, 150)]
+    public void Instances_wait_longer_for_a_stalled_leader_if_the_session_timeout_allows_it(string join, int minSessionTimeout, int millis)
+    {
+        var options = new QuorateOptions
+        {
+            Join = join,
+            ClusterName = join.Length > 0 ? "shop" : "",
+            MinSessionTimeout = minSessionTimeout,
+            MaxSessionTimeout = 60_000,
+        };
+
+        Assert.Equal(millis, options.ElectionTimeoutMs);
+        Assert.Null(options.Check());
+    }
+
     [Fact]
     public void An_instance_outside_loopback_needs_authentication()
     {

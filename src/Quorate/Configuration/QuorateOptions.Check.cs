@@ -134,7 +134,7 @@ public sealed partial class QuorateOptions
     {
         const int min = 50;
         int max = LongestElectionTimeoutMs;
-        int usual = new QuorateOptions().ElectionTimeoutMs;
+        int usual = DefaultElectionTimeoutMs;
         if (ElectionTimeoutMs == usual)
             return null;
         if (!UsesElectionTimeout)

@@ -5,6 +5,12 @@ namespace Quorate;
 // The options of an instance that finds its cluster by itself.
 public sealed partial class QuorateOptions
 {
+    private const int UsualElectionTimeoutMs = (int)(Limits.ElectionTimeoutMicros / Instant.MicrosPerMilli);
+
+    /// <summary>Instances share processors with applications and with starting successors, which stall a leader for a while.</summary>
+    private const int InstanceElectionTimeoutMs = 500;
+
+    private int? _electionTimeoutMs;
     private int? _segmentBytes;
     private int? _maxMembers;
     private int? _formingDelayMs;
@@ -106,6 +112,9 @@ public sealed partial class QuorateOptions
         get => field ?? "";
         set;
     }
+
+    private int DefaultElectionTimeoutMs =>
+        Join.Length > 0 ? Math.Clamp(LongestElectionTimeoutMs, UsualElectionTimeoutMs, InstanceElectionTimeoutMs) : UsualElectionTimeoutMs;
 
     private static bool IsLiteral(string seed) =>
         Address.Parse(seed, out _) is { Host: var host } && (host == "localhost" || System.Net.IPAddress.TryParse(host, out _));

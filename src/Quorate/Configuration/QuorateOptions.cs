@@ -118,9 +118,13 @@ public sealed partial class QuorateOptions
     /// <remarks>
     /// The setting applies to raft, multi-paxos and zab. All members must use the same value. The value must be several times the
     /// round-trip time between members, so members in different regions need more than the default. The leader sends six heartbeats in each
-    /// timeout period.
+    /// timeout period. The default is 150, or up to 500 with <see cref="Join"/>.
     /// </remarks>
-    public int ElectionTimeoutMs { get; set; } = (int)(Limits.ElectionTimeoutMicros / Instant.MicrosPerMilli);
+    public int ElectionTimeoutMs
+    {
+        get => _electionTimeoutMs ?? DefaultElectionTimeoutMs;
+        set => _electionTimeoutMs = value;
+    }
 
     /// <summary>
     /// Gets or sets how long a ZAB election waits for a better candidate after a quorum has agreed, in milliseconds. The default is 2.

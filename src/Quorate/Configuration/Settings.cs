@@ -200,7 +200,7 @@ public static class Settings
         ),
         Millis(
             "electionTimeoutMs",
-            "milliseconds without contact before the leader is replaced; increase it if the cluster spans regions",
+            "milliseconds without contact before the leader is replaced; increase it if the cluster spans regions; 500 with 'join'",
             (o, v) => o.ElectionTimeoutMs = v,
             o => o.ElectionTimeoutMs
         ),
