@@ -37,6 +37,19 @@ public sealed class JoinTests : IAsyncLifetime
         Assert.Equal([null, null], await Task.WhenAll(first.Ended, second.Ended));
     }
 
+    [Theory, InlineData(3_000, false), InlineData(5_000, true)]
+    public async Task A_new_member_gets_a_snapshot_instead_of_a_long_log(int writes, bool getsSnapshot)
+    {
+        var first = Start(0, static o => o.Voters = 1);
+        await _cluster.WaitUntilReadyAsync(first);
+        await using var client = await _cluster.ConnectAsync(first);
+        await Task.WhenAll(Enumerable.Range(0, writes).Select(_ => client.GetCounter("visits").IncrementAsync()));
+
+        await _cluster.WaitUntilReadyAsync(Start(1, static o => o.Voters = 1));
+
+        Assert.Equal(getsSnapshot, _cluster.Log.Contains("installing a snapshot"));
+    }
+
     [Fact]
     public async Task A_member_that_is_removed_joins_again_in_the_same_process()
     {

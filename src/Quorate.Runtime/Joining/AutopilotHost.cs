@@ -16,6 +16,7 @@ internal sealed class AutopilotHost(Instance instance, Member member)
     private const long BalanceMicros = 10_000_000;
 
     private readonly MemberObserver _observer = new(instance, member);
+    private readonly JoinSnapshots _snapshots = new(member);
     private long _notBefore;
     private long _departuresSince = Instant.Never;
     private long _balanceAt = Instant.Never;
@@ -33,6 +34,7 @@ internal sealed class AutopilotHost(Instance instance, Member member)
 
     public void Poll(long now)
     {
+        _snapshots.Poll();
         if (!member.Sessions.Leading)
         {
             Reset();
@@ -89,7 +91,8 @@ internal sealed class AutopilotHost(Instance instance, Member member)
         switch (step.Action)
         {
             case AutopilotAction.Admit:
-                Admit(Admissions.Next(requests));
+                if (_snapshots.TryPrepareRoot(now))
+                    Admit(Admissions.Next(requests));
                 break;
             case AutopilotAction.Promote:
                 Propose(Present.With(subject! with { Voter = true, Returning = false }), $"promoting {why}", Audit("promote", step.Member));

@@ -42,6 +42,6 @@ internal sealed class ReplayLimit(Member member)
     private static void Shorten(ReplicaHost host, long share)
     {
         if (Deleted(host) > Math.Max(share, host.Peak.Live / 8))
-            host.CompactLog(share);
+            host.IdleCompactor?.Compact(share);
     }
 }

@@ -38,6 +38,7 @@ internal sealed class LogCompactor(
     private bool _isRequested;
     private Action<string>? _answer;
     private long _retryAt;
+    private long _compactAgainAt;
     private long _retryDelay = FirstRetryMicros;
     private string _lastFailure = "";
     private bool _isLowOnSpace;
@@ -84,6 +85,24 @@ internal sealed class LogCompactor(
             driver.NeedsPoll = true;
         else
             Peak.ResetToPresent();
+    }
+
+    /// <summary>Compacts a log that a new replica would take longer to replay than to receive as a snapshot (joining.md §4).</summary>
+    /// <returns>Whether the snapshot has yet to be stored.</returns>
+    public bool CompactIfLong()
+    {
+        const long shortEntries = 4_096;
+        const long snapshotBytesPerEntry = 2_048;
+        const long trailingBytes = 64 * 1024;
+        const long intervalMicros = 10_000_000;
+        long entries = state.AppliedIndex - log.Map.BeginIndex;
+        if (entries > Math.Max(shortEntries, state.EncodedBytes / snapshotBytesPerEntry) && driver.Now.Micros >= _compactAgainAt)
+        {
+            _compactAgainAt = driver.Now.Micros + intervalMicros;
+            Compact(trailingBytes);
+            driver.NeedsPoll = true;
+        }
+        return IsUrgent;
     }
 
     /// <summary>Takes the journal's request to drop the entries before an index.</summary>

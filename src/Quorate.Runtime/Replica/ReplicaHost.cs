@@ -505,12 +505,8 @@ internal class ReplicaHost
 
     public virtual void AskSnapshot(Action<string> answer) => _compactor.Request(answer);
 
-    /// <summary>Takes a snapshot of the present state and shortens the log, so that no replay passes through the earlier states.</summary>
-    public void CompactLog(long trailingBytes)
-    {
-        if (!IsBusy)
-            _compactor.Compact(trailingBytes);
-    }
+    /// <summary>Gets the compactor, or null while the state is between the steps of an operation.</summary>
+    public LogCompactor? IdleCompactor => IsBusy ? null : _compactor;
 
     public virtual void OnBulkBegin(Instant now, in Sender from, ReadOnlySpan<byte> header, long length) =>
         _incoming.Begin(now, from, header, length);
