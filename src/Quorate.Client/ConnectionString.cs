@@ -30,7 +30,7 @@ internal static partial class ConnectionString
             throw new QuorateConfigurationException($"The session timeout is {copy.SessionTimeout}. It must be from 1 ms to 1 day.");
         if (copy.OperationTimeout == Timeout.InfiniteTimeSpan)
             copy.OperationTimeout = null;
-        if (copy.OperationTimeout < TimeSpan.FromMilliseconds(1) || copy.OperationTimeout > TimeSpan.FromDays(1))
+        if (copy.OperationTimeout is { } timeout && !DataRows.IsTimeout(timeout))
             throw new QuorateConfigurationException($"The operation timeout is {copy.OperationTimeout}. It must be from 1 ms to 1 day.");
         copy.ClientName ??= "";
         if (Encoding.UTF8.GetByteCount(copy.ClientName) > MaxNameBytes)

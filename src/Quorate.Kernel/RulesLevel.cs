@@ -40,6 +40,9 @@ internal enum RulesLevel : byte
     /// <summary>Forwarded membership changes, the pause of the autopilot, and a catalog that forgets removed members.</summary>
     V10 = 10,
 
+    /// <summary>Leases on work items and on the leadership of an election.</summary>
+    V11 = 11,
+
     /// <summary>The highest level that this release implements.</summary>
-    Latest = V10,
+    Latest = V11,
 }

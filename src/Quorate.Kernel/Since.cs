@@ -140,4 +140,7 @@ internal static class Since
 
     /// <summary>The catalog records a pause of the autopilot, and forgets the former replicas of removed members.</summary>
     public const RulesLevel Autopilot = RulesLevel.V10;
+
+    /// <summary>A work item and the leadership of an election can be held by a lease instead of a session, as a lock can.</summary>
+    public const RulesLevel MoreLeases = RulesLevel.V11;
 }

@@ -116,11 +116,13 @@ internal sealed class WaiterTracker(
         _holdDeadlines.Add(waiter);
     }
 
-    /// <summary>Removes a grant that the members already know to be released.</summary>
+    /// <summary>Removes a grant that the members already know to be released or leased. A leader also stops watching its entry.</summary>
     public void Drop(Waiter waiter)
     {
-        if (waiter.State == WaiterState.Held)
-            Remove(waiter);
+        if (waiter.State != WaiterState.Held)
+            return;
+        Unwatch(waiter);
+        Remove(waiter);
     }
 
     /// <summary>Ends the grants and waits whose time is over. The members revoke such a grant later, by their own clock.</summary>

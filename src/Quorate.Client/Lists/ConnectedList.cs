@@ -13,6 +13,8 @@ internal sealed class ConnectedList<T>(DataRows rows) : QuorateList<T>
 
     public override QuorateList<T> WithReads(ReadConsistency consistency) => new ConnectedList<T>(rows.WithReads(consistency));
 
+    public override QuorateList<T> WithTimeout(TimeSpan timeout) => new ConnectedList<T>(rows.WithTimeout(timeout));
+
     public override async Task AddAsync(T item, CancellationToken cancellationToken = default) =>
         await SendAsync(WithItem(rows.Begin(), item), ListOperation.Add, "add", cancellationToken).ConfigureAwait(false);
 

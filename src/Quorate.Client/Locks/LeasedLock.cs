@@ -3,17 +3,17 @@ using Quorate.Wire;
 namespace Quorate.Client;
 
 /// <summary>
-/// A lock for callers without a session, such as HTTP clients. It is held for a lease time, and any client can renew or release it with the
-/// token.
+/// A lock or an election for callers without a session, such as HTTP clients. It is held for a lease time, and any client can renew or
+/// release it with the token.
 /// </summary>
-internal sealed class LeasedLock(PartitionClient client, string name)
+internal sealed class LeasedLock(PartitionClient client, string name, PrimitiveKind kind = PrimitiveKind.Lock)
 {
-    private readonly DataRows _rows = new(client, PrimitiveKind.Lock, name);
+    private readonly DataRows _rows = new(client, kind, name);
 
     /// <summary>Returns the token, or null if another caller still holds the lock. A canceled call acquires nothing.</summary>
     public async Task<long?> TryAcquireAsync(string? who, TimeSpan wait, TimeSpan lease, CancellationToken cancellationToken)
     {
-        var queue = new WaitQueueClient(client, PrimitiveKind.Lock, name, "lock") { HolderName = who };
+        var queue = new WaitQueueClient(client, kind, name, OperationTable.NameOf(kind)) { HolderName = who };
         var grant = await queue.TryEnterAsync<ExclusiveGrant>(wait, cancellationToken).ConfigureAwait(false);
         if (grant is null)
             return null;
@@ -28,7 +28,7 @@ internal sealed class LeasedLock(PartitionClient client, string name)
             })
             .ConfigureAwait(false);
         if (!isLeased)
-            throw new QuorateLostException($"The lock \"{name}\" was lost before its lease began. Try again.");
+            throw new QuorateLostException($"The {OperationTable.NameOf(kind)} \"{name}\" was lost before its lease began. Try again.");
         waiter.Drop();
         return waiter.Token;
     }

@@ -25,6 +25,9 @@ internal sealed partial class ConnectedMap<TKey, TValue>(PartitionClient client,
     public override QuorateMap<TKey, TValue> WithReads(ReadConsistency consistency) =>
         new ConnectedMap<TKey, TValue>(client, rows.WithReads(consistency), keys, range);
 
+    public override QuorateMap<TKey, TValue> WithTimeout(TimeSpan timeout) =>
+        new ConnectedMap<TKey, TValue>(client, rows.WithTimeout(timeout), keys, range);
+
     public override QuorateMap<TKey, TValue> From(TKey first) =>
         new ConnectedMap<TKey, TValue>(client, rows, keys, range.From(keys.BytesOf(first)));
 

@@ -19,6 +19,9 @@ internal sealed class ConnectedMultimap<TKey, TValue>(DataRows rows) : QuorateMu
     public override QuorateMultimap<TKey, TValue> WithReads(ReadConsistency consistency) =>
         new ConnectedMultimap<TKey, TValue>(rows.WithReads(consistency));
 
+    public override QuorateMultimap<TKey, TValue> WithTimeout(TimeSpan timeout) =>
+        new ConnectedMultimap<TKey, TValue>(rows.WithTimeout(timeout));
+
     public override Task DeleteAsync(CancellationToken cancellationToken = default) =>
         rows.RemoveAsync([], [], "delete", cancellationToken);
 

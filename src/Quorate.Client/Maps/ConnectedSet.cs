@@ -16,6 +16,8 @@ internal sealed partial class ConnectedSet<T>(DataRows rows) : QuorateSet<T>
 
     public override QuorateSet<T> WithReads(ReadConsistency consistency) => new ConnectedSet<T>(rows.WithReads(consistency));
 
+    public override QuorateSet<T> WithTimeout(TimeSpan timeout) => new ConnectedSet<T>(rows.WithTimeout(timeout));
+
     public override Task DeleteAsync(CancellationToken cancellationToken = default) =>
         rows.RemoveAsync([], [], "delete", cancellationToken);
 

@@ -14,6 +14,8 @@ internal sealed class ConnectedTree<T>(PartitionClient client, DataRows rows) : 
 
     public override QuorateTree<T> WithReads(ReadConsistency consistency) => new ConnectedTree<T>(client, rows.WithReads(consistency));
 
+    public override QuorateTree<T> WithTimeout(TimeSpan timeout) => new ConnectedTree<T>(client, rows.WithTimeout(timeout));
+
     public override Task DeleteAsync(CancellationToken cancellationToken = default) => _map.DeleteAsync(cancellationToken);
 
     public override async Task<Versioned<T>?> GetAsync(string path, CancellationToken cancellationToken = default) =>

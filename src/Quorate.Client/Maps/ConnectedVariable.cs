@@ -15,6 +15,8 @@ internal sealed class ConnectedVariable<T>(QuorateMap<string, T> map) : QuorateV
 
     public override QuorateVariable<T> WithReads(ReadConsistency consistency) => new ConnectedVariable<T>(map.WithReads(consistency));
 
+    public override QuorateVariable<T> WithTimeout(TimeSpan timeout) => new ConnectedVariable<T>(map.WithTimeout(timeout));
+
     public override Task DeleteAsync(CancellationToken cancellationToken = default) => map.DeleteAsync(cancellationToken);
 
     public override async Task<Versioned<T>?> GetAsync(CancellationToken cancellationToken = default) =>
@@ -72,6 +74,8 @@ internal sealed class ConnectedCounter(DataRows rows) : QuorateCounter
     public override QuorateCounter FencedBy(Fence fence) => new ConnectedCounter(rows.FencedBy(fence));
 
     public override QuorateCounter WithReads(ReadConsistency consistency) => new ConnectedCounter(rows.WithReads(consistency));
+
+    public override QuorateCounter WithTimeout(TimeSpan timeout) => new ConnectedCounter(rows.WithTimeout(timeout));
 
     public override Task DeleteAsync(CancellationToken cancellationToken = default) =>
         rows.RemoveAsync([], [], "delete", cancellationToken);

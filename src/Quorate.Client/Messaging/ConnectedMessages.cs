@@ -12,11 +12,15 @@ internal sealed class ConnectedMessages(ConnectedClient client) : QuorateMessage
     private const int Batch = 4096;
     private static readonly TimeSpan s_timeout = TimeSpan.FromSeconds(10);
 
+    private TimeSpan? Timeout { get; init; }
+
+    public ConnectedMessages WithTimeout(TimeSpan timeout) => new(client) { Timeout = timeout };
+
     public override async Task PublishAsync<T>(string topic, T value, CancellationToken cancellationToken = default)
     {
         byte[] message = Arguments(topic, value, static _ => { });
         await new MessageCall(client, topic, MessageOperation.Publish, message)
-            .RunAsync(client.Messaging.Messages, client.OperationTimeout, cancellationToken)
+            .RunAsync(client.Messaging.Messages, Timeout ?? client.OperationTimeout, cancellationToken)
             .ConfigureAwait(false);
     }
 
@@ -269,6 +273,9 @@ internal sealed class QuickTopic<T>(ConnectedMessages messages, string name) : Q
 
     /// <summary>Has no effect, because a quick topic has no stored data to read.</summary>
     public override QuorateTopic<T> WithReads(ReadConsistency consistency) => this;
+
+    public override QuorateTopic<T> WithTimeout(TimeSpan timeout) =>
+        new QuickTopic<T>(messages.WithTimeout(DataRows.CheckTimeout(timeout)), name);
 
     public override Task DeleteAsync(CancellationToken cancellationToken = default) => Task.CompletedTask;
 }

@@ -13,6 +13,9 @@ internal sealed class ConnectedCountdown(PartitionClient client, DataRows rows, 
     public override QuorateCountdown WithReads(ReadConsistency consistency) =>
         new ConnectedCountdown(client, rows.WithReads(consistency), initialCount);
 
+    public override QuorateCountdown WithTimeout(TimeSpan timeout) =>
+        new ConnectedCountdown(client, rows.WithTimeout(timeout), initialCount);
+
     public override Task DeleteAsync(CancellationToken cancellationToken = default) =>
         rows.RemoveAsync([], [], "delete", cancellationToken);
 

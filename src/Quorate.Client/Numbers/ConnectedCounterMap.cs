@@ -18,6 +18,8 @@ internal sealed class ConnectedCounterMap<TKey>(DataRows rows) : QuorateCounterM
     public override QuorateCounterMap<TKey> WithReads(ReadConsistency consistency) =>
         new ConnectedCounterMap<TKey>(rows.WithReads(consistency));
 
+    public override QuorateCounterMap<TKey> WithTimeout(TimeSpan timeout) => new ConnectedCounterMap<TKey>(rows.WithTimeout(timeout));
+
     public override Task DeleteAsync(CancellationToken cancellationToken = default) =>
         rows.RemoveAsync([], [], "delete", cancellationToken);
 

@@ -20,6 +20,8 @@ internal sealed class ConnectedLog<T>(PartitionClient client, DataRows rows) : Q
 
     public override QuorateLog<T> WithReads(ReadConsistency consistency) => new ConnectedLog<T>(client, rows.WithReads(consistency));
 
+    public override QuorateLog<T> WithTimeout(TimeSpan timeout) => new ConnectedLog<T>(client, rows.WithTimeout(timeout));
+
     /// <summary>Removes all records. Positions continue from the last one.</summary>
     public override Task DeleteAsync(CancellationToken cancellationToken = default) =>
         rows.RemoveAsync([1], [2], "delete", cancellationToken);
@@ -140,6 +142,8 @@ internal sealed class ConnectedTopic<T>(PartitionClient client, DataRows rows) :
     public override QuorateTopic<T> FencedBy(Fence fence) => new ConnectedTopic<T>(client, rows.FencedBy(fence));
 
     public override QuorateTopic<T> WithReads(ReadConsistency consistency) => new ConnectedTopic<T>(client, rows.WithReads(consistency));
+
+    public override QuorateTopic<T> WithTimeout(TimeSpan timeout) => new ConnectedTopic<T>(client, rows.WithTimeout(timeout));
 
     public override Task DeleteAsync(CancellationToken cancellationToken = default) =>
         rows.RemoveAsync([], [], "delete", cancellationToken);

@@ -27,6 +27,8 @@ internal sealed class ConnectedQueue<T>(PartitionClient client, DataRows rows, i
     public override QuorateQueue<T> WithReads(ReadConsistency consistency) =>
         new ConnectedQueue<T>(client, rows.WithReads(consistency), capacity);
 
+    public override QuorateQueue<T> WithTimeout(TimeSpan timeout) => new ConnectedQueue<T>(client, rows.WithTimeout(timeout), capacity);
+
     public override Task DeleteAsync(CancellationToken cancellationToken = default) => _items.DeleteAsync(cancellationToken);
 
     public override Task<long> CountAsync(CancellationToken cancellationToken = default) => _items.CountAsync(cancellationToken);

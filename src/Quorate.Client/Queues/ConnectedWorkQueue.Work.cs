@@ -1,4 +1,3 @@
-using System.Text.Unicode;
 using Quorate.Wire;
 
 namespace Quorate.Client;
@@ -97,10 +96,8 @@ internal sealed partial class ConnectedWorkQueue<T>
     public async Task ReportErrorAsync(ItemWaiter waiter, string message, CancellationToken cancellationToken)
     {
         ArgumentNullException.ThrowIfNull(message);
-        byte[] error = new byte[QueueLimits.MaxErrorBytes];
-        Utf8.FromUtf16(message, error, out _, out int length); // stops before the first character that does not fit
         var call = BeginItemCommand(waiter);
-        call.Arguments.Sized(error.AsSpan(0, length));
+        Queues.WriteError(call.Arguments, message);
         if (!await SendAsync(call, QueueOperation.Report, "report_error", cancellationToken).ConfigureAwait(false))
             throw Lost(waiter);
     }

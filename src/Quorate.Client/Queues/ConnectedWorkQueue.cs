@@ -30,6 +30,9 @@ internal sealed partial class ConnectedWorkQueue<T>(PartitionClient client, Data
     public override QuorateWorkQueue<T> WithReads(ReadConsistency consistency) =>
         new ConnectedWorkQueue<T>(client, rows.WithReads(consistency), part, options);
 
+    public override QuorateWorkQueue<T> WithTimeout(TimeSpan timeout) =>
+        new ConnectedWorkQueue<T>(client, rows.WithTimeout(timeout), part, options);
+
     public override Task AddAsync(T value, CancellationToken cancellationToken = default) => AddAsync(value, 0, cancellationToken);
 
     public override Task AddAsync(T value, TimeSpan delay, CancellationToken cancellationToken = default) =>
@@ -138,7 +141,14 @@ internal sealed partial class ConnectedWorkQueue<T>(PartitionClient client, Data
         call.Recycle();
     }
 
-    public async Task<HeldItem<T>> TakeItemAsync(CancellationToken cancellationToken)
+    public async Task<HeldItem<T>> TakeItemAsync(CancellationToken cancellationToken) =>
+        (await TakeItemAsync(Instant.Never, cancellationToken).ConfigureAwait(false))!;
+
+    /// <summary>Returns null if no item became available in time. An outage fails the call after the session timeout.</summary>
+    public Task<HeldItem<T>?> TryTakeItemAsync(TimeSpan wait, CancellationToken cancellationToken) =>
+        TakeItemAsync(wait == TimeSpan.Zero ? 0 : ClientClock.Micros() + (long)wait.TotalMicroseconds, cancellationToken);
+
+    private async Task<HeldItem<T>?> TakeItemAsync(long until, CancellationToken cancellationToken)
     {
         while (true)
         {
@@ -149,9 +159,11 @@ internal sealed partial class ConnectedWorkQueue<T>(PartitionClient client, Data
                 ReassignAfterMicros = _terms.TtlMillis * Instant.MicrosPerMilli,
                 View = rows,
                 CreateGrant = taken => new HeldItem<T>(this, (ItemWaiter)taken),
-                WaitsIndefinitely = cancellationToken.CanBeCanceled,
+                WaitDeadline = until,
+                WaitsIndefinitely = until == Instant.Never && cancellationToken.CanBeCanceled,
             };
-            var item = (HeldItem<T>)(await waiter.EnterAsync(rows.OperationName("take"), cancellationToken).ConfigureAwait(false))!;
+            if (await waiter.EnterAsync(rows.OperationName("take"), cancellationToken).ConfigureAwait(false) is not HeldItem<T> item)
+                return null;
             try
             {
                 if (await WithoutTimeout.PrepareAsync(waiter, cancellationToken).ConfigureAwait(false))
@@ -269,6 +281,13 @@ internal static class Queues
         delay >= TimeSpan.Zero
             ? (long)Math.Ceiling(delay.TotalMilliseconds)
             : throw new ArgumentOutOfRangeException(name, delay, "The delay must not be negative.");
+
+    public static void WriteError(ByteWriter into, string message)
+    {
+        byte[] error = new byte[QueueLimits.MaxErrorBytes];
+        System.Text.Unicode.Utf8.FromUtf16(message, error, out _, out int length); // stops before the first character that does not fit
+        into.Sized(error.AsSpan(0, length));
+    }
 
     public static WorkQueueOptions Checked(WorkQueueOptions? options)
     {

@@ -75,6 +75,16 @@ internal sealed class DataRows(PartitionClient client, PrimitiveKind kind, strin
             ? With(view => view.Reads = consistency)
             : throw new ArgumentOutOfRangeException(nameof(consistency), consistency, "The consistency must be Linearizable or Session.");
 
+    public DataRows WithTimeout(TimeSpan timeout) => With(view => view.Timeout = CheckTimeout(timeout));
+
+    /// <summary>Determines whether a time is a valid operation timeout.</summary>
+    public static bool IsTimeout(TimeSpan timeout) => timeout >= TimeSpan.FromMilliseconds(1) && timeout <= TimeSpan.FromDays(1);
+
+    public static TimeSpan CheckTimeout(TimeSpan timeout) =>
+        IsTimeout(timeout)
+            ? timeout
+            : throw new ArgumentOutOfRangeException(nameof(timeout), timeout, "The timeout must be from 1 ms to 1 day.");
+
     /// <summary>Gets a view for the calls inside a wait or a stream, to which the operation timeout does not apply.</summary>
     public DataRows WithoutTimeout() => Timeout is null ? this : With(static view => view.Timeout = null);
 

@@ -46,6 +46,14 @@ public abstract class QuorateData<TSelf>
     /// <param name="consistency">The read consistency.</param>
     public virtual TSelf WithReads(ReadConsistency consistency) => throw new NotSupportedException();
 
+    /// <summary>Gets a view whose calls have their own <see cref="QuorateClientOptions.OperationTimeout"/>.</summary>
+    /// <remarks>
+    /// Unlike a canceled token, a timeout reports whether a write may have taken effect. A transaction uses the client's timeout instead.
+    /// </remarks>
+    /// <param name="timeout">The time limit of each read and write, from one millisecond to one day.</param>
+    /// <exception cref="ArgumentOutOfRangeException"><paramref name="timeout"/> is out of range.</exception>
+    public virtual TSelf WithTimeout(TimeSpan timeout) => throw new NotSupportedException();
+
     /// <summary>Deletes all data of the primitive. If this view is limited to a key range, only that range is deleted.</summary>
     /// <remarks>A large amount of data is deleted in several steps, which other clients can observe.</remarks>
     /// <param name="cancellationToken">A token that cancels the call.</param>

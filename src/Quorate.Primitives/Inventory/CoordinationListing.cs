@@ -91,7 +91,7 @@ internal sealed class CoordinationListing(RowStore store, CoordinationQuery quer
         for (var scan = rows.Scan(first); scan.TryNext(first.AsSpan(0, 1), out var taker); _page.Examined++)
         {
             if (_page.Items.Count == query.Max || _page.Examined == MaxRows)
-                return EndAt(taker.Owner, QueueKeys.TakeOf(taker.Key));
+                return EndAt(QueueKeys.SessionOf(taker.Key), QueueKeys.TakeOf(taker.Key));
             var value = new ByteReader(taker.Value);
             var taken = TakenItem.Read(ref value);
             if (taken is { Token: not 0, Terms.Part: QueuePart.Items } && QueueItems.TryFind(taken.Id, taken.Token, rows, out _, out _))
@@ -174,10 +174,19 @@ internal sealed class CoordinationListing(RowStore store, CoordinationQuery quer
         return new(rows.Kind, Encoding.UTF8.GetString(rows.Name), items.Items, items.Ready, items.Waiting, dead.Items);
     }
 
+    /// <summary>Returns the session that holds an item, or 0 if a lease holds it.</summary>
+    private static long WorkerOf(QueuePart part, long id, Rows rows)
+    {
+        QueueItems.TryGetState(part, id, rows, out var state);
+        Span<byte> taker = stackalloc byte[QueueKeys.TakerBytes];
+        QueueKeys.WriteTaker(taker, state.Session, state.Number);
+        return rows.TryGet(taker, out var row) ? row.Owner : state.Session;
+    }
+
     private static ItemRecord DescribeItem(QueuePart part, long id, Rows rows)
     {
         var item = QueueListing.Describe(part, id, rows);
-        long worker = item.Status == ItemStatus.Taken && QueueItems.TryGetState(part, id, rows, out var state) ? state.Session : 0;
+        long worker = item.Status == ItemStatus.Taken ? WorkerOf(part, id, rows) : 0;
         return new(
             id,
             item.Status,

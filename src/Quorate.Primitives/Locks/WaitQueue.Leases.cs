@@ -3,21 +3,21 @@ using Quorate.Wire;
 namespace Quorate.Primitives.Locks;
 
 /// <summary>
-/// Implements leased locks for callers without a session. A leased entry has no owner, expires by its time to live, and is identified by
+/// Leases locks and leaderships to callers without a session. A leased entry has no owner, expires by its time to live, and is identified by
 /// its token alone, so any member can serve its holder (primitives.md §3).
 /// </summary>
 internal sealed partial class WaitQueue
 {
-    private const long MaxLeaseMillis = 24L * 60 * 60 * 1000;
+    private bool CanLease(Rows rows) => kind == PrimitiveKind.Lock || kind == PrimitiveKind.Election && rows.Level >= Since.MoreLeases;
 
     private static AnswerCode Lease(ref ByteReader r, Rows rows)
     {
         long number = r.Int64();
         long token = r.Int64();
-        long millis = LeaseOf(ref r);
+        long millis = Leases.ReadMillis(ref r);
         Span<byte> key = stackalloc byte[WaitQueueKeys.EntryBytes];
         WaitQueueKeys.WriteEntry(key, rows.Session, number);
-        if (!rows.TryGet(key, out var row) || token == 0 || Decode(row.Value).Token != token || IsRevoked(row))
+        if (!rows.TryGet(key, out var row) || token == 0 || Decode(row.Value).Token != token || MustEnd(row))
             return AnswerCode.No;
         bool tells = true;
         Mutants.Swap(Mutant.LeaseEndUntold, ref tells, false);
@@ -28,8 +28,8 @@ internal sealed partial class WaitQueue
     private static AnswerCode Renew(ref ByteReader r, Rows rows)
     {
         long token = r.Int64();
-        long millis = LeaseOf(ref r);
-        if (!TryFindLeased(token, rows, out var key, out var row) || IsRevoked(row))
+        long millis = Leases.ReadMillis(ref r);
+        if (!TryFindLeased(token, rows, out var key, out var row) || MustEnd(row))
             return AnswerCode.No;
         rows.SetTtl(key, millis);
         return AnswerCode.Done;
@@ -47,7 +47,7 @@ internal sealed partial class WaitQueue
         return AnswerCode.Done;
     }
 
-    /// <summary>Finds the leased entry with this token. A lock's only holder is its first entry.</summary>
+    /// <summary>Finds the leased entry with this token. The only holder is the first entry.</summary>
     private static bool TryFindLeased(long token, Rows rows, out ReadOnlySpan<byte> key, out Row row)
     {
         key = default;
@@ -58,10 +58,5 @@ internal sealed partial class WaitQueue
         return rows.TryGet(key, out row) && row.TtlMillis != 0 && Decode(row.Value).Token == token;
     }
 
-    private static bool IsRevoked(in Row row) => (WaiterEntry.FlagsOf(row.Value) & EntryFlags.Revoked) != 0;
-
-    private static long LeaseOf(ref ByteReader r) =>
-        r.Int64() is >= 1 and <= MaxLeaseMillis and var millis
-            ? millis
-            : throw new FunctionException($"a lease has 1 to {MaxLeaseMillis} milliseconds");
+    private static bool MustEnd(in Row row) => (WaiterEntry.FlagsOf(row.Value) & (EntryFlags.Revoked | EntryFlags.Displaced)) != 0;
 }

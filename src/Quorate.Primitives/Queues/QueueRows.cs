@@ -112,6 +112,9 @@ internal static class QueueKeys
     public static void WriteTaker(Span<byte> into, long session, long number) =>
         RowKeys.Tagged(into, (byte)QueueRow.Taker, session, number);
 
+    /// <summary>Returns the session that created a taker's row. A leased row no longer has it as its owner.</summary>
+    public static long SessionOf(ReadOnlySpan<byte> taker) => BinaryPrimitives.ReadInt64BigEndian(taker[1..]);
+
     /// <summary>Returns the number of the Take command that created a taker's row.</summary>
     public static long TakeOf(ReadOnlySpan<byte> taker) => BinaryPrimitives.ReadInt64BigEndian(taker[9..]);
 

@@ -40,6 +40,12 @@ internal sealed partial class WorkQueue : IPrimitive
             QueueOperation.Complete => Complete(arguments.Int64(), arguments.Int64(), rows),
             QueueOperation.Retry => Retry(ref arguments, rows, answer),
             QueueOperation.Extend => Extend(arguments.Int64(), arguments.Int64(), rows),
+            QueueOperation.Lease when rows.Level >= Since.MoreLeases => Extend(
+                arguments.Int64(),
+                arguments.Int64(),
+                rows,
+                Locks.Leases.ReadMillis(ref arguments)
+            ),
             QueueOperation.Clear => Clear((QueuePart)arguments.Byte(), rows, answer),
             QueueOperation.AddMany when rows.Level >= Since.QueueBatches => AddMany(ref arguments, rows, answer),
             QueueOperation.Report when rows.Level >= Since.QueueManagement => Report(ref arguments, rows, answer),
@@ -282,12 +288,16 @@ internal sealed partial class WorkQueue : IPrimitive
         return AnswerCode.Done;
     }
 
-    private static AnswerCode Extend(long id, long token, Rows rows)
+    /// <summary>Restarts a taker's timeout. With a lease, the item no longer depends on the taker's session.</summary>
+    private static AnswerCode Extend(long id, long token, Rows rows, long? leaseMillis = null)
     {
         Span<byte> key = stackalloc byte[QueueKeys.TakerBytes];
         if (!TryFindTaker(id, token, key, rows, out var row))
             return AnswerCode.No;
-        rows.SetTtl(key, row.TtlMillis);
+        if (leaseMillis is { } millis)
+            rows.Put(key, row.Value, owner: 0, tellsEnd: true, millis);
+        else
+            rows.SetTtl(key, row.TtlMillis);
         return AnswerCode.Done;
     }
 

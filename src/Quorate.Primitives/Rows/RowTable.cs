@@ -223,7 +223,7 @@ internal sealed class RowTable : IMeasuredState
         _indexed = WasUsedRow = RunningTimeRow = 0;
     }
 
-    /// <summary>Returns the bytes of a row of a session, a lock, a barrier, a decision or the row store itself, and 0 for data.</summary>
+    /// <summary>Returns the bytes of a row that may use the memory reserve, such as one of a session or a lock, and 0 for data.</summary>
     private long CoordinationOf(in StoredRow r, ReadOnlySpan<byte> key)
     {
         bool coordinates =
@@ -231,6 +231,7 @@ internal sealed class RowTable : IMeasuredState
             && (
                 r.Owner != 0
                 || key is [<= (byte)PrimitiveKind.Election or (byte)PrimitiveKind.Barrier or (byte)PrimitiveKind.Transaction, ..]
+                || key[1..].IndexOf((byte)0) is > 0 and var length && ReserveNames.UsesReserve((PrimitiveKind)key[0], key.Slice(1, length))
             );
         return coordinates ? RowMemory + r.KeyLength + r.ValueLength : 0;
     }

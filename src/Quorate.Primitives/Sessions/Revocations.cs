@@ -69,8 +69,9 @@ internal sealed class Revocations : IPrimitive
         rows.TryGet(first.Key, out var leased);
         answer.Int64(0);
         answer.Int32((int)leased.TtlMillis);
-        if (WaiterEntry.FlagsOf(leased.Value) == EntryFlags.None)
-            rows.SetValue(first.Key, [.. leased.Value, (byte)EntryFlags.Revoked]);
+        var flags = WaiterEntry.FlagsOf(leased.Value);
+        if (!flags.HasFlag(EntryFlags.Revoked))
+            rows.SetValue(first.Key, [.. flags == EntryFlags.None ? leased.Value : leased.Value[..^1], (byte)(flags | EntryFlags.Revoked)]);
         return AnswerCode.Done;
     }
 

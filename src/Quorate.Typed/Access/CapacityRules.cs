@@ -63,8 +63,12 @@ internal static class CapacityRules
         return r.Bool();
     }
 
-    private static CapacityNeed NeedOfOne(in ClientRequest request) =>
-        Max(request.Operation?.Capacity ?? CapacityNeed.Data, request.Actions().Capacity);
+    private static CapacityNeed NeedOfOne(in ClientRequest request)
+    {
+        var need = Max(request.Operation?.Capacity ?? CapacityNeed.Data, request.Actions().Capacity);
+        bool usesReserve = request.Path == RequestPath.Command && ReserveNames.UsesReserve(request.Kind, request.Name);
+        return need == CapacityNeed.Data && usesReserve ? CapacityNeed.Reserve : need;
+    }
 
     private static CapacityNeed Max(CapacityNeed a, CapacityNeed b) => a > b ? a : b;
 }

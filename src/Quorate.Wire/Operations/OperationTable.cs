@@ -52,7 +52,7 @@ internal static class OperationTable
         {
             Of(() => Command(0, "confirm", Permission.None, CapacityNeed.None), PrimitiveKind.Session);
             Of(WaitQueues, PrimitiveKind.Lock, PrimitiveKind.ReaderWriterLock, PrimitiveKind.Semaphore, PrimitiveKind.Election);
-            Of(Leases, PrimitiveKind.Lock);
+            Of(Leases, PrimitiveKind.Lock, PrimitiveKind.Election);
             Of(Elections, PrimitiveKind.Election);
             Of(() => Command((byte)WaitQueueOperation.Share, "share", Permission.None, CapacityNeed.None), PrimitiveKind.ReaderWriterLock);
             Of(
@@ -199,6 +199,7 @@ internal static class OperationTable
             Command((byte)QueueOperation.Report, "report", Permission.Write, CapacityNeed.Data, Fenced);
             Command((byte)QueueOperation.Remove, "remove", Permission.Write, CapacityNeed.None, Fenced);
             Command((byte)QueueOperation.Requeue, "requeue", Permission.Write, CapacityNeed.Reserve, Fenced);
+            Command((byte)QueueOperation.Lease, "lease", Permission.Write, CapacityNeed.None, Fenced);
             Ask((byte)QueueOperation.List, "list", Permission.Read, Fenced);
         }
 
@@ -329,19 +330,25 @@ internal static class OperationTable
         {
             const string maps = "/api/maps/{**key}";
             const string counters = "/api/counters/{**key}";
-            const string locks = "/api/locks/{**key}";
             Http(maps, Permission.Read, ServesData, HttpVerb.Get, HttpVerb.Head);
             Http(maps, Permission.Write, ServesData, HttpVerb.Put, HttpVerb.Delete);
             Http("/api/entries/{**key}", Permission.Read, ServesData, HttpVerb.Get, HttpVerb.Head);
             Http(counters, Permission.Read, ServesData, HttpVerb.Get, HttpVerb.Head);
             Http(counters, Permission.ReadAndWrite, ServesData, HttpVerb.Post);
             Http("/api/queues/{**key}", Permission.Read, ServesData, HttpVerb.Get, HttpVerb.Head);
-            Http("/api/queues/{**key}", Permission.Write, ServesData, HttpVerb.Post, HttpVerb.Delete);
+            Http("/api/queues/{**key}", Permission.Write, ServesData, HttpVerb.Post, HttpVerb.Put, HttpVerb.Delete);
+            Http("/api/topics/{**key}", Permission.Read, ServesData, HttpVerb.Get);
+            Http("/api/topics/{**key}", Permission.Write, ServesData, HttpVerb.Post);
+            Http("/api/jobs", Permission.Read, ServesData, HttpVerb.Get, HttpVerb.Head);
+            Http("/api/jobs/{**key}", Permission.ReadAndWrite, ServesData, HttpVerb.Post, HttpVerb.Delete);
             Http("/api/primitives", Permission.Read, ServesData, HttpVerb.Get, HttpVerb.Head);
             Http("/api/primitives/{**key}", Permission.Read, ServesData, HttpVerb.Get, HttpVerb.Head);
             Http("/api/primitives/{**key}", Permission.Write, ServesData, HttpVerb.Delete);
-            Http(locks, Permission.ReadOrHold, ServesData, HttpVerb.Get, HttpVerb.Head);
-            Http(locks, Permission.Hold, ServesData, HttpVerb.Post, HttpVerb.Put, HttpVerb.Delete);
+            foreach (string leased in (string[])["/api/locks/{**key}", "/api/elections/{**key}"])
+            {
+                Http(leased, Permission.ReadOrHold, ServesData, HttpVerb.Get, HttpVerb.Head);
+                Http(leased, Permission.Hold, ServesData, HttpVerb.Post, HttpVerb.Put, HttpVerb.Delete);
+            }
             foreach (string part in (string[])["", "/children", "/subtree", "/identities"])
                 Http("/api/znodes" + part, Permission.Read, ServesData, HttpVerb.Get, HttpVerb.Head);
             Http("/api/znodes", Permission.Write, ServesData, HttpVerb.Post, HttpVerb.Put, HttpVerb.Delete);

@@ -83,6 +83,12 @@ internal enum QueueOperation : byte
     /// </summary>
     Dequeue = 16,
 
+    /// <summary>
+    /// Detaches a held work item from its session, and holds it for a time from now (from <see cref="Since.MoreLeases"/> on). Any session
+    /// can repeat this. Int64 id; Int64 token; Int64 milliseconds. Answer as for Retry.
+    /// </summary>
+    Lease = 17,
+
     /// <summary>The lowest code of a read operation.</summary>
     FirstRead = 128,
 
