@@ -1,0 +1,132 @@
+using System.Buffers.Binary;
+using Microsoft.Extensions.Logging;
+
+namespace Quorate.SignalR;
+
+/// <summary>
+/// Connects the servers of one hub. Each publishes to the hub's quick topic, answers requests for missed pieces on a topic of its own, and
+/// has a registered entry in the hub's map.
+/// </summary>
+internal sealed class Backplane : IAsyncDisposable
+{
+    private static readonly TimeSpan s_callTimeout = TimeSpan.FromSeconds(5);
+    private static readonly TimeSpan s_requestTimeout = TimeSpan.FromSeconds(2);
+    private static readonly TimeSpan s_retryPause = TimeSpan.FromSeconds(1);
+
+    private readonly CancellationTokenSource _stopping = new();
+    private readonly TaskCompletionSource _subscribed = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    private readonly TaskCompletionSource _joined = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    private readonly Guid _id = Guid.NewGuid();
+    private readonly QuorateMessages _messages;
+    private readonly QuorateTopic<byte[]> _topic;
+    private readonly QuorateMap<Guid, byte[]> _servers;
+    private readonly SentPieces _sent;
+    private readonly Outbox _outbox;
+    private readonly ILogger _logger;
+    private Task _sending = Task.CompletedTask;
+    private Task _receiving = Task.CompletedTask;
+
+    public Backplane(QuorateClient client, string name, ILogger logger)
+    {
+        (_messages, _logger) = (client.Messages, logger);
+        _topic = client.GetTopic<byte[]>(name, TopicKind.Quick).WithTimeout(s_callTimeout);
+        _servers = client.GetMap<Guid, byte[]>($"{name}:use-reserve").WithReads(ReadConsistency.Linearizable).WithTimeout(s_callTimeout);
+        _sent = new SentPieces(_id);
+        _outbox = new Outbox(_topic, _sent, logger);
+    }
+
+    /// <summary>Gets a task that completes when the other servers can first reach this one.</summary>
+    public Task Joined => _joined.Task;
+
+    public void Start(Action<Guid, Envelope> deliver)
+    {
+        var inbox = new Inbox(RequestAsync, deliver, _logger);
+        using var detached = ExecutionContext.SuppressFlow(); // a request that resolves the hub first must not stay in memory
+        _sending = Task.Run(() => _outbox.RunAsync(new Piece(_id, 0, false, false, ArraySegment<byte>.Empty).ToBytes()));
+        _receiving = Task.Run(() =>
+            Task.WhenAll(RepeatAsync(() => ReceiveAsync(inbox)), RepeatAsync(AnswerAsync), RepeatAsync(RegisterAsync))
+        );
+    }
+
+    public Task SendAsync(Envelope envelope) => _outbox.AddAsync(envelope);
+
+    public async Task<List<Guid>> ListOtherServersAsync(CancellationToken cancellationToken)
+    {
+        var servers = new List<Guid>();
+        await foreach (var entry in _servers.ReadAllAsync(cancellationToken).ConfigureAwait(false))
+            servers.Add(entry.Key);
+        servers.Remove(_id);
+        return servers;
+    }
+
+    public Task<bool> IsRunningAsync(Guid server, CancellationToken cancellationToken) =>
+        _servers.ContainsKeyAsync(server, cancellationToken);
+
+    public async ValueTask DisposeAsync()
+    {
+        _outbox.Close();
+        await _sending.ConfigureAwait(false);
+        await _stopping.CancelAsync().ConfigureAwait(false);
+
+        // During an outage, the entry cannot be removed. It then ends with the session.
+        await _receiving.WaitAsync(s_retryPause).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+    }
+
+    private string TopicOf(Guid server) => $"{_topic.Name}:{server:N}";
+
+    private Task<byte[]> RequestAsync(Guid server, long from)
+    {
+        byte[] number = new byte[sizeof(long)];
+        BinaryPrimitives.WriteInt64LittleEndian(number, from);
+        return _messages.AskAsync<byte[], byte[]>(TopicOf(server), number, null, s_requestTimeout);
+    }
+
+    private Task AnswerAsync() =>
+        _messages.AnswerAsync<byte[], byte[]>(
+            TopicOf(_id),
+            (number, _) => Task.FromResult(_sent.Read(BinaryPrimitives.ReadInt64LittleEndian(number))),
+            _stopping.Token
+        );
+
+    private async Task ReceiveAsync(Inbox inbox)
+    {
+        var messages = await _topic.SubscribeAsync(_stopping.Token).ConfigureAwait(false);
+        _subscribed.TrySetResult();
+        await foreach (var message in messages.ConfigureAwait(false))
+            if (Piece.Read(message.Value) is { } piece && piece.Sender != _id)
+                await inbox.ReceiveAsync(piece).ConfigureAwait(false);
+    }
+
+    /// <summary>The other servers wait for a listed server to answer their requests, so it subscribes first.</summary>
+    private async Task RegisterAsync()
+    {
+        await _subscribed.Task.WaitAsync(_stopping.Token).ConfigureAwait(false);
+        var entry = await _servers.RegisterAsync(_id, [], _stopping.Token).ConfigureAwait(false);
+        await using var removed = entry.ConfigureAwait(false);
+        _joined.TrySetResult();
+        await Task.Delay(Timeout.Infinite, _stopping.Token).ConfigureAwait(false);
+    }
+
+    /// <summary>Restarts a task after any failure, so that broadcasts resume without a restart of the server.</summary>
+    private async Task RepeatAsync(Func<Task> run)
+    {
+        for (string reported = ""; !_stopping.IsCancellationRequested; )
+        {
+            try
+            {
+                await run().ConfigureAwait(false);
+            }
+            catch (Exception ended) when (ended is ObjectDisposedException || _stopping.IsCancellationRequested)
+            {
+                return;
+            }
+            catch (Exception failure)
+            {
+                if (failure.Message != reported)
+                    _logger.LogWarning("The SignalR backplane {Topic} failed, and will retry. {Reason}", _topic.Name, failure.Message);
+                reported = failure.Message;
+                await Task.Delay(s_retryPause, _stopping.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            }
+        }
+    }
+}
