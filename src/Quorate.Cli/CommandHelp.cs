@@ -20,6 +20,7 @@ internal static class CommandHelp
                 "map",
                 "counter",
                 "queue",
+                "jobs",
                 "gossip",
                 "publish",
                 "subscribe",

@@ -78,6 +78,7 @@ internal static class Program
             CounterCommand.Create(),
             GossipCommand.Create(),
             QueueCommand.Create(),
+            JobsCommand.Create(),
             MessageCommands.Publish(),
             MessageCommands.Subscribe(),
             ShellCommand.Create(),

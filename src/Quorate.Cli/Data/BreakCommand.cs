@@ -2,6 +2,7 @@ using System.CommandLine;
 using Quorate.Client;
 using Quorate.Commands;
 using Quorate.Http.Data;
+using Quorate.Http.Responses;
 
 namespace Quorate.Cli.Data;
 
@@ -10,7 +11,7 @@ internal static class BreakCommand
 {
     public static Command Create()
     {
-        var kindName = new Argument<string>("KIND") { Description = "Kind of the lock: " + SessionJson.LockKinds };
+        var kindName = new Argument<string>("KIND") { Description = "Kind of the lock: " + SessionApi.LockKinds };
         var lockName = new Argument<string>("NAME") { Description = "Name of the lock" };
         var token = Flag.Optional<long?>("--token", "TOKEN", "Break only the holder with this fencing token, so that a retry is safe");
         var session = Flag.Optional<string?>("--session", "ID", "Break only the holder with this session");
@@ -28,7 +29,7 @@ internal static class BreakCommand
         var revoking = new RevocationOptions(command, options);
         options.SetAction(command, new TimeoutOption(command, SessionsCommand.TimeoutHelp), async (parsed, client, cancelled) =>
         {
-            var kind = SessionJson.ParseKind(parsed.GetValue(kindName)!);
+            var kind = SessionApi.ParseKind(parsed.GetValue(kindName)!);
             var name = parsed.GetValue(lockName)!;
             if (parsed.GetValue(token) <= 0)
                 throw new CommandException("--token: must be a number above 0");
@@ -67,7 +68,7 @@ internal static class BreakCommand
     }
 
     private static string Describe(SessionHolder holder) =>
-        $"\"{DataOutput.Sanitize(holder.Name)}\", token {EntryJson.VersionOf(holder.Token)}, "
+        $"\"{DataOutput.Sanitize(holder.Name)}\", token {JsonLine.VersionOf(holder.Token)}, "
         + (holder.SessionId is { } id ? "session " + id : "with an HTTP lease");
 
     private static CommandException NoHolder(string subject) =>

@@ -2,13 +2,29 @@ using System.Text;
 using System.Text.Json;
 using Quorate.Commands;
 using Quorate.Http.Data;
+using Quorate.Http.Responses;
 
 namespace Quorate.Cli.Data;
 
 /// <summary>Formats the output of the data commands.</summary>
 internal static class DataOutput
 {
-    public static void WriteLine(Action<Utf8JsonWriter> content) => WriteLine(EntryJson.Line(content));
+    public static void WriteLine(Action<Utf8JsonWriter> content) => WriteLine(JsonLine.Of(content));
+
+    public static void WriteLine(ResponseJson response) => WriteLine(JsonLine.Of(response));
+
+    /// <summary>Writes the properties of a change. A removed entry has neither version nor value.</summary>
+    public static void WriteChange(Utf8JsonWriter json, MapChange<string, byte[]> change)
+    {
+        json.WriteString("key", change.Key);
+        if (change.Entry is not { } entry)
+        {
+            json.WriteBoolean("removed", true);
+            return;
+        }
+        json.WriteString("version", JsonLine.VersionOf(entry.Version));
+        JsonText.WriteValue(json, entry.Value);
+    }
 
     /// <summary>Prints a string without quotes, and any other value as stored. Redirected output is not sanitized.</summary>
     public static void WriteValue(byte[] value)

@@ -2,7 +2,7 @@ using System.CommandLine;
 using System.Globalization;
 using Quorate.Client;
 using Quorate.Commands;
-using Quorate.Http.Data;
+using Quorate.Http.Responses;
 using Quorate.Primitives.Groups;
 using Quorate.Wire;
 using Spectre.Console;
@@ -39,7 +39,7 @@ internal static class GroupsCommand
                 Show(groups);
             else
                 foreach (var group in groups)
-                    DataOutput.WriteLine(json => GroupJson.Write(json, group));
+                    DataOutput.WriteLine(GroupJson.Of(group));
             return 0;
         });
         return command;
@@ -141,7 +141,7 @@ internal static class GroupsCommand
                         else
                             foreach (var group in await client.Groups.ListAsync(cancelled))
                                 if (group.Name == wanted)
-                                    DataOutput.WriteLine(json => GroupJson.Write(json, group));
+                                    DataOutput.WriteLine(GroupJson.Of(group));
                         return 0;
                     }), () => $"group {parsed.GetValue(name)} is not available yet"));
         return command;

@@ -1,7 +1,7 @@
 using System.CommandLine;
 using Quorate.Client;
 using Quorate.Commands;
-using Quorate.Http.Data;
+using Quorate.Http.Responses;
 
 namespace Quorate.Cli.Data;
 
@@ -48,8 +48,8 @@ internal static class HolderCommand
             DataOutput.WriteLine(json =>
             {
                 json.WriteString("name", holder.Name);
-                json.WriteString("token", EntryJson.VersionOf(holder.Token));
-                json.WriteString("since", InventoryJson.TimeOf(holder.Since));
+                json.WriteString("token", JsonLine.VersionOf(holder.Token));
+                json.WriteString("since", JsonLine.TimeOf(holder.Since));
             });
         return true;
     }
@@ -63,11 +63,11 @@ internal static class HolderCommand
                 break;
             isFound = true;
             string state = request is { Token: { } token, Since: { } since } ? DescribeGrant(token, since) : "waiting";
-            string owner = request.SessionId is { } session ? "session " + InventoryJson.SessionOf(session) : "lease";
+            string owner = LockRequestJson.Of(request).Session is { } session ? "session " + session : "lease";
             if (request.Partition != 0)
                 owner += FormattableString.Invariant($" in partition {request.Partition}");
             if (isJson)
-                DataOutput.WriteLine(json => InventoryJson.Write(json, request));
+                DataOutput.WriteLine(LockRequestJson.Of(request));
             else
                 Console.WriteLine($"{DataOutput.Sanitize(request.Name)}, {state}, {owner}{(request.IsShared ? ", shared" : "")}");
         }
@@ -75,5 +75,5 @@ internal static class HolderCommand
     }
 
     private static string DescribeGrant(long token, DateTimeOffset since) =>
-        $"token {EntryJson.VersionOf(token)}, since {InventoryJson.TimeOf(since)}";
+        $"token {JsonLine.VersionOf(token)}, since {JsonLine.TimeOf(since)}";
 }

@@ -1,6 +1,7 @@
 using System.CommandLine;
 using Quorate.Commands;
 using Quorate.Http.Data;
+using Quorate.Http.Responses;
 
 namespace Quorate.Cli.Data;
 
@@ -48,7 +49,7 @@ internal static class MapCommand
         {
             string entry = parsed.GetValue(key)!;
             byte[] given = JsonText.Of(parsed.GetValue(value)!);
-            string version = EntryJson.VersionOf(
+            string version = JsonLine.VersionOf(
                 await (
                     parsed.GetValue(life) is { } text
                         ? map.All.SetAsync(entry, given, ParseTimeToLive(text), cancelled)
@@ -86,7 +87,7 @@ internal static class MapCommand
             if (await map.All.GetAsync(asked, cancelled) is not { } entry)
                 return KeyNotFound(map, asked);
             if (json)
-                DataOutput.WriteLine(line => EntryJson.Write(line, entry));
+                DataOutput.WriteLine(new EntryJson(entry));
             else
                 DataOutput.WriteValue(entry.Value);
             return 0;
@@ -116,7 +117,7 @@ internal static class MapCommand
         {
             await foreach (var entry in map.Part(parsed.GetValue(prefix)!).ReadAllAsync(cancelled))
                 if (json)
-                    DataOutput.WriteLine(line => EntryJson.Write(line, entry));
+                    DataOutput.WriteLine(new EntryJson(entry));
                 else
                     Console.WriteLine(DataOutput.FormatEntry(entry));
             return 0;
@@ -158,7 +159,7 @@ internal static class MapCommand
                             return await positions.PrintEventsAsync(part, parsed, options.IsJson(parsed), interrupted);
                         await foreach (var change in part.WatchAsync(interrupted))
                             if (options.IsJson(parsed))
-                                DataOutput.WriteLine(line => EntryJson.Write(line, change));
+                                DataOutput.WriteLine(line => DataOutput.WriteChange(line, change));
                             else
                                 Console.WriteLine(
                                     change.Entry is { } entry ? DataOutput.FormatEntry(entry) : DataOutput.Sanitize(change.Key)

@@ -1,7 +1,7 @@
 using System.CommandLine;
 using Quorate.Client;
 using Quorate.Commands;
-using Quorate.Http.Data;
+using Quorate.Http.Responses;
 
 namespace Quorate.Cli.Data;
 
@@ -33,7 +33,7 @@ internal static class PrimitiveCommands
                 if (count == 0 && !options.IsJson(parsed))
                     PrintRow("KIND", "COUNT", "BYTES", "NAME");
                 if (options.IsJson(parsed))
-                    DataOutput.WriteLine(json => InventoryJson.Write(json, one));
+                    DataOutput.WriteLine(PrimitiveJson.Of(one));
                 else
                     PrintRow(KindNames.Of(one.Kind), one.Count, one.Bytes, DataOutput.Sanitize(one.Name));
                 if (++count == max)

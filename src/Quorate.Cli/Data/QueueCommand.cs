@@ -2,7 +2,7 @@ using System.CommandLine;
 using System.Globalization;
 using Quorate.Client;
 using Quorate.Commands;
-using Quorate.Http.Data;
+using Quorate.Http.Responses;
 
 namespace Quorate.Cli.Data;
 
@@ -51,7 +51,7 @@ internal static class QueueCommand
             long items = await queue.CountAsync(cancelled);
             long dead = await queue.DeadLetters.CountAsync(cancelled);
             if (options.IsJson(parsed))
-                DataOutput.WriteLine(json => InventoryJson.WriteDepth(json, items, dead));
+                DataOutput.WriteLine(new QueueDepthJson(items, dead));
             else
                 Console.WriteLine(string.Create(CultureInfo.InvariantCulture, $"items {items}, dead letters {dead}"));
             return 0;
@@ -87,7 +87,7 @@ internal static class QueueCommand
             );
             return;
         }
-        DataOutput.WriteLine(json => InventoryJson.Write(json, item));
+        DataOutput.WriteLine(new WorkItemJson(item));
     }
 
     /// <param name="field">The name of the JSON field that says whether the change was made.</param>
@@ -130,7 +130,7 @@ internal static class QueueCommand
                     continue;
                 DataOutput.WriteLine(json =>
                 {
-                    json.WriteString("id", EntryJson.VersionOf(id));
+                    json.WriteString("id", JsonLine.VersionOf(id));
                     json.WriteBoolean(field, isDone);
                 });
             }

@@ -1,7 +1,6 @@
 using System.CommandLine;
 using System.Diagnostics;
 using Quorate.Commands;
-using Quorate.Http.Data;
 
 namespace Quorate.Cli.Data;
 
@@ -62,7 +61,8 @@ internal sealed class RevocationOptions
             return 0;
         DataOutput.WriteLine(json =>
         {
-            SessionJson.Write(json, revocation);
+            json.WriteString("session", revocation.SessionId);
+            json.WriteNumber("releaseSeconds", revocation.ReleaseDelay.TotalSeconds);
             json.WriteBoolean("released", waits);
         });
         return 0;

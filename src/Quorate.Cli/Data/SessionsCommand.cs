@@ -1,6 +1,6 @@
 using System.CommandLine;
 using Quorate.Commands;
-using Quorate.Http.Data;
+using Quorate.Http.Responses;
 
 namespace Quorate.Cli.Data;
 
@@ -52,7 +52,7 @@ internal sealed class SessionsCommand
         {
             if (_options.IsJson(parsed))
             {
-                DataOutput.WriteLine(json => SessionJson.Write(json, session));
+                DataOutput.WriteLine(SessionJson.Of(session));
                 continue;
             }
             if (count++ == 0)
@@ -73,13 +73,13 @@ internal sealed class SessionsCommand
         var session = await FindAsync(parsed, client, cancelled);
         bool isJson = _options.IsJson(parsed);
         if (isJson)
-            DataOutput.WriteLine(json => SessionJson.Write(json, session));
+            DataOutput.WriteLine(SessionJson.Of(session));
         else
             Console.WriteLine(SessionText.Header + Environment.NewLine + SessionText.Line(session));
         await foreach (var resource in client.Sessions.ListResourcesAsync(session.Id, cancelled))
         {
             if (isJson)
-                DataOutput.WriteLine(json => SessionJson.Write(json, resource));
+                DataOutput.WriteLine(SessionResourceJson.Of(resource));
             else
                 Console.WriteLine(SessionText.Line(resource));
         }

@@ -1,7 +1,7 @@
 using System.CommandLine;
 using System.Text.Json;
 using Quorate.Commands;
-using Quorate.Http.Data;
+using Quorate.Http.Responses;
 
 namespace Quorate.Cli.Data;
 
@@ -49,7 +49,7 @@ internal sealed class WatchPositionOptions
     private static string NameOf(WatchEvent<MapChange<string, byte[]>> next) =>
         next.Change switch
         {
-            null => EntryJson.NameOf(next.Kind),
+            null => WatchStateJson.NameOf(next.Kind),
             { Entry: null } => "remove",
             _ => "put",
         };
@@ -59,7 +59,7 @@ internal sealed class WatchPositionOptions
         {
             { Change.Entry: { } entry } => "\t" + DataOutput.FormatEntry(entry),
             { Change.Key: { } key } => "\t" + DataOutput.Sanitize(key),
-            { Kind: WatchEventKind.Gap } => "\t" + EntryJson.NameOf(next.GapReason),
+            { Kind: WatchEventKind.Gap } => "\t" + WatchStateJson.Of(next.GapReason).Reason,
             _ => "",
         };
 
@@ -68,7 +68,8 @@ internal sealed class WatchPositionOptions
         line.WriteString("position", next.Position.ToString());
         line.WriteString("event", NameOf(next));
         if (next.Change is { } change)
-            EntryJson.Write(line, change);
-        EntryJson.Write(line, next.GapReason);
+            DataOutput.WriteChange(line, change);
+        if (WatchStateJson.Of(next.GapReason).Reason is { } reason)
+            line.WriteString("reason", reason);
     }
 }

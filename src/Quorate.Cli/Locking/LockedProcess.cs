@@ -4,7 +4,7 @@ using System.IO.Pipes;
 using System.Runtime.InteropServices;
 using Quorate.Client;
 using Quorate.Commands;
-using Quorate.Http.Data;
+using Quorate.Http.Responses;
 
 namespace Quorate.Cli.Locking;
 
@@ -62,7 +62,7 @@ internal sealed class LockedProcess : IDisposable
     {
         string[] line = [.. CommandProcess.Self, LockGuard.Argument, _pipe.GetClientHandleAsString(), _grant.Name, .. words];
         var start = new ProcessStartInfo(line[0], line[1..]);
-        start.Environment[FenceVariable] = EntryJson.VersionOf(_grant.Fence.Token);
+        start.Environment[FenceVariable] = JsonLine.VersionOf(_grant.Fence.Token);
         Renew();
         try
         {

@@ -104,6 +104,7 @@ internal static class ShellCommand
                 LockCommand.Create(),
                 HolderCommand.Create(),
                 QueueCommand.Create(),
+                JobsCommand.Create(),
                 PrimitiveCommands.List(),
                 PrimitiveCommands.Delete(),
                 MessageCommands.Publish(),

@@ -1,0 +1,58 @@
+using Cronos;
+
+namespace Quorate.Jobs;
+
+/// <summary>Computes the occurrences of a cron expression in a time zone. All times are in UTC.</summary>
+internal sealed class JobSchedule
+{
+    /// <summary>An occurrence that is later than this counts as missed.</summary>
+    public static readonly TimeSpan MissedAfter = TimeSpan.FromMinutes(1);
+
+    /// <summary>The number of occurrences that one transaction enqueues.</summary>
+    private const int MaxAtOnce = 100;
+
+    private readonly CronExpression _expression;
+    private readonly TimeZoneInfo _zone;
+
+    public JobSchedule(string job, string text, TimeZoneInfo zone)
+    {
+        string[] fields = text.Split((char[]?)null, StringSplitOptions.RemoveEmptyEntries);
+        (_zone, Text) = (zone, new ScheduleText(string.Join(' ', fields), zone.Id));
+        try
+        {
+            _expression = CronExpression.Parse(Text.Expression, fields.Length == 6 ? CronFormat.IncludeSeconds : CronFormat.Standard);
+        }
+        catch (Exception invalid) when (invalid is FormatException or ArgumentException)
+        {
+            throw new ArgumentException(
+                $"The schedule \"{text}\" of the job {job} is not a cron expression such as \"0 3 * * *\". {invalid.Message}",
+                invalid
+            );
+        }
+    }
+
+    public ScheduleText Text { get; }
+
+    public DateTimeOffset? NextAfter(DateTimeOffset time) => _expression.GetNextOccurrence(time, _zone)?.ToUniversalTime();
+
+    /// <summary>Selects the occurrences to enqueue, after the last time that was handled.</summary>
+    /// <returns>The occurrences, oldest first, and the time up to which the schedule is then handled.</returns>
+    public (List<DateTimeOffset> Due, DateTimeOffset HandledUntil) Select(
+        DateTimeOffset handled,
+        DateTimeOffset now,
+        MissedOccurrences missed
+    )
+    {
+        var due = new List<DateTimeOffset>();
+        var recent = now - MissedAfter;
+        if (missed != MissedOccurrences.RunAll && handled < recent)
+        {
+            if (missed == MissedOccurrences.RunLatest && _expression.GetPreviousOccurrence(recent, _zone) is { } latest && latest > handled)
+                due.Add(latest.ToUniversalTime());
+            handled = recent.AddTicks(-1);
+        }
+        while (due.Count < MaxAtOnce && NextAfter(handled) is { } next && next <= now)
+            due.Add(handled = next);
+        return (due, handled);
+    }
+}
