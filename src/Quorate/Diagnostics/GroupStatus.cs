@@ -1,3 +1,5 @@
+using System.ComponentModel.DataAnnotations;
+
 namespace Quorate;
 
 /// <summary>Describes a partition group, and the replicas that the reporting member holds for that group.</summary>
@@ -16,6 +18,7 @@ public sealed record GroupStatus
     /// Gets <c>degraded</c> if some partitions of a serving group are unavailable, <c>unavailable</c> if all are, and otherwise
     /// <see cref="State"/>.
     /// </summary>
+    [AllowedValues("making", "serving", "degraded", "unavailable", "deleting")]
     public string Condition =>
         State == "serving" && (Unavailable ?? Silent) is > 0 and var count
             ? count == Partitions

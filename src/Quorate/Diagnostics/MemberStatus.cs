@@ -1,4 +1,5 @@
 using System.ComponentModel;
+using System.ComponentModel.DataAnnotations;
 using System.Text.Json.Serialization;
 using Quorate.Http;
 
@@ -37,6 +38,7 @@ public sealed record MemberStatus
 
     /// <summary>Gets the severity of <see cref="Summary"/>: <c>ok</c>, <c>warning</c> or <c>error</c>.</summary>
     /// <remarks>The severity is <c>error</c> if this member cannot serve clients.</remarks>
+    [AllowedValues(ClusterSummary.Ok, ClusterSummary.Warning, ClusterSummary.Error)]
     public string Level => ClusterSummary.Of(this).Level;
 
     /// <summary>Gets the time of the snapshot by the member's clock, such as 2026-12-03T18:15:37Z.</summary>

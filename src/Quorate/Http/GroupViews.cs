@@ -1,6 +1,6 @@
 using Quorate.Client;
 using Quorate.Hosting;
-using Quorate.Http.Data;
+using Quorate.Http.Responses;
 using Quorate.Runtime;
 using Quorate.Runtime.Health;
 using Quorate.Wire;

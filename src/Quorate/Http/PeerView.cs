@@ -1,3 +1,4 @@
+using System.ComponentModel.DataAnnotations;
 using System.Globalization;
 using Quorate.Wire;
 
@@ -13,8 +14,8 @@ namespace Quorate.Http;
 /// <param name="Load">A member's CPU usage in percent of the machine, or the load that a client reports.</param>
 internal sealed record PeerView(
     string Id,
-    string Kind,
-    string State,
+    [property: AllowedValues("member", "client")] string Kind,
+    [property: AllowedValues("here", "silent")] string State,
     int Member,
     string Name,
     string Address,

@@ -3,6 +3,7 @@ using System.Text.Json;
 using Microsoft.AspNetCore.Http;
 using Quorate.Client;
 using Quorate.Hosting;
+using Quorate.Http.Responses;
 
 namespace Quorate.Http;
 
@@ -21,6 +22,18 @@ internal static class Reply
         return HttpMethods.IsHead(context.Request.Method)
             ? Task.CompletedTask
             : context.Response.Body.WriteAsync(bytes, context.RequestAborted).AsTask();
+    }
+
+    public static Task JsonAsync(HttpContext context, ResponseJson response, int code = 200) =>
+        BytesAsync(context, code, (byte[])[.. JsonLine.Of(response), (byte)'\n'], "application/json");
+
+    /// <summary>Responds with 204 after a change, or with 404 and the reason why there was nothing to change.</summary>
+    public static async Task DoneOrMissingAsync(HttpContext context, Task<bool> change, string missing)
+    {
+        if (await change.ConfigureAwait(false))
+            context.Response.StatusCode = StatusCodes.Status204NoContent;
+        else
+            await ErrorAsync(context, 404, missing).ConfigureAwait(false);
     }
 
     public static Task StatusAsync(HttpContext context, MemberStatus status) =>

@@ -40,7 +40,7 @@ internal sealed class RingApi(RingGroup ring)
     private async Task StreamAsync(HttpContext context)
     {
         context.Response.ContentType = "application/x-ndjson";
-        context.Response.Headers[Data.MapWatch.ProxyBuffering] = "no";
+        context.Response.Headers[Data.EventStream.ProxyBuffering] = "no";
         await foreach (var delivery in ring.ListenAsync(context.RequestAborted).ConfigureAwait(false))
         {
             await context.Response.Body.WriteAsync(LineOf(delivery), context.RequestAborted).ConfigureAwait(false);

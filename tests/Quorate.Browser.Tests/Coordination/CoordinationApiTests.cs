@@ -64,12 +64,7 @@ public sealed class CoordinationApiTests(CoordinationCluster cluster)
         Assert.Single((await ReadAsync(contended with { GrantedBy = since })).Locks);
         Assert.Empty((await ReadAsync(contended with { GrantedBy = since - 1 })).Locks);
         bool IsStuckAfter(int millis) =>
-            (bool)
-                JsonNode.Parse(
-                    EntryJson.Line(json =>
-                        new CoordinationJson([], DateTimeOffset.FromUnixTimeMilliseconds(since + millis)).Write(json, partition, found)
-                    )
-                )!["stuck"]!;
+            new CoordinationJson([], DateTimeOffset.FromUnixTimeMilliseconds(since + millis)).Of(partition, found).Stuck;
         Assert.Equal((false, true), (IsStuckAfter(CoordinationJson.StuckMillis - 1), IsStuckAfter(CoordinationJson.StuckMillis)));
 
         await grant.DisposeAsync();

@@ -1,5 +1,6 @@
 using System.Text.Json.Nodes;
 using Quorate.Http.Data;
+using Quorate.Http.Responses;
 using Quorate.Wire;
 
 namespace Quorate.Browser.Tests.Maps;
@@ -11,8 +12,8 @@ public sealed class EntryApiTests(MapCluster cluster) : IClassFixture<MapCluster
     public async Task A_poll_carries_no_large_value()
     {
         var map = cluster.Client.GetMap<string, byte[]>("large");
-        await map.SetAsync("a", new byte[ValuePreview.MaxBytes]);
-        await map.SetAsync("b", new byte[ValuePreview.MaxBytes + 1]);
+        await map.SetAsync("a", new byte[EntryDetailsJson.MaxPreviewBytes]);
+        await map.SetAsync("b", new byte[EntryDetailsJson.MaxPreviewBytes + 1]);
         long version = await map.SetAsync("c", new byte[MapApi.MaxBodyBytes]);
         var entries = (await GetAsync("entries/large"))["entries"]!.AsArray();
         Assert.Equal([128, 129, MapApi.MaxBodyBytes], entries.Select(entry => (int)entry!["size"]!));

@@ -4,6 +4,7 @@ using System.Text.Json;
 using Microsoft.AspNetCore.Http;
 using Quorate.Http;
 using Quorate.Http.Data;
+using Quorate.Http.Responses;
 
 namespace Quorate.Cli.Tests.Typed;
 
@@ -73,7 +74,7 @@ public sealed class DataHttpTests(ServedMember member) : IClassFixture<ServedMem
         Assert.Equal(409, (await SendAsync(HttpMethod.Post, path)).Code);
         Assert.Contains("\"holder\":\"Ada\"", (await SendAsync(HttpMethod.Get, path)).Body, StringComparison.Ordinal);
         await using var client = QuorateClient.Create(member.Servers);
-        Assert.Equal(Fence(taken), EntryJson.VersionOf((await client.GetLock("a/b").GetHolderAsync())!.Token));
+        Assert.Equal(Fence(taken), JsonLine.VersionOf((await client.GetLock("a/b").GetHolderAsync())!.Token));
         var waiting = client.GetLock("a/b").AcquireAsync();
         Assert.Equal(200, (await SendAsync(HttpMethod.Put, $"{path}?fence={Fence(taken)}&lease=1m")).Code);
         Assert.Equal(204, (await SendAsync(HttpMethod.Delete, $"{path}?fence={Fence(taken)}")).Code);

@@ -91,23 +91,11 @@ public sealed class HttpContractTests(ServedMember member) : IClassFixture<Serve
         Assert.Equal(url, description.RootElement.GetProperty("servers")[0].GetProperty("url").GetString());
     }
 
-    [Theory]
-    [InlineData("Status", "/api/status")]
-    [InlineData("Peer", "/api/members")]
-    public async Task Every_described_property_is_in_the_answer(string schema, string path)
-    {
-        using var description = JsonDocument.Parse((await SendAsync("GET", OpenApi.Path)).Body);
-        using var answer = JsonDocument.Parse((await SendAsync("GET", path)).Body);
-        var actual = answer.RootElement.ValueKind == JsonValueKind.Array ? answer.RootElement[0] : answer.RootElement;
-        var described = description.RootElement.GetProperty("components").GetProperty("schemas").GetProperty(schema);
-        Assert.All(described.GetProperty("properties").EnumerateObject(), p => Assert.True(actual.TryGetProperty(p.Name, out _), p.Name));
-    }
-
     [Fact]
     public async Task A_watch_is_not_buffered_by_a_proxy()
     {
         using var request = new HttpRequestMessage(HttpMethod.Get, $"http://{member.Http}/api/maps/news");
-        request.Headers.Add("Accept", MapWatch.ContentType);
+        request.Headers.Add("Accept", EventStream.ContentType);
         using var answer = await _http.SendAsync(request, HttpCompletionOption.ResponseHeadersRead);
         Assert.Equal("no", Assert.Single(answer.Headers.GetValues("X-Accel-Buffering")));
     }
@@ -118,7 +106,7 @@ public sealed class HttpContractTests(ServedMember member) : IClassFixture<Serve
         using var body = new MemoryStream();
         var context = new DefaultHttpContext { Response = { Body = body } };
         await new MapWatch(null!, new DataRequestRunner(0)).HandleAsync(context);
-        Assert.Equal((200, MapWatch.ContentType), (context.Response.StatusCode, context.Response.ContentType));
+        Assert.Equal((200, EventStream.ContentType), (context.Response.StatusCode, context.Response.ContentType));
         Assert.StartsWith(
             "retry: 1000\nevent: unavailable\ndata: {\"error\":",
             Encoding.UTF8.GetString(body.ToArray()),

@@ -2,6 +2,7 @@ using System.Buffers.Binary;
 using System.Net;
 using Quorate.Client;
 using Quorate.Http.Data;
+using Quorate.Http.Responses;
 using Quorate.Primitives.Inventory;
 using Quorate.Wire;
 
@@ -43,7 +44,7 @@ internal static class ClientPages
                 }
             )
             .ConfigureAwait(false);
-        await request.SendAsync("clients", page, SessionJson.Write).ConfigureAwait(false);
+        await request.SendAsync(page, new ClientListingJson([.. page.Items.Select(SessionJson.Of)])).ConfigureAwait(false);
     }
 
     /// <summary>Describes a session. A position is the number of resources to skip, and the cursor of the member's larger page.</summary>
@@ -58,7 +59,7 @@ internal static class ClientPages
         var partition = await request.Sessions.PartitionOfAsync(id with { Partition = id.Partition ?? 0 }, default).ConfigureAwait(false);
         if (partition is null || await partition.FindAsync(id.Number, default).ConfigureAwait(false) is not { } record)
         {
-            await request.SendAsync([], 0, static json => json.WriteNull("session")).ConfigureAwait(false);
+            await SendAsync(request, null, CoordinationRequest.PagingOf([], 0)).ConfigureAwait(false);
             return;
         }
         var all = await partition.ListResourcesAsync(id.Number, from[2..], default).ConfigureAwait(false);
@@ -69,16 +70,12 @@ internal static class ClientPages
             : [];
         record = record with { Resources = new([.. all.Items.Take(skipped..end)], next) };
         var session = (await partition.DescribeAsync([record], default).ConfigureAwait(false))[0];
-        await request
-            .SendAsync(next, all.Items.Count * Weight, json =>
-            {
-                json.WriteStartObject("session");
-                SessionJson.Write(json, session);
-                json.WriteNumber("releaseSeconds", PartitionSessions.ReleaseDelayOf(session.Timeout).TotalSeconds);
-                json.WriteEndObject();
-            })
-            .ConfigureAwait(false);
+        var json = SessionJson.Of(session) with { ReleaseSeconds = PartitionSessions.ReleaseDelayOf(session.Timeout).TotalSeconds };
+        await SendAsync(request, json, CoordinationRequest.PagingOf(next, all.Items.Count * Weight)).ConfigureAwait(false);
     }
+
+    private static Task SendAsync(CoordinationRequest request, SessionJson? session, Paging paging) =>
+        request.SendAsync(new ClientDetailsJson(session, paging.Next, paging.RefreshSeconds));
 
     /// <summary>Members have sessions of their own in every partition, which would bury those of applications.</summary>
     private static bool IsIdleMember(QuorateSessionInfo session) =>

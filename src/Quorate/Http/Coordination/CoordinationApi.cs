@@ -1,6 +1,7 @@
 using System.Text;
 using Quorate.Client;
 using Quorate.Http.Data;
+using Quorate.Http.Responses;
 using Quorate.Wire;
 
 namespace Quorate.Http.Coordination;
@@ -26,7 +27,7 @@ internal sealed class CoordinationApi(MemberClient member, DataRequestRunner run
         string show = request.Choice("show", "all", "waiting", "stuck");
         var query = request.Query with
         {
-            Kind = request.Text("kind") is { } kind ? (PrimitiveKind)SessionJson.ParseKind(kind) : default,
+            Kind = request.Text("kind") is { } kind ? (PrimitiveKind)SessionApi.ParseKind(kind) : default,
             IsContended = show != "all",
             GrantedBy = show == "stuck" ? DateTimeOffset.UtcNow.ToUnixTimeMilliseconds() - CoordinationJson.StuckMillis : long.MaxValue,
         };
@@ -37,7 +38,9 @@ internal sealed class CoordinationApi(MemberClient member, DataRequestRunner run
         var writer = await request
             .DescribeAsync(page.Items.Select(static one => (one.Partition, one.Record.Oldest?.Session ?? 0)))
             .ConfigureAwait(false);
-        await request.SendAsync("locks", page, (json, one) => writer.Write(json, one.Partition, one.Record)).ConfigureAwait(false);
+        await request
+            .SendAsync(page, new LockListingJson([.. page.Items.Select(one => writer.Of(one.Partition, one.Record))]))
+            .ConfigureAwait(false);
     }
 
     private static async Task ListQueuesAsync(CoordinationRequest request)
@@ -47,21 +50,17 @@ internal sealed class CoordinationApi(MemberClient member, DataRequestRunner run
             )
             .ConfigureAwait(false);
         await request
-            .SendAsync("queues", page, static (json, one) => CoordinationJson.Write(json, one.Partition, one.Record))
+            .SendAsync(page, new QueueListingJson([.. page.Items.Select(static one => CoordinationJson.Of(one.Partition, one.Record))]))
             .ConfigureAwait(false);
     }
 
     private static async Task ShowLockAsync(CoordinationRequest request)
     {
-        var query = request.Query with { Kind = (PrimitiveKind)SessionJson.ParseKind(request.Text("kind") ?? "lock") };
+        var query = request.Query with { Kind = (PrimitiveKind)SessionApi.ParseKind(request.Text("kind") ?? "lock") };
         var (partition, page, writer) = await ReadOneAsync(request, InventoryOperation.Lock, query).ConfigureAwait(false);
-        await request
-            .SendAsync(page.Next, page.Examined, json =>
-            {
-                writer.Write(json, partition, page.Locks[0]);
-                SessionJson.WriteArray(json, "requests", page.Requests, (json, one) => writer.Write(json, partition, one));
-            })
-            .ConfigureAwait(false);
+        var requests = page.Requests.Select(one => writer.Of(partition, one));
+        var paging = CoordinationRequest.PagingOf(page.Next, page.Examined);
+        await request.SendAsync(new LockDetailsJson(writer.Of(partition, page.Locks[0]), [.. requests], paging)).ConfigureAwait(false);
     }
 
     private static async Task ShowQueueAsync(CoordinationRequest request)
@@ -72,12 +71,10 @@ internal sealed class CoordinationApi(MemberClient member, DataRequestRunner run
             View = Enum.Parse<ItemView>(request.Choice("show", "items", "taken", "dead"), ignoreCase: true),
         };
         var (partition, page, writer) = await ReadOneAsync(request, InventoryOperation.Queue, query).ConfigureAwait(false);
+        var items = page.Items.Select(one => writer.Of(partition, one));
+        var paging = CoordinationRequest.PagingOf(page.Next, page.Examined);
         await request
-            .SendAsync(page.Next, page.Examined, json =>
-            {
-                CoordinationJson.Write(json, partition, page.Queues[0]);
-                SessionJson.WriteArray(json, "items", page.Items, (json, one) => writer.Write(json, partition, one));
-            })
+            .SendAsync(new QueueDetailsJson(CoordinationJson.Of(partition, page.Queues[0]), [.. items], paging))
             .ConfigureAwait(false);
     }
 

@@ -1,96 +1,81 @@
-using System.Text.Json;
 using Quorate.Client;
-using Quorate.Http.Data;
+using Quorate.Http.Responses;
 using Quorate.Wire;
 
 namespace Quorate.Http.Coordination;
 
-/// <summary>Writes locks, queues, their requests and their items as JSON, with what is known about their clients.</summary>
+/// <summary>Describes locks, queues, their requests and their items, with what is known about their clients.</summary>
 internal sealed class CoordinationJson(Dictionary<string, QuorateSessionInfo> clients, DateTimeOffset now)
 {
     /// <summary>A lock is reported as possibly stuck if it has waiters, and its oldest grant is at least this old.</summary>
     public const int StuckMillis = 30_000;
 
-    public void Write(Utf8JsonWriter json, PartitionSessions partition, LockRecord one)
-    {
-        WriteName(json, partition, one.Kind, one.Name);
-        json.WriteNumber("holders", one.Holders);
-        json.WriteNumber("waiters", one.Waiters);
-        json.WriteBoolean(
-            "stuck",
-            one is { Kind: not PrimitiveKind.Election, Waiters: > 0, Oldest: { } held } && AgeOf(held) >= StuckMillis
+    public static QueueSummaryJson Of(PartitionSessions partition, QueueRecord queue) =>
+        new(partition.Group, NameOf(queue.Kind), queue.Name, queue.Items, queue.DeadLetters, queue.Ready, queue.IdleWorkers);
+
+    public LockSummaryJson Of(PartitionSessions partition, LockRecord one) =>
+        new(
+            partition.Group,
+            NameOf(one.Kind),
+            one.Name,
+            one.Holders,
+            one.Waiters,
+            one is { Kind: not PrimitiveKind.Election, Waiters: > 0, Oldest: { } held } && AgeOf(held) >= StuckMillis,
+            one.Kind == PrimitiveKind.Semaphore ? one.Capacity : null,
+            JsonLine.IfAny(one.Successor),
+            one.Oldest is null ? null : Of(partition, one.Oldest)
         );
-        if (one.Kind == PrimitiveKind.Semaphore)
-            json.WriteNumber("permits", one.Capacity);
-        if (one.Successor.Length > 0)
-            json.WriteString("successor", one.Successor);
-        if (one.Oldest is null)
-            return;
-        json.WriteStartObject("holder");
-        Write(json, partition, one.Oldest);
-        json.WriteEndObject();
-    }
 
-    public void Write(Utf8JsonWriter json, PartitionSessions partition, RequestRecord request)
+    public RequestSummaryJson Of(PartitionSessions partition, RequestRecord request)
     {
-        json.WriteString("id", EntryJson.VersionOf(request.Arrival));
-        json.WriteString("name", request.Name);
-        json.WriteNumber("permits", request.Permits);
-        json.WriteBoolean("shared", request.IsShared);
-        if (request.Token == 0)
-            json.WriteNumber("place", request.Place);
-        else
+        var owner =
+            request.Session != 0
+                ? OwnerOf(partition.IdOf(request.Session))
+                : new OwnerJson { Revoked = (request.Flags & EntryFlags.Revoked) != 0, ReleaseSeconds = request.LeaseMillis / 1000.0 };
+        var summary = new RequestSummaryJson(owner)
         {
-            json.WriteString("token", EntryJson.VersionOf(request.Token));
-            json.WriteString("since", InventoryJson.TimeOf(DateTimeOffset.FromUnixTimeMilliseconds(request.SinceMillis)));
-            json.WriteNumber("heldSeconds", AgeOf(request) / 1000);
-        }
-        if (request.Session != 0)
-            WriteSession(json, partition.IdOf(request.Session));
-        else
+            Id = JsonLine.VersionOf(request.Arrival),
+            Name = request.Name,
+            Permits = request.Permits,
+            Shared = request.IsShared,
+        };
+        return request.Token == 0
+            ? summary with
+            {
+                Place = request.Place,
+            }
+            : summary with
+            {
+                Token = JsonLine.VersionOf(request.Token),
+                Since = JsonLine.TimeOf(DateTimeOffset.FromUnixTimeMilliseconds(request.SinceMillis)),
+                HeldSeconds = AgeOf(request) / 1000,
+            };
+    }
+
+    public ItemSummaryJson Of(PartitionSessions partition, ItemRecord item) =>
+        new(item.Session != 0 ? OwnerOf(partition.IdOf(item.Session)) : new())
         {
-            json.WriteBoolean("revoked", (request.Flags & EntryFlags.Revoked) != 0);
-            json.WriteNumber("releaseSeconds", request.LeaseMillis / 1000.0);
-        }
-    }
+            Id = JsonLine.VersionOf(item.Id),
+            State = item.Status.ToString().ToLowerInvariant(),
+            Attempts = item.Attempts,
+            Error = JsonLine.IfAny(item.Error),
+            Size = item.Size,
+            Preview = EntryDetailsJson.PreviewOf(item.Start),
+        };
 
-    public static void Write(Utf8JsonWriter json, PartitionSessions partition, QueueRecord queue)
-    {
-        WriteName(json, partition, queue.Kind, queue.Name);
-        InventoryJson.WriteDepth(json, queue.Items, queue.DeadLetters);
-        json.WriteNumber("ready", queue.Ready);
-        json.WriteNumber("idleWorkers", queue.IdleWorkers);
-    }
+    private static string NameOf(PrimitiveKind kind) => KindNames.Of((QuoratePrimitiveKind)kind);
 
-    public void Write(Utf8JsonWriter json, PartitionSessions partition, ItemRecord item)
-    {
-        json.WriteString("id", EntryJson.VersionOf(item.Id));
-        json.WriteString("state", item.Status.ToString().ToLowerInvariant());
-        json.WriteNumber("attempts", item.Attempts);
-        if (item.Error.Length > 0)
-            json.WriteString("error", item.Error);
-        ValuePreview.Write(json, item.Start, item.Size);
-        if (item.Session != 0)
-            WriteSession(json, partition.IdOf(item.Session));
-    }
-
-    private void WriteSession(Utf8JsonWriter json, string id)
-    {
-        json.WriteString("session", id);
-        if (!clients.TryGetValue(id, out var session))
-            return;
-        json.WriteString("client", session.ClientName);
-        json.WriteString("address", session.Address);
-        json.WriteBoolean("revoked", session.IsRevoked);
-        json.WriteNumber("releaseSeconds", PartitionSessions.ReleaseDelayOf(session.Timeout).TotalSeconds);
-    }
+    private OwnerJson OwnerOf(string id) =>
+        !clients.TryGetValue(id, out var session)
+            ? new() { Session = id }
+            : new()
+            {
+                Session = id,
+                Client = session.ClientName,
+                Address = session.Address,
+                Revoked = session.IsRevoked,
+                ReleaseSeconds = PartitionSessions.ReleaseDelayOf(session.Timeout).TotalSeconds,
+            };
 
     private long AgeOf(RequestRecord holder) => Math.Max(0, now.ToUnixTimeMilliseconds() - holder.SinceMillis);
-
-    private static void WriteName(Utf8JsonWriter json, PartitionSessions partition, PrimitiveKind kind, string name)
-    {
-        json.WriteString("group", partition.Group);
-        json.WriteString("kind", KindNames.Of((QuoratePrimitiveKind)kind));
-        json.WriteString("name", name);
-    }
 }

@@ -1,9 +1,9 @@
 using System.Collections.Concurrent;
 using System.Globalization;
-using System.Text.Json;
 using Microsoft.AspNetCore.Http;
 using Quorate.Client;
 using Quorate.Http.Data;
+using Quorate.Http.Responses;
 using Quorate.Wire;
 
 namespace Quorate.Http.Coordination;
@@ -76,25 +76,22 @@ internal sealed class CoordinationRequest(HttpContext context, ConnectedClient c
         return new(clients.ToDictionary(static session => session.Id), DateTimeOffset.UtcNow);
     }
 
-    public Task SendAsync<T>(string name, MergedPage<T> page, Action<Utf8JsonWriter, T> write) =>
-        SendAsync(page.Next, page.Examined + page.Reads * ExaminedPerSecond / ReadsPerSecond, json =>
-        {
-            SessionJson.WriteArray(json, name, page.Items, write);
-            SessionJson.WriteArray(json, "unavailable", page.Unavailable, static (json, missing) =>
-            {
-                json.WriteString("group", missing.Partition.Group);
-                json.WriteNumber("partition", missing.Partition.Number);
-                json.WriteString("reason", missing.Reason);
-            });
-        });
+    public static Paging PagingOf(byte[] next, long examined) =>
+        new(next.Length > 0 ? Convert.ToHexStringLower(next) : null, Math.Max(MinRefreshSeconds, examined / ExaminedPerSecond));
 
-    public Task SendAsync(byte[] next, long examined, Action<Utf8JsonWriter> content) => MapApi.SendAsync(context, json =>
-        {
-            content(json);
-            if (next.Length > 0)
-                json.WriteString("next", Convert.ToHexStringLower(next));
-            json.WriteNumber("refreshSeconds", Math.Max(MinRefreshSeconds, examined / ExaminedPerSecond));
-        });
+    /// <summary>Sends the items of a page together with its paging fields.</summary>
+    public Task SendAsync<T>(MergedPage<T> page, ListingJson items)
+    {
+        var (next, refresh) = PagingOf(page.Next, page.Examined + page.Reads * ExaminedPerSecond / ReadsPerSecond);
+        var missing = page.Unavailable.Select(static one => new UnavailablePartitionJson(
+            one.Partition.Group,
+            one.Partition.Number,
+            one.Reason
+        ));
+        return SendAsync(items with { Unavailable = [.. missing], Next = next, RefreshSeconds = refresh });
+    }
+
+    public Task SendAsync(ResponseJson response) => Reply.JsonAsync(context, response);
 
     private static CoordinationQuery ParseQuery(HttpContext context)
     {

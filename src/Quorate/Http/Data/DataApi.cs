@@ -1,13 +1,15 @@
 using System.Globalization;
 using Microsoft.AspNetCore.Http;
 using Quorate.Client;
+using Quorate.Http.Responses;
 using Quorate.Http.Znodes;
 using Quorate.Shell;
+using Quorate.Wire;
 
 namespace Quorate.Http.Data;
 
 /// <summary>
-/// The HTTP routes for maps, counters, locks and groups (docs/http.md). Unlike the cluster's status, data needs the same permission to read
+/// The HTTP routes for primitives, jobs and groups (docs/http.md). Unlike the cluster's status, data needs the same permission to read
 /// as to change.
 /// </summary>
 internal sealed class DataApi
@@ -31,9 +33,16 @@ internal sealed class DataApi
         var waits = new RequestSlots(MaxLockWaits) { MaxStalled = MaxStalledLocks, StallsAfter = TimeSpan.MaxValue };
         var leases = new RequestSlots(MaxConcurrentRequests) { MaxStalled = MaxStalledLocks };
         var maps = new MapApi(member, answers, new MapWatch(member, new DataRequestRunner(streams)));
+        var topics = new TopicApi(member, uploads, answers, new DataRequestRunner(streams));
         var mapAnswer = uploads.Wrap(maps.HandleAsync, MapApi.MaxBodyBytes);
         var primitives = new PrimitiveApi(member);
-        var locks = new LockApi(member, answers, new DataRequestRunner(waits), new DataRequestRunner(leases));
+        var runners = new LeaseRunners(answers, new DataRequestRunner(waits), new DataRequestRunner(leases));
+        var locks = new LockApi(member, runners, PrimitiveKind.Lock);
+        var elections = new LockApi(member, runners, PrimitiveKind.Election);
+
+        // Idle workers wait all the time, so they must not use up the limit of locks.
+        var takes = new RequestSlots(MaxLockWaits) { MaxStalled = MaxStalledLocks, StallsAfter = TimeSpan.MaxValue };
+        var workers = new WorkerApi(member, uploads, runners with { Waits = new DataRequestRunner(takes) });
         Routes =
         [
             new("/api/maps/" + HttpRoute.CatchAll, mapAnswer) { DisplayPathOverride = "/api/maps/NAME/KEY" },
@@ -45,16 +54,16 @@ internal sealed class DataApi
             {
                 DisplayPathOverride = "/api/counters/NAME",
             },
-            new("/api/queues/" + HttpRoute.CatchAll, answers.Wrap(new QueueApi(member).HandleAsync))
-            {
-                DisplayPathOverride = "/api/queues/NAME",
-            },
+            new("/api/queues/" + HttpRoute.CatchAll, workers.HandleAsync) { DisplayPathOverride = "/api/queues/NAME" },
+            new("/api/topics/" + HttpRoute.CatchAll, topics.HandleAsync) { DisplayPathOverride = "/api/topics/NAME" },
             new("/api/primitives", answers.Wrap(primitives.ListAsync)),
             new("/api/primitives/" + HttpRoute.CatchAll, answers.Wrap(primitives.HandleOneAsync))
             {
                 DisplayPathOverride = "/api/primitives/KIND/NAME",
             },
             new("/api/locks/" + HttpRoute.CatchAll, locks.HandleAsync) { DisplayPathOverride = "/api/locks/NAME" },
+            new("/api/elections/" + HttpRoute.CatchAll, elections.HandleAsync) { DisplayPathOverride = "/api/elections/NAME" },
+            .. new JobApi(member, answers).Routes,
             new("/api/groups", answers.Wrap(context => ListGroupsAsync(context, member))),
             .. new SessionApi(member, answers).Routes,
             .. new ZnodeApi(served, uploads).Routes,
@@ -67,30 +76,19 @@ internal sealed class DataApi
 
     private static async Task CountAsync(HttpContext context, MemberClient member)
     {
-        var path = DataPath.Of(context);
-        if (path.Key is not null)
-            throw new FormatException("a counter has no entries; encode a slash in its name as %2F");
-        var counter = member.GroupOf(context).GetCounter(path.Name);
+        var counter = member.GroupOf(context).GetCounter(DataPath.NameOf(context, "a counter"));
         long value = await (
             HttpMethods.IsPost(context.Request.Method)
                 ? counter.AddAsync(AmountIn(context.Request.Query["add"].ToString()))
                 : counter.GetAsync()
         ).ConfigureAwait(false);
-        await MapApi
-            .SendAsync(context, json =>
-            {
-                json.WriteNumber("value", value);
-                // JavaScript rounds numbers from 2^53 on.
-                if (value is >= 1L << 53 or <= -(1L << 53))
-                    json.WriteString("exact", value.ToString(CultureInfo.InvariantCulture));
-            })
-            .ConfigureAwait(false);
+        await Reply.JsonAsync(context, new CounterJson(value)).ConfigureAwait(false);
     }
 
     private static async Task ListGroupsAsync(HttpContext context, MemberClient member)
     {
         var groups = await ((ConnectedGroups)member.Open(context).Groups).ListWithHealthAsync(default).ConfigureAwait(false);
-        await MapApi.SendAsync(context, json => GroupJson.Write(json, groups)).ConfigureAwait(false);
+        await Reply.JsonAsync(context, new GroupsJson([.. groups.Select(GroupJson.Of)])).ConfigureAwait(false);
     }
 
     private static long AmountIn(string text)

@@ -25,6 +25,12 @@ internal readonly record struct DataPath(string Name, string? Key)
         return new DataPath(words[0], words.Length > 1 ? words[1] : null);
     }
 
+    /// <summary>Gets the name of a primitive that has no entries.</summary>
+    public static string NameOf(HttpContext context, string subject) =>
+        Of(context) is { Key: null } path
+            ? path.Name
+            : throw new FormatException($"{subject} has no entries; encode a slash in its name as %2F");
+
     private static DataPath OfQuery(IQueryCollection query)
     {
         var name = query["name"];

@@ -1,8 +1,8 @@
 using System.Buffers.Text;
 using System.Text;
-using System.Text.Json;
 using Microsoft.AspNetCore.Http;
 using Quorate.Client;
+using Quorate.Http.Responses;
 using Quorate.Wire;
 
 namespace Quorate.Http.Data;
@@ -48,11 +48,11 @@ internal sealed class EntryApi(MemberClient member)
             range = range.From(await EncodeAsync(context, map, start).ConfigureAwait(false));
         int limit = MapApi.LimitOf(query["limit"].ToString());
         var page = await BrowsedPage
-            .ReadAsync(map, new(range.First, range.End, part, limit, BrowseQuery.MaxWork, ValuePreview.MaxBytes))
+            .ReadAsync(map, new(range.First, range.End, part, limit, BrowseQuery.MaxWork, EntryDetailsJson.MaxPreviewBytes))
             .ConfigureAwait(false);
         if (query["prefix"].ToString().Length + part.Length > 0 && page.Family.IsKnown && page.Family != KeyFamily.String)
             throw new FormatException($"cannot search for text: the keys of {map} are of type {page.Family}; start at a key instead");
-        await MapApi.SendAsync(context, json => WritePage(json, map, page)).ConfigureAwait(false);
+        await Reply.JsonAsync(context, Describe(map, page)).ConfigureAwait(false);
     }
 
     /// <summary>Sends one entry. Its value is neither read nor sent if it still has the version that the caller knows.</summary>
@@ -61,16 +61,17 @@ internal sealed class EntryApi(MemberClient member)
         byte[] key = await EncodeAsync(context, map, text).ConfigureAwait(false);
         string known = context.Request.Query["known"].ToString();
         var page = await BrowsedPage.ReadOneAsync(map, key, known.Length > 0 ? 0 : int.MaxValue).ConfigureAwait(false);
-        if (page.Rows is [var found] && found.Value.Length < found.Size && EntryJson.VersionOf(found.Version) != known)
+        if (page.Rows is [var found] && found.Value.Length < found.Size && JsonLine.VersionOf(found.Version) != known)
             page = await BrowsedPage.ReadOneAsync(map, key, int.MaxValue).ConfigureAwait(false);
-        await (page.Rows is not [var row] ? MapApi.NotFoundAsync(context) : MapApi.SendAsync(context, json =>
-                {
-                    WriteEntry(json, map, KeysOf(page), row);
-                    json.WriteBase64String("keyBase64", row.Key);
-                    json.WriteNumber("size", row.Size);
-                    if (EntryJson.VersionOf(row.Version) != known)
-                        json.WriteBase64String("base64", row.Value);
-                })).ConfigureAwait(false);
+        if (page.Rows is not [var row])
+        {
+            await MapApi.NotFoundAsync(context).ConfigureAwait(false);
+            return;
+        }
+        var entry = Describe(map, KeysOf(page), row);
+        await Reply
+            .JsonAsync(context, entry with { KeyBase64 = row.Key, Base64 = entry.Version != known ? row.Value : null })
+            .ConfigureAwait(false);
     }
 
     /// <summary>Encodes a key. A named key type spares the query for the recorded one, which may reach every partition.</summary>
@@ -84,42 +85,31 @@ internal sealed class EntryApi(MemberClient member)
 
     private static KeyFormat<string> KeysOf(BrowsedPage page) => TextKeys.Of(page.Family.IsKnown ? page.Family : KeyFamily.String);
 
-    private static void WritePage(Utf8JsonWriter json, DataRows map, BrowsedPage page)
+    /// <summary>Gives the key as text only if that text encodes to the same bytes, so that it never addresses another entry.</summary>
+    public static EntryDetailsJson DescribeKey(DataRows map, KeyFormat<string> keys, byte[] key) =>
+        map.ReadKey(keys, key).TryGet(out string? text) && keys.BytesOf(text).AsSpan().SequenceEqual(key)
+            ? new(text, keys.Family.IsKnown ? keys.Family.ToString() : "bytes")
+            : new(Convert.ToHexString(key), "bytes");
+
+    private static EntryPageJson Describe(DataRows map, BrowsedPage page)
     {
         var keys = KeysOf(page);
-        if (page.Family.IsKnown)
-            json.WriteString("keyType", page.Family.ToString());
-        json.WriteNumber("partitions", page.Partitions);
-        json.WriteStartArray("entries");
-        foreach (var row in page.Rows)
+        return new(
+            page.Family.IsKnown ? page.Family.ToString() : null,
+            page.Partitions,
+            BytesRead: null,
+            [.. page.Rows.Select(row => Describe(map, keys, row) with { Preview = EntryDetailsJson.PreviewOf(row.Value) })],
+            page.Next is { } next ? Base64Url.EncodeToString(next) : null
+        );
+    }
+
+    private static EntryDetailsJson Describe(DataRows map, KeyFormat<string> keys, BrowsedRow row) =>
+        DescribeKey(map, keys, row.Key) with
         {
-            json.WriteStartObject();
-            WriteEntry(json, map, keys, row);
-            ValuePreview.Write(json, row.Value, row.Size);
-            json.WriteEndObject();
-        }
-        json.WriteEndArray();
-        if (page.Next is { } next)
-            json.WriteString("next", Base64Url.EncodeToString(next));
-    }
-
-    /// <summary>Writes the key as text only if that text encodes to the same bytes, so that it never addresses another entry.</summary>
-    public static void WriteKey(Utf8JsonWriter json, DataRows map, KeyFormat<string> keys, byte[] key)
-    {
-        bool isText = map.ReadKey(keys, key).TryGet(out string? text) && keys.BytesOf(text).AsSpan().SequenceEqual(key);
-        json.WriteString("key", isText ? text : Convert.ToHexString(key));
-        json.WriteString("keyType", isText && keys.Family.IsKnown ? keys.Family.ToString() : "bytes");
-    }
-
-    private static void WriteEntry(Utf8JsonWriter json, DataRows map, KeyFormat<string> keys, BrowsedRow row)
-    {
-        WriteKey(json, map, keys, row.Key);
-        json.WriteString("version", EntryJson.VersionOf(row.Version));
-        if (row.IsOwned)
-            json.WriteBoolean("ephemeral", true);
-        if (row.TtlMillis == 0)
-            return;
-        json.WriteNumber("ttlMs", row.TtlMillis);
-        json.WriteNumber("remainingMs", row.RemainingMillis);
-    }
+            Version = JsonLine.VersionOf(row.Version),
+            Ephemeral = JsonLine.IfTrue(row.IsOwned),
+            TtlMs = row.TtlMillis == 0 ? null : row.TtlMillis,
+            RemainingMs = row.TtlMillis == 0 ? null : row.RemainingMillis,
+            Size = row.Size,
+        };
 }

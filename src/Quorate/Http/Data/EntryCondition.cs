@@ -1,5 +1,6 @@
 using System.Globalization;
 using Microsoft.AspNetCore.Http;
+using Quorate.Http.Responses;
 
 namespace Quorate.Http.Data;
 
@@ -39,7 +40,7 @@ internal readonly record struct EntryCondition(string[] Match, string[] NoneMatc
 
     public bool NoneMatchHolds(long? version) => !Lists(NoneMatch, version);
 
-    public static string TagOf(long version) => $"\"{EntryJson.VersionOf(version)}\"";
+    public static string TagOf(long version) => $"\"{JsonLine.VersionOf(version)}\"";
 
     /// <summary>Returns a tag without its quotes and without the mark of a weak tag.</summary>
     public static string Unquoted(string tag) => (tag.StartsWith("W/", StringComparison.Ordinal) ? tag[2..] : tag).Trim('"');

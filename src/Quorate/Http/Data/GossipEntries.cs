@@ -1,7 +1,7 @@
 using System.Buffers.Text;
-using System.Text.Json;
 using Microsoft.AspNetCore.Http;
 using Quorate.Client;
+using Quorate.Http.Responses;
 using Quorate.Primitives.Convergent;
 
 namespace Quorate.Http.Data;
@@ -20,27 +20,15 @@ internal static class GossipEntries
             range = range.From(keys.BytesOf(start));
         var (rows, hasMore) = await map.ListPageAsync(range.First, MapApi.LimitOf(query["limit"].ToString()), context.RequestAborted)
             .ConfigureAwait(false);
-        await MapApi
-            .SendAsync(context, json =>
-            {
-                json.WriteNumber("bytesRead", rows.Sum(static row => row.Key.Length + row.Siblings.Length));
-                json.WriteStartArray("entries");
-                foreach (var (key, siblings) in rows.TakeWhile(row => range.Contains(row.Key)))
-                {
-                    json.WriteStartObject();
-                    EntryApi.WriteKey(json, map.Primitive, keys, key);
-                    WriteNewest(json, siblings);
-                    json.WriteEndObject();
-                }
-                json.WriteEndArray();
-                if (hasMore && range.Contains(rows[^1].Key))
-                    json.WriteString("next", Base64Url.EncodeToString(range.After(rows[^1].Key).First));
-            })
-            .ConfigureAwait(false);
+        var entries = rows.TakeWhile(row => range.Contains(row.Key))
+            .Select(row => WithNewest(EntryApi.DescribeKey(map.Primitive, keys, row.Key), row.Siblings));
+        string? next = hasMore && range.Contains(rows[^1].Key) ? Base64Url.EncodeToString(range.After(rows[^1].Key).First) : null;
+        int bytesRead = rows.Sum(static row => row.Key.Length + row.Siblings.Length);
+        await Reply.JsonAsync(context, new EntryPageJson(null, null, bytesRead, [.. entries], next)).ConfigureAwait(false);
     }
 
-    /// <summary>Writes the number of concurrent values, and a preview of the one that <see cref="Seen{T}.Newest"/> returns.</summary>
-    private static void WriteNewest(Utf8JsonWriter json, byte[] siblings)
+    /// <summary>Adds the number of concurrent values, and a preview of the one that <see cref="Seen{T}.Newest"/> returns.</summary>
+    private static EntryDetailsJson WithNewest(EntryDetailsJson entry, byte[] siblings)
     {
         int count = 0;
         long stamp = 0;
@@ -55,7 +43,6 @@ internal static class GossipEntries
             }
         }
         var value = siblings.AsSpan(newest);
-        json.WriteNumber("siblings", count);
-        ValuePreview.Write(json, value, value.Length);
+        return entry with { Siblings = count, Size = value.Length, Preview = EntryDetailsJson.PreviewOf(value) };
     }
 }

@@ -1,52 +1,38 @@
 using System.Globalization;
-using System.Text.Json;
 using Microsoft.AspNetCore.Http;
+using Quorate.Http.Responses;
 
 namespace Quorate.Http.Data;
 
-/// <summary>Sends one page of a listing. Its field <c>next</c> is the parameter <c>from</c> of the request for the next page.</summary>
+/// <summary>Reads one page of a listing. Its field <c>next</c> is the parameter <c>from</c> of the request for the next page.</summary>
 internal static class JsonPage
 {
     /// <summary>The number of items after which a page ends, however few of them match.</summary>
     public const int MaxExamined = 2_000;
 
-    public static async Task SendAsync<T>(
+    /// <param name="describe">Returns null for an item that does not match.</param>
+    public static async Task<(List<TJson> Items, string? Next)> ReadAsync<T, TJson>(
         HttpContext context,
-        string field,
         IAsyncEnumerable<T> items,
         Func<T, string> positionOf,
-        Action<Utf8JsonWriter, T> write,
-        Func<T, bool>? matches = null
+        Func<T, TJson?> describe
     )
+        where TJson : ResponseJson
     {
-        int left = MapApi.LimitOf(context.Request.Query["limit"].ToString());
+        int limit = MapApi.LimitOf(context.Request.Query["limit"].ToString());
+        var page = new List<TJson>();
         int examined = 0;
-        using var bytes = new MemoryStream();
-        using var json = new Utf8JsonWriter(bytes, JsonText.WriterOptions);
-        string? next = null;
-        json.WriteStartObject();
-        json.WriteStartArray(field);
+        long bytes = 0;
         await foreach (var item in items.ConfigureAwait(false))
         {
-            if (left == 0 || examined++ == MaxExamined || bytes.Length + json.BytesPending > MapApi.PageBytes)
-            {
-                next = positionOf(item);
-                break;
-            }
-            if (matches?.Invoke(item) == false)
+            if (page.Count == limit || examined++ == MaxExamined || bytes > MapApi.PageBytes)
+                return (page, positionOf(item));
+            if (describe(item) is not { } json)
                 continue;
-            left--;
-            json.WriteStartObject();
-            write(json, item);
-            json.WriteEndObject();
+            page.Add(json);
+            bytes += JsonLine.Of(json).Length + 1;
         }
-        json.WriteEndArray();
-        if (next is not null)
-            json.WriteString("next", next);
-        json.WriteEndObject();
-        json.Flush();
-        bytes.WriteByte((byte)'\n');
-        await Reply.BytesAsync(context, 200, bytes.ToArray(), "application/json").ConfigureAwait(false);
+        return (page, null);
     }
 
     /// <summary>Gets the requested position in a listing whose positions are numbers.</summary>

@@ -1,105 +1,84 @@
-using System.Globalization;
 using Microsoft.AspNetCore.Http;
 using Quorate.Client;
+using Quorate.Http.Responses;
+using Quorate.Wire;
 
 namespace Quorate.Http.Data;
 
-/// <summary>
-/// The HTTP API for locks (docs/http.md). POST acquires a lease and returns a fencing token, with which PUT renews and DELETE releases it.
-/// The lease is replicated, so any member can handle each request.
-/// </summary>
-internal sealed class LockApi(MemberClient member, DataRequestRunner answers, DataRequestRunner waits, DataRequestRunner leases)
-{
-    private static readonly TimeSpan s_defaultLease = TimeSpan.FromSeconds(30);
-    private static readonly TimeSpan s_maxWait = TimeSpan.FromMinutes(1);
+/// <summary>The concurrency limits of requests for leases. Acquisitions may wait, and reads must not crowd out renewals.</summary>
+internal sealed record LeaseRunners(DataRequestRunner Answers, DataRequestRunner Waits, DataRequestRunner Leases);
 
-    /// <summary>Dispatches a request. Acquisitions may wait, and reads must not crowd out renewals, so each has its own limit.</summary>
+/// <summary>
+/// The HTTP API for locks and elections (docs/http.md). POST acquires a lease and returns a fencing token, with which PUT renews and DELETE
+/// releases it. The lease is replicated, so any member can handle each request.
+/// </summary>
+internal sealed class LockApi(MemberClient member, LeaseRunners runners, PrimitiveKind kind)
+{
+    private bool IsLock => kind == PrimitiveKind.Lock;
+
     public Task HandleAsync(HttpContext context) =>
         context.Request.Method.ToUpperInvariant() switch
         {
-            "POST" => waits.RunAsync(context, AcquireAsync),
-            "PUT" or "DELETE" => leases.RunAsync(context, HandleImmediateAsync),
-            _ => answers.RunAsync(context, DispatchImmediateAsync),
+            "POST" => runners.Waits.RunAsync(context, AcquireAsync),
+            "PUT" => runners.Leases.RunAsync(context, RenewAsync),
+            "DELETE" => runners.Leases.RunAsync(context, ReleaseAsync),
+            _ => runners.Answers.RunAsync(context, ReadAsync),
         };
 
-    private Task DispatchImmediateAsync(HttpContext context) =>
-        context.Request.Method is "GET" or "HEAD" && DataPath.Of(context) is { Key: "requests" } path
-            ? new PrimitiveApi(member).ListRequestsAsync(context, path.Name)
-            : HandleImmediateAsync(context);
+    private string Ended =>
+        IsLock
+            ? "this fence no longer holds the lock: its lease has ended"
+            : "this fence no longer leads: its lease has ended, or the leader was asked to resign";
+
+    private static Task SendLeaseAsync(HttpContext context, long fence, TimeSpan lease) =>
+        Reply.JsonAsync(context, new LeaseJson(JsonLine.VersionOf(fence), lease.TotalSeconds));
 
     private async Task AcquireAsync(HttpContext context)
     {
-        var query = context.Request.Query;
-        var wait =
-            query["wait"].ToString() is { Length: > 0 } text && Durations.ParseSeconds(text) != 0
-                ? QueryDurations.Parse("wait", text)
-                : TimeSpan.Zero;
-        if (wait > s_maxWait)
-            throw new FormatException($"wait: the maximum is {s_maxWait.TotalSeconds} s; repeat the request to wait longer");
-        var lease = LeaseOf(context);
-        string? who = query["holder"].ToString() is { Length: > 0 } named ? named : null;
-        var wanted = new LeasedLock(member.GroupOf(context).PartitionOf(NameOf(context)), NameOf(context));
-        if (await wanted.TryAcquireAsync(who, wait, lease, context.RequestAborted).ConfigureAwait(false) is { } fence)
+        var wait = LeaseQuery.WaitOf(context);
+        var lease = LeaseQuery.LeaseOf(context);
+        string? who = JsonLine.IfAny(context.Request.Query[IsLock ? "holder" : "candidate"].ToString());
+        if (await LockOf(context).TryAcquireAsync(who, wait, lease, context.RequestAborted).ConfigureAwait(false) is { } fence)
             await SendLeaseAsync(context, fence, lease).ConfigureAwait(false);
         else
-            await Reply.ErrorAsync(context, 409, "the lock is held by another client").ConfigureAwait(false);
+            await Reply
+                .ErrorAsync(context, 409, IsLock ? "the lock is held by another client" : "another candidate is the leader")
+                .ConfigureAwait(false);
     }
 
-    private async Task HandleImmediateAsync(HttpContext context)
+    private async Task RenewAsync(HttpContext context)
+    {
+        var held = LockOf(context);
+        long fence = LeaseQuery.TokenOf(context, "fence");
+        var lease = LeaseQuery.LeaseOf(context);
+        bool isRenewed = await held.RenewAsync(fence, lease).ConfigureAwait(false);
+        await (isRenewed ? SendLeaseAsync(context, fence, lease) : Reply.ErrorAsync(context, 404, Ended)).ConfigureAwait(false);
+    }
+
+    private Task ReleaseAsync(HttpContext context) =>
+        Reply.DoneOrMissingAsync(context, LockOf(context).ReleaseAsync(LeaseQuery.TokenOf(context, "fence")), Ended);
+
+    private Task ReadAsync(HttpContext context) =>
+        DataPath.Of(context) is { Key: "requests" } path
+            ? new PrimitiveApi(member).ListRequestsAsync(context, (QuoratePrimitiveKind)kind, path.Name)
+            : SendHolderAsync(context, NameOf(context));
+
+    private async Task SendHolderAsync(HttpContext context, string name)
+    {
+        var group = member.GroupOf(context);
+        var holder = await (IsLock ? group.GetLock(name).GetHolderAsync() : group.GetElection(name).GetLeaderAsync()).ConfigureAwait(false);
+        await (
+            holder is null
+                ? Reply.ErrorAsync(context, 404, IsLock ? "the lock is not held" : "the election has no leader")
+                : Reply.JsonAsync(context, new HolderJson(holder.Name, JsonLine.VersionOf(holder.Token), JsonLine.TimeOf(holder.Since)))
+        ).ConfigureAwait(false);
+    }
+
+    private string NameOf(HttpContext context) => DataPath.NameOf(context, IsLock ? "a lock" : "an election");
+
+    private LeasedLock LockOf(HttpContext context)
     {
         string name = NameOf(context);
-        string method = context.Request.Method;
-        var group = member.GroupOf(context);
-        if (HttpMethods.IsGet(method) || HttpMethods.IsHead(method))
-        {
-            await SendHolderAsync(context, await group.GetLock(name).GetHolderAsync().ConfigureAwait(false)).ConfigureAwait(false);
-            return;
-        }
-        long fence = FenceOf(context);
-        var held = new LeasedLock(group.PartitionOf(name), name);
-        bool renews = HttpMethods.IsPut(method);
-        var lease = renews ? LeaseOf(context) : default;
-        bool done = await (renews ? held.RenewAsync(fence, lease) : held.ReleaseAsync(fence)).ConfigureAwait(false);
-        if (!done)
-            await Reply.ErrorAsync(context, 404, "this fence no longer holds the lock: its lease has ended").ConfigureAwait(false);
-        else if (renews)
-            await SendLeaseAsync(context, fence, lease).ConfigureAwait(false);
-        else
-            context.Response.StatusCode = StatusCodes.Status204NoContent;
-    }
-
-    private static Task SendHolderAsync(HttpContext context, Holder? holder)
-    {
-        if (holder is null)
-            return Reply.ErrorAsync(context, 404, "the lock is not held");
-        return MapApi.SendAsync(context, json =>
-        {
-            json.WriteString("holder", holder.Name);
-            json.WriteString("fence", EntryJson.VersionOf(holder.Token));
-            json.WriteString("since", InventoryJson.TimeOf(holder.Since));
-        });
-    }
-
-    private static Task SendLeaseAsync(HttpContext context, long fence, TimeSpan lease) => MapApi.SendAsync(context, json =>
-        {
-            json.WriteString("fence", EntryJson.VersionOf(fence));
-            json.WriteNumber("seconds", lease.TotalSeconds);
-        });
-
-    private static string NameOf(HttpContext context)
-    {
-        var path = DataPath.Of(context);
-        return path.Key is null ? path.Name : throw new FormatException("a lock has no entries; encode a slash in its name as %2F");
-    }
-
-    private static TimeSpan LeaseOf(HttpContext context) =>
-        context.Request.Query["lease"].ToString() is { Length: > 0 } text ? QueryDurations.Parse("lease", text) : s_defaultLease;
-
-    private static long FenceOf(HttpContext context)
-    {
-        string text = context.Request.Query["fence"].ToString();
-        return long.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out long fence)
-            ? fence
-            : throw new FormatException($"fence: '{text}' is not allowed; it must be the value that POST returned");
+        return new(member.GroupOf(context).PartitionOf(name), name, kind);
     }
 }

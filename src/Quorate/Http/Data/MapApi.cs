@@ -1,6 +1,6 @@
 using System.Globalization;
-using System.Text.Json;
 using Microsoft.AspNetCore.Http;
+using Quorate.Http.Responses;
 
 namespace Quorate.Http.Data;
 
@@ -20,7 +20,7 @@ internal sealed class MapApi(MemberClient member, DataRequestRunner answers, Map
     public Task HandleAsync(HttpContext context)
     {
         // Watches are long-lived, so they have a separate concurrency limit.
-        bool watches = context.Request.Headers.Accept.ToString().Contains(MapWatch.ContentType, StringComparison.OrdinalIgnoreCase);
+        bool watches = context.Request.Headers.Accept.ToString().Contains(EventStream.ContentType, StringComparison.OrdinalIgnoreCase);
         return watches && HttpMethods.IsGet(context.Request.Method)
             ? watch.HandleAsync(context)
             : answers.RunAsync(context, HandleImmediateAsync);
@@ -78,19 +78,23 @@ internal sealed class MapApi(MemberClient member, DataRequestRunner answers, Map
     private static async Task PutAsync(HttpContext context, QuorateMap<string, byte[]> map, string key)
     {
         var condition = EntryCondition.ForChange(context.Request);
-        byte[] value = await RequestBody.ReadAsync(context, MaxBodyBytes).ConfigureAwait(false);
-        bool isBytes = context.Request.ContentType?.StartsWith(Bytes, StringComparison.OrdinalIgnoreCase) ?? false;
-        if (!isBytes)
-            value = JsonIn(value);
+        byte[] value = await ReadValueAsync(context).ConfigureAwait(false);
         TimeSpan? life = context.Request.Query["ttl"].ToString() is { Length: > 0 } ttl ? QueryDurations.Parse("ttl", ttl) : null;
         long? version = await new EntryChange(map, key, condition).SetAsync(value, life).ConfigureAwait(false);
         if (version is { } made)
         {
             context.Response.Headers.ETag = EntryCondition.TagOf(made);
-            await SendAsync(context, json => json.WriteString("version", EntryJson.VersionOf(made))).ConfigureAwait(false);
+            await Reply.JsonAsync(context, new VersionJson(JsonLine.VersionOf(made))).ConfigureAwait(false);
         }
         else
             await Reply.ErrorAsync(context, 412, condition.IsAbsent ? "the entry already exists" : Changed).ConfigureAwait(false);
+    }
+
+    /// <summary>Reads the value in a request's body, which must be JSON unless it is declared as bytes.</summary>
+    public static async Task<byte[]> ReadValueAsync(HttpContext context)
+    {
+        byte[] value = await RequestBody.ReadAsync(context, MaxBodyBytes).ConfigureAwait(false);
+        return context.Request.ContentType?.StartsWith(Bytes, StringComparison.OrdinalIgnoreCase) == true ? value : JsonIn(value);
     }
 
     /// <summary>Returns the body without a byte order mark. Throws <see cref="FormatException"/> if it is not JSON.</summary>
@@ -128,38 +132,19 @@ internal sealed class MapApi(MemberClient member, DataRequestRunner answers, Map
     private static async Task PageAsync(HttpContext context, TextMap map)
     {
         var query = context.Request.Query;
-        int max = LimitOf(query["limit"].ToString());
         var part = map.Part(query["prefix"].ToString(), query["from"].ToString());
-        using var bytes = new MemoryStream();
-        using var json = new Utf8JsonWriter(bytes, JsonText.WriterOptions);
-        string? next = null;
-        int count = 0;
         int unreadable = 0;
-        json.WriteStartObject();
-        json.WriteStartArray("entries");
-        await foreach (var read in part.ReadDecodedAsync(CancellationToken.None).ConfigureAwait(false))
-        {
-            unreadable += read.Error is null ? 0 : 1;
-            if (!read.TryGet(out var entry))
-                continue;
-            if (count++ == max || bytes.Length + json.BytesPending > PageBytes)
+        var readable = part.ReadDecodedAsync(CancellationToken.None)
+            .Select(read =>
             {
-                next = entry.Key;
-                break;
-            }
-            json.WriteStartObject();
-            EntryJson.Write(json, entry);
-            json.WriteEndObject();
-        }
-        json.WriteEndArray();
-        if (next is not null)
-            json.WriteString("next", next);
-        if (unreadable > 0)
-            json.WriteNumber("unreadableKeys", unreadable);
-        json.WriteEndObject();
-        json.Flush();
-        bytes.WriteByte((byte)'\n');
-        await Reply.BytesAsync(context, 200, bytes.ToArray(), Json).ConfigureAwait(false);
+                unreadable += read.Error is null ? 0 : 1;
+                return read.TryGet(out var entry) ? entry : null;
+            })
+            .OfType<Entry<string, byte[]>>();
+        var (entries, next) = await JsonPage
+            .ReadAsync(context, readable, static entry => entry.Key, static entry => new EntryJson(entry))
+            .ConfigureAwait(false);
+        await Reply.JsonAsync(context, new PageJson(entries, next, unreadable > 0 ? unreadable : null)).ConfigureAwait(false);
     }
 
     public static int LimitOf(string text)
@@ -171,7 +156,4 @@ internal sealed class MapApi(MemberClient member, DataRequestRunner answers, Map
             ? max
             : throw new FormatException($"limit: '{text}' is not allowed; it must be a number from 1 to {MaxEntries}");
     }
-
-    public static Task SendAsync(HttpContext context, Action<Utf8JsonWriter> content) =>
-        Reply.BytesAsync(context, 200, (byte[])[.. EntryJson.Line(content), (byte)'\n'], Json);
 }

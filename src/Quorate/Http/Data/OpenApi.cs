@@ -1,8 +1,12 @@
+using System.Text.Json.Nodes;
 using Microsoft.AspNetCore.Http;
 
 namespace Quorate.Http.Data;
 
-/// <summary>Serves the OpenAPI description, with the prefix under which the member is mapped as its server URL.</summary>
+/// <summary>
+/// Serves the OpenAPI description, with the prefix under which the member is mapped as its server URL. The routes are in openapi.json.
+/// OpenApiTests generates schemas.json from the records of the responses.
+/// </summary>
 internal static class OpenApi
 {
     public const string Path = "/api/openapi.json";
@@ -11,9 +15,10 @@ internal static class OpenApi
     {
         string asked = (context.Request.PathBase + context.Request.Path).ToUriComponent();
         string prefix = asked[..Math.Max(0, asked.LastIndexOf(Path, StringComparison.OrdinalIgnoreCase))];
-        string text = EmbeddedFiles.ReadText("openapi.json");
-        if (prefix.Length > 0)
-            text = text.Replace("\"url\": \"/\"", $"\"url\": \"{prefix}\"", StringComparison.Ordinal);
-        return Reply.TextAsync(context, 200, text, "application/json");
+        var description = JsonNode.Parse(EmbeddedFiles.Read("openapi.json"))!;
+        description["servers"]![0]!["url"] = prefix.Length > 0 ? prefix : "/";
+        foreach (var (name, schema) in JsonNode.Parse(EmbeddedFiles.Read("schemas.json"))!.AsObject())
+            description["components"]!["schemas"]![name] = schema!.DeepClone();
+        return Reply.TextAsync(context, 200, description + "\n", "application/json");
     }
 }

@@ -1,26 +1,28 @@
 using Microsoft.AspNetCore.Http;
 using Quorate.Client;
+using Quorate.Http.Responses;
 
 namespace Quorate.Http.Data;
 
 /// <summary>The HTTP API that lists and deletes primitives, and lists their holders and waiters (docs/managing.md).</summary>
 internal sealed class PrimitiveApi(MemberClient member)
 {
-    public Task ListAsync(HttpContext context)
+    public async Task ListAsync(HttpContext context)
     {
         var query = context.Request.Query;
         string prefix = query["prefix"].ToString();
         string part = query["contains"].ToString();
         var pages = PagesOf(context, 1 + (part.Length > 0 ? JsonPage.MaxExamined : MapApi.LimitOf(query["limit"].ToString())));
         var primitives = pages.ReadFromAsync(JsonPage.BytesFrom(context), prefix, KindOf(context), CancellationToken.None);
-        return JsonPage.SendAsync(
-            context,
-            "primitives",
-            primitives,
-            static one => Convert.ToHexStringLower(one.Position),
-            static (json, one) => InventoryJson.Write(json, one.Primitive),
-            one => one.Primitive.Name.Contains(part, StringComparison.Ordinal)
-        );
+        var (items, next) = await JsonPage
+            .ReadAsync(
+                context,
+                primitives,
+                static one => Convert.ToHexStringLower(one.Position),
+                one => one.Primitive.Name.Contains(part, StringComparison.Ordinal) ? PrimitiveJson.Of(one.Primitive) : null
+            )
+            .ConfigureAwait(false);
+        await Reply.JsonAsync(context, new PrimitivePageJson(items, next)).ConfigureAwait(false);
     }
 
     /// <summary>Describes or deletes one primitive. A broken connection does not interrupt the deletion.</summary>
@@ -33,21 +35,19 @@ internal sealed class PrimitiveApi(MemberClient member)
         if (deletes && await member.GroupOf(context).DeletePrimitiveAsync(kind, name).ConfigureAwait(false))
             context.Response.StatusCode = StatusCodes.Status204NoContent;
         else if (!deletes && await PagesOf(context, 1).FindAsync(kind, name, CancellationToken.None).ConfigureAwait(false) is { } found)
-            await MapApi.SendAsync(context, json => InventoryJson.Write(json, found)).ConfigureAwait(false);
+            await Reply.JsonAsync(context, PrimitiveJson.Of(found)).ConfigureAwait(false);
         else
             await Reply.ErrorAsync(context, 404, $"the {path.Name} does not exist or is empty").ConfigureAwait(false);
     }
 
-    public Task ListRequestsAsync(HttpContext context, string name)
+    public async Task ListRequestsAsync(HttpContext context, QuoratePrimitiveKind kind, string name)
     {
-        var pages = new LockRequestPages(member.GroupOf(context), KindOf(context) ?? QuoratePrimitiveKind.Lock, name);
-        return JsonPage.SendAsync(
-            context,
-            "requests",
-            pages.ReadFromAsync(JsonPage.NumberFrom(context), CancellationToken.None),
-            static one => EntryJson.VersionOf(one.Position),
-            static (json, one) => InventoryJson.Write(json, one.Request)
-        );
+        var pages = new LockRequestPages(member.GroupOf(context), KindOf(context) ?? kind, name);
+        var requests = pages.ReadFromAsync(JsonPage.NumberFrom(context), CancellationToken.None);
+        var (items, next) = await JsonPage
+            .ReadAsync(context, requests, static one => JsonLine.VersionOf(one.Position), static one => LockRequestJson.Of(one.Request))
+            .ConfigureAwait(false);
+        await Reply.JsonAsync(context, new LockRequestPageJson(items, next)).ConfigureAwait(false);
     }
 
     private PrimitivePages PagesOf(HttpContext context, int expected) =>

@@ -2,6 +2,7 @@ using System.Globalization;
 using System.Security.Cryptography;
 using Microsoft.AspNetCore.Http;
 using Quorate.Client;
+using Quorate.Http.Responses;
 
 namespace Quorate.Http.Data;
 
@@ -23,14 +24,18 @@ internal sealed class QueueApi(MemberClient member)
             ("GET" or "HEAD", ["dead", var id]) => SendValueAsync(context, queue.DeadLetters, IdOf(id)),
             ("GET" or "HEAD", ["dead"]) => ListAsync(context, queue.DeadLetters),
             ("POST", ["dead", "retry"]) => RetryAllAsync(context, queue),
-            ("POST", ["dead", var id, "retry"]) => ReportAsync(
+            ("POST", ["dead", var id, "retry"]) => Reply.DoneOrMissingAsync(
                 context,
                 queue.RetryDeadLetterAsync(IdOf(id)),
                 "there is no such dead letter, or a worker has taken it"
             ),
             ("DELETE", ["dead"]) when context.Request.Query.ContainsKey("digest") => RemoveDigestedAsync(context, queue),
             ("DELETE", ["dead"]) => RemoveAllAsync(context, queue),
-            ("DELETE", ["dead", var id]) => ReportAsync(context, queue.DeadLetters.RemoveAsync(IdOf(id)), "there is no such dead letter"),
+            ("DELETE", ["dead", var id]) => Reply.DoneOrMissingAsync(
+                context,
+                queue.DeadLetters.RemoveAsync(IdOf(id)),
+                "there is no such dead letter"
+            ),
             _ => throw new FormatException("a work queue has no such route (see /api/openapi.json); encode a slash in its name as %2F"),
         };
     }
@@ -38,24 +43,24 @@ internal sealed class QueueApi(MemberClient member)
     private static async Task SendDepthAsync(HttpContext context, QuorateWorkQueue<byte[]> queue)
     {
         long[] counts = await Task.WhenAll(queue.CountAsync(), queue.DeadLetters.CountAsync()).ConfigureAwait(false);
-        await MapApi.SendAsync(context, json => InventoryJson.WriteDepth(json, counts[0], counts[1])).ConfigureAwait(false);
+        await Reply.JsonAsync(context, new QueueDepthJson(counts[0], counts[1])).ConfigureAwait(false);
     }
 
-    private static Task ListAsync(HttpContext context, QuorateWorkQueue<byte[]> part) =>
-        JsonPage.SendAsync(
-            context,
-            "items",
-            ((ConnectedWorkQueue<byte[]>)part).ReadFromAsync(JsonPage.NumberFrom(context), CancellationToken.None),
-            static item => EntryJson.VersionOf(item.Id),
-            InventoryJson.Write
-        );
+    private static async Task ListAsync(HttpContext context, QuorateWorkQueue<byte[]> part)
+    {
+        var items = ((ConnectedWorkQueue<byte[]>)part).ReadFromAsync(JsonPage.NumberFrom(context), CancellationToken.None);
+        var (page, next) = await JsonPage
+            .ReadAsync(context, items, static item => JsonLine.VersionOf(item.Id), static item => new WorkItemJson(item))
+            .ConfigureAwait(false);
+        await Reply.JsonAsync(context, new WorkItemPageJson(page, next)).ConfigureAwait(false);
+    }
 
     /// <summary>Sends the exact bytes of an item. A JSON parser would round the large numbers of a value in a listing.</summary>
     private static async Task SendValueAsync(HttpContext context, QuorateWorkQueue<byte[]> part, long id)
     {
         var items = ((ConnectedWorkQueue<byte[]>)part).ReadFromAsync(id, CancellationToken.None);
         if (await items.Take(1).ToListAsync().ConfigureAwait(false) is [var item] && item.Id == id)
-            await MapApi.SendAsync(context, json => json.WriteBase64String("base64", item.Value)).ConfigureAwait(false);
+            await Reply.JsonAsync(context, new ItemValueJson(item.Value)).ConfigureAwait(false);
         else
             await Reply.ErrorAsync(context, 404, "the item has been completed, moved or removed").ConfigureAwait(false);
     }
@@ -63,13 +68,13 @@ internal sealed class QueueApi(MemberClient member)
     private static async Task RetryAllAsync(HttpContext context, QuorateWorkQueue<byte[]> queue)
     {
         long count = await queue.RetryAllDeadLettersAsync().ConfigureAwait(false);
-        await MapApi.SendAsync(context, json => json.WriteNumber("count", count)).ConfigureAwait(false);
+        await Reply.JsonAsync(context, new CountJson(count)).ConfigureAwait(false);
     }
 
     private static async Task RemoveAllAsync(HttpContext context, QuorateWorkQueue<byte[]> queue)
     {
         long count = await ((ConnectedWorkQueue<byte[]>)queue.DeadLetters).ClearAsync(CancellationToken.None).ConfigureAwait(false);
-        await MapApi.SendAsync(context, json => json.WriteNumber("count", count)).ConfigureAwait(false);
+        await Reply.JsonAsync(context, new CountJson(count)).ConfigureAwait(false);
     }
 
     /// <summary>Collects the ids, and computes a digest that identifies them.</summary>
@@ -90,13 +95,7 @@ internal sealed class QueueApi(MemberClient member)
     private static async Task SendDigestAsync(HttpContext context, QuorateWorkQueue<byte[]> queue)
     {
         var (ids, digest) = await DigestAsync(DeadIdsOf(queue)).ConfigureAwait(false);
-        await MapApi
-            .SendAsync(context, json =>
-            {
-                json.WriteNumber("count", ids.Count);
-                json.WriteString("digest", digest);
-            })
-            .ConfigureAwait(false);
+        await Reply.JsonAsync(context, new DigestJson(ids.Count, digest)).ConfigureAwait(false);
     }
 
     /// <summary>Removes the dead letters only if their ids are those that the caller expects, and spares those that arrive later.</summary>
@@ -111,18 +110,10 @@ internal sealed class QueueApi(MemberClient member)
         long count = await Batches
             .CountAsync(ids.ToAsyncEnumerable(), static id => id, id => queue.DeadLetters.RemoveAsync(id))
             .ConfigureAwait(false);
-        await MapApi.SendAsync(context, json => json.WriteNumber("count", count)).ConfigureAwait(false);
+        await Reply.JsonAsync(context, new CountJson(count)).ConfigureAwait(false);
     }
 
-    private static async Task ReportAsync(HttpContext context, Task<bool> change, string failure)
-    {
-        if (await change.ConfigureAwait(false))
-            context.Response.StatusCode = StatusCodes.Status204NoContent;
-        else
-            await Reply.ErrorAsync(context, 404, failure).ConfigureAwait(false);
-    }
-
-    private static long IdOf(string text) =>
+    public static long IdOf(string text) =>
         long.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out long id)
             ? id
             : throw new FormatException($"'{text}' is not the id of an item or a dead letter");

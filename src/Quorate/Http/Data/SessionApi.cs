@@ -2,6 +2,7 @@ using System.Buffers.Text;
 using System.Globalization;
 using Microsoft.AspNetCore.Http;
 using Quorate.Client;
+using Quorate.Http.Responses;
 
 namespace Quorate.Http.Data;
 
@@ -10,6 +11,13 @@ internal sealed class SessionApi(MemberClient member, DataRequestRunner runner)
 {
     private const int DefaultLimit = 100;
     private const int MaxLimit = 1_000;
+
+    public const string LockKinds = "lock, reader-writer-lock, semaphore or election";
+
+    public static QuoratePrimitiveKind ParseKind(string name) =>
+        KindNames.All.Contains(name) && KindNames.Parse(name) is var kind && KindNames.HasHolders(kind)
+            ? kind
+            : throw new ArgumentException($"the kind '{name}' is not allowed; it must be {LockKinds}");
 
     public HttpRoute[] Routes =>
         [
@@ -28,14 +36,8 @@ internal sealed class SessionApi(MemberClient member, DataRequestRunner runner)
             .Take((int)limit + 1)
             .ToListAsync(CancellationToken.None)
             .ConfigureAwait(false);
-        await MapApi
-            .SendAsync(context, json =>
-            {
-                SessionJson.WriteArray(json, "sessions", page.Take((int)limit), SessionJson.Write);
-                if (page.Count > limit)
-                    json.WriteString("next", page[^2].Id);
-            })
-            .ConfigureAwait(false);
+        var sessions = page.Take((int)limit).Select(SessionJson.Of);
+        await Reply.JsonAsync(context, new SessionPageJson([.. sessions], page.Count > limit ? page[^2].Id : null)).ConfigureAwait(false);
     }
 
     private async Task ShowOrEndAsync(HttpContext context)
@@ -60,20 +62,14 @@ internal sealed class SessionApi(MemberClient member, DataRequestRunner runner)
             .ReadResourcesAsync(session.Id, Base64Url.DecodeFromChars(after), default)
             .ConfigureAwait(false);
         var shown = session with { Resources = [.. page.Items.Select(PartitionSessions.View)], HasMoreResources = page.Next.Length > 0 };
-        await MapApi
-            .SendAsync(context, json =>
-            {
-                SessionJson.Write(json, shown);
-                if (shown.HasMoreResources)
-                    json.WriteString("next", Base64Url.EncodeToString(page.Next));
-            })
-            .ConfigureAwait(false);
+        string? next = shown.HasMoreResources ? Base64Url.EncodeToString(page.Next) : null;
+        await Reply.JsonAsync(context, SessionJson.Of(shown) with { Next = next }).ConfigureAwait(false);
     }
 
     private async Task BreakAsync(HttpContext context)
     {
         var path = DataPath.Of(context);
-        var kind = SessionJson.ParseKind(path.Name);
+        var kind = SessionApi.ParseKind(path.Name);
         string name = path.Key ?? throw new FormatException("the name of the lock is missing");
         var token = NumberOf(context, "token", long.MaxValue);
         var group = TextOf(context, "group");
@@ -86,16 +82,13 @@ internal sealed class SessionApi(MemberClient member, DataRequestRunner runner)
             return;
         }
         var holders = await SessionsOf(context).ListHoldersAsync(kind, name, token ?? 0, group, session, default).ConfigureAwait(false);
-        await MapApi.SendAsync(context, json => SessionJson.WriteArray(json, "holders", holders, SessionJson.Write)).ConfigureAwait(false);
+        await Reply.JsonAsync(context, new SessionHoldersJson([.. holders.Select(SessionHolderJson.Of)])).ConfigureAwait(false);
     }
 
-    private static Task SendAsync(HttpContext context, QuorateRevocation? revocation, string missing)
-    {
-        if (revocation is null)
-            return Reply.ErrorAsync(context, 404, missing);
-        byte[] body = [.. EntryJson.Line(json => SessionJson.Write(json, revocation)), (byte)'\n'];
-        return Reply.BytesAsync(context, StatusCodes.Status202Accepted, body, "application/json");
-    }
+    private static Task SendAsync(HttpContext context, QuorateRevocation? revocation, string missing) =>
+        revocation is null
+            ? Reply.ErrorAsync(context, 404, missing)
+            : Reply.JsonAsync(context, RevocationJson.Of(revocation), StatusCodes.Status202Accepted);
 
     private static string? TextOf(HttpContext context, string name) =>
         context.Request.Query[name].ToString() is { Length: > 0 } text ? text : null;

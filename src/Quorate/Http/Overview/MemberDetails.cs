@@ -1,3 +1,4 @@
+using System.ComponentModel.DataAnnotations;
 using Quorate.Runtime;
 using Quorate.Runtime.Membership;
 using Quorate.Runtime.Memory;
@@ -49,6 +50,8 @@ internal sealed record MemberDetails(int Id)
 
     public long? MemoryBytes { get; init; }
     public long? MemoryBudget { get; init; }
+
+    [AllowedValues(NormalMemory, HighMemory, FullMemory)]
     public string MemoryLevel { get; init; } = NormalMemory;
 
     /// <summary>Gets the last report, which is kept while the member is missing. It is null if the protocol has no backups.</summary>

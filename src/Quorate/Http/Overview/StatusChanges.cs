@@ -1,3 +1,4 @@
+using System.ComponentModel.DataAnnotations;
 using static Quorate.Http.ClusterSummary;
 
 namespace Quorate.Http.Overview;
@@ -5,7 +6,11 @@ namespace Quorate.Http.Overview;
 /// <summary>A change that a member has observed.</summary>
 /// <param name="Time">The time of the observation, in Unix milliseconds.</param>
 /// <param name="Level">info, ok (a recovery), warning or error.</param>
-internal sealed record ClusterEvent(long Time, string Level, string Text);
+internal sealed record ClusterEvent(
+    long Time,
+    [property: AllowedValues("info", ClusterSummary.Ok, ClusterSummary.Warning, ClusterSummary.Error)] string Level,
+    string Text
+);
 
 /// <summary>
 /// Derives events from two consecutive snapshots. The log is not used, because it names clients, paths and users, which a caller without

@@ -2,6 +2,7 @@ using System.Text.Json;
 using Microsoft.AspNetCore.Http;
 using Quorate.Hosting;
 using Quorate.Http.Data;
+using Quorate.Http.Responses;
 using Quorate.Runtime.Frontends;
 using Quorate.Typed;
 
@@ -43,24 +44,12 @@ internal sealed class LoginApi(HttpAccess access, QuorateOptions options, Func<U
         bool hasKey = caller.Kind != CallerKind.None || access.Key.TryOpen() is not null; // this creates the key that the form asks for
         if (!hasKey)
             notice ??= "the operator's key cannot be stored in the member's data directory";
-        return MapApi.SendAsync(context, json =>
-        {
-            json.WriteString(
-                "user",
-                caller.Kind == CallerKind.User ? caller.User.Name
-                    : caller.Name.Length > 0 ? caller.Name
-                    : null
-            );
-            json.WriteString("kind", caller.Kind.ToString().ToLowerInvariant());
-            json.WriteBoolean("mayAdminister", caller.MayAdminister);
-            json.WriteStartArray("methods");
-            if (noPasswords is null)
-                json.WriteStringValue("password");
-            if (hasKey)
-                json.WriteStringValue("key");
-            json.WriteEndArray();
-            json.WriteString("notice", notice);
-        });
+        string? user = caller.Kind == CallerKind.User ? caller.User.Name : JsonLine.IfAny(caller.Name);
+        string[] methods = [.. new[] { noPasswords is null ? "password" : null, hasKey ? "key" : null }.OfType<string>()];
+        return Reply.JsonAsync(
+            context,
+            new IdentityJson(user, caller.Kind.ToString().ToLowerInvariant(), caller.MayAdminister, methods, notice)
+        );
     }
 
     private async Task SignInAsync(HttpContext context)
@@ -130,11 +119,7 @@ internal sealed class LoginApi(HttpAccess access, QuorateOptions options, Func<U
     {
         var (token, expires) = access.Tokens.Issue(caller.User);
         HttpAudit.Describe(context, caller.Name, IAudit.Done);
-        return MapApi.SendAsync(context, json =>
-        {
-            json.WriteString("token", token);
-            json.WriteString("expires", InventoryJson.TimeOf(expires));
-        });
+        return Reply.JsonAsync(context, new SignInJson(token, JsonLine.TimeOf(expires)));
     }
 
     private static Task RefuseAsync(HttpContext context, string reason, string auditDetail = "")

@@ -1,3 +1,4 @@
+using System.ComponentModel.DataAnnotations;
 using System.Text.Json.Serialization;
 
 namespace Quorate.Http.Topology;
@@ -35,7 +36,25 @@ internal static class PartitionState
 /// <param name="Role">A <see cref="ReplicaRole"/>.</param>
 /// <param name="Lag">The entries that it lacked at its last report, or null if that is unknown.</param>
 /// <param name="Move"><see cref="Joining"/>, <see cref="Leaving"/> or null.</param>
-internal sealed record ReplicaCell(int Member, string Role, long? Lag = null, string? Move = null)
+internal sealed record ReplicaCell(
+    int Member,
+    [property: AllowedValues(
+        "leader",
+        "follower",
+        "peer",
+        "learner",
+        "behind",
+        "waiting",
+        "no-vote",
+        "closed",
+        "silent",
+        "missing",
+        "unknown"
+    )]
+        string Role,
+    long? Lag = null,
+    [property: AllowedValues(ReplicaCell.Joining, ReplicaCell.Leaving)] string? Move = null
+)
 {
     public const string Joining = "joining";
     public const string Leaving = "leaving";
@@ -48,7 +67,12 @@ internal sealed record ReplicaCell(int Member, string Role, long? Lag = null, st
 
 /// <summary>One partition, or all the data of a gossip group.</summary>
 /// <param name="State">A <see cref="PartitionState"/>.</param>
-internal sealed record PartitionRow(int Number, string State, long? Bytes, IReadOnlyList<ReplicaCell> Replicas)
+internal sealed record PartitionRow(
+    int Number,
+    [property: AllowedValues("unavailable", "under-replicated", "lagging", "moving", "unknown", "healthy")] string State,
+    long? Bytes,
+    IReadOnlyList<ReplicaCell> Replicas
+)
 {
     public int? Leader => Replicas.FirstOrDefault(static r => r.Role == ReplicaRole.Leader)?.Member;
 
@@ -70,13 +94,15 @@ internal sealed record GroupSummary(
     int Partitions,
     int Replicas,
     long? Bytes,
-    string Condition,
+    [property: AllowedValues("making", "serving", "degraded", "unavailable", "deleting")] string Condition,
     string Trouble
 )
 {
     public bool Asynchronous { get; init; }
     public bool ByKey { get; init; }
     public string Labels { get; init; } = "";
+
+    [AllowedValues(ClusterSummary.Ok, ClusterSummary.Warning, ClusterSummary.Error)]
     public string Level { get; init; } = ClusterSummary.Ok;
     public int Unavailable { get; init; }
     public int Moving { get; init; }

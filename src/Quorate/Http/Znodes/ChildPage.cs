@@ -1,5 +1,5 @@
 using System.Text;
-using System.Text.Json;
+using Quorate.Http.Responses;
 using Quorate.Primitives.Tree;
 using Quorate.ZooKeeper;
 
@@ -25,30 +25,21 @@ internal sealed record ChildPage(List<(byte[] Name, TreeStat? Stat, long Owner)>
         return page;
     }
 
-    public void Write(Utf8JsonWriter json)
-    {
-        json.WriteNumber("total", Total);
-        json.WriteStartArray("children");
-        foreach (var child in Children)
-        {
-            json.WriteStartObject();
-            json.WriteString("name", child.Name);
-            if (child.Stat is { } stat)
-            {
-                json.WriteString("type", ZnodeView.TypeOf(child.Owner));
-                json.WriteNumber("dataLength", stat.DataLength);
-                json.WriteNumber("numChildren", stat.NumChildren);
-            }
-            json.WriteEndObject();
-        }
-        json.WriteEndArray();
-        if (Next is null)
-            return;
-        // A name can be longer than a URL, so the position is its shortest prefix that follows this page.
-        string next = Encoding.UTF8.GetString(Next);
-        json.WriteString(
-            "next",
-            Children.Count == 0 ? next : next[..(next.AsSpan().CommonPrefixLength(Encoding.UTF8.GetString(Children[^1].Name)) + 1)]
+    public ChildPageJson ToJson() =>
+        new(
+            Total,
+            [
+                .. Children.Select(static child => new ChildJson(
+                    Encoding.UTF8.GetString(child.Name),
+                    child.Stat is null ? null : ZnodeView.TypeOf(child.Owner),
+                    child.Stat?.DataLength,
+                    child.Stat?.NumChildren
+                )),
+            ],
+            Next is null ? null : PositionOf(Encoding.UTF8.GetString(Next))
         );
-    }
+
+    /// <summary>A name can be longer than a URL, so the position is its shortest prefix that follows this page.</summary>
+    private string PositionOf(string next) =>
+        Children.Count == 0 ? next : next[..(next.AsSpan().CommonPrefixLength(Encoding.UTF8.GetString(Children[^1].Name)) + 1)];
 }

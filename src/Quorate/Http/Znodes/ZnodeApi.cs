@@ -2,6 +2,7 @@ using System.Globalization;
 using System.Text;
 using Microsoft.AspNetCore.Http;
 using Quorate.Http.Data;
+using Quorate.Http.Responses;
 using Quorate.Primitives.Tree;
 using Quorate.Shell;
 using Quorate.ZooKeeper;
@@ -56,9 +57,7 @@ internal sealed class ZnodeApi
                 "/api/znodes/identities",
                 Read(
                     static (context, caller) =>
-                        MapApi.SendAsync(context, json =>
-                            json.WriteBoolean("super", Identities.Find(caller.Identities, "super"u8) is not null)
-                        )
+                        Reply.JsonAsync(context, new ZnodeIdentitiesJson(Identities.Find(caller.Identities, "super"u8) is not null))
                 )
             ),
         ];
@@ -76,16 +75,7 @@ internal sealed class ZnodeApi
         var view = await _queries
             .WhileServingAsync((frontend, _) => ZnodeView.Read(frontend.Tree, path, known, caller.Identities), context.RequestAborted)
             .ConfigureAwait(false);
-        await MapApi
-            .SendAsync(context, json =>
-            {
-                json.WriteString("path", path.Text);
-                json.WriteBoolean("builtIn", TreePaths.IsSpecial(path.Bytes));
-                json.WriteBoolean("readOnly", !caller.MayWrite);
-                json.WriteNumber("maxBytes", _maxRequestBytes);
-                view.Write(json);
-            })
-            .ConfigureAwait(false);
+        await Reply.JsonAsync(context, view.ToJson(path, !caller.MayWrite, _maxRequestBytes)).ConfigureAwait(false);
     }
 
     private async Task ListAsync(HttpContext context, ZnodeCaller caller)
@@ -112,7 +102,7 @@ internal sealed class ZnodeApi
                 context.RequestAborted
             )
             .ConfigureAwait(false);
-        await MapApi.SendAsync(context, page.Write).ConfigureAwait(false);
+        await Reply.JsonAsync(context, page.ToJson()).ConfigureAwait(false);
     }
 
     private async Task CountAsync(HttpContext context, ZnodeCaller caller)
@@ -121,12 +111,8 @@ internal sealed class ZnodeApi
         var subtree = await _queries
             .WhileServingAsync((frontend, _) => Subtree.Read(frontend.Tree, path, caller.Identities), context.RequestAborted)
             .ConfigureAwait(false);
-        await MapApi
-            .SendAsync(context, json =>
-            {
-                json.WriteNumber("count", subtree.ChildrenFirst.Count);
-                json.WriteString("zxid", EntryJson.VersionOf(subtree.Zxid));
-            })
+        await Reply
+            .JsonAsync(context, new SubtreeJson(subtree.ChildrenFirst.Count, JsonLine.VersionOf(subtree.Zxid)))
             .ConfigureAwait(false);
     }
 
@@ -136,14 +122,8 @@ internal sealed class ZnodeApi
         var body = ZnodeBody.Parse(await RequestBody.ReadAsync(context, _maxBodyBytes).ConfigureAwait(false), _access.DigestOf);
         var change = parse(context, body, caller.Identities);
         var (path, zxid) = await _writer.WriteAsync(caller, change, context.RequestAborted).ConfigureAwait(false);
-        context.Response.Headers.ETag = $"\"{EntryJson.VersionOf(zxid)}\""; // the audit line takes its zxid from here
-        await MapApi
-            .SendAsync(context, json =>
-            {
-                json.WriteString("path", path);
-                json.WriteString("zxid", EntryJson.VersionOf(zxid));
-            })
-            .ConfigureAwait(false);
+        context.Response.Headers.ETag = $"\"{JsonLine.VersionOf(zxid)}\""; // the audit line takes its zxid from here
+        await Reply.JsonAsync(context, new ZnodeChangeJson(path, JsonLine.VersionOf(zxid))).ConfigureAwait(false);
     }
 
     private static ZnodeChange ParseChange(HttpContext context, ZnodeBody body, byte[] identities)

@@ -1,6 +1,5 @@
 using System.Globalization;
-using System.Text.Json;
-using Quorate.Http.Data;
+using Quorate.Http.Responses;
 using Quorate.Primitives.Tree;
 
 namespace Quorate.Http.Znodes;
@@ -38,37 +37,35 @@ internal sealed record ZnodeView(TreeStat Stat, long Owner, ZnodeAcl[] Acl, int 
         : NodeOwner.IsTtl(owner) ? "ttl"
         : "ephemeral";
 
-    public void Write(Utf8JsonWriter json)
-    {
-        json.WriteString("type", TypeOf(Owner));
-        if (NodeOwner.IsTtl(Owner))
-            json.WriteNumber("ttlMs", NodeOwner.Ttl(Owner));
-        if (Data is not null)
-            json.WriteBase64String("base64", Data);
-        if (IsUnchanged)
-            json.WriteBoolean("unchanged", true);
-        if (IsComputed)
-            json.WriteBoolean("computed", true);
-        json.WriteNumber("perms", Perms);
-        WriteStat(json);
-        json.WriteBoolean("aclMasked", Array.Exists(Acl, static entry => entry.IsHidden));
-        ZnodeAcl.Write(json, Acl);
-    }
+    public ZnodeJson ToJson(ZnodePath path, bool isReadOnly, int maxBytes) =>
+        new(
+            path.Text,
+            TreePaths.IsSpecial(path.Bytes),
+            isReadOnly,
+            maxBytes,
+            TypeOf(Owner),
+            NodeOwner.IsTtl(Owner) ? NodeOwner.Ttl(Owner) : null,
+            Data,
+            JsonLine.IfTrue(IsUnchanged),
+            JsonLine.IfTrue(IsComputed),
+            Perms,
+            StatToJson(),
+            Array.Exists(Acl, static entry => entry.IsHidden),
+            Array.ConvertAll(Acl, static entry => new AclEntryJson(entry.Scheme, entry.Id, entry.Permissions))
+        );
 
-    private void WriteStat(Utf8JsonWriter json)
-    {
-        json.WriteStartObject("stat");
-        json.WriteString("czxid", EntryJson.VersionOf(Stat.Czxid));
-        json.WriteString("mzxid", EntryJson.VersionOf(Stat.Mzxid));
-        json.WriteString("pzxid", EntryJson.VersionOf(Stat.Pzxid));
-        json.WriteNumber("ctime", Stat.Ctime);
-        json.WriteNumber("mtime", Stat.Mtime);
-        json.WriteNumber("version", Stat.Version);
-        json.WriteNumber("cversion", Stat.Cversion);
-        json.WriteNumber("aversion", Stat.Aversion);
-        json.WriteString("ephemeralOwner", string.Create(CultureInfo.InvariantCulture, $"0x{Stat.EphemeralOwner:x}"));
-        json.WriteNumber("dataLength", Stat.DataLength);
-        json.WriteNumber("numChildren", Stat.NumChildren);
-        json.WriteEndObject();
-    }
+    private StatJson StatToJson() =>
+        new(
+            JsonLine.VersionOf(Stat.Czxid),
+            JsonLine.VersionOf(Stat.Mzxid),
+            JsonLine.VersionOf(Stat.Pzxid),
+            Stat.Ctime,
+            Stat.Mtime,
+            Stat.Version,
+            Stat.Cversion,
+            Stat.Aversion,
+            string.Create(CultureInfo.InvariantCulture, $"0x{Stat.EphemeralOwner:x}"),
+            Stat.DataLength,
+            Stat.NumChildren
+        );
 }

@@ -1,5 +1,6 @@
 import { Clients } from '../views/clients/clients.js';
 import { Groups } from '../views/groups/groups.js';
+import { Jobs } from '../views/jobs/jobs.js';
 import { Locks } from '../views/locks/locks.js';
 import { Maps } from '../views/maps/maps.js';
 import { Overview } from '../views/overview/overview.js';
@@ -23,6 +24,7 @@ const all = [
   { id: 'znodes', title: 'Znodes', section: 'Data', view: Znodes, icon: 'M3 1v11h5M3 5h5M8 3h6v4H8zM8 10h6v4H8z' },
   { id: 'locks', title: 'Locks', section: 'Coordination', view: Locks, icon: 'M3 7h10v7H3zM5 7V5a3 3 0 0 1 6 0v2' },
   { id: 'queues', title: 'Queues', section: 'Coordination', view: Queues, icon: 'M2 4v8M5.5 4v8M9 8h6M12 5l3 3-3 3' },
+  { id: 'jobs', title: 'Jobs', section: 'Coordination', view: Jobs, icon: 'M8 2a6 6 0 1 0 0 12A6 6 0 0 0 8 2zM8 5v3l2 2' },
   { id: 'clients', title: 'Clients', section: 'Coordination', view: Clients, icon: 'M2 3h12v8H2zM5 14h6M8 11v3' },
 ];
 

@@ -1,42 +1,9 @@
-export interface AclEntry {
-  scheme: string;
-  id: string;
-  perms: number;
-  /** Makes the member compute the hash of a digest entry, whose id is then only the user name. */
-  password?: string;
-}
+import type * as Api from '../../lib/responses.js';
 
-export type Stat = Record<'czxid' | 'mzxid' | 'pzxid' | 'ephemeralOwner', string>
-  & Record<'ctime' | 'mtime' | 'version' | 'cversion' | 'aversion' | 'dataLength' | 'numChildren', number>;
+export type { AclEntry, Child, ChildPage, Stat } from '../../lib/responses.js';
 
 /** The response of GET /api/znodes, with its data decoded. */
-export interface Znode {
-  path: string;
-  type: string;
-  ttlMs?: number;
-  bytes: Uint8Array | null;
-  stat: Stat;
-  acl: AclEntry[];
-  aclMasked: boolean;
-  perms: number;
-  readOnly: boolean;
-  maxBytes: number;
-  builtIn: boolean;
-  computed?: boolean;
-}
-
-export interface Child {
-  name: string;
-  type?: string;
-  dataLength?: number;
-  numChildren?: number;
-}
-
-export interface ChildPage {
-  total: number;
-  children: Child[];
-  next?: string;
-}
+export type Znode = Omit<Api.Znode, 'base64' | 'unchanged'> & { bytes: Uint8Array | null };
 
 export interface Credential {
   scheme: string;

@@ -1,0 +1,35 @@
+using Microsoft.AspNetCore.Http;
+using Quorate.Http.Responses;
+
+namespace Quorate.Http.Data;
+
+/// <summary>The HTTP routes that list and manage scheduled jobs (docs/jobs.md).</summary>
+internal sealed class JobApi(MemberClient member, DataRequestRunner runner)
+{
+    public HttpRoute[] Routes =>
+        [
+            new("/api/jobs", runner.Wrap(ListAsync)),
+            new("/api/jobs/" + HttpRoute.CatchAll, runner.Wrap(ChangeAsync)) { DisplayPathOverride = "/api/jobs/NAME" },
+        ];
+
+    private async Task ListAsync(HttpContext context)
+    {
+        var jobs = await new QuorateJobs(member.Open(context)).ListAsync().ConfigureAwait(false);
+        await Reply.JsonAsync(context, new JobsJson([.. jobs.Select(JobJson.Of)])).ConfigureAwait(false);
+    }
+
+    private Task ChangeAsync(HttpContext context)
+    {
+        var (name, action) = DataPath.Of(context);
+        var jobs = new QuorateJobs(member.Open(context));
+        var change = (context.Request.Method, action) switch
+        {
+            ("POST", "run") => jobs.TriggerAsync(name),
+            ("POST", "pause") => jobs.PauseAsync(name),
+            ("POST", "resume") => jobs.ResumeAsync(name),
+            ("DELETE", null) => jobs.RemoveAsync(name),
+            _ => throw new FormatException("a job has no such route (see /api/openapi.json); encode a slash in its name as %2F"),
+        };
+        return Reply.DoneOrMissingAsync(context, change, $"the job {name} does not exist");
+    }
+}

@@ -1,0 +1,111 @@
+using System.ComponentModel.DataAnnotations;
+using System.Text.Json.Serialization;
+using Quorate.Client;
+using static Quorate.Http.Responses.JsonLine;
+
+namespace Quorate.Http.Responses;
+
+/// <summary>The numbers of uncompleted items and of dead letters.</summary>
+internal sealed record QueueDepthJson(long Count, long DeadLetters) : ResponseJson;
+
+/// <summary>An item of a work queue, or a dead letter.</summary>
+internal sealed record WorkItemJson : ValueJson
+{
+    public WorkItemJson(WorkItemInfo<byte[]> item)
+        : base(item.Value) =>
+        (Id, State, Attempts, Error) = (VersionOf(item.Id), item.State.ToString().ToLowerInvariant(), item.Attempts, item.LastError);
+
+    public string Id { get; }
+
+    [AllowedValues("ready", "delayed", "taken")]
+    public string State { get; }
+
+    public int Attempts { get; }
+
+    [JsonPropertyOrder(2)]
+    public string? Error { get; }
+}
+
+internal sealed record WorkItemPageJson(IReadOnlyList<WorkItemJson> Items, string? Next) : ResponseJson;
+
+/// <summary>An item that the caller holds for a lease time.</summary>
+internal sealed record TakenItemJson : ValueJson
+{
+    public TakenItemJson(LeasedItem item, TimeSpan lease)
+        : base(item.Value) => (Id, Token, Attempt, Seconds) = (VersionOf(item.Id), VersionOf(item.Token), item.Attempt, lease.TotalSeconds);
+
+    /// <summary>The id, which is the same in every attempt.</summary>
+    public string Id { get; }
+
+    /// <summary>The token of this attempt, with which the caller extends, completes or retries it.</summary>
+    public string Token { get; }
+
+    /// <summary>The number of this attempt, starting at 1.</summary>
+    public int Attempt { get; }
+
+    public double Seconds { get; }
+}
+
+/// <summary>The new duration of the lease on an item.</summary>
+internal sealed record ItemLeaseJson(double Seconds) : ResponseJson;
+
+/// <summary>The exact bytes of an item.</summary>
+internal sealed record ItemValueJson(byte[] Base64) : ResponseJson;
+
+/// <summary>The number of items that were changed.</summary>
+internal sealed record CountJson(long Count) : ResponseJson;
+
+/// <summary>Identifies the current dead letters.</summary>
+internal sealed record DigestJson(int Count, string Digest) : ResponseJson;
+
+/// <summary>A scheduled job.</summary>
+/// <param name="NextRun">The next occurrence. A job that is paused or has no further occurrence has none.</param>
+/// <param name="Pending">The number of occurrences that are waiting or running.</param>
+/// <param name="Queue">The name of the job's work queue.</param>
+internal sealed record JobJson(
+    string Name,
+    string Schedule,
+    string TimeZone,
+    bool Paused,
+    string? NextRun,
+    JobRunJson? LastRun,
+    JobRunJson? LastFailure,
+    long Pending,
+    long DeadLetters,
+    string Queue
+) : ResponseJson
+{
+    public static JobJson Of(QuorateJobInfo job) =>
+        new(
+            job.Name,
+            job.Schedule,
+            job.TimeZone,
+            job.IsPaused,
+            job.NextRun is { } next ? TimeOf(next) : null,
+            JobRunJson.Of(job.LastRun),
+            JobRunJson.Of(job.LastFailure),
+            job.Pending,
+            job.DeadLetters,
+            job.QueueName
+        );
+}
+
+/// <summary>One attempt to run a job.</summary>
+/// <param name="Finished">The end of the attempt. It is absent while the attempt runs, and after a crash.</param>
+internal sealed record JobRunJson(string Scheduled, string Started, string? Finished, int Attempt, string Machine, string? Error)
+    : ResponseJson
+{
+    public static JobRunJson? Of(QuorateJobRun? run) =>
+        run is null
+            ? null
+            : new(
+                TimeOf(run.ScheduledAt),
+                TimeOf(run.StartedAt),
+                run.FinishedAt is { } end ? TimeOf(end) : null,
+                run.Attempt,
+                run.Machine,
+                run.Error
+            );
+}
+
+internal sealed record JobsJson(IReadOnlyList<JobJson> Jobs) : ResponseJson;

@@ -1,0 +1,69 @@
+import { Fragment, h } from 'preact';
+import { request, requestJson } from '../../lib/api.js';
+import { count, dateTime, number } from '../../lib/format.js';
+import { usePoll } from '../../lib/poll.js';
+import { href } from '../../lib/route.js';
+import { Button } from '../../ui/controls.js';
+import { ErrorNotice, loaded, toast, useAction } from '../../ui/feedback.js';
+import { Badge, Card, Empty, Name, PageHeader } from '../../ui/layout.js';
+import { table } from '../../ui/table.js';
+
+/** @import { Job, Jobs as JobList } from '../../lib/responses.js' */
+
+/** @param {import('preact').ComponentChildren} text */
+const detail = text => h('small', { class: 'coordination-detail' }, text);
+
+export function Jobs() {
+  const poll = usePoll(signal => /** @type {Promise<JobList>} */ (requestJson('api/jobs', { signal })), []);
+  const { busy, error, run } = useAction();
+
+  /** @type {(job: Job, key: string, text: string, done: string) => import('preact').ComponentChild} */
+  const action = ({ name }, key, text, done) => h(Button, {
+    disabled: busy, label: `${text}: ${name}`,
+    onClick: () => run(() => request('api/jobs/', { method: 'POST', query: { name, key } }).then(() => toast(done))),
+  }, text);
+
+  return h(Fragment, null,
+    h(PageHeader, { title: 'Jobs', description: 'The scheduled jobs of your applications. Times are in UTC.' }),
+    h(ErrorNotice, { error }),
+    h(Card, null, loaded(poll, ({ jobs }) => table({
+      label: 'Jobs', rows: jobs, key: job => job.name,
+      empty: h(Empty, { title: 'No jobs' }, 'A job is listed when an application that calls AddQuorateJob has started.'),
+      columns: [
+        { title: 'Name', cell: job => [h(Name, { text: job.name }), detail([h('code', null, job.schedule), ` ${job.timeZone}`])] },
+        { title: 'Next run', cell: nextRun },
+        { title: 'Last run', cell: lastRun },
+        { title: 'Last error', cell: lastError },
+        { title: 'Queue', cell: queue },
+        {
+          title: 'Actions', kind: 'actions',
+          cell: job => [
+            action(job, 'run', 'Run now', 'One run was added to the queue.'),
+            job.paused ? action(job, 'resume', 'Resume', 'The job was resumed.') : action(job, 'pause', 'Pause', 'The job was paused.'),
+          ],
+        },
+      ],
+    }))));
+}
+
+/** @param {Job} job */
+const nextRun = ({ paused, nextRun }) => paused ? h(Badge, { tone: 'warning' }, 'Paused') : nextRun ? dateTime(nextRun) : 'None';
+
+/** @param {Job} job */
+function lastRun({ lastRun: run }) {
+  if (!run) return 'None';
+  const outcome = !run.finished ? h(Badge, null, 'Not finished')
+    : run.error ? h(Badge, { tone: 'error' }, 'Failed') : h(Badge, { tone: 'ok' }, 'Succeeded');
+  return [outcome, detail([dateTime(run.started), ' on ', h(Name, { text: run.machine })])];
+}
+
+/** @param {Job} job */
+const queue = ({ queue: name, pending, deadLetters }) => [
+  h('a', { href: href('queues', { name }) }, `${number(pending)} pending`),
+  deadLetters > 0 && detail(h('a', { href: href('queues', { name, show: 'dead' }) }, count(deadLetters, 'dead letter'))),
+];
+
+/** @param {Job} job */
+function lastError({ lastFailure: run }) {
+  return run ? [run.error, detail(dateTime(run.finished ?? run.started))] : 'None';
+}
