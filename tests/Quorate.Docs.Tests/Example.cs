@@ -33,6 +33,7 @@ internal sealed partial record Example(string Page, int Line, string Code)
         "Microsoft.Extensions.DependencyInjection",
         "Microsoft.Extensions.Hosting",
         "Microsoft.Extensions.Logging",
+        "Orleans.Hosting", // an implicit one in a project that references Orleans
     ];
 
     /// <summary>All examples are added to this compilation, so that the references are loaded and bound only once.</summary>

@@ -59,6 +59,11 @@ public static class ExampleContext
         protected override Task ExecuteAsync(CancellationToken stoppingToken) => BillAsync(stoppingToken);
     }
 
+    public sealed class NightlyReport : IQuorateJob
+    {
+        public Task RunAsync(QuorateJobContext context, CancellationToken cancellationToken) => SendReportAsync(cancellationToken);
+    }
+
     public sealed class Journal
     {
         public string Last { get; private set; } = "";

@@ -13,7 +13,7 @@ public class PackageTests(PackageFeed feed)
     public void The_server_package_bundles_its_assemblies_and_depends_on_the_client()
     {
         Assert.DoesNotContain("warn", feed.PackOutput, StringComparison.OrdinalIgnoreCase);
-        Assert.Equal(5, Directory.GetFiles(feed.Folder).Length);
+        Assert.Equal(9, Directory.GetFiles(feed.Folder).Length);
         using var package = ZipFile.OpenRead(feed.FileOf("Quorate"));
         AssertAssemblies(package, ".Primitives", ".Protocols", ".Runtime", ".Storage", ".Transport", ".Typed", ".ZooKeeper", "");
         foreach (string file in new[] { "README.md", "CHANGELOG.md", "lib/net10.0/Quorate.xml" })
@@ -24,7 +24,10 @@ public class PackageTests(PackageFeed feed)
         Assert.Equal("README.md", ValueOf(metadata, "readme"));
         foreach (string field in new[] { "description", "authors", "tags", "releaseNotes" })
             Assert.NotEqual("", ValueOf(metadata, field));
-        Assert.Equal([$"Quorate.Client [{feed.VersionOf("Quorate")}]", "Snappier 1.3.2"], Dependencies(metadata));
+        Assert.Equal(
+            [$"Quorate.Client [{feed.VersionOf("Quorate")}]", $"Quorate.Jobs [{feed.VersionOf("Quorate")}]", "Snappier 1.3.2"],
+            Dependencies(metadata)
+        );
     }
 
     /// <summary>The client needs only a few Microsoft.Extensions packages, so it runs without ASP.NET Core.</summary>
@@ -67,6 +70,32 @@ public class PackageTests(PackageFeed feed)
             ],
             extensions.Order(StringComparer.Ordinal)
         );
+    }
+
+    [Theory]
+    [InlineData("Jobs", "Cronos")]
+    [InlineData("Orleans", "Microsoft.Orleans.Reminders", "Microsoft.Orleans.Runtime")]
+    [InlineData("SignalR")]
+    public void An_integration_depends_only_on_the_client_and_its_framework(string name, params string[] packages)
+    {
+        using var package = ZipFile.OpenRead(feed.FileOf($"Quorate.{name}"));
+        Assert.NotNull(package.GetEntry($"lib/net8.0/Quorate.{name}.dll"));
+        Assert.Equal(
+            ["Quorate.Client", .. packages],
+            Dependencies(MetadataOf(package, $"Quorate.{name}")).Select(static one => one.Split(' ')[0])
+        );
+    }
+
+    [Fact]
+    public void The_Aspire_package_contains_a_command_that_runs()
+    {
+        using var folder = new TemporaryDirectory();
+        ZipFile.ExtractToDirectory(feed.FileOf("Quorate.Hosting.Aspire"), folder.Path);
+
+        var result = ChildProcess.Run(["dotnet", folder.PathOf("contentFiles/any/any/quorate/Quorate.Cli.dll"), "--version"]);
+
+        Assert.StartsWith("quorate ", result.AssertSuccess());
+        Assert.Contains("copyToOutput=\"true\"", File.ReadAllText(folder.PathOf("Quorate.Hosting.Aspire.nuspec")));
     }
 
     [Fact]

@@ -17,17 +17,28 @@ public static class ProjectDependencies
         ["Quorate.ZooKeeper"] = ["Quorate.Runtime"],
         ["Quorate.Typed"] = ["Quorate.Runtime"],
         ["Quorate.Client"] = ["Quorate.Wire"],
-        ["Quorate"] = ["Quorate.ZooKeeper", "Quorate.Typed", "Quorate.Client"],
+        ["Quorate"] = ["Quorate.ZooKeeper", "Quorate.Typed", "Quorate.Client", "Quorate.Jobs"],
         ["Quorate.Simulation"] = ["Quorate.ZooKeeper", "Quorate.Typed", "Quorate.Client"],
         ["Quorate.Commands"] = ["Quorate"],
         ["Quorate.Lab"] = ["Quorate.Commands", "Quorate.Simulation"],
         ["Quorate.Cli"] = ["Quorate.Commands", "Quorate.Lab"],
         ["Quorate.DistributedLock"] = ["Quorate.Client"],
         ["Quorate.AspNetCore"] = ["Quorate.Client"],
+        ["Quorate.Jobs"] = ["Quorate.Client"],
+        ["Quorate.Orleans"] = ["Quorate.Client"],
+        ["Quorate.SignalR"] = ["Quorate.Client"],
+        ["Quorate.Hosting.Aspire"] = ["Quorate.Cli"],
     };
 
     /// <summary>Other projects use only the framework, and on .NET 8 the packages that later frameworks contain.</summary>
-    private static readonly string[] s_mayUsePackages = ["Quorate.Commands", "Quorate.DistributedLock"];
+    private static readonly string[] s_mayUsePackages =
+    [
+        "Quorate.Commands",
+        "Quorate.DistributedLock",
+        "Quorate.Hosting.Aspire",
+        "Quorate.Jobs",
+        "Quorate.Orleans",
+    ];
 
     /// <summary>The one exception: the framework cannot read ZooKeeper's Snappy snapshots.</summary>
     private static readonly (string Project, string Package) s_decompressor = ("Quorate", "Snappier");

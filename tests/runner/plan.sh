@@ -12,7 +12,7 @@ cpu_projects=" Kernel Packages Primitives Protocols Runtime Simulation Style Typ
 # These start first, so that no long job starts when the other lane is about to finish.
 longest_first=(Simulation Packages)
 # The projects that start so many processes that the native command pays off, and how many classes then run at once.
-native_threads=" Browser=4 Cli=6 Contract=8 Interop=5 "
+native_threads=" Browser=4 Cli=6 Contract=8 Integrations=4 Interop=5 "
 # The projects that need a build of an earlier release.
 release_projects=" AspNetCore Packages Upgrade "
 # The projects whose tests also run on .NET for Windows, under Wine (tests/wine).

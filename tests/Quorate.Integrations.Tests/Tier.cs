@@ -1,0 +1,4 @@
+[assembly: AssemblyTrait("Tier", "Slow")]
+
+// Most of these tests wait for a member or a timer, so more classes than processors run at once.
+[assembly: CollectionBehavior(MaxParallelThreads = 4)]
