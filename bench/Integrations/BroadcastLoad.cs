@@ -32,11 +32,11 @@ internal sealed class BroadcastLoad : IAsyncDisposable
             builder.WebHost.UseKestrelCore().UseUrls("http://127.0.0.1:0");
             addBackplane(builder.Services.AddSignalR(static o => o.ClientTimeoutInterval = TimeSpan.FromDays(1)));
             var app = builder.Build();
-            app.MapHub<NewsHub>("/");
+            app.MapHub<NewsHub>("/news");
             await app.StartAsync();
             load._servers.Add(app);
             for (int i = 0; i < clientsPerServer; i++)
-                load._clients.Add(await Client.ConnectAsync(new Uri("ws" + app.Urls.Single()["http".Length..])));
+                load._clients.Add(await Client.ConnectAsync(new Uri("ws" + app.Urls.Single()["http".Length..] + "/news")));
         }
         await Task.Delay(TimeSpan.FromSeconds(2)); // a server subscribes after it has answered the first handshake
         return load;
