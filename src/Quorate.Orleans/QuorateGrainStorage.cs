@@ -1,3 +1,5 @@
+using System.Runtime.CompilerServices;
+using System.Security.Cryptography;
 using Microsoft.Extensions.Options;
 using Orleans.Configuration;
 using Orleans.Serialization.Serializers;
@@ -22,6 +24,9 @@ internal sealed class QuorateGrainStorage(
         .WithReads(ReadConsistency.Linearizable)
         .WithTimeout(options.Timeout);
 
+    /// <summary>The digests of the values that a state object has sent without an answer, since its last successful change.</summary>
+    private readonly ConditionalWeakTable<object, HashSet<string>> _unanswered = [];
+
     // The grain's state is changed on the grain's scheduler, so these methods return to their caller's context.
     public async Task ReadStateAsync<T>(string stateName, GrainId grainId, IGrainState<T> grainState, CancellationToken cancellationToken)
     {
@@ -37,23 +42,15 @@ internal sealed class QuorateGrainStorage(
 
     public async Task WriteStateAsync<T>(string stateName, GrainId grainId, IGrainState<T> grainState, CancellationToken cancellationToken)
     {
-        var key = KeyOf(grainId, stateName);
         byte[] value = options.GrainStorageSerializer.Serialize(grainState.State).ToArray();
-        long? written =
-            string.IsNullOrEmpty(grainState.ETag) ? await _map.TryAddAsync(key, value, cancellationToken)
-            : StoredForms.VersionOf(grainState.ETag) is { } version ? await _map.TryUpdateAsync(key, value, version, cancellationToken)
-            : null;
-        grainState.ETag = StoredForms.ETagOf(written ?? throw Conflict("write", stateName, grainId, grainState.ETag));
+        long? version = await ReplaceAsync(KeyOf(grainId, stateName), grainState, value, cancellationToken);
+        grainState.ETag = StoredForms.ETagOf(version ?? throw Conflict("write", stateName, grainId, grainState.ETag));
         grainState.RecordExists = true;
     }
 
     public async Task ClearStateAsync<T>(string stateName, GrainId grainId, IGrainState<T> grainState, CancellationToken cancellationToken)
     {
-        var key = KeyOf(grainId, stateName);
-        bool isCleared = string.IsNullOrEmpty(grainState.ETag)
-            ? !await _map.ContainsKeyAsync(key, cancellationToken)
-            : StoredForms.VersionOf(grainState.ETag) is { } version && await _map.TryRemoveAsync(key, version, cancellationToken);
-        if (!isCleared)
+        if (await ReplaceAsync(KeyOf(grainId, stateName), grainState, null, cancellationToken) is null)
             throw Conflict("clear", stateName, grainId, grainState.ETag);
         Reset(grainState);
     }
@@ -79,6 +76,48 @@ internal sealed class QuorateGrainStorage(
             "unknown",
             etag
         );
+
+    private static string DigestOf(byte[]? value) => value is null ? "" : Convert.ToHexString(SHA256.HashData(value));
+
+    /// <summary>
+    /// Writes a value, or clears the state for null. Returns null on a conflict. An earlier change of the same object that was applied
+    /// without an answer has outdated the ETag, but is no conflict.
+    /// </summary>
+    private async Task<long?> ReplaceAsync<T>(StateKey key, IGrainState<T> state, byte[]? value, CancellationToken cancellationToken)
+    {
+        try
+        {
+            long? version = await TryReplaceAsync(key, state.ETag, value, cancellationToken);
+            if (!_unanswered.TryGetValue(state, out var sent))
+                return version;
+            var entry = version is null ? await _map.GetAsync(key, cancellationToken) : null;
+            if (version is null && sent.Contains(DigestOf(entry?.Value)))
+                version = await TryReplaceAsync(key, entry is null ? null : StoredForms.ETagOf(entry.Version), value, cancellationToken);
+            _unanswered.Remove(state);
+            return version;
+        }
+        catch (Exception unanswered) when (unanswered is QuorateOutcomeUnknownException or OperationCanceledException)
+        {
+            _unanswered.GetOrCreateValue(state).Add(DigestOf(value));
+            throw;
+        }
+    }
+
+    /// <returns>The new version, zero for a cleared state, or null if the ETag is outdated.</returns>
+    private async Task<long?> TryReplaceAsync(StateKey key, string? etag, byte[]? value, CancellationToken cancellationToken)
+    {
+        if (string.IsNullOrEmpty(etag))
+        {
+            if (value is not null)
+                return await _map.TryAddAsync(key, value, cancellationToken);
+            return await _map.ContainsKeyAsync(key, cancellationToken) ? null : 0;
+        }
+        if (StoredForms.VersionOf(etag) is not { } version)
+            return null;
+        if (value is not null)
+            return await _map.TryUpdateAsync(key, value, version, cancellationToken);
+        return await _map.TryRemoveAsync(key, version, cancellationToken) ? 0 : null;
+    }
 
     private void Reset<T>(IGrainState<T> grainState) =>
         (grainState.State, grainState.ETag, grainState.RecordExists) = (activators.GetActivator<T>().Create(), null, false);

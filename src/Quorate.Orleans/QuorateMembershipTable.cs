@@ -4,7 +4,8 @@ using Orleans.Configuration;
 namespace Quorate.Orleans;
 
 /// <summary>Implements Orleans' membership table. The table's ETag is the version of its variable.</summary>
-internal sealed class QuorateMembershipTable(MembershipStore store, IOptions<ClusterOptions> cluster) : IMembershipTable
+internal sealed class QuorateMembershipTable(MembershipStore store, IOptions<ClusterOptions> cluster, ILocalSiloDetails? local = null)
+    : IMembershipTable
 {
     private readonly string _clusterId = cluster.Value.ClusterId;
     private readonly QuorateVariable<byte[]> _table = store.TableOf(cluster.Value.ClusterId);
@@ -19,6 +20,8 @@ internal sealed class QuorateMembershipTable(MembershipStore store, IOptions<Clu
             {
                 while ((await ReadAsync(cancellationToken).ConfigureAwait(false)).Version == 0 && tryInitTableVersion)
                     await _table.SetIfAbsentAsync(OrleansJson.Write(StoredTable.Create()), cancellationToken).ConfigureAwait(false);
+                if (local is not null)
+                    await EndPredecessorsAsync(local.SiloAddress, cancellationToken).ConfigureAwait(false);
             },
             cancellationToken
         );
@@ -98,6 +101,22 @@ internal sealed class QuorateMembershipTable(MembershipStore store, IOptions<Clu
         if (stored is not null)
             _seen = table;
         return (table, stored?.Version ?? 0);
+    }
+
+    /// <summary>
+    /// Declares the earlier silos of this endpoint dead. Orleans tries that once, and waits a minute after a conflict. Silos that have waited
+    /// for their embedded cluster continue at the same moment, so they would usually conflict.
+    /// </summary>
+    private async Task EndPredecessorsAsync(SiloAddress self, CancellationToken cancellationToken)
+    {
+        while (true)
+        {
+            var (table, version) = await ReadAsync(cancellationToken).ConfigureAwait(false);
+            var silos = Array.ConvertAll(table.Silos, silo => silo.ReplacedBy(self, DateTime.UtcNow));
+            var changed = table with { Number = table.Number + 1, Silos = silos };
+            if (silos.SequenceEqual(table.Silos) || await TryWriteAsync(changed, version, cancellationToken).ConfigureAwait(false))
+                return;
+        }
     }
 
     private async Task<Dictionary<string, DateTime>> ReadHeartbeatsAsync(CancellationToken cancellationToken)

@@ -58,6 +58,17 @@ internal sealed record StoredSilo(
 
     public StoredSilo AliveAt(DateTime time) => time > AliveTime ? this with { AliveTime = time } : this;
 
+    /// <summary>Returns this row as dead if the silo is a later one on its endpoint, and otherwise unchanged.</summary>
+    public StoredSilo ReplacedBy(SiloAddress silo, DateTime now)
+    {
+        if (Status == SiloStatus.Dead || !silo.IsSuccessorOf(SiloAddress.FromParsableString(Address)))
+            return this;
+        var entry = ToEntry();
+        entry.Status = SiloStatus.Dead;
+        entry.AddSuspector(silo, now);
+        return Of(entry);
+    }
+
     public bool IsDefunct(DateTime before) =>
         Status == SiloStatus.Dead && StartTime < before && AliveTime < before && Suspicions?.Any(vote => vote.Time >= before) != true;
 }

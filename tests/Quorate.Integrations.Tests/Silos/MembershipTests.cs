@@ -43,6 +43,27 @@ public sealed class MembershipTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task Silos_that_restart_together_each_declare_only_their_own_predecessor_dead()
+    {
+        var rows = Enumerable.Range(1, 5).Select(static n => Row(n)).ToArray();
+        foreach (var (index, row) in rows.Index())
+            row.SiloAddress = SiloAddress.New(IPAddress.Loopback, 11111 + index, 1);
+        await InsertAsync(rows);
+
+        await Task.WhenAll(
+            rows[1..]
+                .Select(async row =>
+                {
+                    using var successor = new Providers(_client, port: row.SiloAddress.Endpoint.Port);
+                    await successor.Membership.InitializeMembershipTableAsync(true);
+                })
+        );
+
+        var read = (await Table.ReadAllAsync()).Members.Select(static row => row.Item1);
+        Assert.Equal(rows[0].SiloAddress, Assert.Single(read, static row => row.Status != SiloStatus.Dead).SiloAddress);
+    }
+
+    [Fact]
     public async Task A_stale_or_impossible_write_has_no_effect()
     {
         var stale = (await Table.ReadAllAsync()).Version.Next();

@@ -125,6 +125,66 @@ public sealed class ProviderTests : IDisposable
         Assert.True(failure is QuorateOutcomeUnknownException or QuorateUnavailableException, $"{failure}");
     }
 
+    [Theory, InlineData(false, false), InlineData(true, false), InlineData(false, true)]
+    public async Task After_a_change_without_an_answer_only_another_writer_causes_a_conflict(bool clears, bool hasOtherWriter)
+    {
+        await using var direct = QuorateInMemory.Start(static _ => { }, out string address);
+        await using var relay = new Relay(address);
+        await using var client = QuorateClient.Create(relay.Address);
+        using Providers silo = new(client),
+            other = new(direct);
+        GrainState<List<int>> state = new([1]),
+            seen = new([]);
+        await silo.Storage.WriteStateAsync("items", s_grain, state);
+        using var abandon = new CancellationTokenSource();
+        (relay.DropsAnswers, state.State) = (true, [2]);
+        var change = clears
+            ? silo.Storage.ClearStateAsync("items", s_grain, state, abandon.Token)
+            : silo.Storage.WriteStateAsync("items", s_grain, state, abandon.Token);
+        await Wait.UntilAsync(async () => await ReadAsync() is not [1], "the change");
+        await abandon.CancelAsync();
+        relay.DropsAnswers = false;
+        await Assert.ThrowsAnyAsync<OperationCanceledException>(() => change);
+        relay.Cut();
+        seen.State = [9];
+        if (hasOtherWriter)
+            await other.Storage.WriteStateAsync("items", s_grain, seen);
+
+        state.State = [3];
+        var failure = await Record.ExceptionAsync(() => silo.Storage.WriteStateAsync("items", s_grain, state));
+
+        Assert.Equal(hasOtherWriter ? typeof(InconsistentStateException) : null, failure?.GetType());
+        Assert.Equal([hasOtherWriter ? 9 : 3], await ReadAsync());
+
+        async Task<List<int>> ReadAsync()
+        {
+            await other.Storage.ReadStateAsync("items", s_grain, seen);
+            return seen.State!;
+        }
+    }
+
+    [Fact]
+    public async Task A_grain_can_be_activated_and_cleared_when_the_group_of_its_state_is_full()
+    {
+        await using var client = QuorateInMemory.Start(static o => o.Groups = "state=1:memoryBudget=4MiB");
+        using Providers silo = new(client),
+            budgeted = new(client, configure: static o => o.Group = "state");
+        var state = new GrainState<List<string>>([new string('x', 200_000)]);
+        await budgeted.Storage.WriteStateAsync("items", s_grain, state);
+        var full = await Assert.ThrowsAsync<QuorateUnavailableException>(async () =>
+        {
+            for (int n = 0; n < 1_000; n++)
+                await budgeted.Storage.WriteStateAsync($"{n}", s_grain, new GrainState<List<string>>(state.State!));
+        });
+
+        var address = Address(s_grain, 1);
+        Assert.Equal(address, await silo.Directory.Register(address));
+        await budgeted.Storage.ClearStateAsync("items", s_grain, state);
+
+        Assert.Contains("budget", full.Message);
+        Assert.False(state.RecordExists);
+    }
+
     [Fact]
     public async Task One_activation_wins_and_only_that_one_can_be_replaced_or_unregistered()
     {

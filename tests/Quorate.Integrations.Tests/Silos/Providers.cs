@@ -1,3 +1,4 @@
+using System.Net;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 using Orleans.Configuration;
@@ -12,12 +13,13 @@ internal sealed class Providers : IDisposable
 {
     private readonly IHost _host;
 
-    public Providers(QuorateClient client, string id = "shop", Action<QuorateProviderOptions>? configure = null)
+    public Providers(QuorateClient client, string id = "shop", Action<QuorateProviderOptions>? configure = null, int port = 22222)
     {
         var builder = Host.CreateEmptyApplicationBuilder(null);
         builder.Services.AddSingleton(client);
         builder.UseOrleans(silo =>
             silo.Configure<ClusterOptions>(o => o.ClusterId = o.ServiceId = id)
+                .ConfigureEndpoints(IPAddress.Loopback, port, gatewayPort: 0)
                 .UseQuorateClustering(configure)
                 .UseQuorateReminderService(configure)
                 .AddQuorateGrainStorageAsDefault(configure)
