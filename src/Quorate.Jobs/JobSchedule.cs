@@ -22,13 +22,22 @@ internal sealed class JobSchedule
         {
             _expression = CronExpression.Parse(Text.Expression, fields.Length == 6 ? CronFormat.IncludeSeconds : CronFormat.Standard);
         }
-        catch (Exception invalid) when (invalid is FormatException or ArgumentException)
+        catch (Exception invalid) when (invalid is (FormatException or ArgumentException) and not MissingSeedException)
         {
             throw new ArgumentException(
                 $"The schedule \"{text}\" of the job {job} is not a cron expression such as \"0 3 * * *\". {invalid.Message}",
                 invalid
             );
         }
+        catch (MissingSeedException jitter)
+        {
+            throw new ArgumentException(
+                $"The schedule \"{text}\" of the job {job} contains H, which is not supported. Use a number.",
+                jitter
+            );
+        }
+        if (NextAfter(DateTimeOffset.UnixEpoch) is null)
+            throw new ArgumentException($"The schedule \"{text}\" of the job {job} never occurs.");
     }
 
     public ScheduleText Text { get; }

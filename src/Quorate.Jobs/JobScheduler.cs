@@ -88,9 +88,16 @@ internal sealed class JobScheduler(JobDefinition job, QuorateJobs jobs, DateTime
         return record;
     }
 
-    /// <summary>A new schedule has no occurrences before it applied, or at a time that the previous one has handled.</summary>
-    private ScheduleRecord Replace(ScheduleRecord? previous, DateTimeOffset since) =>
-        new(job.Schedule.Text, previous?.HandledUntil > since ? previous.HandledUntil : since, null, previous?.IsPaused ?? false);
+    /// <summary>
+    /// A new schedule applies from its takeover, or from the first occurrence that the previous one missed, so that an occurrence of both is
+    /// not lost between them. It never applies at a time that the previous one has handled.
+    /// </summary>
+    private ScheduleRecord Replace(ScheduleRecord? previous, DateTimeOffset since)
+    {
+        if (previous?.NextRun is { } missed && missed <= since)
+            since = missed.AddTicks(-1);
+        return new(job.Schedule.Text, previous?.HandledUntil > since ? previous.HandledUntil : since, null, previous?.IsPaused ?? false);
+    }
 
     private async Task EnqueueAsync(QuorateTransaction transaction, IEnumerable<DateTimeOffset> due, CancellationToken cancellationToken)
     {

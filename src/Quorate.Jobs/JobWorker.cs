@@ -12,6 +12,9 @@ internal sealed class JobWorker(JobDefinition job, QuorateJobs jobs, IServiceSco
     /// <summary>The history is only informative, so it delays a job for no longer than this.</summary>
     private static readonly TimeSpan s_recordTimeout = TimeSpan.FromSeconds(5);
 
+    /// <summary>How long a job may take to stop after its timeout.</summary>
+    private static readonly TimeSpan s_stopTimeout = TimeSpan.FromSeconds(5);
+
     // The end of a session returns an item, so an attempt may take as long as it needs.
     private readonly QuorateWorkQueue<byte[]> _queue = jobs.Store.QueueOf(
         job.Name,
@@ -63,7 +66,7 @@ internal sealed class JobWorker(JobDefinition job, QuorateJobs jobs, IServiceSco
         await RecordAsync(run).ConfigureAwait(false);
         try
         {
-            await RunInScopeAsync(context, cancellationToken).ConfigureAwait(false);
+            await RunWithTimeoutAsync(context, cancellationToken).ConfigureAwait(false);
         }
         catch (Exception failure) when (failure is not OperationCanceledException || !cancellationToken.IsCancellationRequested)
         {
@@ -74,23 +77,37 @@ internal sealed class JobWorker(JobDefinition job, QuorateJobs jobs, IServiceSco
         await item.CompleteAsync(CancellationToken.None).ConfigureAwait(false);
     }
 
-    /// <summary>A job that returns after its token was canceled may have stopped early, so it does not count as finished.</summary>
-    private async Task RunInScopeAsync(QuorateJobContext context, CancellationToken cancellationToken)
+    /// <summary>A job that ignores its timeout is left behind, so that it cannot block the later occurrences.</summary>
+    private async Task RunWithTimeoutAsync(QuorateJobContext context, CancellationToken cancellationToken)
     {
         using var timeout = new CancellationTokenSource(job.Options.Timeout, jobs.Time);
         using var either = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken, timeout.Token);
-        var scope = scopes.CreateAsyncScope();
-        await using var disposed = scope.ConfigureAwait(false);
+        using var patience = new CancellationTokenSource();
+        using var registration = timeout.Token.Register(() => patience.CancelAfter(s_stopTimeout));
+        var token = either.Token;
+        var attempt = Task.Run(() => RunInScopeAsync(context, token), CancellationToken.None);
         try
         {
-            either.Token.ThrowIfCancellationRequested();
-            await ((IQuorateJob)scope.ServiceProvider.GetRequiredService(job.Type)).RunAsync(context, either.Token).ConfigureAwait(false);
-            either.Token.ThrowIfCancellationRequested();
+            await attempt.WaitAsync(patience.Token).ConfigureAwait(false);
         }
         catch (OperationCanceledException canceled) when (timeout.IsCancellationRequested)
         {
-            throw new TimeoutException($"The job {job.Name} did not finish within its timeout of {job.Options.Timeout}.", canceled);
+            string ignored = attempt.IsCompleted ? "" : " It ignores its cancellation token, and is still running.";
+            throw new TimeoutException(
+                $"The job {job.Name} did not finish within its timeout of {job.Options.Timeout}.{ignored}",
+                canceled
+            );
         }
+    }
+
+    /// <summary>A job that returns after its token was canceled may have stopped early, so it does not count as finished.</summary>
+    private async Task RunInScopeAsync(QuorateJobContext context, CancellationToken cancellationToken)
+    {
+        var scope = scopes.CreateAsyncScope();
+        await using var disposed = scope.ConfigureAwait(false);
+        cancellationToken.ThrowIfCancellationRequested();
+        await ((IQuorateJob)scope.ServiceProvider.GetRequiredService(job.Type)).RunAsync(context, cancellationToken).ConfigureAwait(false);
+        cancellationToken.ThrowIfCancellationRequested();
     }
 
     private async Task RecordAsync(QuorateJobRun run)

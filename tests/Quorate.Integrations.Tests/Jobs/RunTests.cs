@@ -60,6 +60,21 @@ public sealed class RunTests : JobHost
         Assert.StartsWith("System.TimeoutException", (await WaitForAsync(static job => job.DeadLetters == 1)).LastFailure!.Error);
     }
 
+    [Fact]
+    public async Task An_attempt_that_ignores_its_timeout_fails_and_does_not_block_the_next_occurrence()
+    {
+        Work = static (_, _) => Task.Delay(Timeout.Infinite, CancellationToken.None);
+        await StartAsync(Hourly, static o => (o.Timeout, o.MaxAttempts) = (TimeSpan.FromMinutes(10), 1));
+        Clock.Advance(TimeSpan.FromHours(1));
+        await Wait.UntilAsync(() => Runs.Length == 1);
+        Work = static (_, _) => Task.CompletedTask;
+
+        Clock.Advance(TimeSpan.FromHours(1));
+
+        var listed = await WaitForAsync(job => job is { DeadLetters: 1, Pending: 0 } && Runs.Length == 2);
+        Assert.Contains("ignores its cancellation token", listed.LastFailure!.Error);
+    }
+
     [Theory, InlineData(false, 1), InlineData(true, 2)]
     public async Task Another_instance_repeats_an_interrupted_run_and_a_graceful_stop_costs_no_attempt(bool losesSession, int attempt)
     {

@@ -163,9 +163,25 @@ public sealed class ScheduleTests : JobHost
         Assert.Equal(Enumerable.Range(0, seconds.Count), seconds);
     }
 
+    [Fact]
+    public async Task An_occurrence_of_two_schedules_is_not_lost_between_them()
+    {
+        var old = await StartAsync("*/20 * * * *");
+        await WaitForAsync(static job => job.NextRun is not null);
+        await old.StopAsync();
+        Clock.SetUtcNow(Start.AddHours(1));
+
+        await StartAsync("0 * * * *");
+
+        await WaitForAsync(job => job.NextRun > Clock.GetUtcNow() && job.Pending == 0);
+        Assert.Equal(Start.AddHours(1).AddSeconds(-30), Assert.Single(Runs).ScheduledAt);
+    }
+
     [Theory]
     [InlineData("0 3 * *", "Report", "is not a cron expression")]
     [InlineData("0 25 * * *", "Report", "Hours")]
+    [InlineData("0 0 30 2 *", "Report", "never occurs")]
+    [InlineData("H 3 * * *", "Report", "contains H")]
     [InlineData("@daily", "Taken", "already a job named")]
     [InlineData("@daily", " ", "Name must have")]
     public void An_invalid_job_is_refused_when_it_is_added(string schedule, string name, string expected)
