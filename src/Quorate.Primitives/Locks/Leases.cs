@@ -3,7 +3,7 @@ namespace Quorate.Primitives.Locks;
 /// <summary>Defines the duration of a lease on a lock, a leadership or a work item.</summary>
 internal static class Leases
 {
-    private const long MaxMillis = 24L * 60 * 60 * 1000;
+    public const long MaxMillis = 24L * 60 * 60 * 1000;
 
     public static long ReadMillis(ref ByteReader r) =>
         r.Int64() is >= 1 and <= MaxMillis and var millis

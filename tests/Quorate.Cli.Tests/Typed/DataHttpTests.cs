@@ -169,6 +169,11 @@ public sealed class DataHttpTests(ServedMember member) : IClassFixture<ServedMem
     [InlineData("PUT", "/api/maps/bad/a?ttl=soon", "5", "a duration such as")]
     [InlineData("POST", "/api/locks/a?lease=2y", null, "a duration such as")]
     [InlineData("POST", "/api/locks/a?lease=2d", null, "lease must be between 1 and")]
+    [InlineData("POST", "/api/queues/empty/take?lease=86400001ms", null, "lease must be between 1 and")]
+    [InlineData("POST", "/api/queues/empty/take?lease=0", null, "lease must be between 1 and")]
+    [InlineData("POST", "/api/queues/empty/items?dealy=1h", "5", "'dealy' is unknown")]
+    [InlineData("POST", "/api/topics/news?knid=quick", "5", "'knid' is unknown")]
+    [InlineData("POST", "/api/elections/a?holder=me", null, "'holder' is unknown")]
     [InlineData("DELETE", "/api/locks/a", null, "the value that POST returned")]
     public async Task An_invalid_request_is_refused_with_the_reason(string method, string path, string? body, string message)
     {
@@ -176,6 +181,10 @@ public sealed class DataHttpTests(ServedMember member) : IClassFixture<ServedMem
         Assert.Equal(400, answer.Code);
         Assert.Contains(message, JsonDocument.Parse(answer.Body).RootElement.GetProperty("error").GetString(), StringComparison.Ordinal);
     }
+
+    [Theory, InlineData(0, 204), InlineData(1, 413)]
+    public async Task A_quick_message_has_at_most_256_KiB(int excess, int code) =>
+        Assert.Equal(code, (await SendAsync(HttpMethod.Post, "/api/topics/news?kind=quick", new string('1', 256 * 1024 + excess))).Code);
 
     [Fact]
     public async Task The_longest_name_and_key_work_when_every_byte_is_percent_encoded()

@@ -31,6 +31,16 @@ internal readonly record struct DataPath(string Name, string? Key)
             ? path.Name
             : throw new FormatException($"{subject} has no entries; encode a slash in its name as %2F");
 
+    /// <summary>Throws <see cref="FormatException"/> for a parameter that is neither one of these nor part of the address.</summary>
+    public static void AllowParameters(HttpContext context, params string[] allowed)
+    {
+        if (
+            context.Request.Query.Keys.Except([.. allowed, "group", "name", "key"], StringComparer.OrdinalIgnoreCase).FirstOrDefault() is
+            { } other
+        )
+            throw new FormatException($"the parameter '{other}' is unknown; this request has {string.Join(", ", allowed)} and group");
+    }
+
     private static DataPath OfQuery(IQueryCollection query)
     {
         var name = query["name"];

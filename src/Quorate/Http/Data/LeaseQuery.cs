@@ -1,5 +1,6 @@
 using System.Globalization;
 using Microsoft.AspNetCore.Http;
+using Quorate.Primitives.Locks;
 
 namespace Quorate.Http.Data;
 
@@ -10,7 +11,9 @@ internal static class LeaseQuery
     private static readonly TimeSpan s_maxWait = TimeSpan.FromMinutes(1);
 
     public static TimeSpan LeaseOf(HttpContext context) =>
-        context.Request.Query["lease"].ToString() is { Length: > 0 } text ? QueryDurations.Parse("lease", text) : s_defaultLease;
+        DelayOf(context, "lease", s_defaultLease) is { TotalMilliseconds: >= 1 and <= Leases.MaxMillis } lease
+            ? lease
+            : throw new FormatException($"The lease must be between 1 and {Leases.MaxMillis} milliseconds.");
 
     public static TimeSpan WaitOf(HttpContext context) =>
         DelayOf(context, "wait", TimeSpan.Zero) is var wait && wait <= s_maxWait

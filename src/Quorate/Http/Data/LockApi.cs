@@ -35,6 +35,8 @@ internal sealed class LockApi(MemberClient member, LeaseRunners runners, Primiti
 
     private async Task AcquireAsync(HttpContext context)
     {
+        if (!IsLock) // released programs may send other parameters for a lock
+            DataPath.AllowParameters(context, "lease", "wait", "candidate");
         var wait = LeaseQuery.WaitOf(context);
         var lease = LeaseQuery.LeaseOf(context);
         string? who = JsonLine.IfAny(context.Request.Query[IsLock ? "holder" : "candidate"].ToString());

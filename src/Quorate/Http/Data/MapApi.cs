@@ -91,9 +91,9 @@ internal sealed class MapApi(MemberClient member, DataRequestRunner answers, Map
     }
 
     /// <summary>Reads the value in a request's body, which must be JSON unless it is declared as bytes.</summary>
-    public static async Task<byte[]> ReadValueAsync(HttpContext context)
+    public static async Task<byte[]> ReadValueAsync(HttpContext context, int max = MaxBodyBytes)
     {
-        byte[] value = await RequestBody.ReadAsync(context, MaxBodyBytes).ConfigureAwait(false);
+        byte[] value = await RequestBody.ReadAsync(context, max).ConfigureAwait(false);
         return context.Request.ContentType?.StartsWith(Bytes, StringComparison.OrdinalIgnoreCase) == true ? value : JsonIn(value);
     }
 

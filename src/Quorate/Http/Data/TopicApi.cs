@@ -38,14 +38,17 @@ internal sealed class TopicApi(MemberClient member, Uploads uploads, DataRequest
 
     private async Task PublishAsync(HttpContext context)
     {
+        DataPath.AllowParameters(context, "kind");
         var topic = TopicOf(context);
-        await topic.PublishAsync(await MapApi.ReadValueAsync(context).ConfigureAwait(false)).ConfigureAwait(false);
+        int max = KindOf(context) == TopicKind.Quick ? MessageLimits.MaxBytes : MapApi.MaxBodyBytes;
+        await topic.PublishAsync(await MapApi.ReadValueAsync(context, max).ConfigureAwait(false)).ConfigureAwait(false);
         context.Response.StatusCode = StatusCodes.Status204NoContent;
     }
 
     /// <summary>Reports an outage or a missing permission before the stream starts. Afterward, it continues through outages.</summary>
     private async Task SubscribeAsync(HttpContext context)
     {
+        DataPath.AllowParameters(context, "kind", "after");
         var topic = TopicOf(context);
         if (KindOf(context) == TopicKind.Quick)
         {

@@ -43,6 +43,7 @@ internal sealed class WorkerApi(MemberClient member, Uploads uploads, LeaseRunne
 
     private async Task AddAsync(HttpContext context)
     {
+        DataPath.AllowParameters(context, "delay");
         var queue = member.GroupOf(context).GetWorkQueue<byte[]>(DataPath.Of(context).Name);
         byte[] value = await MapApi.ReadValueAsync(context).ConfigureAwait(false);
         await queue.AddAsync(value, LeaseQuery.DelayOf(context, "delay", TimeSpan.Zero)).ConfigureAwait(false);
@@ -51,6 +52,7 @@ internal sealed class WorkerApi(MemberClient member, Uploads uploads, LeaseRunne
 
     private async Task TakeAsync(HttpContext context)
     {
+        DataPath.AllowParameters(context, "lease", "wait", "maxAttempts", "retryDelay");
         var lease = LeaseQuery.LeaseOf(context);
         var taking = ItemsOf(context).TryTakeAsync(OptionsOf(context), LeaseQuery.WaitOf(context), lease, context.RequestAborted);
         if (await taking.ConfigureAwait(false) is { } item)
@@ -61,6 +63,7 @@ internal sealed class WorkerApi(MemberClient member, Uploads uploads, LeaseRunne
 
     private async Task ExtendAsync(HttpContext context, long id)
     {
+        DataPath.AllowParameters(context, "token", "lease");
         var lease = LeaseQuery.LeaseOf(context);
         if (await ItemsOf(context).ExtendAsync(id, LeaseQuery.TokenOf(context, "token"), lease).ConfigureAwait(false))
             await Reply.JsonAsync(context, new ItemLeaseJson(lease.TotalSeconds)).ConfigureAwait(false);
@@ -73,6 +76,7 @@ internal sealed class WorkerApi(MemberClient member, Uploads uploads, LeaseRunne
 
     private async Task RetryAsync(HttpContext context, long id)
     {
+        DataPath.AllowParameters(context, "token", "delay", "error");
         var items = ItemsOf(context);
         long token = LeaseQuery.TokenOf(context, "token");
         var delay = LeaseQuery.DelayOf(context, "delay", new WorkQueueOptions().RetryDelay);
