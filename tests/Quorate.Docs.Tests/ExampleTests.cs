@@ -127,7 +127,7 @@ public sealed partial class ExampleTests : IDisposable
     [GeneratedRegex("\"(/var/lib/app/quorate|quorate-data|data/commit)\"")]
     private static partial Regex Directories();
 
-    [GeneratedRegex(@"<QuorateMember>|MapQuorate|AddQuoratePrimitive")]
+    [GeneratedRegex(@"<QuorateMember>|MapQuorate|AddQuoratePrimitive|AddQuorateJob")]
     private static partial Regex NeedsMember();
 
     private sealed class FreeSeats : CustomPrimitive<Dictionary<string, string>, bool>

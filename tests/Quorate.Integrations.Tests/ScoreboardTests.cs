@@ -42,6 +42,7 @@ public sealed class ScoreboardTests : IDisposable
     }
 
     [Fact]
+    [Trait("Tier", "Full")]
     public async Task State_survives_a_rolling_deployment_to_new_addresses_and_empty_disks_and_scaling_down_to_one()
     {
         string[] settings = ["--instances", "6", "--Quorate:disposable", "true", "--Quorate:maxSessionTimeout", "5s"];
