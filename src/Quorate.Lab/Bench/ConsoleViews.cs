@@ -18,16 +18,17 @@ internal static class ConsoleViews
             new("partitions", "groups?group=wide", new ConsolePoll("api/topology/partitions?group=wide&limit=64")),
             new("entries", "maps?name=entries", Entries("")),
             new("entries_partitioned", "maps?name=entries&group=wide", Entries("&group=wide")),
+            new("znodes", "znodes?path=/parent", Znode, new("api/znodes/children?path=/parent&limit=50")),
+            new("locks", "locks", Coordination("locks?show=all")),
+            new("queue", "queues?name=jobs", Coordination("queue?group=default&kind=work-queue&name=jobs&show=items")),
+            new("clients", "clients", Coordination("clients")),
+            new("jobs", "jobs", new ConsolePoll("api/jobs")),
+            new("groups", "groups", new ConsolePoll("api/topology?limit=50")),
             new(
                 "entry",
                 "maps?name=entries&key=00000000",
                 new ConsolePoll("api/entries/?name=entries&key=00000000") { Echo = ("known", static entry => entry["version"]) }
             ),
-            new("znodes", "znodes?path=/parent", Znode, new("api/znodes/children?path=/parent&limit=50")),
-            new("locks", "locks", Coordination("locks?show=all")),
-            new("queue", "queues?name=jobs", Coordination("queue?group=default&kind=work-queue&name=jobs&show=items")),
-            new("clients", "clients", Coordination("clients")),
-            new("groups", "groups", new ConsolePoll("api/topology?limit=50")),
             new("maps", "maps", new ConsolePoll("api/primitives?kind=map") { Rows = "primitives" }),
             new(
                 "maps_partitioned",

@@ -28,7 +28,7 @@ public sealed class SharedConnectionTests
         var orders = counted.GetGroup("orders");
         var locks = await Task.WhenAll(Enumerable.Range(0, 640).Select(i => orders.GetLock($"lock{i}").AcquireAsync(limit.Token)));
         Assert.Equal(64, Enumerable.Range(1, 1_000).Count(number => counted.Find(number) is not null));
-        Assert.InRange(sockets.Open, 1, 3);
+        await Wait.UntilAsync(() => sockets.Open is >= 1 and <= 3); // the root may still be giving up its own connection
 
         await cluster.StopAsync(1 + client.Root.Core.Servers.All.ToList().IndexOf(counted.Find(1)!.Core.Server));
         await Task.WhenAll(Enumerable.Range(0, 640).Select(i => orders.GetCounter($"lock{i}").IncrementAsync(limit.Token)));

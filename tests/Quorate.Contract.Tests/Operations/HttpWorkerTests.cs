@@ -67,7 +67,7 @@ public sealed class HttpWorkerTests
         await SendAsync(http, "POST /api/queues/mails/items", 413, $"\"{new string('x', 1024 * 1024 - 1)}\"");
         await SendAsync(http, "DELETE /api/queues/mails/items/1", 400);
         await SendAsync(http, "POST /api/topics/news?kind=fast", 400, "1");
-        await SendAsync(http, "POST /api/topics/news?kind=quick", 400, $"\"{new string('x', 256 * 1024 - 1)}\"");
+        await SendAsync(http, "POST /api/topics/news?kind=quick", 413, $"\"{new string('x', 256 * 1024 - 1)}\"");
 
         Assert.Equal(1, (int)(await SendAsync(http, "POST /api/queues/mails/take", 200))["attempt"]!);
         await SendAsync(http, "POST /api/queues/mails/take?wait=100ms", 204);
