@@ -63,7 +63,10 @@ internal sealed class DeploymentRun(InstanceFleet fleet, CancellationToken cance
         string figures = run();
         WaitUntilTolerant();
         Task.WhenAll(_workloads.Select(workload => workload.CheckAsync(cancelled))).GetAwaiter().GetResult();
-        Console.WriteLine($"{name}: longest write {Seconds(_workloads.Max(static workload => workload.TakeLongest()))}{figures}");
+        if (_workloads.Select(static workload => workload.TakeLongest()).MaxBy(static write => write?.Duration) is { } longest)
+            figures =
+                $"longest write {Seconds(longest.Duration)} (group {longest.Group}, until {longest.EndedAt:HH:mm:ss.fff} UTC){figures}";
+        Console.WriteLine($"{name}: {figures}");
     }
 
     private void StartFirst()

@@ -3,6 +3,9 @@ using Quorate.Commands;
 
 namespace Quorate.Lab.Chaos.Deployments;
 
+/// <summary>A write's duration, and when and where to look for it in the logs.</summary>
+internal sealed record TimedWrite(TimeSpan Duration, DateTime EndedAt, string Group);
+
 /// <summary>Writes consecutive keys to one group, watches them, and holds a lock in that group, until it is disposed.</summary>
 internal sealed class DeploymentWorkload : IAsyncDisposable
 {
@@ -14,7 +17,7 @@ internal sealed class DeploymentWorkload : IAsyncDisposable
     private readonly string _group;
     private readonly Task _writing;
     private readonly Task _watching;
-    private long _longestTicks;
+    private TimedWrite? _longest;
     private volatile int _written;
     private volatile int _watched;
 
@@ -34,8 +37,8 @@ internal sealed class DeploymentWorkload : IAsyncDisposable
             group
         );
 
-    /// <summary>Returns the longest time that a write has taken since the last call.</summary>
-    public TimeSpan TakeLongest() => new(Interlocked.Exchange(ref _longestTicks, 0));
+    /// <summary>Returns the longest write since the last call.</summary>
+    public TimedWrite? TakeLongest() => Interlocked.Exchange(ref _longest, null);
 
     /// <exception cref="CommandException">A guarantee was violated.</exception>
     public async Task CheckAsync(CancellationToken cancelled)
@@ -70,9 +73,9 @@ internal sealed class DeploymentWorkload : IAsyncDisposable
         {
             long start = Stopwatch.GetTimestamp();
             await _map.SetAsync(_written, _written, _stopping.Token);
-            long ticks = Stopwatch.GetElapsedTime(start).Ticks;
-            if (ticks > Volatile.Read(ref _longestTicks))
-                Volatile.Write(ref _longestTicks, ticks);
+            var duration = Stopwatch.GetElapsedTime(start);
+            if (Volatile.Read(ref _longest) is not { } longest || duration > longest.Duration)
+                Volatile.Write(ref _longest, new(duration, DateTime.UtcNow, _group));
             _written++;
         }
     }
