@@ -37,7 +37,7 @@ public sealed class JoinTests : IAsyncLifetime
         Assert.Equal([null, null], await Task.WhenAll(first.Ended, second.Ended));
     }
 
-    [Theory, InlineData(3_000, false), InlineData(5_000, true)]
+    [Theory, InlineData(400, false), InlineData(3_000, true)]
     public async Task A_new_member_gets_a_snapshot_instead_of_a_long_log(int writes, bool getsSnapshot)
     {
         var first = Start(0, static o => o.Voters = 1);

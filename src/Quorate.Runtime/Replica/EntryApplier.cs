@@ -62,13 +62,14 @@ internal sealed class EntryApplier(CoreDriver driver, PartitionLog log, IReplica
         DeliveredIndex = deliveredIndex;
     }
 
-    /// <summary>Renews the budget of bytes, unless the replica was already polled in this turn.</summary>
-    public void BeginTurn(Instant now)
+    /// <summary>Renews the budget of bytes, and returns true, unless the replica was already polled in this turn.</summary>
+    public bool BeginTurn(Instant now)
     {
         if (now.Micros == _turnAt)
-            return;
+            return false;
         _turnAt = now.Micros;
         _applyUpTo = AppliedBytes + TurnBytes;
+        return true;
     }
 
     /// <summary>Applies up to the specified number of entries, and returns how many it applied. The state must not be busy.</summary>

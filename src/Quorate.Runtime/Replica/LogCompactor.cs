@@ -91,7 +91,7 @@ internal sealed class LogCompactor(
     /// <returns>Whether the snapshot has yet to be stored.</returns>
     public bool CompactIfLong()
     {
-        const long shortEntries = 4_096;
+        const long shortEntries = 512;
         const long snapshotBytesPerEntry = 2_048;
         const long trailingBytes = 64 * 1024;
         const long intervalMicros = 10_000_000;

@@ -312,12 +312,13 @@ internal class ReplicaHost
     public virtual void Poll(Instant now)
     {
         Now = now;
-        _applier.BeginTurn(now);
+        bool isNewTurn = _applier.BeginTurn(now); // a partition is polled several times in a turn
         TurnParts.Enter(TurnPart.Journal);
         PollStore();
         TurnParts.Enter(TurnPart.Applying);
         _applier.Continue();
-        ContinueInstalling();
+        if (isNewTurn)
+            ContinueInstalling();
         _compactor.TakeWantedFirst();
         TurnParts.Enter(TurnPart.Protocol);
         if (!Begun)
