@@ -21,6 +21,8 @@ internal sealed class BroadcastLoad : IAsyncDisposable
     private readonly List<Client> _clients = [];
     private long _sent;
 
+    private IClientProxy All => _servers[0].Services.GetRequiredService<IHubContext<NewsHub>>().Clients.All;
+
     private long Delivered => _clients.Min(static client => client.Received);
 
     public static async Task<BroadcastLoad> StartAsync(int clientsPerServer, Action<ISignalRServerBuilder> addBackplane)
@@ -38,15 +40,23 @@ internal sealed class BroadcastLoad : IAsyncDisposable
             for (int i = 0; i < clientsPerServer; i++)
                 load._clients.Add(await Client.ConnectAsync(new Uri("ws" + app.Urls.Single()["http".Length..] + "/news")));
         }
-        await Task.Delay(TimeSpan.FromSeconds(2)); // a server subscribes after it has answered the first handshake
+        await load.ProbeAsync();
         return load;
+    }
+
+    /// <summary>Broadcasts until every client has received a probe, because a server subscribes after its first handshake.</summary>
+    private async Task ProbeAsync()
+    {
+        using var timeout = new CancellationTokenSource(TimeSpan.FromSeconds(30));
+        for (; !_clients.TrueForAll(static client => client.IsProbed); await Task.Delay(50, timeout.Token))
+            await All.SendAsync("Probe", "?", timeout.Token);
     }
 
     /// <summary>Returns the broadcasts per second that reached every client.</summary>
     /// <exception cref="InvalidOperationException">A message was lost or repeated.</exception>
     public async Task<double> RunAsync(TimeSpan duration)
     {
-        var all = _servers[0].Services.GetRequiredService<IHubContext<NewsHub>>().Clients.All;
+        var all = All;
         long before = _sent;
         var clock = Stopwatch.StartNew();
         await Task.WhenAll(
@@ -85,6 +95,9 @@ internal sealed class BroadcastLoad : IAsyncDisposable
     {
         private Task _reading = Task.CompletedTask;
         private long _received;
+        private volatile bool _isProbed;
+
+        public bool IsProbed => _isProbed;
 
         public long Received => Interlocked.Read(ref _received);
 
@@ -109,7 +122,10 @@ internal sealed class BroadcastLoad : IAsyncDisposable
         {
             byte[] buffer = new byte[64 * 1024];
             while (await socket.ReceiveAsync(buffer.AsMemory(), default) is { MessageType: not WebSocketMessageType.Close } read)
+            {
+                _isProbed = _isProbed || buffer.AsSpan(0, read.Count).Contains((byte)'?');
                 Interlocked.Add(ref _received, buffer.AsSpan(0, read.Count).Count((byte)'!'));
+            }
         }
     }
 }
