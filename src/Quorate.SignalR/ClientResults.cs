@@ -82,9 +82,11 @@ internal sealed class ClientResults(Backplane backplane, OwnerRequests owners, I
 
     Type IInvocationBinder.GetReturnType(string invocationId) => TypeOf(invocationId) ?? typeof(RawResult);
 
-    IReadOnlyList<Type> IInvocationBinder.GetParameterTypes(string methodName) => throw new NotSupportedException();
+    IReadOnlyList<Type> IInvocationBinder.GetParameterTypes(string methodName) => throw NotAResult();
 
-    Type IInvocationBinder.GetStreamItemType(string streamId) => throw new NotSupportedException();
+    Type IInvocationBinder.GetStreamItemType(string streamId) => throw NotAResult();
+
+    private static InvalidDataException NotAResult() => new("The message is not a client's result.");
 
     private static T ValueOf<T>(CompletionMessage result) => result.HasResult ? (T)result.Result! : throw new HubException(result.Error);
 
