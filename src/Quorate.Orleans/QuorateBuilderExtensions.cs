@@ -70,7 +70,7 @@ public static class QuorateBuilderExtensions
                     IPostConfigureOptions<QuorateStorageOptions>,
                     DefaultStorageProviderSerializerOptionsConfigurator<QuorateStorageOptions>
                 >()
-                .AddGrainStorage(name, Create<QuorateGrainStorage, QuorateStorageOptions>)
+                .AddGrainStorage(name, CreateStorage)
         );
 
     /// <summary>Records the location of each grain in Quorate, unless the grain names another directory.</summary>
@@ -91,10 +91,7 @@ public static class QuorateBuilderExtensions
         this ISiloBuilder builder,
         string name,
         Action<QuorateGrainDirectoryOptions>? configure = null
-    ) =>
-        builder.ConfigureServices(services =>
-            AddProvider(services, name, configure).AddGrainDirectory(name, Create<QuorateGrainDirectory, QuorateGrainDirectoryOptions>)
-        );
+    ) => builder.ConfigureServices(services => AddProvider(services, name, configure).AddGrainDirectory(name, CreateDirectory));
 
     private static IServiceCollection AddClustering(IServiceCollection services, Action<QuorateClusteringOptions>? configure)
     {
@@ -115,8 +112,11 @@ public static class QuorateBuilderExtensions
         return services.Configure<ExceptionSerializationOptions>(static o => o.SupportedNamespacePrefixes.Add(nameof(Quorate)));
     }
 
-    private static TProvider Create<TProvider, TOptions>(IServiceProvider services, string name)
-        where TOptions : class, new() => ActivatorUtilities.CreateInstance<TProvider>(services, services.GetOptionsByName<TOptions>(name));
+    private static QuorateGrainStorage CreateStorage(IServiceProvider services, string name) =>
+        ActivatorUtilities.CreateInstance<QuorateGrainStorage>(services, name, services.GetOptionsByName<QuorateStorageOptions>(name));
+
+    private static QuorateGrainDirectory CreateDirectory(IServiceProvider services, string name) =>
+        ActivatorUtilities.CreateInstance<QuorateGrainDirectory>(services, services.GetOptionsByName<QuorateGrainDirectoryOptions>(name));
 
     /// <summary>Reports invalid options at the start, instead of at the first grain call.</summary>
     private sealed class OptionsCheck(IServiceProvider services, Func<QuorateProviderOptions> options) : IConfigurationValidator

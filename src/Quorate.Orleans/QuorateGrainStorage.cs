@@ -10,8 +10,10 @@ namespace Quorate.Orleans;
 
 /// <summary>
 /// Stores grain state in one map. An ETag is the version of an entry. Versions never repeat, so a cleared record needs no tombstone.
+/// The map leaves memory for the directory, because a grain must be activated before it can clear its state.
 /// </summary>
 internal sealed class QuorateGrainStorage(
+    string providerName,
     QuorateStorageOptions options,
     QuorateClients clients,
     IOptions<ClusterOptions> cluster,
@@ -20,7 +22,7 @@ internal sealed class QuorateGrainStorage(
 {
     private readonly QuorateMap<StateKey, byte[]> _map = clients
         .GroupOf(options)
-        .GetMap<StateKey, byte[]>($"orleans:state:{cluster.Value.ServiceId}")
+        .GetMap<StateKey, byte[]>($"orleans:state:{cluster.Value.ServiceId}:leave-headroom")
         .WithReads(ReadConsistency.Linearizable)
         .WithTimeout(options.Timeout);
 
@@ -70,9 +72,11 @@ internal sealed class QuorateGrainStorage(
         return (type, key, stateName);
     }
 
-    private static InconsistentStateException Conflict(string verb, string stateName, GrainId grain, string? etag) =>
+    /// <summary>The details have the form that Orleans' own providers use, and that its tests expect.</summary>
+    private InconsistentStateException Conflict(string verb, string stateName, GrainId grain, string? etag) =>
         new(
-            $"Cannot {verb} the state \"{stateName}\" of the grain {grain}: it has changed since it was read with the ETag {etag ?? "null"}.",
+            $"Cannot {verb} the state \"{stateName}\" of a grain, because it has changed since it was read: ServiceId={cluster.Value.ServiceId} "
+                + $"ProviderName={providerName} GrainType={grain.Type} GrainId={grain} ETag={etag}.",
             "unknown",
             etag
         );

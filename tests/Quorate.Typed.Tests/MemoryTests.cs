@@ -28,9 +28,9 @@ public class MemoryTests
         return refused.Reason;
     }
 
-    private string? Change(TypedCluster cluster, RawClient client, int key, string? value)
+    private string? Change(TypedCluster cluster, RawClient client, int key, string? value, string map = "M")
     {
-        client.Change(++_number, "M", ($"k{key}", value));
+        client.Change(++_number, map, ($"k{key}", value));
         return Outcome(cluster, client);
     }
 
@@ -128,11 +128,12 @@ public class MemoryTests
         for (int key = 0; key < 10; key++)
             Assert.Null(Change(cluster, client, key, null));
         cluster.Network.Until(() => cluster[1].Member.Memory.LevelOf(new ReplicaId(3)) < MemoryLevel.Full);
+        Assert.Contains("member 3 is nearly used up", Change(cluster, client, 0, "x", "M:leave-headroom"), StringComparison.Ordinal);
         Assert.InRange(Fill(cluster, client), 1, count + 1);
 
         cluster[3].Kill();
         cluster.Network.Run(2_000);
-        Assert.Null(Change(cluster, cluster.Connect(), count + 5, "x"));
+        Assert.Null(Change(cluster, cluster.Connect(), count + 5, "x", "M:leave-headroom"));
     }
 
     [Fact]

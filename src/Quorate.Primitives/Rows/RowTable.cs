@@ -231,7 +231,8 @@ internal sealed class RowTable : IMeasuredState
             && (
                 r.Owner != 0
                 || key is [<= (byte)PrimitiveKind.Election or (byte)PrimitiveKind.Barrier or (byte)PrimitiveKind.Transaction, ..]
-                || key[1..].IndexOf((byte)0) is > 0 and var length && ReserveNames.UsesReserve((PrimitiveKind)key[0], key.Slice(1, length))
+                || key[1..].IndexOf((byte)0) is > 0 and var length
+                    && CapacityNames.NeedOf((PrimitiveKind)key[0], key.Slice(1, length)) == CapacityNeed.Reserve
             );
         return coordinates ? RowMemory + r.KeyLength + r.ValueLength : 0;
     }

@@ -134,6 +134,9 @@ internal interface ISessions
     /// <summary>True while no member is known to be out of memory. Then a write need not be classified.</summary>
     bool HasMemory => true;
 
+    /// <summary>Gets a value indicating whether no member's memory budget is nearly used up.</summary>
+    bool HasHeadroom => true;
+
     /// <summary>Checks the memory of all replicas for a new write, before it gets a number (sessions.md §4.5).</summary>
     /// <returns>The error message, or <see langword="null"/> if the write is accepted.</returns>
     string? RefuseForMemory(Wire.CapacityNeed need) => null;

@@ -26,6 +26,7 @@ internal sealed class MemoryMonitor(Member member)
     private readonly MemoryLevel[] _reported = new MemoryLevel[256];
     private readonly GroupBudgets _groups = new(member);
     private MemoryUse _partitions;
+    private int _highPeers;
     private int _fullPeers;
     private long _measureAt;
     private long _held;
@@ -37,6 +38,8 @@ internal sealed class MemoryMonitor(Member member)
     public long Used => _gauge.Used;
 
     public MemoryLevel Level => _gauge.Level;
+
+    public bool IsAnyHigh => _highPeers > 0 || Level >= MemoryLevel.High;
 
     public bool IsAnyFull => _fullPeers > 0 || Level >= MemoryLevel.Full;
 
@@ -58,11 +61,15 @@ internal sealed class MemoryMonitor(Member member)
     {
         var full = FullReplica(need, replicas);
         if (full.IsNone)
-            return need == CapacityNeed.Data ? RefuseForGroup(group, replicas) : null;
+            return need >= CapacityNeed.Data ? RefuseForGroup(group, replicas) : null;
         Refused++;
-        return need == CapacityNeed.Data
-            ? $"the memory budget of member {full.Value} is used up, so writes that add data are refused: delete data or raise memoryBudget"
-            : $"the memory budget of member {full.Value} and its reserve are used up: release locks, delete data or raise memoryBudget";
+        string reason = need switch
+        {
+            CapacityNeed.Headroom => "is nearly used up, and this primitive must leave the rest to other data:",
+            CapacityNeed.Data => "is used up, so writes that add data are refused:",
+            _ => "and its reserve are used up: release locks,",
+        };
+        return $"the memory budget of member {full.Value} {reason} delete data or raise memoryBudget";
     }
 
     /// <summary>Determines whether no budget can refuse a write to a partition of this group.</summary>
@@ -90,9 +97,14 @@ internal sealed class MemoryMonitor(Member member)
     /// <summary>Finds a reachable replica that has no memory for such a write. Returns none if all have.</summary>
     public ReplicaId FullReplica(CapacityNeed need, ClusterConfiguration replicas)
     {
-        if (need == CapacityNeed.None || !IsAnyFull)
+        if (need == CapacityNeed.None || !IsAnyHigh)
             return ReplicaId.None;
-        var refusing = need == CapacityNeed.Data ? MemoryLevel.Full : MemoryLevel.Exhausted;
+        var refusing = need switch
+        {
+            CapacityNeed.Headroom => MemoryLevel.High,
+            CapacityNeed.Data => MemoryLevel.Full,
+            _ => MemoryLevel.Exhausted,
+        };
         Mutants.Swap(Mutant.MemoryHasNoReserve, ref refusing, MemoryLevel.Full);
         if (Level >= refusing)
             return member.Options.Self;
@@ -133,6 +145,7 @@ internal sealed class MemoryMonitor(Member member)
     public void OnReport(ReplicaId peer, MemoryLevel level, string[] fullGroups)
     {
         _groups.OnReport(peer, fullGroups);
+        _highPeers += (level >= MemoryLevel.High ? 1 : 0) - (_reported[peer.Value] >= MemoryLevel.High ? 1 : 0);
         _fullPeers += (level >= MemoryLevel.Full ? 1 : 0) - (_reported[peer.Value] >= MemoryLevel.Full ? 1 : 0);
         _reported[peer.Value] = level;
     }

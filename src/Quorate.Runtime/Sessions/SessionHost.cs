@@ -243,6 +243,7 @@ internal sealed class SessionHost : ISessions, IReplicaState
     public string Group { get; init; } = "";
 
     public bool HasMemory => Memory?.HasMemory(Group, Configuration) != false;
+    public bool HasHeadroom => Memory?.IsAnyHigh != true;
     public bool HasReserve => Memory is null || Memory.FullReplica(CapacityNeed.Reserve, Configuration).IsNone;
 
     /// <summary>Makes versions and generated ids begin in this epoch. Call it before any state is loaded.</summary>

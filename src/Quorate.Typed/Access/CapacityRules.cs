@@ -17,7 +17,7 @@ internal static class CapacityRules
         bool isLogged = request.Path == RequestPath.Command;
         if (isLogged && !sessions.HasDiskSpace && NeedsDiskSpace(request))
             return new(AnswerCode.NoRoom, "the disks of the members are full");
-        if (sessions.HasMemory)
+        if (sessions.HasMemory && sessions.HasHeadroom)
             return null;
         return sessions.RefuseForMemory(Max(NeedOf(request), NeedOfRecords(request))) is { } full ? new(AnswerCode.NoRoom, full) : null;
     }
@@ -66,8 +66,7 @@ internal static class CapacityRules
     private static CapacityNeed NeedOfOne(in ClientRequest request)
     {
         var need = Max(request.Operation?.Capacity ?? CapacityNeed.Data, request.Actions().Capacity);
-        bool usesReserve = request.Path == RequestPath.Command && ReserveNames.UsesReserve(request.Kind, request.Name);
-        return need == CapacityNeed.Data && usesReserve ? CapacityNeed.Reserve : need;
+        return need == CapacityNeed.Data && request.Path == RequestPath.Command ? CapacityNames.NeedOf(request.Kind, request.Name) : need;
     }
 
     private static CapacityNeed Max(CapacityNeed a, CapacityNeed b) => a > b ? a : b;

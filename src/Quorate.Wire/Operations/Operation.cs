@@ -83,6 +83,9 @@ internal enum CapacityNeed : byte
 
     /// <summary>The write adds data. It is refused while the memory budget of a replica is used up.</summary>
     Data,
+
+    /// <summary>The write adds data that must leave memory for other data. It is refused when a replica's budget is nearly used up.</summary>
+    Headroom,
 }
 
 /// <summary>Describes the arguments of an operation, and the checks that apply to it.</summary>

@@ -37,14 +37,19 @@ public sealed class ViewLimitTests
 
     [Fact]
     [Trait("Tier", "Slow")]
-    public async Task A_map_with_the_suffix_may_use_the_reserve_but_no_more()
+    public async Task The_suffix_of_a_map_decides_how_much_memory_it_may_use()
     {
         const int budget = 32 * 1024 * 1024;
         await using var client = QuorateInMemory.Start(static o => o.ConfigureMember = static member => member.MemoryBudget = budget);
 
-        await FillAsync(client.GetMap<int, byte[]>("bulk"));
+        var cache = client.GetMap<int, byte[]>("cache:leave-headroom");
+        var (cached, early) = await FillAsync(cache);
+        var (headroom, _) = await FillAsync(client.GetMap<int, byte[]>("bulk"));
         var (bytes, refusal) = await FillAsync(client.GetMap<int, byte[]>("state:use-reserve"));
 
+        Assert.InRange((double)cached / (cached + headroom), 0.75, 0.85);
+        Assert.Contains("is nearly used up", early);
+        Assert.True(await cache.RemoveAsync(0));
         Assert.InRange(bytes, budget / 16, budget / 2);
         Assert.Contains("and its reserve are used up", refusal);
     }

@@ -153,16 +153,12 @@ public sealed class MembershipTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Grain_state_that_fills_the_memory_does_not_block_membership()
+    public async Task A_full_memory_budget_does_not_block_membership()
     {
         var full = await Assert.ThrowsAsync<QuorateUnavailableException>(async () =>
         {
             for (int key = 0; key < 1_000; key++)
-                await _silo.Storage.WriteStateAsync(
-                    "state",
-                    GrainId.Create("big", $"{key}"),
-                    new GrainState<string>(new string('x', 200_000))
-                );
+                await _client.GetMap<int, byte[]>("ballast").SetAsync(key, new byte[200_000]);
         });
 
         await InsertAsync(Row(1), Row(2));

@@ -69,7 +69,13 @@ public sealed class ProviderTests : IDisposable
         foreach (string? etag in (string?[])[null, first, "other"])
         {
             var stale = new GrainState<List<int>>([2], etag!);
-            await Assert.ThrowsAsync<InconsistentStateException>(() => _silo.Storage.WriteStateAsync("items", s_grain, stale));
+            var conflict = await Assert.ThrowsAsync<InconsistentStateException>(() =>
+                _silo.Storage.WriteStateAsync("items", s_grain, stale)
+            );
+            Assert.EndsWith(
+                $"ServiceId=shop ProviderName=Default GrainType={s_grain.Type} GrainId={s_grain} ETag={etag}.",
+                conflict.Message
+            );
             await Assert.ThrowsAsync<InconsistentStateException>(() => _silo.Storage.ClearStateAsync("items", s_grain, stale));
         }
         Assert.Equal([1], (await ReadAsync(s_grain)).State);
@@ -163,25 +169,32 @@ public sealed class ProviderTests : IDisposable
         }
     }
 
-    [Fact]
-    public async Task A_grain_can_be_activated_and_cleared_when_the_group_of_its_state_is_full()
+    [Theory]
+    [InlineData("default", "is nearly used up")]
+    [InlineData("state", "budget of group state")]
+    public async Task A_grain_can_be_activated_reminded_and_cleared_when_state_has_filled_its_budget(string group, string reason)
     {
-        await using var client = QuorateInMemory.Start(static o => o.Groups = "state=1:memoryBudget=4MiB");
+        await using var client = QuorateInMemory.Start(static o =>
+        {
+            o.Groups = "state=1:memoryBudget=4MiB";
+            o.ConfigureMember = static member => member.MemoryBudget = 32 * 1024 * 1024;
+        });
         using Providers silo = new(client),
-            budgeted = new(client, configure: static o => o.Group = "state");
+            filling = new(client, configure: o => o.Group = group);
         var state = new GrainState<List<string>>([new string('x', 200_000)]);
-        await budgeted.Storage.WriteStateAsync("items", s_grain, state);
+        await filling.Storage.WriteStateAsync("items", s_grain, state);
         var full = await Assert.ThrowsAsync<QuorateUnavailableException>(async () =>
         {
             for (int n = 0; n < 1_000; n++)
-                await budgeted.Storage.WriteStateAsync($"{n}", s_grain, new GrainState<List<string>>(state.State!));
+                await filling.Storage.WriteStateAsync($"{n}", s_grain, new GrainState<List<string>>(state.State!));
         });
 
         var address = Address(s_grain, 1);
         Assert.Equal(address, await silo.Directory.Register(address));
-        await budgeted.Storage.ClearStateAsync("items", s_grain, state);
+        Assert.NotNull(await silo.Reminders.UpsertRow(new ReminderEntry { GrainId = s_grain, ReminderName = "clear" }));
+        await filling.Storage.ClearStateAsync("items", s_grain, state);
 
-        Assert.Contains("budget", full.Message);
+        Assert.Contains(reason, full.Message);
         Assert.False(state.RecordExists);
     }
 
