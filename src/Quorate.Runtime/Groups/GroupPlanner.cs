@@ -59,6 +59,8 @@ internal sealed class GroupPlanner(
     /// <summary>Gets the next deadline. It has some slack, so that an idle member plans in a turn for heartbeats.</summary>
     public long NextWake => IsIdle || _next == 0 ? Instant.Never : _next + _interval / 4;
 
+    private bool IsHurried => member.Managed is { Departures.IsAnyLinked: true };
+
     private bool IsIdle => catalog.Version == 0 && _configured.IsEmpty;
 
     public void Poll(Instant now, IReadOnlyList<Partition> here)
@@ -74,7 +76,7 @@ internal sealed class GroupPlanner(
 
     private void Check(Instant now, IReadOnlyList<Partition> here)
     {
-        _interval = member.Managed is { Departures.IsAnyLinked: true } ? HurriedMicros : CheckIntervalMicros;
+        _interval = IsHurried ? HurriedMicros : CheckIntervalMicros;
         _next = now.Micros + _interval;
         CheckLedPartitions(now, here);
         if (!member.Sessions.Leading)
@@ -160,6 +162,7 @@ internal sealed class GroupPlanner(
             ReplaceAfter = _isAutomated && catalog.IsPaused ? long.MaxValue : ReplaceAfterMicros,
             CancelAfter = CancelAfterMicros,
             ShrinksToDrain = _isAutomated,
+            IsHurried = IsHurried,
             For = stores.MembersFor,
             Sites = new Sites(LabelsOf),
             Level = member.Rules.Level,

@@ -27,6 +27,9 @@ internal readonly record struct MemberAvailability(ClusterConfiguration Root, Fu
     /// <summary>Gets a value indicating whether a partition shrinks if no member can take the replica of a drained one.</summary>
     public bool ShrinksToDrain { get; init; }
 
+    /// <summary>Gets a value indicating whether a member is departing, and may be killed if that takes long.</summary>
+    public bool IsHurried { get; init; }
+
     public ClusterConfiguration Of(GroupRow group) => For?.Invoke(group) ?? Root;
 
     /// <summary>Gets how long the target of a move may be unreachable before another one is chosen.</summary>
@@ -48,6 +51,9 @@ internal sealed class MovePlanner
 {
     /// <summary>The maximum number of concurrent moves. Each reads a whole state from a leader that is serving clients.</summary>
     private const int MaxConcurrent = 4;
+
+    /// <summary>The same limit during a departure.</summary>
+    private const int MaxHurried = 16;
 
     private readonly IReadOnlyList<GroupRow> _groups;
     private readonly MemberAvailability _members;
@@ -76,7 +82,12 @@ internal sealed class MovePlanner
 
     /// <summary>Returns the next move, or <see langword="null"/> if none is needed or possible.</summary>
     public Move? Next() =>
-        NextCancellation() ?? (_moving >= MaxConcurrent ? null : NextShrink() ?? NextEvacuation() ?? NextGrowth() ?? NextRebalance());
+        NextCancellation()
+        ?? (
+            _moving >= (_members.IsHurried ? MaxHurried : MaxConcurrent)
+                ? null
+                : NextShrink() ?? NextEvacuation() ?? NextGrowth() ?? NextRebalance()
+        );
 
     /// <summary>Gets whether no move is in progress, and none would improve the balance.</summary>
     public bool IsEven => _moving == 0 && NextRebalance() is null;

@@ -19,6 +19,9 @@ internal sealed class PartitionMover(Member member, InternalClient client)
 
         /// <summary>Gets or sets the number of this term's barrier command.</summary>
         public long BarrierCommand { get; set; }
+
+        /// <summary>Gets or sets the last report's step and move. Only a repetition of it waits until <see cref="NextReportAt"/>.</summary>
+        public (MoveStep Step, int Move) Reported { get; set; }
         public long NextReportAt { get; set; }
         public long HandsOverAt { get; set; }
     }
@@ -54,7 +57,9 @@ internal sealed class PartitionMover(Member member, InternalClient client)
             case MoveStep.HandOver:
                 HandOver(now, partition, leader);
                 break;
-            case MoveStep.Ask or MoveStep.Tell when now.Micros >= leader.NextReportAt && !client.IsBusy:
+            case MoveStep.Ask
+            or MoveStep.Tell when leader.Reported != (step, row.Moves) || (now.Micros >= leader.NextReportAt && !client.IsBusy):
+                leader.Reported = (step, row.Moves);
                 leader.NextReportAt = now.Micros + (step == MoveStep.Ask ? RetryMicros / 4 : RetryMicros);
                 long command = Report(row, step == MoveStep.Tell, status.ConfigurationIndex, present);
                 if (step == MoveStep.Ask)
