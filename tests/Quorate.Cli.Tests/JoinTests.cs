@@ -235,7 +235,7 @@ public sealed class JoinTests : IAsyncLifetime
 
         serve.Signal(ChildProcess.SigTerm);
 
-        Assert.Equal(0, serve.WaitForExitCode(seconds + Wait.Seconds));
+        Assert.Equal(1, serve.WaitForExitCode(seconds + Wait.Seconds));
         Assert.Contains("the departure did not finish within leaveTimeoutMs", serve.Output);
     }
 

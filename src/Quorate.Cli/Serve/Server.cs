@@ -162,7 +162,9 @@ internal static class Server
     }
 
     private static TimeSpan DepartureTime(QuorateOptions options) =>
-        TimeSpan.FromMilliseconds(options.Disposable || options.StatefulSetPod.Length > 0 ? options.LeaveTimeoutMs : 0);
+        options.Disposable || options.StatefulSetPod.Length > 0
+            ? TimeSpan.FromMilliseconds(Math.Min(int.MaxValue, (long)Runtime.Joining.Departure.MaxTimeouts * options.LeaveTimeoutMs))
+            : TimeSpan.Zero;
 
     /// <summary>Stops the member when standard input is closed, so that it does not outlive its parent process.</summary>
     private static void StopWhenInputCloses(Interrupt interrupt) =>

@@ -197,7 +197,7 @@ internal sealed class Autopilot(ObservedMember[] members, int target)
 
     private string DescribeAbsence() =>
         Array.Find(members, static m => m.Condition == MemberCondition.Absent) is { } absent
-            ? $"member {absent.Id.Value} is absent, and is replaced if it does not return within replaceAfterMs"
+            ? $"member {absent.Id.Value} is not connected, and is replaced if that lasts for replaceAfterMs"
             : "";
 
     /// <summary>Counts the staying voters of a zone. Members without the label have no zone in common.</summary>

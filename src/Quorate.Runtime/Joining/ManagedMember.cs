@@ -43,6 +43,9 @@ internal sealed class ManagedMember
     /// <inheritdoc cref="Departure.HasEnded"/>
     public bool HasDeparted => _departure.HasEnded;
 
+    /// <inheritdoc cref="Departure.Failure"/>
+    public string? DepartureFailure => _departure.Failure;
+
     public KnownDepartures Departures { get; }
 
     /// <inheritdoc cref="Groups.ICatalog.IsPaused"/>

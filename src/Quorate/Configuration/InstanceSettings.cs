@@ -85,7 +85,7 @@ internal static class InstanceSettings
         ),
         Millis(
             "leaveTimeoutMs",
-            "with 'disposable' or 'statefulSetPod': how long a stop waits for the handover",
+            "with 'disposable' or 'statefulSetPod': how long a stop waits for the handover, or for the next replica to move",
             (o, v) => o.LeaveTimeoutMs = v,
             o => o.LeaveTimeoutMs
         ),

@@ -94,6 +94,7 @@ public sealed partial class QuorateOptions
     }
 
     /// <summary>Gets or sets how long a stop with <see cref="Disposable"/> waits for its handover, in milliseconds. The default is 25,000.</summary>
+    /// <remarks>The time restarts whenever a replica has moved, up to a total of ten times this value.</remarks>
     public int LeaveTimeoutMs { get; set; } = 25_000;
 
     /// <summary>

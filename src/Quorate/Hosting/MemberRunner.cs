@@ -377,6 +377,8 @@ internal sealed class MemberRunner : IAsyncDisposable
             else if ((failure = JoinAgain()) is null)
                 return;
         }
+        if (_turn?.Member.Managed?.DepartureFailure is { } unfinished)
+            failure ??= new TimeoutException(unfinished);
         Lifecycle.Ended(failure);
         EventLog.End();
         _ended.TrySetResult(failure);

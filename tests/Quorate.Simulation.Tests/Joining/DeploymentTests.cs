@@ -54,6 +54,25 @@ public class DeploymentTests
         AssertWritten(fleet, writers);
     }
 
+    /// <summary>The handover takes longer than the timeout, but no single move does. The times are simulated.</summary>
+    [Fact]
+    public void A_departure_moves_many_replicas_quickly_and_continues_while_they_move()
+    {
+        var fleet = new Fleet("raft");
+        fleet.Settings = fleet.Settings with { LeaveTimeoutMicros = 3 * Second / 2 };
+        var old = fleet.AddReady(3);
+        fleet.UntilSettled(voters: 3);
+        fleet.CreateGroup("raft", partitions: 32);
+        fleet.AddReady(3);
+        long begun = fleet.Schedule.NowMicros;
+
+        fleet.Stop(old);
+
+        Assert.DoesNotContain(fleet.LogLines, static line => line.Contains("leaveTimeoutMs"));
+        Assert.InRange(fleet.Schedule.NowMicros - begun, 2 * Second, 5 * Second);
+        AssertWritten(fleet, Writers(fleet));
+    }
+
     [Fact]
     public void A_new_member_does_not_log_the_changes_before_its_admission()
     {
