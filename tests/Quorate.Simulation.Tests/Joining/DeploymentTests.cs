@@ -58,12 +58,7 @@ public class DeploymentTests
     [Fact]
     public void A_departure_moves_many_replicas_quickly_and_continues_while_they_move()
     {
-        var fleet = new Fleet("raft");
-        fleet.Settings = fleet.Settings with { LeaveTimeoutMicros = 3 * Second / 2 };
-        var old = fleet.AddReady(3);
-        fleet.UntilSettled(voters: 3);
-        fleet.CreateGroup("raft", partitions: 32);
-        fleet.AddReady(3);
+        var (fleet, old) = WithSuccessors(partitions: 32, leaveTimeout: 3 * Second / 2);
         long begun = fleet.Schedule.NowMicros;
 
         fleet.Stop(old);
@@ -71,6 +66,21 @@ public class DeploymentTests
         Assert.DoesNotContain(fleet.LogLines, static line => line.Contains("leaveTimeoutMs"));
         Assert.InRange(fleet.Schedule.NowMicros - begun, 2 * Second, 5 * Second);
         AssertWritten(fleet, Writers(fleet));
+    }
+
+    [Fact, Trait("Tier", "Full")]
+    public void A_departure_ends_after_ten_timeouts_even_if_replicas_still_move()
+    {
+        var (fleet, old) = WithSuccessors(partitions: 48, leaveTimeout: 2 * Second);
+        long begun = fleet.Schedule.NowMicros;
+        Array.ForEach(old, static instance => instance.Stop());
+        fleet.Until(() => fleet.LogLines.Exists(static line => line.Contains("has moved to another member")), "a replica has moved");
+
+        fleet.Fabric.Usual = new(40_000, 1_000);
+        fleet.Until(() => !old.Any(static instance => instance.Alive), "the members have given up");
+
+        Assert.Contains(fleet.LogLines, static line => line.Contains("leaveTimeoutMs"));
+        Assert.InRange(fleet.Schedule.NowMicros - begun, 20 * Second, 23 * Second);
     }
 
     [Fact]
@@ -474,6 +484,17 @@ public class DeploymentTests
         fleet.AddReady(instances);
         fleet.UntilSettled(voters);
         return fleet;
+    }
+
+    private static (Fleet Fleet, SimInstance[] Old) WithSuccessors(int partitions, long leaveTimeout)
+    {
+        var fleet = new Fleet();
+        fleet.Settings = fleet.Settings with { LeaveTimeoutMicros = leaveTimeout };
+        var old = fleet.AddReady(3);
+        fleet.UntilSettled(voters: 3);
+        fleet.CreateGroup("raft", partitions);
+        fleet.AddReady(3);
+        return (fleet, old);
     }
 
     private static PartitionWriter[] Writers(Fleet fleet)
