@@ -20,11 +20,14 @@ public sealed class RevokedCallTests
         using var limit = new CancellationTokenSource(s_limit);
         await ann.ConnectAsync(limit.Token);
 
-        proxy.DropsAnswers = true;
+        (proxy.DropsAnswers, proxy.Delay) = (true, TimeSpan.FromMilliseconds(200)); // responses are still in transit below
         var write = ann.GetMap<int, int>("orders").SetAsync(1, 1, limit.Token);
         var registration = ann.GetMap<int, int>("orders").RegisterAsync(2, 2, limit.Token);
         await Wait.UntilAsync(async () => await anyone.GetMap<int, int>("orders").CountAsync(limit.Token) >= 2);
+        int connections = proxy.Connections;
         await File.WriteAllTextAsync(file, others);
+        await Wait.UntilAsync(() => proxy.Connections > connections, "the client has given up the silent connection");
+        proxy.Cut();
         proxy.DropsAnswers = false;
 
         await Assert.ThrowsAsync<QuorateOutcomeUnknownException>(() => write);
