@@ -20,8 +20,8 @@ public sealed class OlderCopyTests
         string copy = Copy(copied);
         copied.Start();
         await PutAsync(witness, "b", "default", "10");
-        witness.Kill();
         copied.Kill();
+        witness.Terminate(); // killed at once, it may not have saved the history of that write (history.md §6)
         copied.Data = copy;
         await WriteSecondHistoryAsync(cluster, "default");
 
