@@ -6,12 +6,12 @@ using Ballot = Quorate.Protocols.Paxos.Ballot;
 namespace Quorate.Scripting;
 
 /// <summary>Runs scripts on Multi-Paxos.</summary>
-internal sealed class MultiPaxosScript : ScriptedLogCluster<MultiPaxosNode>, IMultiPaxosEnvironment, IMultiPaxosWitness
+internal sealed class MultiPaxosScript : ScriptedLogCluster<MultiPaxosNode>, IMultiPaxosEnvironment
 {
     private MultiPaxosOptions _options = new() { TrailingBytes = 0, MaxAppendBytes = 1 };
     private QuorumRule _rule;
 
-    public MultiPaxosScript() => Invariants = new MultiPaxosGlobalInvariants(this);
+    public MultiPaxosScript() => Invariants = new MultiPaxosGlobalInvariants(new NodeWitness(Node));
 
     public MultiPaxosGlobalInvariants Invariants { get; }
 
@@ -73,10 +73,6 @@ internal sealed class MultiPaxosScript : ScriptedLogCluster<MultiPaxosNode>, IMu
             if (n.Up)
                 MultiPaxosGlobalInvariants.Leased(n.Core, Now(n), node.Core.State);
     }
-
-    public LogMap? DurableLog(ReplicaId id, ulong directory) => Node(id).Disk.Map;
-
-    public Promise DurablePromise(ReplicaId id) => Node(id).Disk.Promise;
 
     protected override string Format(ulong term) => Ballot.Of(term).ToString();
 

@@ -8,12 +8,12 @@ using Sha = Quorate.Protocols.Pbft.Digest;
 namespace Quorate.Scripting;
 
 /// <summary>Runs scripts on PBFT. Heartbeats are omitted from the transcript.</summary>
-internal sealed class PbftScript : ScriptedLogCluster<PbftNode>, IPbftEnvironment, IPbftWitness
+internal sealed class PbftScript : ScriptedLogCluster<PbftLogNode>, IPbftEnvironment, IPbftWitness
 {
     private readonly PbftOptions _options;
     private readonly PbftGlobalInvariants _invariants;
     private readonly SortedSet<ReplicaId> _byzantine = [];
-    private readonly List<(PbftNode Node, long Slot)> _begun = [];
+    private readonly List<(PbftLogNode Node, long Slot)> _begun = [];
     private readonly SortedDictionary<ulong, long> _sequences = [];
     private readonly SortedDictionary<Sha, string> _names = [];
 
@@ -50,10 +50,10 @@ internal sealed class PbftScript : ScriptedLogCluster<PbftNode>, IPbftEnvironmen
             }
         ).Execute(script);
 
-    protected override PbftNode CreateNode(ReplicaId id, ulong directory)
+    protected override PbftLogNode CreateNode(ReplicaId id, ulong directory)
     {
         Oracle.Register(directory, id);
-        return new PbftNode(id, directory, _options, this, snapshotBytes: 400);
+        return new PbftLogNode(id, directory, _options, this, snapshotBytes: 400);
     }
 
     protected override ClusterConfiguration Form(ConfiguredMember[] members)
@@ -69,14 +69,15 @@ internal sealed class PbftScript : ScriptedLogCluster<PbftNode>, IPbftEnvironmen
 
     protected override long WallMillisAt(long micros) => micros / 1000;
 
-    protected override long NextWake(PbftNode node) => node.Core.NextWake;
+    protected override long NextWake(PbftLogNode node) => node.Core.NextWake;
 
-    protected override ProtocolMessage Seal(PbftNode from, ProtocolMessage message) => from.Sign(message);
+    protected override ProtocolMessage Seal(PbftLogNode from, ProtocolMessage message) => from.Sign(message);
 
-    protected override void OnSend(PbftNode from, ReplicaId to, ProtocolMessage message) => InvariantsOf(from)?.OnSend(from.Self, message);
+    protected override void OnSend(PbftLogNode from, ReplicaId to, ProtocolMessage message) =>
+        InvariantsOf(from)?.OnSend(from.Self, message);
 
     /// <summary>Writes a broadcast once, rather than once per recipient.</summary>
-    protected override string? LineOf(PbftNode from, ReplicaId to, ProtocolMessage message)
+    protected override string? LineOf(PbftLogNode from, ReplicaId to, ProtocolMessage message)
     {
         if (message is Status)
             return null;
@@ -93,7 +94,7 @@ internal sealed class PbftScript : ScriptedLogCluster<PbftNode>, IPbftEnvironmen
             : null;
     }
 
-    protected override void Receive(PbftNode to, Sender sender, ProtocolMessage message)
+    protected override void Receive(PbftLogNode to, Sender sender, ProtocolMessage message)
     {
         if (!Oracle.Verifies(message))
             Write($"{to.Id} refuses {Format(message)}: a signature does not hold");
@@ -106,7 +107,7 @@ internal sealed class PbftScript : ScriptedLogCluster<PbftNode>, IPbftEnvironmen
     }
 
     /// <summary>Numbers and signs a command, as a member's host does for the writes of its clients.</summary>
-    protected override Payload PayloadOf(PbftNode node, string text) => Envelope(node.Directory, text).ToPayload();
+    protected override Payload PayloadOf(PbftLogNode node, string text) => Envelope(node.Directory, text).ToPayload();
 
     private Envelope Envelope(ulong origin, string text)
     {
@@ -252,7 +253,7 @@ internal sealed class PbftScript : ScriptedLogCluster<PbftNode>, IPbftEnvironmen
         return found is null ? null : words[2] + " " + found;
     }
 
-    private string NameOf(PbftNode node, long slot)
+    private string NameOf(PbftLogNode node, long slot)
     {
         if (node.Memory.Read(slot, out var entry) != EntryRead.Here)
             return "none";
@@ -298,13 +299,13 @@ internal sealed class PbftScript : ScriptedLogCluster<PbftNode>, IPbftEnvironmen
 
     // ---- IPbftEnvironment
 
-    public PbftGlobalInvariants? InvariantsOf(PbftNode node) => _byzantine.Contains(node.Id) ? null : _invariants;
+    public PbftGlobalInvariants? InvariantsOf(PbftLogNode node) => _byzantine.Contains(node.Id) ? null : _invariants;
 
     public override ConfigurationAt SnapshotConfiguration(in SnapshotIdentity snapshot) => new(0, ClusterConfiguration.None);
 
-    public void OnHostMessages(PbftNode node) => node.DeliverHostMessages(Now(node));
+    public void OnHostMessages(PbftLogNode node) => node.DeliverHostMessages(Now(node));
 
-    public void SnapshotBegan(PbftNode node, long slot) => _begun.Add((node, slot));
+    public void SnapshotBegan(PbftLogNode node, long slot) => _begun.Add((node, slot));
 
     public Promise DurablePromise(Signer signer) => Node(signer.Id).Disk.Promise;
 

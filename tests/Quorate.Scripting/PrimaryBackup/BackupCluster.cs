@@ -7,7 +7,7 @@ namespace Quorate.Scripting;
 /// Runs primary-backup replicas and the root's catalog row step by step. Messages, writes and requests stay pending until the caller
 /// completes them. If a call names replicas, the others neither send nor receive during it.
 /// </summary>
-internal sealed class BackupCluster : ILogEnvironment, IPrimaryBackupWitness
+internal sealed class BackupCluster : IBackupEnvironment, IPrimaryBackupWitness
 {
     internal readonly record struct Sent(int From, int To, ProtocolMessage Message, byte[] Bytes);
 
@@ -32,6 +32,7 @@ internal sealed class BackupCluster : ILogEnvironment, IPrimaryBackupWitness
 
     public PrimaryBackupOptions Options { get; }
     public BackupNode[] Nodes { get; }
+    IReadOnlyList<BackupNode> IBackupEnvironment.Nodes => Nodes;
     public View Row { get; private set; }
     public PrimaryBackupGlobalInvariants Invariants { get; }
     public long Now { get; private set; } = 1_000_000;

@@ -4,11 +4,11 @@ using Quorate.Simulation.Invariants;
 namespace Quorate.Scripting;
 
 /// <summary>Runs scripts on Raft.</summary>
-internal sealed class RaftScript : ScriptedLogCluster<RaftNode>, IRaftEnvironment, IRaftWitness
+internal sealed class RaftScript : ScriptedLogCluster<RaftNode>, IRaftEnvironment
 {
     private readonly RaftOptions _options = new() { TrailingBytes = 0, MaxAppendBytes = 1 };
 
-    public RaftScript() => Invariants = new RaftGlobalInvariants(this);
+    public RaftScript() => Invariants = new RaftGlobalInvariants(new NodeWitness(Node, LogOfLeader));
 
     public RaftGlobalInvariants Invariants { get; }
 
@@ -38,14 +38,8 @@ internal sealed class RaftScript : ScriptedLogCluster<RaftNode>, IRaftEnvironmen
             _ => null,
         };
 
-    public LogMap? DurableLog(ReplicaId id, ulong directory) => Node(id).Disk.Map;
-
-    public Promise DurablePromise(ReplicaId id) => Node(id).Disk.Promise;
-
-    public LogMap? LogOfLeader(ulong term) =>
+    private LogMap? LogOfLeader(ulong term) =>
         Nodes.FirstOrDefault(n => n.Up && n.Core.State.Role == Role.Leader && n.Core.State.Term == term)?.Core.State.Log;
-
-    public bool IsDamaged(ReplicaId id, long index) => Node(id).Mark.Any(d => d.Index == index);
 
     protected override string Format(ProtocolMessage message) =>
         message switch

@@ -5,7 +5,7 @@ using Quorate.Simulation.Invariants;
 namespace Quorate.Scripting;
 
 /// <summary>Runs scripts on Totem.</summary>
-internal sealed class TotemScript : ScriptedLogCluster<TotemNode>, ITotemEnvironment, ITotemWitness
+internal sealed class TotemScript : ScriptedLogCluster<TotemNode>, ITotemEnvironment
 {
     private static readonly TotemOptions s_options = new()
     {
@@ -14,7 +14,7 @@ internal sealed class TotemScript : ScriptedLogCluster<TotemNode>, ITotemEnviron
         FarBehindBytes = 1_000,
     };
 
-    public TotemScript() => Invariants = new TotemGlobalInvariants(this);
+    public TotemScript() => Invariants = new TotemGlobalInvariants(new NodeWitness(Node));
 
     public TotemGlobalInvariants Invariants { get; }
 
@@ -69,12 +69,6 @@ internal sealed class TotemScript : ScriptedLogCluster<TotemNode>, ITotemEnviron
         };
         return found is null ? null : words[2] + " " + found;
     }
-
-    public LogMap? DurableLog(ReplicaId id, ulong directory) => Node(id).Disk.Map;
-
-    public Promise DurablePromise(ReplicaId id) => Node(id).Disk.Promise;
-
-    public bool IsDamaged(ReplicaId id, long index) => Node(id).Mark.Any(d => d.Index == index);
 
     protected override string Format(ProtocolMessage message) => TotemMessageText.Format(message);
 }

@@ -5,14 +5,14 @@ using Quorate.Simulation.Invariants;
 namespace Quorate.Scripting;
 
 /// <summary>Runs scripts on ZAB.</summary>
-internal sealed class ZabScript : ScriptedLogCluster<ZabNode>, IZabEnvironment, IZabWitness
+internal sealed class ZabScript : ScriptedLogCluster<ZabNode>, IZabEnvironment
 {
     private ZabOptions _options = new() { TrailingBytes = 0, MaxAppendBytes = 1 };
     private readonly Dictionary<ReplicaId, ScriptedElection> _elections = [];
     private bool _oracle;
     private byte[] _zones = [];
 
-    public ZabScript() => Invariants = new ZabGlobalInvariants(this);
+    public ZabScript() => Invariants = new ZabGlobalInvariants(new NodeWitness(Node, LogOfLeader));
 
     public ZabGlobalInvariants Invariants { get; }
 
@@ -93,14 +93,8 @@ internal sealed class ZabScript : ScriptedLogCluster<ZabNode>, IZabEnvironment, 
             _ => null,
         };
 
-    public LogMap? DurableLog(ReplicaId id, ulong directory) => Node(id).Disk.Map;
-
-    public Promise DurablePromise(ReplicaId id) => Node(id).Disk.Promise;
-
-    public LogMap? LogOfLeader(ulong epoch) =>
+    private LogMap? LogOfLeader(ulong epoch) =>
         Nodes.FirstOrDefault(n => n.Up && n.Core.State.Role == Role.Leader && n.Core.State.Accepted == epoch)?.Core.State.Log;
-
-    public bool IsDamaged(ReplicaId id, long index) => Node(id).Mark.Any(d => d.Index == index);
 
     protected override string Format(ProtocolMessage message) => ZabMessageText.Format(message);
 }

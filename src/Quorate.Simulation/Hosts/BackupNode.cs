@@ -1,10 +1,19 @@
 using Quorate.Protocols.PrimaryBackup;
 using Quorate.Simulation.Invariants;
 
-namespace Quorate.Scripting;
+namespace Quorate.Simulation.Hosts;
+
+/// <summary>Adds what a primary-backup host needs to a node's environment.</summary>
+internal interface IBackupEnvironment : ILogEnvironment
+{
+    PrimaryBackupOptions Options { get; }
+    PrimaryBackupGlobalInvariants Invariants { get; }
+    IReadOnlyList<BackupNode> Nodes { get; }
+    long Now { get; }
+}
 
 /// <summary>Hosts a primary-backup core and reports its events to the global invariants.</summary>
-internal sealed class BackupNode(ReplicaId id, ulong directory, BackupCluster cluster) : LogNode(id, directory, cluster)
+internal sealed class BackupNode(ReplicaId id, ulong directory, IBackupEnvironment cluster) : LogNode(id, directory, cluster)
 {
     private ulong _opened;
     private long _commit;

@@ -1,7 +1,7 @@
 using Quorate.Protocols.Raft;
 using Quorate.Simulation.Invariants;
 
-namespace Quorate.Scripting;
+namespace Quorate.Simulation.Hosts;
 
 /// <summary>Adds the global invariants of Raft to a node's environment.</summary>
 internal interface IRaftEnvironment : ILogEnvironment

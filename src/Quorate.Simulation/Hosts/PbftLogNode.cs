@@ -3,28 +3,36 @@ using Quorate.Simulation.Invariants;
 using Quorate.Simulation.Pbft;
 using Sha = Quorate.Protocols.Pbft.Digest;
 
-namespace Quorate.Scripting;
+namespace Quorate.Simulation.Hosts;
 
 /// <summary>Adds what a PBFT host needs to a node's environment.</summary>
 internal interface IPbftEnvironment : ILogEnvironment
 {
     /// <summary>Returns the global invariants, or null for a Byzantine node, to which they do not apply.</summary>
-    PbftGlobalInvariants? InvariantsOf(PbftNode node);
+    PbftGlobalInvariants? InvariantsOf(PbftLogNode node);
     SignatureOracle Oracle { get; }
 
     /// <summary>Called when the host has queued messages for its core.</summary>
-    void OnHostMessages(PbftNode node);
+    void OnHostMessages(PbftLogNode node);
+
+    /// <summary>Called when a node has executed a request, whose result is its position among all requests.</summary>
+    void Executed(PbftLogNode node, ulong origin, long sequence, long position) { }
 
     /// <summary>Called when a snapshot has been captured at this slot and can be stored.</summary>
-    void SnapshotBegan(PbftNode node, long slot);
+    void SnapshotBegan(PbftLogNode node, long slot);
 }
 
 /// <summary>
 /// Hosts a PBFT core as the protocol's README requires. It signs and verifies messages, certifies its state, keeps the snapshot that the
 /// log starts from, and assembles a received snapshot from its parts.
 /// </summary>
-internal sealed class PbftNode(ReplicaId id, ulong directory, PbftOptions options, IPbftEnvironment environment, long snapshotBytes = 600)
-    : LogNode(id, directory, environment)
+internal sealed class PbftLogNode(
+    ReplicaId id,
+    ulong directory,
+    PbftOptions options,
+    IPbftEnvironment environment,
+    long snapshotBytes = 600
+) : LogNode(id, directory, environment)
 {
     private readonly Queue<HostMessage> _hostMessages = [];
     private readonly SortedDictionary<long, byte[][]> _files = []; // stored snapshots, by slot
@@ -105,7 +113,7 @@ internal sealed class PbftNode(ReplicaId id, ulong directory, PbftOptions option
 
     protected override void OnDelivered(in EntryView entry)
     {
-        Machine.Apply(entry, static (_, _, _) => { });
+        Machine.Apply(entry, (origin, sequence, position) => environment.Executed(this, origin, sequence, position));
         if (Machine.Membership.Digest != _scheduled!.Digest)
             _hostMessages.Enqueue(new MembershipChanged(_scheduled = Machine.Membership));
         if (entry.Index % _options.CheckpointEvery != 0)

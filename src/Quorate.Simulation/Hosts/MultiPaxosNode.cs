@@ -1,7 +1,7 @@
 using Quorate.Protocols.MultiPaxos;
 using Quorate.Simulation.Invariants;
 
-namespace Quorate.Scripting;
+namespace Quorate.Simulation.Hosts;
 
 /// <summary>Adds the global invariants of Multi-Paxos to a node's environment.</summary>
 internal interface IMultiPaxosEnvironment : ILogEnvironment

@@ -1,7 +1,7 @@
 using Quorate.Protocols.Zab;
 using Quorate.Simulation.Invariants;
 
-namespace Quorate.Scripting;
+namespace Quorate.Simulation.Hosts;
 
 /// <summary>Adds the global invariants of ZAB to a node's environment.</summary>
 internal interface IZabEnvironment : ILogEnvironment

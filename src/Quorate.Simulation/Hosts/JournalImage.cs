@@ -1,4 +1,4 @@
-namespace Quorate.Scripting;
+namespace Quorate.Simulation.Hosts;
 
 /// <summary>A journal write with its own copy of the entries.</summary>
 internal sealed record JournalRecord(OutboxAction Action, Entry[] Entries);

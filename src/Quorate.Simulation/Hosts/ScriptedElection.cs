@@ -1,6 +1,6 @@
 using Quorate.Protocols.Zab;
 
-namespace Quorate.Scripting;
+namespace Quorate.Simulation.Hosts;
 
 /// <summary>An election whose result a script sets. Any result is allowed, because elections are only advisory.</summary>
 internal sealed class ScriptedElection : IElection

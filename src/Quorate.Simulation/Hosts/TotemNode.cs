@@ -1,7 +1,7 @@
 using Quorate.Protocols.Totem;
 using Quorate.Simulation.Invariants;
 
-namespace Quorate.Scripting;
+namespace Quorate.Simulation.Hosts;
 
 /// <summary>Adds the global invariants of Totem to a node's environment.</summary>
 internal interface ITotemEnvironment : ILogEnvironment

@@ -1,4 +1,4 @@
-namespace Quorate.Scripting;
+namespace Quorate.Simulation.Hosts;
 
 /// <summary>Receives the output of a <see cref="LogNode"/>.</summary>
 internal interface ILogEnvironment
@@ -10,6 +10,9 @@ internal interface ILogEnvironment
 
     /// <summary>Handles a query to the root group.</summary>
     void Asked(LogNode node, in Payload question) { }
+
+    /// <summary>Runs code that checks invariants. An environment that records violations can let the node continue.</summary>
+    void Check(Action check) => check();
 }
 
 /// <summary>
@@ -56,6 +59,12 @@ internal abstract class LogNode(ReplicaId id, ulong directory, ILogEnvironment e
     /// <summary>Creates a new core and assigns it to <see cref="Protocol"/>.</summary>
     protected abstract void CreateCore();
 
+    /// <summary>Gets the records that the core recovers at a start.</summary>
+    protected virtual IEnumerable<Payload> StoredRecords => Disk.Records;
+
+    /// <summary>Gets the last index that counts as delivered at a start.</summary>
+    protected virtual long StoredIndex => Disk.Snapshot.Index;
+
     protected virtual void OnStarted() { }
 
     protected virtual void OnStep(Action step, ProtocolMessage? received) => step();
@@ -84,7 +93,7 @@ internal abstract class LogNode(ReplicaId id, ulong directory, ILogEnvironment e
         CreateCore();
         Memory = Disk.Copy();
         _outbox.LastTicket = Durable = default;
-        Delivered = Disk.Snapshot.Index;
+        Delivered = StoredIndex;
         Digest = Disk.Snapshot.Digest;
         var configurations = Configurations();
         DeliveredConfiguration = configurations.LastOrDefault(c => c.Index <= Delivered)
@@ -103,7 +112,7 @@ internal abstract class LogNode(ReplicaId id, ulong directory, ILogEnvironment e
                 Snapshot = Disk.Snapshot,
                 Configurations = configurations,
                 Mark = [.. Mark],
-                Records = [.. Disk.Records],
+                Records = [.. StoredRecords],
                 FirstRecord = Disk.FirstRecord,
                 RecordsLost = RecordsDamaged,
             },
@@ -119,6 +128,7 @@ internal abstract class LogNode(ReplicaId id, ulong directory, ILogEnvironment e
             Survive(_pending[i].Record);
         _pending.Clear();
         _held.Clear();
+        _outbox.Clear(); // it has actions if an assertion has interrupted a step
         Up = false;
     }
 
@@ -176,7 +186,7 @@ internal abstract class LogNode(ReplicaId id, ulong directory, ILogEnvironment e
     private void Survive(JournalRecord record)
     {
         Disk.Apply(record);
-        OnDurable(record);
+        environment.Check(() => OnDurable(record));
     }
 
     private void Release()
@@ -219,10 +229,7 @@ internal abstract class LogNode(ReplicaId id, ulong directory, ILogEnvironment e
                     Deliver(v.First, v.Last);
                     break;
                 case OutboxActionKind.Install:
-                    OnInstalled(v.Body.Snapshot);
-                    Delivered = v.Body.Snapshot.Index;
-                    Digest = v.Body.Snapshot.Digest;
-                    DeliveredConfiguration = environment.SnapshotConfiguration(v.Body.Snapshot);
+                    Install(v.Body.Snapshot);
                     break;
                 case OutboxActionKind.Answer:
                     environment.Answered(this, v);
@@ -236,8 +243,16 @@ internal abstract class LogNode(ReplicaId id, ulong directory, ILogEnvironment e
             }
         }
         _outbox.Clear();
-        Protocol.CheckInvariants();
-        OnStepped();
+        environment.Check(Protocol.CheckInvariants);
+        environment.Check(OnStepped);
+    }
+
+    private void Install(SnapshotIdentity snapshot)
+    {
+        environment.Check(() => OnInstalled(snapshot));
+        Delivered = snapshot.Index;
+        Digest = snapshot.Digest;
+        DeliveredConfiguration = environment.SnapshotConfiguration(snapshot);
     }
 
     private void Persist(in OutboxAction v)
@@ -250,13 +265,13 @@ internal abstract class LogNode(ReplicaId id, ulong directory, ILogEnvironment e
         );
         Memory.Apply(record);
         _pending.Add((v.Ticket, record));
-        OnPersisted(v, record.Entries);
+        environment.Check(() => OnPersisted(record.Action, record.Entries));
     }
 
     private void Deliver(long first, long last)
     {
         Invariant.That(first == Delivered + 1 && last >= first, "DeliverInOrder", $"{Id} delivers {first} to {last} after {Delivered}");
-        OnDelivers(first, last);
+        environment.Check(() => OnDelivers(first, last));
         for (long i = first; i <= last; i++)
         {
             Invariant.That(
@@ -264,13 +279,20 @@ internal abstract class LogNode(ReplicaId id, ulong directory, ILogEnvironment e
                 "DeliveredReadable",
                 $"{Id} delivers {i}, which its journal does not hold"
             );
-            OnDelivered(e);
+            ReportDelivered(i);
             Digest = (Digest ^ e.Checksum ^ TermOf(e) << 40) * 0x9E3779B97F4A7C15 + (ulong)i;
             if (e.Kind == EntryKind.Configuration)
                 DeliveredConfiguration = new ConfigurationAt(i, ClusterConfiguration.Decode(e.Payload)!);
         }
         Delivered = last;
     }
+
+    private void ReportDelivered(long index) =>
+        environment.Check(() =>
+        {
+            Memory.Read(index, out var entry);
+            OnDelivered(entry);
+        });
 
     private List<ConfigurationAt> Configurations()
     {
