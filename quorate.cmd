@@ -11,11 +11,21 @@ if errorlevel 1 del "%build_folder%\built" 2>nul
 if exist "%build_folder%\built" goto run
 
 >&2 echo quorate: building
-call dotnet publish "%~dp0src\Quorate.Cli\Quorate.Cli.csproj" -c Release -o "%build_folder%\app" -p:RunAnalyzers=false -v quiet -nologo 1>&2
+del "%build_folder%\planted" 2>nul
+call dotnet publish "%~dp0src\Quorate.Cli\Quorate.Cli.csproj" -c Release -o "%build_folder%\app" -p:RunAnalyzers=false -p:WithoutPlantedBugs=true -v quiet -nologo 1>&2
 if not "%errorlevel%"=="0" goto failed
 >"%build_folder%\built" echo built
 
 :run
+rem Only `learn` loads the build with planted bugs, so no other command waits for it.
+if not "%~1"=="learn" goto start
+if exist "%build_folder%\planted" goto start
+>&2 echo quorate: building the planted bugs
+call dotnet build "%~dp0src\Quorate.Lessons.Planted\Quorate.Lessons.Planted.csproj" -c Release -o "%build_folder%\app" -v quiet -nologo 1>&2
+if not "%errorlevel%"=="0" goto failed
+>"%build_folder%\planted" echo built
+
+:start
 "%build_folder%\app\Quorate.Cli.exe" %*
 exit /b %errorlevel%
 

@@ -171,6 +171,7 @@ internal static class Examples
             ],
             "protocols" => ["quorate bench protocols --seconds 2", "quorate bench protocols --protocols raft,totem --kills 20"],
             "ring" => ["quorate dev --protocol totem --set totem=agreed", "quorate ring --http 127.0.0.1:8081"],
+            "learn" => ["quorate learn", "quorate learn --list", "quorate learn --export lessons"],
             "sim" =>
             [
                 "quorate sim",

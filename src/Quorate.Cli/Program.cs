@@ -99,7 +99,14 @@ internal static class Program
 
     /// <summary>Creates the commands that the tests' Native AOT build leaves out, so that it compiles faster.</summary>
     private static Command[] LabCommands() =>
-        [BenchCommand.Create(), SimCommand.Create(), ExploreCommand.Create(), ChaosCommand.Create(), ReplayCommand.Create()];
+        [
+            BenchCommand.Create(),
+            SimCommand.Create(),
+            ExploreCommand.Create(),
+            ChaosCommand.Create(),
+            ReplayCommand.Create(),
+            Lessons.LearnCommand.Create(),
+        ];
 
     /// <summary>Creates a root. It is a plain command, so that its name does not depend on the executable.</summary>
     private static Command RootOf(params Command[] commands)

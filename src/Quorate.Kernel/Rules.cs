@@ -365,7 +365,9 @@ internal static class Rules
     [ThreadStatic]
     private static ulong[]? t_reached;
 
-    private static ulong[] Reached64 => t_reached ??= new ulong[(Enum.GetValues<Rule>().Length + 63) / 64];
+    private static readonly int s_words = (Enum.GetValues<Rule>().Length + 63) / 64;
+
+    private static ulong[] Reached64 => t_reached ??= new ulong[s_words];
 
     /// <summary>Returns and resets the set of rules that this thread has reached.</summary>
     public static ulong[] Take()

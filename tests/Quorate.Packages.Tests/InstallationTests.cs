@@ -31,6 +31,10 @@ public class InstallationTests(PackageFeed feed)
         Assert.Equal($"quorate {feed.VersionOf("Quorate.Cli")}", feed.Run(folder, quorate, "--version").Trim());
         Assert.Contains("127.0.0.1:2181", feed.Run(folder, quorate, "serve", "--help"), StringComparison.Ordinal);
 
+        // An exported lesson has this violation only if the tool contains the planted bugs.
+        feed.Run(folder, quorate, "learn", "--export", "lessons");
+        Assert.Contains("\"name\":\"CommitCurrentTerm\"", File.ReadAllText(Path.Join(folder, "lessons", "16-figure-8.html")));
+
         // The tool must find its own executable to start the member.
         string[] ports = ["--zookeeper-port", $"{Ports.Free()}", "--peer-port", $"{Ports.Free()}", "--http-port", $"{Ports.Free()}"];
         using var dev = ChildProcess.Start([quorate, "dev", "--nodes", "1", "--set", ClusterOptions.SmallSegments, .. ports]);

@@ -22,6 +22,9 @@ internal sealed partial class ZabCore(ZabOptions options, IElection? election = 
     /// <summary>Gets the state for invariant checks, tests and the simulator. Callers must not modify it.</summary>
     public ZabState State => S;
 
+    /// <summary>Gets the member that this one currently votes for.</summary>
+    public ReplicaId VotesFor => _election!.CurrentVote.Leader;
+
     public ClusterConfiguration Configuration => S.Configuration;
 
     public IProtocolCore Fork() => new ZabCore(_options, _election?.Copy()) { S = S.Copy(), _shadow = _shadow.Copy() };

@@ -260,7 +260,7 @@ internal sealed partial class ScriptedWorld
     public string OwnerOf(long session) =>
         _clients.Values.Where(c => c.Sessions.Contains(session)).Select(c => c.Name).LastOrDefault() ?? "nobody";
 
-    private SimMember MemberOf(string name) =>
+    public SimMember MemberOf(string name) =>
         _members.TryGetValue(CommandTokens.NumberOf(name), out var member)
             ? member
             : throw new ScenarioException($"there is no member {name}");

@@ -42,9 +42,9 @@ internal sealed class ConsoleTab : IAsyncDisposable
     public ILocator Dialog => Page.Locator("dialog[open]").Last;
 
     /// <summary>Opens a tab. With QUORATE_CONSOLE_FROM_SOURCE=1, it loads scripts and styles from the source tree.</summary>
-    public static async Task<ConsoleTab> OpenAsync(string url)
+    public static async Task<ConsoleTab> OpenAsync(string url, string locale = "en-US")
     {
-        var tab = new ConsoleTab(await (await NewContextAsync()).NewPageAsync());
+        var tab = new ConsoleTab(await (await NewContextAsync(locale)).NewPageAsync());
         if (Environment.GetEnvironmentVariable("QUORATE_CONSOLE_FROM_SOURCE") == "1")
             await tab.Page.RouteAsync("**/console/*/**/*.{js,css}", route =>
                 route.FulfillAsync(
@@ -62,12 +62,13 @@ internal sealed class ConsoleTab : IAsyncDisposable
         return tab;
     }
 
-    public static async Task<IBrowserContext> NewContextAsync() =>
+    public static async Task<IBrowserContext> NewContextAsync(string locale = "en-US") =>
         await (await s_browser.Value).NewContextAsync(
             new()
             {
                 ViewportSize = new() { Width = 1280, Height = 800 },
                 ReducedMotion = ReducedMotion.Reduce,
+                Locale = locale,
                 IgnoreHTTPSErrors = true,
             }
         );

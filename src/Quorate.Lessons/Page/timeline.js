@@ -1,0 +1,55 @@
+import { h } from 'preact';
+import { actionText, messageName, t } from './text.js';
+
+const width = 880;
+const left = 64;
+const column = 42;
+const row = 38;
+const columns = Math.floor((width - left - column) / column);
+
+/** Draws the latest frames as a space-time diagram: a line for each member, and an arrow for each message. @param {{shown: Shown}} props */
+export function Timeline({ shown }) {
+  const { frames, at, first, journeys, seek } = shown;
+  const start = Math.max(first, at - columns + 1);
+  const numbers = Array.from({ length: at - start + 1 }, (_, i) => start + i);
+  const names = frames[at].members.map(member => member.name);
+  const height = names.length * row + 28;
+  /** @type {Scale} */
+  const scale = { x: frame => left + (Math.max(frame, start - 0.4) - start + 0.4) * column, y: name => 22 + names.indexOf(name) * row };
+  const visible = [...journeys.values()]
+    .filter(({ sentAt, endedAt }) => sentAt <= at && endedAt >= start && (endedAt > first || first === 0));
+  return h('div', { class: 'scrolls', tabIndex: 0, role: 'group', 'aria-label': t('timeline.picture') },
+    h('svg', { class: 'timeline', viewBox: `0 0 ${width} ${height}`, 'aria-hidden': true },
+      numbers.map(number => h('g', { class: number === at ? 'column now' : 'column', onClick: () => seek(number) },
+        h('title', null, actionText(shown, number)),
+        h('rect', { x: scale.x(number) - column * 0.4, width: column * 0.8, height, rx: 6 }),
+        h('text', { x: scale.x(number), y: height - 4 }, number - first))),
+      names.map(name => h('text', { class: 'name', x: 4, y: scale.y(name) + 4 }, name)),
+      numbers.flatMap(number => frames[number].members.map(({ name, isUp, state }) => h('line', {
+        class: `life ${isUp ? state.tone : 'down'}`, y1: scale.y(name), y2: scale.y(name),
+        x1: scale.x(number === start ? number - 1 : number), x2: scale.x(number + 1),
+      }))),
+      visible.map(journey => h(Arrow, { journey, at, scale })),
+      numbers.flatMap(number => frames[number].events
+        .filter(event => ['ok', 'error'].includes(event.tone) && names.includes(event.arguments[0]))
+        .map(event => h('circle', { class: `moment ${event.tone}`, cx: scale.x(number), cy: scale.y(event.arguments[0]), r: 5 })))));
+}
+
+/** @typedef {{x: (frame: number) => number, y: (name: string) => number}} Scale */
+
+/** Draws a message, which stops short if it has not arrived. @param {{journey: Journey, at: number, scale: Scale}} props */
+function Arrow({ journey: { message, sentAt, endedAt, isLost }, at, scale }) {
+  const state = endedAt > at ? 'flying' : isLost ? 'lost' : 'arrived';
+  const [x1, y1, target] = [scale.x(sentAt), scale.y(message.from), scale.y(message.to)];
+  const x2 = state === 'arrived' ? scale.x(endedAt) : scale.x(Math.min(endedAt, at) + (state === 'lost' ? 0.35 : 0.7));
+  const y2 = state === 'arrived' ? target : target - Math.sign(target - y1) * row * 0.4;
+  const angle = Math.atan2(y2 - y1, x2 - x1) * 180 / Math.PI;
+  return h('g', { class: `arrow ${message.content.tone} ${state} ${endedAt === at ? 'now' : ''}` },
+    h('title', null, `${message.from} → ${message.to}: ${messageName(message)}`),
+    h('line', { x1, y1, x2, y2 }),
+    h('path', {
+      d: state === 'lost' ? 'M-3-3 3 3M3-3-3 3' : 'M0 0-8 3-8-3z',
+      transform: `translate(${x2} ${y2}) rotate(${state === 'lost' ? 0 : angle})`,
+    }),
+    state === 'arrived' && h('text', { x: x2, y: y2 + (endedAt % 2 === 0 ? 14 : -7) }, message.content.type));
+}
