@@ -32,14 +32,15 @@ internal sealed class LessonPlayer(Func<string, int, string>? planted)
             new
             {
                 Version = version,
-                Curriculum.Topics,
-                Lessons = Curriculum.Lessons.Select(static lesson => new
-                {
-                    lesson.Name,
-                    lesson.Number,
-                    lesson.Topic,
-                    lesson.Title,
-                }),
+                Lessons = Curriculum
+                    .ReadingOrder.Select(static number => Curriculum.Lessons[number - 1])
+                    .Select(static lesson => new
+                    {
+                        lesson.Name,
+                        lesson.Number,
+                        lesson.Topic,
+                        lesson.Title,
+                    }),
                 Protocols,
                 Texts = Parse(Resources.ReadText("texts.json")),
             }
@@ -52,6 +53,7 @@ internal sealed class LessonPlayer(Func<string, int, string>? planted)
             {
                 lesson.Name,
                 lesson.Number,
+                lesson.Topic,
                 lesson.Title,
                 lesson.Rule,
                 lesson.RuleSource,

@@ -12,7 +12,7 @@ internal static partial class Catalog
     /// <summary>Checks that the page can put everything in these frames into words, including the reason for each refusal.</summary>
     public static void AssertDescribes(Frame[] frames)
     {
-        Assert.Empty(frames.SelectMany(KeysOf).Distinct().Where(static key => !Texts.ContainsKey(key)));
+        Assert.DoesNotContain(frames.SelectMany(KeysOf).Distinct(), static key => !Texts.ContainsKey(key));
         foreach (var frame in frames)
         foreach (
             var refusal in frame.Sent.Where(m =>

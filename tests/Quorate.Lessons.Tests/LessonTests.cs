@@ -66,7 +66,7 @@ public sealed class LessonTests
         Assert.NotEmpty(questions);
         Assert.All(questions, static question => Assert.Single(question.Choices, static choice => choice.IsRight));
         Assert.All(lesson.Scenes, static scene => Assert.Null(scene.Steps[^1].Question));
-        Assert.Contains(lesson.Topic, Curriculum.Topics);
+        Assert.Single(Curriculum.ReadingOrder, number => number == lesson.Number);
         Assert.NotEmpty(lesson.Code);
         foreach (var excerpt in lesson.Code.Append(lesson.RuleSource!))
         {
@@ -90,6 +90,13 @@ public sealed class LessonTests
                 .Scenes.SelectMany(static scene => Builds.AsPage(scene.ScriptFor(withBug: false)).Frames)
                 .SelectMany(static f => f.Events),
             e => e.Key == "rule." + rule
+        );
+
+    [Fact]
+    public void A_vote_that_a_planted_bug_grants_is_not_described_as_refused() =>
+        Assert.DoesNotContain(
+            Builds.AsPage(Find("15-who-may-lead").Scenes[0].ScriptFor(withBug: true)).Frames.SelectMany(static frame => frame.Events),
+            static e => e.Key.Contains("Refused")
         );
 
     [Fact]

@@ -29,16 +29,22 @@ public sealed class TakeOverTests
     }
 
     [Fact]
+    public void The_largest_cluster_of_each_protocol_starts_within_the_limits()
+    {
+        foreach (var protocol in LessonPlayer.Protocols)
+            Builds
+                .AsPage($"{protocol.Name} {protocol.MaxMembers}" + string.Concat(Enumerable.Repeat(";next", 80)), first: 80)
+                .AssertSuccess();
+    }
+
+    [Fact]
     public void A_run_with_a_planted_bug_continues_after_violations()
     {
         foreach (var scene in Curriculum.Lessons.SelectMany(static lesson => lesson.Scenes).Where(static scene => scene.Bug is not null))
             Builds.AsPage(scene.ScriptFor(withBug: true) + ";heal" + string.Concat(Enumerable.Repeat(";next", 100))).AssertSuccess();
     }
 
-    private static int Seeds =>
-        int.TryParse(Environment.GetEnvironmentVariable("SEEDS"), out int n) ? n
-        : Amounts.Full ? 300
-        : 2;
+    private static int Seeds => Amounts.Full ? 300 : 2;
 
     private static string RandomScript(string line, int seed)
     {

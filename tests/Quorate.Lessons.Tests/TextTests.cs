@@ -20,7 +20,7 @@ public sealed class TextTests
             .. Find(Sources("*.js"), @"\b(?:t|new ShownError)\('([\w.]+)'"),
             .. Find(Sources("*.cs"), @"new ScriptException\(""(\w+)""").Select(static key => "error." + key),
             .. Find(Sources("*.cs"), @"Report\(""(\w+)""").Select(static key => "event." + key),
-            .. Curriculum.Topics.Select(static topic => "topic." + topic),
+            .. Curriculum.Lessons.SelectMany(static l => new[] { $"topic.{l.Topic}", $"topic.{l.Topic}.about", $"topic.{l.Topic}.terms" }),
             .. LessonPlayer.Protocols.SelectMany(static p =>
                 p.Invariants.Select(static name => "invariant." + name)
                     .Concat(p.Bugs.Select(static name => "bug." + name))
@@ -29,7 +29,7 @@ public sealed class TextTests
             ),
         ];
         Assert.Contains("error.steps", keys);
-        Assert.Empty(keys.Where(static key => !Catalog.Texts.ContainsKey(key)));
+        Assert.DoesNotContain(keys, static key => !Catalog.Texts.ContainsKey(key));
     }
 
     [Fact]

@@ -111,7 +111,7 @@ internal sealed class BackupAdapter(Cluster cluster, ScriptHeader header)
 
         public override void Crash() => _watch = null;
 
-        public override MemberState Describe() => new(IsUp ? "management" : "down", Tone.Neutral, FieldsOf(_view), []);
+        public override MemberState Describe() => new(IsUp ? "management" : "down", Tone.Neutral, IsUp ? FieldsOf(_view) : [], []);
 
         public override void Wake()
         {

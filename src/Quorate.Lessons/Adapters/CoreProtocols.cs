@@ -38,7 +38,10 @@ internal static class CoreProtocols
             DefaultMembers = 4,
             Bugs = ["PbftTakesSecondOrder", "PbftQuorumTwoFPlusOne"],
         },
-        new("totem", static (c, h) => new TotemAdapter(c, h).AddParticipants(), DecidedOnce, "DecidedIsDurableAtMajority"),
+        new("totem", static (c, h) => new TotemAdapter(c, h).AddParticipants(), DecidedOnce, "DecidedIsDurableAtMajority")
+        {
+            MaxMembers = 6, // seven members send more Joins than may be in flight
+        },
         new("primary-backup", static (c, h) => new BackupAdapter(c, h).AddParticipants(), DecidedOnce, "OnePrimaryPerTerm")
         {
             Variants = ["sync", "async"],

@@ -102,7 +102,7 @@ internal sealed class PaxosAdapter : CoreAdapter<PaxosNode>, IPaxosWitness
         return s.Phase switch
         {
             ProposerPhase.Preparing => ("preparing", Tone.Warning, fields),
-            ProposerPhase.Accepting => ("proposing", Tone.Accent, fields),
+            ProposerPhase.Accepting => ("proposing", Tone.Warning, fields),
             ProposerPhase.Waiting => ("backingOff", Tone.Neutral, fields),
             _ => ("acceptor", Tone.Neutral, fields),
         };

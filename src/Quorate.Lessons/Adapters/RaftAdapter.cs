@@ -23,7 +23,7 @@ internal sealed class RaftAdapter : CoreAdapter<RaftNode>, IRaftEnvironment
     protected override void Receive(RaftNode to, Sender sender, ProtocolMessage message)
     {
         if (message is PreVote m && m.NextTerm <= to.Core.State.Term)
-            Cluster.Report("rule.PreVoteRefusedOldTerm", Tone.Neutral, to.Id);
+            Cluster.Report("rule.PreVoteRefusedOldTerm", Tone.Neutral, to.Id, m.NextTerm);
         base.Receive(to, sender, message);
     }
 

@@ -5,8 +5,9 @@ internal static class Curriculum
 {
     private const string Folder = "lessons/";
 
-    /// <summary>Gets the headings under which the page lists the lessons, in order.</summary>
-    public static IReadOnlyList<string> Topics { get; } = ["raft", "paxos", "zab", "zookeeper", "pbft", "commit", "tradeoffs", "more"];
+    /// <summary>Gets the numbers of the lessons in the order in which they build on each other, which the page follows.</summary>
+    public static IReadOnlyList<int> ReadingOrder { get; } =
+    [14, 13, 15, 16, 17, 8, 1, 12, 9, 3, 2, 23, 24, 10, 11, 18, 19, 20, 4, 5, 6, 7, 21, 22, 25];
 
     /// <summary>Gets all lessons, in the order of their numbers.</summary>
     public static IReadOnlyList<Lesson> Lessons { get; } =

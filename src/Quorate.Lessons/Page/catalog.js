@@ -5,9 +5,11 @@ import { course, eventOf, isExported, protocolOf } from './data.js';
 import { lessonLink, openRun } from './links.js';
 import { local, t } from './text.js';
 
+const topics = [...new Set(course.lessons.map(lesson => lesson.topic))];
+
 export const Catalog = () => h('div', { class: 'stack' },
   h('div', null, h(Title, { text: t('catalog.title') }), h('p', { class: 'lead' }, t('catalog.lead'))),
-  h('div', { class: 'topics' }, course.topics.map(topic => h(Card, { title: t(`topic.${topic}`) },
+  h('div', { class: 'topics' }, topics.map(topic => h(Card, { title: t(`topic.${topic}`) },
     h('p', { class: 'muted' }, t(`topic.${topic}.about`)),
     h('ul', null, course.lessons.filter(lesson => lesson.topic === topic).map(lesson =>
       h('li', null, h('a', { href: lessonLink(lesson.name) }, h('span', { class: 'number' }, lesson.number), local(lesson.title)))))))),
@@ -43,7 +45,7 @@ function NewRun() {
         onChange: bug => setChoice({ ...choice, bug }),
       }),
       h(Button, {
-        class: 'primary', onClick: () => openRun([header.filter(Boolean).join(' ')], '').catch(error => setProblems([eventOf(error)])),
+        class: 'primary', onClick: () => openRun([header.filter(Boolean).join(' ')]).catch(error => setProblems([eventOf(error)])),
       }, t('new.start'))),
     h(Problems, { problems }));
 }

@@ -2,15 +2,21 @@ import { h } from 'preact';
 import { useEffect, useRef } from 'preact/hooks';
 import { Button, Panel } from './controls.js';
 import { protocolOf } from './data.js';
-import { actionText, eventText, fieldName, has, isRefusal, messageName, t, valueText } from './text.js';
+import { actionText, eventText, fieldName, has, isNotable, isRefusal, messageName, t, valueText } from './text.js';
 
-/** Lists the sentences of events, each once. With a limit, it lists the last ones. @param {{events: StepEvent[], limit?: number}} props */
-export function Events({ events, limit = Infinity }) {
-  const sentences = new Map(events.map(event => [eventText(event), isRefusal(event) ? 'error' : event.tone]));
-  sentences.delete('');
-  return sentences.size === 0 ? null
-    : h('ul', { class: 'events' }, [...sentences].slice(-limit).map(([text, tone]) => h('li', { class: tone }, text)));
-}
+/** Red is reserved for harm, and a refusal is the protocol at work. @param {StepEvent} event */
+const toneOf = event => isRefusal(event) ? 'warning' : event.tone;
+
+/** @param {string[][]} sentences Each with its tone. */
+const listOf = sentences => sentences.length === 0 ? null
+  : h('ul', { class: 'events' }, sentences.map(([text, tone]) => h('li', { class: tone }, text)));
+
+/** Lists the sentences of events, each once. @param {{events: StepEvent[]}} props */
+const Events = ({ events }) => listOf([...new Map(events.map(event => [eventText(event), toneOf(event)]))].filter(([text]) => text !== ''));
+
+/** Lists the last notable events of some frames, with their steps. @param {{frames: Frame[], firstStep: number}} props */
+export const Highlights = ({ frames, firstStep }) => listOf(frames.flatMap((frame, i) =>
+  frame.events.filter(isNotable).map(event => [t('atStep', firstStep + i, eventText(event)), toneOf(event)])).slice(-3));
 
 /** @param {Message} message */
 const fieldsText = ({ content }) => content.fields.map(({ key, value }) => `${fieldName(key)} ${valueText(value)}`).join(' · ');
@@ -77,7 +83,7 @@ export function InFlight({ shown: { frames, at, journeys, act } }) {
 /** Lists the protocol's main invariants, and any other one that is violated. @param {{shown: Shown}} props */
 export function Invariants({ shown: { header, frames, at, first, seek } }) {
   const { violations } = frames[at];
-  const named = [...new Set([...protocolOf(header)?.invariants ?? [], ...violations.map(({ name }) => name)])]
+  const named = [...new Set([...violations.map(({ name }) => name), ...protocolOf(header)?.invariants ?? []])]
     .filter(name => has(`invariant.${name}`));
   const others = violations.filter(({ name }) => !named.includes(name));
   /** @param {string} text @param {Frame['violations']} found */
@@ -87,5 +93,5 @@ export function Invariants({ shown: { header, frames, at, first, seek } }) {
       t('violatedAt', Math.max(0, found[0].step - first)))]));
   return h(Panel, { title: t('invariants'), class: violations.length > 0 ? 'broken' : '' }, h('ul', { class: 'invariants' },
     named.map(name => row(t(`invariant.${name}`), violations.filter(violation => violation.name === name))),
-    row(others.length > 0 ? t('otherChecks.named', others.map(({ name }) => name).join(', ')) : t('otherChecks'), others)));
+    row(others.length > 0 ? t('otherChecks.named', others.length) : t('otherChecks'), others)));
 }

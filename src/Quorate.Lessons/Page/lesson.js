@@ -5,9 +5,9 @@ import { course, eventOf, isExported, journeysOf, loadLesson, protocolOf, script
 import { homeLink, linkOf, openRun, showLink } from './links.js';
 import { Comparison } from './members.js';
 import { Narration } from './narration.js';
-import { prefersStillness } from './preferences.js';
+import { paced, prefersStillness } from './preferences.js';
 import { Stage } from './stage.js';
-import { local, t } from './text.js';
+import { isNotable, local, t } from './text.js';
 import { Transport } from './transport.js';
 
 /**
@@ -68,9 +68,10 @@ function LessonView({ lesson, link }) {
     lesson: lesson.name, scene: place.scene + 1, bug: Number(place.isBroken), step: place.step + 1,
     at: place.at, check: frames[place.at].check,
   });
-  useLayoutEffect(() => { if (place.at === place.until) showLink(address); }, [address, place.until]);
+  useLayoutEffect(() => showLink(address), [address]);
   /** @param {string} action */
-  const act = action => openRun([...scriptOf(header, frames, place.at), action], lesson.name).catch(error => setProblems([eventOf(error)]));
+  const act = action => openRun([...scriptOf(header, frames, place.at), action], { from: lesson.name, first: marks[0] })
+    .catch(error => setProblems([eventOf(error)]));
   /** @type {Shown} */
   const shown = {
     header, frames, first: marks[0], at: place.at, seek: moves.seek, journeys: useMemo(() => journeysOf(frames), [frames]),
@@ -79,7 +80,9 @@ function LessonView({ lesson, link }) {
   return h('main', { class: 'lesson' },
     h('div', { class: 'side' },
       h('div', null, h('p', { class: 'muted' }, t('lessonNumber', lesson.number)), h(Title, { text: local(lesson.title) })),
-      h(Narration, { lesson, place, moves, frames: frames.slice(marks[place.step] + 1, place.at + 1) })),
+      h(Narration, {
+        lesson, place, moves, frames: frames.slice(marks[place.step] + 1, place.at + 1), firstStep: marks[place.step] + 1 - marks[0],
+      })),
     h(Stage, {
       shown,
       top: [
@@ -137,18 +140,19 @@ function movesFrom(lesson, place, go, report) {
  */
 function usePlayback(lesson, place, setPlace) {
   useEffect(() => {
-    const { marks } = runOf(lesson, place);
+    const { marks, frames } = runOf(lesson, place);
     const { steps } = lesson.scenes[place.scene];
     const stops = place.step === steps.length - 1;
     let timer = 0;
     if (place.at < place.until) {
-      const millis = Math.max(160, Math.min(800, 6000 / (marks[place.step + 1] - marks[place.step])));
-      timer = setTimeout(() => setPlace({ ...place, at: place.at + 1 }), millis);
+      const usual = Math.max(200, Math.min(800, 7000 / (marks[place.step + 1] - marks[place.step])));
+      const lingers = place.at > marks[place.step] && frames[place.at].events.some(isNotable);
+      timer = setTimeout(() => setPlace({ ...place, at: place.at + 1 }), paced(lingers ? 1400 : usual));
     } else if (place.isPlaying) {
       const step = place.step + 1;
       const asks = !stops && steps[step].question !== null && !place.isBroken;
       const next = stops ? { ...place, isPlaying: false } : { ...place, step, until: marks[step + 1], isPlaying: !asks };
-      timer = setTimeout(() => setPlace(next), stops ? 0 : 2000);
+      timer = setTimeout(() => setPlace(next), stops ? 0 : paced(2500));
     }
     return () => clearTimeout(timer);
   }, [place]);

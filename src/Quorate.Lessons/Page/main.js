@@ -38,6 +38,10 @@ function App() {
   return [
     h('header', { class: 'top' },
       h('a', { class: 'brand', href: homeLink }, 'Quorate ', h('span', null, t('allLessons'))),
+      h(Select, {
+        label: t('speed'), value: preference('speed'), onChange: choose('speed'),
+        options: [['slow', t('speed.slow')], ['', t('speed.normal')], ['fast', t('speed.fast')]],
+      }),
       h(Select, { label: t('language'), value: language(), options: [['en', 'English'], ['zh', '简体中文']], onChange: choose('language') }),
       h(Select, {
         label: t('theme'), value: preference('theme'), onChange: choose('theme'),

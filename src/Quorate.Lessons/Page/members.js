@@ -2,20 +2,17 @@ import { h } from 'preact';
 import { Card } from './controls.js';
 import { fieldName, t, valueText } from './text.js';
 
-const maxColumns = 8;
-
 /** Returns the positions to show, which are the last ones of any log. @param {Frame} frame */
 function columnsOf({ members, decided }) {
+  const maxColumns = innerWidth < 900 ? 5 : 8;
   const last = Math.max(0, ...[...decided, ...members.flatMap(member => member.state.log)].map(cell => cell.index));
   return Array.from({ length: Math.min(last, maxColumns) }, (_, i) => Math.max(last - maxColumns, 0) + i + 1);
 }
 
-/** Shows each member's role, fields and log, and marks what the last step has changed. @param {{shown: Shown}} props */
-export function MemberTable({ shown: { frames, at, first } }) {
-  const frame = frames[at];
-  const before = frames[Math.max(first, at - 1)];
+/** Shows each member's role, fields and log, and marks what has changed. @param {{frame: Frame, before: Frame, label: string}} props */
+export function MemberTable({ frame, before, label }) {
   const columns = columnsOf(frame);
-  return h('div', { class: 'scrolls', tabIndex: 0, role: 'group', 'aria-label': t('members') }, h('table', null,
+  return h('div', { class: 'scrolls', tabIndex: 0, role: 'group', 'aria-label': label }, h('table', null,
     h('thead', null, h('tr', null,
       h('th', { scope: 'col' }, t('member')), h('th', { scope: 'col', class: 'fields' }, t('state')),
       columns.map(index => h('th', { scope: 'col', class: 'index' }, index)))),
@@ -24,23 +21,18 @@ export function MemberTable({ shown: { frames, at, first } }) {
       h('td', { class: 'fields' }, h(Fields, { member, before: before.members[i] })),
       cellsOf(member.state.log, columns, before.members[i].state.log)))),
     columns.length > 0 && h('tfoot', null, h('tr', null,
-      h('th', { scope: 'row', colSpan: 2, class: 'decided' }, t('decided')), cellsOf(frame.decided, columns, before.decided)))));
+      h('td', { colSpan: 2, class: 'decided' }, frame.decided.length > 0 && t('decided')),
+      cellsOf(frame.decided, columns, before.decided)))));
 }
 
-/** Shows the logs of the run without the planted bug. @param {{frame: Frame}} props */
-export function Comparison({ frame }) {
-  const columns = columnsOf(frame);
-  /** @param {import('preact').ComponentChildren} name @param {LogCell[]} log */
-  const logOf = (name, log) => h('table', null,
-    h('tbody', null, h('tr', null, h('th', { scope: 'row' }, name), cellsOf(log, columns, log))));
-  return h(Card, { title: t('comparison'), class: 'comparison' }, h('div', { class: 'row' },
-    frame.members.map(member => logOf(h(Who, { member: { ...member, timer: null } }), member.state.log)),
-    frame.decided.length > 0 && logOf(h('span', { class: 'decided' }, t('decided')), frame.decided)));
-}
+/** Shows a frame of the run without the planted bug. @param {{frame: Frame}} props */
+export const Comparison = ({ frame }) => h(Card, { title: t('comparison'), class: 'members' },
+  h(MemberTable, { frame, before: frame, label: t('contentOf', t('comparison')) }));
 
 /** Explains the states of the cells. @param {{frame: Frame}} props */
 export const Legend = ({ frame }) => columnsOf(frame).length === 0 ? null : h('p', { class: 'legend' },
   ['unsynced', 'stored', 'committed', 'conflict'].map(state => h('span', null, h('i', { class: `cell ${state}` }), t(`cell.${state}`))),
+  h('span', null, h('i', { class: 'cell changed' }), t('legend.changed')),
   h('span', null, t('legend.noop')));
 
 /** @param {{member: Member, isNew?: boolean}} props */
@@ -61,9 +53,10 @@ const Fields = ({ member, before }) => h('dl', null,
 const cellsOf = (log, columns, before) => columns.map(index => {
   const cell = log.find(other => other.index === index);
   const old = before.find(other => other.index === index);
-  if (!cell) return h('td', { class: 'slot' });
+  if (!cell) return log[0]?.state === 'snapshot' && index < log[0].index ? null : h('td', { class: 'slot' });
   const isNew = old?.value !== cell.value || old.state !== cell.state || old.term !== cell.term;
-  return h('td', { class: 'slot' }, h('div', { class: `cell ${cell.state} ${isNew ? 'changed' : ''}`, title: t(`cell.${cell.state}`) },
+  const colSpan = cell.state === 'snapshot' ? index - columns[0] + 1 : 1;
+  return h('td', { class: 'slot', colSpan }, h('div', { class: `cell ${cell.state} ${isNew ? 'changed' : ''}` },
     h('b', null, valueText(cell.value)),
     h('span', { class: 'visually-hidden' }, ` (${t(`cell.${cell.state}`)}) `),
     cell.term && h('small', { class: `term color${cell.color % 5}` }, cell.term)));

@@ -2,22 +2,21 @@ import { h } from 'preact';
 import { useRef, useState } from 'preact/hooks';
 import { Button } from './controls.js';
 import { course } from './data.js';
-import { Events } from './happenings.js';
+import { Highlights } from './happenings.js';
 import { lessonLink } from './links.js';
-import { isRefusal, local, t } from './text.js';
+import { local, t } from './text.js';
 
 /**
  * Tells the current step of a lesson, and offers the ways to continue.
- * @param {{lesson: Lesson, place: import('./lesson.js').Place, moves: import('./lesson.js').Moves, frames: Frame[]}} props
- *   `frames` are those of the step that have been played.
+ * @param {{lesson: Lesson, place: import('./lesson.js').Place, moves: import('./lesson.js').Moves, frames: Frame[],
+ *   firstStep: number}} props `frames` are those of this part that have been played, and `firstStep` is the number of the first.
  */
-export function Narration({ lesson, place, moves, frames }) {
+export function Narration({ lesson, place, moves, frames, firstStep }) {
   const { steps, bug } = lesson.scenes[place.scene];
   const step = steps[place.step];
   const isLast = place.step === steps.length - 1;
   const isEnd = isLast && place.scene === lesson.scenes.length - 1 && place.at === place.until;
-  const following = course.lessons.find(({ number }) => number === lesson.number + 1);
-  const notable = frames.flatMap(frame => frame.events).filter(event => event.tone !== 'neutral' || isRefusal(event));
+  const following = course.lessons[course.lessons.findIndex(({ name }) => name === lesson.name) + 1];
   return [
     lesson.scenes.length > 1 && h('div', { class: 'scenes', role: 'group', 'aria-label': t('scenes') }, lesson.scenes.map((scene, i) =>
       h(Button, { pressed: i === place.scene, onClick: () => moves.open(i) }, `${i + 1}. ${local(scene.title)}`))),
@@ -27,7 +26,7 @@ export function Narration({ lesson, place, moves, frames }) {
         h('span', { class: 'muted' }, t('stepOf', place.step + 1, steps.length)),
         h(Button, { class: 'primary', onClick: moves.next, disabled: isEnd }, t(isLast && !isEnd ? 'nextScene' : 'next'))),
       h('p', { class: 'told', 'aria-live': 'polite' }, local(place.isBroken && step.brokenText || step.text)),
-      h(Events, { events: notable, limit: 3 }),
+      h(Highlights, { frames, firstStep }),
       step.question && !place.isBroken && h(Prediction, { key: `${place.scene} ${place.step}`, question: step.question }),
       isEnd && following && h('a', { href: lessonLink(following.name) }, t('nextLesson', local(following.title)))),
     bug && h('label', { class: `card bug ${place.isBroken ? 'broken' : ''}` },
@@ -36,6 +35,11 @@ export function Narration({ lesson, place, moves, frames }) {
     h('div', { class: 'row' },
       h(Source, { title: t('theRule'), lead: local(lesson.rule), excerpts: [lesson.ruleSource] }),
       h(Source, { title: t('theCode'), lead: t('theCode.about'), excerpts: lesson.code })),
+    h('details', { class: 'terms' }, h('summary', null, t('terms')),
+      h('dl', null, t(`topic.${lesson.topic}.terms`).split('\n').map(line => {
+        const [, term, meaning] = /^(.+?)(?:: |：)(.*)/.exec(line) ?? [];
+        return h('div', null, h('dt', null, term), h('dd', null, meaning));
+      }))),
   ];
 }
 

@@ -3,6 +3,7 @@ import { useEffect, useLayoutEffect, useMemo, useRef, useState } from 'preact/ho
 import { Card, Problems, Title, useKeys } from './controls.js';
 import { course, eventOf, journeysOf, protocolOf, replay, scriptOf } from './data.js';
 import { homeLink, lessonLink, restoreRun, runLink, showLink } from './links.js';
+import { paced } from './preferences.js';
 import { Stage } from './stage.js';
 import { local, t } from './text.js';
 import { Transport } from './transport.js';
@@ -15,29 +16,33 @@ export function OwnRunPage({ link }) {
   useEffect(() => {
     restoreRun(link).then(setRun, error => setRun({ header: '', frames: [], at: 0, problems: [eventOf(error)] }));
   }, []);
-  if (run && run.frames.length > 0) return h(OwnRunView, { run, setRun, from: link.get('from') ?? '' });
+  if (run && run.frames.length > 0) {
+    const first = Number(link.get('first'));
+    return h(OwnRunView, { run, setRun, from: link.get('from') ?? '', first: first in run.frames && first <= run.at ? first : 0 });
+  }
   return h('main', { class: 'catalog stack' }, run
     ? [h(Problems, { problems: run.problems }), h('a', { href: homeLink }, t('allLessons'))]
     : h('p', { class: 'muted' }, t('loading')));
 }
 
-/** @param {{run: OwnRun, setRun: (run: OwnRun) => void, from: string}} props */
-function OwnRunView({ run, setRun, from }) {
+/** @param {{run: OwnRun, setRun: (run: OwnRun) => void, from: string, first: number}} props */
+function OwnRunView({ run, setRun, from, first }) {
   const { header, frames, at } = run;
   const [isPlaying, setPlaying] = useState(false);
   const act = useActions(run, setRun, () => setPlaying(false));
   /** @param {number} frame */
-  const seek = frame => frame >= frames.length ? act('next') : setRun({ ...run, at: Math.max(0, frame), problems: [] });
-  const address = runLink(header, frames, at, from);
-  useLayoutEffect(() => { if (!isPlaying && run.problems.length === 0) showLink(address); }, [address, isPlaying]);
+  const seek = frame => frame >= frames.length ? act('next') : setRun({ ...run, at: Math.max(first, frame), problems: [] });
+  const address = runLink(header, frames, at, { from, first });
+  const isDamaged = run.problems.some(({ key }) => key.startsWith('error.link')); // its address stays, so that the reader can compare it
+  useLayoutEffect(() => { if (!isDamaged) showLink(address); }, [address, isDamaged]);
   useEffect(() => {
-    const timer = isPlaying ? setTimeout(() => seek(at + 1), 600) : 0;
+    const timer = isPlaying ? setTimeout(() => seek(at + 1), paced(700)) : 0;
     return () => clearTimeout(timer);
   }, [run, isPlaying]);
   useKeys({ ArrowRight: () => seek(at + 1), ArrowLeft: () => seek(at - 1) });
   /** @type {Shown} */
   const shown = {
-    header, frames, first: 0, at, seek, journeys: useMemo(() => journeysOf(frames), [frames]),
+    header, frames, first, at, seek, journeys: useMemo(() => journeysOf(frames), [frames]),
     act: protocolOf(header)?.isInteractive ? act : undefined,
   };
   const lesson = course.lessons.find(({ name }) => name === from);
@@ -77,6 +82,8 @@ function useActions(run, setRun, pause) {
   async function apply(action) {
     const { header, frames, at } = latest.current;
     const result = await replay([...scriptOf(header, frames, at), action], at + 1).catch(error => ({ frames: [], error: eventOf(error) }));
+    const isOutdated = latest.current.at !== at || result.error?.key === 'error.message'; // after a rewind or a double click
+    if (isOutdated) return;
     const [added] = result.frames;
     latest.current = added
       ? { header, frames: [...frames.slice(0, at + 1), added], at: at + 1, problems: [] }

@@ -25,3 +25,6 @@ export const language = () =>
   (preference('language') || navigator.languages.find(tag => /^(zh|en)\b/.test(tag)) || '').startsWith('zh') ? 'zh' : 'en';
 
 export const prefersStillness = () => matchMedia('(prefers-reduced-motion: reduce)').matches;
+
+/** Adjusts a duration of the playback to the chosen speed. @param {number} millis */
+export const paced = millis => millis * (preference('speed') === 'slow' ? 3 : preference('speed') === 'fast' ? 0.4 : 1);

@@ -33,13 +33,15 @@ export function Ring({ shown: { frames, at, journeys } }) {
     x1: points[a.name].x, y1: points[a.name].y, x2: points[b.name].x, y2: points[b.name].y,
   })));
   const moving = [delivered, ...inFlight, ...lost].flatMap(id => journeys.get(id)?.message ?? []);
+  const named = moving.filter(({ id }) => inFlight.includes(id)).filter((message, i, all) =>
+    all.findIndex(other => other.content.type === message.content.type || (other.from === message.from && other.to === message.to)) === i);
   const packets = moving.map(message => {
     const onLink = moving.filter(other => other.from === message.from && other.to === message.to && other.id !== delivered);
     const share = message.id === delivered ? 1 : 0.55 - 0.5 * onLink.indexOf(message) / Math.max(3, onLink.length);
     return h(Packet, {
       key: message.id, message, from: points[message.from], to: between(points[message.from], points[message.to], share),
       state: message.id === delivered ? 'arrived' : lost.includes(message.id) ? 'lost' : delayed.includes(message.id) ? 'delayed' : '',
-      isNamed: inFlight.length <= maxNamed && onLink[0] === message && !lost.includes(message.id),
+      isNamed: inFlight.length <= maxNamed && named.includes(message),
     });
   });
   return h('svg', { class: 'ring', viewBox: `0 0 ${width} ${height}`, role: 'img', 'aria-label': t('ring') },
@@ -55,7 +57,7 @@ function Node({ member: { name, state, isUp, timer }, x, y }) {
       class: 'timer', r: radius + 4, transform: 'rotate(-90)', 'stroke-dasharray': `${round * timer.millis / (timer.total || 1)} ${round}`,
     }),
     h('text', { class: name.length > 4 ? 'name long' : 'name', y: 4.5 }, name),
-    h('text', { class: 'role', y: y < height / 2 - 20 ? -radius - 9 : radius + 17 }, t(`role.${state.role}`)));
+    h('text', { class: 'role', y: y < height / 2 - 60 ? -radius - 9 : radius + 17 }, t(`role.${state.role}`)));
 }
 
 /** @param {{message: Message, from: Point, to: Point & {angle: number}, state: string, isNamed: boolean}} props */

@@ -12,9 +12,11 @@ export function TakeOver({ frame, act }) {
   const isSplitOff = frame.splitOff.includes(member.name);
   const side = isSplitOff ? frame.splitOff.filter(name => name !== member.name) : [...frame.splitOff, member.name];
   const buttons = member.actions.map(action => {
-    const [verb, ...words] = action.replace('?', value || '?').split(' ');
+    const [verb, ...words] = action.replace('?', () => value || '?').split(' ');
     const onClick = () => act([verb, ...words].join(' '));
-    return h(Button, { class: verb.startsWith('lie') ? 'danger' : '', onClick }, t(`do.${verb}`, ...words));
+    const key = action.replace(/^start/, 'crash').replace(/^sync/, 'hold'); // a button that undoes another one takes over its focus
+    const disabled = value === '' && action.includes('?');
+    return h(Button, { key, class: verb.startsWith('lie') ? 'danger' : '', onClick, disabled }, t(`do.${verb}`, ...words));
   });
   return h(Card, { title: t('takeOver'), class: 'take-over', aside: h('small', null, t('takeOver.about')) },
     h('div', { class: 'row' },

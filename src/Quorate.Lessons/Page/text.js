@@ -23,6 +23,9 @@ export const messageName = ({ content }) => `${content.type} ${valueText(content
 /** A rule that explains a refusal has its own key. @param {StepEvent} event */
 export const isRefusal = event => has(event.key.replace(/^rule\./, 'refusal.')) && event.key.startsWith('rule.');
 
+/** @param {StepEvent} event */
+export const isNotable = event => event.tone !== 'neutral' || isRefusal(event);
+
 /** Returns an event's sentence, or nothing for the many rules that are not worth mentioning. @param {StepEvent} event */
 export function eventText(event) {
   if (event.key.startsWith('error.')) return t(event.key, ...event.arguments);

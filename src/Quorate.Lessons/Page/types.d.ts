@@ -37,7 +37,16 @@ interface Question { text: Translated; choices: { text: Translated; isRight: boo
 interface LessonStep { text: Translated; brokenText: Translated | null; question: Question | null }
 interface Scene { title: Translated; header: string; bug: string | null; steps: LessonStep[]; intact: Replay; broken: Replay | null }
 interface Excerpt { path: string; line: number; text: string }
-interface Lesson { name: string; number: number; title: Translated; rule: Translated; ruleSource: Excerpt; code: Excerpt[]; scenes: Scene[] }
+interface Lesson {
+  name: string;
+  number: number;
+  topic: string;
+  title: Translated;
+  rule: Translated;
+  ruleSource: Excerpt;
+  code: Excerpt[];
+  scenes: Scene[];
+}
 interface Protocol {
   name: string;
   invariants: string[];
@@ -50,7 +59,6 @@ interface Protocol {
 }
 interface Course {
   version: string;
-  topics: string[];
   lessons: { name: string; number: number; topic: string; title: Translated }[];
   protocols: Protocol[];
   texts: Record<string, [string, string]>;

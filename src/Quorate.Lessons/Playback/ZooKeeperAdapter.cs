@@ -71,6 +71,7 @@ internal sealed class ZooKeeperAdapter
     private sealed class Client(ZooKeeperAdapter adapter, string name, Participant server) : Participant(name)
     {
         private string _read = Field.None;
+        private string _waitsFor = Field.None;
         private bool _isWatching;
         private int _events;
 
@@ -86,7 +87,7 @@ internal sealed class ZooKeeperAdapter
             new(
                 "client",
                 Tone.Neutral,
-                [("server", server.Name), ("read", _read), ("watch", Field.Of(_isWatching)), ("events", _events)],
+                [("server", server.Name), ("read", _read), ("watch", Field.Of(_isWatching)), ("events", _events), ("waiting", _waitsFor)],
                 []
             );
 
@@ -100,6 +101,7 @@ internal sealed class ZooKeeperAdapter
                 "catch-up" => ("sync", "", $"sync {Znode}"),
                 _ => throw words.Malformed(),
             };
+            _waitsFor = type;
             Network.Send(this, server, new MessageContent(type, label), () => Submit(request));
             return true;
         }
@@ -110,15 +112,16 @@ internal sealed class ZooKeeperAdapter
             string result = line.Split(": ")[^1].Split(',')[0];
             if (line.StartsWith("event", StringComparison.Ordinal))
                 Send(new("WatchEvent", "") { Tone = Tone.Warning }, () => (_isWatching, _events) = (false, _events + 1));
-            else if (line.StartsWith("get", StringComparison.Ordinal))
-                Send(Reply(result), () =>
-                    (_read, _isWatching) = (result, _isWatching || line.Contains(" watch:", StringComparison.Ordinal))
-                );
             else if (line.Contains(": ", StringComparison.Ordinal))
-                Send(Reply(result == Znode ? "ok" : result), static () => { });
+                Send(new MessageContent("Response", result).AsReply(), () => OnResponse(line, result));
         }
 
-        private static MessageContent Reply(string result) => new MessageContent("Response", result).AsReply();
+        private void OnResponse(string line, string result)
+        {
+            _waitsFor = Field.None;
+            _read = line.StartsWith("get", StringComparison.Ordinal) ? result : _read;
+            _isWatching |= line.Contains(" watch:", StringComparison.Ordinal);
+        }
 
         private void Send(MessageContent content, Action deliver) => Network.Send(server, this, content, deliver);
 

@@ -54,7 +54,7 @@ internal sealed class Network(Cluster cluster)
             Lost.Add(view.Id);
     }
 
-    public Packet Find(int id) => InFlight.Find(p => p.Id == id) ?? throw new ScriptException("message", id);
+    public Packet Find(string id) => InFlight.Find(p => $"{p.Id}" == id) ?? throw new ScriptException("message", id);
 
     public void Remove(Packet packet)
     {

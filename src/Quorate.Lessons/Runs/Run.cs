@@ -50,7 +50,7 @@ internal sealed class Run
     {
         if (verb is not ("deliver" or "duplicate" or "drop" or "delay"))
             return false;
-        Packet[] packets = [.. words.Next().Split(',').Distinct().Select(id => Network.Find(Words.NumberOf(id, 1, int.MaxValue)))];
+        Packet[] packets = [.. words.Next().Split(',').Distinct().Select(Network.Find)];
         switch (verb, packets)
         {
             case ("deliver", [var packet]) when !Network.Reaches(packet.From, packet.To):

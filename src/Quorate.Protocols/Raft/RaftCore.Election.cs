@@ -235,7 +235,7 @@ internal sealed partial class RaftCore
         Mutants.Run(Mutant.TimerResetByRefusedVote, () => ArmElection(), when: !granted);
         Rules.Reached(Rule.PreVoteGranted, granted);
         Rules.Reached(Rule.PreVoteRefusedSticky, IsSticky(from.Id));
-        Rules.Reached(Rule.PreVoteRefusedBehind, IsBehind(m.LastTerm, m.LastIndex, S.Log.LastTerm, S.Log.Last));
+        Rules.Reached(Rule.PreVoteRefusedBehind, !granted && IsBehind(m.LastTerm, m.LastIndex, S.Log.LastTerm, S.Log.Last));
         // The timer, term and vote do not change (bugs 20, 21).
         _out.Send(from.Id, new PreVoteReply(granted ? m.NextTerm : S.Term, granted));
     }

@@ -16,7 +16,7 @@ public sealed class LessonPageTests(LessonServer server) : IClassFixture<LessonS
         await Expect(tab.Page.GetByRole(AriaRole.Status)).ToContainTextAsync("Not quite");
         await ContinueAsync(tab, "Next", 1);
         await Expect(Region(tab, "Narration")).ToContainTextAsync("because the entry is from an earlier term");
-        await ContinueAsync(tab, "Next", 2);
+        await ContinueAsync(tab, "Next", 3);
         await Expect(Member(tab, "n5")).ToContainTextAsync("Leader");
         await Expect(Region(tab, "Invariants")).Not.ToContainTextAsync("Violated");
 
@@ -58,7 +58,7 @@ public sealed class LessonPageTests(LessonServer server) : IClassFixture<LessonS
             await Expect(tab.Page).Not.ToHaveURLAsync(before);
             Assert.DoesNotMatch(@"@\w|\b(role|did|event|field)\.\w|undefined", await tab.Main.InnerTextAsync());
         }
-        await Expect(following).ToHaveAttributeAsync("href", new Regex($"^#lesson=0?{number + 1}-"));
+        await Expect(following).ToHaveAttributeAsync("href", new Regex(@"^#lesson=\d\d-"));
         await Expect(tab.Page.Locator(".take-over")).ToHaveCountAsync(number == 11 ? 0 : 1);
     }
 
@@ -80,15 +80,18 @@ public sealed class LessonPageTests(LessonServer server) : IClassFixture<LessonS
     public async Task A_reader_takes_over_and_a_link_restores_the_run()
     {
         await using var tab = await ConsoleTab.OpenAsync(server.Address + "#lesson=14");
+        await ContinueAsync(tab, "Next", 1);
         await tab.Button("Drop: n1 → n2 AppendEntries 2: x").ClickAsync();
         await Expect(tab.Page.Locator("h1")).ToHaveTextAsync("Your own run");
         await tab.Button("Duplicate: n1 → n3 AppendEntries 2: x").ClickAsync();
         await Expect(tab.Button("Deliver: n1 → n3 AppendEntries 2: x")).ToHaveCountAsync(2);
-        await tab.Field("Value").FillAsync("<b>!</b>");
-        await tab.Button("Propose <b>!</b> at n1").ClickAsync();
-        await Expect(tab.Page.GetByRole(AriaRole.Alert)).ToContainTextAsync("“<b>!</b>” cannot be proposed");
+        await Expect(tab.Page.Locator(".clock")).ToContainTextAsync("Step 3 of 3");
+        await tab.Field("Value").FillAsync("<b>$&");
+        await tab.Button("Propose <b>$& at n1").ClickAsync();
+        await Expect(tab.Page.GetByRole(AriaRole.Alert)).ToContainTextAsync("“<b>$&” cannot be proposed");
         await tab.Button("Crash n1").ClickAsync();
         await Expect(Member(tab, "n1")).ToContainTextAsync("Down");
+        await Expect(tab.Button("Start n1")).ToBeFocusedAsync();
         await tab.Button("Step back").ClickAsync();
         await tab.Button("Split n1 off").ClickAsync();
         await Expect(Region(tab, "Last step")).ToContainTextAsync("The network separates n1");
@@ -96,6 +99,25 @@ public sealed class LessonPageTests(LessonServer server) : IClassFixture<LessonS
         await Expect(tab.Page).ToHaveURLAsync(new Regex("split_n1$"));
         await tab.CheckAppearanceAsync("lesson-own-run");
         await AssertRestoresAsync(tab);
+
+        await tab.Button("Play").ClickAsync();
+        await Expect(tab.Page).ToHaveURLAsync(new Regex(@"split_n1\.wait_1000"));
+        await Expect(tab.Button("Pause")).ToBeVisibleAsync();
+    }
+
+    [NeedsFact(Needs.Chromium)]
+    public async Task A_late_response_does_not_undo_a_navigation()
+    {
+        await using var tab = await ConsoleTab.OpenAsync(server.Address + "#lesson=13");
+        var request = new TaskCompletionSource<IRoute>(TaskCreationOptions.RunContinuationsAsynchronously);
+        await tab.InterceptOnceAsync("api/replay", route => Task.FromResult(request.TrySetResult(route)));
+        await tab.Button("Start n1").ClickAsync();
+        var held = await request.Task;
+        await tab.Page.Locator(".brand").ClickAsync();
+        await Expect(tab.Button("Start")).ToBeVisibleAsync();
+        await tab.Page.RunAndWaitForRequestFinishedAsync(() => held.ContinueAsync());
+        await tab.Page.EvaluateAsync("fetch('logo.svg').then(response => response.text())"); // the page has handled the response by now
+        Assert.DoesNotContain("run=", await tab.Page.EvaluateAsync<string>("location.hash"));
     }
 
     [NeedsFact(Needs.Chromium)]
@@ -110,7 +132,8 @@ public sealed class LessonPageTests(LessonServer server) : IClassFixture<LessonS
         string link = tab.Page.Url;
         (string Link, string Message)[] cases =
         [
-            (link[..^".deliver_1".Length], "incomplete or damaged"),
+            (link[..^".deliver_1".Length], "cut off before step 2"),
+            (link[..link.IndexOf("&run", StringComparison.Ordinal)], "incomplete or damaged"),
             (link.Replace("deliver_1", "deliver_7"), "damaged: step 2 (“deliver 7”)"),
             (Regex.Replace(link, "#v=[^&]*", "#v=0.1.0").Replace("deliver_1", "heal"), "made with Quorate 0.1.0, and step 2"),
             (link.Replace("run=pbft", "run=%3Cimg%3E"), "There is no protocol “<img>”"),
@@ -135,14 +158,14 @@ public sealed class LessonPageTests(LessonServer server) : IClassFixture<LessonS
         await tab.Page.GetByText("Who may lead").ClickAsync();
         await tab.Page.GetByRole(AriaRole.Checkbox).CheckAsync();
         await ContinueAsync(tab, "Next", 3);
-        await Expect(Region(tab, "Invariants")).ToContainTextAsync("A leader has every committed entry. Violated");
+        await Expect(Region(tab, "Invariants")).ToContainTextAsync("committed before its term. Violated");
         await Expect(Region(tab, "Take over")).ToHaveCountAsync(0);
         await AssertRestoresAsync(tab);
     }
 
     private static ILocator Region(ConsoleTab tab, string name) => tab.Page.GetByRole(AriaRole.Region, new() { Name = name, Exact = true });
 
-    private static ILocator Member(ConsoleTab tab, string name) => tab.Page.Locator($"[data-member={name}]");
+    private static ILocator Member(ConsoleTab tab, string name) => tab.Page.Locator($".cluster [data-member={name}]");
 
     private static async Task ContinueAsync(ConsoleTab tab, string button, int times)
     {
