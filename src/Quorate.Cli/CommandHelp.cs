@@ -48,7 +48,7 @@ internal static class CommandHelp
                 "import",
             ]
         ),
-        ("Test", ["bench", "sim", "explore", "chaos", "replay"]),
+        ("Test", ["learn", "bench", "sim", "explore", "chaos", "replay"]),
     ];
 
     /// <summary>Returns the first sentence of a command's description, without the period.</summary>

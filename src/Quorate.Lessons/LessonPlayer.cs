@@ -3,6 +3,7 @@ using Quorate.Lessons.Adapters;
 using Quorate.Lessons.Course;
 using Quorate.Lessons.Gossip;
 using Quorate.Lessons.Playback;
+using Quorate.Lessons.Runs;
 
 namespace Quorate.Lessons;
 

@@ -20,7 +20,7 @@ public sealed class ScriptTests
     public void An_action_has_its_documented_effect(string script) => Assert.Empty(Builds.AsPage(script).AssertSuccess()[^1].Violations);
 
     [Fact]
-    public void More_liars_than_PBFT_tolerates_split_the_correct_members() =>
+    public void More_lying_members_than_PBFT_tolerates_split_the_correct_members() =>
         Builds
             .AsPage(
                 "pbft 4;lie-pre-prepare n1 n3 1 A;lie-pre-prepare n1 n4 1 B;lie-prepare n2 n3 1 A;lie-prepare n2 n4 1 B;"

@@ -1,4 +1,7 @@
+using Quorate.Lessons.Runs;
 using Quorate.Protocols.PrimaryBackup;
+using Quorate.Simulation.Hosts;
+using Quorate.Simulation.Invariants;
 
 namespace Quorate.Lessons.Adapters;
 

@@ -1,3 +1,5 @@
+using Quorate.Lessons.Runs;
+
 namespace Quorate.Lessons.Adapters;
 
 /// <summary>Lists the protocols that both builds contain (docs/design/lessons.md §4).</summary>

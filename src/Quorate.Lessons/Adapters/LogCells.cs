@@ -1,4 +1,6 @@
 using System.Text;
+using Quorate.Lessons.Runs;
+using Quorate.Simulation.Hosts;
 
 namespace Quorate.Lessons.Adapters;
 

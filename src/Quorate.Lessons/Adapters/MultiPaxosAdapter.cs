@@ -1,4 +1,7 @@
+using Quorate.Lessons.Runs;
 using Quorate.Protocols.MultiPaxos;
+using Quorate.Simulation.Hosts;
+using Quorate.Simulation.Invariants;
 using Ballot = Quorate.Protocols.Paxos.Ballot;
 
 namespace Quorate.Lessons.Adapters;

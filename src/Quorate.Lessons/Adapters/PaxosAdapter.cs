@@ -1,4 +1,7 @@
+using Quorate.Lessons.Runs;
 using Quorate.Protocols.Paxos;
+using Quorate.Simulation.Hosts;
+using Quorate.Simulation.Invariants;
 
 namespace Quorate.Lessons.Adapters;
 

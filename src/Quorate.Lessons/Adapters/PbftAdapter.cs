@@ -1,5 +1,8 @@
 using System.Text;
+using Quorate.Lessons.Runs;
 using Quorate.Protocols.Pbft;
+using Quorate.Simulation.Hosts;
+using Quorate.Simulation.Invariants;
 using Quorate.Simulation.Pbft;
 using Sha = Quorate.Protocols.Pbft.Digest;
 

@@ -1,4 +1,6 @@
+using Quorate.Lessons.Runs;
 using Quorate.Protocols.Pbft;
+using Quorate.Simulation.Hosts;
 using Sha = Quorate.Protocols.Pbft.Digest;
 
 namespace Quorate.Lessons.Adapters;

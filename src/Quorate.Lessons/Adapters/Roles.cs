@@ -1,3 +1,5 @@
+using Quorate.Lessons.Runs;
+
 namespace Quorate.Lessons.Adapters;
 
 /// <summary>Names the roles that Raft and Multi-Paxos share.</summary>

@@ -1,4 +1,5 @@
 using System.Text;
+using Quorate.Lessons.Runs;
 using Quorate.Primitives.Convergent;
 
 namespace Quorate.Lessons.Gossip;

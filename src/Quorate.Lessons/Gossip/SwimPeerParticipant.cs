@@ -1,3 +1,4 @@
+using Quorate.Lessons.Runs;
 using Quorate.Protocols.Gossip;
 
 namespace Quorate.Lessons.Gossip;

@@ -1,5 +1,6 @@
 using System.Text;
 using Quorate.Lessons.Adapters;
+using Quorate.Lessons.Runs;
 using Quorate.Simulation.Scenarios;
 
 namespace Quorate.Lessons.Playback;

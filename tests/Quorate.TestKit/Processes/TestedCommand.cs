@@ -25,7 +25,7 @@ public static class TestedCommand
     private static readonly Lazy<string> s_managed = new(() => s_configured ?? NewestBuild());
 
     /// <summary>Gets the path of the executable that starts fastest: NATIVE_COMMAND if it is set, otherwise <see cref="Managed"/>.</summary>
-    /// <remarks>The native build has no flight recorder, and no <c>replay</c>, <c>sim</c>, <c>explore</c>, <c>bench</c> or <c>chaos</c>.</remarks>
+    /// <remarks>The native build has no flight recorder, and no <c>replay</c>, <c>sim</c>, <c>explore</c>, <c>bench</c>, <c>chaos</c> or <c>learn</c>.</remarks>
     public static string Path => Native ?? Managed;
 
     /// <summary>
