@@ -4,7 +4,7 @@ using Quorate.Runtime.Signatures.Cryptography;
 
 namespace Quorate.Benchmarks;
 
-/// <summary>Measures the time to create and to verify one signature (docs/decisions/0054).</summary>
+/// <summary>Measures the time to create and to verify one signature (docs/internals/decisions/0054).</summary>
 #pragma warning disable CA1001 // Remove does it
 public class SignatureBenchmarks
 #pragma warning restore CA1001

@@ -31,7 +31,7 @@ internal static class CommandSections
                 "Memory",
                 $"memory --entries {run.Size(1_000_000, 2000)} --json",
                 """
-                The command fills a map with 100-byte entries. The newest part of the journal also [stays in memory](memory.md).
+                The command fills a map with 100-byte entries. The newest part of the journal also [stays in memory](../run/memory.md).
                 The ranges are over the three members.
                 """
             )
@@ -90,7 +90,7 @@ internal static class CommandSections
             (
                 "memory",
                 "To survive one failure, `primary-backup` needs two replicas, and Raft needs three\n"
-                    + "([decision 0058](decisions/0058-primary-backup-replica-count.md))."
+                    + "([decision 0058](../internals/decisions/0058-primary-backup-replica-count.md))."
             ),
         ];
         foreach (var (part, description) in run.Size(parts, parts[..1]))
@@ -106,7 +106,8 @@ internal static class CommandSections
             run,
             "Membership",
             $"members --clients {run.Size(200, 3)}",
-            "Each client watches the [membership list](members.md). The CPU use includes the background compilation of a new process."
+            "Each client watches the [membership list](../build/membership.md). "
+                + "The CPU use includes the background compilation of a new process."
         );
 
     public static Task MessagesAsync(Run run) =>
@@ -114,7 +115,8 @@ internal static class CommandSections
             run,
             "Messages",
             run.Size("messages", "messages --clients 3 --messages 20"),
-            "One publisher sends messages to all subscribers of a [topic](messages.md), first one at a time and then with 256 in flight."
+            "One publisher sends messages to all subscribers of a [topic](../build/messages.md), "
+                + "first one at a time and then with 256 in flight."
         );
 
     private static async Task TableAsync(Run run, string title, string arguments, string description) =>

@@ -5,7 +5,7 @@ namespace Quorate.Report;
 /// <summary>Chooses where a run writes. Only a complete run without failures changes the published page and the README.</summary>
 internal sealed partial class Destination(string repository, string draft, bool publishes)
 {
-    private const string Published = "docs/benchmarks.md";
+    private const string Published = "docs/reference/benchmarks.md";
 
     public Page Page { get; } = new(draft);
 

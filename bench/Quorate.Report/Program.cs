@@ -13,7 +13,7 @@ var only = Flag.Optional<string?>("--only", "SECTION,...", "Measure only these s
 var output = Flag.Optional<string?>(
     "--output",
     "FILE",
-    "The page to write; default: docs/benchmarks.md, or artifacts/benchmarks.md with --only or --smoke"
+    "The page to write; default: docs/reference/benchmarks.md, or artifacts/benchmarks.md with --only or --smoke"
 );
 var program = Flag.Optional<string?>("--command", "PATH", "The built Quorate.Cli to measure; default: the build that ./quorate runs");
 var baseline = Flag.Optional<string?>("--baseline", "PATH", "The built Quorate.Cli of release 0.1.1; default: built from the Git history");

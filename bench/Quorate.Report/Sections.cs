@@ -61,10 +61,10 @@ internal static class Sections
         run.Page.Section(
             "Other measurements",
             """
-            - [Choosing a protocol](protocols/compare.md#measured) compares the replication protocols with each other.
-            - [Scaling](scaling.md#measurements) compares clusters of three and nine members.
-            - [The chaos comparison](evidence/runs.md#chaos-comparison-with-zookeeper) covers paused leaders and faulty links.
-            - [Running the benchmarks](../bench/README.md) explains how to measure your own hardware, an earlier release or the simulator.
+            - [Choosing a protocol](protocols.md#measured) compares the replication protocols with each other.
+            - [Scaling](../run/scaling.md#measurements) compares clusters of three and nine members.
+            - [The chaos comparison](../internals/evidence/runs.md#chaos-comparison-with-zookeeper) covers paused leaders and faulty links.
+            - [Running the benchmarks](../../bench/README.md) explains how to measure your own hardware, an earlier release or the simulator.
             """
         );
         return failed;

@@ -1,4 +1,4 @@
-# Alert rules for Quorate. docs/monitoring.md says what to do about each alert.
+# Alert rules for Quorate. docs/run/monitoring.md says what to do about each alert.
 # Members belong to the same cluster if their targets agree in the labels job, namespace and cluster. The last two are optional.
 # increase() misses an event that precedes the first scrape of a member's run. An alert on a single event therefore also fires for a
 # counter above zero at a member that started within the same window.
@@ -15,7 +15,7 @@ groups:
           severity: warning
         annotations:
           summary: '{{ $labels.instance }} does not answer scrapes: it is down, paused or unreachable.'
-          runbook: docs/monitoring.md#quoratememberdown
+          runbook: docs/run/monitoring.md#quoratememberdown
 
       - alert: QuorateMemberUnreachable
         expr: max by (job, namespace, cluster, member) (quorate_member_linked) == 0
@@ -24,7 +24,7 @@ groups:
           severity: warning
         annotations:
           summary: 'No other member is connected to member {{ $labels.member }}.'
-          runbook: docs/monitoring.md#quoratememberunreachable
+          runbook: docs/run/monitoring.md#quoratememberunreachable
 
       - alert: QuorateClusterAbsent
         expr: |
@@ -35,7 +35,7 @@ groups:
           severity: critical
         annotations:
           summary: 'No member of the cluster reports metrics.'
-          runbook: docs/monitoring.md#quorateclusterabsent
+          runbook: docs/run/monitoring.md#quorateclusterabsent
 
       - alert: QuorateQuorumLost
         expr: max by (job, namespace, cluster) (quorate_replica_serving) == 0
@@ -44,7 +44,7 @@ groups:
           severity: critical
         annotations:
           summary: 'No member serves clients: the cluster has no quorum or no leader.'
-          runbook: docs/monitoring.md#quoratequorumlost
+          runbook: docs/run/monitoring.md#quoratequorumlost
 
       - alert: QuorateClusterConflict
         expr: max by (job, namespace, cluster) (quorate_cluster_conflict) == 1
@@ -53,7 +53,7 @@ groups:
           severity: critical
         annotations:
           summary: 'Members of two clusters answer in one member list, and both clusters may grant the same lock.'
-          runbook: docs/monitoring.md#quorateclusterconflict
+          runbook: docs/run/monitoring.md#quorateclusterconflict
 
       - alert: QuorateMemberNotServing
         expr: quorate_status_level == 2
@@ -62,7 +62,7 @@ groups:
           severity: warning
         annotations:
           summary: 'Member {{ $labels.id }} is running but serves no clients.'
-          runbook: docs/monitoring.md#quoratemembernotserving
+          runbook: docs/run/monitoring.md#quoratemembernotserving
 
       - alert: QuoratePartitionUnavailable
         expr: min by (job, namespace, cluster, group) (quorate_group_partitions_unavailable{group!="default"}) > 0
@@ -71,7 +71,7 @@ groups:
           severity: critical
         annotations:
           summary: '{{ $value }} partition(s) of group {{ $labels.group }} have no quorum or no leader.'
-          runbook: docs/monitoring.md#quoratepartitionunavailable
+          runbook: docs/run/monitoring.md#quoratepartitionunavailable
 
       - alert: QuoratePartitionDegraded
         expr: max by (job, namespace, cluster, group) (quorate_partition_voters - quorate_partition_voters_available) > 0
@@ -80,7 +80,7 @@ groups:
           severity: warning
         annotations:
           summary: 'A partition of group {{ $labels.group }} lacks {{ $value }} voter(s).'
-          runbook: docs/monitoring.md#quoratepartitiondegraded
+          runbook: docs/run/monitoring.md#quoratepartitiondegraded
 
       - alert: QuoratePartitionEmptied
         expr: |
@@ -91,7 +91,7 @@ groups:
           severity: warning
         annotations:
           summary: 'A group with the storage level memory or mapped has lost data.'
-          runbook: docs/monitoring.md#quoratepartitionemptied
+          runbook: docs/run/monitoring.md#quoratepartitionemptied
 
       - alert: QuorateFollowerLagging
         expr: max by (job, namespace, cluster, member, group) (quorate_member_lag) > 0
@@ -100,7 +100,7 @@ groups:
           severity: warning
         annotations:
           summary: 'Member {{ $labels.member }} is {{ $value }} entries behind in group {{ $labels.group }}.'
-          runbook: docs/monitoring.md#quoratefollowerlagging
+          runbook: docs/run/monitoring.md#quoratefollowerlagging
 
       - alert: QuorateFrequentElections
         expr: sum by (job, namespace, cluster) (increase(quorate_elections_total[15m])) > 10
@@ -108,7 +108,7 @@ groups:
           severity: warning
         annotations:
           summary: 'The cluster held {{ $value | printf "%.0f" }} elections in 15 minutes.'
-          runbook: docs/monitoring.md#quoratefrequentelections
+          runbook: docs/run/monitoring.md#quoratefrequentelections
 
       - alert: QuorateGossipBehind
         expr: quorate_gossip_caught_up == 0
@@ -117,7 +117,7 @@ groups:
           severity: warning
         annotations:
           summary: 'Member {{ $labels.id }} has not caught up in gossip group {{ $labels.group }}.'
-          runbook: docs/monitoring.md#quorategossipbehind
+          runbook: docs/run/monitoring.md#quorategossipbehind
 
       - alert: QuorateDiskNearlyFull
         expr: quorate_disk_free_bytes < quorate_disk_size_bytes * 0.1
@@ -126,7 +126,7 @@ groups:
           severity: warning
         annotations:
           summary: 'Member {{ $labels.id }} has only {{ $value | humanize1024 }}B of free disk space.'
-          runbook: docs/monitoring.md#quoratedisknearlyfull
+          runbook: docs/run/monitoring.md#quoratedisknearlyfull
 
       - alert: QuorateDiskFull
         expr: quorate_journal_low_space == 1
@@ -135,7 +135,7 @@ groups:
           severity: critical
         annotations:
           summary: 'Member {{ $labels.id }} has a full disk.'
-          runbook: docs/monitoring.md#quoratediskfull
+          runbook: docs/run/monitoring.md#quoratediskfull
 
       - alert: QuorateDiskSlow
         expr: |
@@ -147,7 +147,7 @@ groups:
           severity: warning
         annotations:
           summary: 'Member {{ $labels.id }} has a slow disk: syncs take about {{ $value | humanizeDuration }}.'
-          runbook: docs/monitoring.md#quoratediskslow
+          runbook: docs/run/monitoring.md#quoratediskslow
 
       - alert: QuorateJournalDamaged
         expr: quorate_journal_damaged > 0
@@ -156,7 +156,7 @@ groups:
           severity: critical
         annotations:
           summary: 'Member {{ $labels.id }} has {{ $value }} damaged log entries that no leader has repaired.'
-          runbook: docs/monitoring.md#quoratejournaldamaged
+          runbook: docs/run/monitoring.md#quoratejournaldamaged
 
       - alert: QuorateHistoryConflict
         expr: quorate_history_conflicts > 0
@@ -164,7 +164,7 @@ groups:
           severity: critical
         annotations:
           summary: 'The history of {{ $value }} log(s) at member {{ $labels.id }} conflicts with that of another member.'
-          runbook: docs/monitoring.md#quoratehistoryconflict
+          runbook: docs/run/monitoring.md#quoratehistoryconflict
 
       - alert: QuorateSnapshotsFailing
         expr: increase(quorate_snapshots_failed_total[3m]) > 0
@@ -173,7 +173,7 @@ groups:
           severity: warning
         annotations:
           summary: 'Member {{ $labels.id }} cannot store snapshots.'
-          runbook: docs/monitoring.md#quoratesnapshotsfailing
+          runbook: docs/run/monitoring.md#quoratesnapshotsfailing
 
       - alert: QuorateMemoryHigh
         expr: quorate_memory_used_bytes / quorate_memory_limit_bytes > 0.8
@@ -182,7 +182,7 @@ groups:
           severity: warning
         annotations:
           summary: 'Member {{ $labels.id }} uses {{ $value | humanizePercentage }} of its memory budget.'
-          runbook: docs/monitoring.md#quoratememoryhigh
+          runbook: docs/run/monitoring.md#quoratememoryhigh
 
       - alert: QuorateMemoryFull
         expr: quorate_memory_level >= 2
@@ -191,7 +191,7 @@ groups:
           severity: critical
         annotations:
           summary: 'Member {{ $labels.id }} has used up its memory budget, so writes that add data are refused.'
-          runbook: docs/monitoring.md#quoratememoryfull
+          runbook: docs/run/monitoring.md#quoratememoryfull
 
       - alert: QuorateMemoryRefusals
         expr: |
@@ -201,7 +201,7 @@ groups:
           severity: warning
         annotations:
           summary: 'Member {{ $labels.id }} has refused writes or watches for lack of memory.'
-          runbook: docs/monitoring.md#quoratememoryrefusals
+          runbook: docs/run/monitoring.md#quoratememoryrefusals
 
       - alert: QuorateWritesRefused
         expr: max by (job, namespace, cluster) (quorate_writes_refused) == 1
@@ -210,7 +210,7 @@ groups:
           severity: critical
         annotations:
           summary: 'The cluster refuses new writes for lack of disk space or memory.'
-          runbook: docs/monitoring.md#quoratewritesrefused
+          runbook: docs/run/monitoring.md#quoratewritesrefused
 
       - alert: QuorateRequestsSlow
         expr: |
@@ -221,7 +221,7 @@ groups:
           severity: warning
         annotations:
           summary: 'Member {{ $labels.id }} takes about {{ $value | humanizeDuration }} for its slowest 1% of requests.'
-          runbook: docs/monitoring.md#quoraterequestsslow
+          runbook: docs/run/monitoring.md#quoraterequestsslow
 
       - alert: QuorateEventLoopStalls
         expr: quorate_loop_longest_turn_seconds > 0.1
@@ -230,7 +230,7 @@ groups:
           severity: warning
         annotations:
           summary: 'Member {{ $labels.id }} stalls repeatedly, for up to {{ $value | humanizeDuration }}.'
-          runbook: docs/monitoring.md#quorateeventloopstalls
+          runbook: docs/run/monitoring.md#quorateeventloopstalls
 
       - alert: QuorateCertificateExpiring
         expr: (quorate_certificate_expiry_timestamp_seconds - time() > 0) < 14 * 86400
@@ -238,7 +238,7 @@ groups:
           severity: warning
         annotations:
           summary: 'Member {{ $labels.id }}: the {{ $labels.certificate }} certificate expires in {{ $value | humanizeDuration }}.'
-          runbook: docs/monitoring.md#quoratecertificateexpiring
+          runbook: docs/run/monitoring.md#quoratecertificateexpiring
 
       - alert: QuorateCertificateExpired
         expr: last_over_time(quorate_certificate_expiry_timestamp_seconds[1h]) <= time()
@@ -246,7 +246,7 @@ groups:
           severity: critical
         annotations:
           summary: 'Member {{ $labels.id }}: the {{ $labels.certificate }} certificate has expired.'
-          runbook: docs/monitoring.md#quoratecertificateexpired
+          runbook: docs/run/monitoring.md#quoratecertificateexpired
 
       - alert: QuorateBackupFailing
         expr: |
@@ -256,7 +256,7 @@ groups:
           severity: warning
         annotations:
           summary: 'Member {{ $labels.id }} failed to take a scheduled backup within the last hour.'
-          runbook: docs/monitoring.md#quoratebackupfailing
+          runbook: docs/run/monitoring.md#quoratebackupfailing
 
       - alert: QuorateBackupStale
         expr: |
@@ -267,7 +267,7 @@ groups:
           severity: critical
         annotations:
           summary: 'The cluster has completed no backup for {{ $value | humanizeDuration }}.'
-          runbook: docs/monitoring.md#quoratebackupstale
+          runbook: docs/run/monitoring.md#quoratebackupstale
 
       - alert: QuorateNeedsAttention
         expr: count by (job, namespace, cluster) (quorate_status_level == 1)
@@ -276,4 +276,4 @@ groups:
           severity: warning
         annotations:
           summary: 'The status has shown a warning for 15 minutes. Run `quorate status` for the reason.'
-          runbook: docs/monitoring.md#quorateneedsattention
+          runbook: docs/run/monitoring.md#quorateneedsattention

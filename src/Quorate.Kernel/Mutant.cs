@@ -54,7 +54,7 @@ enum Mutant
     VoteInHigherTermForgotten,
     LeaderBeginsAtCommit,
 
-    // Raft with damaged entries (storage.md §2.4, docs/decisions/0009), and with a log that lost its snapshot (storage.md §4.5)
+    // Raft with damaged entries (storage.md §2.4, docs/internals/decisions/0009), and with a log that lost its snapshot (storage.md §4.5)
     LossAnsweredUngated,
     LossAnswerForgetsPending,
     LossCountsItself,
@@ -782,7 +782,7 @@ enum Mutant
     SwimStrangerKept,
     SwimClientOutlivesMember,
 
-    // Taking a backup (docs/design/backup.md)
+    // Taking a backup (docs/internals/design/backup.md)
     BackupTrustsHold,
     BackupHoldNeverExpires,
     BackupFreezesStaleReplica,

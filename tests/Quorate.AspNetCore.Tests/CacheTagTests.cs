@@ -54,7 +54,7 @@ public class CacheTagTests(Instances instances) : IClassFixture<Instances>
             Assert.Equal("fresh", await second.GetOrCreateAsync($"product:{i}", _ => ValueTask.FromResult("fresh"), tags: [$"tag:{i}"]));
     }
 
-    /// <summary>Checks a limitation of <see cref="HybridCache"/> that docs/aspnetcore.md states.</summary>
+    /// <summary>Checks a limitation of <see cref="HybridCache"/> that docs/build/aspnetcore.md states.</summary>
     [Fact]
     public async Task An_instance_reads_the_invalidation_of_a_tag_only_once()
     {

@@ -1,6 +1,6 @@
 namespace Quorate.Cli.Tests;
 
-/// <summary>Tests a group with its own memory budget (docs/memory.md).</summary>
+/// <summary>Tests a group with its own memory budget (docs/run/memory.md).</summary>
 [Trait("Tier", "Slow")]
 public sealed class GroupBudgetTests
 {

@@ -8,7 +8,7 @@ using Quorate.Shell;
 
 namespace Quorate.Cli.Tests;
 
-/// <summary>Tests identical instances of an application that embeds Quorate with one call (docs/embedding.md).</summary>
+/// <summary>Tests identical instances of an application that embeds Quorate with one call (docs/build/embedding.md).</summary>
 [Trait("Tier", "Slow")]
 public sealed class GuestTests : IAsyncLifetime
 {

@@ -2,7 +2,9 @@ using Quorate.Shell;
 
 namespace Quorate.Cli.Tests;
 
-/// <summary>Tests instances that find their cluster by themselves (docs/joining.md). The simulator tests the rules under faults.</summary>
+/// <summary>
+/// Tests instances that find their cluster by themselves (docs/run/joining.md). The simulator tests the rules under faults.
+/// </summary>
 [Trait("Tier", "Slow")]
 public sealed class JoinTests : IAsyncLifetime
 {

@@ -24,7 +24,7 @@ public class OpenPortsTests
             "other machines can reach unsecured ports: the client port (0.0.0.0:2181) lets any client read and write; "
                 + "the peer port (10.0.0.1:7101) accepts any caller as a member; "
                 + "the HTTP port (0.0.0.0:8080) lets any caller change the cluster. "
-                + "See docs/security.md",
+                + "See docs/run/security.md",
             message
         );
     }

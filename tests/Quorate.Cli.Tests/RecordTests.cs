@@ -9,7 +9,8 @@ using Quorate.Shell;
 namespace Quorate.Cli.Tests;
 
 /// <summary>
-/// Tests that the flight recorder of a real member keeps its inputs, and that a replay gives the same outputs (docs/decisions/0011).
+/// Tests that the flight recorder of a real member keeps its inputs, and that a replay gives the same outputs
+/// (docs/internals/decisions/0011).
 /// </summary>
 [Trait("Tier", "Slow")]
 public sealed class RecordTests : IAsyncLifetime

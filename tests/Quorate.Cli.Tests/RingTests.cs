@@ -4,7 +4,7 @@ using Quorate.Http;
 
 namespace Quorate.Cli.Tests;
 
-/// <summary>Runs the example of docs/protocols/totem.md on a standalone ring of real processes.</summary>
+/// <summary>Runs the example of docs/internals/protocols/totem.md on a standalone ring of real processes.</summary>
 [Trait("Tier", "Slow")]
 public partial class RingTests
 {
@@ -15,7 +15,7 @@ public partial class RingTests
     [Fact]
     public void The_documented_example_prints_the_documented_output()
     {
-        string page = File.ReadAllText(Checkout.PathOf("docs/protocols/totem.md"));
+        string page = File.ReadAllText(Checkout.PathOf("docs/internals/protocols/totem.md"));
         string dev = Regex.Match(page, @"^    \./quorate (dev .*totem=agreed)$", RegexOptions.Multiline).Groups[1].Value;
         var shown = Regex.Match(page, @"^    \$ \./quorate (ring --http) 127\.0\.0\.1:8081\n((?:    .+\n)+)", RegexOptions.Multiline);
         string[] lines =

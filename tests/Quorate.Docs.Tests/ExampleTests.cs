@@ -12,7 +12,7 @@ namespace Quorate.Docs.Tests;
 /// <summary>Compiles and runs every C# block of the README, the manual and the package pages against a member in memory.</summary>
 public sealed partial class ExampleTests : IDisposable
 {
-    private const string DirectClientPage = "docs/direct-client.md";
+    private const string DirectClientPage = "docs/reference/direct-client.md";
     private static readonly TimeSpan s_timeout = TimeSpan.FromSeconds(60);
     private readonly TemporaryDirectory _data = new();
     private readonly CancellationTokenSource _stopping = new();

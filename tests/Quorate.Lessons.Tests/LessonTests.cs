@@ -102,7 +102,7 @@ public sealed class LessonTests
     [Fact]
     public void The_documents_link_to_every_lesson()
     {
-        string guide = File.ReadAllText(Checkout.PathOf("docs/lessons.md"));
+        string guide = File.ReadAllText(Checkout.PathOf("docs/start/lessons.md"));
         string chinese = File.ReadAllText(Checkout.PathOf("README.zh-CN.md"));
         foreach (var lesson in Curriculum.Lessons)
         {

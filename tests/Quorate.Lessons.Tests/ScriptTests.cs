@@ -2,7 +2,7 @@ using Quorate.Cli.Lessons;
 
 namespace Quorate.Lessons.Tests;
 
-/// <summary>Checks the actions, errors and limits of scripts (docs/design/lessons.md §2).</summary>
+/// <summary>Checks the actions, errors and limits of scripts (docs/internals/design/lessons.md §2).</summary>
 public sealed class ScriptTests
 {
     private const string Elected = "raft 3;timeout n1;settle;run 30;";

@@ -2,7 +2,9 @@ using System.Net;
 
 namespace Quorate.Net8.Tests;
 
-/// <summary>docs/aspnetcore.md: a web application with one instance on .NET 8 and one on .NET 10, while the members are killed.</summary>
+/// <summary>
+/// docs/build/aspnetcore.md: a web application with one instance on .NET 8 and one on .NET 10, while the members are killed.
+/// </summary>
 public sealed class WebOutageTests
 {
     private const int Requests = 40;

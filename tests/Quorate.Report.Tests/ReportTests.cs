@@ -6,14 +6,14 @@ namespace Quorate.Report.Tests;
 /// <summary>Tests bench/report in a temporary repository that has a copy of the real README.</summary>
 public sealed class ReportTests : IDisposable
 {
-    private const string Published = "docs/benchmarks.md",
+    private const string Published = "docs/reference/benchmarks.md",
         OldPage = "old page";
     private readonly TemporaryDirectory _root = new();
     private readonly string _readme = File.ReadAllText(Checkout.PathOf("README.md"));
 
     public ReportTests()
     {
-        Directory.CreateDirectory(PathOf("docs"));
+        Directory.CreateDirectory(PathOf("docs/reference"));
         File.WriteAllText(PathOf("README.md"), _readme);
         File.WriteAllText(PathOf(Published), OldPage);
     }
@@ -54,7 +54,7 @@ public sealed class ReportTests : IDisposable
     {
         (await CompleteRunAsync()).Finish([]);
         Assert.Equal("![A plot](benchmarks-plot.svg)\n", Read(Published));
-        Assert.Equal("<svg/>", Read("docs/benchmarks-plot.svg"));
+        Assert.Equal("<svg/>", Read("docs/reference/benchmarks-plot.svg"));
         int first = _readme.IndexOf("| writes of 100 bytes"),
             end = _readme.IndexOf("\n\n", first);
         Assert.Equal(_readme[..first] + "| writes | 200 | 2,000 |" + _readme[end..], Read("README.md"));
@@ -76,8 +76,8 @@ public sealed class ReportTests : IDisposable
     [InlineData("--only=recorder", "link/benchmarks.md")]
     public async Task A_partial_run_refuses_to_replace_the_published_page(string option, string output)
     {
-        Directory.CreateSymbolicLink(PathOf("link"), PathOf("docs"));
-        Assert.Matches("code 2: .*cannot replace docs/benchmarks.md", await FailureOfAsync(option, "--output", PathOf(output)));
+        Directory.CreateSymbolicLink(PathOf("link"), PathOf("docs/reference"));
+        Assert.Matches("code 2: .*cannot replace docs/reference/benchmarks.md", await FailureOfAsync(option, "--output", PathOf(output)));
         Assert.Equal(OldPage, Read(Published));
     }
 

@@ -2,7 +2,9 @@ using Quorate.Protocols.Raft;
 
 namespace Quorate.Runtime.Tests;
 
-/// <summary>Tests that an acknowledgment claims only the last report to the same leader over the same link (docs/decisions/0005).</summary>
+/// <summary>
+/// Tests that an acknowledgment claims only the last report to the same leader over the same link (docs/internals/decisions/0005).
+/// </summary>
 public class ClaimTests
 {
     /// <summary>

@@ -8,8 +8,8 @@ using Quorate.Simulation;
 namespace Quorate.Runtime.Tests;
 
 /// <summary>
-/// Tests complete members of a register group (docs/protocols/caspaxos.md). The simulations in Quorate.Simulation/Cas check the protocol's
-/// guarantees.
+/// Tests complete members of a register group (docs/internals/protocols/caspaxos.md). The simulations in Quorate.Simulation/Cas check the
+/// protocol's guarantees.
 /// </summary>
 public class RegisterMemberTests
 {

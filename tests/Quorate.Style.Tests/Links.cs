@@ -68,7 +68,7 @@ public class LinkTests
 
     [Theory]
     [InlineData("[x](nowhere.md)", "which does not exist")]
-    [InlineData("[x](client.md#nothing)", "no such heading")]
+    [InlineData("[x](build/client.md#nothing)", "no such heading")]
     [InlineData("# Here\n[x](#there)", "no such heading")]
     public void A_broken_link_is_reported(string text, string what) =>
         Assert.EndsWith(what, Assert.Single(Links.Check(new Source("docs/page.md", text), Files.Read)).What, StringComparison.Ordinal);
@@ -76,7 +76,7 @@ public class LinkTests
     [Fact]
     public void Valid_links_pass()
     {
-        const string Text = "# A page, of words\n[a](#a-page-of-words) [b](client.md#limits) [c](../src/Quorate) [d](https://example.org)";
+        const string Text = "# A page, of words\n[a](#a-page-of-words) [b](build/client.md#limits) [c](../src) [d](https://example.org)";
         Assert.Empty(Links.Check(new Source("docs/page.md", Text), Files.Read));
     }
 }

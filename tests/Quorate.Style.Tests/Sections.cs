@@ -17,8 +17,8 @@ public sealed partial class Sections
         var sections = new Sections();
         foreach (var page in Files.Find("docs", ".md"))
         {
-            string name = page.Name == "docs/design/README.md" ? Design : Path.GetFileName(page.Name);
-            if (page.IsIn("docs/design/") || page.IsIn("docs/protocols/"))
+            string name = page.Name == "docs/internals/design/README.md" ? Design : Path.GetFileName(page.Name);
+            if (page.IsIn("docs/internals/design/") || page.IsIn("docs/internals/protocols/"))
                 sections.Add(name, page.Text);
         }
         return sections;

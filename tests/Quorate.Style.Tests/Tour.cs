@@ -2,7 +2,7 @@ using System.Text.RegularExpressions;
 
 namespace Quorate.Style;
 
-/// <summary>Checks that each file to which docs/tour.md links declares the methods named after the link.</summary>
+/// <summary>Checks that each file to which docs/internals/tour.md links declares the methods named after the link.</summary>
 public static partial class Tour
 {
     public static IReadOnlyList<Violation> Check(string page, Func<string, string?> read)
@@ -14,7 +14,7 @@ public static partial class Tour
             string? text = read(file);
             foreach (string method in stop.Groups["method"].Captures.Select(c => c.Value))
                 if (text is null || !Declares(text, method))
-                    violations.Add(new Violation("docs/tour.md", $"{file} has no method {method}"));
+                    violations.Add(new Violation("docs/internals/tour.md", $"{file} has no method {method}"));
         }
         return violations;
     }
@@ -33,7 +33,7 @@ public class TourTests
     [Fact]
     public void The_tour_names_existing_methods()
     {
-        string page = File.ReadAllText(Checkout.PathOf("docs/tour.md"));
+        string page = File.ReadAllText(Checkout.PathOf("docs/internals/tour.md"));
         Assert.True(Tour.Stops(page) >= 25, "The pattern finds too few links in the tour.");
         Violations.AssertNone(Tour.Check(page, Files.Read));
     }

@@ -4,8 +4,8 @@ using static Quorate.Interop.Tests.Typed.Workers;
 namespace Quorate.Upgrade.Tests;
 
 /// <summary>
-/// Upgrades the members of an earlier release one at a time under load, as docs/upgrading.md describes. The client of that release writes
-/// before the upgrade and reads after it. The current client produces the load, so it also runs against the older members.
+/// Upgrades the members of an earlier release one at a time under load, as docs/run/upgrading.md describes. The client of that release
+/// writes before the upgrade and reads after it. The current client produces the load, so it also runs against the older members.
 /// </summary>
 public sealed class ReleaseUpgradeTests(ITestOutputHelper output)
 {

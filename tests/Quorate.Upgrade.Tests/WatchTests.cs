@@ -2,7 +2,7 @@ using Xunit.Abstractions;
 
 namespace Quorate.Upgrade.Tests;
 
-/// <summary>Watches with a client and members of different releases (docs/primitives/watches.md).</summary>
+/// <summary>Watches with a client and members of different releases (docs/build/primitives/watches.md).</summary>
 public sealed class WatchTests(ITestOutputHelper output)
 {
     [Theory, NewestRelease]

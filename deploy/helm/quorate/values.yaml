@@ -1,4 +1,4 @@
-# The number of members. See "Change the number of members" in docs/deployment.md.
+# The number of members. See "Change the number of members" in docs/run/deployment.md.
 replicas: 3
 # States that the volumes already contain a cluster. With join, the pods then never form one. Without it, more than 9 can be installed.
 existingCluster: false

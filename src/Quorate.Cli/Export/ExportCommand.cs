@@ -6,7 +6,7 @@ using Quorate.Wire;
 
 namespace Quorate.Cli.Export;
 
-/// <summary>Implements <c>quorate export</c> (docs/export.md).</summary>
+/// <summary>Implements <c>quorate export</c> (docs/run/export.md).</summary>
 internal sealed class ExportCommand
 {
     private readonly Argument<string?> _file = new("FILE")

@@ -6,7 +6,7 @@ using Quorate.Http.Data;
 
 namespace Quorate.Cli.Export;
 
-/// <summary>Implements <c>quorate load</c> (docs/export.md).</summary>
+/// <summary>Implements <c>quorate load</c> (docs/run/export.md).</summary>
 internal sealed class LoadCommand
 {
     public const string ExistingDataAdvice = "Add --replace to delete that data first, or --merge to overwrite only what is in the file";

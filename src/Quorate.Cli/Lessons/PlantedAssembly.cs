@@ -3,7 +3,7 @@ using Quorate.Lessons.Adapters;
 
 namespace Quorate.Cli.Lessons;
 
-/// <summary>Loads the lessons' build with planted bugs into a load context of its own (docs/design/lessons.md §4).</summary>
+/// <summary>Loads the lessons' build with planted bugs into a load context of its own (docs/internals/design/lessons.md §4).</summary>
 internal static class PlantedAssembly
 {
     public const string FileName = "Quorate.Lessons.Planted.dll";

@@ -3,7 +3,7 @@ using System.Text;
 
 namespace Quorate.Cli.ZooCfg;
 
-/// <summary>Classifies every ZooKeeper setting. The tables in docs/zoo-cfg.md are generated from this one.</summary>
+/// <summary>Classifies every ZooKeeper setting. The tables in docs/zookeeper/zoo-cfg.md are generated from this one.</summary>
 internal static class ZooKeys
 {
     public const string Jaas = "java.security.auth.login.config";

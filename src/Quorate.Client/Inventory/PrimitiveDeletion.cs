@@ -3,7 +3,7 @@ using Quorate.Wire;
 namespace Quorate.Client;
 
 /// <summary>
-/// Deletes a primitive of any kind with that kind's own commands (docs/managing.md). None of them removes a grant, a fence mark, an id
+/// Deletes a primitive of any kind with that kind's own commands (docs/run/managing.md). None of them removes a grant, a fence mark, an id
 /// generator's value or a log's last position, so no lock gets a second owner and none of these numbers decreases.
 /// </summary>
 internal static class PrimitiveDeletion

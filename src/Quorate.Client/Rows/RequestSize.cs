@@ -1,6 +1,6 @@
 namespace Quorate.Client;
 
-/// <summary>Checks the size of a request's arguments before it is sent (docs/client.md, Limits).</summary>
+/// <summary>Checks the size of a request's arguments before it is sent (docs/build/client.md, Limits).</summary>
 internal static class RequestSize
 {
     /// <summary>Throws if the arguments are too large. The subject starts the message, as in "The transaction has".</summary>

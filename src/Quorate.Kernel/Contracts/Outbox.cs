@@ -45,7 +45,9 @@ internal enum PersistKind : byte
     /// <summary>Entries that the journal itself copied to its head.</summary>
     Moved = 9,
 
-    /// <summary>A local record outside the log, such as a promise or a proof (docs/decisions/0051). First is its number.</summary>
+    /// <summary>
+    /// A local record outside the log, such as a promise or a proof (docs/internals/decisions/0051). First is its number.
+    /// </summary>
     Record = 10,
 
     /// <summary>Releases the records below First.</summary>
@@ -164,7 +166,7 @@ internal sealed class Outbox
 
     /// <summary>
     /// Stores entries of one term that take effect only at <see cref="PersistAdopt"/> (storage.md §1.4). They replace anything staged from
-    /// <paramref name="first"/> on; an empty span only discards it (docs/decisions/0041).
+    /// <paramref name="first"/> on; an empty span only discards it (docs/internals/decisions/0041).
     /// </summary>
     public Ticket PersistStage(long first, ulong term, ReadOnlySpan<Entry> entries) => PersistRun(PersistKind.Stage, first, term, entries);
 
@@ -201,8 +203,8 @@ internal sealed class Outbox
 
     /// <summary>
     /// Stores a consecutively numbered local record outside the log, for protocols whose promises do not fit a <see cref="Promise"/>
-    /// (docs/decisions/0051). It is returned in <see cref="Recovered.Records"/> at each start until <see cref="PersistRecordsFrom"/>
-    /// releases it.
+    /// (docs/internals/decisions/0051). It is returned in <see cref="Recovered.Records"/> at each start until <see
+    /// cref="PersistRecordsFrom"/> releases it.
     /// </summary>
     public Ticket PersistRecord(long number, in Payload record) =>
         PersistRun(PersistKind.Record, number, term: 0, [new Entry(EntryKind.Command, record)]);

@@ -6,7 +6,7 @@ using Spectre.Console;
 
 namespace Quorate.Lab.Bench;
 
-/// <summary>Implements <c>quorate bench protocols</c>. docs/protocols/compare.md shows sample output.</summary>
+/// <summary>Implements <c>quorate bench protocols</c>. docs/reference/protocols.md shows sample output.</summary>
 internal static class ProtocolsCommand
 {
     public static Command Create()

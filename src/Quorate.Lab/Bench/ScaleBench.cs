@@ -8,7 +8,7 @@ namespace Quorate.Lab.Bench;
 /// <summary>The options of <c>quorate bench scale</c>.</summary>
 internal sealed record ScaleOptions(double Seconds, int Rounds, int Partitions, int Entries, int Clients, int? FirstPort);
 
-/// <summary>Measures the figures of docs/scaling.md on new clusters, and reports each with its JSON name.</summary>
+/// <summary>Measures the figures of docs/run/scaling.md on new clusters, and reports each with its JSON name.</summary>
 internal sealed partial class ScaleBench(ScaleOptions options, Action<string, BenchMeasurement> report, CancellationToken cancelled)
 {
     /// <summary>The number of ports that the two clusters of a comparison use.</summary>

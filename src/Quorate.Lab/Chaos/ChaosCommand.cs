@@ -10,7 +10,7 @@ namespace Quorate.Lab.Chaos;
 
 /// <summary>
 /// Implements <c>quorate chaos</c>, which injects faults into real member processes under load and validates the clients' histories with
-/// the simulator's checkers. See docs/simulator.md.
+/// the simulator's checkers. See docs/internals/simulator.md.
 /// </summary>
 internal static class ChaosCommand
 {

@@ -15,7 +15,7 @@ internal static class SimCommand
 {
     public static Command Create()
     {
-        var seed = Flag.Optional<ulong?>("--seed", "N", "Run one seed and print each event (see docs/simulator.md)");
+        var seed = Flag.Optional<ulong?>("--seed", "N", "Run one seed and print each event (see docs/internals/simulator.md)");
         var seeds = Flag.WithDefault("--seeds", "FROM..TO", "0..400", "Range of seeds to run, excluding TO");
         var protocol = Flag.Optional<string>(
             "--protocol",

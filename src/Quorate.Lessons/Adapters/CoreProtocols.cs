@@ -2,7 +2,7 @@ using Quorate.Lessons.Runs;
 
 namespace Quorate.Lessons.Adapters;
 
-/// <summary>Lists the protocols that both builds contain (docs/design/lessons.md §4).</summary>
+/// <summary>Lists the protocols that both builds contain (docs/internals/design/lessons.md §4).</summary>
 internal static class CoreProtocols
 {
     private const string DecidedOnce = DecidedLog.Invariant;

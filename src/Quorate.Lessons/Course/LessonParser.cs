@@ -1,6 +1,6 @@
 namespace Quorate.Lessons.Course;
 
-/// <summary>Reads a lesson's file (docs/design/lessons.md §5). A malformed file throws <see cref="FormatException"/>.</summary>
+/// <summary>Reads a lesson's file (docs/internals/design/lessons.md §5). A malformed file throws <see cref="FormatException"/>.</summary>
 internal sealed class LessonParser(string name, string text)
 {
     private readonly Queue<string> _lines = new(

@@ -1,4 +1,4 @@
-// The address of the page records what it shows (docs/design/lessons.md §6).
+// The address of the page records what it shows (docs/internals/design/lessons.md §6).
 import { course, isExported, replay, scriptOf, ShownError } from './data.js';
 
 export const homeLink = isExported ? 'index.html' : '#';

@@ -1,6 +1,6 @@
 namespace Quorate.Lessons.Runs;
 
-/// <summary>Evaluates the conditions of <c>expect</c> and <c>until</c> on a run's frames (docs/design/lessons.md §2).</summary>
+/// <summary>Evaluates the conditions of <c>expect</c> and <c>until</c> on a run's frames (docs/internals/design/lessons.md §2).</summary>
 internal static class Conditions
 {
     /// <summary>Returns what was found if the condition is false, or null if it is true.</summary>

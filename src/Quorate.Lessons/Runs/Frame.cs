@@ -10,7 +10,7 @@ internal enum Tone
     Error,
 }
 
-/// <summary>A named value. The page translates the key, and a value that starts with @ (docs/design/lessons.md §3).</summary>
+/// <summary>A named value. The page translates the key, and a value that starts with @ (docs/internals/design/lessons.md §3).</summary>
 internal readonly record struct Field(string Key, string Value)
 {
     public const string None = "–";
@@ -55,7 +55,7 @@ internal sealed record TimerView(string Key, long Millis, long Total);
 /// <param name="Actions">The actions that the reader can apply to it. A question mark stands for a value.</param>
 internal sealed record MemberView(string Name, MemberState State, bool IsUp, int PendingWrites, TimerView? Timer, string[] Actions);
 
-/// <summary>How a message is treated (docs/design/lessons.md §2).</summary>
+/// <summary>How a message is treated (docs/internals/design/lessons.md §2).</summary>
 internal enum Traffic
 {
     /// <summary>The message stays in flight until an action delivers it.</summary>

@@ -1,6 +1,8 @@
 namespace Quorate.Lessons.Runs;
 
-/// <summary>Selects a planted bug and reads the reached rules. Only the planted build has either (docs/design/lessons.md §4).</summary>
+/// <summary>
+/// Selects a planted bug and reads the reached rules. Only the planted build has either (docs/internals/design/lessons.md §4).
+/// </summary>
 internal static class PlantedBugs
 {
     /// <summary>Selects a bug for the current thread, or none for null, and forgets the rules that earlier runs have reached.</summary>

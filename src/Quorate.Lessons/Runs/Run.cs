@@ -1,6 +1,6 @@
 namespace Quorate.Lessons.Runs;
 
-/// <summary>Applies actions to a cluster. Each action produces exactly one frame (docs/design/lessons.md §2).</summary>
+/// <summary>Applies actions to a cluster. Each action produces exactly one frame (docs/internals/design/lessons.md §2).</summary>
 internal sealed class Run
 {
     /// <summary>A timer that produces nothing visible is fired again at most this often.</summary>

@@ -1,6 +1,6 @@
 namespace Quorate.Lessons.Runs;
 
-/// <summary>Runs the lines of a script, and expands its commands into actions (docs/design/lessons.md §2).</summary>
+/// <summary>Runs the lines of a script, and expands its commands into actions (docs/internals/design/lessons.md §2).</summary>
 internal sealed class ScriptRunner(Run run, bool hasBug)
 {
     /// <summary>The longest time that one step of <c>next</c> waits.</summary>

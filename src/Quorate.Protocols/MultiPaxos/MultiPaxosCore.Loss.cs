@@ -4,7 +4,7 @@ namespace Quorate.Protocols.MultiPaxos;
 
 /// <summary>
 /// Recovery at startup, and damaged entries (storage.md §2.4, §4.5). A promise reports a damaged entry as a vote with an unknown value,
-/// <see cref="OpenRange"/> allows for it, and the leader's values repair it. No extra messages are needed (docs/decisions/0021).
+/// <see cref="OpenRange"/> allows for it, and the leader's values repair it. No extra messages are needed (docs/internals/decisions/0021).
 /// </summary>
 internal sealed partial class MultiPaxosCore
 {

@@ -1,8 +1,8 @@
 namespace Quorate.Protocols.Pbft;
 
 /// <summary>
-/// A promise or proof that is stored outside the log (docs/decisions/0051) before the message that depends on it is sent (pbft.md §9, D2 to
-/// D8). The view itself is stored as the journal's promise (D1).
+/// A promise or proof that is stored outside the log (docs/internals/decisions/0051) before the message that depends on it is sent (pbft.md
+/// §9, D2 to D8). The view itself is stored as the journal's promise (D1).
 /// </summary>
 internal abstract class PbftRecord
 {

@@ -37,7 +37,7 @@ internal readonly record struct View(uint Configuration, ulong Number) : ICompar
 }
 
 /// <summary>
-/// Specifies which messages a replica may have sent in a view without recording them (docs/decisions/0052). It is stored in
+/// Specifies which messages a replica may have sent in a view without recording them (docs/internals/decisions/0052). It is stored in
 /// <see cref="Promise.Extra"/> before the first such message.
 /// </summary>
 internal enum Unrecorded : byte

@@ -4,7 +4,7 @@ namespace Quorate.Protocols.Raft;
 
 /// <summary>
 /// Resolves damaged entries when there is no leader (storage.md §2.4): either the voters confirm that they never had them, or an operator
-/// accepts the loss. docs/decisions/0009 explains why this is safe, and why a bare quorum of voters is not always enough.
+/// accepts the loss. docs/internals/decisions/0009 explains why this is safe, and why a bare quorum of voters is not always enough.
 /// </summary>
 internal sealed partial class RaftCore
 {
@@ -121,7 +121,7 @@ internal sealed partial class RaftCore
     /// <summary>
     /// Returns whether the entry cannot have been committed. In every relevant configuration, either a majority (excluding this replica)
     /// never had it, or the voters with no entry of its term intersect every write quorum. Intersection alone is not enough, because the
-    /// leader may have counted under a later configuration that this log lacks (docs/decisions/0009).
+    /// leader may have counted under a later configuration that this log lacks (docs/internals/decisions/0009).
     /// </summary>
     private bool NeverAcknowledged(in DamagedEntry entry)
     {

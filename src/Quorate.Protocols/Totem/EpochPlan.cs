@@ -102,7 +102,7 @@ internal sealed record EpochPlan(ReplicaId Best, LogClaim Claim, ClusterConfigur
     /// <summary>
     /// Returns whether a report counts toward the quorum. A damaged log that claims more than the best one may have lost a decided entry
     /// (totem.md §17 H3). It counts only if the intact logs, which lack that entry, intersect every quorum of every configuration in the
-    /// damaged log (storage.md §2.4, docs/decisions/0009).
+    /// damaged log (storage.md §2.4, docs/internals/decisions/0009).
     /// </summary>
     private static bool Counts(LogReport report, IReadOnlyList<LogReport> reports, LogReport best)
     {

@@ -5,7 +5,7 @@ namespace Quorate.Protocols.Zab;
 /// <summary>
 /// Resolves damaged entries when there is no leader (storage.md §2.4): either the voters confirm that they never had them, or an operator
 /// accepts the loss. Unlike in Raft, only the configuration that applied at the entry matters, because a later one never commits it alone
-/// (<see cref="CommittedBy"/>; docs/decisions/0009).
+/// (<see cref="CommittedBy"/>; docs/internals/decisions/0009).
 /// </summary>
 internal sealed partial class ZabCore
 {

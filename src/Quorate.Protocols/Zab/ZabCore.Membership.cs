@@ -118,7 +118,7 @@ internal sealed partial class ZabCore
 
     /// <summary>
     /// Makes a committed configuration the only active one. This is persisted, because the log does not show after a restart which entries
-    /// were committed, and the removed voters may never return (docs/decisions/0032).
+    /// were committed, and the removed voters may never return (docs/internals/decisions/0032).
     /// </summary>
     private void Activate()
     {

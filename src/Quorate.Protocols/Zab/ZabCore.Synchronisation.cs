@@ -31,8 +31,8 @@ internal sealed partial class ZabCore
     }
 
     /// <summary>
-    /// Appends NEWLEADER as the entry ⟨e', 0⟩. It follows the whole history, so it also serves as currentEpoch (docs/decisions/0031). In
-    /// ZAB every new epoch raises the zxid epoch, even with a single voter (zab.md §9 H1, H2).
+    /// Appends NEWLEADER as the entry ⟨e', 0⟩. It follows the whole history, so it also serves as currentEpoch
+    /// (docs/internals/decisions/0031). In ZAB every new epoch raises the zxid epoch, even with a single voter (zab.md §9 H1, H2).
     /// </summary>
     private void OpenEpoch()
     {

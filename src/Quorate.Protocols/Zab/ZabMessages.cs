@@ -7,7 +7,7 @@ internal abstract class ZabMessage : ProtocolMessage;
 
 /// <summary>
 /// The current epoch and last index of a log, compared in that order (zab.md §1.1). The current epoch is that of the last entry, because
-/// every epoch starts with an entry (docs/decisions/0031).
+/// every epoch starts with an entry (docs/internals/decisions/0031).
 /// </summary>
 internal readonly record struct LogEnd(ulong Epoch, long Index)
 {

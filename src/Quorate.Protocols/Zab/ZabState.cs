@@ -27,8 +27,8 @@ internal readonly record struct LossAnswerOf(ReplicaId Id, ulong Directory, Loss
 
 /// <summary>The durable, volatile and leader state of a ZAB member. It is plain data that can be copied and fingerprinted.</summary>
 /// <remarks>
-/// The log is the paper's history, and currentEpoch (f.a) is the epoch of its last entry (docs/decisions/0031). A follower follows or
-/// awaits a leader. A candidate is a looking voter or a prospective leader. A leader has a quorum's promise.
+/// The log is the paper's history, and currentEpoch (f.a) is the epoch of its last entry (docs/internals/decisions/0031). A follower
+/// follows or awaits a leader. A candidate is a looking voter or a prospective leader. A leader has a quorum's promise.
 /// </remarks>
 internal sealed class ZabState() : ConsensusState(new ZabReads())
 {
@@ -47,7 +47,7 @@ internal sealed class ZabState() : ConsensusState(new ZabReads())
 
     /// <summary>
     /// The latest configuration known to be committed, stored in the same record. Earlier configurations no longer count
-    /// (docs/decisions/0032).
+    /// (docs/internals/decisions/0032).
     /// </summary>
     public long Activated;
 
@@ -111,7 +111,7 @@ internal sealed class ZabState() : ConsensusState(new ZabReads())
     public long EpochStart;
 
     /// <summary>
-    /// The low half of the last zxid. It need not survive a restart, because an epoch ends with its leader (docs/decisions/0033).
+    /// The low half of the last zxid. It need not survive a restart, because an epoch ends with its leader (docs/internals/decisions/0033).
     /// </summary>
     public long Counter;
 

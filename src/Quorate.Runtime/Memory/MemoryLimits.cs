@@ -1,6 +1,6 @@
 namespace Quorate.Runtime.Memory;
 
-/// <summary>The two memory budgets of a member, and every limit that follows from them (docs/memory.md).</summary>
+/// <summary>The two memory budgets of a member, and every limit that follows from them (docs/run/memory.md).</summary>
 /// <param name="Data">Bytes for replicated data.</param>
 /// <param name="Clients">Bytes for what the member keeps for its own clients.</param>
 internal sealed record MemoryLimits(long Data, long Clients)

@@ -4,8 +4,8 @@ using Quorate.Wire;
 namespace Quorate.Runtime.Messages;
 
 /// <summary>
-/// Routes messages between clients (docs/messages.md): to all listeners of a topic, to one of them, or as requests with replies. Messages
-/// are never stored, and are delivered at most once. They are sent in <see cref="Poll"/>, after the turn's consensus traffic.
+/// Routes messages between clients (docs/build/messages.md): to all listeners of a topic, to one of them, or as requests with replies.
+/// Messages are never stored, and are delivered at most once. They are sent in <see cref="Poll"/>, after the turn's consensus traffic.
 /// </summary>
 internal sealed partial class Messenger
 {

@@ -4,8 +4,8 @@ namespace Quorate.Runtime.Recorder;
 
 /// <summary>
 /// Masks the credentials of auth and SASL packets in the recorded copy of one client's stream, and keeps their lengths
-/// (docs/decisions/0011). A frame may arrive in any number of pieces. The first frame is a handshake or a four-letter word, and has no
-/// credentials.
+/// (docs/internals/decisions/0011). A frame may arrive in any number of pieces. The first frame is a handshake or a four-letter word, and
+/// has no credentials.
 /// </summary>
 internal struct PasswordMask
 {

@@ -40,7 +40,9 @@ internal enum RecordEvent : byte
     /// <summary>A request from an operator, from HTTP or from the process itself.</summary>
     Ask,
 
-    /// <summary>A result of authentication, such as a digest (docs/decisions/0011). The password itself is never recorded.</summary>
+    /// <summary>
+    /// A result of authentication, such as a digest (docs/internals/decisions/0011). The password itself is never recorded.
+    /// </summary>
     Digest,
 
     /// <summary>A process metric that a client requested.</summary>

@@ -33,9 +33,9 @@ internal abstract class SignatureWork
 }
 
 /// <summary>
-/// The I/O interface for signatures (pbft.md §17 H11; docs/decisions/0054), which at 15 to 60 microseconds each are too slow for the event
-/// loop. In production, worker threads run the tasks. In simulation, the scheduler does, with signatures that a Byzantine member cannot
-/// forge.
+/// The I/O interface for signatures (pbft.md §17 H11; docs/internals/decisions/0054), which at 15 to 60 microseconds each are too slow for
+/// the event loop. In production, worker threads run the tasks. In simulation, the scheduler does, with signatures that a Byzantine member
+/// cannot forge.
 /// </summary>
 internal interface ISignatures
 {

@@ -85,7 +85,7 @@ public sealed record ExploreBounds
     public const int Most = StepBudget.Max;
 }
 
-/// <summary>The partial-order reductions with which the explorer skips equivalent executions (docs/simulator.md).</summary>
+/// <summary>The partial-order reductions with which the explorer skips equivalent executions (docs/internals/simulator.md).</summary>
 [Flags]
 internal enum Reductions
 {

@@ -4,8 +4,8 @@ namespace Quorate.Simulation.Faults;
 
 /// <summary>
 /// Injects bit flips and unreadable blocks into the disk of a machine that lost power. It damages only durable data below the last batch:
-/// damage in that batch looks like a torn write, and losing the leader as well would be a double fault (storage.md §2.4; docs/faults.md).
-/// It finds headers by checksum alone, without the journal's key, to stay independent of the code under test.
+/// damage in that batch looks like a torn write, and losing the leader as well would be a double fault (storage.md §2.4;
+/// docs/reference/faults.md). It finds headers by checksum alone, without the journal's key, to stay independent of the code under test.
 /// </summary>
 internal static class DiskDamage
 {
@@ -133,7 +133,7 @@ internal static class DiskDamage
     }
 
     // Erases a durable batch and, if it went astray, writes it elsewhere in its segment. The last batch is spared, because its loss cannot
-    // be detected (docs/faults.md).
+    // be detected (docs/reference/faults.md).
     private static Harm LostWrite(SimDisk disk, string folder, ref Prng chance, bool astray)
     {
         var batches = Below(disk, folder);

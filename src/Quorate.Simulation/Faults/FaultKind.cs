@@ -2,7 +2,7 @@ namespace Quorate.Simulation.Faults;
 
 /// <summary>
 /// The kinds of fault in all simulations. A fault is counted only if it had an effect; killing a stopped process, for example, is not
-/// counted. Add a new kind at the end of its block. docs/faults.md lists the guarantees for each.
+/// counted. Add a new kind at the end of its block. docs/reference/faults.md lists the guarantees for each.
 /// </summary>
 internal enum FaultKind
 {

@@ -17,7 +17,7 @@ internal sealed class JournalImage : IEntrySource
     public Promise Promise { get; private set; }
     public SnapshotIdentity Snapshot { get; private set; }
 
-    /// <summary>The records that are stored outside the log (docs/decisions/0051).</summary>
+    /// <summary>The records that are stored outside the log (docs/internals/decisions/0051).</summary>
     public List<Payload> Records { get; } = [];
     public long FirstRecord { get; private set; } = 1;
 

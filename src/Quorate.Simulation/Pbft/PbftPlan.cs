@@ -184,7 +184,7 @@ internal sealed record PbftPlan
                     FaultMicros = 60_000,
                 };
         }
-        // An equivocating primary and frequent crashes expose votes lost in a restart (docs/decisions/0052) or in a view change.
+        // An equivocating primary and frequent crashes expose votes lost in a restart (docs/internals/decisions/0052) or in a view change.
         return special.Chance(0.08)
             ? plan with
             {

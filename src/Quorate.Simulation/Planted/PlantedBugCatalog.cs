@@ -4,7 +4,7 @@ using System.Text;
 
 namespace Quorate.Simulation.Planted;
 
-/// <summary>Loads the planted bugs from catalogue.txt and generates docs/evidence/mutants.md.</summary>
+/// <summary>Loads the planted bugs from catalogue.txt and generates docs/internals/evidence/mutants.md.</summary>
 internal static class PlantedBugCatalog
 {
     /// <summary>All planted bugs, in file order.</summary>
@@ -61,7 +61,7 @@ internal static class PlantedBugCatalog
         };
     }
 
-    /// <summary>Generates the tables of docs/evidence/mutants.md.</summary>
+    /// <summary>Generates the tables of docs/internals/evidence/mutants.md.</summary>
     public static string Table()
     {
         var page = new StringBuilder();

@@ -7,7 +7,7 @@ namespace Quorate.Simulation.SmallLimits;
 
 /// <summary>
 /// A client that runs into the drawn limits in rounds, while the other clients and the faults continue. After healing it continues until
-/// it has reached each limit, so a limit that has no effect breaks Progress. It checks the guarantees of docs/memory.md:
+/// it has reached each limit, so a limit that has no effect breaks Progress. It checks the guarantees of docs/run/memory.md:
 /// <code>
 /// BudgetIsEnforced        Writes are refused before their data is twice the largest budget.
 /// AcceptedWorkFinishes    Finishing a prepared transaction is not refused.

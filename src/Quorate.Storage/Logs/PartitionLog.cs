@@ -7,8 +7,8 @@ namespace Quorate.Storage;
 /// Writes become durable in ticket order (DESIGN §3, Tickets). This class is what a host uses; README.md describes its parts.
 /// </summary>
 /// <remarks>
-/// A core's local records (docs/decisions/0051) form a second log that shares the batches and tickets of the first, but has no snapshot. No
-/// peer can repair a damaged record.
+/// A core's local records (docs/internals/decisions/0051) form a second log that shares the batches and tickets of the first, but has no
+/// snapshot. No peer can repair a damaged record.
 /// </remarks>
 internal sealed class PartitionLog : IEntrySource
 {

@@ -26,7 +26,7 @@ internal static class HostVerifier
         await stream.DisposeAsync().ConfigureAwait(false);
         throw new TlsException(
             $"the peer's certificate {mismatch}. "
-                + "Add the name to the certificate, or change the host name verification (docs/security.md)"
+                + "Add the name to the certificate, or change the host name verification (docs/run/security.md)"
         );
     }
 

@@ -11,9 +11,9 @@ internal interface IGatedClient : IAdmittedClient
 }
 
 /// <summary>
-/// Decides which typed, message, gossip and HTTP requests are allowed and audited (docs/design/access.md). It admits each typed or gossip
-/// connection, hands it a <see cref="ClientAccess"/>, and checks it again when the users change. The static members keep no state, so
-/// that HTTP requests can use them off the event loop.
+/// Decides which typed, message, gossip and HTTP requests are allowed and audited (docs/internals/design/access.md). It admits each typed
+/// or gossip connection, hands it a <see cref="ClientAccess"/>, and checks it again when the users change. The static members keep no
+/// state, so that HTTP requests can use them off the event loop.
 /// </summary>
 internal sealed class AccessGate
 {

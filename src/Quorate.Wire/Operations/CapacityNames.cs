@@ -1,6 +1,6 @@
 namespace Quorate.Wire;
 
-/// <summary>Recognizes the maps and variables whose names change how much memory they may use (docs/memory.md).</summary>
+/// <summary>Recognizes the maps and variables whose names change how much memory they may use (docs/run/memory.md).</summary>
 internal static class CapacityNames
 {
     /// <summary>Gets the need of a write that adds data to this primitive.</summary>

@@ -1,6 +1,6 @@
 namespace Quorate.Wire;
 
-/// <summary>Operations that copy the durable entries of a primitive (docs/export.md). Their arguments have no fence.</summary>
+/// <summary>Operations that copy the durable entries of a primitive (docs/run/export.md). Their arguments have no fence.</summary>
 internal enum ExportOperation : byte
 {
     /// <summary>

@@ -4,7 +4,7 @@ namespace Quorate.Wire;
 
 /// <summary>
 /// Lists every request that a typed, message, gossip or HTTP client can send, with the permission and the capacity that it needs
-/// (docs/design/access.md). A member refuses a request that has no row. README.md describes how to add an operation.
+/// (docs/internals/design/access.md). A member refuses a request that has no row. README.md describes how to add an operation.
 /// </summary>
 internal static class OperationTable
 {

@@ -10,7 +10,7 @@ internal readonly record struct SaslResult(string User, string Reply)
 
 /// <summary>
 /// The I/O interface for the parts of authentication that need passwords, certificates or secure random numbers. A flight recorder captures
-/// only its results (docs/decisions/0011).
+/// only its results (docs/internals/decisions/0011).
 /// </summary>
 internal interface ICredentials
 {

@@ -36,7 +36,7 @@ internal static class OpCode
     public const int CloseSession = -11;
     public const int Error = -1;
 
-    /// <summary>Gets the bytes after a getACL request that append the node's owner to the reply (docs/divergences.md).</summary>
+    /// <summary>Gets the bytes after a getACL request that append the node's owner to the reply (docs/zookeeper/differences.md).</summary>
     public static ReadOnlySpan<byte> OwnerRequest => "quorate:owner"u8;
 
     /// <summary>Determines whether an operation is one that the member answers itself, unlike a write or an unknown operation.</summary>

@@ -15,7 +15,7 @@ namespace Quorate;
 /// </summary>
 /// <remarks>
 /// While a process is down, the prepared transactions that depend on that process wait for it to restart. See
-/// docs/protocols/atomic-commit.md. This type is thread-safe.
+/// docs/internals/protocols/atomic-commit.md. This type is thread-safe.
 /// </remarks>
 public sealed class TwoPhaseCommit : IAsyncDisposable
 {

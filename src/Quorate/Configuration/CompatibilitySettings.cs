@@ -166,7 +166,7 @@ internal static class CompatibilitySettings
             Text(
                 "tlsMembersVerifyHosts",
                 "none|dialed|server|both",
-                "which host names are checked in members' certificates (docs/security.md)",
+                "which host names are checked in members' certificates (docs/run/security.md)",
                 (o, v) => o.Compatibility.TlsMembersVerifyHosts = v,
                 o => o.Compatibility.TlsMembersVerifyHosts
             ),

@@ -4,7 +4,7 @@ using static Quorate.Settings;
 
 namespace Quorate;
 
-/// <summary>Lists and validates the settings of an instance that joins by itself (docs/joining.md).</summary>
+/// <summary>Lists and validates the settings of an instance that joins by itself (docs/run/joining.md).</summary>
 internal static class InstanceSettings
 {
     private const int MinSecretLength = 16;

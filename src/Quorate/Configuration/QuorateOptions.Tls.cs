@@ -4,7 +4,7 @@ using Quorate.Wire.Tls;
 
 namespace Quorate;
 
-// Encryption, authentication and auditing (docs/security.md).
+// Encryption, authentication and auditing (docs/run/security.md).
 public sealed partial class QuorateOptions
 {
     private static readonly string[] s_tlsClients = ["none", "want", "need"];

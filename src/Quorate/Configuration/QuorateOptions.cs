@@ -79,7 +79,7 @@ public sealed partial class QuorateOptions
     /// once the data directory is initialized.
     /// </summary>
     /// <remarks>
-    /// Clients work with every protocol except <c>caspaxos</c>, which offers only registers over HTTP. See docs/protocols/compare.md.
+    /// Clients work with every protocol except <c>caspaxos</c>, which offers only registers over HTTP. See docs/reference/protocols.md.
     /// </remarks>
     public string Protocol
     {
@@ -135,7 +135,7 @@ public sealed partial class QuorateOptions
     /// <remarks>
     /// The mode <c>log</c> replicates a durable log and the znode tree. The mode <c>agreed</c> has no log, and only delivers messages in a
     /// total order. The mode <c>safe</c> is like <c>agreed</c>, but delivers a message only after every member has received it. With
-    /// <c>agreed</c> or <c>safe</c>, <see cref="Storage"/> must be <c>memory</c>. See docs/protocols/totem.md.
+    /// <c>agreed</c> or <c>safe</c>, <see cref="Storage"/> must be <c>memory</c>. See docs/internals/protocols/totem.md.
     /// </remarks>
     public string Totem
     {

@@ -2,7 +2,7 @@ using Quorate.Runtime.Memory;
 
 namespace Quorate.Hosting;
 
-/// <summary>The metrics of a member's memory budgets (docs/memory.md).</summary>
+/// <summary>The metrics of a member's memory budgets (docs/run/memory.md).</summary>
 internal readonly record struct MemoryMetrics(
     long Used,
     long Limit,

@@ -13,7 +13,7 @@ namespace Quorate.Http;
 
 /// <summary>
 /// Authenticates every HTTP request, and passes it through the <see cref="SiteRules"/> and the <see cref="AccessGate"/>
-/// (docs/design/access.md §4).
+/// (docs/internals/design/access.md §4).
 /// </summary>
 /// <param name="anyone">Whether changes need no credential (httpChanges).</param>
 /// <param name="memberHosts">The host names in the member's own settings.</param>

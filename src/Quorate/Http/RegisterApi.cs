@@ -7,8 +7,8 @@ using Quorate.Shell;
 namespace Quorate.Http;
 
 /// <summary>
-/// The HTTP routes of a register group (docs/protocols/caspaxos.md): GET, PUT and DELETE /registers/KEY, and POST /api/members/add and
-/// remove. A register's version is its ETag, which If-Match and If-None-Match: * test.
+/// The HTTP routes of a register group (docs/internals/protocols/caspaxos.md): GET, PUT and DELETE /registers/KEY, and POST
+/// /api/members/add and remove. A register's version is its ETag, which If-Match and If-None-Match: * test.
 /// </summary>
 internal sealed class RegisterApi(RegisterGroup group)
 {

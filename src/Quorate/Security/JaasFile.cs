@@ -33,7 +33,7 @@ internal static partial class JaasFile
         {
             throw new FormatException(
                 $"the section '{options.JaasSection}' configures Kerberos, which Quorate does not support: "
-                    + "move the clients to SASL DIGEST-MD5 or to TLS certificates first (see docs/security.md)"
+                    + "move the clients to SASL DIGEST-MD5 or to TLS certificates first (see docs/run/security.md)"
             );
         }
         var users = new Dictionary<string, string>();

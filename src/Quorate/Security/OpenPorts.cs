@@ -21,7 +21,7 @@ internal static class OpenPorts
         )
             open.Add($"the HTTP port ({http}) lets any caller change the cluster");
         string ports = open.Count == 1 ? "an unsecured port" : "unsecured ports";
-        return open.Count == 0 ? null : $"other machines can reach {ports}: {string.Join("; ", open)}. See docs/security.md";
+        return open.Count == 0 ? null : $"other machines can reach {ports}: {string.Join("; ", open)}. See docs/run/security.md";
     }
 
     /// <summary>Determines whether the peer port requires a member's certificate.</summary>

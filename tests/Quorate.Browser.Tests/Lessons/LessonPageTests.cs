@@ -2,7 +2,7 @@ using System.Text.RegularExpressions;
 
 namespace Quorate.Browser.Tests.Lessons;
 
-/// <summary>Plays lessons in Chromium (docs/lessons.md).</summary>
+/// <summary>Plays lessons in Chromium (docs/start/lessons.md).</summary>
 public sealed class LessonPageTests(LessonServer server) : IClassFixture<LessonServer>
 {
     [NeedsFact(Needs.Chromium)]

@@ -6,7 +6,9 @@ using static Quorate.Cli.Tests.Direct.ScriptedConnection;
 
 namespace Quorate.Cli.Tests.Direct;
 
-/// <summary>Tests docs/direct-client.md on real processes, some of whose client ports are replaced by scripts with their keys.</summary>
+/// <summary>
+/// Tests docs/reference/direct-client.md on real processes, some of whose client ports are replaced by scripts with their keys.
+/// </summary>
 public abstract class DirectClientTests(PbftProcesses pbft)
 {
     private static readonly byte[] s_one = [1];

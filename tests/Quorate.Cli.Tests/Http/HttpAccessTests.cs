@@ -18,7 +18,7 @@ public sealed class HttpAccessTests : IDisposable, IAudit
     private const string Maps = "/api/maps/" + HttpRoute.CatchAll,
         From = "10.0.0.5:4000";
 
-    /// <summary>What docs/security.md opens to every caller. It is written out here, so that a wrong row fails the matrix.</summary>
+    /// <summary>What docs/run/security.md opens to every caller. It is written out here, so that a wrong row fails the matrix.</summary>
     private static readonly string[] s_openReads =
     [
         "/api/overview",

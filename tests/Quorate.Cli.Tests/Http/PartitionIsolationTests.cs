@@ -6,7 +6,9 @@ using Microsoft.Extensions.Logging;
 
 namespace Quorate.Cli.Tests.Http;
 
-/// <summary>Requests for an unavailable partition leave the limits of the HTTP API to the other partitions (docs/http.md).</summary>
+/// <summary>
+/// Requests for an unavailable partition leave the limits of the HTTP API to the other partitions (docs/reference/http.md).
+/// </summary>
 [Trait("Tier", "Slow")]
 public sealed class PartitionIsolationTests : IDisposable
 {

@@ -4,7 +4,7 @@ using Quorate.Http.Data;
 
 namespace Quorate.Cli.Tests.Http;
 
-/// <summary>Tests the limits for stalled requests at their boundaries (docs/http.md).</summary>
+/// <summary>Tests the limits for stalled requests at their boundaries (docs/reference/http.md).</summary>
 public sealed class RequestSlotsTests
 {
     private RequestSlots _slots = new(max: 4) { MaxStalled = 6, MaxStalledBytes = 100_000 };

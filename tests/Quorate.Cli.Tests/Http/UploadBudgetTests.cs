@@ -3,7 +3,7 @@ using Quorate.Http.Data;
 
 namespace Quorate.Cli.Tests.Http;
 
-/// <summary>The bodies of HTTP requests share a budget (docs/memory.md).</summary>
+/// <summary>The bodies of HTTP requests share a budget (docs/run/memory.md).</summary>
 public sealed class UploadBudgetTests
 {
     private const int Budget = 100_000,

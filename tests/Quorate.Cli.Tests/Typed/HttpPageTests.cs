@@ -2,7 +2,7 @@ using System.Text.RegularExpressions;
 
 namespace Quorate.Cli.Tests.Typed;
 
-/// <summary>Runs every line of docs/http.md that starts with a $, in order, and compares its output with the page.</summary>
+/// <summary>Runs every line of docs/reference/http.md that starts with a $, in order, and compares its output with the page.</summary>
 [Trait("Tier", "Slow")]
 public partial class HttpPageTests
 {
@@ -28,7 +28,7 @@ public partial class HttpPageTests
     public void The_documented_commands_print_the_documented_output()
     {
         using var member = new ServedMember();
-        var examples = Example().Matches(File.ReadAllText(Checkout.PathOf("docs/http.md")));
+        var examples = Example().Matches(File.ReadAllText(Checkout.PathOf("docs/reference/http.md")));
         Assert.True(examples.Count >= 14, $"{examples.Count} lines were found");
         foreach (Match example in examples)
         {

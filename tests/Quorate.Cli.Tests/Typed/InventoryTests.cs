@@ -3,7 +3,7 @@ using System.Text.Json.Nodes;
 
 namespace Quorate.Cli.Tests.Typed;
 
-/// <summary>Tests the commands and routes of docs/managing.md against a real member.</summary>
+/// <summary>Tests the commands and routes of docs/run/managing.md against a real member.</summary>
 [Trait("Tier", "Slow")]
 public sealed class InventoryTests(ServedMember member) : IClassFixture<ServedMember>, IDisposable
 {

@@ -2,7 +2,7 @@ using System.Text.Json.Nodes;
 
 namespace Quorate.Cli.Tests.Typed;
 
-/// <summary>Lists and ends sessions, and breaks locks, with the client, the command line and HTTP (docs/clients.md).</summary>
+/// <summary>Lists and ends sessions, and breaks locks, with the client, the command line and HTTP (docs/run/stuck-locks.md).</summary>
 [Trait("Tier", "Slow")]
 public sealed class SessionsTests(ServedMember member) : IClassFixture<ServedMember>, IDisposable
 {
@@ -47,7 +47,7 @@ public sealed class SessionsTests(ServedMember member) : IClassFixture<ServedMem
                 await using var grant = await app.GetGroup(group).GetLock("job").AcquireAsync(Limit);
                 long token = grant.Fence.Token;
                 var session = await admin.Sessions.ListAsync(group, Limit).SingleAsync(s => s.Resources.Count > 0);
-                // A session has no name while its client changes members (docs/clients.md).
+                // A session has no name while its client changes members (docs/run/stuck-locks.md).
                 while (session.ClientName.Length == 0)
                     session = (await admin.Sessions.GetAsync(session.Id, group, Limit))!;
                 Assert.Equal(

@@ -186,13 +186,13 @@ public class ZooCfgFileTests : ZooCfgFixture
     [Fact]
     public void The_documentation_has_the_table_of_keys()
     {
-        string path = Checkout.PathOf("docs/zoo-cfg.md"),
+        string path = Checkout.PathOf("docs/zookeeper/zoo-cfg.md"),
             page = File.ReadAllText(path);
         string expected = page[..page.IndexOf("| key | class |", StringComparison.Ordinal)] + ZooKeys.Markdown();
         if (Environment.GetEnvironmentVariable("QUORATE_REWRITE") == "1")
             File.WriteAllText(path, expected);
         else
-            Assert.True(page == expected, "docs/zoo-cfg.md differs from ZooKeys.cs; run this test with QUORATE_REWRITE=1");
+            Assert.True(page == expected, "docs/zookeeper/zoo-cfg.md differs from ZooKeys.cs; run this test with QUORATE_REWRITE=1");
         Assert.All(JvmOptions.Variables.Concat(ImageVariables.Keys.Select(static k => k.Variable)), name =>
             Assert.Contains($"`{name}`", page, StringComparison.Ordinal)
         );

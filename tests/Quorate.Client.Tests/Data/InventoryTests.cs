@@ -2,7 +2,7 @@ using Kind = Quorate.QuoratePrimitiveKind;
 
 namespace Quorate.Client.Tests.Data;
 
-/// <summary>Tests the listing and the deletion of primitives (docs/managing.md).</summary>
+/// <summary>Tests the listing and the deletion of primitives (docs/run/managing.md).</summary>
 public sealed class InventoryTests : IDisposable
 {
     private readonly QuorateClient _client = QuorateInMemory.Start(static o => o.AddPrimitive("fill", new Fill()));

@@ -13,7 +13,7 @@ public partial class ExampleSourceTests
 
     private static IEnumerable<string> Pages()
     {
-        string docs = Checkout.PathOf("docs");
+        string docs = Checkout.PathOf("docs/build");
         return Directory.GetFiles(Path.Combine(docs, "primitives"), "*.md").Append(Path.Combine(docs, "client.md"));
     }
 

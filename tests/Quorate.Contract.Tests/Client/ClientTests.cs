@@ -5,7 +5,7 @@ using System.Diagnostics.Metrics;
 namespace Quorate.Contract.Tests.Client;
 
 /// <summary>
-/// docs/client.md. Outages are in <see cref="OutageTests"/> and <see cref="FailoverTests"/>, the largest key and write in
+/// docs/build/client.md. Outages are in <see cref="OutageTests"/> and <see cref="FailoverTests"/>, the largest key and write in
 /// <see cref="Primitives.MapLimitsTests"/>, and the 100,000 remembered fences in Interop's FenceTests.
 /// </summary>
 [Trait("Tier", Tier.FullOnNet8)]

@@ -1,6 +1,8 @@
 namespace Quorate.Contract.Tests.Client;
 
-/// <summary>docs/primitives/watches.md: a start from copied directories gives a gap, although it issues the same versions again.</summary>
+/// <summary>
+/// docs/build/primitives/watches.md: a start from copied directories gives a gap, although it issues the same versions again.
+/// </summary>
 public sealed class CopiedDirectoryTests : IDisposable
 {
     private readonly CancellationTokenSource _timeout = new(3 * Wait.Timeout);

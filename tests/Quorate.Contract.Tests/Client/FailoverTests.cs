@@ -1,6 +1,8 @@
 namespace Quorate.Contract.Tests.Client;
 
-/// <summary>What docs/client.md, docs/primitives and docs/gossip.md promise when a client's member stops or is killed.</summary>
+/// <summary>
+/// What docs/build/client.md, docs/build/primitives and docs/build/gossip.md promise when a client's member stops or is killed.
+/// </summary>
 public sealed class FailoverTests : IDisposable
 {
     private readonly ProcessCluster _cluster = ContractCluster.Start(3);

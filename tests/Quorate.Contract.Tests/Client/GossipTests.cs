@@ -1,7 +1,7 @@
 namespace Quorate.Contract.Tests.Client;
 
 /// <summary>
-/// docs/gossip.md. Restarts and cut links are in Interop's GossipTests, GossipRestartTests and PartitionTests, and in
+/// docs/build/gossip.md. Restarts and cut links are in Interop's GossipTests, GossipRestartTests and PartitionTests, and in
 /// <see cref="FailoverTests"/>.
 /// </summary>
 [Trait("Tier", Tier.FullOnNet8)]

@@ -1,6 +1,6 @@
 namespace Quorate.Contract.Tests.Client;
 
-/// <summary>docs/client.md: which cluster the client uses.</summary>
+/// <summary>docs/build/client.md: which cluster the client uses.</summary>
 public sealed class IdentityTests : IDisposable
 {
     private static readonly string[] s_settings =

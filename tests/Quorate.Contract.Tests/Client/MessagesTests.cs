@@ -1,8 +1,8 @@
 namespace Quorate.Contract.Tests.Client;
 
 /// <summary>
-/// docs/messages.md. Killed members are in Interop's MessagesTests, permissions in Client.Tests' UsersTests, and members that do not read
-/// or whose link is cut in Runtime.Tests' MessengerTests.
+/// docs/build/messages.md. Killed members are in Interop's MessagesTests, permissions in Client.Tests' UsersTests, and members that do not
+/// read or whose link is cut in Runtime.Tests' MessengerTests.
 /// </summary>
 [Trait("Tier", Tier.FullOnNet8)]
 public sealed class MessagesTests(SharedCluster shared) : SharedClusterTest(shared)

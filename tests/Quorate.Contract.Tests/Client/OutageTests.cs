@@ -1,6 +1,8 @@
 namespace Quorate.Contract.Tests.Client;
 
-/// <summary>How calls end when no member answers for longer than the session timeout (docs/client.md and docs/primitives).</summary>
+/// <summary>
+/// How calls end when no member answers for longer than the session timeout (docs/build/client.md and docs/build/primitives).
+/// </summary>
 public sealed class OutageTests(OutageFixture outage) : IClassFixture<OutageFixture>
 {
     internal static readonly Func<OutageScenario, Task>[] Scripts =

@@ -2,7 +2,7 @@ using static Quorate.Contract.Tests.Support.WireConnection;
 
 namespace Quorate.Contract.Tests.Client;
 
-/// <summary>The rules and limits of docs/protocol.md. Interop's ProtocolTests runs the page's program.</summary>
+/// <summary>The rules and limits of docs/internals/client-protocol.md. Interop's ProtocolTests runs the page's program.</summary>
 public sealed class ProtocolTests(SingleMember member) : IClassFixture<SingleMember>
 {
     private const byte Hello = 1,

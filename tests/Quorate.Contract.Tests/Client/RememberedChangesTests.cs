@@ -1,6 +1,6 @@
 namespace Quorate.Contract.Tests.Client;
 
-/// <summary>The 64 MiB of changes that a member remembers for slow readers (docs/primitives/maps.md and queues.md).</summary>
+/// <summary>The 64 MiB of changes that a member remembers for slow readers (docs/build/primitives/maps.md and queues.md).</summary>
 public sealed class RememberedChangesTests(SingleMember member) : IClassFixture<SingleMember>
 {
     private const int MiB = 1024 * 1024;

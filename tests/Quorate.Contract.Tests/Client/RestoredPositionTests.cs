@@ -2,7 +2,7 @@ using Quorate.Contract.Tests.Operations;
 
 namespace Quorate.Contract.Tests.Client;
 
-/// <summary>docs/primitives/watches.md: a stored position is recognized after its data was replaced.</summary>
+/// <summary>docs/build/primitives/watches.md: a stored position is recognized after its data was replaced.</summary>
 public sealed class RestoredPositionTests : IDisposable
 {
     private readonly ProcessCluster _cluster = Procedures.StartMemberWithShortWaits();

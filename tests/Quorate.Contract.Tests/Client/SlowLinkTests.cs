@@ -7,7 +7,7 @@ using Quorate.TestKit.Jute;
 namespace Quorate.Contract.Tests.Client;
 
 /// <summary>
-/// docs/client.md, Slow links. Each transfer has a relay of its own at 2 Mbit/s, so the transfers of a test run at the same time.
+/// docs/build/client.md, Slow links. Each transfer has a relay of its own at 2 Mbit/s, so the transfers of a test run at the same time.
 /// </summary>
 [Trait("Tier", Tier.FullOnNet8)]
 public sealed class SlowLinkTests : IDisposable

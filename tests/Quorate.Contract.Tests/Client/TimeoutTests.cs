@@ -1,6 +1,6 @@
 namespace Quorate.Contract.Tests.Client;
 
-/// <summary>docs/client.md: timeouts. The sessions outlast the test, so only the operation timeout can end a call.</summary>
+/// <summary>docs/build/client.md: timeouts. The sessions outlast the test, so only the operation timeout can end a call.</summary>
 [Trait("Tier", Tier.FullOnNet8)]
 public sealed class TimeoutTests(SingleMember member) : IClassFixture<SingleMember>
 {

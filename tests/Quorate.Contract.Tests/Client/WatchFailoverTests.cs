@@ -2,7 +2,7 @@ using Quorate.Contract.Tests.Operations;
 
 namespace Quorate.Contract.Tests.Client;
 
-/// <summary>docs/primitives/watches.md: watches continue without a gap while members stop, restart and are replaced.</summary>
+/// <summary>docs/build/primitives/watches.md: watches continue without a gap while members stop, restart and are replaced.</summary>
 public sealed class WatchFailoverTests : IDisposable
 {
     private const int Keys = 8;

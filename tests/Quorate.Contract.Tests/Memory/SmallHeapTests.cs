@@ -1,6 +1,6 @@
 namespace Quorate.Contract.Tests.Memory;
 
-/// <summary>Logs, partitions, replay and deleted data stay within the heap of a small container (docs/memory.md).</summary>
+/// <summary>Logs, partitions, replay and deleted data stay within the heap of a small container (docs/run/memory.md).</summary>
 public sealed class SmallHeapTests
 {
     private const int Large = 900_000;

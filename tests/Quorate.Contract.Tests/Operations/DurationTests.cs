@@ -2,7 +2,7 @@ using System.Net;
 
 namespace Quorate.Contract.Tests.Operations;
 
-/// <summary>docs/client.md: one syntax for durations.</summary>
+/// <summary>docs/build/client.md: one syntax for durations.</summary>
 public sealed class DurationTests(SharedCluster shared) : SharedClusterTest(shared)
 {
     [Theory]

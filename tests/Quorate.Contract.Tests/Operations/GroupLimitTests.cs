@@ -2,7 +2,7 @@ using System.Text.RegularExpressions;
 
 namespace Quorate.Contract.Tests.Operations;
 
-/// <summary>The limits of docs/groups.md that take a cluster of their own.</summary>
+/// <summary>The limits of docs/build/groups.md that take a cluster of their own.</summary>
 public sealed partial class GroupLimitTests
 {
     public static TheoryData<string> Protocols => Amounts.Full ? ["raft", "multi-paxos", "zab", "primary-backup"] : ["raft"];

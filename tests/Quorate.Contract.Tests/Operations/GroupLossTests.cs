@@ -1,6 +1,6 @@
 namespace Quorate.Contract.Tests.Operations;
 
-/// <summary>docs/groups.md, "Storage levels", "Delete a group" and "Monitoring and recovery".</summary>
+/// <summary>docs/build/groups.md, "Storage levels", "Delete a group" and "Monitoring and recovery".</summary>
 public sealed class GroupLossTests
 {
     /// <summary>A lost or deleted partition waits this long before it begins again. No test needs a session to last.</summary>

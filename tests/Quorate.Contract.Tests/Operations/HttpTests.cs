@@ -1,7 +1,7 @@
 namespace Quorate.Contract.Tests.Operations;
 
 /// <summary>
-/// docs/http.md: its limits, and what takes several members. Quorate.Cli.Tests has the routes and commands on one real member
+/// docs/reference/http.md: its limits, and what takes several members. Quorate.Cli.Tests has the routes and commands on one real member
 /// (DataHttpTests, HttpContractTests, LockCommandTests), and HttpLimitTests in Quorate.Interop.Tests has the limits of connections.
 /// </summary>
 public sealed class HttpTests(SharedCluster shared) : SharedClusterTest(shared)

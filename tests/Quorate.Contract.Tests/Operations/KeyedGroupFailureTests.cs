@@ -1,6 +1,6 @@
 namespace Quorate.Contract.Tests.Operations;
 
-/// <summary>docs/groups.md, "Partitioning by key", when partitions fail or the group is deleted.</summary>
+/// <summary>docs/build/groups.md, "Partitioning by key", when partitions fail or the group is deleted.</summary>
 public sealed class KeyedGroupFailureTests
 {
     private static readonly string[] s_keys = Slots.KeyInEach(3);

@@ -1,7 +1,7 @@
 namespace Quorate.Contract.Tests.Operations;
 
 /// <summary>
-/// docs/operations.md, "Rolling restart" and "Lost machines", with every kind of group at once and under load. The same procedures with
+/// docs/run/operations.md, "Rolling restart" and "Lost machines", with every kind of group at once and under load. The same procedures with
 /// more data are in Quorate.Interop.Tests (MaintenanceTests, GossipRestartTests).
 /// </summary>
 public sealed class MaintenanceTests

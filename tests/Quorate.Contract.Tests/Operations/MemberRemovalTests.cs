@@ -1,6 +1,6 @@
 namespace Quorate.Contract.Tests.Operations;
 
-/// <summary>docs/operations.md, "Change members", and docs/groups.md on labels and drains.</summary>
+/// <summary>docs/run/operations.md, "Change members", and docs/build/groups.md on labels and drains.</summary>
 public sealed class MemberRemovalTests
 {
     [Fact]

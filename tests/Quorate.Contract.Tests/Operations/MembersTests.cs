@@ -1,8 +1,8 @@
 namespace Quorate.Contract.Tests.Operations;
 
 /// <summary>
-/// docs/members.md. PeersTests in Quorate.Interop.Tests kills members and clients, and SwimClientsTests in Quorate.Protocols.Tests fills
-/// the list with a smaller limit than 3,000.
+/// docs/build/membership.md. PeersTests in Quorate.Interop.Tests kills members and clients, and SwimClientsTests in Quorate.Protocols.Tests
+/// fills the list with a smaller limit than 3,000.
 /// </summary>
 public sealed class MembersTests(SharedCluster shared) : SharedClusterTest(shared)
 {

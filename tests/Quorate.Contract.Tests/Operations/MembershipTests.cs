@@ -1,7 +1,7 @@
 namespace Quorate.Contract.Tests.Operations;
 
 /// <summary>
-/// docs/operations.md, "Change members", and docs/groups.md on replicas. That a member is replaced after ten minutes is shown by
+/// docs/run/operations.md, "Change members", and docs/build/groups.md on replicas. That a member is replaced after ten minutes is shown by
 /// MovesTests in Quorate.Runtime.Tests, and placement over racks and hosts by SitesTests.
 /// </summary>
 public sealed class MembershipTests

@@ -1,6 +1,6 @@
 namespace Quorate.Contract.Tests.Operations;
 
-/// <summary>docs/backup.md, "Copies that are not a backup", and docs/troubleshooting.md, "History conflicts".</summary>
+/// <summary>docs/run/backup.md, "Copies that are not a backup", and docs/run/troubleshooting.md, "History conflicts".</summary>
 public sealed class OlderCopyTests
 {
     /// <summary>A recovered cluster or partition refuses clients for this long. No test needs a session to last.</summary>

@@ -1,6 +1,6 @@
 namespace Quorate.Contract.Tests.Operations;
 
-/// <summary>The steps that docs/operations.md tells an operator to take.</summary>
+/// <summary>The steps that docs/run/operations.md tells an operator to take.</summary>
 internal static class Procedures
 {
     /// <summary>Starts a cluster that notices failures sooner than the default of <see cref="ContractCluster"/> does.</summary>

@@ -1,6 +1,8 @@
 namespace Quorate.Contract.Tests.Operations;
 
-/// <summary>docs/groups.md and docs/operations.md: a request that cannot succeed fails without waiting, and changes nothing.</summary>
+/// <summary>
+/// docs/build/groups.md and docs/run/operations.md: a request that cannot succeed fails without waiting, and changes nothing.
+/// </summary>
 public sealed class RefusalTests(SharedCluster shared) : SharedClusterTest(shared)
 {
     [Theory]

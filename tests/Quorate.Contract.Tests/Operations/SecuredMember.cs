@@ -1,6 +1,6 @@
 namespace Quorate.Contract.Tests.Operations;
 
-/// <summary>A member with TLS, users and an audit log, set up as docs/security.md describes.</summary>
+/// <summary>A member with TLS, users and an audit log, set up as docs/run/security.md describes.</summary>
 public sealed class SecuredMember : IDisposable
 {
     public const string Password = "correct;horse";

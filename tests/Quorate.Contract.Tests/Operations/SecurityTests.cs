@@ -5,7 +5,7 @@ using System.Security.Cryptography.X509Certificates;
 namespace Quorate.Contract.Tests.Operations;
 
 /// <summary>
-/// docs/security.md. PermissionMatrixTests in Quorate.Typed.Tests has every operation for every kind of user, TlsTrustTests in
+/// docs/run/security.md. PermissionMatrixTests in Quorate.Typed.Tests has every operation for every kind of user, TlsTrustTests in
 /// Quorate.Transport.Tests the rules for certificates, and RevocationTests in Quorate.Client.Tests the locks of a removed user.
 /// </summary>
 public sealed class SecurityTests(SecuredMember secured) : IClassFixture<SecuredMember>

@@ -5,7 +5,9 @@ using Xunit.Abstractions;
 
 namespace Quorate.Contract.Tests.Operations;
 
-/// <summary>docs/faults.md, Slow links, at the real sizes. The simulator's SlowMemberTests cover every protocol at small ones.</summary>
+/// <summary>
+/// docs/reference/faults.md, Slow links, at the real sizes. The simulator's SlowMemberTests cover every protocol at small ones.
+/// </summary>
 [Trait("Tier", "Full")]
 public sealed class SlowMemberLinkTests(ITestOutputHelper output)
 {

@@ -1,6 +1,6 @@
 namespace Quorate.Contract.Tests.Operations;
 
-/// <summary>docs/groups.md, "Limits": groups of 256 partitions.</summary>
+/// <summary>docs/build/groups.md, "Limits": groups of 256 partitions.</summary>
 public sealed class WideGroupTests
 {
     private static readonly string[] s_keys = Slots.KeyInEach(256);

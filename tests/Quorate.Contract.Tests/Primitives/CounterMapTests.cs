@@ -1,6 +1,6 @@
 namespace Quorate.Contract.Tests.Primitives;
 
-/// <summary>The counter map of docs/primitives/numbers.md. <see cref="CollectionModelTests"/> has its sequential behavior.</summary>
+/// <summary>The counter map of docs/build/primitives/numbers.md. <see cref="CollectionModelTests"/> has its sequential behavior.</summary>
 [Trait("Tier", Tier.FullOnNet8)]
 public sealed class CounterMapTests(SharedCluster shared) : SharedClusterTest(shared)
 {

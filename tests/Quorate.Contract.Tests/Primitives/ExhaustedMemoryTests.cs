@@ -1,6 +1,6 @@
 namespace Quorate.Contract.Tests.Primitives;
 
-/// <summary>docs/memory.md: the .NET client handles the limits on unconfirmed responses by sending its requests again.</summary>
+/// <summary>docs/run/memory.md: the .NET client handles the limits on unconfirmed responses by sending its requests again.</summary>
 public sealed class ExhaustedMemoryTests
 {
     [Fact]

@@ -2,7 +2,7 @@ using System.Net;
 
 namespace Quorate.Contract.Tests.Primitives;
 
-/// <summary>docs/groups.md, "Partitioning by key", while all partitions serve.</summary>
+/// <summary>docs/build/groups.md, "Partitioning by key", while all partitions serve.</summary>
 [Trait("Tier", Tier.FullOnNet8)]
 public sealed class KeyedGroupTests(SharedCluster shared) : SharedClusterTest(shared)
 {

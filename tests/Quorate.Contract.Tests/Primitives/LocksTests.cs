@@ -5,8 +5,8 @@ using Microsoft.Extensions.Hosting;
 namespace Quorate.Contract.Tests.Primitives;
 
 /// <summary>
-/// docs/primitives/locks.md. Lost sessions are in <see cref="Client.OutageTests"/>, killed holders in Interop's TypedTests, and full disks
-/// in Client.Tests' FullDisksTests.
+/// docs/build/primitives/locks.md. Lost sessions are in <see cref="Client.OutageTests"/>, killed holders in Interop's TypedTests, and full
+/// disks in Client.Tests' FullDisksTests.
 /// </summary>
 public sealed class LocksTests(SharedCluster shared) : SharedClusterTest(shared)
 {

@@ -1,6 +1,6 @@
 namespace Quorate.Contract.Tests.Primitives;
 
-/// <summary>Batches, get-or-add and times to live in transactions (docs/primitives/maps.md and transactions.md).</summary>
+/// <summary>Batches, get-or-add and times to live in transactions (docs/build/primitives/maps.md and transactions.md).</summary>
 [Trait("Tier", Tier.FullOnNet8)]
 public sealed class MapBatchTests(SharedCluster shared) : SharedClusterTest(shared)
 {

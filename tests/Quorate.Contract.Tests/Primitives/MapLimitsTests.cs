@@ -1,6 +1,6 @@
 namespace Quorate.Contract.Tests.Primitives;
 
-/// <summary>The limits of docs/primitives/maps.md. The size of a page in bytes is in <see cref="Client.ProtocolTests"/>.</summary>
+/// <summary>The limits of docs/build/primitives/maps.md. The size of a page in bytes is in <see cref="Client.ProtocolTests"/>.</summary>
 [Trait("Tier", Tier.FullOnNet8)]
 public sealed class MapLimitsTests(SharedCluster shared) : SharedClusterTest(shared)
 {

@@ -3,8 +3,9 @@ using System.Text.Json;
 namespace Quorate.Contract.Tests.Primitives;
 
 /// <summary>
-/// The promises of docs/primitives/maps.md. Outages are in <see cref="Client.OutageTests"/> and <see cref="Client.FailoverTests"/>, and
-/// permissions in Client.Tests' UsersTests and RevocationTests. Primitives.Tests' TimeToLiveTests covers when exactly a time to live ends.
+/// The promises of docs/build/primitives/maps.md. Outages are in <see cref="Client.OutageTests"/> and <see cref="Client.FailoverTests"/>,
+/// and permissions in Client.Tests' UsersTests and RevocationTests. Primitives.Tests' TimeToLiveTests covers when exactly a time to live
+/// ends.
 /// </summary>
 public sealed class MapsTests(SharedCluster shared) : SharedClusterTest(shared)
 {

@@ -1,7 +1,7 @@
 namespace Quorate.Contract.Tests.Primitives;
 
 /// <summary>
-/// docs/primitives/numbers.md. Lost sessions are in <see cref="Client.OutageTests"/>, broken connections in
+/// docs/build/primitives/numbers.md. Lost sessions are in <see cref="Client.OutageTests"/>, broken connections in
 /// <see cref="Client.FailoverTests"/>, and the last id in <see cref="Client.ProtocolTests"/>.
 /// </summary>
 [Trait("Tier", Tier.FullOnNet8)]

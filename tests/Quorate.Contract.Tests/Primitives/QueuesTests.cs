@@ -1,7 +1,7 @@
 namespace Quorate.Contract.Tests.Primitives;
 
 /// <summary>
-/// docs/primitives/queues.md. Lost sessions are in <see cref="Client.OutageTests"/>, the 64 MiB of remembered messages in
+/// docs/build/primitives/queues.md. Lost sessions are in <see cref="Client.OutageTests"/>, the 64 MiB of remembered messages in
 /// <see cref="Client.RememberedChangesTests"/>, and full members in Interop's MemoryBudgetTests. Primitives.Tests' RetryDelayTests
 /// covers the delays between attempts.
 /// </summary>

@@ -1,10 +1,10 @@
 namespace Quorate.Contract.Tests.Primitives;
 
 /// <summary>
-/// docs/primitives/transactions.md. In the partitioned group, the two maps of each test are in different partitions. Killed clients are in
-/// Interop's PaymentsTests, and fairness and the count of a queue in its TransactionTests. Custom primitives run only in embedded members:
-/// see Client.Tests' CustomPrimitiveTests and Primitives.Tests' OwnTests. Primitives.Tests also covers the ten minutes of an outcome
-/// (CrossPartitionTransactionTests) and the 4,096 partitions (TransactionLimitTests).
+/// docs/build/primitives/transactions.md. In the partitioned group, the two maps of each test are in different partitions. Killed clients
+/// are in Interop's PaymentsTests, and fairness and the count of a queue in its TransactionTests. Custom primitives run only in embedded
+/// members: see Client.Tests' CustomPrimitiveTests and Primitives.Tests' OwnTests. Primitives.Tests also covers the ten minutes of an
+/// outcome (CrossPartitionTransactionTests) and the 4,096 partitions (TransactionLimitTests).
 /// </summary>
 [Trait("Tier", Tier.FullOnNet8)]
 public sealed class TransactionsTests(SharedCluster shared) : SharedClusterTest(shared)

@@ -3,7 +3,7 @@ using System.Text.Json;
 
 namespace Quorate.Contract.Tests.Primitives;
 
-/// <summary>docs/primitives/watches.md: events and positions, in the client, over HTTP and on the command line.</summary>
+/// <summary>docs/build/primitives/watches.md: events and positions, in the client, over HTTP and on the command line.</summary>
 public sealed class WatchEventsTests(SharedCluster shared) : SharedClusterTest(shared)
 {
     [Theory, MemberData(nameof(AllGroups))]

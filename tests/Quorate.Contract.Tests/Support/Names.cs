@@ -9,7 +9,7 @@ internal static class Names
     /// <summary>Creates ASCII text of exactly this many bytes.</summary>
     public static string Text(int bytes, string prefix = "") => prefix.PadRight(bytes, 'x');
 
-    /// <summary>Computes the index of a name's partition by the formula in docs/protocol.md.</summary>
+    /// <summary>Computes the index of a name's partition by the formula in docs/internals/client-protocol.md.</summary>
     public static int PartitionOf(string name, int partitions = SharedCluster.Partitions)
     {
         string word = name.IndexOf(':') is > 0 and var colon ? name[..colon] : name;

@@ -3,7 +3,7 @@ using System.Text;
 
 namespace Quorate.Contract.Tests.Support;
 
-/// <summary>The placement of keys, written from docs/protocol.md alone.</summary>
+/// <summary>The placement of keys, written from docs/internals/client-protocol.md alone.</summary>
 internal static class Slots
 {
     /// <summary>Gets the index of the partition that holds a string key without a tag.</summary>

@@ -4,7 +4,7 @@ using System.Text;
 
 namespace Quorate.Contract.Tests.Support;
 
-/// <summary>A client connection that is written from docs/protocol.md alone.</summary>
+/// <summary>A client connection that is written from docs/internals/client-protocol.md alone.</summary>
 internal sealed class WireConnection : IDisposable
 {
     private readonly TcpClient _socket = new() { NoDelay = true, ReceiveTimeout = (int)Wait.Timeout.TotalMilliseconds };

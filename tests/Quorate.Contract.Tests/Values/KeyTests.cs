@@ -3,7 +3,7 @@ using CsCheck;
 
 namespace Quorate.Contract.Tests.Values;
 
-/// <summary>docs/values.md: keys and their families.</summary>
+/// <summary>docs/build/values.md: keys and their families.</summary>
 public sealed class KeyTests(SharedCluster shared) : SharedClusterTest(shared)
 {
     [Fact]

@@ -2,7 +2,9 @@ using System.Text.Json;
 
 namespace Quorate.Contract.Tests.Values;
 
-/// <summary>docs/values.md: an unreadable value does not affect the others. The second of three values is a string among numbers.</summary>
+/// <summary>
+/// docs/build/values.md: an unreadable value does not affect the others. The second of three values is a string among numbers.
+/// </summary>
 [Trait("Tier", Tier.FullOnNet8)]
 public sealed class UnreadableTests(SharedCluster shared) : SharedClusterTest(shared)
 {

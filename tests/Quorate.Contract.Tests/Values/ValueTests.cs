@@ -3,7 +3,7 @@ using CsCheck;
 
 namespace Quorate.Contract.Tests.Values;
 
-/// <summary>docs/values.md: values, and the items of sets.</summary>
+/// <summary>docs/build/values.md: values, and the items of sets.</summary>
 public sealed class ValueTests(SharedCluster shared) : SharedClusterTest(shared)
 {
     internal static readonly Gen<string> Texts = Gen.Int[0, 0x10FFFF]

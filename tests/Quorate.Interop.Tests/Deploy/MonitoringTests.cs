@@ -23,7 +23,7 @@ public sealed class MonitoringTests(MonitoredCluster cluster) : IClassFixture<Mo
     public void Every_alert_has_a_rule_test_and_a_section_in_the_guide()
     {
         string[] alerts = [.. Rules.Select(static rule => rule.Split('\n')[0])];
-        Assert.Equal(alerts, Find(Read("docs/monitoring.md"), @"### (Quorate\w+)"));
+        Assert.Equal(alerts, Find(Read("docs/run/monitoring.md"), @"### (Quorate\w+)"));
         Assert.Equal(alerts, Find(Read(RuleTests), "alertname=\"(\\w+)\"").Distinct());
     }
 
@@ -55,7 +55,7 @@ public sealed class MonitoringTests(MonitoredCluster cluster) : IClassFixture<Mo
             .. tls,
         ]);
 
-        string job = Find(Read("docs/deployment.md"), @"(?s)```yaml\n(scrape_configs:.*?)```").Single();
+        string job = Find(Read("docs/run/deployment.md"), @"(?s)```yaml\n(scrape_configs:.*?)```").Single();
         string pod = "__meta_kubernetes_pod_label_app_kubernetes_io_name: quorate, __meta_kubernetes_pod_container_port_name: http";
         string discovery = $"scrape_interval: 1s\n    static_configs: [{{targets: ['{address}'], labels: {{{pod}}}}}]";
         job = Regex.Replace(job, @"kubernetes_sd_configs:\n.*", discovery);

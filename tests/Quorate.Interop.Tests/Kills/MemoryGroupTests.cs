@@ -4,7 +4,7 @@ using Xunit.Abstractions;
 namespace Quorate.Interop.Tests.Kills;
 
 /// <summary>
-/// Checks groups with the storage levels memory and mapped, on members that keep all other data on disk (docs/groups.md).
+/// Checks groups with the storage levels memory and mapped, on members that keep all other data on disk (docs/build/groups.md).
 /// </summary>
 public sealed class MemoryGroupTests(ITestOutputHelper output)
 {

@@ -5,7 +5,9 @@ using static Quorate.Interop.Tests.Memory.TypedWire;
 
 namespace Quorate.Interop.Tests.Memory;
 
-/// <summary>Clients that ask a real member to hold more than its heap, which is that of a container of 256 MiB (docs/memory.md).</summary>
+/// <summary>
+/// Clients that ask a real member to hold more than its heap, which is that of a container of 256 MiB (docs/run/memory.md).
+/// </summary>
 public sealed class GreedyClientTests : IDisposable
 {
     private const int Heap = 192,

@@ -3,7 +3,9 @@ using System.Net.Sockets;
 
 namespace Quorate.Interop.Tests.Memory;
 
-/// <summary>Checks that probes and metrics are answered while other clients exhaust the HTTP port (docs/http.md, Limits).</summary>
+/// <summary>
+/// Checks that probes and metrics are answered while other clients exhaust the HTTP port (docs/reference/http.md, Limits).
+/// </summary>
 public sealed class HttpLimitTests
 {
     private const string Warning = "the HTTP port has reached its limit";

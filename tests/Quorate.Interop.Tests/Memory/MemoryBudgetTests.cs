@@ -3,7 +3,7 @@ using Quorate.TestKit.Jute;
 
 namespace Quorate.Interop.Tests.Memory;
 
-/// <summary>The promises of docs/memory.md, on a real member whose heap is that of a container of 256 MiB.</summary>
+/// <summary>The promises of docs/run/memory.md, on a real member whose heap is that of a container of 256 MiB.</summary>
 public sealed class MemoryBudgetTests
 {
     private const int Heap = 192,

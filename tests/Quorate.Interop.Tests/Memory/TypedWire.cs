@@ -4,7 +4,7 @@ using System.Text;
 
 namespace Quorate.Interop.Tests.Memory;
 
-/// <summary>A typed client written from docs/protocol.md, which confirms nothing and never sends a ping.</summary>
+/// <summary>A typed client written from docs/internals/client-protocol.md, which confirms nothing and never sends a ping.</summary>
 internal sealed class TypedWire : IDisposable
 {
     public const byte Set = 1,

@@ -1,6 +1,8 @@
 namespace Quorate.Interop.Tests.Migration;
 
-/// <summary>Follows docs/migration.md, forward and back, on a real ensemble with SASL, TLS, write load and connected clients.</summary>
+/// <summary>
+/// Follows docs/zookeeper/migration.md, forward and back, on a real ensemble with SASL, TLS, write load and connected clients.
+/// </summary>
 public sealed class ReplacementTests : IDisposable
 {
     private static readonly string s_sources = Path.Join(Checkout.Root, "tests", "Quorate.Interop.Tests", "Migration");
@@ -67,7 +69,7 @@ public sealed class ReplacementTests : IDisposable
     {
         foreach (var server in _servers)
         {
-            // ZooKeeper exits if it has extra writes and connects during the first leader's synchronization (docs/export.md).
+            // ZooKeeper exits if it has extra writes and connects during the first leader's synchronization (docs/run/export.md).
             if (!quorate && server == _servers[2])
                 Array.ForEach(_servers[..2], static first => first.WaitUntilServing());
             server.RunsQuorate = quorate;

@@ -1,6 +1,6 @@
 namespace Quorate.Interop.Tests.Recorder;
 
-/// <summary>Records members under kazoo load, kills the leader, and replays each recording (docs/decisions/0011).</summary>
+/// <summary>Records members under kazoo load, kills the leader, and replays each recording (docs/internals/decisions/0011).</summary>
 /// <remarks>The first member is recorded as the leader and then as a follower. Only ./test --full also records the other two.</remarks>
 public sealed class RecorderTests
 {

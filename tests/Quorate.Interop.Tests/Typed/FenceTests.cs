@@ -2,7 +2,7 @@ using System.Text.Json;
 
 namespace Quorate.Interop.Tests.Typed;
 
-/// <summary>Fences across partitions and groups on real processes (docs/client.md). The program is Worker/FenceChecks.cs.</summary>
+/// <summary>Fences across partitions and groups on real processes (docs/build/client.md). The program is Worker/FenceChecks.cs.</summary>
 public sealed class FenceTests
 {
     [Fact]

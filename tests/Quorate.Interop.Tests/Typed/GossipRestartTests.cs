@@ -2,7 +2,7 @@ using System.Globalization;
 
 namespace Quorate.Interop.Tests.Typed;
 
-/// <summary>The promises and limits of docs/gossip.md, on real processes.</summary>
+/// <summary>The promises and limits of docs/build/gossip.md, on real processes.</summary>
 public sealed class GossipRestartTests
 {
     private const string Group = "presence";

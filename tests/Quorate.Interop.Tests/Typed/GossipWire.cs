@@ -4,7 +4,7 @@ using System.Text;
 
 namespace Quorate.Interop.Tests.Typed;
 
-/// <summary>A gossip client that is written from docs/protocol.md alone.</summary>
+/// <summary>A gossip client that is written from docs/internals/client-protocol.md alone.</summary>
 internal sealed class GossipWire : IDisposable
 {
     public const byte Done = 0,

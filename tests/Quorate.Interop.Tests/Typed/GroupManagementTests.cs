@@ -2,7 +2,7 @@ using Xunit.Abstractions;
 
 namespace Quorate.Interop.Tests.Typed;
 
-/// <summary>The commands that manage groups, on three real members (docs/groups.md).</summary>
+/// <summary>The commands that manage groups, on three real members (docs/build/groups.md).</summary>
 public sealed class GroupManagementTests(ITestOutputHelper log)
 {
     [Fact]

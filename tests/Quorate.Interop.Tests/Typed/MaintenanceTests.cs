@@ -4,7 +4,7 @@ using System.Text.Json;
 
 namespace Quorate.Interop.Tests.Typed;
 
-/// <summary>The restart and disk replacement procedures of docs/operations.md, on real processes.</summary>
+/// <summary>The restart and disk replacement procedures of docs/run/operations.md, on real processes.</summary>
 public sealed class MaintenanceTests : IDisposable
 {
     private readonly HttpClient _http = new(new SocketsHttpHandler { UseProxy = false });

@@ -2,7 +2,7 @@ using Quorate.Interop.Tests.Kazoo;
 
 namespace Quorate.Interop.Tests.Typed;
 
-/// <summary>Runs the client that is printed in docs/protocol.md. Only the member's port is changed.</summary>
+/// <summary>Runs the client that is printed in docs/internals/client-protocol.md. Only the member's port is changed.</summary>
 [Collection(ForeignClients.Name)]
 public sealed class ProtocolTests(ThreeMembers three)
 {
@@ -11,7 +11,7 @@ public sealed class ProtocolTests(ThreeMembers three)
     {
         string directory = Scratch.NewDirectory(),
             program = Path.Combine(directory, "client.py");
-        string page = File.ReadAllText(Path.Combine(Checkout.Root, "docs", "protocol.md"));
+        string page = File.ReadAllText(Checkout.PathOf("docs/internals/client-protocol.md"));
         string printed = page.Split("```python\n")[1].Split("\n```")[0];
         Assert.Contains("2181", printed, StringComparison.Ordinal);
 

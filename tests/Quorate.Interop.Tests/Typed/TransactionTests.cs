@@ -2,7 +2,7 @@ using static Quorate.Interop.Tests.Typed.Workers;
 
 namespace Quorate.Interop.Tests.Typed;
 
-/// <summary>The promises of docs/primitives/transactions.md, on three real members and a group of four partitions.</summary>
+/// <summary>The promises of docs/build/primitives/transactions.md, on three real members and a group of four partitions.</summary>
 public sealed class TransactionTests(TransactionTests.Bank bank) : IClassFixture<TransactionTests.Bank>
 {
     [Fact]

@@ -3,7 +3,7 @@ using Quorate.Primitives.Tree;
 
 namespace Quorate.Primitives.Tests.Tree;
 
-/// <summary>Tests the lists of children that direct clients get (docs/direct-client.md).</summary>
+/// <summary>Tests the lists of children that direct clients get (docs/reference/direct-client.md).</summary>
 public sealed class ChildListTests
 {
     private readonly TreeDriver _tree = new();

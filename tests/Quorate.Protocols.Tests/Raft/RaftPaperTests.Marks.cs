@@ -161,7 +161,7 @@ public partial class RaftPaperTests
         Assert.Equal(3, core.Configuration.VoterCount);
     }
 
-    [Fact(DisplayName = "docs/decisions/0009 one of two voters can deny a loss only if it has no entry of that term")]
+    [Fact(DisplayName = "docs/internals/decisions/0009 one of two voters can deny a loss only if it has no entry of that term")]
     public void TwoVoters()
     {
         var core = Start(voters: 2, mark: [new DamagedEntry(2, 3)], terms: [1, 1, 2]);

@@ -4,7 +4,9 @@ using System.Net.Sockets;
 
 namespace Quorate.Release.Tests.Wire;
 
-/// <summary>Sends raw bytes to a member, and splits its responses into frames as docs/protocol.md and ZooKeeper specify.</summary>
+/// <summary>
+/// Sends raw bytes to a member, and splits its responses into frames as docs/internals/client-protocol.md and ZooKeeper specify.
+/// </summary>
 internal sealed class ReplayedConnection : IDisposable
 {
     private const byte ChannelData = 2;

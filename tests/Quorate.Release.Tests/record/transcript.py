@@ -122,7 +122,7 @@ class ZooKeeperTranscript(Transcript):
 
 
 class TypedTranscript(Transcript):
-    """Follows docs/protocol.md. A stream is a connection, or a channel of one, such as 3.1."""
+    """Follows docs/internals/client-protocol.md. A stream is a connection, or a channel of one, such as 3.1."""
     order = '<'
 
     def __init__(self, events):

@@ -3,7 +3,7 @@ using Quorate.Wire;
 
 namespace Quorate.Runtime.Tests.Messages;
 
-/// <summary>Tests messages between clients (docs/messages.md), with queues as the links between members.</summary>
+/// <summary>Tests messages between clients (docs/build/messages.md), with queues as the links between members.</summary>
 public class MessengerTests
 {
     [Fact]

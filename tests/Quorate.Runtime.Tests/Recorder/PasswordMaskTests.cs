@@ -4,7 +4,7 @@ using Quorate.Runtime.Recorder;
 
 namespace Quorate.Runtime.Tests.Recorder;
 
-/// <summary>Tests that no password enters a record, however the network splits the packets (docs/decisions/0011).</summary>
+/// <summary>Tests that no password enters a record, however the network splits the packets (docs/internals/decisions/0011).</summary>
 public class PasswordMaskTests
 {
     private static byte[] Frame(params object[] parts)

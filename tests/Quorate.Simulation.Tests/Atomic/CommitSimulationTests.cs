@@ -58,7 +58,7 @@ public class CommitSimulationTests(ITestOutputHelper output)
     [Fact]
     public void The_sample_runs_in_the_documentation_are_up_to_date()
     {
-        string[] page = File.ReadAllLines(Path.Join(Path.GetDirectoryName(Here()), "../../../docs/protocols/atomic-commit.md"));
+        string[] page = File.ReadAllLines(Path.Join(Path.GetDirectoryName(Here()), "../../../docs/internals/protocols/atomic-commit.md"));
         int runs = 0;
         for (int i = 0; i < page.Length; i++)
         {

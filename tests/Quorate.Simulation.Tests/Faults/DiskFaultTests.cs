@@ -3,8 +3,8 @@ using Quorate.Simulation.Scenarios;
 namespace Quorate.Simulation.Tests.Faults;
 
 /// <summary>
-/// Tests each cell of the table "Single disk faults" in docs/faults.md: each fault at a single member, at one of three members, and at all
-/// three. The scenarios check after every turn that replicas are equal and that Raft's invariants hold.
+/// Tests each cell of the table "Single disk faults" in docs/reference/faults.md: each fault at a single member, at one of three members,
+/// and at all three. The scenarios check after every turn that replicas are equal and that Raft's invariants hold.
 /// </summary>
 public class DiskFaultTests
 {

@@ -7,7 +7,7 @@ using Quorate.Wire;
 
 namespace Quorate.Simulation.Tests.Health;
 
-/// <summary>Tests an in-memory primary-backup partition with a backup that runs but is out of sync (docs/groups.md).</summary>
+/// <summary>Tests an in-memory primary-backup partition with a backup that runs but is out of sync (docs/build/groups.md).</summary>
 [Trait("Tier", "Slow")]
 public class StaleBackupTests
 {

@@ -59,7 +59,7 @@ public partial class PlantedBugCatalogTests
     [Fact]
     public void The_page_matches_the_catalog()
     {
-        string file = Checkout.PathOf("docs/evidence/mutants.md"),
+        string file = Checkout.PathOf("docs/internals/evidence/mutants.md"),
             written = File.ReadAllText(file);
         int from = written.IndexOf(Begin, StringComparison.Ordinal) + Begin.Length,
             to = written.IndexOf(End, StringComparison.Ordinal);
@@ -68,7 +68,7 @@ public partial class PlantedBugCatalogTests
         if (Environment.GetEnvironmentVariable("QUORATE_REWRITE") == "1")
             File.WriteAllText(file, wanted);
         else
-            Assert.True(wanted == written, $"docs/evidence/mutants.md is out of date. To update it, run: {Rewrite}");
+            Assert.True(wanted == written, $"docs/internals/evidence/mutants.md is out of date. To update it, run: {Rewrite}");
     }
 
     [Theory]

@@ -2,7 +2,7 @@ using System.Text;
 
 namespace Quorate.Storage.Tests;
 
-/// <summary>Generates and checks local records (docs/decisions/0051).</summary>
+/// <summary>Generates and checks local records (docs/internals/decisions/0051).</summary>
 public sealed partial class ModelSimulation
 {
     /// <summary>Writes or releases records. A core that has lost a record writes no more.</summary>

@@ -30,7 +30,7 @@ internal sealed record ModelState(
 
     public long Last => Begin + Log.Count;
 
-    /// <summary>Gets the local records (docs/decisions/0051) by number.</summary>
+    /// <summary>Gets the local records (docs/internals/decisions/0051) by number.</summary>
     public ImmutableSortedDictionary<long, string> Records { get; init; } = ImmutableSortedDictionary<long, string>.Empty;
     public long FirstRecord { get; init; } = 1;
     public ImmutableSortedSet<long> LostRecords { get; init; } = [];

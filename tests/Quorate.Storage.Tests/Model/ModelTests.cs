@@ -5,7 +5,7 @@ namespace Quorate.Storage.Tests;
 /// <summary>Runs <see cref="ModelSimulation"/> with many seeds. QUORATE_STORAGE_SEEDS=FROM..TO selects other seeds.</summary>
 public class ModelTests
 {
-    /// <summary>The cores also write local records (docs/decisions/0051).</summary>
+    /// <summary>The cores also write local records (docs/internals/decisions/0051).</summary>
     [Fact]
     public void Recovery_neither_loses_records_nor_restores_released_ones()
     {

@@ -3,7 +3,9 @@ using static Quorate.Storage.Tests.JournalSetup;
 
 namespace Quorate.Storage.Tests;
 
-/// <summary>Local records share the batches and tickets of their log, but no peer can repair them (docs/decisions/0051).</summary>
+/// <summary>
+/// Local records share the batches and tickets of their log, but no peer can repair them (docs/internals/decisions/0051).
+/// </summary>
 public class RecordLogTests
 {
     [Fact]

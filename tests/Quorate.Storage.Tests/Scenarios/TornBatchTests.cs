@@ -141,7 +141,7 @@ public class TornBatchTests
         last = BatchOf(member, 41);
         member.Sim!.FlipBit(last.Segment.Path, last.Header.Offset + last.Header.RegionOffset + 20);
         member.Open();
-        Assert.Equal(40, member.Log.Map.Last); // the damage looks like a torn write (docs/faults.md)
+        Assert.Equal(40, member.Log.Map.Last); // the damage looks like a torn write (docs/reference/faults.md)
         Assert.Empty(member.Log.Mark);
         Assert.Contains(member.EventLog.Lines, l => l.Contains("torn and is discarded", StringComparison.Ordinal));
     }

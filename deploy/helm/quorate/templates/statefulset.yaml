@@ -9,7 +9,7 @@
 {{ fail "replicas: a new cluster needs join.voters pods. Install more, or lower join.voters. If the volumes already contain a cluster, set existingCluster=true." }}
 {{- end -}}
 {{- else if and $forms (gt (int .Values.replicas) 9) -}}
-{{ fail "replicas: at most 9 members can form a cluster. Install fewer, and then add the others (docs/deployment.md). If the volumes already contain a cluster, set existingCluster=true." }}
+{{ fail "replicas: at most 9 members can form a cluster. Install fewer, and then add the others (docs/run/deployment.md). If the volumes already contain a cluster, set existingCluster=true." }}
 {{- end -}}
 {{- $scheme := include "quorate.scheme" . -}}
 {{- $secrets := dict "tls" .Values.tls.secretName "users" .Values.users.secretName -}}

@@ -10,7 +10,7 @@ using Quorate.Storage.FileSystem;
 
 namespace Quorate.Cli.Export;
 
-/// <summary>Implements <c>quorate export --zookeeper-dir</c> (docs/export.md).</summary>
+/// <summary>Implements <c>quorate export --zookeeper-dir</c> (docs/run/export.md).</summary>
 internal sealed class DirectoryExport
 {
     private static readonly string[] s_sources = ["--data", "--backup", "--servers"];

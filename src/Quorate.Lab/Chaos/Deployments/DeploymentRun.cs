@@ -4,7 +4,9 @@ using Quorate.Wire;
 
 namespace Quorate.Lab.Chaos.Deployments;
 
-/// <summary>Implements <c>quorate chaos --deploy</c>: it replaces, scales and kills identical instances under load (docs/simulator.md).</summary>
+/// <summary>
+/// Implements <c>quorate chaos --deploy</c>: it replaces, scales and kills identical instances under load (docs/internals/simulator.md).
+/// </summary>
 internal sealed class DeploymentRun(InstanceFleet fleet, CancellationToken cancelled)
 {
     private const int Voters = 3;

@@ -15,7 +15,7 @@ internal enum RecordPiece : byte
 /// <summary>
 /// The file format of a record segment: a header, followed by chunks that are encrypted with AES-128-GCM. The segment's key is derived from
 /// the record key and the header's salt, so damage is detected and nothing is readable without the record key. That key is in the data
-/// directory, next to the journal that holds the same secrets (docs/decisions/0011).
+/// directory, next to the journal that holds the same secrets (docs/internals/decisions/0011).
 /// </summary>
 internal static class RecordFormat
 {

@@ -19,9 +19,9 @@ internal sealed class RecordingOptions
 }
 
 /// <summary>
-/// The flight recorder (docs/decisions/0011). It records all input from the I/O interfaces in a ring of segments, each of which starts with
-/// an image of the member. The event loop only copies into a buffer, and a background thread encrypts and writes it. If that thread falls
-/// behind, the segment ends and recording pauses until it has caught up.
+/// The flight recorder (docs/internals/decisions/0011). It records all input from the I/O interfaces in a ring of segments, each of which
+/// starts with an image of the member. The event loop only copies into a buffer, and a background thread encrypts and writes it. If that
+/// thread falls behind, the segment ends and recording pauses until it has caught up.
 /// </summary>
 internal sealed class Recording : NetworkTap, IDisposable
 {

@@ -61,7 +61,7 @@ internal sealed class CoreVariant
 
     public int MaxVotersPerChange { get; }
 
-    /// <summary>Whether the spares start with the initial configuration (docs/decisions/0007).</summary>
+    /// <summary>Whether the spares start with the initial configuration (docs/internals/decisions/0007).</summary>
     public bool SparesKnowMembers { get; }
 
     /// <summary>Creates the random stream from which a protocol draws its options.</summary>

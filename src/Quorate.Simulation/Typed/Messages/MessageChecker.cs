@@ -1,9 +1,9 @@
 namespace Quorate.Simulation.Typed.Messages;
 
 /// <summary>
-/// Checks the guarantees of docs/messages.md. MessagesOnce: no listener receives a message twice, and no request reaches two responders.
-/// MessagesInOrder: a publisher's messages arrive in order while neither it nor the listener reconnects. RepliesFit: each reply matches its
-/// request.
+/// Checks the guarantees of docs/build/messages.md. MessagesOnce: no listener receives a message twice, and no request reaches two
+/// responders. MessagesInOrder: a publisher's messages arrive in order while neither it nor the listener reconnects. RepliesFit: each reply
+/// matches its request.
 /// </summary>
 internal sealed class MessageChecker
 {

@@ -9,8 +9,8 @@ using Quorate.Wire;
 namespace Quorate.Http.Data;
 
 /// <summary>
-/// The HTTP routes for primitives, jobs and groups (docs/http.md). Unlike the cluster's status, data needs the same permission to read
-/// as to change.
+/// The HTTP routes for primitives, jobs and groups (docs/reference/http.md). Unlike the cluster's status, data needs the same permission to
+/// read as to change.
 /// </summary>
 internal sealed class DataApi
 {

@@ -8,8 +8,8 @@ using Quorate.Wire;
 namespace Quorate.Http.Data;
 
 /// <summary>
-/// The HTTP API that searches a map and describes its entries (docs/http.md). Unlike <see cref="MapApi"/>, it reads only the first bytes
-/// of each listed value, so that it can be polled.
+/// The HTTP API that searches a map and describes its entries (docs/reference/http.md). Unlike <see cref="MapApi"/>, it reads only the
+/// first bytes of each listed value, so that it can be polled.
 /// </summary>
 internal sealed class EntryApi(MemberClient member)
 {

@@ -3,7 +3,7 @@ using Quorate.Http.Responses;
 
 namespace Quorate.Http.Data;
 
-/// <summary>The HTTP routes that list and manage scheduled jobs (docs/jobs.md).</summary>
+/// <summary>The HTTP routes that list and manage scheduled jobs (docs/build/jobs.md).</summary>
 internal sealed class JobApi(MemberClient member, DataRequestRunner runner)
 {
     public HttpRoute[] Routes =>

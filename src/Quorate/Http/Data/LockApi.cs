@@ -9,8 +9,8 @@ namespace Quorate.Http.Data;
 internal sealed record LeaseRunners(DataRequestRunner Answers, DataRequestRunner Waits, DataRequestRunner Leases);
 
 /// <summary>
-/// The HTTP API for locks and elections (docs/http.md). POST acquires a lease and returns a fencing token, with which PUT renews and DELETE
-/// releases it. The lease is replicated, so any member can handle each request.
+/// The HTTP API for locks and elections (docs/reference/http.md). POST acquires a lease and returns a fencing token, with which PUT renews
+/// and DELETE releases it. The lease is replicated, so any member can handle each request.
 /// </summary>
 internal sealed class LockApi(MemberClient member, LeaseRunners runners, PrimitiveKind kind)
 {

@@ -5,8 +5,8 @@ using Quorate.Http.Responses;
 namespace Quorate.Http.Data;
 
 /// <summary>
-/// The HTTP API for maps (docs/http.md). /api/maps/NAME returns a page of entries, or a change stream for Accept: text/event-stream.
-/// /api/maps/NAME/KEY is an entry, whose version is its ETag.
+/// The HTTP API for maps (docs/reference/http.md). /api/maps/NAME returns a page of entries, or a change stream for Accept:
+/// text/event-stream. /api/maps/NAME/KEY is an entry, whose version is its ETag.
 /// </summary>
 internal sealed class MapApi(MemberClient member, DataRequestRunner answers, MapWatch watch)
 {

@@ -4,7 +4,7 @@ using Quorate.Http.Responses;
 
 namespace Quorate.Http.Data;
 
-/// <summary>The HTTP API that lists and deletes primitives, and lists their holders and waiters (docs/managing.md).</summary>
+/// <summary>The HTTP API that lists and deletes primitives, and lists their holders and waiters (docs/run/managing.md).</summary>
 internal sealed class PrimitiveApi(MemberClient member)
 {
     public async Task ListAsync(HttpContext context)

@@ -5,9 +5,9 @@ using Quorate.Client;
 namespace Quorate.Http.Data;
 
 /// <summary>
-/// Limits one kind of request, so that an unavailable partition cannot use up what other partitions need (docs/http.md). A request that
-/// waits for a partition is <em>stalled</em>. It does not count against the limit, and stalled requests have limits of their own, which
-/// apply when a request first calls a partition.
+/// Limits one kind of request, so that an unavailable partition cannot use up what other partitions need (docs/reference/http.md). A
+/// request that waits for a partition is <em>stalled</em>. It does not count against the limit, and stalled requests have limits of their
+/// own, which apply when a request first calls a partition.
 /// </summary>
 /// <param name="max">The limit for requests that are not stalled, and for the stalled requests of one partition.</param>
 internal sealed class RequestSlots(int max)

@@ -5,7 +5,7 @@ using Quorate.Wire;
 
 namespace Quorate.Http.Data;
 
-/// <summary>The HTTP API that publishes to a topic, and streams its messages as server-sent events (docs/http.md).</summary>
+/// <summary>The HTTP API that publishes to a topic, and streams its messages as server-sent events (docs/reference/http.md).</summary>
 internal sealed class TopicApi(MemberClient member, Uploads uploads, DataRequestRunner answers, DataRequestRunner streams)
 {
     private const string Message = "message";

@@ -6,8 +6,8 @@ using Quorate.Http.Responses;
 namespace Quorate.Http.Data;
 
 /// <summary>
-/// The HTTP API with which producers add work items, and workers take them for a lease time (docs/http.md). The lease is replicated, so any
-/// member can handle each request.
+/// The HTTP API with which producers add work items, and workers take them for a lease time (docs/reference/http.md). The lease is
+/// replicated, so any member can handle each request.
 /// </summary>
 internal sealed class WorkerApi(MemberClient member, Uploads uploads, LeaseRunners runners)
 {

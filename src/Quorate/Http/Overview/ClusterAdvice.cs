@@ -4,11 +4,11 @@ using static Quorate.Http.ClusterSummary;
 
 namespace Quorate.Http.Overview;
 
-/// <summary>Explains what to do about each problem that <see cref="ClusterSummary"/> reports (docs/troubleshooting.md).</summary>
+/// <summary>Explains what to do about each problem that <see cref="ClusterSummary"/> reports (docs/run/troubleshooting.md).</summary>
 internal static class ClusterAdvice
 {
-    private const string Problems = "troubleshooting.md#cluster-problems";
-    private const string LostMachines = "operations.md#lost-machines";
+    private const string Problems = "run/troubleshooting.md#cluster-problems";
+    private const string LostMachines = "run/operations.md#lost-machines";
 
     /// <summary>Lists the advice, errors first.</summary>
     public static IReadOnlyList<Advice> Of(StatusSnapshot snapshot)
@@ -46,7 +46,7 @@ internal static class ClusterAdvice
             "removed",
             Error,
             "This member was removed",
-            "operations.md#change-members",
+            "run/operations.md#change-members",
             [
                 new("Stop this member, and point its clients at the remaining members. A removed member does not exit by itself."),
                 s.Protocol == "pbft"
@@ -63,7 +63,7 @@ internal static class ClusterAdvice
             "history-conflict",
             Error,
             "Replicas have conflicting histories",
-            "troubleshooting.md#history-conflicts",
+            "run/troubleshooting.md#history-conflicts",
             [
                 new("Do not delete any data directory. Each history may hold acknowledged writes that the other lacks."),
                 .. s.HistoryConflicts.Select(static text => new AdviceStep($"{Capitalize(text)}.")),
@@ -92,7 +92,7 @@ internal static class ClusterAdvice
             "two-clusters",
             s.Serving ? Warning : Error,
             "Two clusters answer in one member list",
-            "backup.md#two-clusters-in-one-member-list",
+            "run/backup.md#two-clusters-in-one-member-list",
             [
                 new($"{Capitalize(s.ClusterConflict)}."),
                 new("Copy a data directory before you empty it. It may hold writes that the other cluster lacks."),
@@ -246,7 +246,7 @@ internal static class ClusterAdvice
             "restored",
             Warning,
             "The cluster was restored or recovered",
-            "backup.md#after-a-restore",
+            "run/backup.md#after-a-restore",
             [new("Wait, and do not restart this member. Clients are admitted when the old locks have timed out, after 40 s by default.")]
         );
 
@@ -288,7 +288,7 @@ internal static class ClusterAdvice
                 "not-ready",
                 Warning,
                 "This member is still catching up",
-                "operations.md#when-a-member-is-ready",
+                "run/operations.md#when-a-member-is-ready",
                 [new($"It is waiting for {s.WaitingFor}. In a rolling restart, do not stop the next member yet.")]
             );
     }

@@ -9,7 +9,7 @@ internal static class GroupAdvice
         if (groups.Length == 0)
             yield break;
         string title = groups.Length == 1 ? $"Group {groups[0].Name} needs attention" : $"{groups.Length} groups need attention";
-        yield return new Advice("groups", ClusterSummary.Warning, title, "groups.md#monitoring-and-recovery", [.. Steps(s, groups)]);
+        yield return new Advice("groups", ClusterSummary.Warning, title, "build/groups.md#monitoring-and-recovery", [.. Steps(s, groups)]);
     }
 
     private static IEnumerable<AdviceStep> Steps(MemberStatus s, GroupStatus[] groups)

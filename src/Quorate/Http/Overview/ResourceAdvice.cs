@@ -9,8 +9,8 @@ internal static class ResourceAdvice
     /// <summary>A member may wait two minutes after its start before it takes a backup that is due.</summary>
     internal const long BackupGraceMillis = 120_000;
 
-    private const string DiskSpace = "operations.md#disk-space";
-    private const string Backups = "backup.md#scheduled-backups";
+    private const string DiskSpace = "run/operations.md#disk-space";
+    private const string Backups = "run/backup.md#scheduled-backups";
 
     private static readonly AdviceStep s_freeSpace = new(
         "Free space on that disk, or enlarge it. Never delete files in the data directory. No restart is needed.",
@@ -66,7 +66,7 @@ internal static class ResourceAdvice
             "damaged",
             s.Serving ? Warning : Error,
             "This member's log has damaged entries",
-            "troubleshooting.md#damaged-entries",
+            "run/troubleshooting.md#damaged-entries",
             steps
         );
     }
@@ -81,7 +81,7 @@ internal static class ResourceAdvice
             "memory",
             isFull ? Error : Warning,
             title,
-            "memory.md#errors",
+            "run/memory.md#errors",
             [
                 new("Delete data that is no longer needed. Deletions are still accepted, and no restart is needed."),
                 new(
@@ -104,14 +104,14 @@ internal static class ResourceAdvice
                 "certificate",
                 Warning,
                 title,
-                "security.md#6-renew-certificates",
+                "run/security.md#6-renew-certificates",
                 [new("Overwrite the certificate files with renewed ones. The member reloads them within two seconds, without a restart.")]
             );
         }
         List<AdviceStep> steps = [new("Stop other programs that use that disk, or move the data directory to a faster one.")];
         if (s.Members.Count > 1 && s.Protocol is "raft" or "zab" or "multi-paxos")
             steps.Add(new("If that member is the leader, let another one lead.", ClusterAdvice.Command(s, "transfer-leadership")));
-        return new Advice("disk-slow", Warning, title, "troubleshooting.md#cluster-problems", steps);
+        return new Advice("disk-slow", Warning, title, "run/troubleshooting.md#cluster-problems", steps);
     }
 
     private static IEnumerable<Advice> OfBackups(StatusSnapshot snapshot)

@@ -8,7 +8,9 @@ using Quorate.Typed;
 
 namespace Quorate.Http.SignIn;
 
-/// <summary>The route that describes the caller, signs in and signs out (docs/http.md). It needs neither a quorum nor disk space.</summary>
+/// <summary>
+/// The route that describes the caller, signs in and signs out (docs/reference/http.md). It needs neither a quorum nor disk space.
+/// </summary>
 /// <param name="users">Returns the users, or null if there are none or the member has not read them yet.</param>
 internal sealed class LoginApi(HttpAccess access, QuorateOptions options, Func<UsersFile?> users)
 {

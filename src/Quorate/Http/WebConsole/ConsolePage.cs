@@ -4,7 +4,9 @@ using Microsoft.AspNetCore.Http;
 
 namespace Quorate.Http.WebConsole;
 
-/// <summary>Serves the console's page to callers that accept HTML, and a list of routes to others (docs/design/console.md §1).</summary>
+/// <summary>
+/// Serves the console's page to callers that accept HTML, and a list of routes to others (docs/internals/design/console.md §1).
+/// </summary>
 internal sealed class ConsolePage(IReadOnlyList<HttpRoute> routes)
 {
     private readonly Lazy<(byte[] Html, string Policy)> _page = new(() => Build(routes));

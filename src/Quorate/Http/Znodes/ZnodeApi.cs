@@ -9,7 +9,7 @@ using Quorate.ZooKeeper;
 
 namespace Quorate.Http.Znodes;
 
-/// <summary>The HTTP routes for the ZooKeeper tree (docs/http.md). Each takes the znode's path from the query string.</summary>
+/// <summary>The HTTP routes for the ZooKeeper tree (docs/reference/http.md). Each takes the znode's path from the query string.</summary>
 internal sealed class ZnodeApi
 {
     /// <summary>Bounds the time to search one long name, which cannot be divided between turns.</summary>

@@ -2,7 +2,7 @@ using Quorate.Wire;
 
 namespace Quorate.Primitives.Tests.RowStores.Queues;
 
-/// <summary>Tests the delays between the attempts to process an item (docs/primitives/queues.md).</summary>
+/// <summary>Tests the delays between the attempts to process an item (docs/build/primitives/queues.md).</summary>
 public sealed class RetryDelayTests
 {
     private const long Second = 1000,
