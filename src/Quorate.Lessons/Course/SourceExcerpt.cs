@@ -6,7 +6,7 @@ namespace Quorate.Lessons.Course;
 internal sealed record SourceExcerpt(string Path, int Line, string Text)
 {
     /// <summary>Returns the C# member, or the paragraph or list item of a document, that has a line with the specified text.</summary>
-    /// <param name="path">The path below <c>src/Quorate.</c>, such as <c>Protocols/Raft/README.md</c>.</param>
+    /// <param name="path">The file's path in the repository, such as <c>docs/internals/protocols/raft.md</c>.</param>
     public static SourceExcerpt Find(string path, string text)
     {
         string[] lines = Resources.ReadText("source/" + path).ReplaceLineEndings("\n").Split('\n');
@@ -16,7 +16,7 @@ internal sealed record SourceExcerpt(string Path, int Line, string Text)
         var (first, last) = path.EndsWith(".cs", StringComparison.Ordinal) ? MemberAround(lines, at) : ParagraphFrom(lines, at);
         int indent = IndentOf(lines[first]);
         var excerpt = lines[first..(last + 1)].Select(line => line[Math.Min(indent, IndentOf(line))..]);
-        return new SourceExcerpt("src/Quorate." + path, first + 1, string.Join('\n', excerpt));
+        return new SourceExcerpt(path, first + 1, string.Join('\n', excerpt));
     }
 
     /// <summary>Relies on the formatter: a member starts after a blank line, and ends before a blank line at its own indentation.</summary>

@@ -3,7 +3,7 @@ namespace Quorate.Protocols.AtomicCommit;
 /// <summary>
 /// Implements three-phase commit. Every participant learns that all voted Yes before any commits, so the survivors can always finish a
 /// transaction. It is safe only if a timeout implies a crash (<see cref="ThreePhaseOptions"/>), and is never used for user data. Rule
-/// numbers refer to README.md, and § to atomic-commit.md.
+/// and section numbers refer to atomic-commit.md.
 /// </summary>
 internal sealed partial class ThreePhaseCore : CommitCore<ThreePhaseState>
 {

@@ -2,7 +2,7 @@ namespace Quorate.Protocols.AtomicCommit;
 
 /// <summary>
 /// Implements the coordinator and participant of two-phase commit with presumed abort. The core has no log: the effects of a transaction
-/// live in a resource that the host supplies (<see cref="ResourceMessage"/>). Rule numbers refer to README.md.
+/// live in a resource that the host supplies (<see cref="ResourceMessage"/>). Rule numbers refer to atomic-commit.md.
 /// </summary>
 internal sealed partial class TwoPhaseCore : CommitCore<TwoPhaseState>
 {

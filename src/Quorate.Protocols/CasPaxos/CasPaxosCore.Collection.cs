@@ -36,7 +36,7 @@ internal sealed partial class CasPaxosCore
 
     /// <summary>
     /// Whether collection may run. It must wait during a membership change and while a member is joining, because that member may have
-    /// copied the register and takes no part in collection until it votes (README rule 14).
+    /// copied the register and takes no part in collection until it votes (caspaxos.md, rule 14).
     /// </summary>
     private bool MayCollect => S.Votes && S.Change is null && S.RescannedUntil <= S.LastNow && !S.Epoch.HasJoiningMember;
 

@@ -3,7 +3,7 @@ using Quorate.Protocols.Quorums;
 namespace Quorate.Protocols.CasPaxos;
 
 /// <summary>
-/// Implements CASPaxos: one replicated register per key, with no leader and no shared log. Rule numbers refer to README.md, and CAS to
+/// Implements CASPaxos: one replicated register per key, with no leader and no shared log. Rule numbers refer to caspaxos.md, and CAS to
 /// Rystsov, "CASPaxos: Replicated State Machines without logs".
 /// </summary>
 internal sealed partial class CasPaxosCore : IProtocolCore

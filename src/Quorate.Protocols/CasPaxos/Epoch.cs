@@ -2,7 +2,7 @@ namespace Quorate.Protocols.CasPaxos;
 
 /// <summary>
 /// An immutable, numbered group configuration (the term is from VRR §7). Epoch 0 is the bootstrap configuration. Every ballot belongs to
-/// one epoch, and each epoch decides its successor in a reserved register (README rule 12).
+/// one epoch, and each epoch decides its successor in a reserved register (caspaxos.md, rule 12).
 /// </summary>
 internal sealed record Epoch(long Number, ClusterConfiguration Configuration)
 {

@@ -8,7 +8,7 @@ internal sealed record SwimStartOptions(PeerId Self, uint Start, PeerProperties 
 
 /// <summary>
 /// Implements the SWIM failure detector with the Lifeguard extensions as a deterministic core. Its output is a hint and never affects a
-/// vote. Rule numbers refer to README.md.
+/// vote. Rule numbers refer to docs/internals/protocols/gossip.md.
 /// </summary>
 internal sealed partial class SwimCore
 {

@@ -9,7 +9,7 @@ internal sealed class SwimShadow
     internal Incarnation Own;
 }
 
-/// <summary>Checks the local invariants listed in README.md. The simulator checks those that span peers.</summary>
+/// <summary>Checks the local invariants listed in protocols/gossip.md. The simulator checks those that span peers.</summary>
 internal static class SwimInvariants
 {
     public static void CheckLocal(SwimCore core, SwimShadow shadow)

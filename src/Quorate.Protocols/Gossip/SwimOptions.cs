@@ -1,6 +1,6 @@
 namespace Quorate.Protocols.Gossip;
 
-/// <summary>Settings of the failure detector. See README.md for costs and measurements.</summary>
+/// <summary>Settings of the failure detector. See docs/internals/protocols/gossip.md for costs and measurements.</summary>
 internal sealed record SwimOptions
 {
     /// <summary>The interval between probes while this peer is healthy.</summary>

@@ -5,7 +5,7 @@ namespace Quorate.Protocols.MultiPaxos;
 
 /// <summary>
 /// The Multi-Paxos state machine. This file handles the inputs; the other parts cover elections, phase 1, the acceptor, replication, reads,
-/// membership, snapshots and damaged entries. See README.md for an overview.
+/// membership, snapshots and damaged entries. See multi-paxos.md for an overview.
 /// </summary>
 internal sealed partial class MultiPaxosCore(MultiPaxosOptions options) : IProtocolCore
 {

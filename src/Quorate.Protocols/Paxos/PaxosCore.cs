@@ -4,7 +4,7 @@ namespace Quorate.Protocols.Paxos;
 
 /// <summary>
 /// Implements single-decree Paxos. The durable state is the newest record of a local, unreplicated log, which the host receives through
-/// <c>Deliver</c> and returns in <see cref="Recovered.Records"/>. Rule numbers refer to README.md, and PMS to "Paxos Made Simple".
+/// <c>Deliver</c> and returns in <see cref="Recovered.Records"/>. Rule numbers refer to paxos.md, and PMS to "Paxos Made Simple".
 /// </summary>
 internal sealed class PaxosCore : IProtocolCore
 {

@@ -3,7 +3,7 @@ using Quorate.Protocols.Quorums;
 namespace Quorate.Protocols.Pbft;
 
 /// <summary>
-/// Implements PBFT. This file dispatches the inputs, and the other partial files implement the phases. README.md gives an overview and
+/// Implements PBFT. This file dispatches the inputs, and the other partial files implement the phases. pbft.md gives an overview and
 /// lists the papers cited as C99, C02, CT and AA.
 /// </summary>
 internal sealed partial class PbftCore : IProtocolCore

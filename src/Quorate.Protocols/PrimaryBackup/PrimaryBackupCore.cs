@@ -4,7 +4,7 @@ namespace Quorate.Protocols.PrimaryBackup;
 
 /// <summary>
 /// The primary-backup state machine. This file handles the inputs and recovery; the other parts cover views, takeover, replication, the
-/// in-sync set, reads and snapshots. Section numbers refer to primary-backup.md. See README.md for an overview.
+/// in-sync set, reads and snapshots. Section numbers refer to primary-backup.md, which also gives an overview.
 /// </summary>
 internal sealed partial class PrimaryBackupCore(PrimaryBackupOptions options) : IProtocolCore
 {

@@ -4,7 +4,7 @@ namespace Quorate.Protocols.Raft;
 
 /// <summary>
 /// The Raft state machine. This file handles the inputs and recovery; the other parts cover elections, replication, membership, reads,
-/// snapshots and damaged entries. Comments cite the paper as P and the thesis as T. See README.md for an overview.
+/// snapshots and damaged entries. Comments cite the paper as P and the thesis as T. See raft.md for an overview.
 /// </summary>
 internal sealed partial class RaftCore(RaftOptions options) : IProtocolCore
 {

@@ -75,7 +75,7 @@ internal sealed record EpochPlan(ReplicaId Best, LogClaim Claim, ClusterConfigur
     /// <summary>
     /// Plans the epoch, or returns null if more reports are needed. All members receive the reports in the same order and use the first
     /// sufficient set, so they agree without waiting for the slowest disk. The set needs an election quorum and a write quorum of logs that
-    /// claim no more than the best one (P1; README, "Why it is safe").
+    /// claim no more than the best one (P1; totem.md, "Why it is safe").
     /// </summary>
     public static EpochPlan? Of(IReadOnlyList<LogReport> reports)
     {

@@ -165,7 +165,7 @@ internal sealed partial class TotemCore
 
     /// <summary>
     /// Decides the entries that a quorum holds durably in this epoch, starting with the entry that opened it. Inherited entries are decided
-    /// with that entry (README, "Why it is safe") or are known to be decided from a log's base. Nothing is decided between rings (P7).
+    /// with that entry (totem.md, "Why it is safe") or are known to be decided from a log's base. Nothing is decided between rings (P7).
     /// </summary>
     private void Decide()
     {

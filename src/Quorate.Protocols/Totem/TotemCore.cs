@@ -2,7 +2,7 @@ namespace Quorate.Protocols.Totem;
 
 /// <summary>
 /// Implements a linearizable, durable log on the Totem ring (totem.md §10). The ring orders entries, a quorum of disks decides them, and
-/// each new ring starts from the best log among its members. See README.md for an overview.
+/// each new ring starts from the best log among its members. See totem.md for an overview.
 /// </summary>
 internal sealed partial class TotemCore : IProtocolCore
 {

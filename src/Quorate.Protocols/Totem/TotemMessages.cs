@@ -6,7 +6,7 @@ internal abstract class TotemMessage : ProtocolMessage;
 /// <summary>
 /// Identifies a ring by its representative, that member's run, and T95's ring sequence number, which exceeds that of every ring its members
 /// have entered. The run makes the ID unique without a disk (totem.md §17 H8). With a disk, the number alone is unique among rings that can
-/// decide (README, "Why it is safe").
+/// decide (totem.md, "Why it is safe").
 /// </summary>
 internal readonly record struct RingId(ReplicaId Representative, ulong Run, ulong Number)
 {

@@ -4,7 +4,7 @@ namespace Quorate.Protocols.Zab;
 
 /// <summary>
 /// The ZAB state machine. This file handles the inputs and recovery; the other parts cover the phases, the learner, reads, membership,
-/// snapshots and damaged entries. Comments cite the leader (L) and follower (F) steps of zab.md §1.5. See README.md for an overview.
+/// snapshots and damaged entries. Comments cite the leader (L) and follower (F) steps of zab.md §1.5. That page gives an overview.
 /// </summary>
 internal sealed partial class ZabCore(ZabOptions options, IElection? election = null) : IProtocolCore
 {

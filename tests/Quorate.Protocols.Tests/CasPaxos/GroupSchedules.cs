@@ -3,7 +3,7 @@ using Quorate.Protocols.CasPaxos;
 namespace Quorate.Protocols.Tests.CasPaxos;
 
 /// <summary>
-/// Contains the schedules that lose or resurrect a state when one of the rules 11 to 14 of the CASPaxos README is left out. Each returns
+/// Contains the schedules that lose or resurrect a state when one of the rules 11 to 14 of caspaxos.md is left out. Each returns
 /// what a reader sees at the end. The global invariants are checked at every step.
 /// </summary>
 public static class GroupSchedules

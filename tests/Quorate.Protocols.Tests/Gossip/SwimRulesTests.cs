@@ -3,7 +3,7 @@ using static Quorate.Scripting.SwimDriver;
 
 namespace Quorate.Protocols.Tests.Gossip;
 
-/// <summary>Tests the rules of src/Quorate.Protocols/Gossip/README.md on a single peer.</summary>
+/// <summary>Tests the rules of docs/internals/protocols/gossip.md on a single peer.</summary>
 public class SwimRulesTests
 {
     private const long Second = 1_000_000;

@@ -14,16 +14,16 @@ public class CoverageTests
     }
 
     [Theory]
-    [InlineData("Raft", "Raft")]
-    [InlineData("Multi-Paxos", "MultiPaxos")]
-    [InlineData("ZAB", "Zab")]
-    [InlineData("PBFT", "Pbft")]
-    [InlineData("Totem", "Totem")]
-    [InlineData("Primary-backup", "PrimaryBackup")]
-    public void The_README_of_a_protocol_has_the_same_rule_numbers(string protocol, string folder) =>
+    [InlineData("Raft", "raft.md")]
+    [InlineData("Multi-Paxos", "multi-paxos.md")]
+    [InlineData("ZAB", "zab.md")]
+    [InlineData("PBFT", "pbft.md")]
+    [InlineData("Totem", "totem.md")]
+    [InlineData("Primary-backup", "primary-backup.md")]
+    public void The_page_of_a_protocol_has_the_same_rule_numbers(string protocol, string page) =>
         Assert.Contains(
             ListOf(protocol),
-            File.ReadAllText(Path.Combine(Root(), "src", "Quorate.Protocols", folder, "README.md")),
+            File.ReadAllText(Path.Combine(Root(), "docs", "internals", "protocols", page)),
             StringComparison.Ordinal
         );
 
@@ -58,7 +58,7 @@ public class CoverageTests
     private static string Root([CallerFilePath] string here = "") =>
         Path.GetFullPath(Path.Combine(Path.GetDirectoryName(here)!, "..", "..", ".."));
 
-    /// <summary>Builds the numbered list that a protocol's README must contain.</summary>
+    /// <summary>Builds the numbered list that a protocol's page must contain.</summary>
     private static string ListOf(string protocol)
     {
         var text = new System.Text.StringBuilder();

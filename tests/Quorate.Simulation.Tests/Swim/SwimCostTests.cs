@@ -3,7 +3,7 @@ using Xunit.Abstractions;
 
 namespace Quorate.Simulation.Tests.Swim;
 
-/// <summary>Checks the metrics that the README of Gossip states, with 200 members in simulated time.</summary>
+/// <summary>Checks the metrics that docs/internals/protocols/gossip.md states, with 200 members in simulated time.</summary>
 [Trait("Tier", "Slow")]
 public class SwimCostTests(ITestOutputHelper output)
 {

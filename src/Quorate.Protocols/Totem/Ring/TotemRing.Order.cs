@@ -351,7 +351,7 @@ internal sealed partial class TotemRing
         if (message.Ring == S.Settled.Id && S.Phase is RingPhase.Operational or RingPhase.Gather)
         {
             // Old messages are dropped in Commit and Recovery: this member did not report them in the commit token, so the others
-            // would not receive them (README, "Differences from the paper").
+            // would not receive them (totem.md, "Differences from the paper").
             if (!S.Settled.Store(message, _options.BufferMessages))
                 return;
             if (S.Phase != RingPhase.Operational)

@@ -46,7 +46,7 @@ internal sealed partial class TotemRing
     }
 
     /// <summary>
-    /// C2: enters a ring. The ring number must be durable before the log report, but the token need not wait for it (README, "Why it is
+    /// C2: enters a ring. The ring number must be durable before the log report, but the token need not wait for it (totem.md, "Why it is
     /// safe"). The information about the old ring stays fixed until the new one is installed or abandoned.
     /// </summary>
     private void EnterCommit(CommitToken token)
@@ -178,7 +178,7 @@ internal sealed partial class TotemRing
     }
 
     /// <summary>
-    /// R4, with explicit progress (README, "Differences from the paper"). When all members have resent their old messages, the last
+    /// R4, with explicit progress (totem.md, "Differences from the paper"). When all members have resent their old messages, the last
     /// sequence number is fixed. The ring is installed once every member has reported receiving all messages up to it.
     /// </summary>
     private void AdvanceRecovery(RingOrder ring)

@@ -6,7 +6,7 @@ namespace Quorate.Protocols.Zab;
 internal sealed record ElectionOptions
 {
     /// <summary>
-    /// How long a quorum's vote must remain the best before it wins (ZooKeeper's finalizeWait). See README.md for measurements.
+    /// How long a quorum's vote must remain the best before it wins (ZooKeeper's finalizeWait). See zab.md for measurements.
     /// </summary>
     public long WaitMicros { get; init; } = 2_000;
 
