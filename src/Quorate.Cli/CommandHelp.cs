@@ -49,7 +49,12 @@ internal static class CommandHelp
             ]
         ),
         ("Test", ["learn", "bench", "sim", "explore", "chaos", "replay"]),
+        ("Help", ["help", "version", "completion"]),
     ];
+
+    /// <summary>Returns the subcommand with this name or alias, or null.</summary>
+    public static Command? Find(Command parent, string name) =>
+        parent.Subcommands.FirstOrDefault(command => command.Name == name || command.Aliases.Contains(name));
 
     /// <summary>Returns the first sentence of a command's description, without the period.</summary>
     public static string SummaryOf(Command command) => (command.Description ?? "").Split(". ")[0].TrimEnd('.');

@@ -20,10 +20,25 @@ internal static class Examples
             "quorate delete" => ["quorate delete map settings", "quorate delete work-queue mails --group orders --yes"],
             "quorate counter get" => ["quorate counter get visits"],
             "quorate queue count" => ["quorate queue count mails"],
-            "quorate map" or "quorate map put" or "quorate map get" =>
+            "quorate queue add" =>
+            [
+                "quorate queue add mails '{\"to\":\"ann@example.org\"}'",
+                "quorate queue add mails --stdin --delay 5m < mail.json",
+            ],
+            "quorate help" => ["quorate help map put"],
+            "quorate version" => ["quorate version"],
+            "quorate completion" =>
+            [
+                "eval \"$(quorate completion bash)\"",
+                "autoload -U compinit && compinit && eval \"$(quorate completion zsh)\"",
+                "quorate completion powershell | Out-String | Invoke-Expression",
+            ],
+            "quorate map get" => ["quorate map get settings color"],
+            "quorate map" or "quorate map put" =>
             [
                 "quorate map put settings color blue",
                 "quorate map put settings limits '{\"rate\":5}'",
+                "quorate map put settings Billing --stdin < billing.json",
                 "quorate map get settings color",
             ],
             "quorate sessions" or "quorate sessions list" => ["quorate sessions", "quorate sessions list --group orders --json"],

@@ -7,6 +7,15 @@ namespace Quorate.Cli;
 /// <summary>Turns command-line parse errors into one-line messages.</summary>
 internal static partial class ParseErrors
 {
+    /// <summary>The verbs that other programs use for our commands.</summary>
+    private static readonly (string[] Others, string Ours)[] s_synonyms =
+    [
+        (["set", "add", "write"], "put"),
+        (["delete", "del", "rm"], "remove"),
+        (["ls"], "list"),
+        (["put", "push", "enqueue"], "add"),
+    ];
+
     /// <summary>Returns whether only the subcommand is missing, in which case help is shown instead of an error.</summary>
     public static bool IsCommandMissing(ParseResult parsed) =>
         parsed.Errors.All(e => e.Message.StartsWith("Required command", StringComparison.Ordinal));
@@ -21,11 +30,16 @@ internal static partial class ParseErrors
         string about = Program.NameOf(parsed.CommandResult);
         if (about == "quorate members add")
             return $"expected a member ID followed by its peer address: {Examples.Of(about)[0]}";
+        if (error.SymbolResult is ArgumentResult { Tokens.Count: 0, Parent: CommandResult } missing)
+            return DescribeMissing(parsed, missing.Argument);
         var match = NoNumber().Match(error.Message);
         if (!match.Success)
             return error.Message.TrimEnd('.');
         return $"'{match.Groups["value"].Value}' is not a number; for example: {Examples.Of(about)[0]}";
     }
+
+    public static string DescribeMissing(ParseResult parsed, Argument argument) =>
+        $"the argument {argument.Name} is missing; for example: {Examples.Of(Program.NameOf(parsed.CommandResult))[0]}";
 
     /// <summary>Detects an option that took the next option as its value, as in <c>--members $UNSET --data d3</c>.</summary>
     public static string? SwallowedOption(ParseResult parsed)
@@ -37,13 +51,14 @@ internal static partial class ParseErrors
         return null;
     }
 
-    private static string DescribeUnknown(Command command, string typed)
+    public static string DescribeUnknown(Command command, string typed)
     {
         bool isOption = typed.StartsWith('-');
         if (!isOption && command.Subcommands.Count == 0)
             return $"unexpected argument '{typed}'";
         var known = isOption ? command.Options.Where(o => !o.Hidden).Select(o => o.Name) : command.Subcommands.Select(c => c.Name);
-        string hint = Settings.Nearest(typed, known) is { } near ? $"; did you mean {near}?" : "";
+        string? synonym = s_synonyms.Where(s => s.Others.Contains(typed)).Select(static s => s.Ours).FirstOrDefault(known.Contains);
+        string hint = (synonym ?? Settings.Nearest(typed, known)) is { } near ? $"; did you mean {near}?" : "";
         return $"unknown {(isOption ? "option" : "command")} {typed}{hint}";
     }
 

@@ -6,6 +6,7 @@ using System.Runtime.CompilerServices;
 using Quorate.Cli.Data;
 using Quorate.Cli.Dev;
 using Quorate.Cli.Export;
+using Quorate.Cli.Help;
 using Quorate.Cli.Keys;
 using Quorate.Cli.Locking;
 using Quorate.Cli.Operate;
@@ -36,6 +37,7 @@ internal static class Program
         {
             ["serve", ..] => Run(RootOf(ServeCommand.Create()), args),
             [LockGuard.Argument, var pipe, var name, _, ..] => LockGuard.Run(pipe, name, args[3..]),
+            [CompletionCommand.Argument, .. var before, [':', .. var start]] => CompletionCommand.Complete(Root(), before, start),
             _ => RunAny(args),
         };
 
@@ -94,6 +96,9 @@ internal static class Program
             TransferCommand.Create(),
             AutopilotCommand.Create(),
             RecoverCommand.Create(),
+            HelpCommands.Help(),
+            HelpCommands.Version(),
+            CompletionCommand.Create(),
             .. RuntimeFeature.IsDynamicCodeSupported ? LabCommands() : [],
         ]);
 
@@ -134,6 +139,9 @@ internal static class Program
         Console.Error.WriteLine("quorate: " + message);
         return code;
     }
+
+    /// <summary>Points out a likely mistake on standard error, where it does not disturb a script.</summary>
+    internal static void Note(string message) => Console.Error.WriteLine("quorate: note: " + message);
 
     /// <summary>Runs one command, and turns any exception into one line and an exit code.</summary>
     internal static int Run(Command root, string[] args) => Guard(() => Invoke(root, args));
@@ -193,11 +201,7 @@ internal static class Program
 
     private sealed class ShowVersion : SynchronousCommandLineAction
     {
-        public override int Invoke(ParseResult parseResult)
-        {
-            Console.WriteLine("quorate " + QuorateVersion.Text);
-            return 0;
-        }
+        public override int Invoke(ParseResult parseResult) => HelpCommands.ShowVersion();
     }
 
     private sealed class HelpWithExample(HelpAction help, Func<string, IEnumerable<string>> examples) : SynchronousCommandLineAction

@@ -40,15 +40,8 @@ internal sealed class TimeoutOption
     /// Runs a few calls of the client. Without the option their token cannot be cancelled, so they fail when no member has answered for
     /// the session timeout. With it they wait through an outage until the time is up.
     /// </summary>
-    public int RunCalls(ParseResult parsed, Func<CancellationToken, Task<int>> work) =>
-        RunAsync(
-                parsed,
-                work,
-                static () => "the members did not answer (see: quorate status). A change that was sent may still take effect",
-                CancellationToken.None
-            )
-            .GetAwaiter()
-            .GetResult();
+    public int RunCalls(ParseResult parsed, Func<CancellationToken, Task<int>> work, Func<string> status) =>
+        RunAsync(parsed, work, status, CancellationToken.None).GetAwaiter().GetResult();
 
     private async Task<int> RunAsync(
         ParseResult parsed,

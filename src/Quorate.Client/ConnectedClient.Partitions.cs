@@ -26,6 +26,19 @@ internal sealed partial class ConnectedClient
     /// <summary>Gets whether the client was disposed or stopped by an internal error.</summary>
     public bool HasEnded => _isClosed || Root.HasEnded;
 
+    /// <summary>Gets the address and the reason of the last failed connection, or an empty string while the client is connected.</summary>
+    public string ConnectionError => Root.Core.LastError;
+
+    /// <summary>Gets whether a request may have left this client. A gossip group has its own connection.</summary>
+    public bool MayHaveSent
+    {
+        get
+        {
+            lock (_gossipConnections)
+                return Root.Core.Connections > 0 || _gossipConnections.Count > 0;
+        }
+    }
+
     public long TimeoutMicros => (long)_options.SessionTimeout.TotalMicroseconds;
 
     public override QuorateGroups Groups => new ConnectedGroups(this);

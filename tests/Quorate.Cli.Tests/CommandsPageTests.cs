@@ -25,13 +25,13 @@ public class CommandsPageTests
     }
 
     [Fact]
-    public void Root_help_lists_every_command_once_in_four_groups()
+    public void Root_help_lists_every_command_once_in_its_group()
     {
         var root = Program.Root();
         var (code, output, _) = ManagedCommand.Run("--help");
         string[] lines = output.Split('\n');
         Assert.Equal(0, code);
-        Assert.Equal(["Usage:", "Run:", "Data:", "Operate:", "Test:", "Options:", "Example:"], lines.Where(l => l.EndsWith(':')));
+        Assert.Equal(["Usage:", "Run:", "Data:", "Operate:", "Test:", "Help:", "Options:", "Example:"], lines.Where(l => l.EndsWith(':')));
         foreach (var command in root.Subcommands)
         {
             string line = Assert.Single(lines, l => l.StartsWith($"  {command.Name} ", StringComparison.Ordinal));

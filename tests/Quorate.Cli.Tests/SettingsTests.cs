@@ -61,6 +61,14 @@ public class SettingsTests
     public void A_name_is_found_however_it_is_written(string name) => Assert.Equal(500, Read(sets: [name + "=500"]).TickTime);
 
     [Fact]
+    public void Listen_is_another_name_of_the_client_address()
+    {
+        Assert.Equal("127.0.0.1:1", Read("""{ "Listen": "127.0.0.1:1" }""").ZooKeeper);
+        Assert.Equal("127.0.0.1:2", Read(environment: new() { ["QUORATE_LISTEN"] = "127.0.0.1:2" }).ZooKeeper);
+        Assert.Equal("127.0.0.1:3", Read(sets: ["zookeeper=127.0.0.1:3"]).Listen);
+    }
+
+    [Fact]
     public void Every_setting_has_the_name_of_its_property_too()
     {
         foreach (var p in typeof(QuorateOptions).GetProperties().Where(p => p.CanWrite))

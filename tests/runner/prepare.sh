@@ -7,7 +7,7 @@ install_packages() {
     local package missing=() packages=(xz-utils) options=(-q -y --no-install-recommends)
     if [ "$tier" != quick ]; then
         packages+=(zookeeper zookeeper-bin default-jdk-headless python3-kazoo python3-pure-sasl strace faketime postgresql)
-        packages+=(chromium-headless-shell prometheus docker-compose systemd iproute2 curl gcc libc6-dev wine wine64 zip)
+        packages+=(chromium-headless-shell prometheus docker-compose systemd iproute2 curl gcc libc6-dev wine wine64 zip zsh)
         command -v npm >/dev/null || packages+=(npm)
     fi
     for package in "${packages[@]}"; do

@@ -26,6 +26,8 @@ internal static class BackupCommand
         command.SetAction(parsed =>
         {
             string path = Validate(parsed.GetValue(file));
+            if (path is "list" or "ls" or "show" or "status" or "info" or "create" or "restore" or "help")
+                Program.Note($"'{path}' is not a command, so the backup is written to a file of that name (see: quorate backup --help)");
             return Interrupt.Run(cancelled =>
                 OutputFile.WriteAsync(path, writeThrough: true, output => WriteAsync(parsed, options, path, output, cancelled), cancelled)
             );

@@ -1,4 +1,5 @@
 using System.CommandLine;
+using Quorate.Client;
 using Quorate.Commands;
 
 namespace Quorate.Cli.Data;
@@ -56,10 +57,28 @@ internal sealed class ClientCommandOptions
     /// <summary>Sets the action of a command that makes a few calls, which take the token of <c>--timeout</c>.</summary>
     public void SetAction(Command command, TimeoutOption timeout, Func<ParseResult, QuorateClient, CancellationToken, Task<int>> calls) =>
         command.SetAction(parsed =>
-            StandardStreams.Output.InBlocks(() =>
-                timeout.RunCalls(parsed, cancelled => RunAsync(parsed, client => calls(parsed, client, cancelled)))
-            )
-        );
+        {
+            string status = "";
+            return StandardStreams.Output.InBlocks(() =>
+                timeout.RunCalls(parsed, cancelled => RunAsync(parsed, client => CallAsync(client, cancelled)), () => status)
+            );
+
+            async Task<int> CallAsync(QuorateClient client, CancellationToken cancelled)
+            {
+                try
+                {
+                    return await calls(parsed, client, cancelled);
+                }
+                finally
+                {
+                    status = DescribeTimeout((ConnectedClient)client); // before the client is closed
+                }
+            }
+        });
+
+    private static string DescribeTimeout(ConnectedClient client) =>
+        $"{(client.ConnectionError is { Length: > 0 } error ? error : "the members did not answer")} (see: quorate status)"
+        + (client.MayHaveSent ? ". A change that was sent may still take effect" : "");
 
     /// <summary>Runs a command with a client, and converts client errors to a <see cref="CommandException"/>.</summary>
     /// <param name="failed">The exit code for a failed request.</param>

@@ -32,7 +32,6 @@ internal static class GossipCommand
     {
         Argument<string> name = Name("Name of the map");
         Argument<string> key = Key();
-        Argument<string> value = new("VALUE") { Description = "Value as JSON; anything else is stored as a string" };
         var command = new Command(
             "put",
             "Set the value of an entry. The new value replaces all values that the responding member has for the key."
@@ -40,15 +39,15 @@ internal static class GossipCommand
         {
             name,
             key,
-            value,
         };
+        var value = new ValueArgument(command);
         var keyType = MapCommand.AddKeyType(command, "string");
-        return WithAction(command, async (group, parsed, _, cancelled) =>
+        WithAction(command, async (group, parsed, _, cancelled) =>
         {
-            byte[] given = JsonText.Of(parsed.GetValue(value)!);
-            await MapOf(group, parsed, name, keyType).PutAsync(parsed.GetValue(key)!, given, null, cancelled);
+            await MapOf(group, parsed, name, keyType).PutAsync(parsed.GetValue(key)!, value.Json, null, cancelled);
             return 0;
         });
+        return value.ReadBefore(command);
     }
 
     private static Command Get()

@@ -10,7 +10,6 @@ internal static class MapCommand
 {
     private const string KeyType = "--key-type";
     private const string RecordedType = "the map's recorded key type, if any, otherwise string";
-    private const string ValueText = "Value as JSON; anything else is stored as a string (5 is a number, '\"5\"' is a string)";
 
     public static Command Create() => new("map", "Read, write and watch a sorted map.") { Put(), Get(), Remove(), List(), Watch() };
 
@@ -41,19 +40,17 @@ internal static class MapCommand
     {
         Argument<string> name = Name();
         Argument<string> key = Key();
-        Argument<string> value = new("VALUE") { Description = ValueText };
-        var life = Flag.Optional<string?>("--ttl", "TIME", "Time to live of the entry, such as 30s, 5m, 2h or 7d");
-        life.Validators.Add(static given => ParseTimeToLive(given.Tokens[^1].Value)); // before connecting
-        var command = new Command("put", "Create or replace an entry and print its new version.") { name, key, value, life };
-        return WithAction(command, name, async (map, parsed, json, cancelled) =>
+        var timeToLive = new DurationOption("--ttl", "Time to live of the entry");
+        var command = new Command("put", "Create or replace an entry and print its new version.") { name, key, timeToLive };
+        var value = new ValueArgument(command);
+        WithAction(command, name, async (map, parsed, json, cancelled) =>
         {
             string entry = parsed.GetValue(key)!;
-            byte[] given = JsonText.Of(parsed.GetValue(value)!);
             string version = JsonLine.VersionOf(
                 await (
-                    parsed.GetValue(life) is { } text
-                        ? map.All.SetAsync(entry, given, ParseTimeToLive(text), cancelled)
-                        : map.All.SetAsync(entry, given, cancelled)
+                    timeToLive.Of(parsed) is { } time
+                        ? map.All.SetAsync(entry, value.Json, time, cancelled)
+                        : map.All.SetAsync(entry, value.Json, cancelled)
                 )
             );
             if (json)
@@ -62,11 +59,8 @@ internal static class MapCommand
                 Console.WriteLine(version);
             return 0;
         });
+        return value.ReadBefore(command);
     }
-
-    private static TimeSpan ParseTimeToLive(string text) =>
-        QueryDurations.Parse(text)
-        ?? throw new CommandException($"--ttl: '{text}' is not allowed; it must be a duration such as {Durations.Examples}");
 
     private static Command Get()
     {
@@ -115,11 +109,18 @@ internal static class MapCommand
         var command = new Command("list", "List the entries of a map. Each line contains a key, a tab and a value.") { name, prefix };
         return WithAction(command, name, async (map, parsed, json, cancelled) =>
         {
+            bool isEmpty = true;
             await foreach (var entry in map.Part(parsed.GetValue(prefix)!).ReadAllAsync(cancelled))
+            {
+                isEmpty = false;
                 if (json)
                     DataOutput.WriteLine(new EntryJson(entry));
                 else
                     Console.WriteLine(DataOutput.FormatEntry(entry));
+            }
+            string which = parsed.GetValue(prefix) is "" ? "" : " with this prefix";
+            if (isEmpty)
+                Program.Note($"map {map.Rows.Name} has no entries{which} (see: quorate list)");
             return 0;
         });
     }

@@ -11,10 +11,6 @@ internal static class MessageCommands
     public static Command Publish()
     {
         var topic = Topic();
-        var message = new Argument<string>("MESSAGE")
-        {
-            Description = "Message as JSON; anything else is sent as a string (5 is a number, '\"5\"' is a string)",
-        };
         var one = Flag.Switch("--one", "Send to one subscriber, chosen round-robin; exit with 1 if there is none");
         var to = Flag.Optional<string?>(
             "--to",
@@ -24,15 +20,15 @@ internal static class MessageCommands
         var command = new Command("publish", "Send a message to the current subscribers of a topic. Messages are not stored.")
         {
             topic,
-            message,
             one,
             to,
         };
+        var message = new ValueArgument(command, "MESSAGE");
         var options = new ClientCommandOptions(command, hasJson: false);
         options.SetAction(command, new TimeoutOption(command), async (parsed, client, cancelled) =>
         {
             string name = parsed.GetValue(topic)!;
-            byte[] value = JsonText.Of(parsed.GetValue(message)!);
+            byte[] value = message.Json;
             string? recipient = parsed.GetValue(to);
             await (
                 parsed.GetValue(one) || recipient is not null
@@ -41,7 +37,7 @@ internal static class MessageCommands
             );
             return 0;
         });
-        return command;
+        return message.ReadBefore(command);
     }
 
     public static Command Subscribe()

@@ -6,19 +6,20 @@ using Quorate.Http.Responses;
 
 namespace Quorate.Cli.Data;
 
-/// <summary>Implements <c>quorate queue</c>, which inspects work queues and manages their dead letters.</summary>
+/// <summary>Implements <c>quorate queue</c>, which adds items to work queues, inspects them and manages their dead letters.</summary>
 internal static class QueueCommand
 {
     private const string Columns = "Each line contains the id, state, number of attempts, value and last error, separated by tabs.";
 
     public static Command Create() =>
-        new("queue", "Inspect a work queue, and retry or remove its dead letters.")
+        new("queue", "Add to a work queue, inspect it, and retry or remove its dead letters.")
         {
+            Add(),
             Count(),
-            List($"List the items of a work queue without taking them. {Columns}", static queue => queue),
+            List($"List the items of a work queue without taking them. {Columns}", isDead: false),
             new Command("dead", "List, retry and remove the items that have failed too often.")
             {
-                List($"List the dead letters of a work queue. {Columns}", static queue => queue.DeadLetters),
+                List($"List the dead letters of a work queue. {Columns}", isDead: true),
                 Change(
                     "retry",
                     "Move dead letters back to their queue, and reset their attempts.",
@@ -40,6 +41,22 @@ internal static class QueueCommand
 
     private static Argument<string> Name() => new("NAME") { Description = "Name of the work queue" };
 
+    private static Command Add()
+    {
+        var name = Name();
+        var delay = new DurationOption("--delay", "Time before a worker can take the item");
+        var command = new Command("add", "Add an item to a work queue.") { name, delay };
+        var value = new ValueArgument(command);
+        var options = new ClientCommandOptions(command, hasJson: false, hasGroup: true);
+        options.SetAction(command, new TimeoutOption(command), async (parsed, client, cancelled) =>
+        {
+            var queue = options.GroupOf(parsed, client).GetWorkQueue<byte[]>(parsed.GetValue(name)!);
+            await (delay.Of(parsed) is { } time ? queue.AddAsync(value.Json, time, cancelled) : queue.AddAsync(value.Json, cancelled));
+            return 0;
+        });
+        return value.ReadBefore(command);
+    }
+
     private static Command Count()
     {
         var name = Name();
@@ -59,7 +76,7 @@ internal static class QueueCommand
         return command;
     }
 
-    private static Command List(string description, Func<QuorateWorkQueue<byte[]>, QuorateWorkQueue<byte[]>> partOf)
+    private static Command List(string description, bool isDead)
     {
         var name = Name();
         var command = new Command("list", description) { name };
@@ -67,28 +84,31 @@ internal static class QueueCommand
         options.SetAction(command, new TimeoutOption(command), async (parsed, client, cancelled) =>
         {
             var queue = options.GroupOf(parsed, client).GetWorkQueue<byte[]>(parsed.GetValue(name)!);
-            await foreach (var item in partOf(queue).ReadAllAsync(cancelled))
-                Print(item, options.IsJson(parsed));
+            bool isForReader = !Console.IsOutputRedirected && !options.IsJson(parsed);
+            if (isForReader)
+                Console.WriteLine(TerminalRow("ID", "STATE", "ATTEMPTS", "VALUE", "LAST ERROR"));
+            await foreach (var item in (isDead ? queue.DeadLetters : queue).ReadAllAsync(cancelled))
+                if (options.IsJson(parsed))
+                    DataOutput.WriteLine(new WorkItemJson(item));
+                else
+                    Console.WriteLine(isForReader ? TerminalRow(CellsOf(item, isDead)) : string.Join('\t', CellsOf(item, isDead: false)));
             return 0;
         });
         return command;
     }
 
-    private static void Print(WorkItemInfo<byte[]> item, bool isJson)
-    {
-        string state = item.State.ToString().ToLowerInvariant();
-        if (!isJson)
-        {
-            Console.WriteLine(
-                string.Create(
-                    CultureInfo.InvariantCulture,
-                    $"{item.Id}\t{state}\t{item.Attempts}\t{DataOutput.FormatValue(item.Value)}\t{DataOutput.Sanitize(item.LastError ?? "")}"
-                )
-            );
-            return;
-        }
-        DataOutput.WriteLine(new WorkItemJson(item));
-    }
+    /// <param name="isDead">Shows a waiting dead letter as "dead". Scripts rely on "ready", its state in the queue of dead letters.</param>
+    private static string[] CellsOf(WorkItemInfo<byte[]> item, bool isDead) =>
+        [
+            item.Id.ToString(CultureInfo.InvariantCulture),
+            isDead && item.State == WorkItemState.Ready ? "dead" : item.State.ToString().ToLowerInvariant(),
+            item.Attempts.ToString(CultureInfo.InvariantCulture),
+            DataOutput.FormatValue(item.Value),
+            DataOutput.Sanitize(item.LastError ?? ""),
+        ];
+
+    private static string TerminalRow(params string[] cells) =>
+        $"{cells[0], -12} {cells[1], -8} {cells[2], -8} {cells[3], -30} {cells[4]}".TrimEnd();
 
     /// <param name="field">The name of the JSON field that says whether the change was made.</param>
     /// <param name="failure">The reason why the change was not made.</param>

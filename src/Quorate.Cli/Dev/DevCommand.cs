@@ -14,6 +14,7 @@ internal static class DevCommand
         var nodes = Flag.Optional<int?>("--nodes", "N", "Number of members, 1 to 9; default: 3, or 4 with pbft");
         var fresh = Flag.Switch("--fresh", "Delete existing data before starting");
         var demo = Flag.Switch("--demo", "Fill the cluster with live sample activity to explore in the web console");
+        var logs = Flag.Switch("--logs", "Show the members' logs in a terminal too, and not only their errors");
         var data = Flag.WithDefault("--data", "DIR", "quorate-dev", "Parent directory of the members' data directories");
         var zookeeper = Flag.WithDefault("--zookeeper-port", "PORT", 2181, "Client port of the first member");
         var peer = Flag.WithDefault("--peer-port", "PORT", 7101, "Peer port of the first member");
@@ -34,6 +35,7 @@ internal static class DevCommand
             nodes,
             fresh,
             demo,
+            logs,
             data,
             zookeeper,
             peer,
@@ -74,7 +76,7 @@ internal static class DevCommand
             if (parsed.GetValue(fresh))
                 cluster.DeleteData();
             cluster.CreateKeys();
-            return Run(new DevSession(cluster, activity));
+            return Run(new DevSession(cluster, activity, showsLogs: parsed.GetValue(logs) || Console.IsOutputRedirected));
         });
         return command;
     }

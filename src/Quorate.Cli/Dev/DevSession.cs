@@ -1,5 +1,6 @@
 using System.Diagnostics;
 using System.Globalization;
+using Quorate.Cli.Serve;
 using Quorate.Commands;
 
 namespace Quorate.Cli.Dev;
@@ -7,7 +8,7 @@ namespace Quorate.Cli.Dev;
 /// <summary>
 /// Supervises the members of a local cluster: starts them, copies their output, restarts them when they exit, and stops them.
 /// </summary>
-internal sealed class DevSession(LocalCluster cluster, Demo? demo)
+internal sealed class DevSession(LocalCluster cluster, Demo? demo, bool showsLogs)
 {
     private static readonly TimeSpan s_grace = TimeSpan.FromSeconds(6);
     private static readonly TimeSpan s_demoGrace = TimeSpan.FromSeconds(1);
@@ -63,6 +64,12 @@ internal sealed class DevSession(LocalCluster cluster, Demo? demo)
 
     private void PrintInstructions()
     {
+        if (!showsLogs)
+        {
+            int ready = _ready.Count(static member => member.Task.IsCompleted);
+            DevLog.Line(-1, $"{ready} of {cluster.Count} members are ready; start with --logs to see their logs");
+            DevLog.Line(-1, "clients: " + string.Join(',', Enumerable.Range(0, cluster.Count).Select(cluster.ZooKeeper)));
+        }
         DevLog.Line(-1, "console: " + string.Join("  ", Enumerable.Range(0, cluster.Count).Select(i => $"http://{cluster.Http(i)}/")));
         if (demo is null)
             return;
@@ -84,7 +91,10 @@ internal sealed class DevSession(LocalCluster cluster, Demo? demo)
             {
                 _pids[index] = process.Id;
                 DevLog.Line(index, "started, pid " + process.Id.ToString(CultureInfo.InvariantCulture));
-                var copying = Task.WhenAll(CopyAsync(process.StandardOutput, index), CopyAsync(process.StandardError, index));
+                var copying = Task.WhenAll(
+                    CopyAsync(process.StandardOutput, index, showsLogs),
+                    CopyAsync(process.StandardError, index, isShown: true)
+                );
                 code = await WaitForExitAsync(process, stop);
                 await copying;
             }
@@ -116,11 +126,12 @@ internal sealed class DevSession(LocalCluster cluster, Demo? demo)
         return process.ExitCode;
     }
 
-    private async Task CopyAsync(StreamReader from, int index)
+    private async Task CopyAsync(StreamReader from, int index, bool isShown)
     {
         while (await from.ReadLineAsync() is { } line)
         {
-            DevLog.Line(index, line);
+            if (isShown || ServeLog.IsError(line))
+                DevLog.Line(index, line);
             if (line.Contains("ready: id=", StringComparison.Ordinal))
                 _ready[index].TrySetResult();
         }

@@ -1,4 +1,6 @@
 using System.CommandLine;
+using System.Text.Json;
+using Quorate.Cli.Data;
 using Quorate.Commands;
 using Spectre.Console;
 
@@ -10,12 +12,14 @@ internal static class StatusCommand
     public static Command Create()
     {
         var json = Flag.Switch("--json", "Print JSON instead of tables");
+        var jsonLines = Flag.Switch("--json-lines", "Print one line of JSON for each member that is asked");
+        var plain = Flag.Switch("--plain", "Print the tables without borders");
         var verbose = Flag.Switch("--verbose", "Include protocol details");
         var safeToStop = Flag.Switch(
             "--safe-to-stop",
             "Only check whether the member can be stopped without affecting any group; exit with 0 if so, otherwise with 1"
         );
-        var command = new Command("status", "Show the status of a member and its cluster.") { json, verbose, safeToStop };
+        var command = new Command("status", "Show the status of a member and its cluster.") { json, jsonLines, plain, verbose, safeToStop };
         var http = new HttpCommandOptions(command);
         command.SetAction(parsed =>
             Interrupt.RunUncancelable(async () =>
@@ -33,12 +37,14 @@ internal static class StatusCommand
                     try
                     {
                         var (status, text) = await MemberHttpClient.StatusAsync(targets, place);
-                        if (parsed.GetValue(json))
+                        if (parsed.GetValue(jsonLines))
+                            DataOutput.WriteLine(line => CopyProperties(text, line));
+                        else if (parsed.GetValue(json))
                             Console.Write(text);
                         else if (asksStop)
                             Console.WriteLine(StatusText.SafeToStop(status));
                         else
-                            Show(status, parsed.GetValue(verbose));
+                            Show(status, parsed.GetValue(verbose), parsed.GetValue(plain) ? TableBorder.None : TableBorder.Rounded);
                         passed &= asksStop ? status.SafeToStop == true : IsWorking(status);
                         if (status.Role is not ("forming" or Hosting.CandidateStatus.Joining or Hosting.CandidateStatus.Standby))
                             clusters.Add(status.Cluster);
@@ -57,25 +63,32 @@ internal static class StatusCommand
         return command;
     }
 
+    /// <summary>Copies the member's own JSON, which can have fields that this release does not know.</summary>
+    private static void CopyProperties(string json, Utf8JsonWriter into)
+    {
+        foreach (var property in JsonElement.Parse(json).EnumerateObject())
+            property.WriteTo(into);
+    }
+
     private static bool IsWorking(MemberStatus status) =>
         status is { Serving: true, ClusterConflict.Length: 0 } or { Role: Hosting.CandidateStatus.Standby };
 
-    internal static void Show(MemberStatus status, bool verbose)
+    private static void Show(MemberStatus status, bool verbose, TableBorder border)
     {
         Console.WriteLine(status.Summary);
         if (status.Role is Hosting.CandidateStatus.Joining or Hosting.CandidateStatus.Standby)
             return; // it has no id, log or peers yet
-        var about = new Table().Border(TableBorder.Rounded).HideHeaders().AddColumns("", "");
+        var about = new Table().Border(border).HideHeaders().AddColumns("", "");
         foreach (var (name, value) in StatusText.About(status, verbose))
             about.AddRow(new Text(name), new Text(value));
         AnsiConsole.Write(about);
-        var members = new Table().Border(TableBorder.Rounded).AddColumns(StatusText.Columns(status));
+        var members = new Table().Border(border).AddColumns(StatusText.Columns(status));
         foreach (var m in status.Members)
             members.AddRow(StatusText.Row(status, m).Select(text => new Text(text)));
         AnsiConsole.Write(members);
         if (status.Groups.Count > 0)
         {
-            var groups = new Table().Border(TableBorder.Rounded).AddColumns(StatusText.GroupColumns);
+            var groups = new Table().Border(border).AddColumns(StatusText.GroupColumns);
             foreach (var g in status.Groups)
                 groups.AddRow(StatusText.Row(g).Select(text => new Text(text)));
             AnsiConsole.Write(groups);

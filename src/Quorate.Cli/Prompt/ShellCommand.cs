@@ -30,14 +30,16 @@ internal static class ShellCommand
             "HOST:PORT[/PREFIX],...",
             "HTTP address for the commands `status`, `members` and `transfer-leadership`; default: those of the members in --servers"
         );
+        var stopOnError = Flag.Switch("--stop-on-error", "Exit at the first command that fails, with its exit code");
         command.Options.Add(http);
+        command.Options.Add(stopOnError);
         command.SetAction(parsed =>
             options
                 .RunAsync(parsed, client =>
                 {
                     ClientCommandOptions.SharedClient = client;
                     HttpCommandOptions.Shell = (parsed.GetValue(http), options.AddressesOf(parsed));
-                    return Task.FromResult(Run(Console.IsInputRedirected ? Console.In.ReadLine : null));
+                    return Task.FromResult(Run(Console.IsInputRedirected ? Console.In.ReadLine : null, parsed.GetValue(stopOnError)));
                 })
                 .GetAwaiter()
                 .GetResult()
@@ -46,29 +48,30 @@ internal static class ShellCommand
     }
 
     /// <param name="piped">Reads the next line of piped input; null for an interactive shell.</param>
-    private static int Run(Func<string?>? piped)
+    private static int Run(Func<string?>? piped, bool stopOnError)
     {
         var root = Root();
         var terminal = new Terminal("quorate> ", text => Complete(root, text));
         if (piped is null)
             Console.WriteLine("Type help for a list of commands, or exit to quit.");
-        for (int code = 0; ; )
+        int code = 0;
+        bool hasFailed = false;
+        while (!(hasFailed && stopOnError) && (piped ?? terminal.Read)() is { } line)
         {
-            if ((piped ?? terminal.Read)() is not { } line)
-                return code;
-            switch (ShellWords.Split(line))
+            string[]? words = ShellWords.Split(line);
+            if (words is ["exit" or "quit"])
+                break;
+            switch (words)
             {
                 case null:
                     code = Program.Fail("unterminated quote: " + line);
                     break;
                 case []:
                     break;
-                case ["exit" or "quit"]:
-                    return code;
                 case ["history"]:
                     code = Show(terminal.History);
                     break;
-                case var words:
+                default:
                     code = Run(root, ShellWords.AsCommand(words));
                     // Only Ctrl-C at the prompt's terminal is meant for the command alone.
                     if (Interrupt.TakeLastSignal() is > 0 and var signal && (piped is not null || signal != Signals.Interrupt))
@@ -77,21 +80,22 @@ internal static class ShellCommand
                         return 1;
                     break;
             }
+            hasFailed |= code != 0;
         }
+        if (hasFailed && code == 0 && piped is not null)
+            Program.Note("a command failed, but the exit code is that of the last command. To fail at once, add --stop-on-error");
+        return code;
     }
 
     private static int Run(Command root, string[] words)
     {
-        if (words is [var name, ..] && !HasCommand(root, name) && HasCommand(Program.Root(), name))
+        if (words is [var name, ..] && CommandHelp.Find(root, name) is null && CommandHelp.Find(Program.Root(), name) is not null)
             return Program.Fail($"{name} is not available in the shell. Exit the shell and run `quorate {name}`");
         int code = Program.Run(root, words);
         if (words is ["--help"])
             Console.WriteLine(BuiltInHelp);
         return code;
     }
-
-    private static bool HasCommand(Command root, string name) =>
-        root.Subcommands.Any(command => command.Name == name || command.Aliases.Contains(name));
 
     /// <summary>Creates the shell's command tree, which contains only commands that contact a running cluster.</summary>
     private static Command Root() =>

@@ -56,6 +56,7 @@ internal static class ServeCommand
             var setting = Settings.Find(key)!;
             flags.Add((key, Flag.Optional<string?>(FlagOf(key), setting.Value, HelpOf(setting))));
         }
+        flags.Single(static flag => flag.Key == "zookeeper").Option.Aliases.Add("--listen");
         var import = Flag.Switch(
             "--import",
             "Form the cluster from the data and sessions of the stopped ZooKeeper server that --zoo-cfg describes; safe to leave on"

@@ -64,6 +64,10 @@ internal sealed class ServeLog(QuorateOptions options) : ILogger
         Output.Line(options.LogFormat == "json" ? Json(time, level, eventId, text) : $"{time} {level, -5} {Printable(text)}");
     }
 
+    /// <summary>Returns whether a line of this log, in either format, has the level <c>error</c>.</summary>
+    public static bool IsError(string line) =>
+        line.StartsWith('{') ? line.Contains(",\"level\":\"error\",", StringComparison.Ordinal) : line.Split(' ', 3) is [_, "error", _];
+
     /// <summary>Returns the text as one line, with control characters escaped: it may contain names that any client can choose.</summary>
     internal static string Printable(string text)
     {

@@ -43,10 +43,17 @@ public sealed partial class QuorateOptions
     /// With <c>none</c>, clients can connect only to <see cref="SecureClientPort"/>.
     /// </summary>
     /// <remarks>With <see cref="Join"/>, the default is port 2181 at the host on which this instance listens for the others.</remarks>
-    public string ZooKeeper
+    public string Listen
     {
         get => GivenZooKeeper ?? "127.0.0.1:2181";
         set => GivenZooKeeper = value;
+    }
+
+    /// <summary>Gets or sets <see cref="Listen"/> under its other name.</summary>
+    public string ZooKeeper
+    {
+        get => Listen;
+        set => Listen = value;
     }
 
     internal string? GivenZooKeeper { get; private set; }

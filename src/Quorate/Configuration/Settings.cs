@@ -68,10 +68,13 @@ public static class Settings
         Text(
             "zookeeper",
             "HOST:PORT",
-            "the listen address for ZooKeeper and .NET clients; port 0 picks a free port; none: TLS only",
+            "the listen address for all clients, also named 'listen'; port 0 picks a free port; none: TLS only",
             (o, v) => o.ZooKeeper = v,
             o => o.ZooKeeper
-        ),
+        ) with
+        {
+            Alias = nameof(QuorateOptions.Listen),
+        },
         Text(
             "secureClientPort",
             "PORT|HOST:PORT",

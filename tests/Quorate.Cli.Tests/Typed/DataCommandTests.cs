@@ -38,7 +38,10 @@ public class DataCommandTests(ServedMember member) : IClassFixture<ServedMember>
         AssertOutput("", "map", "remove", "gone", "a");
         Assert.Equal(new ProcessResult(3, "", "quorate: key a does not exist in map gone\n"), member.Run("map", "get", "gone", "a"));
         Assert.Equal(new ProcessResult(3, "", "quorate: key a does not exist in map gone\n"), member.Run("map", "remove", "gone", "a"));
-        AssertOutput("", "map", "list", "gone");
+        Assert.Equal(
+            new ProcessResult(0, "", "quorate: note: map gone has no entries (see: quorate list)\n"),
+            member.Run("map", "list", "gone")
+        );
     }
 
     [Fact]
@@ -96,7 +99,15 @@ public class DataCommandTests(ServedMember member) : IClassFixture<ServedMember>
     }
 
     [Theory]
-    [InlineData("map put a b", 2, "Required argument missing")]
+    [InlineData("map put a b", 2, "the argument VALUE is missing")]
+    [InlineData("map get a", 2, "the argument KEY is missing; for example: quorate map get settings color")]
+    [InlineData("map put a b c --stdin", 2, "specify either VALUE or --stdin")]
+    [InlineData("map set a b c", 2, "did you mean put?")]
+    [InlineData("map delete a b", 2, "did you mean remove?")]
+    [InlineData("queue put a b", 2, "did you mean add?")]
+    [InlineData("queue add a b --delay soon", 2, "--delay: 'soon' is not allowed")]
+    [InlineData("help map got", 2, "unknown command got; did you mean get?")]
+    [InlineData("completion fish", 2, "specify bash, zsh or powershell")]
     [InlineData("map put a b c --ttl soon", 2, "--ttl: 'soon' is not allowed; it must be a duration such as")]
     [InlineData("counter add visits many", 2, "'many' is not a number; for example: quorate counter add visits")]
     [InlineData("counter add visits --servers :", 2, "not in the form HOST:PORT")]

@@ -39,6 +39,7 @@ public enum Needs
     Gcc = 1 << 20,
     Wine = 1 << 21,
     Python = 1 << 22,
+    Zsh = 1 << 23,
 }
 
 /// <summary>A fact that is skipped if a prerequisite is missing. With CI=true, it runs and fails instead.</summary>

@@ -29,6 +29,7 @@ public static class Prerequisites
         (Needs.SparkAndFlink, () => Directory.Exists(Java.FlinkHome), "Flink (tests/find-spark-and-flink)"),
         (Needs.Root, () => Environment.IsPrivilegedProcess, "root"),
         (Needs.Chromium, () => Chromium is not null, "Chromium on the PATH (Debian package chromium-headless-shell)"),
+        (Needs.Zsh, () => IsOnPath("zsh"), "zsh on the PATH"),
         (Needs.Gcc, () => IsOnPath("gcc"), "gcc on the PATH"),
         (Needs.Wine, () => IsOnPath("wine"), "wine on the PATH (Debian packages wine and wine64)"),
         (Needs.Npm, () => IsOnPath("npm"), "npm on the PATH"),

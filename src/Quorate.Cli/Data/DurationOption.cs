@@ -1,0 +1,23 @@
+using System.CommandLine;
+using Quorate.Commands;
+using Quorate.Http.Data;
+
+namespace Quorate.Cli.Data;
+
+/// <summary>An option that takes a duration with a unit. It is validated before the command connects.</summary>
+internal sealed class DurationOption : Option<string?>
+{
+    public DurationOption(string name, string description)
+        : base(name)
+    {
+        Description = description + ", such as 30s, 5m, 2h or 7d";
+        HelpName = "TIME";
+        Validators.Add(given => Parse(given.Tokens[^1].Value));
+    }
+
+    public TimeSpan? Of(ParseResult parsed) => parsed.GetValue(this) is { } text ? Parse(text) : null;
+
+    private TimeSpan Parse(string text) =>
+        QueryDurations.Parse(text)
+        ?? throw new CommandException($"{Name}: '{text}' is not allowed; it must be a duration such as {Durations.Examples}");
+}
