@@ -130,6 +130,47 @@ public sealed class MapEditingTests(MapCluster cluster) : IClassFixture<MapClust
     }
 
     [NeedsFact(Needs.Chromium)]
+    public async Task Compact_JSON_is_shown_indented_and_colored_and_stays_compact_when_a_key_saves_it()
+    {
+        var map = cluster.Client.GetMap<string, byte[]>("pretty");
+        await map.SetAsync("k", """{"a b":" x\": ","n":[9007199254740993,true]}"""u8.ToArray());
+        await using var tab = await cluster.OpenAsync("name=pretty&key=k");
+        const string Shown = "{\n  \"a b\": \" x\\\": \",\n  \"n\": [\n    9007199254740993,\n    true\n  ]\n}";
+        await Expect(tab.Field("Value")).ToHaveValueAsync(Shown);
+        await Expect(tab.Button("Save")).ToBeDisabledAsync();
+        await Expect(tab.Main.Locator(".json-name")).ToHaveTextAsync(["\"a b\":", "\"n\":"]);
+        await Expect(tab.Main.Locator(".json-literal")).ToHaveTextAsync(["9007199254740993", "true"]);
+        await tab.CheckAppearanceAsync("maps-json", bothThemes: true);
+
+        await tab.Field("Value").FillAsync(Shown.Replace("true", "null", StringComparison.Ordinal));
+        Assert.Equal(200, await ChangeAsync(tab, () => tab.Field("Value").PressAsync("Control+Enter")));
+        Assert.Equal("""{"a b":" x\": ","n":[9007199254740993,null]}""", Encoding.UTF8.GetString((await map.GetAsync("k"))!.Value));
+    }
+
+    [NeedsFact(Needs.Chromium)]
+    public async Task Selected_entries_are_deleted_unless_they_have_changed()
+    {
+        var map = cluster.Client.GetMap<string, int>("bulk");
+        await MapCluster.FillAsync(cluster.Client, "bulk", ["a", "b", "changed", "unselected"]);
+        await using var tab = await cluster.OpenAsync("name=bulk");
+        await tab.Field("Select page").CheckAsync();
+        await tab.Field("Select unselected").UncheckAsync();
+        await tab.CheckAppearanceAsync("maps-selection");
+        await tab.Button("Delete 3 selected").ClickAsync();
+        await map.SetAsync("changed", 2);
+        await tab.ChooseAsync("Delete");
+        await Expect(tab.Dialog).ToContainTextAsync("Deleted 2 of 3 entries. The rest were changed");
+        Assert.Equal(["changed", "unselected"], await map.ReadAllAsync().Select(static entry => entry.Key).ToListAsync());
+
+        await tab.ChooseAsync("Cancel");
+        await Expect(tab.Row("changed")).ToContainTextAsync("changed2");
+        await tab.Button("Delete 1 selected").ClickAsync();
+        await tab.ChooseAsync("Delete");
+        await Expect(tab.Page.GetByText("Deleted 1 entry.")).ToBeVisibleAsync();
+        Assert.Equal(1, await map.CountAsync());
+    }
+
+    [NeedsFact(Needs.Chromium)]
     public async Task The_largest_value_is_uploaded_and_downloaded()
     {
         var map = cluster.Client.GetMap<string, byte[]>("files");

@@ -1,4 +1,5 @@
 using System.Net;
+using System.Text.Json.Nodes;
 using System.Text.RegularExpressions;
 using Quorate.TestKit.Jute;
 using static Quorate.Browser.Tests.Overview.OverviewPage;
@@ -74,6 +75,28 @@ public sealed class OverviewTests
         await cluster.WaitUntilReadyAsync(1);
         using var session = new RawSession(cluster.ClientPort());
         await LoadAsync(cluster, () => Task.Run(() => session.CallOrThrow(Op.Exists, new JuteWriter().String("/").Bool(false).ToArray())));
+    }
+
+    [NeedsFact(Needs.Chromium)]
+    public async Task A_long_range_is_drawn_with_few_points_and_keeps_its_peak()
+    {
+        using var cluster = new TestCluster(1);
+        await cluster.StartAsync();
+        var report = await cluster.GetAsync("api/overview");
+        long now = DateTimeOffset.UtcNow.ToUnixTimeMilliseconds();
+        var samples = Enumerable.Range(0, 900).Select(i => new JsonObject { ["time"] = now - ((899 - i) * 1000), ["rate"] = i % 2 * 80 });
+        report["samples"] = new JsonArray([.. samples]);
+        await using var tab = await ConsoleTab.OpenAsync("about:blank");
+        await tab.Page.RouteAsync("**/api/overview*", route =>
+        {
+            string body = report.ToJsonString();
+            report["samples"] = new JsonArray();
+            return route.FulfillAsync(new() { Body = body });
+        });
+        await tab.Page.GotoAsync(cluster.Url() + "#/overview?minutes=15");
+        var chart = tab.Main.GetByRole(AriaRole.Img).First;
+        await Expect(chart).ToHaveAccessibleNameAsync(new Regex("last 15 min.*peak 80"));
+        Assert.InRange((await chart.Locator(".overview-line").GetAttributeAsync("d"))!.Split('L').Length, 60, 61);
     }
 
     [NeedsFact(Needs.Chromium)]

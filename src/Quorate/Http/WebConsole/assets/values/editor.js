@@ -5,7 +5,8 @@ import { count, number } from '../lib/format.js';
 import { Button, withValue } from '../ui/controls.js';
 import { ErrorNotice, Notice, useAction } from '../ui/feedback.js';
 import { decodeText, sameBytes, toBlob } from './bytes.js';
-import { MAX_HEX_BYTES, bytesOf, draftOf, hexDraft, indentJson, jsonTypeOf, problemOf, textDraft, tooLarge } from './formats.js';
+import { CodeArea } from './code-area.js';
+import { MAX_HEX_BYTES, bytesOf, draftOf, hexDraft, indentJson, jsonDraft, jsonTypeOf, problemOf, textDraft, tooLarge } from './formats.js';
 
 /** @import { Draft, Format } from './formats.js' */
 
@@ -57,7 +58,8 @@ export function ValueEditor({
           && h(Button, { disabled: !!problem, onClick: () => change({ ...draft, text: indentJson(draft.text) }) }, 'Indent'),
         !readOnly && h(UploadButton, { onFile }),
         h(Button, { disabled: !bytes, onClick: () => bytes && download(fileName, toBlob(bytes)) }, 'Download'))),
-    h('textarea', {
+    h(CodeArea, {
+      isJson: draft.format === 'JSON',
       id, value: draft.text, rows: Math.max(readOnly ? 4 : 8, draft.text.split('\n', 20).length), readOnly: readOnly || !!draft.whole,
       spellcheck: false, autocapitalize: 'off', 'aria-invalid': !!problem, 'aria-describedby': `${id}-hint`,
       onInput: withValue(text => change({ ...draft, text })),
@@ -72,7 +74,7 @@ function FormatSwitch({ format: selected, bytes, onChange }) {
   const text = useMemo(() => bytes && textDraft(bytes), [bytes]);
   return h('div', { class: 'value-formats', role: 'group', 'aria-label': 'Format' }, formats.map(format => h('button', {
     type: 'button', 'aria-pressed': format === selected, 'aria-disabled': format !== selected && !(format === 'Hex' ? bytes : text),
-    onClick: () => format === 'Hex' ? bytes && onChange(hexDraft(bytes)) : text && onChange({ ...text, format }),
+    onClick: () => format === 'Hex' ? bytes && onChange(hexDraft(bytes)) : text && onChange(format === 'JSON' ? jsonDraft(text) : text),
   }, format)));
 }
 
@@ -89,10 +91,11 @@ function UploadButton({ onFile }) {
 }
 
 /** @param {Draft} draft @param {Uint8Array | null} bytes */
-const describe = ({ hasBom, hasCrlf, whole }, bytes) => [
+const describe = ({ hasBom, hasCrlf, isCompact, whole }, bytes) => [
   bytes && count(bytes.length, 'byte'),
   hasBom && 'starts with a byte order mark',
   hasCrlf && 'lines end with CRLF',
+  isCompact && 'stored without white space',
   whole && `showing the first ${number(MAX_HEX_BYTES)}; download the value to see or edit all of it`,
 ].filter(Boolean).join(' · ');
 

@@ -9,10 +9,13 @@ import { decodeText, encodeText, toHex } from './bytes.js';
  * @property {string} text
  * @property {boolean} [hasBom] Whether a byte order mark precedes the text.
  * @property {boolean} [hasCrlf] Whether lines end with CRLF, which a text area turns into LF.
+ * @property {boolean} [isCompact] Whether the value is JSON without white space, which the text shows indented.
  * @property {Uint8Array} [whole] The value, if it is too large to edit and the text shows only its start.
  */
 
 export const MAX_HEX_BYTES = 32 * 1024;
+/** Longer JSON is neither indented nor highlighted, which would slow down typing. */
+export const MAX_PRETTY_CHARS = 64 * 1024;
 const BOM = '\ufeff';
 const MAX_INDENT = 64;
 
@@ -50,12 +53,23 @@ export function hexDraft(bytes) {
 export function draftOf(bytes) {
   const draft = textDraft(bytes);
   if (!draft) return hexDraft(bytes);
-  return jsonTypeOf(draft.text) ? { ...draft, format: 'JSON' } : draft;
+  return jsonTypeOf(draft.text) ? jsonDraft(draft) : draft;
 }
 
+/** Shows text as JSON. It is indented only if removing the white space restores the value. @param {Draft} draft @returns {Draft} */
+export function jsonDraft(draft) {
+  const { text } = draft;
+  const shown = text.length <= MAX_PRETTY_CHARS && jsonTypeOf(text) && compactJson(text) === text ? indentJson(text) : text;
+  return { ...draft, format: 'JSON', text: shown, isCompact: shown !== text };
+}
+
+/** @param {string} text Valid JSON. */
+const compactJson = text => text.replace(/"[^"\\]*(?:\\.[^"\\]*)*"|\s+/g, token => token.trim());
+
 /** Returns null if the text does not describe any bytes. It does not check JSON. @param {Draft} draft @returns {Uint8Array | null} */
-export function bytesOf({ format, text, hasBom, hasCrlf, whole }) {
+export function bytesOf({ format, text: shown, hasBom, hasCrlf, isCompact, whole }) {
   if (whole) return whole;
+  const text = isCompact && jsonTypeOf(shown) ? compactJson(shown) : shown;
   if (format !== 'Hex') {
     return /\p{Cs}/u.test(text) ? null : encodeText((hasBom ? BOM : '') + (hasCrlf ? text.replaceAll('\n', '\r\n') : text));
   }

@@ -33,7 +33,14 @@ export function VersionedEditor({ current, save, noun, maxBytes, fileName, readO
     title: 'Overwrite the other change?', action: 'Overwrite', run: () => void submit(other.version),
     body: [h('p', null, 'Your value replaces this one:'), h(ValuePreview, { bytes: other.bytes })],
   });
-  return h('div', { class: 'stack' },
+  const onSave = () => conflict ? overwrite(conflict) : submit(base.version);
+  /** @param {KeyboardEvent} event */
+  const onKeyDown = event => {
+    if (event.key !== 'Enter' || !(event.ctrlKey || event.metaKey)) return;
+    event.preventDefault();
+    if (!readOnly && !disabled) onSave();
+  };
+  return h('div', { class: 'stack', onKeyDown },
     h(ValueEditor, { initial: base.bytes, resumed: resumed?.input, revision, onChange, maxBytes, fileName, readOnly }),
     !current && h(Notice, { tone: 'warning', title: `This ${noun} no longer exists` },
       'It was deleted or has expired. You can still copy or download the value above.'),
@@ -42,8 +49,7 @@ export function VersionedEditor({ current, save, noun, maxBytes, fileName, readO
       'Your text is kept above. Compare it with the current value, and then overwrite that value or discard your changes.'),
     conflict && h(ValueView, { bytes: conflict.bytes, label: 'Current value', fileName }),
     h('div', { class: 'row' },
-      !readOnly && h(Button, { kind: 'primary', disabled, onClick: () => conflict ? overwrite(conflict) : submit(base.version) },
-        conflict ? 'Overwrite' : 'Save'),
+      !readOnly && h(Button, { kind: 'primary', disabled, onClick: onSave }, conflict ? 'Overwrite' : 'Save'),
       (!readOnly || isEdited) && h(Button, { disabled: busy || !isEdited, onClick: discard }, 'Discard changes'),
       actions));
 }

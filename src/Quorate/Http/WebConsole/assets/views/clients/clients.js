@@ -25,7 +25,7 @@ function ClientList({ params: { group, search, from }, status }) {
       h(Filters, { label: 'Search by name, user, address or session', status }),
       loaded(poll, page => h(Paged, { page }, table({
         label: 'Sessions', rows: page.clients, key: one => one.id,
-        empty: h(Nothing, { page, title: 'No clients' }, 'Typed and ZooKeeper clients are listed while they have a session.'),
+        empty: h(Nothing, { page, title: 'No clients' }, '.NET and ZooKeeper clients are listed while they have a session.'),
         columns: [
           {
             title: 'Client',

@@ -6,7 +6,7 @@ import { kindText, primitiveLink } from '../coordination/links.js';
 /** @import { Resource, Session } from '../coordination/types.js' */
 
 /** @type {Record<string, string | undefined>} */
-const protocols = { typed: 'Typed', zookeeper: 'ZooKeeper', member: 'Member' };
+const protocols = { typed: '.NET', zookeeper: 'ZooKeeper', member: 'Member' };
 
 /** @param {Session} session */
 export const protocolOf = session => protocols[session.protocol] ?? 'Unknown';

@@ -13,13 +13,15 @@ import { confirmDelete, exportPage } from './actions.js';
 import { CreateButton } from './create.js';
 import { readPage } from './requests.js';
 import { Footer, NoMatches, Search, keyMatches, searchOf, textMatches } from './search.js';
+import { SelectionBar, idOf, useSelection } from './selection.js';
 
 /** @import { Params } from '../../lib/route.js' */
 /** @import { ListedEntry, MapId, Page } from './requests.js' */
+/** @import { Selection } from './selection.js' */
 
 /** @param {{map: MapId, params: Params, trail: Parameters<typeof PageHeader>[0]['trail']}} props */
 export function EntryList({ map, params, trail }) {
-  const query = { ...map, ...searchOf(params) }, exporting = useAction();
+  const query = { ...map, ...searchOf(params) }, exporting = useAction(), selection = useSelection(query);
   /** @type {import('../../lib/poll.js').Poll<Page<ListedEntry>>} */
   const poll = usePoll(signal => readPage('api/entries/', 'entries', query, signal), [query]);
   const lastKeyType = useRef(poll.data?.keyType); // keeps the controls unchanged while another page loads
@@ -34,14 +36,18 @@ export function EntryList({ map, params, trail }) {
     h(ErrorNotice, { error: exporting.error }),
     h(Card, null,
       h(Search, { label: 'Find keys', params, options: isText ? [...textMatches, ...keyMatches] : keyMatches }),
-      loaded(poll, page => [entryTable(map, params, page), h(Footer, { page, one: 'entry', many: 'entries' })])));
+      loaded(poll, page => [
+        h(SelectionBar, { map, rows: page.rows, selection }),
+        entryTable(map, params, page, selection),
+        h(Footer, { page, one: 'entry', many: 'entries' }),
+      ])));
 }
 
-/** @param {MapId} map @param {Params} params @param {Page<ListedEntry>} page */
-const entryTable = (map, params, { rows, next }) => table({
-  label: 'Entries', rows, key: entry => `${entry.keyType} ${entry.key}`,
+/** @param {MapId} map @param {Params} params @param {Page<ListedEntry>} page @param {Selection} selection */
+const entryTable = (map, params, { rows, next }, selection) => table({
+  label: 'Entries', rows, key: idOf,
   columns: [
-    { title: 'Key', cell: entry => keyCell(params, entry) },
+    { title: 'Key', cell: entry => keyCell(params, entry, selection) },
     { title: 'Value', cell: ({ preview, size }) => h(ValuePreview, { bytes: fromBase64(preview), size }) },
     { title: 'Size', kind: 'number', cell: entry => bytes(entry.size) },
     {
@@ -55,8 +61,12 @@ const entryTable = (map, params, { rows, next }) => table({
     : h(Empty, { title: 'This map has no entries' }, 'Adding the first entry creates the map.'),
 });
 
-/** @param {Params} params @param {ListedEntry} entry */
-const keyCell = (params, { key, keyType, ephemeral, remainingMs }) => h('div', { class: 'row map-key' },
+/** @param {Params} params @param {ListedEntry} entry @param {Selection} selection */
+const keyCell = (params, { key, keyType, ephemeral, remainingMs }, selection) => h('div', { class: 'row map-key' },
+  h('input', {
+    type: 'checkbox', 'aria-label': `Select ${key}`,
+    checked: selection.has({ key, keyType }), onChange: () => selection.toggle({ key, keyType }),
+  }),
   h('a', { href: href('maps', { ...params, key, keyType }) }, h(Name, { text: key })),
   keyType === 'bytes' && h(Badge, null, 'binary key'),
   ephemeral && h(Badge, { tone: 'accent' }, 'ephemeral'),

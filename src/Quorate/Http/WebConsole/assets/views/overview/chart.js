@@ -9,6 +9,9 @@ import { Card } from '../../ui/layout.js';
 /** Samples that are further apart, in milliseconds, are not joined: the member was down or stalled. */
 const maxStep = 3500;
 
+/** More points than this make a line too dense to read. */
+const maxPoints = 60;
+
 /**
  * Splits a series into runs of consecutive points.
  * @param {Sample[]} samples
@@ -26,6 +29,16 @@ function runsOf(samples, field) {
   }
   return runs;
 }
+
+/**
+ * Averages a run over intervals. They are aligned with the clock, so that the line keeps its shape while it moves.
+ * @param {{time: number, value: number}[]} run
+ * @param {number} interval In milliseconds.
+ */
+const smooth = (run, interval) => [...Map.groupBy(run, ({ time }) => Math.floor(time / interval)).values()].map(points => ({
+  time: points.reduce((sum, { time }) => sum + time, 0) / points.length,
+  value: points.reduce((sum, { value }) => sum + value, 0) / points.length,
+}));
 
 /**
  * Creates an axis for values up to a peak: its evenly spaced labels from the top down, and the height of a value from 0 to 1.
@@ -62,9 +75,11 @@ export function Chart({ title, samples, series, end, minutes, format, scale, emp
   const shown = samples.filter(({ time }) => time >= start && time <= end);
   const lines = series.map(({ name, field }) => {
     const runs = runsOf(shown, field), points = runs.flat(), point = points.findLast(({ time }) => time <= at && at - time <= maxStep);
-    return { name, runs, peak: Math.max(0, ...points.map(({ value }) => value)), current: point && format(point.value) };
+    const peak = Math.max(0, ...points.map(({ value }) => value));
+    return { name, runs: runs.map(run => smooth(run, span / maxPoints)), peak, current: point && format(point.value) };
   });
-  const { ticks, height } = scale(Math.max(...lines.map(line => line.peak))), hasData = lines.some(line => line.runs.length > 0);
+  const drawn = lines.flatMap(line => line.runs.flat()), hasData = drawn.length > 0;
+  const { ticks, height } = scale(Math.max(0, ...drawn.map(({ value }) => value)));
   const x = (/** @type {number} */ time) => ((time - start) / span * 100).toFixed(2);
   const text = hasData ? lines.map(({ name, current, peak }) => `${name}: ${current ?? 'no value'}, peak ${format(peak)}.`) : [empty];
   const legend = lines.map(({ name, current }, index) =>
