@@ -1,20 +1,70 @@
-using Quorate.Shell;
+using Microsoft.Extensions.Options;
+using Quorate;
 
 var builder = WebApplication.CreateBuilder(args);
-
-// Embeds a cluster member in this process. It starts before the service and stops after it.
-builder.Services.AddQuorate(builder.Configuration.GetSection("Quorate"));
-builder.Services.AddHealthChecks().AddQuorate();
-
-// For locks and elections, use the client that AddQuorate has registered:
-//
-//   app.MapPost("/orders", async (Quorate.QuorateClient quorate) =>
-//   {
-//       await using (await quorate.GetLock("orders").AcquireAsync()) { /* one caller at a time, on all machines */ }
-//   });
+if (!builder.Environment.IsDevelopment())
+    builder.Configuration.GetRequiredSection("Quorate"); // without it, this instance would form a cluster of its own
+builder.AddQuorate(settingsMap: "settings"); // a member, its client, health checks and shared settings
+builder.Services.AddQuorateClient(o => o.OperationTimeout = TimeSpan.FromSeconds(5));
+builder.Services.Configure<Billing>(builder.Configuration.GetSection("Billing"));
+builder.Services.AddHostedService<Mailer>();
+builder.Services.AddLeaderService<Reporter>("reporter");
+builder.Services.AddProblemDetails();
 
 var app = builder.Build();
-app.MapHealthChecks("/health");
-app.MapGet("/cluster", (QuorateMember member, CancellationToken stop) => member.StatusAsync(stop));
+app.UseExceptionHandler(new ExceptionHandlerOptions { StatusCodeSelector = e => e is QuorateException ? 503 : 500 });
+app.MapQuorate(); // the console, health checks and metrics, under /quorate
+
+app.MapPut("/orders/{id}", async (string id, decimal price, QuorateClient quorate, IOptionsMonitor<Billing> billing) =>
+{
+    var orders = quorate.GetMap<string, Order>("orders");
+    var order = new Order(id, price * (1 + billing.CurrentValue.TaxRate));
+    return await quorate.TransactAsync(
+        async (transaction, cancellationToken) =>
+        {
+            if (await transaction.GetAsync(orders, id, cancellationToken) is { } stored)
+                return stored.Value;
+            transaction.Set(orders, id, order);
+            transaction.Add(quorate.GetWorkQueue<Order>("mails"), order);
+            return order;
+        }
+    );
+});
 
 await app.RunAsync();
+
+internal sealed record Order(string Id, decimal Total);
+
+internal sealed class Billing
+{
+    public decimal TaxRate { get; set; }
+}
+
+internal sealed class Mailer(QuorateClient quorate, ILogger<Mailer> log) : BackgroundService
+{
+    protected override Task ExecuteAsync(CancellationToken stoppingToken)
+    {
+        var options = new WorkQueueOptions { MaxAttempts = 10, RetryDelay = TimeSpan.FromSeconds(2) };
+        return quorate.GetWorkQueue<Order>("mails", options).RunAsync(parallelism: 4, SendAsync, stoppingToken);
+    }
+
+    private Task SendAsync(WorkItem<Order> item, CancellationToken cancellationToken)
+    {
+        log.LogInformation("Sent the confirmation of order {Id}", item.Value.Id);
+        return Task.CompletedTask;
+    }
+}
+
+internal sealed class Reporter(Leadership leadership, QuorateClient quorate) : BackgroundService
+{
+    protected override async Task ExecuteAsync(CancellationToken stoppingToken)
+    {
+        var reports = quorate.GetMap<string, long>("reports").FencedBy(leadership);
+        using var timer = new PeriodicTimer(TimeSpan.FromSeconds(10));
+        do
+        {
+            long count = await quorate.GetMap<string, Order>("orders").CountAsync(stoppingToken);
+            await reports.SetAsync("orders", count, stoppingToken);
+        } while (await timer.WaitForNextTickAsync(stoppingToken));
+    }
+}

@@ -13,12 +13,17 @@ namespace Quorate.Docs.Tests;
 public sealed partial class ExampleTests : IDisposable
 {
     private const string DirectClientPage = "docs/reference/direct-client.md";
+    private const string ServicePage = "docs/start/service.md";
     private static readonly TimeSpan s_timeout = TimeSpan.FromSeconds(60);
     private readonly TemporaryDirectory _data = new();
     private readonly CancellationTokenSource _stopping = new();
 
     public static TheoryData<string> Places =>
-        [.. Example.All.Where(static example => example.Page != DirectClientPage).Select(static example => example.ToString())];
+        [
+            .. Example
+                .All.Where(static example => example.Page is not (DirectClientPage or ServicePage))
+                .Select(static example => example.ToString()),
+        ];
 
     [Theory, MemberData(nameof(Places))]
     public async Task An_example_compiles_and_runs(string place)
@@ -57,6 +62,14 @@ public sealed partial class ExampleTests : IDisposable
             )
         );
     }
+
+    /// <summary>Samples.Tests runs the sample.</summary>
+    [Fact]
+    public void The_complete_service_is_the_sample() =>
+        Assert.Equal(
+            File.ReadAllText(Checkout.PathOf("samples/WebService/Program.cs")),
+            Example.All.Single(static found => found.Page == ServicePage).Code
+        );
 
     [Fact]
     public void An_example_without_its_using_line_does_not_compile()

@@ -1,0 +1,99 @@
+using System.Net;
+using System.Text.RegularExpressions;
+using Quorate;
+
+namespace Samples.Tests;
+
+/// <summary>Deploys the sample as docs/start/production.md describes, on three loopback addresses.</summary>
+public sealed class WebServiceTests : IDisposable
+{
+    private readonly TemporaryDirectory _directory = new();
+    private readonly int _peerPort = Ports.Free();
+    private readonly int _securePort = Ports.Free();
+    private readonly int[] _plainPorts = [Ports.Free(), Ports.Free(), Ports.Free()];
+
+    [Fact]
+    public async Task Three_instances_share_settings_take_backups_and_outlast_the_loss_of_one()
+    {
+        ChildProcess.Run(["bash", "-ec", BlockOf("sh")], options: new ChildOptions { WorkingDirectory = _directory.Path }).AssertSuccess();
+        using Sample one = Start(1),
+            two = Start(2),
+            three = Start(3);
+        using HttpClient first = await ConnectAsync(one),
+            second = await ConnectAsync(two);
+        await using var client = QuorateClient.Create($"127.0.0.1:{_plainPorts[0]}");
+
+        await client.GetMap<string, decimal>("settings").SetAsync("Billing:TaxRate", 0.19m);
+        int id = 0;
+        await Wait.UntilAsync(async () => await OrderAsync(second, ++id, 100) == $$"""{"id":"{{id}}","total":119.00}""");
+        Assert.Equal($$"""{"id":"{{id}}","total":119.00}""", await OrderAsync(first, id, 500));
+        await Wait.UntilAsync(async () => await client.GetWorkQueue<byte[]>("mails").CountAsync() == 0);
+        await Wait.UntilAsync(async () => await client.GetMap<string, long>("reports").GetAsync("orders") is not null);
+        await Wait.UntilAsync(() => Directory.Exists(PathOf("backups")) && Directory.GetFiles(PathOf("backups"), "*.qbak").Length > 0);
+
+        three.Dispose();
+        await Wait.UntilAsync(async () => await OrderAsync(first, 0, 0) == """{"id":"0","total":0.00}""");
+        two.Dispose();
+        using var refused = await first.PutAsync("orders/late?price=1", null);
+        Assert.Equal(HttpStatusCode.ServiceUnavailable, refused.StatusCode);
+    }
+
+    [Fact]
+    public void An_instance_that_misses_its_configuration_does_not_start()
+    {
+        string program = Path.Join(
+            AppContext.BaseDirectory.Replace("Samples.Tests", "WebService", StringComparison.Ordinal),
+            "WebService.dll"
+        );
+        var result = ChildProcess.Run(
+            ["dotnet", program, "--environment=Production"],
+            options: new() { WorkingDirectory = _directory.Path }
+        );
+        Assert.Contains("Section 'Quorate' not found", result.Error, StringComparison.Ordinal);
+        Assert.False(Directory.Exists(PathOf("quorate-data")));
+    }
+
+    public void Dispose() => _directory.Dispose();
+
+    private static async Task<HttpClient> ConnectAsync(Sample instance) =>
+        new() { BaseAddress = new Uri(await instance.ReadAfterAsync("Now listening on:")) };
+
+    private static async Task<string> OrderAsync(HttpClient instance, int id, int price)
+    {
+        using var response = await instance.PutAsync($"orders/{id}?price={price}", null);
+        return await response.Content.ReadAsStringAsync();
+    }
+
+    /// <summary>Starts an instance. The arguments only separate what would be on different machines, and shorten waits.</summary>
+    private Sample Start(int number)
+    {
+        string root = Directory.CreateDirectory(PathOf($"instance{number}")).FullName;
+        File.WriteAllText(Path.Join(root, "appsettings.Production.json"), BlockOf("json"));
+        return new Sample(
+            "WebService",
+            [
+                $"--contentRoot={root}",
+                "--environment=Production",
+                "--urls=http://127.0.0.1:0",
+                $"--Quorate:Data={root}/data",
+                $"--Quorate:Peer=127.0.0.{number}:{_peerPort}",
+                $"--Quorate:Listen=127.0.0.1:{_plainPorts[number - 1]}",
+                $"--Quorate:SecureClientPort=127.0.0.{number}:{_securePort}",
+                $"--Quorate:SegmentBytes={ClusterOptions.SmallSegmentBytes}",
+                "--Quorate:BackupIntervalMs=1s",
+            ]
+        );
+    }
+
+    private string BlockOf(string language) =>
+        Regex
+            .Match(File.ReadAllText(Checkout.PathOf("docs/start/production.md")), $"(?s)```{language}\n(.*?)```")
+            .Groups[1]
+            .Value.Replace("10.0.0.", "127.0.0.", StringComparison.Ordinal)
+            .Replace(":7101", $":{_peerPort}", StringComparison.Ordinal)
+            .Replace(":2281", $":{_securePort}", StringComparison.Ordinal)
+            .Replace("/etc/orders", _directory.Path, StringComparison.Ordinal)
+            .Replace("/var/backups/orders", PathOf("backups"), StringComparison.Ordinal);
+
+    private string PathOf(string name) => Path.Join(_directory.Path, name);
+}
