@@ -141,5 +141,6 @@ plan_jobs() {
     {
         for project in "${projects[@]}"; do plan_project "$project"; done
         if [ "$tier" != quick ] && is_selected Style; then printf 'cpu %s - -\n' Format Workflow; fi
+        if [ "$tier" = full ] && is_selected Docs; then echo 'cpu Site - -'; fi
     } | awk -v part="$part" -v parts="$parts" '(NR - 1) % parts == part - 1' >"$results/plan"
 }
