@@ -68,7 +68,7 @@ internal sealed partial class Page(string file)
     {
         string image = $"{Path.GetFileNameWithoutExtension(file)}-{name}.svg";
         _plots.Add(image, svg);
-        Text($"![{description}](../{Uri.EscapeDataString(image)})");
+        Text($"![{description}]({Uri.EscapeDataString(image)})");
     }
 
     public void Save() => SaveAs(file);

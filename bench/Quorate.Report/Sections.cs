@@ -64,7 +64,7 @@ internal static class Sections
             - [Choosing a protocol](protocols.md#measured) compares the replication protocols with each other.
             - [Scaling](../run/scaling.md#measurements) compares clusters of three and nine members.
             - [The chaos comparison](../internals/evidence/runs.md#chaos-comparison-with-zookeeper) covers paused leaders and faulty links.
-            - [Running the benchmarks](../../bench/README.md) explains how to measure your own hardware, an earlier release or the simulator.
+            - [Running the benchmarks](../../bench/README.md) explains how to measure your hardware, an earlier release or the simulator.
             """
         );
         return failed;

@@ -761,7 +761,7 @@ enum Mutant
     FollowCompleteAfterOnePartition,
     KnownGroupLookedUpAgain,
 
-    // Gossip membership (src/Quorate.Protocols/Gossip/README.md)
+    // Gossip membership (docs/internals/protocols/gossip.md)
     SwimStartForgotten,
     SwimRefutesAtSame,
     SwimRefutesByOne,

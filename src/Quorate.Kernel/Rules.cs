@@ -8,7 +8,7 @@ namespace Quorate.Kernel;
 /// </summary>
 internal enum Rule
 {
-    // Raft (src/Quorate.Protocols/Raft/README.md)
+    // Raft (docs/internals/protocols/raft.md)
     PreVoteAsked,
     PreVoteAskedOnHint,
     CandidateAsksFirstAgain,
@@ -139,7 +139,7 @@ internal enum Rule
     ParkedAnsweredBeforeAWrite,
     MissedEventSent,
 
-    // Multi-Paxos (src/Quorate.Protocols/MultiPaxos/README.md)
+    // Multi-Paxos (docs/internals/protocols/multi-paxos.md)
     PrePrepareAsked,
     PrePrepareAskedOnHint,
     PrePrepareGranted,
@@ -192,7 +192,7 @@ internal enum Rule
     LostValueHealed,
     LossAccepted,
 
-    // ZAB (src/Quorate.Protocols/Zab/README.md)
+    // ZAB (docs/internals/protocols/zab.md)
     ZabLooked,
     ZabBetterVoteAdopted,
     ZabNewerRoundJoined,
@@ -249,7 +249,7 @@ internal enum Rule
     ZabLossQuestionAnswered,
     ZabDeniedEntryLeftTheMark,
 
-    // PBFT (src/Quorate.Protocols/Pbft/README.md)
+    // PBFT (docs/internals/protocols/pbft.md)
     PbftProposed,
     PbftFilledForMembership,
     PbftForwarded,
@@ -285,7 +285,7 @@ internal enum Rule
     PbftReadPastOrder,
     PbftReadOrdered,
 
-    // Primary-backup (src/Quorate.Protocols/PrimaryBackup/README.md)
+    // Primary-backup (docs/internals/protocols/primary-backup.md)
     BackupRegistered,
     BackupDamageCut,
     BackupStoodAside,
@@ -313,7 +313,7 @@ internal enum Rule
     BackupResigned,
     BackupHandoverGivenUp,
 
-    // Totem (src/Quorate.Protocols/Totem/README.md)
+    // Totem (docs/internals/protocols/totem.md)
     TokenCopyDropped,
     MessageToldAgain,
     MissingAskedFor,

@@ -3,7 +3,7 @@ using Quorate.Wire;
 
 namespace Quorate.Runtime.Tests;
 
-/// <summary>Checks the limits that the Restore section of docs/run/operations.md states for a restore without --above.</summary>
+/// <summary>Checks the limits that the Restore section of docs/run/backup.md states for a restore without --above.</summary>
 public sealed class RecoveryEpochsTests
 {
     private const uint LargestDrawn = 255 * 256;

@@ -19,10 +19,19 @@ public static partial class Links
             string? text = path == page.Name ? page.Text : read(path);
             if (text is null)
                 violations.Add(new Violation(page.Name, "links to " + target + ", which does not exist"));
+            else if (text.Length == 0)
+                violations.Add(new Violation(page.Name, "links to " + target + ", which is a folder that the website cannot show"));
             else if (parts.Length == 2 && !Anchors(text).Contains(parts[1]))
                 violations.Add(new Violation(page.Name, "links to " + target + ", but the page has no such heading"));
         }
         return violations;
+    }
+
+    /// <summary>Checks the pages of the manual that a message, a comment or a deployment file names.</summary>
+    public static IReadOnlyList<Violation> CheckMentions(Source file, Func<string, string?> read)
+    {
+        var links = Mention().Matches(file.Text).Select(static match => $"[](docs/{match.Groups["to"].Value})");
+        return [.. Check(new Source("", string.Concat(links)), read).Select(found => new Violation(file.Name, found.What))];
     }
 
     /// <summary>Returns the anchors that GitHub generates for the headings.</summary>
@@ -50,6 +59,10 @@ public static partial class Links
     [GeneratedRegex(@"\]\((?<to>[^)\s]+)\)")]
     private static partial Regex Link();
 
+    /// <summary>Matches a path in docs/. The console's advice leaves that folder out.</summary>
+    [GeneratedRegex(@"\bdocs/(?<to>[\w/-]+\.md(#[\w-]+)?)|""(?<to>[\w/-]+\.md#[\w-]+)""")]
+    private static partial Regex Mention();
+
     [GeneratedRegex(@"^#{1,6} (?<text>.+)$", RegexOptions.Multiline)]
     private static partial Regex Heading();
 
@@ -66,9 +79,23 @@ public class LinkTests
         Violations.AssertNone([.. pages.SelectMany(p => Links.Check(p, Files.Read))]);
     }
 
+    [Fact]
+    public void Every_page_that_the_product_mentions_exists()
+    {
+        var files = Files.Find("src", ".cs", ".js", ".json").Concat(Files.Find("deploy", ".yml", ".yaml", ".service"));
+        Violations.AssertNone([.. files.SelectMany(file => Links.CheckMentions(file, Files.Read))]);
+    }
+
+    [Theory]
+    [InlineData("See docs/security.md")]
+    [InlineData("new Advice(\"run/backup.md#nothing\")")]
+    public void A_mention_of_a_missing_page_or_heading_is_reported(string text) =>
+        Assert.Single(Links.CheckMentions(new Source("src/A.cs", text), Files.Read));
+
     [Theory]
     [InlineData("[x](nowhere.md)", "which does not exist")]
     [InlineData("[x](build/client.md#nothing)", "no such heading")]
+    [InlineData("[x](../src)", "the website cannot show")]
     [InlineData("# Here\n[x](#there)", "no such heading")]
     public void A_broken_link_is_reported(string text, string what) =>
         Assert.EndsWith(what, Assert.Single(Links.Check(new Source("docs/page.md", text), Files.Read)).What, StringComparison.Ordinal);
@@ -76,7 +103,7 @@ public class LinkTests
     [Fact]
     public void Valid_links_pass()
     {
-        const string Text = "# A page, of words\n[a](#a-page-of-words) [b](build/client.md#limits) [c](../src) [d](https://example.org)";
+        const string Text = "# A page, of words\n[a](#a-page-of-words) [b](build/client.md#limits) [c](../test) [d](https://example.org)";
         Assert.Empty(Links.Check(new Source("docs/page.md", Text), Files.Read));
     }
 }

@@ -19,7 +19,9 @@ internal static class MutantsReport
                 :
                 [
                     PlantedBugCatalog.Find(name)
-                        ?? throw new CommandException($"--mutants: there is no planted bug '{name}'; docs/internals/evidence/mutants.md lists them"),
+                        ?? throw new CommandException(
+                            $"--mutants: there is no planted bug '{name}'; docs/internals/evidence/mutants.md lists them"
+                        ),
                 ];
         return PlantedBuild.IsThis
             ? Hunt(bugs, workers, cancelled)

@@ -38,7 +38,7 @@ internal sealed partial class CertifiedHost
     }
 
     /// <summary>
-    /// Writes a joining member's first record from its keys file, because it cannot learn the electorate from the log (Pbft/README.md, What
+    /// Writes a joining member's first record from its keys file, because it cannot learn the electorate from the log (pbft.md, What
     /// the host must do, 9).
     /// </summary>
     private void Invite(ReplicaId self, ulong seed)

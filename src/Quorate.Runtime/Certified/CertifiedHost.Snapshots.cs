@@ -6,7 +6,7 @@ using Quorate.Transport;
 namespace Quorate.Runtime.Certified;
 
 /// <summary>
-/// Writes and serves certified snapshots (Pbft/README.md, What the host must do, 6 and 7). All members start them at the same slot and
+/// Writes and serves certified snapshots (pbft.md, What the host must do, 6 and 7). All members start them at the same slot and
 /// write them in parts while the state changes. A snapshot is stored only once a stable checkpoint names it. Peers fetch its parts from all
 /// members in parallel.
 /// </summary>

@@ -9,7 +9,7 @@ using Quorate.Storage;
 namespace Quorate.Runtime.Certified;
 
 /// <summary>
-/// The replica host for PBFT, where no single member is trusted (Pbft/README.md, What the host must do). It signs the core's messages and
+/// The replica host for PBFT, where no single member is trusted (pbft.md, What the host must do). It signs the core's messages and
 /// verifies those of peers outside the event loop, packs the commands of a turn into one signed envelope, and applies decided batches,
 /// whose state is certified at checkpoints.
 /// </summary>

@@ -6,7 +6,7 @@ using Voters = Quorate.Protocols.Pbft.Membership;
 namespace Quorate.Runtime.Certified;
 
 /// <summary>
-/// Applies decided PBFT slots (Pbft/README.md, What the host must do, 4 and 5): the commands of each envelope at the batch's agreed time,
+/// Applies decided PBFT slots (pbft.md, What the host must do, 4 and 5): the commands of each envelope at the batch's agreed time,
 /// and membership approvals. At checkpoints, it computes the digests that a quorum certifies. Certificates and signatures differ between
 /// members and never enter the state.
 /// </summary>

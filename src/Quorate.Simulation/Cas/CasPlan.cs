@@ -25,7 +25,7 @@ internal sealed class CasPlan : PacketPlan
         OneRoundTrip = prng.Chance(0.75);
         Deletes = prng.Chance(0.6) ? Pick(ref prng, 0.05, 0.3) : 0;
         Retries = prng.Chance(0.5);
-        // Collecting a register discards what a retry needs (README rule 10), so retries are never combined with fast collection.
+        // Collecting a register discards what a retry needs (caspaxos.md, rule 10), so retries are never combined with fast collection.
         CollectMicros = Retries ? 120_000_000 : Pick(ref prng, 1_000, 20_000, 150_000);
         MaxClients = Retries ? 64 : Pick(ref prng, 2, 6, 64);
         SnapshotBytes = Pick(ref prng, 2_000, 20_000, 1_000_000);

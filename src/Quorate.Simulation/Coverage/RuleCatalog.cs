@@ -5,7 +5,7 @@ namespace Quorate.Simulation.Coverage;
 /// <summary>A numbered rule: its identifier in the code, its section, its number in that section, and its description.</summary>
 internal sealed record NumberedRule(Rule Rule, string Section, int Number, string Text);
 
-/// <summary>Loads the rules tracked for coverage from rules.txt. The Raft README lists its rules under the same numbers.</summary>
+/// <summary>Loads the rules tracked for coverage from rules.txt. The protocol pages list them under the same numbers.</summary>
 internal static class RuleCatalog
 {
     public static IReadOnlyList<NumberedRule> All { get; } = Read();

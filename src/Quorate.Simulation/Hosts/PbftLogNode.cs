@@ -23,7 +23,7 @@ internal interface IPbftEnvironment : ILogEnvironment
 }
 
 /// <summary>
-/// Hosts a PBFT core as the protocol's README requires. It signs and verifies messages, certifies its state, keeps the snapshot that the
+/// Hosts a PBFT core as pbft.md requires. It signs and verifies messages, certifies its state, keeps the snapshot that the
 /// log starts from, and assembles a received snapshot from its parts.
 /// </summary>
 internal sealed class PbftLogNode(
@@ -96,7 +96,7 @@ internal sealed class PbftLogNode(
                         );
                 break;
             case PersistKind.LogBegin or PersistKind.Switch:
-                // Older snapshots are needed for state transfer until this write is durable (the protocol's README, What the host must do).
+                // Older snapshots are needed for state transfer until this write is durable (pbft.md, What the host must do).
                 while (_files.First().Key < record.Action.Snapshot.Index)
                     _files.Remove(_files.First().Key);
                 break;

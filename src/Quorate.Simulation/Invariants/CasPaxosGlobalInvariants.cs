@@ -179,14 +179,14 @@ internal sealed class CasPaxosGlobalInvariants(
         {
             if (!Newest.Configuration.IsVoter(id, directory))
             {
-                _promised.Remove((id, directory, key)); // a joining member starts empty (README rule 14)
+                _promised.Remove((id, directory, key)); // a joining member starts empty (caspaxos.md, rule 14)
                 return;
             }
             Invariant.That(
                 before.Promised <= before.Accepted,
                 "PromiseDurable",
                 $"{id} erased {key} as of {before.Accepted} and forgot that it had promised {before.Promised}"
-            ); // README rule 10 (d)
+            ); // caspaxos.md, rule 10 (d)
             _erased[(id, directory, key)] = before.Accepted;
             if (before.Accepted > _collected.GetValueOrDefault(key))
                 _collected[key] = before.Accepted;

@@ -65,7 +65,7 @@ internal sealed class TotemGlobalInvariants(ITotemWitness witness)
 
     /// <summary>
     /// Checks a planned epoch: its number belongs to one ring, and its initial log is the same on all replicas and contains every earlier
-    /// decision (README, "Why it is safe").
+    /// decision (totem.md, "Why it is safe").
     /// </summary>
     public void Planned(ReplicaId id, RingId ring, EpochPlan plan, LogMap? bestLog)
     {

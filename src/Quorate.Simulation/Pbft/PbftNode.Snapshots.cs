@@ -2,7 +2,7 @@ using Quorate.Protocols.Pbft;
 
 namespace Quorate.Simulation.Pbft;
 
-/// <summary>Writes local snapshots and receives remote ones, part by part (README.md, What the host must do, 6 and 7).</summary>
+/// <summary>Writes local snapshots and receives remote ones, part by part (pbft.md, What the host must do, 6 and 7).</summary>
 internal sealed partial class PbftNode
 {
     private readonly SortedDictionary<long, byte[][]> _captured = []; // snapshots that are not yet certified, by slot

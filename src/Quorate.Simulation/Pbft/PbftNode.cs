@@ -6,7 +6,7 @@ using Quorate.Storage;
 namespace Quorate.Simulation.Pbft;
 
 /// <summary>
-/// A PBFT member: the real core and storage on a minimal host that follows src/Quorate.Protocols/Pbft/README.md. The host signs messages,
+/// A PBFT member: the real core and storage on a minimal host that follows pbft.md. The host signs messages,
 /// returns the core's own messages to it, certifies state, stores certified snapshots and assembles received ones. Each turn steps the core
 /// and polls the storage; completed writes are always reported as a later input.
 /// </summary>

@@ -56,7 +56,7 @@ internal sealed partial class PbftWorld
         return Configured(joiner);
     }
 
-    /// <summary>Starts a joining member with the electorates of a member that has executed the change (README.md).</summary>
+    /// <summary>Starts a joining member with the electorates of a member that has executed the change (pbft.md).</summary>
     private void Invite(PbftNode joiner)
     {
         var informed = Honest.FirstOrDefault(n =>

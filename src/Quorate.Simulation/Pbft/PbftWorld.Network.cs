@@ -115,7 +115,7 @@ internal sealed partial class PbftWorld
             to.Receive(sender, message);
     }
 
-    /// <summary>Removes the envelopes that were already executed (README.md, What the host must do).</summary>
+    /// <summary>Removes the envelopes that were already executed (pbft.md, What the host must do).</summary>
     private static Request Unexecuted(PbftNode node, Request m) =>
         new([
             .. m.Envelopes.Where(e =>

@@ -4,7 +4,7 @@ namespace Quorate.Simulation.Served;
 
 /// <summary>
 /// Sends a member false presence updates ten times per second, claiming that peers have left, returned or changed. The member accepts many
-/// of them and notifies its clients, but no other feature may be affected (gossip README, M6).
+/// of them and notifies its clients, but no other feature may be affected (protocols/gossip.md, M6).
 /// </summary>
 internal sealed class FalsePresenceInjector(IReadOnlyList<SimMember> members, ulong seed)
 {

@@ -3,7 +3,7 @@ using Quorate.Protocols.Gossip;
 namespace Quorate.Simulation.Swim;
 
 /// <summary>
-/// Records what each peer announced and which peers are alive, and checks the peers' views against that (README.md of Gossip, M1 to M5).
+/// Records what each peer announced and which peers are alive, and checks the peers' views against that (protocols/gossip.md, M1 to M5).
 /// </summary>
 internal sealed class SwimOracle(SwimWorld world)
 {

@@ -1,6 +1,6 @@
 namespace Quorate.Contract.Tests.Operations;
 
-/// <summary>docs/run/operations.md, "Monitoring", and what commands and HTTP do while members are down.</summary>
+/// <summary>docs/run/monitoring.md, and what commands and HTTP do while members are down.</summary>
 public sealed class OutageTests
 {
     private static readonly string[] s_waitingCommands =

@@ -3,7 +3,7 @@ using Quorate.Contract.Tests.Operations;
 
 namespace Quorate.Contract.Tests.Primitives;
 
-/// <summary>Follows the Restore section of docs/run/operations.md with id generators in groups of each kind.</summary>
+/// <summary>Follows the Restore section of docs/run/backup.md with id generators in groups of each kind.</summary>
 public sealed class RestoredIdsTests
 {
     private static readonly string[] s_groups = ["default", "disk", "backed", "cache"];

@@ -2,7 +2,7 @@ using System.Globalization;
 
 namespace Quorate.Interop.Tests.Kills;
 
-/// <summary>Follows the Backup section of docs/run/operations.md on real processes. Tokens must never go backwards.</summary>
+/// <summary>Follows docs/run/backup.md on real processes. Tokens must never go backwards.</summary>
 public sealed class BackupTests
 {
     // The longest session timeout is 20 ticks, so a recovered cluster admits clients soon.

@@ -53,7 +53,7 @@ public class TypedSimulationTests(ITestOutputHelper output)
         Assert.True(revocations > 0, "no session was revoked");
     }
 
-    /// <summary>False membership gossip among members and clients violates no other invariant (gossip README, M6).</summary>
+    /// <summary>False membership gossip among members and clients violates no other invariant (protocols/gossip.md, M6).</summary>
     [Fact]
     public void False_membership_gossip_violates_no_other_invariant()
     {
