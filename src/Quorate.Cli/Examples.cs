@@ -105,6 +105,12 @@ internal static class Examples
             "quorate groups set" => ["quorate groups set orders --replicas 5", "quorate groups set orders --replicas default"],
             "quorate groups balance" => ["quorate groups balance"],
             "quorate groups delete" => ["quorate groups delete orders"],
+            "quorate map history" => ["quorate map history enable settings", "quorate map history list settings"],
+            "quorate map history enable" => ["quorate map history enable settings --changes 50 --age 90d"],
+            "quorate map history list" => ["quorate map history list settings", "quorate map history list settings color --json"],
+            "quorate map history purge" => ["quorate map history purge settings password --yes"],
+            "quorate map history disable" => ["quorate map history disable settings"],
+            "quorate map undo" => ["quorate map undo settings color", "quorate map undo settings color --change 4294967310"],
             "quorate map remove" => ["quorate map remove settings color"],
             "quorate map list" => ["quorate map list settings", "quorate map list settings --prefix eu/ --json"],
             "quorate map watch" =>

@@ -43,6 +43,9 @@ internal enum RulesLevel : byte
     /// <summary>Leases on work items and on the leadership of an election.</summary>
     V11 = 11,
 
+    /// <summary>The history of maps, and the time at which an item became a dead letter.</summary>
+    V12 = 12,
+
     /// <summary>The highest level that this release implements.</summary>
-    Latest = V11,
+    Latest = V12,
 }

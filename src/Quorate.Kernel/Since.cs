@@ -143,4 +143,10 @@ internal static class Since
 
     /// <summary>A work item and the leadership of an election can be held by a lease instead of a session, as a lock can.</summary>
     public const RulesLevel MoreLeases = RulesLevel.V11;
+
+    /// <summary>A map can record its changes, and a command can carry its author.</summary>
+    public const RulesLevel MapHistory = RulesLevel.V12;
+
+    /// <summary>A dead letter records when its last attempt failed.</summary>
+    public const RulesLevel FailureTimes = RulesLevel.V12;
 }

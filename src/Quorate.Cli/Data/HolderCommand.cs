@@ -2,6 +2,7 @@ using System.CommandLine;
 using Quorate.Client;
 using Quorate.Commands;
 using Quorate.Http.Responses;
+using Quorate.Wire;
 
 namespace Quorate.Cli.Data;
 
@@ -31,7 +32,9 @@ internal static class HolderCommand
             bool isFound =
                 kind == QuoratePrimitiveKind.Lock && !parsed.GetValue(all)
                     ? PrintHolder(await group.GetLock(asked).GetHolderAsync(cancelled), isJson)
-                    : await PrintRequestsAsync(group.ListLockRequestsAsync(kind, asked, cancelled), parsed.GetValue(all), isJson);
+                    : await PrintRequestsAsync(group.ListLockRequestsAsync(kind, asked, cancelled), parsed.GetValue(all), isJson, request =>
+                        DescribeProcessAsync(client, request, cancelled)
+                    );
             return isFound ? 0 : Program.Fail($"{command.Name} {asked} is not held", ClientCommandOptions.NotFound);
         });
         return command;
@@ -54,7 +57,28 @@ internal static class HolderCommand
         return true;
     }
 
-    private static async Task<bool> PrintRequestsAsync(IAsyncEnumerable<LockRequestInfo> requests, bool withWaiters, bool isJson)
+    /// <summary>Describes the process behind a request in a terminal. Only an administrator may see it.</summary>
+    private static async Task<string> DescribeProcessAsync(QuorateClient client, LockRequestInfo request, CancellationToken cancelled)
+    {
+        if (Console.IsOutputRedirected || request.SessionId is not { } session)
+            return "";
+        try
+        {
+            string id = new SessionId(session, request.Partition).ToString();
+            return SessionText.ProcessOf(await client.Sessions.GetAsync(id, cancellationToken: cancelled));
+        }
+        catch (QuorateNotAllowedException)
+        {
+            return "";
+        }
+    }
+
+    private static async Task<bool> PrintRequestsAsync(
+        IAsyncEnumerable<LockRequestInfo> requests,
+        bool withWaiters,
+        bool isJson,
+        Func<LockRequestInfo, Task<string>> describeProcess
+    )
     {
         bool isFound = false;
         await foreach (var request in requests)
@@ -66,10 +90,11 @@ internal static class HolderCommand
             string owner = LockRequestJson.Of(request).Session is { } session ? "session " + session : "lease";
             if (request.Partition != 0)
                 owner += FormattableString.Invariant($" in partition {request.Partition}");
+            string shared = request.IsShared ? ", shared" : "";
             if (isJson)
                 DataOutput.WriteLine(LockRequestJson.Of(request));
             else
-                Console.WriteLine($"{DataOutput.Sanitize(request.Name)}, {state}, {owner}{(request.IsShared ? ", shared" : "")}");
+                Console.WriteLine($"{DataOutput.Sanitize(request.Name)}{await describeProcess(request)}, {state}, {owner}{shared}");
         }
         return isFound;
     }

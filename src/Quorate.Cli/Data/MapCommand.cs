@@ -11,11 +11,21 @@ internal static class MapCommand
     private const string KeyType = "--key-type";
     private const string RecordedType = "the map's recorded key type, if any, otherwise string";
 
-    public static Command Create() => new("map", "Read, write and watch a sorted map.") { Put(), Get(), Remove(), List(), Watch() };
+    public static Command Create() =>
+        new("map", "Read, write and watch a sorted map, and undo its changes.")
+        {
+            Put(),
+            Get(),
+            Remove(),
+            List(),
+            Watch(),
+            MapHistoryCommands.History(),
+            MapHistoryCommands.Undo(),
+        };
 
-    private static Argument<string> Name() => new("NAME") { Description = "Name of the map" };
+    public static Argument<string> Name() => new("NAME") { Description = "Name of the map" };
 
-    private static Argument<string> Key() => new("KEY") { Description = "Key of the entry" };
+    public static Argument<string> Key() => new("KEY") { Description = "Key of the entry" };
 
     private static Option<string> Prefix() =>
         new("--prefix")
@@ -174,7 +184,8 @@ internal static class MapCommand
         return command;
     }
 
-    private static Command WithAction(
+    /// <summary>Adds the options of a client, and an action that receives the opened map and whether to print JSON.</summary>
+    public static Command WithAction(
         Command command,
         Argument<string> name,
         Func<TextMap, ParseResult, bool, CancellationToken, Task<int>> work

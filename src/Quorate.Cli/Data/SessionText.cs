@@ -28,13 +28,27 @@ internal static class SessionText
 
     public static string More(string id) => $"  and more (see: quorate sessions show {id})";
 
+    /// <summary>Describes a client by its name and, if they are known, its program and process.</summary>
+    public static string Describe(string name, string application, int process)
+    {
+        string id = FormattableString.Invariant($", process {process}");
+        return process == 0 ? name : $"{(name.EndsWith(id, StringComparison.Ordinal) ? name[..^id.Length] : name)} ({application}{id})";
+    }
+
+    /// <summary>Describes a client's program and process at the end of a line. Scripts get the line of release 0.2.0.</summary>
+    public static string ProcessOf(QuorateSessionInfo? session) =>
+        session is not { ProcessId: not 0 } || Console.IsOutputRedirected
+            ? ""
+            : DataOutput.Sanitize(Describe("", session.Application, session.ProcessId));
+
     private static string ClientOf(QuorateSessionInfo session) =>
         session.Protocol.Length == 0
             ? "not connected to a reachable member"
             : session.Protocol
                 + (session.ClientName.Length > 0 ? $" \"{session.ClientName}\"" : "")
                 + (session.User.Length > 0 ? " as " + session.User : "")
-                + (session.Address.Length > 0 ? " from " + session.Address : "");
+                + (session.Address.Length > 0 ? " from " + session.Address : "")
+                + ProcessOf(session);
 
     private static string Columns(string id, string group, string member, string timeout, string state, string client) =>
         DataOutput.Sanitize($"{id, -22} {group, -12} {member, -7} {timeout, -8} {state, -8} {client}");

@@ -21,6 +21,9 @@ internal sealed class ClientSettings
     /// <summary>Gets the name under which operators and other clients see this client.</summary>
     public string Name { get; init; } = "";
 
+    /// <summary>Gets the process that the client reports to members that accept it, or null to report none.</summary>
+    public Wire.ClientProcess? Process { get; init; }
+
     /// <summary>Gets the user name that is sent before each handshake, or an empty string for no login.</summary>
     public string User { get; init; } = "";
 

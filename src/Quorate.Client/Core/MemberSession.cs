@@ -304,6 +304,7 @@ internal sealed class MemberSession(
         LearnAddresses(addresses, cluster);
         if (channel.Features.HasFlag(TypedFeatures.Pacing))
             channel.StartPacing();
+        Introduce();
         if (!BeginServing(answers, lastApplied))
             return false;
         if (channel.Connection is ChannelConnection shared)
@@ -311,6 +312,16 @@ internal sealed class MemberSession(
         else if (channel.Connection is not null)
             OnPlainWelcome(canMultiplex);
         return true;
+    }
+
+    /// <summary>Reports the client's process. This precedes every command, whose author it describes.</summary>
+    private void Introduce()
+    {
+        if (settings.Process is not { } process || !channel.Features.HasFlag(TypedFeatures.Processes))
+            return;
+        var w = channel.Begin(ClientFrame.Introduce, out int frame);
+        process.Write(w);
+        channel.Send(w, frame);
     }
 
     public bool ReceiveClosing(ref ByteReader r)

@@ -39,6 +39,7 @@ internal static class PrimitiveDeletion
                     ),
                     PrimitiveKind.Queue or PrimitiveKind.WorkQueue => ClearQueueAsync(rows, cancellationToken),
                     PrimitiveKind.List => ClearListAsync(rows, cancellationToken),
+                    PrimitiveKind.MapHistory => DisableHistoryAsync(group.RowsOf(PrimitiveKind.Map, name), cancellationToken),
                     PrimitiveKind.Own => RowRemoval.RepeatAsync(rows, (byte)CustomOperation.Clear, [], cancellationToken),
                     PrimitiveKind.Log => rows.RemoveAsync([1], [2], Verb, cancellationToken),
                     _ => rows.RemoveAsync([], [], Verb, cancellationToken),
@@ -106,6 +107,9 @@ internal static class PrimitiveDeletion
         return await items.ClearAsync(cancellationToken).ConfigureAwait(false)
             + await ((ConnectedWorkQueue<byte[]>)items.DeadLetters).ClearAsync(cancellationToken).ConfigureAwait(false);
     }
+
+    private static async Task<long> DisableHistoryAsync(DataRows map, CancellationToken cancellationToken) =>
+        await new HistoryCalls(map).PurgeAsync(PurgeScope.Disable, [], cancellationToken).ConfigureAwait(false);
 
     private static async Task<long> ClearListAsync(DataRows rows, CancellationToken cancellationToken)
     {

@@ -63,6 +63,9 @@ public enum QuoratePrimitiveKind
     /// <summary>A list.</summary>
     List = 22,
 
+    /// <summary>The history of the map with the same name. Its entries are the recorded changes.</summary>
+    MapHistory = 26,
+
     /// <summary>A register of a gossip group.</summary>
     Register = 106,
 

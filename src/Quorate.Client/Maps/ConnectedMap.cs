@@ -9,6 +9,8 @@ internal sealed partial class ConnectedMap<TKey, TValue>(PartitionClient client,
 {
     public override string Name => rows.Name;
 
+    public override QuorateMapHistory<TKey, TValue> History => new ConnectedMapHistory<TKey, TValue>(rows, keys, range);
+
     public DataRows Rows => rows;
 
     /// <summary>Gets what writes report about their keys. Variables and trees use this class too, and report nothing.</summary>

@@ -14,6 +14,9 @@ namespace Quorate;
 public abstract partial class QuorateMap<TKey, TValue> : QuorateData<QuorateMap<TKey, TValue>>
     where TKey : notnull
 {
+    /// <summary>Gets the history of the map, which shows and undoes its changes once it is enabled.</summary>
+    public virtual QuorateMapHistory<TKey, TValue> History => throw new NotSupportedException();
+
     /// <summary>Gets the entry with the specified key.</summary>
     /// <param name="key">The key of the entry.</param>
     /// <param name="cancellationToken">A token that cancels the call.</param>

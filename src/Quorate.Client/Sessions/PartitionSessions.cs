@@ -131,13 +131,7 @@ internal sealed class PartitionSessions(PartitionClient client, string group, in
                 foreach (var record in records)
                     w.Int64(record.Id);
             },
-            static (ref ByteReader r) =>
-            {
-                var clients = new Dictionary<long, ClientDescription>();
-                while (r.Ok && !r.AtEnd)
-                    clients[r.Int64()] = ClientDescription.Read(ref r);
-                return clients;
-            },
+            ClientDescription.ReadAll,
             [],
             cancellationToken
         );
@@ -147,6 +141,9 @@ internal sealed class PartitionSessions(PartitionClient client, string group, in
         {
             Protocol = known?.Protocol ?? "",
             ClientName = known?.Name ?? "",
+            Application = known?.Process.Application ?? "",
+            ProcessId = known?.Process.Id ?? 0,
+            Instance = known?.Process.Client ?? 0,
             User = known?.User ?? "",
             Address = known?.Address ?? "",
             IsOwn = record.IsRequester,

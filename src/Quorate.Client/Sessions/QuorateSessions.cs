@@ -80,6 +80,15 @@ public sealed record QuorateSessionInfo(string Id, string Group, int Partition, 
     /// <summary>Gets the <see cref="QuorateClientOptions.ClientName"/> of a typed client.</summary>
     public string ClientName { get; init; } = "";
 
+    /// <summary>Gets the name of the program in which a .NET client runs. It is empty for clients before release 0.3.0.</summary>
+    public string Application { get; init; } = "";
+
+    /// <summary>Gets the id of the client's process, or 0 if <see cref="Application"/> is not known.</summary>
+    public int ProcessId { get; init; }
+
+    /// <summary>Gets the number that all sessions of this client share, or 0 if it is not known.</summary>
+    internal ulong Instance { get; init; }
+
     /// <summary>Gets the client's user, as the audit log names it.</summary>
     public string User { get; init; } = "";
 

@@ -195,6 +195,9 @@ internal sealed class CoordinationListing(RowStore store, CoordinationQuery quer
             item.Value.Length,
             item.Value[..Math.Min(item.Value.Length, ItemRecord.MaxStartBytes)].ToArray(),
             worker
-        );
+        )
+        {
+            FailedMillis = QueueItems.TryGetState(part, id, rows, out var state) ? state.FailedMillis : 0,
+        };
     }
 }

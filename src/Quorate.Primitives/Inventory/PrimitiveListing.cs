@@ -21,6 +21,7 @@ internal sealed class PrimitiveListing(RowTable table, RowStore? store)
                         or PrimitiveKind.Own
                         or PrimitiveKind.CounterMap
                         or PrimitiveKind.List
+                        or PrimitiveKind.MapHistory
             ),
     ];
 
@@ -111,6 +112,7 @@ internal sealed class PrimitiveListing(RowTable table, RowStore? store)
             PrimitiveKind.Barrier => BarrierPrimitive.ReadHead(rows).Waiting,
             PrimitiveKind.List => ListHead.Of(rows).Count,
             PrimitiveKind.Log => rowCount - (rows.TryGet(RecordLog.LastPositionKey, out _) ? 1 : 0),
+            PrimitiveKind.MapHistory => (rowCount - (rows.TryGet([], out _) ? 1 : 0)) / 2,
             _ => rowCount,
         };
 }

@@ -1,4 +1,5 @@
 using System.Buffers.Binary;
+using Quorate.Primitives.MapHistory;
 using Quorate.Wire;
 
 namespace Quorate.Primitives.Maps;
@@ -35,10 +36,14 @@ internal sealed partial class KeyedData : IPrimitive
                 rows,
                 answer
             ),
+            (DataOperation)HistoryOperation.Enable when MayHaveHistory(rows) => HistoryCommands.Enable(ref arguments, rows, answer),
+            (DataOperation)HistoryOperation.Purge when MayHaveHistory(rows) => HistoryCommands.Purge(ref arguments, rows, answer),
             DataOperation.Mark => answer.Refuse("there is no grant to mark"),
             _ => answer.Refuse("data has no such command"),
         };
     }
+
+    private static bool MayHaveHistory(Rows rows) => rows.Level >= Since.MapHistory && rows.Kind == PrimitiveKind.Map;
 
     /// <summary>
     /// Applies all changes or none. Conditions are evaluated against the state before the first change, so a client can state the versions
@@ -222,6 +227,7 @@ internal sealed partial class KeyedData : IPrimitive
         {
             if (row.IsLocked && removed > 0)
                 break; // the next command removes the rest
+            rows.Histories?.Recorder.ChargeRemoval(rows, row);
             rows.Delete(row.Key);
             removed++;
             found = rows.TryGetAfter(row.Key, out row);

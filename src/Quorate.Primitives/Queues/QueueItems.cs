@@ -154,10 +154,8 @@ internal static class QueueItems
     public static void SetState(QueuePart part, long id, in ItemState state, Rows rows)
     {
         Span<byte> key = stackalloc byte[QueueKeys.NumberedBytes];
-        Span<byte> value = stackalloc byte[ItemState.Bytes];
         QueueKeys.Write(key, QueueRow.State, part, id);
-        state.Write(value);
-        rows.SetValue(key, value);
+        rows.SetValue(key, state.Write(stackalloc byte[ItemState.MaxBytes]));
     }
 
     public static QueueHead HeadOf(QueuePart part, Rows rows)

@@ -48,22 +48,26 @@ internal record struct QueueHead
 }
 
 /// <summary>The delivery state of an item that was delayed or taken at least once.</summary>
-internal readonly record struct ItemState(int Attempts, long Token, long Session, long Number)
+/// <param name="FailedMillis">The log time at which the item became a dead letter, or 0. It is stored only if it is set.</param>
+internal readonly record struct ItemState(int Attempts, long Token, long Session, long Number, long FailedMillis = 0)
 {
-    public const int Bytes = 28;
+    public const int MaxBytes = 36;
 
     public static ItemState Read(ReadOnlySpan<byte> value)
     {
         var r = new ByteReader(value);
-        return new(r.Int32(), r.Int64(), r.Int64(), r.Int64());
+        return new(r.Int32(), r.Int64(), r.Int64(), r.Int64(), r.AtEnd ? 0 : r.Int64());
     }
 
-    public void Write(Span<byte> into)
+    /// <summary>Returns the part of the buffer that was written.</summary>
+    public Span<byte> Write(Span<byte> into)
     {
         BinaryPrimitives.WriteInt32LittleEndian(into, Attempts);
         BinaryPrimitives.WriteInt64LittleEndian(into[4..], Token);
         BinaryPrimitives.WriteInt64LittleEndian(into[12..], Session);
         BinaryPrimitives.WriteInt64LittleEndian(into[20..], Number);
+        BinaryPrimitives.WriteInt64LittleEndian(into[28..], FailedMillis);
+        return FailedMillis == 0 ? into[..28] : into;
     }
 }
 

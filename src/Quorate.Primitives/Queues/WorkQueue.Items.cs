@@ -100,7 +100,7 @@ internal sealed partial class WorkQueue
         head.Ready--;
         head.FirstReady = id + 1;
         TryGetState(terms.Part, id, rows, out var state);
-        state = new ItemState(state.Attempts + 1, rows.Version, session, QueueKeys.TakeOf(taker));
+        state = new ItemState(state.Attempts + 1, rows.Version, session, QueueKeys.TakeOf(taker), state.FailedMillis);
         SetState(terms.Part, id, state, rows);
         QueueKeys.WriteValue(key, id);
         rows.TryGet(key[..QueueKeys.ValueBytes], out var value);
@@ -174,7 +174,8 @@ internal sealed partial class WorkQueue
     /// <summary>Adds an item that has left the other part.</summary>
     private void Attach(QueuePart part, long id, in ItemState state, long delayMillis, Rows rows)
     {
-        SetState(part, id, state, rows);
+        bool hasTime = part == QueuePart.DeadLetters && rows.Level >= Since.FailureTimes;
+        SetState(part, id, state with { FailedMillis = hasTime ? rows.TimeMillis : 0 }, rows);
         var head = HeadOf(part, rows);
         head.Items++;
         MakeAvailable(ref head, part, id, delayMillis, rows);

@@ -152,6 +152,28 @@ internal sealed class PendingRows(RowTable applied)
         _ends.Enqueue((sequence, session));
     }
 
+    /// <summary>Gets the number of rows that the current request has changed so far.</summary>
+    public int ChangedCount => _touchedCount;
+
+    /// <summary>Describes a changed row of the current request, unless it has only ended or received another time to live.</summary>
+    public bool TryGetWrite(int index, out RowWrite write)
+    {
+        var touched = _touched[index];
+        var key = _rows.Key(touched.Row);
+        bool isRemoval = (touched.What & RowChanges.Deleted) != 0;
+        write = new RowWrite { Key = key, IsRemoval = isRemoval };
+        if (touched.Existed)
+        {
+            write = write with
+            {
+                Previous = touched.IsNew ? applied.Value(applied.Find(key)) : _rows.ValueOf(touched.Before),
+                PreviousVersion = touched.Before.Version,
+                PreviousTtlMillis = touched.Before.Ttl,
+            };
+        }
+        return isRemoval ? touched.Existed && (touched.What & RowChanges.Notify) == 0 : (touched.What & RowChanges.Value) != 0;
+    }
+
     /// <summary>Appends the current request's changes. Keys that begin with <paramref name="scope"/> are written without it.</summary>
     public void Write(ReadOnlySpan<byte> scope, ByteWriter transaction)
     {
@@ -370,6 +392,17 @@ internal sealed class PendingRows(RowTable applied)
         else
             _newest = older;
     }
+}
+
+/// <summary>A row that a request sets or deletes, with its state before the request. The version is 0 if it did not exist.</summary>
+internal readonly ref struct RowWrite
+{
+    /// <summary>Gets the full key.</summary>
+    public ReadOnlySpan<byte> Key { get; init; }
+    public bool IsRemoval { get; init; }
+    public ReadOnlySpan<byte> Previous { get; init; }
+    public long PreviousVersion { get; init; }
+    public long PreviousTtlMillis { get; init; }
 }
 
 /// <summary>The aspects of a row that a change in a transaction sets. All others are left unchanged.</summary>

@@ -73,6 +73,8 @@ internal static class RowKeys
 
     public static bool IsLock(ReadOnlySpan<byte> key) => key is [Internal, Lock, ..];
 
+    public static bool IsMapHistory(ReadOnlySpan<byte> key) => key is [(byte)PrimitiveKind.MapHistory, ..];
+
     public static bool IsWasUsed(ReadOnlySpan<byte> key) => key is [Internal, Used];
 
     public static bool IsRunningTime(ReadOnlySpan<byte> key) => key is [Internal, Time];

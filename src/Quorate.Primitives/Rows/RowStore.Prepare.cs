@@ -99,6 +99,7 @@ internal sealed partial class RowStore
         }
         _view.BeginCommand(context, command.Kind, command.Name, command.Number, TtlStart(context));
         RaiseLevel(command.Level, context.Zxid);
+        MapHistories.Recorder.Origin = command.Origin;
         var arguments = new ByteReader(command.Arguments);
         _answer.Byte(0);
         try
@@ -109,6 +110,8 @@ internal sealed partial class RowStore
                 Refuse(WrongArguments);
             else if (code == AnswerCode.Invalid)
                 _pending.Rollback();
+            else
+                MapHistories.Recorder.Record(_view, context.MaxBytes - _answer.Length);
         }
         catch (FunctionException e)
         {

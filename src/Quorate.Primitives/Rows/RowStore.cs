@@ -34,11 +34,13 @@ internal sealed partial class RowStore
         Fences = new Fences(new Rows(_rows, _pending, limits), _locks);
         History = new ChangeHistory(limits);
         Interests = new WatchInterests(new Rows(_rows, _pending, limits));
+        MapHistories = new MapHistory.MapHistories(_rows, _pending, limits);
         _memberView = new Rows(_rows, _pending, limits, _locks, Fences);
         _view = new Rows(_rows, _pending, limits, _locks, Fences)
         {
             Reservations = new Reservations(new Rows(_rows, _pending, limits), _locks),
             GroupChecks = GroupChecks,
+            Histories = MapHistories,
             Families = new Maps.KeyFamilies(new Rows(_rows, _pending, limits)),
         };
         _queries = new RowQueries(_primitives, _view, _locks);
@@ -49,6 +51,8 @@ internal sealed partial class RowStore
     public ChangeHistory History { get; }
 
     public WatchInterests Interests { get; }
+
+    public MapHistory.MapHistories MapHistories { get; }
 
     public Groups.GroupChecks GroupChecks { get; } = new();
 

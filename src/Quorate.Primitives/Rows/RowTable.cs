@@ -76,6 +76,9 @@ internal sealed class RowTable : IMeasuredState
     /// <summary>Gets the number of rows that record the locks of prepared transactions (Transactions/RowLocks.cs).</summary>
     public int Locks { get; private set; }
 
+    /// <summary>Gets the number of rows that belong to the histories of maps.</summary>
+    public int HistoryRows { get; private set; }
+
 #if MUTANTS
     public void ForgetLocks() => Locks = 0;
 #endif
@@ -367,6 +370,8 @@ internal sealed class RowTable : IMeasuredState
             Locks++;
         if (RowKeys.IsDue(key))
             DueRows++;
+        if (RowKeys.IsMapHistory(key))
+            HistoryRows++;
         Bytes += key.Length + value.Length;
         _coordination += CoordinationOf(_rows[row], key);
         return row;
@@ -383,6 +388,8 @@ internal sealed class RowTable : IMeasuredState
             Locks--;
         if (RowKeys.IsDue(key))
             DueRows--;
+        if (RowKeys.IsMapHistory(key))
+            HistoryRows--;
         if (!IsAnswer(key))
             Sizes?.OnRemoving(row);
         Unindex(row, key, isOrdered);
@@ -412,6 +419,9 @@ internal sealed class RowTable : IMeasuredState
 
     /// <summary>Replaces a row's value without freeing the old one. The caller must pass that to <see cref="Free"/>.</summary>
     public void SetValueAside(int row, ReadOnlySpan<byte> value) => SetPiece(row, _bytes.Store(value), value.Length);
+
+    /// <summary>Gets the value of a copy of a row, as long as that value is not freed.</summary>
+    public ReadOnlySpan<byte> ValueOf(StoredRow copy) => _bytes.Span(copy.Value, copy.ValueLength);
 
     /// <summary>Gives the row a value that is already stored. The caller becomes responsible for the old one.</summary>
     public void SetPiece(int row, uint piece, int length)
@@ -456,7 +466,7 @@ internal sealed class RowTable : IMeasuredState
         Sizes?.Clear();
         ClearIndexes();
         _isShrinking = false;
-        _free = Count = Locks = DueRows = 0;
+        _free = Count = Locks = DueRows = HistoryRows = 0;
         Changes++;
         Bytes = _coordination = 0;
     }

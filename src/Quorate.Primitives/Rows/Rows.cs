@@ -52,6 +52,9 @@ internal sealed class Rows
     /// <summary>Gets the queue of contending transactions, or null for the store's internal rows.</summary>
     internal Reservations? Reservations { get; init; }
 
+    /// <summary>Gets the histories of maps, or null for the store's internal rows.</summary>
+    internal MapHistory.MapHistories? Histories { get; init; }
+
     /// <summary>Gets what the member knows about groups, or null for the store's internal rows.</summary>
     internal Groups.GroupChecks? GroupChecks { get; init; }
 
@@ -194,6 +197,14 @@ internal sealed class Rows
             _pending.SetExpiry(Changed(key), row.Value, ExpiryOf(lifeMillis));
     }
 
+    /// <summary>Replaces the time to live of an expiring row. It still counts from when the earlier one began.</summary>
+    public void ChangeTtl(scoped ReadOnlySpan<byte> key, long ttlMillis)
+    {
+        SpendChange(key, default);
+        if (TryGet(key, out var row))
+            _pending.SetExpiry(Changed(key), row.Value, new RowExpiry(row.ExpiresAt - row.TtlMillis + ttlMillis, ttlMillis));
+    }
+
     private RowExpiry ExpiryOf(long lifeMillis) => lifeMillis == 0 ? default : new RowExpiry(_runningMillis + lifeMillis, lifeMillis);
 
     /// <summary>Sets a row's value and keeps its owner. A new row has no owner.</summary>
@@ -288,6 +299,18 @@ internal sealed class Rows
     internal void Lock(ReadOnlySpan<byte> key, bool alone, in TransactionId id) => Locks!.Take(this, FullKey(key), alone, id);
 
     internal void ThrowIfHeld(ReadOnlySpan<byte> key, bool changes) => Locks!.ThrowIfHeld(this, FullKey(key), changes);
+
+    /// <summary>Makes a read wait for the transactions that were prepared before it, and change any row of this primitive.</summary>
+    internal void ThrowIfAnyHeld()
+    {
+        for (var key = Locks!.Next(this, Scope, backwards: false); !key.IsEmpty; )
+        {
+            Spend(1);
+            Locks.ThrowIfHeld(this, key, changes: false);
+            byte[] next = [.. key, 0];
+            key = Locks.Next(this, next, backwards: false);
+        }
+    }
 
     internal void Unlock(ReadOnlySpan<byte> key, in TransactionId id) => Locks!.Release(this, FullKey(key), id);
 
@@ -468,6 +491,9 @@ internal sealed class Rows
         if (_remainingBudget < 0 && _isBudgeted)
             throw new FunctionException("it would have to look at too many rows at once");
     }
+
+    /// <summary>Counts bytes that will be added to the log entry after the function has returned.</summary>
+    internal void SpendBytes(int bytes) => _remainingBytes -= bytes;
 
     /// <summary>A lock's key includes the name of the primitive. An older leader could never release one that exceeds a key.</summary>
     private bool IsLegalLock(ReadOnlySpan<byte> key) =>

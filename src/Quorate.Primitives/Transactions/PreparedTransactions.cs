@@ -67,6 +67,7 @@ internal sealed class PreparedTransactions(TransactionParts parts)
         // An older leader would repeat the first steps.
         var steps = new Steps(progress.Steps, maySplit: rows.Level >= Since.BoundedTransactions);
         rows.BeginFinish();
+        rows.Histories!.Recorder.Origin = rows.Locks.OriginOf(rows, id);
         if (progress.IsCommitted)
             WriteAll(bytes, rows, ref steps);
         UnlockAll(bytes, id, rows, ref steps);

@@ -14,6 +14,7 @@ namespace Quorate.Primitives.Transactions;
 /// 3, id: Bool whether it happens; Int32 the steps done. Exists only while finishing takes several log entries
 /// 4, id: Int64 the version of its last renewal, if there was one
 /// 5, id: empty. Expires when the time that a renewal has requested is over
+/// 6, id: the <see cref="ChangeOrigin"/> of its Prepare, if that had one
 /// </code>
 /// </summary>
 internal sealed class RowLocks(Rows own, RowTable applied, PendingRows pending)
@@ -23,6 +24,7 @@ internal sealed class RowLocks(Rows own, RowTable applied, PendingRows pending)
     private const byte Progress = 3;
     private const byte Renewal = 4;
     private const byte Extension = 5;
+    private const byte Origin = 6;
     private const int IdBytes = 16;
     private readonly ByteWriter _key = new(256);
     private readonly ByteWriter _value = new(64);
@@ -149,6 +151,15 @@ internal sealed class RowLocks(Rows own, RowTable applied, PendingRows pending)
         _bytes.Bytes(parts);
         own.Put(KeyOf(id), _bytes.Written);
         _bytes.Trim(RowKeys.MaxKeyBytes); // each partition would keep its largest transaction
+        if (asker.Histories!.Recorder.Origin.Bytes is { IsEmpty: false } origin)
+            own.Put(KeyOf(id, Origin), origin);
+    }
+
+    public ChangeOrigin OriginOf(Rows asker, in TransactionId id)
+    {
+        own.BeginInternal(asker, RowKeys.Locks);
+        own.TryGet(KeyOf(id, Origin), out var row);
+        return new(row.Value);
     }
 
     public bool TryGet(Rows asker, in TransactionId id, out long session, out ReadOnlySpan<byte> parts)
@@ -164,7 +175,7 @@ internal sealed class RowLocks(Rows own, RowTable applied, PendingRows pending)
     {
         own.BeginInternal(asker, RowKeys.Locks);
         own.Delete(KeyOf(id));
-        foreach (byte what in (ReadOnlySpan<byte>)[Progress, Renewal, Extension])
+        foreach (byte what in (ReadOnlySpan<byte>)[Progress, Renewal, Extension, Origin])
             if (own.TryGet(KeyOf(id, what), out _))
                 own.Delete(KeyOf(id, what));
     }

@@ -90,10 +90,8 @@ internal sealed class SessionInspector(SessionContext context, SessionClients cl
         var w = new ByteWriter(256);
         for (var r = new ByteReader(sessions); r.Remaining >= sizeof(long); )
         {
-            if (clients.ConnectionOf(r.Int64()) is not { } connection)
-                continue;
-            w.Int64(connection.Session);
-            connection.Description.Write(w);
+            if (clients.ConnectionOf(r.Int64()) is { } connection)
+                connection.Description.Write(connection.Session, w);
         }
         return w.Written.ToArray();
     }

@@ -109,7 +109,8 @@ internal sealed class ConnectionCommands(TypedConnection client)
         long number = command.Number;
         int cost = UnconfirmedResponses.CostOf(asked);
         bool releases = denial is not null && OwnedEntries.IsRemoval(asked, client.Frontend.Store, client.SessionId);
-        if (((releases ? null : denial) ?? CheckLimits(command, asked, request, cost)) is { } refusal)
+        int originBytes = OriginBytesOf(command, request);
+        if (((releases ? null : denial) ?? CheckLimits(command, asked, request, cost, originBytes)) is { } refusal)
         {
             client.Access.AuditRefused(asked, refusal);
             client.RefuseFrame(ClientFrame.Command, number, refusal.Code, refusal.Reason);
@@ -126,6 +127,8 @@ internal sealed class ConnectionCommands(TypedConnection client)
         if (command.Level >= Since.BoundedTransactions && client.Access.HoldsAsReader(asked))
             request.Array[request.Length - command.Arguments.Length - 1] |= TransactionLog.ByReader;
         KeyPlacement.DivideSizeLimit(client.Frontend.Cluster.Keys, command, request);
+        if (originBytes > 0)
+            PrimitiveRequest.AddOrigin(request, client.Author, isFull: !client.Sessions.HasMemory || !client.Sessions.HasDiskSpace);
         _responses.Add(number, cost);
         client.CountBytes(request.Length);
         if (_batch is null && client.Frontend.Cluster.Keys.IsByKey && client.Carrier is { } carrier)
@@ -134,12 +137,21 @@ internal sealed class ConnectionCommands(TypedConnection client)
         client.Sessions.Write(client, request.Written);
     }
 
+    /// <summary>Gets the size of the origin that a history needs from a command, or 0 if the command gets none.</summary>
+    private int OriginBytesOf(in PrimitiveRequest command, ByteWriter request)
+    {
+        if (command.Level < Since.MapHistory || !client.Frontend.Store.MapHistories.NeedsOrigin(command))
+            return 0;
+        int bytes = PrimitiveRequest.OriginBytes(client.Author);
+        return request.Length + bytes <= client.Sessions.MaxRequestBytes ? bytes : 0;
+    }
+
     /// <summary>Checks an authorized command against the limits of this member. It may restrict the encoded request.</summary>
-    private Refusal? CheckLimits(in PrimitiveRequest command, in ClientRequest asked, ByteWriter request, int responseCost)
+    private Refusal? CheckLimits(in PrimitiveRequest command, in ClientRequest asked, ByteWriter request, int responseCost, int originBytes)
     {
         if (command.Kind == PrimitiveKind.Sessions && SessionRequests.Validate(client, command) is { } invalid)
             return new(AnswerCode.Invalid, invalid);
-        if (CheckGroupCommand(command) is { } outdated)
+        if ((CheckGroupCommand(command) ?? CheckHistoryCommand(command)) is { } outdated)
             return new(AnswerCode.Invalid, outdated);
         if (KeyPlacement.Check(client.Frontend.Cluster.Keys, ClientFrame.Command, asked) is { } misplaced)
             return misplaced;
@@ -156,7 +168,9 @@ internal sealed class ConnectionCommands(TypedConnection client)
             return noRecord;
         if (_responses.Check(responseCost, hasReserve) is { } unconfirmed)
             return unconfirmed;
-        return client.Sessions.HasWindowFor(request.Length) ? null : new(AnswerCode.Busy, "this member has too many commands in progress");
+        return client.Sessions.HasWindowFor(request.Length + originBytes)
+            ? null
+            : new(AnswerCode.Busy, "this member has too many commands in progress");
     }
 
     /// <summary>Leaves the refusal of a custom primitive's request to the leader, which learns whether it adds data.</summary>
@@ -169,6 +183,11 @@ internal sealed class ConnectionCommands(TypedConnection client)
         request.Text(reason);
         return request.Length <= client.Sessions.MaxRequestBytes;
     }
+
+    private string? CheckHistoryCommand(in PrimitiveRequest command) =>
+        command is { Kind: PrimitiveKind.Map, Operation: (byte)HistoryOperation.Enable or (byte)HistoryOperation.Purge }
+            ? client.Frontend.Cluster.Rules.Validate(Since.MapHistory)
+            : null;
 
     /// <summary>Checks a command on partition groups against what this member knows of the others.</summary>
     private string? CheckGroupCommand(in PrimitiveRequest command)

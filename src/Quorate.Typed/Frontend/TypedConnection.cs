@@ -23,6 +23,8 @@ internal sealed class TypedConnection(TypedFrontend frontend, Connection connect
     private readonly Queue<long> _pings = new();
     private long _confirmedInHello;
     private string _clientName = "";
+    private ClientProcess _process = ClientProcess.Unknown;
+    private byte[]? _author;
     private ConnectionCommands _commands = null!;
     private ConnectionReads _reads = null!;
 
@@ -36,7 +38,10 @@ internal sealed class TypedConnection(TypedFrontend frontend, Connection connect
     internal int ListIndex { get; set; }
 
     internal ClientAccess Access { get; private set; } = null!;
-    public override ClientDescription Description => new("typed", _clientName, Access.UserName, Remote);
+    public override ClientDescription Description => new("typed", _clientName, Access.UserName, Remote) { Process = _process };
+
+    /// <summary>Gets the encoded author of this client's changes.</summary>
+    internal byte[] Author => _author ??= new ChangeAuthor(Access.UserName, _clientName, _process.Application, _process.Id).ToBytes();
 
     internal LockWaits LockWaits => _lockWaits ??= new(this, _commands, _reads);
     internal FenceWaits FenceWaits => _fenceWaits ??= new(this, Access, _sessions, Frontend.Cluster);
@@ -168,6 +173,7 @@ internal sealed class TypedConnection(TypedFrontend frontend, Connection connect
             ClientFrame.Login => HandleLogin(ref r),
             ClientFrame.Command => _commands.Handle(r.Int64(), r.Int64(), ref r),
             ClientFrame.Ask or ClientFrame.Watch or ClientFrame.Unwatch or ClientFrame.Follow => _reads.Handle(frame),
+            ClientFrame.Introduce => HandleIntroduce(ref r),
             ClientFrame.Ping => HandlePing(ref r),
             ClientFrame.Bye => HandleBye(ref r),
             >= (ClientFrame)PacingFrame.Piece and <= (ClientFrame)PacingFrame.Submit => HandlePacing((PacingFrame)kind, ref r),
@@ -352,11 +358,17 @@ internal sealed class TypedConnection(TypedFrontend frontend, Connection connect
         Out.Text(Frontend.Cluster.ClientAddresses(IsSecure));
         ClusterIds.Write(Out, Frontend.Cluster.Id);
         Out.Byte(_shares.Multiplexing?.Identity.Member ?? 0);
-        Out.Byte((byte)(TypedFeatures.FollowOrigins | TypedFeatures.Pacing));
+        Out.Byte((byte)(TypedFeatures.FollowOrigins | TypedFeatures.Pacing | TypedFeatures.Processes));
         EndFrame(start);
         Flush();
         if (_hold != Hold.None)
             Release(Hold.Handshake);
+    }
+
+    private bool HandleIntroduce(ref ByteReader r)
+    {
+        (_process, _author) = (ClientProcess.Read(ref r), null);
+        return r.Ok;
     }
 
     private bool HandlePing(ref ByteReader r)

@@ -48,11 +48,14 @@ internal enum PrimitiveKind : byte
 
     /// <summary>The administration of sessions (<see cref="SessionOperation"/>). It has no rows.</summary>
     Sessions = 25,
+
+    /// <summary>The rows of a map's history. Requests address the map (<see cref="HistoryOperation"/>).</summary>
+    MapHistory = 26,
 }
 
 /// <summary>
 /// A typed client's command in the form in which members order it: <see cref="Marker"/>; Int64 number; Int64 confirmed; Byte kind; Text
-/// name; Byte operation; arguments.
+/// name; Byte operation; arguments. If the marker says so, a <see cref="ChangeOrigin"/> and its UInt16 length follow.
 /// </summary>
 internal readonly ref struct PrimitiveRequest
 {
@@ -61,6 +64,9 @@ internal readonly ref struct PrimitiveRequest
 
     /// <summary>The maximum length of a name in UTF-8 bytes.</summary>
     public const int MaxNameBytes = 512;
+
+    /// <summary>Is subtracted from the marker of a command that ends with its origin.</summary>
+    private const int OriginFlag = 0x100;
 
     /// <summary>Gets the level of rules that the member which accepted the command knew all members to support.</summary>
     public RulesLevel Level { get; init; }
@@ -71,13 +77,41 @@ internal readonly ref struct PrimitiveRequest
     public ReadOnlySpan<byte> Name { get; init; }
     public byte Operation { get; init; }
     public ReadOnlySpan<byte> Arguments { get; init; }
+    public ChangeOrigin Origin { get; init; }
 
     /// <summary>Gets the marker of a command that carries a level of rules. The initial level has <see cref="Marker"/>.</summary>
     public static int MarkerOf(RulesLevel level) => Marker - (int)level;
 
     public static bool Is(ReadOnlySpan<byte> request) => IsMarker(new ByteReader(request).Int32()) && request.Length >= 4;
 
-    private static bool IsMarker(int value) => value <= Marker && value >= MarkerOf(RulesLevel.Latest);
+    private static bool IsMarker(int value) => (value <= Marker && value >= MarkerOf(RulesLevel.Latest)) || HasOrigin(value);
+
+    private static bool HasOrigin(int marker) =>
+        marker <= MarkerOf(Since.MapHistory) - OriginFlag && marker >= MarkerOf(RulesLevel.Latest) - OriginFlag;
+
+    /// <summary>Gets the bytes that <see cref="AddOrigin"/> appends.</summary>
+    public static int OriginBytes(ReadOnlySpan<byte> author) => author.Length + 1 + sizeof(ushort);
+
+    /// <summary>Appends its origin to an encoded command whose level is at least <see cref="Since.MapHistory"/>.</summary>
+    public static void AddOrigin(ByteWriter request, ReadOnlySpan<byte> author, bool isFull)
+    {
+        request.PatchInt32(0, new ByteReader(request.Written).Int32() - OriginFlag);
+        request.Bytes(author);
+        request.Bool(isFull);
+        request.UInt16((ushort)(author.Length + 1));
+    }
+
+    /// <summary>Removes the origin from the end of the arguments. It removes nothing from malformed ones.</summary>
+    private static ChangeOrigin TakeOrigin(scoped ref ReadOnlySpan<byte> arguments)
+    {
+        int end = arguments.Length - sizeof(ushort);
+        int start = end < 0 ? -1 : end - new ByteReader(arguments[end..]).UInt16();
+        if (start < 0)
+            return default;
+        var origin = new ChangeOrigin(arguments[start..end]);
+        arguments = arguments[..start];
+        return origin;
+    }
 
     /// <summary>Parses a marker and the fields of a <see cref="ClientFrame.Command"/>, or returns false if they are malformed.</summary>
     public static bool TryRead(ReadOnlySpan<byte> request, out PrimitiveRequest read)
@@ -89,6 +123,9 @@ internal readonly ref struct PrimitiveRequest
         var kind = (PrimitiveKind)r.Byte();
         var name = r.Sized();
         byte operation = r.Byte();
+        var arguments = r.Bytes(r.Remaining);
+        bool hasOrigin = HasOrigin(marker);
+        var origin = hasOrigin ? TakeOrigin(ref arguments) : default;
         read = new PrimitiveRequest
         {
             Number = number,
@@ -96,8 +133,9 @@ internal readonly ref struct PrimitiveRequest
             Kind = kind,
             Name = name,
             Operation = operation,
-            Arguments = r.Bytes(r.Remaining),
-            Level = (RulesLevel)(Marker - marker),
+            Arguments = arguments,
+            Origin = origin,
+            Level = (RulesLevel)(Marker - marker - (hasOrigin ? OriginFlag : 0)),
         };
         return IsMarker(marker) && r.Ok && number > 0 && name.Length <= MaxNameBytes && name.IsEmpty == (kind == PrimitiveKind.Session);
     }

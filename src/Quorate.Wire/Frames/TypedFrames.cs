@@ -106,6 +106,12 @@ internal enum ClientFrame : byte
     /// with <see cref="HandshakeResult.NotAllowed"/>.
     /// </summary>
     Login = 9,
+
+    /// <summary>
+    /// Reports the <see cref="ClientProcess"/> after each Welcome with <see cref="TypedFeatures.Processes"/>. Text application; Int32
+    /// process id; UInt64 a number that all sessions of the client share. There is no response.
+    /// </summary>
+    Introduce = 21,
 }
 
 /// <summary>The frames that a member sends.</summary>
@@ -185,6 +191,9 @@ internal enum TypedFeatures : byte
 
     /// <summary>The member accepts each <see cref="PacingFrame"/>.</summary>
     Pacing = 2,
+
+    /// <summary>The member accepts <see cref="ClientFrame.Introduce"/>.</summary>
+    Processes = 4,
 }
 
 /// <summary>The result of a client's handshake.</summary>

@@ -143,6 +143,9 @@ internal sealed record ItemRecord(long Id, ItemStatus Status, int Attempts, stri
 {
     public const int MaxStartBytes = 128;
 
+    /// <summary>Gets when the item became a dead letter, in Unix milliseconds, or 0. It is encoded at the end of its page.</summary>
+    public long FailedMillis { get; init; }
+
     public static ItemRecord Read(ref ByteReader r) =>
         new(r.Int64(), (ItemStatus)r.Byte(), r.Int32(), r.Text(), r.Int32(), r.Sized().ToArray(), r.Int64());
 
@@ -158,7 +161,10 @@ internal sealed record ItemRecord(long Id, ItemStatus Status, int Attempts, stri
     }
 }
 
-/// <summary>The answer to a <see cref="CoordinationQuery"/>. Each list is an Int32 count followed by its records.</summary>
+/// <summary>
+/// The answer to a <see cref="CoordinationQuery"/>. Each list is an Int32 count followed by its records. It ends with the
+/// <see cref="ItemRecord.FailedMillis"/> of each item, which older members omit.
+/// </summary>
 internal sealed class CoordinationPage
 {
     private delegate T Decoder<out T>(ref ByteReader r);
@@ -177,8 +183,9 @@ internal sealed class CoordinationPage
     /// <summary>Gets or sets the number of primitives or rows that the member has examined for this page.</summary>
     public int Examined { get; set; }
 
-    public static CoordinationPage Read(ref ByteReader r) =>
-        new()
+    public static CoordinationPage Read(ref ByteReader r)
+    {
+        var page = new CoordinationPage
         {
             Locks = ReadList(ref r, LockRecord.Read),
             Requests = ReadList(ref r, RequestRecord.Read),
@@ -188,6 +195,10 @@ internal sealed class CoordinationPage
             Next = r.Sized().ToArray(),
             Examined = r.Int32(),
         };
+        for (int i = 0; i < page.Items.Count && !r.AtEnd; i++)
+            page.Items[i] = page.Items[i] with { FailedMillis = r.Int64() };
+        return page;
+    }
 
     public void Write(ByteWriter into)
     {
@@ -198,6 +209,7 @@ internal sealed class CoordinationPage
         WriteList(Sessions, record => record.Write(into));
         into.Sized(Next);
         into.Int32(Examined);
+        Items.ForEach(item => into.Int64(item.FailedMillis));
 
         void WriteList<T>(List<T> records, Action<T> write)
         {

@@ -77,6 +77,7 @@ internal static class OperationTable
                     Command((byte)DataOperation.TakeTokens, "taketokens", Permission.ReadAndWrite, CapacityNeed.Data, Fenced | HasChanges),
                 PrimitiveKind.Map
             );
+            Of(Histories, PrimitiveKind.Map);
             Of(Countdowns, PrimitiveKind.Countdown);
             Of(Records, PrimitiveKind.Topic, PrimitiveKind.Log);
             Of(() => Queues(InTransaction), PrimitiveKind.WorkQueue);
@@ -162,6 +163,17 @@ internal static class OperationTable
             Ask((byte)DataOperation.Read, "read", Permission.Read, Fenced);
             Ask((byte)DataOperation.Count, "count", Permission.Read, Fenced);
             Watch(Permission.Read);
+        }
+
+        private void Histories()
+        {
+            Command((byte)HistoryOperation.Enable, "enablehistory", Permission.Write, CapacityNeed.Data, Fenced);
+            Command((byte)HistoryOperation.Purge, "purgehistory", Permission.Write, CapacityNeed.None, Fenced);
+            Ask((byte)HistoryOperation.Read, "history", Permission.Read, Fenced);
+            const string route = "/api/history/{**key}";
+            Http(route, Permission.Read, ServesData, HttpVerb.Get, HttpVerb.Head);
+            Http(route, Permission.ReadAndWrite, ServesData, HttpVerb.Post);
+            Http(route, Permission.Write, ServesData, HttpVerb.Put, HttpVerb.Delete);
         }
 
         private void Countdowns()

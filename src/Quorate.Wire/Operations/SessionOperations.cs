@@ -27,7 +27,7 @@ internal enum SessionOperation : byte
     Resources = 4,
 
     /// <summary>
-    /// Describes the clients at one member. Byte member; Int32 count; each Int64 session. Answer: Done, and up to its end Int64 session and
+    /// Describes the clients at one member. Byte member; Int32 count; each Int64 session. Answer: Done, and up to its end a
     /// <see cref="ClientDescription"/> for each client that is connected. It is empty if the member does not respond.
     /// </summary>
     Clients = 5,
@@ -83,19 +83,54 @@ internal readonly record struct SessionId(long Number, int? Partition)
         string.Create(CultureInfo.InvariantCulture, $"0x{Number:x}{(Partition is null ? "" : "@")}{Partition}");
 }
 
-/// <summary>What a member knows about the client of a session. It is not replicated.</summary>
+/// <summary>
+/// What a member knows about the client of a session. It is not replicated. It is encoded as Int64 session and four strings. If the process
+/// is known, a second record follows, which older readers take for that of the unused session 0: Int64 0; Sized
+/// <see cref="ClientProcess"/>; three empty strings.
+/// </summary>
 internal sealed record ClientDescription(string Protocol, string Name, string User, string Address)
 {
-    public static ClientDescription Read(ref ByteReader r) => new(r.Text(), r.Text(), r.Text(), r.Text());
+    private const int EmptyStringsBytes = 3 * sizeof(int);
+
+    public ClientProcess Process { get; init; } = ClientProcess.Unknown;
+
+    /// <summary>Reads descriptions up to the end, by session.</summary>
+    public static Dictionary<long, ClientDescription> ReadAll(ref ByteReader r)
+    {
+        var clients = new Dictionary<long, ClientDescription>();
+        for (long last = 0; r.Ok && !r.AtEnd; )
+        {
+            if (r.Int64() is not 0 and var session)
+                clients[last = session] = new(r.Text(), r.Text(), r.Text(), r.Text());
+            else if (ReadProcess(ref r) is var process && last != 0)
+                clients[last] = clients[last] with { Process = process };
+        }
+        return clients;
+    }
 
     public static string Truncate(string text) => text[..Math.Min(text.Length, SessionLimits.DescriptionChars)];
 
-    public void Write(ByteWriter into)
+    public void Write(long session, ByteWriter into)
     {
+        into.Int64(session);
         into.Text(Protocol);
         into.Text(Truncate(Name));
         into.Text(Truncate(User));
         into.Text(Address);
+        if (Process == ClientProcess.Unknown)
+            return;
+        var process = new ByteWriter(128);
+        Process.Write(process);
+        into.Int64(0);
+        into.Sized(process.Written);
+        into.Take(EmptyStringsBytes).Clear();
+    }
+
+    private static ClientProcess ReadProcess(ref ByteReader r)
+    {
+        var process = new ByteReader(r.Sized());
+        r.Bytes(EmptyStringsBytes);
+        return ClientProcess.Read(ref process);
     }
 }
 

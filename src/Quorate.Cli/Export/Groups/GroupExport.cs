@@ -33,9 +33,12 @@ internal sealed class GroupExport(GroupData group, ExportWriter file)
                 file.Skip(
                     KindNames.Of(listed.Kind),
                     listed.Name,
-                    listed.Kind == QuoratePrimitiveKind.Topic
-                        ? "its messages are only for its current subscribers"
-                        : "it has only the holders and waiters of this group"
+                    listed.Kind switch
+                    {
+                        QuoratePrimitiveKind.Topic => "its messages are only for its current subscribers",
+                        QuoratePrimitiveKind.MapHistory => "only a backup includes histories",
+                        _ => "it has only the holders and waiters of this group",
+                    }
                 );
             }
             if (begun.Count == ConcurrentPrimitives)

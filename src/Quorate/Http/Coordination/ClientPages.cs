@@ -89,7 +89,7 @@ internal static class ClientPages
         && endpoint.Port != 0;
 
     private static bool Matches(QuorateSessionInfo session, TextSearch search) =>
-        new[] { session.Id, session.ClientName, session.User, session.Address, session.Protocol }.Any(search.Matches);
+        new[] { session.Id, session.ClientName, session.Application, session.User, session.Address, session.Protocol }.Any(search.Matches);
 
     private static byte[] PositionOf(PartitionSessions partition, long session)
     {

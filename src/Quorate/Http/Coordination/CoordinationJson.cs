@@ -59,6 +59,7 @@ internal sealed class CoordinationJson(Dictionary<string, QuorateSessionInfo> cl
             State = item.Status.ToString().ToLowerInvariant(),
             Attempts = item.Attempts,
             Error = JsonLine.IfAny(item.Error),
+            Failed = item.FailedMillis == 0 ? null : JsonLine.TimeOf(DateTimeOffset.FromUnixTimeMilliseconds(item.FailedMillis)),
             Size = item.Size,
             Preview = EntryDetailsJson.PreviewOf(item.Start),
         };
@@ -72,6 +73,8 @@ internal sealed class CoordinationJson(Dictionary<string, QuorateSessionInfo> cl
             {
                 Session = id,
                 Client = session.ClientName,
+                Application = JsonLine.IfAny(session.Application),
+                Process = JsonLine.IfAny(session.ProcessId),
                 Address = session.Address,
                 Revoked = session.IsRevoked,
                 ReleaseSeconds = PartitionSessions.ReleaseDelayOf(session.Timeout).TotalSeconds,

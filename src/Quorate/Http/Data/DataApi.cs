@@ -50,6 +50,10 @@ internal sealed class DataApi
             {
                 DisplayPathOverride = "/api/entries/NAME/KEY",
             },
+            new("/api/history/" + HttpRoute.CatchAll, answers.Wrap(new HistoryApi(member).HandleAsync))
+            {
+                DisplayPathOverride = "/api/history/NAME/KEY",
+            },
             new("/api/counters/" + HttpRoute.CatchAll, answers.Wrap(context => CountAsync(context, member)))
             {
                 DisplayPathOverride = "/api/counters/NAME",

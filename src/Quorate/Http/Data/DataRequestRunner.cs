@@ -61,7 +61,7 @@ internal sealed class DataRequestRunner(RequestSlots slots)
             QuorateNotAllowedException => 503, // a member of an older release does not accept this member's login
             NoGroupException => 404,
             GossipGroupException => 400,
-            PrimitiveInUseException => 409,
+            PrimitiveInUseException or UndoRefusedException => 409,
             QuorateOutcomeUnknownException => 504,
             QuorateException => 502,
             FormatException or ArgumentException or InvalidOperationException => 400,

@@ -8,6 +8,8 @@ internal sealed record TextMap(DataRows Rows, KeyFormat<string> Keys)
 {
     public ConnectedMap<string, byte[]> All => new(Rows.Client, Rows, Keys, KeyRange.All);
 
+    public ConnectedMapHistory<string, byte[]> History => new(Rows, Keys, KeyRange.All);
+
     /// <summary>Opens a map with the key type that the caller has named, or else with the one that the map has recorded.</summary>
     /// <exception cref="FormatException">The key type is not known, or differs from the recorded one.</exception>
     /// <param name="keyType">The caller's key type, or an empty string.</param>

@@ -8,6 +8,8 @@ internal record OwnerJson : ResponseJson
 {
     public string? Session { get; init; }
     public string? Client { get; init; }
+    public string? Application { get; init; }
+    public int? Process { get; init; }
     public string? Address { get; init; }
     public bool? Revoked { get; init; }
     public double? ReleaseSeconds { get; init; }
@@ -42,6 +44,10 @@ internal sealed record ItemSummaryJson : OwnerJson
 
     public int Attempts { get; init; }
     public string? Error { get; init; }
+
+    /// <summary>The time at which it became a dead letter, if that is known.</summary>
+    public string? Failed { get; init; }
+
     public int Size { get; init; }
     public required byte[] Preview { get; init; }
 }

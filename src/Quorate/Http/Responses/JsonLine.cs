@@ -19,6 +19,9 @@ internal static class JsonLine
     /// <summary>Returns null for an empty string, so that the property is left out.</summary>
     public static string? IfAny(string text) => text.Length > 0 ? text : null;
 
+    /// <summary>Returns null for 0, so that the property is left out.</summary>
+    public static int? IfAny(int number) => number != 0 ? number : null;
+
     public static byte[] Of(ResponseJson response) =>
         Write(writer => JsonSerializer.Serialize(writer, response, response.GetType(), ResponseContext.Default));
 

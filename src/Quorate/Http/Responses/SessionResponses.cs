@@ -1,4 +1,5 @@
 using System.ComponentModel.DataAnnotations;
+using System.Globalization;
 using System.Text.Json.Serialization;
 using Quorate.Client;
 using static Quorate.Http.Responses.JsonLine;
@@ -25,6 +26,12 @@ internal sealed record SessionJson(
     string? Next = null
 ) : ResponseJson
 {
+    public string? Application { get; init; }
+    public int? Process { get; init; }
+
+    /// <summary>An id that all sessions of one client share.</summary>
+    public string? Instance { get; init; }
+
     public static SessionJson Of(QuorateSessionInfo session) =>
         new(
             session.Id,
@@ -39,7 +46,12 @@ internal sealed record SessionJson(
             session.Address,
             [.. session.Resources.Select(SessionResourceJson.Of)],
             session.HasMoreResources
-        );
+        )
+        {
+            Application = IfAny(session.Application),
+            Process = IfAny(session.ProcessId),
+            Instance = session.Instance == 0 ? null : session.Instance.ToString("x16", CultureInfo.InvariantCulture),
+        };
 }
 
 /// <summary>Something that a session holds or waits for.</summary>
