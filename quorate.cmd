@@ -6,6 +6,8 @@ set "build_folder=%~dp0.build\command"
 rem robocopy keeps a copy of the sources, and exits with 0 only if that copy was up to date.
 robocopy "%~dp0src" "%build_folder%\src" /MIR /XD bin obj /XF packages.lock.json /R:0 >nul
 if errorlevel 1 del "%build_folder%\built" 2>nul
+robocopy "%~dp0docs" "%build_folder%\docs" /MIR /R:0 >nul
+if errorlevel 1 del "%build_folder%\built" 2>nul
 robocopy "%~dp0." "%build_folder%\settings" Directory.* global.json /R:0 >nul
 if errorlevel 1 del "%build_folder%\built" 2>nul
 if exist "%build_folder%\built" goto run

@@ -21,6 +21,8 @@ internal sealed class MapConfigurationProvider(MapConfigurationSource source) : 
     private readonly ConnectedClient _client = (ConnectedClient)QuorateClient.Create(source.Client);
     private bool _isFollowing;
 
+    public override ClientLog OwnLog => _client.Log;
+
     public override void Load()
     {
         if (_isFollowing)

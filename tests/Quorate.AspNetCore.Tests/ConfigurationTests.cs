@@ -2,6 +2,8 @@ using Microsoft.AspNetCore.Builder;
 using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Diagnostics.HealthChecks;
+using Microsoft.Extensions.Logging;
+using Microsoft.Extensions.Logging.Testing;
 using Microsoft.Extensions.Options;
 
 namespace Quorate.AspNetCore.Tests;
@@ -122,6 +124,23 @@ public class ConfigurationTests : IAsyncLifetime
         await using var provider = services.AddHealthChecks().AddQuorateSettings().Services.BuildServiceProvider();
         var report = await provider.GetRequiredService<HealthCheckService>().CheckHealthAsync();
         Assert.Equal("the settings in the Quorate map \"settings\" have not been loaded", report.Entries["quorate-settings"].Description);
+    }
+
+    [Fact]
+    public async Task Errors_of_the_source_appear_in_the_log_of_a_host_that_has_a_client()
+    {
+        var builder = _instances.Begin();
+        var log = new FakeLogCollector();
+        builder.Logging.AddProvider(new FakeLoggerProvider(log));
+        builder.Configuration.AddQuorate("logged", optional: true);
+        builder.Services.AddQuorateClient();
+        using var host = builder.Build();
+        await host.StartAsync();
+
+        await _instances.Member.GetMap<string, byte[]>("logged").SetAsync("Broken", "\"\\ud800\""u8.ToArray());
+
+        await Wait.UntilAsync(() => log.GetSnapshot().Any(static line => line.Message.Contains("\"Broken\"", StringComparison.Ordinal)));
+        await host.StopAsync();
     }
 
     private static Task NextReload(IConfiguration configuration)

@@ -34,7 +34,7 @@ internal static class MapHistoryCommands
             key,
             version,
         };
-        return MapCommand.WithAction(command, name, async (map, parsed, json, cancelled) =>
+        return WithAction(command, name, async (map, parsed, json, cancelled) =>
         {
             string asked = parsed.GetValue(key)!;
             var undoing = parsed.GetValue(version) is { } change
@@ -57,6 +57,15 @@ internal static class MapHistoryCommands
         });
     }
 
+    private static Command WithAction(
+        Command command,
+        Argument<string> name,
+        Func<TextMap, ParseResult, bool, CancellationToken, Task<int>> work
+    ) =>
+        MapCommand.WithAction(command, name, async (map, parsed, json, cancelled) =>
+            await work(await map.WithKeysOfHistoryAsync(cancelled), parsed, json, cancelled)
+        );
+
     private static Argument<string> OptionalKey(string description) =>
         new("KEY") { Description = description, Arity = ArgumentArity.ZeroOrOne };
 
@@ -74,7 +83,7 @@ internal static class MapHistoryCommands
             changes,
             age,
         };
-        return MapCommand.WithAction(command, name, async (map, parsed, json, cancelled) =>
+        return WithAction(command, name, async (map, parsed, json, cancelled) =>
         {
             var limits = new MapHistoryLimits { ChangesPerKey = parsed.GetValue(changes) };
             limits = limits with { MaxAge = age.Of(parsed) ?? limits.MaxAge };
@@ -101,7 +110,7 @@ internal static class MapHistoryCommands
             key,
             limit,
         };
-        return MapCommand.WithAction(command, name, async (map, parsed, json, cancelled) =>
+        return WithAction(command, name, async (map, parsed, json, cancelled) =>
         {
             int max = parsed.GetResult(limit) is null ? int.MaxValue : parsed.GetPositive(limit);
             var status = await map.History.GetStatusAsync(cancelled);
@@ -129,7 +138,7 @@ internal static class MapHistoryCommands
             key,
             yes,
         };
-        return MapCommand.WithAction(command, name, async (map, parsed, json, cancelled) =>
+        return WithAction(command, name, async (map, parsed, json, cancelled) =>
         {
             string? only = parsed.GetValue(key);
             if (!parsed.GetValue(yes))
@@ -148,7 +157,7 @@ internal static class MapHistoryCommands
         var name = MapCommand.Name();
         var yes = Flag.Switch("--yes", "Do not ask for confirmation");
         var command = new Command("disable", "Stop recording the changes of a map, and remove its history.") { name, yes };
-        return MapCommand.WithAction(command, name, async (map, parsed, json, cancelled) =>
+        return WithAction(command, name, async (map, parsed, json, cancelled) =>
         {
             if (!parsed.GetValue(yes))
                 ConfirmRemoval(map, null);

@@ -58,8 +58,12 @@ internal sealed class DemoStorefront(DemoClients clients, QuorateOptions cluster
     {
         var settings = client.GetMap<string, byte[]>("settings");
         if (!_hasSettings)
+        {
+            if (await settings.History.GetStatusAsync(cancelled) is null)
+                await settings.History.EnableAsync(null, cancelled);
             foreach (var (key, value) in s_settings)
                 await settings.TryAddAsync(key, Encoding.UTF8.GetBytes(value), cancelled);
+        }
         _hasSettings = true;
         _rate = RateOf(await settings.GetValueOrDefaultAsync(RateKey, cancelled));
     }

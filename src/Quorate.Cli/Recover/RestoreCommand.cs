@@ -118,6 +118,7 @@ internal static class RestoreCommand
 
             Make sure that no member of the old cluster is running. Then start member {settings.Id}:
                 {start}
+            If your application embeds the member, start it with this data directory instead.
 
               - Clients are refused until old locks have timed out: for maxSessionTimeout (40 s by default), or --max-lease if longer.
               - {RecoverText.LogPositions}

@@ -17,14 +17,10 @@ internal static class ServeCommand
         "clusterName",
         "advertise",
         "voters",
-        "keys",
         "data",
         "zookeeper",
         "http",
         "peer",
-        "protocol",
-        "election",
-        "totem",
         "storage",
         "secureClientPort",
         "tlsCertificate",
@@ -43,6 +39,9 @@ internal static class ServeCommand
         "pidFile",
     ];
 
+    /// <summary>The flags that a cluster with the default protocol never needs. The help lists them last.</summary>
+    private static readonly string[] s_protocolFlags = ["protocol", "election", "totem", "keys"];
+
     public static Command Create()
     {
         var command = new Command(
@@ -51,7 +50,7 @@ internal static class ServeCommand
                 + "127.0.0.1:2181 for clients and on 127.0.0.1:8080 for HTTP."
         );
         var flags = new List<(string Key, Option<string?> Option)>();
-        foreach (string key in s_flags)
+        foreach (string key in s_flags.Concat(s_protocolFlags))
         {
             var setting = Settings.Find(key)!;
             flags.Add((key, Flag.Optional<string?>(FlagOf(key), setting.Value, HelpOf(setting))));
@@ -74,11 +73,13 @@ internal static class ServeCommand
             "DIR",
             "Run as a Windows service, with this working directory; the log is written to quorate.log there"
         );
-        foreach (var (_, option) in flags)
+        foreach (var (_, option) in flags[..s_flags.Length])
             command.Options.Add(option);
         foreach (var option in new Option[] { disposable, label, import, service, parent })
             command.Options.Add(option);
         var sources = new ZooCfgOptions(command);
+        foreach (var (_, option) in flags[s_flags.Length..])
+            command.Options.Add(option);
         command.SetAction(parsed =>
         {
             var given = flags

@@ -7,9 +7,12 @@ internal sealed class ClientLog(ILoggerFactory? factory) : IEventLog
 {
     private const int Warning = 2;
     private const int Error = 3;
-    private readonly ILogger? _logger = factory?.CreateLogger(QuorateClient.TelemetryName);
+    private volatile ILogger? _logger = factory?.CreateLogger(QuorateClient.TelemetryName);
     private readonly CallbackQueue _queue = new("logger");
     private int _dropped;
+
+    /// <summary>Sends later events to a logger that did not exist when the client was created, unless it has one.</summary>
+    public void Adopt(ILoggerFactory later) => _logger ??= later.CreateLogger(QuorateClient.TelemetryName);
 
     public void Log(LogEvent kind, int level, string text)
     {

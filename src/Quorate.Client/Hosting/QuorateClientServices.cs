@@ -166,6 +166,9 @@ public static class QuorateClientServiceCollectionExtensions
                 if (provider.GetService<IConfiguration>()?.GetConnectionString(name) is { } found)
                     o.ConnectionString = found;
                 o.LoggerFactory ??= provider.GetService<ILoggerFactory>();
+                if (o.LoggerFactory is { } logging)
+                    foreach (var settings in MapSettings.AllIn(provider.GetService<IConfiguration>()))
+                        settings.OwnLog?.Adopt(logging);
             }
         );
         if (configure is not null)

@@ -4,6 +4,14 @@ using Quorate.Wire;
 
 namespace Quorate.Client;
 
+/// <summary>Lets a listing continue without the partitions that fail.</summary>
+internal interface IPartialReads
+{
+    /// <summary>Runs a read, and returns null if its partition is unavailable.</summary>
+    Task<T?> TryAsync<T>(string group, int partition, Func<CancellationToken, Task<T>> read)
+        where T : class;
+}
+
 /// <summary>Lists the primitives of a group, by merging the pages of its partitions.</summary>
 internal sealed class PrimitivePages(ConnectedClient client, string group, bool isKnownGossip = false)
 {
@@ -13,10 +21,16 @@ internal sealed class PrimitivePages(ConnectedClient client, string group, bool 
 
     private static readonly Comparer<byte[]> s_order = Comparer<byte[]>.Create(static (a, b) => a.AsSpan().SequenceCompareTo(b));
 
-    private delegate Task<byte[]> PageReader(InventoryQuery query, CancellationToken cancellationToken);
+    /// <summary>Reads a page, or returns null if its partition is left out.</summary>
+    private delegate Task<byte[]?> PageReader(InventoryQuery query, CancellationToken cancellationToken);
 
     /// <summary>Gets the number of primitives that the caller expects to read, if it is known. It only sizes the requests.</summary>
     public int? Expected { get; init; }
+
+    /// <summary>Gets what leaves out unavailable partitions. The listing then does not wait for leaders, and may be slightly stale.</summary>
+    public IPartialReads? Partial { get; init; }
+
+    private ReadConsistency? Reads => Partial is null ? null : ReadConsistency.Session;
 
     /// <summary>Gets how many items to request from each partition, so that hashed items almost always fill a merged page.</summary>
     public static int ShareOf(int items, int partitions) => Math.Min(items, 2 * items / partitions + 4);
@@ -43,11 +57,16 @@ internal sealed class PrimitivePages(ConnectedClient client, string group, bool 
         byte[] start = Encoding.UTF8.GetBytes(prefix);
         if (!InventoryQuery.IsPrefix(start))
             throw new ArgumentException($"A prefix has at most {PrimitiveRequest.MaxNameBytes} bytes, and no null.", nameof(prefix));
-        var row = isKnownGossip ? null : await new ConnectedGroups(client).GetAsync(group, cancellationToken).ConfigureAwait(false);
+        var row = isKnownGossip ? null : await new ConnectedGroups(client, Reads).GetAsync(group, cancellationToken).ConfigureAwait(false);
         bool isGossip = isKnownGossip || row?.Protocol == GroupRow.Gossip;
         if ((kind is { } only ? KindNames.CodeOf(only, isGossip) : default(PrimitiveKind)) is not { } code)
             yield break;
         PageReader[] readers = isGossip ? [ReadGossipAsync] : [.. PartitionsOf(row).Select(ReaderOf)];
+        if (Partial is { } partial)
+            readers =
+            [
+                .. readers.Select((read, index) => LeavingOut(partial, read, row?.Partitions.ElementAtOrDefault(index)?.Number ?? 0)),
+            ];
         var query = new InventoryQuery(code, start, from, PageSize(readers.Length, row is { IsByKey: true }));
         var cursors = Array.ConvertAll(readers, reader => new Cursor(reader, query));
         await Task.WhenAll(cursors.Select(cursor => cursor.FillAsync(cancellationToken))).ConfigureAwait(false);
@@ -94,17 +113,19 @@ internal sealed class PrimitivePages(ConnectedClient client, string group, bool 
                 .Range(0, row.PartitionCount)
                 .Select(index => ((ConnectedGroup)client.GetGroup(group)).PartitionAt(GroupRow.FirstSlotOf(index, row.PartitionCount)));
 
-    private Task<byte[]> ReadGossipAsync(InventoryQuery query, CancellationToken cancellationToken) =>
-        new GossipRows(new ConnectedGossip(client, group), PrimitiveKind.Inventory, InventoryQuery.Name).SendAsync(
-            GossipFrame.Inventory,
-            [],
-            query.Write,
-            cancellationToken
-        );
+    private PageReader LeavingOut(IPartialReads partial, PageReader read, int partition) =>
+        (query, _) => partial.TryAsync(group, partition, async token => (await read(query, token).ConfigureAwait(false))!);
 
-    private static PageReader ReaderOf(PartitionClient partition)
+    private async Task<byte[]?> ReadGossipAsync(InventoryQuery query, CancellationToken cancellationToken) =>
+        await new GossipRows(new ConnectedGossip(client, group), PrimitiveKind.Inventory, InventoryQuery.Name)
+            .SendAsync(GossipFrame.Inventory, [], query.Write, cancellationToken)
+            .ConfigureAwait(false);
+
+    private PageReader ReaderOf(PartitionClient partition)
     {
-        var rows = new DataRows(partition, PrimitiveKind.Inventory, InventoryQuery.Name).InThisCluster();
+        var rows = new DataRows(partition, PrimitiveKind.Inventory, InventoryQuery.Name)
+            .WithReads(Reads ?? partition.Reads)
+            .InThisCluster();
         PartitionSession? first = null;
         return async (query, cancellationToken) =>
         {
@@ -132,7 +153,7 @@ internal sealed class PrimitivePages(ConnectedClient client, string group, bool 
         {
             while (Page.Count == 0 && _next is { } query)
             {
-                byte[] from = Receive(await read(query, cancellationToken).ConfigureAwait(false));
+                byte[] from = await read(query, cancellationToken).ConfigureAwait(false) is { } page ? Receive(page) : [];
                 _next = from.Length == 0 ? null : query with { From = from };
             }
         }

@@ -13,6 +13,12 @@ internal class MapSettings(string map) : ConfigurationProvider, IConfigurationSo
     /// <summary>Gets a task that completes when the map has been read for the first time.</summary>
     public Task Loaded => _loaded.Task;
 
+    /// <summary>Gets the log of a client that only this source uses, and that was created before the host's logging.</summary>
+    public virtual ClientLog? OwnLog => null;
+
+    public static IEnumerable<MapSettings> AllIn(IConfiguration? configuration) =>
+        (configuration as IConfigurationRoot)?.Providers.OfType<MapSettings>() ?? [];
+
     public IConfigurationProvider Build(IConfigurationBuilder builder) => this;
 
     public override string ToString() => $"the Quorate map \"{map}\"";

@@ -12,9 +12,9 @@ internal sealed class SettingsHealthCheck(IConfiguration configuration) : IHealt
 
     public Task<HealthCheckResult> CheckHealthAsync(HealthCheckContext context, CancellationToken cancellationToken = default) =>
         Task.FromResult(
-            (configuration as IConfigurationRoot)?.Providers.OfType<MapSettings>().ToArray() switch
+            MapSettings.AllIn(configuration).ToArray() switch
             {
-                null or [] => HealthCheckResult.Unhealthy("the configuration has no Quorate map: call Configuration.AddQuorate"),
+                [] => HealthCheckResult.Unhealthy("the configuration has no Quorate map: call Configuration.AddQuorate"),
                 var maps when Array.Find(maps, static map => !map.Loaded.IsCompleted) is { } missing => HealthCheckResult.Unhealthy(
                     $"the settings in {missing} have not been loaded"
                 ),

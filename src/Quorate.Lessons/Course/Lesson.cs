@@ -1,6 +1,6 @@
 namespace Quorate.Lessons.Course;
 
-/// <summary>A text in English and in Simplified Chinese.</summary>
+/// <summary>A string in English and in Simplified Chinese.</summary>
 internal sealed record Translated(string En, string Zh);
 
 /// <summary>An answer that a reader can choose.</summary>

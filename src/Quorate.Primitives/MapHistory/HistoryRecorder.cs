@@ -6,7 +6,7 @@ namespace Quorate.Primitives.MapHistory;
 /// Records the changes that a command has made to maps with a history, in the same log entry (map-history.md §3). It runs after the
 /// command, so it covers every operation that writes a map, and it never refuses one.
 /// </summary>
-internal sealed class HistoryRecorder(HistoryRows history, RowTable applied, PendingRows pending)
+internal sealed class HistoryRecorder(HistoryRows history, Maps.KeyFamilies families, RowTable applied, PendingRows pending)
 {
     /// <summary>The part of a log entry that is kept for its header, and for marking a history as incomplete.</summary>
     private const int SpareBytes = 2 * 1024;
@@ -46,13 +46,13 @@ internal sealed class HistoryRecorder(HistoryRows history, RowTable applied, Pen
                 continue;
             long free = maxBytes - SpareBytes - pending.RequestBytes;
             if (!Origin.IsFull && BytesOf(name, key) <= free)
-                Add(key, write, head, maxValueBytes: Math.Min(free - BytesOf(name, key), StoredChange.MaxValueBytes));
+                Add(name, key, write, head, maxValueBytes: Math.Min(free - BytesOf(name, key), StoredChange.MaxValueBytes));
             else if (head.UnrecordedMillis != asker.TimeMillis && free > -SpareBytes / 4)
                 history.SetHead(head with { UnrecordedMillis = asker.TimeMillis });
         }
     }
 
-    private void Add(ReadOnlySpan<byte> key, in RowWrite write, in HistoryHead head, long maxValueBytes)
+    private void Add(ReadOnlySpan<byte> name, ReadOnlySpan<byte> key, in RowWrite write, in HistoryHead head, long maxValueBytes)
     {
         var hash = HistoryRows.HashOf(key);
         bool hasPrevious = write.PreviousVersion != 0 && write.Previous.Length <= maxValueBytes;
@@ -62,6 +62,7 @@ internal sealed class HistoryRecorder(HistoryRows history, RowTable applied, Pen
             TimeMillis = history.Rows.TimeMillis,
             PreviousVersion = write.PreviousVersion,
             PreviousTtlMillis = write.PreviousTtlMillis,
+            Family = families.RecordOfMap(history.Rows, name),
             IsRemoval = write.IsRemoval,
             HasPrevious = hasPrevious,
             Key = key,

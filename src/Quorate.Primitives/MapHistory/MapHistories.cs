@@ -12,7 +12,7 @@ internal sealed class MapHistories
     {
         _applied = applied;
         Rows = new HistoryRows(new Rows(applied, pending, limits));
-        Recorder = new HistoryRecorder(Rows, applied, pending);
+        Recorder = new HistoryRecorder(Rows, new Maps.KeyFamilies(new Rows(applied, pending, limits)), applied, pending);
         Listing = new HistoryListing(Rows, new Rows(applied, pending, limits));
     }
 

@@ -81,8 +81,18 @@ internal sealed class KeyFamilies(Rows own)
     public KeyFamily RecordOf(Rows map)
     {
         BeginRecords(map);
-        return own.TryGet(map.Name, out var record) ? KeyFamily.From(BinaryPrimitives.ReadInt64LittleEndian(record.Value)) : default;
+        return Find(map.Name);
     }
+
+    /// <summary>Gets the recorded family of any map, which outlasts the command that removes its last entry.</summary>
+    public KeyFamily RecordOfMap(Rows asker, ReadOnlySpan<byte> name)
+    {
+        own.BeginInternal(asker, RowKeys.FamiliesOf(PrimitiveKind.Map));
+        return Find(name);
+    }
+
+    private KeyFamily Find(ReadOnlySpan<byte> name) =>
+        own.TryGet(name, out var record) ? KeyFamily.From(BinaryPrimitives.ReadInt64LittleEndian(record.Value)) : default;
 
     private bool TryGetFirstKey(Rows asker, ReadOnlySpan<byte> name, out ReadOnlySpan<byte> key)
     {

@@ -100,7 +100,7 @@ internal readonly ref struct StoredChange
     public const int MaxValueBytes = 1024 * 1024;
 
     /// <summary>The size of a change without its key, its author and its previous value.</summary>
-    public const int FixedBytes = 4 * sizeof(long) + 2 + 3 * sizeof(int);
+    public const int FixedBytes = 5 * sizeof(long) + 2 + 3 * sizeof(int);
 
     /// <summary>Gets the number of the change among those of its key.</summary>
     public long Sequence { get; init; }
@@ -109,6 +109,9 @@ internal readonly ref struct StoredChange
     /// <summary>Gets the version of the entry before the change, or 0 if the change added it.</summary>
     public long PreviousVersion { get; init; }
     public long PreviousTtlMillis { get; init; }
+
+    /// <summary>Gets how the key is encoded, which the map forgets when it becomes empty.</summary>
+    public KeyFamily Family { get; init; }
     public bool IsRemoval { get; init; }
 
     /// <summary>Gets whether <see cref="Previous"/> was kept.</summary>
@@ -128,6 +131,7 @@ internal readonly ref struct StoredChange
             TimeMillis = r.Int64(),
             PreviousVersion = r.Int64(),
             PreviousTtlMillis = r.Int64(),
+            Family = KeyFamily.From(r.Int64()),
             IsRemoval = r.Bool(),
             HasPrevious = r.Bool(),
             Key = r.Sized(),
@@ -142,6 +146,7 @@ internal readonly ref struct StoredChange
         into.Int64(TimeMillis);
         into.Int64(PreviousVersion);
         into.Int64(PreviousTtlMillis);
+        into.Int64(Family.Code);
         into.Bool(IsRemoval);
         into.Bool(HasPrevious);
         into.Sized(Key);

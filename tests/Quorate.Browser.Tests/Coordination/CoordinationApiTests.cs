@@ -77,7 +77,8 @@ public sealed class CoordinationApiTests(CoordinationCluster cluster)
     [Fact]
     public async Task A_search_is_bounded_and_a_failed_partition_does_not_hide_the_others()
     {
-        var page = new MergedPage<string>(10, (partition, from, _, _) => Task.FromResult<PartialPage<string>>(
+        var reads = new Quorate.Http.Data.PartialReads(default);
+        var page = new MergedPage<string>(10, reads, (partition, from, _, _) => Task.FromResult<PartialPage<string>>(
                 partition.Number switch
                 {
                     0 => new([], [(byte)(from[0] + 1)], 1),
@@ -85,10 +86,10 @@ public sealed class CoordinationApiTests(CoordinationCluster cluster)
                     _ => throw new QuorateUnavailableException("no quorum"),
                 }
             ));
-        await page.FillAsync([.. Enumerable.Range(0, 3).Select(number => new PartitionSessions(null!, "shop", number))], [0], default);
+        await page.FillAsync([.. Enumerable.Range(0, 3).Select(number => new PartitionSessions(null!, "shop", number))], [0]);
         Assert.Equal(["before the gap"], page.Items);
         Assert.InRange(Assert.Single(page.Next), 1, MergedPage<string>.MaxRefills + 1);
-        Assert.Equal("no quorum", Assert.Single(page.Unavailable).Reason);
+        Assert.Equal("no quorum", Assert.Single(reads.Unavailable).Reason);
     }
 
     [Fact]

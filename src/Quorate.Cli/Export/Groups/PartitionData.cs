@@ -36,31 +36,22 @@ internal sealed class PartitionData : GroupData
         foreach (var entry in entries)
             entry.Write(call.Arguments);
         await call.Start((DataOperation)ExportOperation.Load, "load", default);
-        End(rows, call);
+        ThrowIfEmptied(rows, call.Session);
+        call.Recycle();
     }
 
     private DataRows RowsOf(PrimitiveHeading primitive) => _group.RowsOf(primitive.Kind, primitive.Name).InThisCluster();
 
     private async Task<(EntryPage Page, byte[] Cursor)> ReadPageAsync(DataRows rows, byte[] cursor, int max)
     {
-        var call = rows.Client.Calls.Begin(rows);
-        call.Arguments.Sized(cursor);
-        call.Arguments.Int32(max);
-        await call.Start((DataOperation)ExportOperation.Export, "export", default);
-        var r = new ByteReader(call.Bytes.Written);
-        var page = new EntryPage(KeyFamily.From(r.Int64()), []);
-        for (int left = r.Count(ExportEntry.FixedBytes); left > 0; left--)
-            page.Entries.Add(ExportEntry.Read(ref r));
-        byte[] next = r.Sized().ToArray();
-        End(rows, call);
-        return r.Ok ? (page, next) : throw rows.Unreadable();
+        var (family, entries, next) = await ExportCalls.ReadAsync(rows, cursor, max, default, session => ThrowIfEmptied(rows, session));
+        return (new EntryPage(family, entries), next);
     }
 
-    /// <summary>Recycles a call. It throws if the partition has begun again without its data since an earlier call.</summary>
-    private void End(DataRows rows, DataCall call)
+    /// <summary>Throws if the partition has begun again without its data since an earlier call.</summary>
+    private void ThrowIfEmptied(DataRows rows, PartitionSession? answered)
     {
-        if (_sessions.GetOrAdd(rows.Client.ClientOf(rows.KeySlot), call.Session) != call.Session)
+        if (_sessions.GetOrAdd(rows.Client.ClientOf(rows.KeySlot), answered) != answered)
             throw new QuorateException($"A partition of the group \"{Name}\" has lost its data, including that of {rows}.");
-        call.Recycle();
     }
 }

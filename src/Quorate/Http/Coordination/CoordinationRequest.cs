@@ -19,11 +19,10 @@ internal sealed class CoordinationRequest(HttpContext context, ConnectedClient c
     private const int ExaminedPerSecond = 1_000;
 
     private readonly ConcurrentDictionary<string, SessionRecord> _sessions = [];
+    private readonly PartialReads _reads = new(context.RequestAborted);
 
     /// <summary>Gets the sessions without linearizable reads, which Totem and PBFT would write to the log.</summary>
     public ConnectedSessions Sessions { get; } = new(client) { Reads = ReadConsistency.Session };
-
-    public CancellationToken Aborted { get; } = context.RequestAborted;
 
     public CoordinationQuery Query { get; } = ParseQuery(context);
 
@@ -59,9 +58,9 @@ internal sealed class CoordinationRequest(HttpContext context, ConnectedClient c
 
     public async Task<MergedPage<T>> MergeAsync<T>(Func<PartitionSessions, byte[], int, CancellationToken, Task<PartialPage<T>>> read)
     {
-        var page = new MergedPage<T>(Query.Max, read);
+        var page = new MergedPage<T>(Query.Max, _reads, read);
         var partitions = await Sessions.PartitionsAsync(Text("group"), CancellationToken.None).ConfigureAwait(false);
-        await page.FillAsync(partitions, Query.From, Aborted).ConfigureAwait(false);
+        await page.FillAsync(partitions, Query.From).ConfigureAwait(false);
         return page;
     }
 
@@ -83,12 +82,7 @@ internal sealed class CoordinationRequest(HttpContext context, ConnectedClient c
     public Task SendAsync<T>(MergedPage<T> page, ListingJson items)
     {
         var (next, refresh) = PagingOf(page.Next, page.Examined + page.Reads * ExaminedPerSecond / ReadsPerSecond);
-        var missing = page.Unavailable.Select(static one => new UnavailablePartitionJson(
-            one.Partition.Group,
-            one.Partition.Number,
-            one.Reason
-        ));
-        return SendAsync(items with { Unavailable = [.. missing], Next = next, RefreshSeconds = refresh });
+        return SendAsync(items with { Unavailable = _reads.Unavailable, Next = next, RefreshSeconds = refresh });
     }
 
     public Task SendAsync(ResponseJson response) => Reply.JsonAsync(context, response);

@@ -1,5 +1,6 @@
 using System.Diagnostics;
 using Quorate.Client;
+using Quorate.Http.Data;
 
 namespace Quorate.Http.Coordination;
 
@@ -11,28 +12,30 @@ internal sealed record PartialPage<T>(IReadOnlyList<(byte[] Position, T Item)> I
 /// successor. A partition that does not respond is reported, and does not hide the others.
 /// </summary>
 /// <param name="read">Reads from a position on, up to about the specified number of items.</param>
-internal sealed class MergedPage<T>(int limit, Func<PartitionSessions, byte[], int, CancellationToken, Task<PartialPage<T>>> read)
+internal sealed class MergedPage<T>(
+    int limit,
+    PartialReads reads,
+    Func<PartitionSessions, byte[], int, CancellationToken, Task<PartialPage<T>>> read
+)
 {
     /// <summary>The number of reads that may follow the first read of each partition.</summary>
     public const int MaxRefills = 64;
 
     private const int MinShare = 8;
-    private const int TimeoutMillis = 3_000;
 
     private readonly Comparer<byte[]> _order = Comparer<byte[]>.Create(static (a, b) => a.AsSpan().SequenceCompareTo(b));
     private readonly List<(byte[] Position, T Item)> _found = [];
     private readonly Dictionary<PartitionSessions, byte[]> _unread = [];
 
     public List<T> Items { get; } = [];
-    public List<(PartitionSessions Partition, string Reason)> Unavailable { get; } = [];
     public byte[] Next { get; private set; } = [];
     public int Reads { get; private set; }
     public long Examined { get; private set; }
 
-    public async Task FillAsync(IReadOnlyList<PartitionSessions> partitions, byte[] from, CancellationToken cancellationToken)
+    public async Task FillAsync(IReadOnlyList<PartitionSessions> partitions, byte[] from)
     {
         int share = Math.Min(limit, Math.Max(MinShare, 2 * limit / partitions.Count));
-        var firstReads = partitions.Select(partition => ReadAsync(partition, from, share, cancellationToken));
+        var firstReads = partitions.Select(partition => ReadAsync(partition, from, share));
         foreach (var first in await Task.WhenAll(firstReads).ConfigureAwait(false))
             Add(first);
         var time = Stopwatch.StartNew();
@@ -41,12 +44,12 @@ internal sealed class MergedPage<T>(int limit, Func<PartitionSessions, byte[], i
             // Only the items before the lowest unread position are known to have no gaps.
             var (partition, lowest) = _unread.MinBy(static unread => unread.Value, _order);
             int missing = limit - _found.Count(found => _order.Compare(found.Position, lowest) < 0);
-            if (missing <= 0 || refills == MaxRefills || time.ElapsedMilliseconds > TimeoutMillis)
+            if (missing <= 0 || refills == MaxRefills || time.ElapsedMilliseconds > PartialReads.TimeoutMillis)
             {
                 Next = lowest;
                 break;
             }
-            Add(await ReadAsync(partition, lowest, missing, cancellationToken).ConfigureAwait(false));
+            Add(await ReadAsync(partition, lowest, missing).ConfigureAwait(false));
         }
         Cut();
     }
@@ -74,33 +77,18 @@ internal sealed class MergedPage<T>(int limit, Func<PartitionSessions, byte[], i
         Reads++;
         _unread.Remove(outcome.Partition);
         if (outcome.Page is not { } page)
-        {
-            Unavailable.Add((outcome.Partition, outcome.Failure));
             return;
-        }
         Examined += page.Examined;
         _found.AddRange(page.Items);
         if (page.Next.Length > 0)
             _unread[outcome.Partition] = page.Next;
     }
 
-    private async Task<Outcome> ReadAsync(PartitionSessions partition, byte[] from, int max, CancellationToken cancellationToken)
-    {
-        using var timeout = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
-        timeout.CancelAfter(TimeoutMillis);
-        try
-        {
-            return new(partition, await read(partition, from, max, timeout.Token).ConfigureAwait(false), "");
-        }
-        catch (OperationCanceledException) when (!cancellationToken.IsCancellationRequested)
-        {
-            return new(partition, null, "The partition did not respond in time. It may have no quorum.");
-        }
-        catch (Exception failure) when (failure is InvalidOperationException or (QuorateException and not QuorateNotAllowedException))
-        {
-            return new(partition, null, failure.Message); // for example, a deleted group or a member of an older release
-        }
-    }
+    private async Task<Outcome> ReadAsync(PartitionSessions partition, byte[] from, int max) =>
+        new(
+            partition,
+            await reads.TryAsync(partition.Group, partition.Number, token => read(partition, from, max, token)).ConfigureAwait(false)
+        );
 
-    private sealed record Outcome(PartitionSessions Partition, PartialPage<T>? Page, string Failure);
+    private sealed record Outcome(PartitionSessions Partition, PartialPage<T>? Page);
 }

@@ -18,7 +18,7 @@ internal sealed record BrowsedPage(KeyFamily Family, IReadOnlyList<BrowsedRow> R
     /// Reads a page with one request to each partition. The page ends at the first key that some partition has not examined, so it may
     /// be short, but has no gaps.
     /// </summary>
-    public static async Task<BrowsedPage> ReadAsync(DataRows map, BrowseQuery query)
+    public static async Task<BrowsedPage> ReadAsync(ConnectedClient client, DataRows map, BrowseQuery query, PartialReads? partial)
     {
         var parts = await map.SplitAsync(CancellationToken.None).ConfigureAwait(false);
         var share = query with
@@ -26,7 +26,9 @@ internal sealed record BrowsedPage(KeyFamily Family, IReadOnlyList<BrowsedRow> R
             MaxRows = PrimitivePages.ShareOf(query.MaxRows, parts.Length),
             Work = Math.Max(query.Work / parts.Length, MinWork),
         };
-        var pages = await Task.WhenAll(parts.Select(part => ReadPartAsync(part, share))).ConfigureAwait(false);
+        var tryRead = await PartialReads.ForPartsAsync<BrowsedPage>(partial, client, parts).ConfigureAwait(false);
+        var reads = parts.Select((part, index) => tryRead(index, token => ReadPartAsync(part, share, token)));
+        BrowsedPage[] pages = [.. (await Task.WhenAll(reads).ConfigureAwait(false)).OfType<BrowsedPage>()];
         byte[]? next = pages.Select(static page => page.Next).OfType<byte[]>().Min(s_order);
         var rows = pages
             .SelectMany(static page => page.Rows)
@@ -41,13 +43,13 @@ internal sealed record BrowsedPage(KeyFamily Family, IReadOnlyList<BrowsedRow> R
 
     /// <summary>Reads at most the entry with this key, from its partition alone.</summary>
     public static Task<BrowsedPage> ReadOneAsync(DataRows map, byte[] key, int valueBytes) =>
-        ReadPartAsync(map.ForKey(key), new BrowseQuery(key, [.. key, 0], [], MaxRows: 1, MinWork, valueBytes));
+        ReadPartAsync(map.ForKey(key), new BrowseQuery(key, [.. key, 0], [], MaxRows: 1, MinWork, valueBytes), CancellationToken.None);
 
-    private static async Task<BrowsedPage> ReadPartAsync(DataRows part, BrowseQuery query)
+    private static async Task<BrowsedPage> ReadPartAsync(DataRows part, BrowseQuery query, CancellationToken cancellationToken)
     {
         var call = part.Begin();
         query.Write(call.Arguments);
-        await part.RunAsync(call, DataOperation.Browse, "browse", CancellationToken.None).ConfigureAwait(false);
+        await part.RunAsync(call, DataOperation.Browse, "browse", cancellationToken).ConfigureAwait(false);
         var page = Parse(call.Bytes.Written);
         call.Recycle();
         return page ?? throw part.Unreadable();

@@ -60,7 +60,7 @@ internal sealed class DataApi
             },
             new("/api/queues/" + HttpRoute.CatchAll, workers.HandleAsync) { DisplayPathOverride = "/api/queues/NAME" },
             new("/api/topics/" + HttpRoute.CatchAll, topics.HandleAsync) { DisplayPathOverride = "/api/topics/NAME" },
-            new("/api/primitives", answers.Wrap(primitives.ListAsync)),
+            new("/api/primitives", answers.Wrap(new PrimitiveListApi(member).ListAsync)),
             new("/api/primitives/" + HttpRoute.CatchAll, answers.Wrap(primitives.HandleOneAsync))
             {
                 DisplayPathOverride = "/api/primitives/KIND/NAME",

@@ -8,7 +8,7 @@ using Quorate.Wire;
 namespace Quorate.Http.Data;
 
 /// <summary>
-/// The HTTP API that searches a map and describes its entries (docs/reference/http.md). Unlike <see cref="MapApi"/>, it reads only the
+/// The HTTP API that searches a map, and describes the entries of any primitive (docs/reference/http.md). Unlike <see cref="MapApi"/>, it reads only the
 /// first bytes of each listed value, so that it can be polled.
 /// </summary>
 internal sealed class EntryApi(MemberClient member)
@@ -16,6 +16,11 @@ internal sealed class EntryApi(MemberClient member)
     public async Task HandleAsync(HttpContext context)
     {
         var path = DataPath.Of(context);
+        if (context.Request.Query["kind"].ToString() is { Length: > 0 } kind and not "map")
+        {
+            await ListOtherAsync(context, KindNames.Parse(kind), DataPath.NameOf(context, "this listing")).ConfigureAwait(false);
+            return;
+        }
         var map = member.GroupOf(context).RowsOf(PrimitiveKind.Map, path.Name);
         try
         {
@@ -26,6 +31,20 @@ internal sealed class EntryApi(MemberClient member)
             var group = new ConnectedGossip(member.Open(context), member.GroupOf(context).Name);
             await GossipEntries.ListAsync(context, new GossipRows(group, PrimitiveKind.Map, path.Name)).ConfigureAwait(false);
         }
+    }
+
+    private async Task ListOtherAsync(HttpContext context, QuoratePrimitiveKind kind, string name)
+    {
+        var (client, group) = (member.Open(context), member.GroupOf(context));
+        var row = await new ConnectedGroups(client, ReadConsistency.Session).GetAsync(group.Name, default).ConfigureAwait(false);
+        bool isGossip = row?.Protocol == GroupRow.Gossip;
+        if (KindNames.CodeOf(kind, isGossip) is not { } code || !PrimitiveContents.Supports(code))
+            throw new FormatException($"kind: the entries of a {KindNames.Of(kind)} in this group cannot be listed here");
+        await (
+            isGossip
+                ? GossipEntries.ListAsync(context, new GossipRows(new ConnectedGossip(client, group.Name), code, name))
+                : new PrimitiveContents(context, client, group.RowsOf(code, name).WithReads(ReadConsistency.Session)).SendAsync()
+        ).ConfigureAwait(false);
     }
 
     /// <summary>Gets the keys that the parameters <c>prefix</c> and <c>from</c> select.</summary>
@@ -47,12 +66,12 @@ internal sealed class EntryApi(MemberClient member)
         if (query["start"].ToString() is { Length: > 0 } start)
             range = range.From(await EncodeAsync(context, map, start).ConfigureAwait(false));
         int limit = MapApi.LimitOf(query["limit"].ToString());
-        var page = await BrowsedPage
-            .ReadAsync(map, new(range.First, range.End, part, limit, BrowseQuery.MaxWork, EntryDetailsJson.MaxPreviewBytes))
-            .ConfigureAwait(false);
+        var partial = PartialReads.Of(context);
+        var browse = new BrowseQuery(range.First, range.End, part, limit, BrowseQuery.MaxWork, EntryDetailsJson.MaxPreviewBytes);
+        var page = await BrowsedPage.ReadAsync(member.Open(context), map, browse, partial).ConfigureAwait(false);
         if (query["prefix"].ToString().Length + part.Length > 0 && page.Family.IsKnown && page.Family != KeyFamily.String)
             throw new FormatException($"cannot search for text: the keys of {map} are of type {page.Family}; start at a key instead");
-        await Reply.JsonAsync(context, Describe(map, page)).ConfigureAwait(false);
+        await Reply.JsonAsync(context, Describe(map, page) with { Unavailable = partial?.Unavailable }).ConfigureAwait(false);
     }
 
     /// <summary>Sends one entry. Its value is neither read nor sent if it still has the version that the caller knows.</summary>

@@ -3,10 +3,11 @@ using Microsoft.AspNetCore.Http;
 using Quorate.Client;
 using Quorate.Http.Responses;
 using Quorate.Primitives.Convergent;
+using Quorate.Wire;
 
 namespace Quorate.Http.Data;
 
-/// <summary>Lists a page of a gossip map for <see cref="EntryApi"/>, with one request whose response has a bounded size.</summary>
+/// <summary>Lists a page of a gossip primitive for <see cref="EntryApi"/>, with one request whose response has a bounded size.</summary>
 internal static class GossipEntries
 {
     public static async Task ListAsync(HttpContext context, GossipRows map)
@@ -20,15 +21,25 @@ internal static class GossipEntries
             range = range.From(keys.BytesOf(start));
         var (rows, hasMore) = await map.ListPageAsync(range.First, MapApi.LimitOf(query["limit"].ToString()), context.RequestAborted)
             .ConfigureAwait(false);
-        var entries = rows.TakeWhile(row => range.Contains(row.Key))
-            .Select(row => WithNewest(EntryApi.DescribeKey(map.Primitive, keys, row.Key), row.Siblings));
+        var entries = rows.TakeWhile(row => range.Contains(row.Key)).Select(row => Describe(map.Primitive, keys, row.Key, row.Siblings));
         string? next = hasMore && range.Contains(rows[^1].Key) ? Base64Url.EncodeToString(range.After(rows[^1].Key).First) : null;
         int bytesRead = rows.Sum(static row => row.Key.Length + row.Siblings.Length);
         await Reply.JsonAsync(context, new EntryPageJson(null, null, bytesRead, [.. entries], next)).ConfigureAwait(false);
     }
 
+    private static EntryDetailsJson Describe(DataRows primitive, KeyFormat<string> keys, byte[] key, byte[] siblings) =>
+        primitive.Kind switch
+        {
+            PrimitiveKind.Counter => PrimitiveContents.WithValue(
+                new("", "string"),
+                PrimitiveContents.TextOf(GossipCounters.Value(siblings))
+            ),
+            PrimitiveKind.Set => PrimitiveContents.WithValue(new("", "string"), key),
+            _ => WithNewest(EntryApi.DescribeKey(primitive, keys, key), siblings, isOnly: primitive.Kind == PrimitiveKind.Variable),
+        };
+
     /// <summary>Adds the number of concurrent values, and a preview of the one that <see cref="Seen{T}.Newest"/> returns.</summary>
-    private static EntryDetailsJson WithNewest(EntryDetailsJson entry, byte[] siblings)
+    private static EntryDetailsJson WithNewest(EntryDetailsJson entry, byte[] siblings, bool isOnly)
     {
         int count = 0;
         long stamp = 0;
@@ -42,7 +53,6 @@ internal static class GossipEntries
                 newest = (r.Position - sibling.Value.Length)..r.Position;
             }
         }
-        var value = siblings.AsSpan(newest);
-        return entry with { Siblings = count, Size = value.Length, Preview = EntryDetailsJson.PreviewOf(value) };
+        return PrimitiveContents.WithValue(entry with { Siblings = count }, siblings.AsSpan(newest), isOnly);
     }
 }

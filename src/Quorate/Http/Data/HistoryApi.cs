@@ -12,6 +12,7 @@ internal sealed class HistoryApi(MemberClient member)
     {
         var (name, key) = DataPath.Of(context);
         var map = await MapApi.OpenAsync(context, member, name, key ?? "").ConfigureAwait(false);
+        map = await map.WithKeysOfHistoryAsync(CancellationToken.None).ConfigureAwait(false);
         await (
             (context.Request.Method, key) switch
             {
@@ -40,7 +41,7 @@ internal sealed class HistoryApi(MemberClient member)
                 {
                     bool isReadable = history.Decode(one.Change).TryGet(out var change);
                     unreadable += isReadable ? 0 : 1;
-                    return isReadable ? RecordedChangeJson.Of(change!) : null;
+                    return isReadable ? RecordedChangeJson.Of(change!, isBase64: context.Request.Query["base64"] == "true") : null;
                 }
             )
             .ConfigureAwait(false);

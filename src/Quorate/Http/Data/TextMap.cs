@@ -8,7 +8,27 @@ internal sealed record TextMap(DataRows Rows, KeyFormat<string> Keys)
 {
     public ConnectedMap<string, byte[]> All => new(Rows.Client, Rows, Keys, KeyRange.All);
 
+    /// <summary>Gets whether the key type is only the default, because the map is empty or has not recorded one.</summary>
+    private bool IsKeyTypeAssumed { get; init; }
+
     public ConnectedMapHistory<string, byte[]> History => new(Rows, Keys, KeyRange.All);
+
+    /// <summary>Gets this map with the key type of its newest recorded change, unless the type is known otherwise.</summary>
+    public async Task<TextMap> WithKeysOfHistoryAsync(CancellationToken cancellationToken)
+    {
+        if (!IsKeyTypeAssumed)
+            return this;
+        try
+        {
+            await foreach (var (_, newest) in HistoryPages.ReadAsync(Rows, null, [], cancellationToken).ConfigureAwait(false))
+                return newest.Change.Family is { IsKnown: true } family ? new(Rows, TextKeys.Of(family)) : this;
+            return this;
+        }
+        catch (QuorateNotAllowedException)
+        {
+            return this; // a user who may only write can still purge
+        }
+    }
 
     /// <summary>Opens a map with the key type that the caller has named, or else with the one that the map has recorded.</summary>
     /// <exception cref="FormatException">The key type is not known, or differs from the recorded one.</exception>
@@ -33,7 +53,10 @@ internal sealed record TextMap(DataRows Rows, KeyFormat<string> Keys)
             throw new FormatException(
                 $"the keys of {rows} are not strings, and their type is not recorded: set {option} to {TextKeys.Types}"
             );
-        return new(rows, named ?? TextKeys.Of(recorded.IsKnown ? recorded : KeyFamily.String));
+        return new(rows, named ?? TextKeys.Of(recorded.IsKnown ? recorded : KeyFamily.String))
+        {
+            IsKeyTypeAssumed = named is null && !recorded.IsKnown,
+        };
     }
 
     /// <summary>Gets the keys that begin with a prefix, which only strings and bytes have.</summary>

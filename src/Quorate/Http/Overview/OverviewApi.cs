@@ -22,7 +22,8 @@ internal sealed record OverviewPage(
     IReadOnlyList<Advice> Advice,
     IReadOnlyList<LoadSample> Samples,
     IReadOnlyList<ClusterEvent> Events,
-    long? LastBackup
+    long? LastBackup,
+    Headline? Headline
 );
 
 [JsonSourceGenerationOptions(PropertyNamingPolicy = JsonKnownNamingPolicy.CamelCase)]
@@ -54,16 +55,18 @@ internal sealed class OverviewApi(IServed member)
             var samples = _history.Samples.Read(firstSample);
             var events = _history.Events.Read(firstEvent);
             int? spare = snapshot.SpareVoters;
+            var advice = ClusterAdvice.Of(snapshot);
             var page = new OverviewPage(
                 BootClock.Now().WallMillis,
                 $"{_history.Run}-{samples.Next}-{events.Next}",
                 snapshot.Status.ClusterMayFail ?? spare,
                 spare is null ? null : spare >= 0,
                 snapshot.Members,
-                ClusterAdvice.Of(snapshot),
+                advice,
                 samples.Items,
                 events.Items,
-                snapshot.BackupMillis > 0 ? snapshot.BackupMillis : null
+                snapshot.BackupMillis > 0 ? snapshot.BackupMillis : null,
+                Headline.Of(snapshot.Status, advice)
             );
             byte[] json = JsonSerializer.SerializeToUtf8Bytes(page, OverviewJson.Default.OverviewPage);
             return Reply.BytesAsync(context, 200, json, "application/json");

@@ -6,12 +6,12 @@ namespace Quorate.Http.Responses;
 /// <summary>A value before or after a change.</summary>
 internal sealed record RecordedValueJson : ValueJson
 {
-    private RecordedValueJson(Versioned<byte[]> stored)
-        : base(stored.Value) => Version = VersionOf(stored.Version);
+    private RecordedValueJson(Versioned<byte[]> stored, bool isBase64)
+        : base(stored.Value, isBase64) => Version = VersionOf(stored.Version);
 
     public string Version { get; }
 
-    public static RecordedValueJson? Of(Versioned<byte[]>? stored) => stored is null ? null : new(stored);
+    public static RecordedValueJson? Of(Versioned<byte[]>? stored, bool isBase64) => stored is null ? null : new(stored, isBase64);
 }
 
 /// <summary>A change in the history of a map.</summary>
@@ -30,7 +30,8 @@ internal sealed record RecordedChangeJson(
     RecordedValueJson? After
 ) : ResponseJson
 {
-    public static RecordedChangeJson Of(RecordedChange<string, byte[]> change) =>
+    /// <param name="isBase64">Whether to send JSON values as bytes too, which keeps their white space and large numbers.</param>
+    public static RecordedChangeJson Of(RecordedChange<string, byte[]> change, bool isBase64 = false) =>
         new(
             change.Key,
             GroupJson.NameOf(change.Kind),
@@ -40,8 +41,8 @@ internal sealed record RecordedChangeJson(
             IfAny(change.ClientName),
             IfAny(change.Application),
             IfAny(change.ProcessId),
-            RecordedValueJson.Of(change.Before),
-            RecordedValueJson.Of(change.After)
+            RecordedValueJson.Of(change.Before, isBase64),
+            RecordedValueJson.Of(change.After, isBase64)
         );
 }
 

@@ -6,7 +6,7 @@ namespace Quorate.Http.Responses;
 /// <summary>An object with a stored value.</summary>
 internal abstract record ValueJson : ResponseJson
 {
-    protected ValueJson(byte[]? stored) => (Value, Bytes) = RawJson.Split(stored);
+    protected ValueJson(byte[]? stored, bool isBase64 = false) => (Value, Bytes) = isBase64 ? (null, stored) : RawJson.Split(stored);
 
     /// <summary>The value, if it is JSON.</summary>
     [JsonPropertyOrder(1)]
@@ -103,14 +103,18 @@ internal sealed record EntryDetailsJson(string Key, string KeyType) : ResponseJs
 }
 
 /// <summary>A page of a search in a map.</summary>
-/// <param name="BytesRead">For a gossip map, the amount of data that the request read.</param>
+/// <param name="BytesRead">Unless this is a replicated map, the amount of data that the request read.</param>
 internal sealed record EntryPageJson(
     string? KeyType,
     int? Partitions,
     int? BytesRead,
     IReadOnlyList<EntryDetailsJson> Entries,
     string? Next
-) : ResponseJson;
+) : ResponseJson
+{
+    /// <summary>With partial=true, the partitions whose entries are missing.</summary>
+    public IReadOnlyList<UnavailablePartitionJson>? Unavailable { get; init; }
+}
 
 /// <summary>The value of a counter.</summary>
 internal sealed record CounterJson(long Value) : ResponseJson

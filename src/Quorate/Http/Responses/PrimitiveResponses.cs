@@ -8,10 +8,19 @@ namespace Quorate.Http.Responses;
 /// <summary>A primitive that stores data.</summary>
 internal sealed record PrimitiveJson(string Kind, string Name, long Count, long Bytes) : ResponseJson
 {
+    /// <summary>With group=* or partial=true, the primitive's group.</summary>
+    public string? Group { get; init; }
+
     public static PrimitiveJson Of(PrimitiveInfo one) => new(KindNames.Of(one.Kind), one.Name, one.Count, one.Bytes);
 }
 
-internal sealed record PrimitivePageJson(IReadOnlyList<PrimitiveJson> Primitives, string? Next) : ResponseJson;
+/// <summary>A page of primitives.</summary>
+/// <param name="Unavailable">With partial=true, the partitions whose primitives are missing or undercounted.</param>
+internal sealed record PrimitivePageJson(
+    IReadOnlyList<PrimitiveJson> Primitives,
+    string? Next,
+    IReadOnlyList<UnavailablePartitionJson>? Unavailable
+) : ResponseJson;
 
 /// <summary>The holder of a lock, or the leader of an election.</summary>
 internal sealed record HolderJson(string Holder, string Fence, string Since) : ResponseJson;

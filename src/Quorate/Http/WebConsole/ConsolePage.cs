@@ -46,7 +46,9 @@ internal sealed class ConsolePage(IReadOnlyList<HttpRoute> routes)
     private static (byte[] Html, string Policy) Build(IReadOnlyList<HttpRoute> routes)
     {
         string assets = "./console/" + ConsoleAssets.Version;
-        string imports = $$$"""{"imports":{"preact":"{{{assets}}}/vendor/preact.js","preact/hooks":"{{{assets}}}/vendor/hooks.js"}}""";
+        string vendor = assets + "/vendor";
+        string imports =
+            $$$"""{"imports":{"preact":"{{{vendor}}}/preact.js","preact/hooks":"{{{vendor}}}/hooks.js","marked":"{{{vendor}}}/marked.js"}}""";
         var styles = ConsoleAssets
             .Names.Where(static name => name.EndsWith(".css", StringComparison.Ordinal))
             .Select(name => $"""<link rel="stylesheet" href="{assets}/{name}">""");

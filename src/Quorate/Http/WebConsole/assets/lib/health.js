@@ -18,12 +18,14 @@ export function outageOf(groups) {
 /**
  * Chooses the headline of a status. Unavailable data comes first, because the level is only a warning while this member serves.
  * @param {Status} status
- * @returns {{level: Status['level'], label: string, headline: string, details?: string}}
+ * @param {import('./responses.js').Headline | null} [short] The short form of the most urgent advice.
+ * @returns {{level: Status['level'], label: string, headline: string, nextStep?: string, details?: string}}
  */
-export function healthOf({ serving, groups, level, summary }) {
-  const outage = serving && outageOf(groups);
-  return outage ? { level: 'error', label: 'Partly unavailable', headline: outage, details: sentence(summary) }
-    : { level, label: labels[level], headline: sentence(summary) };
+export function healthOf({ serving, groups, level, summary }, short) {
+  const outage = serving && outageOf(groups), details = sentence(summary);
+  if (outage) return { level: 'error', label: 'Partly unavailable', headline: outage, nextStep: 'Follow the steps below.', details };
+  return short && level !== 'ok' ? { level, label: labels[level], headline: short.text, nextStep: short.nextStep, details }
+    : { level, label: labels[level], headline: details };
 }
 
 /**

@@ -100,6 +100,7 @@ export interface EntryPage {
   bytesRead?: number;
   entries: EntryDetails[];
   next?: string;
+  unavailable?: UnavailablePartition[];
 }
 
 export interface Error {
@@ -177,6 +178,24 @@ export interface Groups {
   groups: Group[];
 }
 
+export interface Headline {
+  text: string;
+  nextStep: string;
+}
+
+export interface HistoryPage {
+  status?: HistoryStatus;
+  changes: RecordedChange[];
+  next?: string;
+  unreadableKeys?: number;
+}
+
+export interface HistoryStatus {
+  changesPerKey: number;
+  maxAgeSeconds: number;
+  lastUnrecorded?: string;
+}
+
 export interface Holder {
   holder: string;
   fence: string;
@@ -200,10 +219,13 @@ export interface ItemSummary {
   state: 'ready' | 'delayed' | 'taken';
   attempts: number;
   error?: string;
+  failed?: string;
   size: number;
   preview: string;
   session?: string;
   client?: string;
+  application?: string;
+  process?: number;
   address?: string;
   revoked?: boolean;
   releaseSeconds?: number;
@@ -366,11 +388,14 @@ export interface OverviewPage {
   samples: LoadSample[];
   events: ClusterEvent[];
   lastBackup: number | null;
+  headline: Headline | null;
 }
 
 export interface Owner {
   session?: string;
   client?: string;
+  application?: string;
+  process?: number;
   address?: string;
   revoked?: boolean;
   releaseSeconds?: number;
@@ -407,11 +432,13 @@ export interface Primitive {
   name: string;
   count: number;
   bytes: number;
+  group?: string;
 }
 
 export interface PrimitivePage {
   primitives: Primitive[];
   next?: string;
+  unavailable?: UnavailablePartition[];
 }
 
 export interface ProtocolWord {
@@ -454,6 +481,25 @@ export interface QueueSummary {
   idleWorkers: number;
 }
 
+export interface RecordedChange {
+  key: string;
+  change: 'added' | 'updated' | 'removed';
+  version: string;
+  time: string;
+  user?: string;
+  client?: string;
+  application?: string;
+  process?: number;
+  before?: RecordedValue;
+  after?: RecordedValue;
+}
+
+export interface RecordedValue {
+  version: string;
+  value?: unknown;
+  bytes?: string;
+}
+
 export interface ReplicaCell {
   member: number;
   role: 'leader' | 'follower' | 'peer' | 'learner' | 'behind' | 'waiting' | 'no-vote' | 'closed' | 'silent' | 'missing' | 'unknown';
@@ -472,6 +518,8 @@ export interface RequestSummary {
   heldSeconds?: number;
   session?: string;
   client?: string;
+  application?: string;
+  process?: number;
   address?: string;
   revoked?: boolean;
   releaseSeconds?: number;
@@ -497,6 +545,9 @@ export interface Session {
   moreResources: boolean;
   releaseSeconds?: number;
   next?: string;
+  application?: string;
+  process?: number;
+  instance?: string;
 }
 
 export interface SessionHolder {

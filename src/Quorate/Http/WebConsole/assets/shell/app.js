@@ -12,7 +12,7 @@ import { PageHeader } from '../ui/layout.js';
 import { setAuthor } from '../values/kept-edit.js';
 import { Account, SignIn } from '../views/account/account.js';
 import { ConnectionNotice, ConnectionState } from './connection.js';
-import { pages } from './pages.js';
+import { pages, showsData } from './pages.js';
 import { Sidebar } from './sidebar.js';
 import { ThemeSelect } from './theme.js';
 
@@ -48,12 +48,12 @@ function View({ page, params, status, identity }) {
   useLayoutEffect(() => void (error && reset()), [params]);
   if (error) return h(Notice, { tone: 'error', title: 'This page cannot be shown' }, `${error} Reload the page to try again.`);
   if (!page) return h(PageHeader, { title: 'Page not found', description: 'Choose a view from the menu.' });
-  if (page.section !== 'Cluster') {
+  if (showsData(page)) {
     if (!identity.data && !identity.error) return null;
     if (identity.data?.kind === 'none') return h(SignIn, { identity: identity.data });
   }
-  const group = params.group ?? (page.section === 'Data' || params.name ? 'default' : undefined);
-  return h(WaitReason.Provider, { value: page.section === 'Cluster' ? '' : waitReasonOf(status, group) },
+  const group = params.group ?? (page.id === 'znodes' || params.name ? 'default' : undefined);
+  return h(WaitReason.Provider, { value: showsData(page) ? waitReasonOf(status, group) : '' },
     h(page.view, { params, status, identity: identity.data }));
 }
 

@@ -69,12 +69,3 @@ export function SearchBox({ label, value = '', action = 'Search', onSearch }) {
     h('input', { type: 'search', 'aria-label': label, placeholder: label, spellcheck: false, value: text, onInput }),
     h(Button, { submit: true }, action));
 }
-
-/**
- * Selects a partition group, if the cluster has any. The default group is undefined.
- * @param {{status: import('../lib/types.js').Status, value?: string, onChange: (group: string | undefined) => unknown}} props
- */
-export const GroupSelect = ({ status, value = '', onChange }) => status.groups.length === 0 ? null : h(Select, {
-  label: 'Group', inline: true, value, options: [['', 'default'], ...status.groups.map(({ name }) => [name, name])],
-  onChange: group => onChange(group || undefined),
-});

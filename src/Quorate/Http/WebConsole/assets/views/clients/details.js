@@ -5,7 +5,7 @@ import { Button } from '../../ui/controls.js';
 import { Notice, loaded } from '../../ui/feedback.js';
 import { Badge, Card, Empty, Facts, Name, PageHeader } from '../../ui/layout.js';
 import { table } from '../../ui/table.js';
-import { kindTitle, primitiveLink } from '../coordination/links.js';
+import { kindTitle, primitiveLink, processOf } from '../coordination/links.js';
 import { Nothing, Paged, useCoordination } from '../coordination/listing.js';
 import { confirmEnd } from './end.js';
 import { keyOf, protocolOf, stateOf } from './session.js';
@@ -32,6 +32,7 @@ const details = (session, page) => h(Fragment, null,
   h(Card, null, h(Facts, {
     items: [
       ['State', stateOf(session)], ['Protocol', protocolOf(session)], ['Address', session.address || '–'],
+      ['Application', session.process ? h(Name, { text: processOf(session) }) : '–'],
       ['User', session.user ? h(Name, { text: session.user }) : '–'],
       ['Member', session.member || '–'], ['Timeout', duration(session.timeoutSeconds)],
     ],

@@ -22,9 +22,11 @@ export const stateOf = session => session.revoked ? h(Badge, { tone: 'accent' },
 /** @param {Resource} resource */
 export const keyOf = ({ kind, key }) => key && [kind.endsWith('queue') ? 'item ' : 'entry ', h(Name, { text: key })];
 
-/** @param {Session} session */
-export const resourceList = ({ id, resources, moreResources, group }) => h('ul', { class: 'client-resources' },
-  resources.map(one => h('li', null,
-    one.waiting ? 'Waits for ' : 'Holds ', one.key && [keyOf(one), ' of '], kindText(one.kind), ' ', primitiveLink({ ...one, group }))),
-  moreResources && h('li', null, 'There is more: ', h('a', { href: href('clients', { session: id }) }, 'show all')),
-  resources.length === 0 && h('li', { class: 'muted' }, 'Nothing'));
+/** @param {Session[]} sessions */
+export const resourceList = (...sessions) => h('ul', { class: 'client-resources' },
+  sessions.map(({ id, resources, moreResources, group }) => [
+    resources.map(one => h('li', null,
+      one.waiting ? 'Waits for ' : 'Holds ', one.key && [keyOf(one), ' of '], kindText(one.kind), ' ', primitiveLink({ ...one, group }))),
+    moreResources && h('li', null, 'There is more: ', h('a', { href: href('clients', { session: id }) }, 'show all')),
+  ]),
+  sessions.every(one => one.resources.length === 0) && h('li', { class: 'muted' }, 'Nothing'));

@@ -14,26 +14,32 @@ export const kindTitle = kind => kindText(kind).replace(/^./, first => first.toU
 export const primitiveKey = ({ group, kind, name }) => JSON.stringify([group, kind, name]);
 
 /**
- * Shows the name of a primitive or a znode, as a link if the console has a page for it.
+ * Links to the page of a primitive or a znode.
  * @param {import('./types.js').Primitive} primitive
  */
 export function primitiveLink({ group, kind, name }) {
   const params = { group: group === 'default' ? undefined : group, name }, text = h(Name, { text: name });
   const target = lockKinds.includes(kind) ? href('locks', { kind, ...params })
     : kind.endsWith('queue') ? href('queues', { kind, ...params })
-      : kind === 'map' ? href('maps', params) : kind === 'znode' && href('znodes', { path: name });
-  return target ? h('a', { href: target }, text) : text;
+      : kind === 'map' || kind === 'map-history' ? href('maps', { ...params, show: kind === 'map' ? undefined : 'history' })
+        : kind === 'znode' ? href('znodes', { path: name }) : href('data', { kind, ...params });
+  return h('a', { href: target }, text);
 }
+
+/** Describes the program of a client, or returns an empty string. @param {{application?: string, process?: number}} client */
+export const processOf = ({ application, process }) => process ? `${application}, process ${process}` : '';
 
 /**
  * Shows a holder, a waiter or a worker. It links to the session if the member has described that to this user.
  * @param {import('./types.js').Owner & {name?: string}} owner
  */
-export function ownerCell({ name, client, session, address }) {
+export function ownerCell(owner) {
+  const { name, client, session, address } = owner;
   const text = h(Name, { text: name || client || session || '' });
   return h(Fragment, null,
     client === undefined ? text : h('a', { href: href('clients', { session }) }, text),
     h('small', { class: 'coordination-detail' },
       name && client && name !== client && [h(Name, { text: client }), ' · '],
+      owner.process && [h(Name, { text: processOf(owner) }), ' · '],
       !session ? 'HTTP lease' : address === '' ? 'Not connected' : address));
 }

@@ -44,11 +44,15 @@ export const Tabs = ({ value, options }) => h('nav', { class: 'coordination-tabs
   h('a', { key: show, href: href(route.value.page, { ...route.value.params, show, from: undefined }), 'aria-current': show === value },
     text)));
 
+/** Names the groups whose partitions are missing from a list. @param {{partitions?: Listing['unavailable']}} props */
+export const Unavailable = ({ partitions = [] }) => partitions.length === 0 ? null
+  : h(Notice, { tone: 'warning', title: `This list lacks ${count(partitions.length, 'partition')}` },
+    [...new Map(partitions.map(one => [one.group, one.reason]))].map(([group, reason]) =>
+      h('p', { key: group }, 'Group ', h('a', { href: href('groups', { group }) }, h(Name, { text: group })), ': ', sentence(reason))));
+
 /** @param {{page: Page & Partial<Listing>, children?: Content}} props */
-export const Paged = ({ page: { unavailable = [], next, refreshSeconds }, children }) => h(Fragment, null,
-  unavailable.length > 0 && h(Notice, { tone: 'warning', title: `This list lacks ${count(unavailable.length, 'partition')}` },
-    [...new Map(unavailable.map(one => [one.group, one.reason]))].map(([group, reason]) =>
-      h('p', { key: group }, 'Group ', h('a', { href: href('groups', { group }) }, h(Name, { text: group })), ': ', sentence(reason)))),
+export const Paged = ({ page: { unavailable, next, refreshSeconds }, children }) => h(Fragment, null,
+  h(Unavailable, { partitions: unavailable }),
   children,
   h(Pager, { next }, refreshSeconds > 5 && `This page is costly to read, so it refreshes every ${duration(refreshSeconds)}.`));
 

@@ -22,7 +22,7 @@ export const confirmDelete = (map, { key, keyType, version, size }, bytes, onDel
   title: 'Delete this entry?', action: 'Delete',
   body: [
     h('p', null, h('strong', null, h(Name, { text: key })), ' will be removed from ', h('strong', null, h(Name, { text: map.name })),
-      '. This cannot be undone.'),
+      '. Only a map with a history can undo this.'),
     h(ValuePreview, { bytes, size }),
   ],
   run: async () => {

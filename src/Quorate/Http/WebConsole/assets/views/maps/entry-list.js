@@ -2,13 +2,14 @@ import { Fragment, h } from 'preact';
 import { useRef } from 'preact/hooks';
 import { bytes, duration } from '../../lib/format.js';
 import { usePoll } from '../../lib/poll.js';
-import { href } from '../../lib/route.js';
+import { href, navigate } from '../../lib/route.js';
 import { Button } from '../../ui/controls.js';
 import { ErrorNotice, loaded, useAction } from '../../ui/feedback.js';
 import { Badge, Card, Empty, Name, PageHeader } from '../../ui/layout.js';
 import { table } from '../../ui/table.js';
 import { fromBase64 } from '../../values/bytes.js';
 import { ValuePreview } from '../../values/preview.js';
+import { Unavailable } from '../coordination/listing.js';
 import { confirmDelete, exportPage } from './actions.js';
 import { CreateButton } from './create.js';
 import { readPage } from './requests.js';
@@ -31,12 +32,14 @@ export function EntryList({ map, params, trail }) {
   const title = h('span', { class: 'map-title' }, h(Name, { text: map.name }));
   return h(Fragment, null,
     h(PageHeader, { title, description: !isText && `The keys are of type ${keyType}.`, trail },
+      h(Button, { onClick: () => navigate('maps', { ...map, show: 'history' }) }, 'History'),
       h(Button, { disabled: exporting.busy || !poll.data?.rows.length, onClick: onExport }, 'Export page'),
       h(CreateButton, { ...map, keyType })),
     h(ErrorNotice, { error: exporting.error }),
     h(Card, null,
       h(Search, { label: 'Find keys', params, options: isText ? [...textMatches, ...keyMatches] : keyMatches }),
       loaded(poll, page => [
+        h(Unavailable, { partitions: page.unavailable }),
         h(SelectionBar, { map, rows: page.rows, selection }),
         entryTable(map, params, page, selection),
         h(Footer, { page, one: 'entry', many: 'entries' }),
@@ -44,7 +47,7 @@ export function EntryList({ map, params, trail }) {
 }
 
 /** @param {MapId} map @param {Params} params @param {Page<ListedEntry>} page @param {Selection} selection */
-const entryTable = (map, params, { rows, next }, selection) => table({
+const entryTable = (map, params, { rows, next, unavailable }, selection) => table({
   label: 'Entries', rows, key: idOf,
   columns: [
     { title: 'Key', cell: entry => keyCell(params, entry, selection) },
@@ -58,7 +61,8 @@ const entryTable = (map, params, { rows, next }, selection) => table({
     },
   ],
   empty: params.q || params.from ? h(NoMatches, { params, next })
-    : h(Empty, { title: 'This map has no entries' }, 'Adding the first entry creates the map.'),
+    : unavailable?.length ? h(Empty, { title: 'No entries in the partitions that responded' })
+      : h(Empty, { title: 'This map has no entries' }, 'Adding the first entry creates the map.'),
 });
 
 /** @param {Params} params @param {ListedEntry} entry @param {Selection} selection */

@@ -3,7 +3,7 @@ import { useRef, useState } from 'preact/hooks';
 import { hasStatus } from '../../lib/api.js';
 import { bytes, duration } from '../../lib/format.js';
 import { usePoll } from '../../lib/poll.js';
-import { setParams } from '../../lib/route.js';
+import { navigate, setParams } from '../../lib/route.js';
 import { Button } from '../../ui/controls.js';
 import { Notice, loaded } from '../../ui/feedback.js';
 import { Card, Facts, Name, PageHeader } from '../../ui/layout.js';
@@ -30,7 +30,8 @@ export function EntryPage({ id, trail }) {
     }
   }, [id]);
   return h(Fragment, null,
-    h(PageHeader, { title: h('span', { class: 'map-title' }, h(Name, { text: id.key })), trail }),
+    h(PageHeader, { title: h('span', { class: 'map-title' }, h(Name, { text: id.key })), trail },
+      h(Button, { onClick: () => navigate('maps', { ...id, show: 'history' }) }, 'History')),
     loaded(poll, ({ entry }) => h(EntryDetails, { id, entry })));
 }
 

@@ -10,7 +10,8 @@ import { toBlob } from '../../values/bytes.js';
 /** @typedef {Entry & {keyBase64: string, base64?: string}} WholeEntry */
 /**
  * @template T
- * @typedef {{rows: T[], next?: string, keyType?: string, refreshSeconds: number}} Page
+ * @typedef {{rows: T[], next?: string, keyType?: string, refreshSeconds: number,
+ *   unavailable?: import('../../lib/responses.js').UnavailablePartition[]}} Page
  */
 
 export const PAGE_SIZE = 50;
@@ -22,7 +23,7 @@ export const BYTES_PER_SECOND = 100_000;
 const MAX_COST = 30;
 
 /**
- * Reads a page of maps or entries, with several requests if few of them match. A costly page is refreshed less often.
+ * Reads a page of primitives or entries, with several requests if few of them match. A costly page is refreshed less often.
  * @param {string} path
  * @param {string} field The response's field with the rows.
  * @param {import('../../lib/route.js').Query} query
@@ -33,12 +34,12 @@ const MAX_COST = 30;
 export async function readPage(path, field, query, signal, partitions = 1) {
   const rows = [];
   for (let cost = 0, from = query.from; ;) {
-    const page = await requestJson(path, { query: { ...query, from, limit: PAGE_SIZE - rows.length }, signal });
+    const page = await requestJson(path, { query: { ...query, from, limit: PAGE_SIZE - rows.length, partial: true }, signal });
     rows.push(...page[field]);
     cost += 1 + Math.floor((page.partitions ?? partitions) / 16);
     from = page.next;
-    if (!from || rows.length === PAGE_SIZE || cost >= MAX_COST) {
-      return { rows, next: page.next, keyType: page.keyType, refreshSeconds: 2 * cost };
+    if (!from || rows.length === PAGE_SIZE || cost >= MAX_COST || page.unavailable?.length) {
+      return { rows, next: page.next, keyType: page.keyType, unavailable: page.unavailable, refreshSeconds: 2 * cost };
     }
   }
 }

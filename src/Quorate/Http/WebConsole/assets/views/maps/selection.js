@@ -46,7 +46,8 @@ function confirmDeleteAll(map, entries, selection) {
   confirmAction({
     title: `Delete ${total}?`, action: 'Delete',
     body: [
-      h('p', null, 'They will be removed from ', h('strong', null, h(Name, { text: map.name })), '. This cannot be undone.'),
+      h('p', null, 'They will be removed from ', h('strong', null, h(Name, { text: map.name })),
+        '. Only a map with a history can undo this.'),
       h('ul', null, entries.slice(0, MAX_NAMED).map(({ key }) => h('li', null, h(Name, { text: key }))),
         entries.length > MAX_NAMED && h('li', null, `and ${number(entries.length - MAX_NAMED)} more`)),
     ],

@@ -3,6 +3,7 @@ import { clock } from '../../lib/format.js';
 import { healthOf } from '../../lib/health.js';
 import { loaded } from '../../ui/feedback.js';
 import { Card, PageHeader } from '../../ui/layout.js';
+import { manualHref } from '../manual/markdown.js';
 import { Autopilot } from './autopilot.js';
 import { Details, Events, Groups } from './details.js';
 import { Load, RangeSelect } from './load.js';
@@ -17,13 +18,15 @@ const isCandidate = ({ role }) => role === 'joining' || role === 'standby';
 
 /** @param {import('../../lib/types.js').ViewProps} props */
 export function Overview({ status, params }) {
-  const poll = useReport(), report = poll.data, { level, headline, details } = healthOf(status);
+  const poll = useReport(), report = poll.data;
+  const { level, headline, nextStep, details } = healthOf(status, poll.error ? null : report?.headline);
   return h(Fragment, null,
     h(PageHeader, { title: 'Overview' }, h(RangeSelect, { minutes: params.minutes })),
     h('div', { class: `overview-health ${level}` },
       h('svg', { viewBox: '0 0 24 24', 'aria-hidden': true }, h('path', { d: icons[level] })),
-      h('p', { role: 'status' }, headline, details && h('small', null, ' ', details)),
-      report && h('small', null, `${poll.error ? 'Last' : 'As'} reported by member ${status.id} at ${clock(report.time)}`)),
+      h('p', { role: 'status' }, headline, nextStep && h('small', null, ' ', nextStep)),
+      report && h('small', null, `${poll.error ? 'Last' : 'As'} reported by member ${status.id} at ${clock(report.time)}`),
+      details && h('details', null, h('summary', null, 'Details'), details)),
     status.autopilotPaused != null && h(Autopilot, { status }),
     isCandidate(status) ? null : !report ? loaded(poll, () => null) : h(Fragment, null,
       report.advice.length > 0 && h(Card, { title: 'What to do' },
@@ -43,4 +46,4 @@ const Advice = ({ level, title, steps, manual }) => h('div', { class: `overview-
     return h('li', { key: text },
       isLastResort ? h('details', null, h('summary', null, 'If a machine or its data is permanently lost'), content) : content);
   })),
-  h('small', null, `Manual: docs/${manual}`));
+  h('a', { href: manualHref(manual) }, 'Read more in the manual'));

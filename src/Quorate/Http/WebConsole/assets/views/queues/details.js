@@ -1,6 +1,6 @@
 import { Fragment, h } from 'preact';
 import { useLayoutEffect, useState } from 'preact/hooks';
-import { number } from '../../lib/format.js';
+import { dateTime, number } from '../../lib/format.js';
 import { href } from '../../lib/route.js';
 import { Button } from '../../ui/controls.js';
 import { Dialog } from '../../ui/dialog.js';
@@ -68,6 +68,7 @@ function Items({ queue, show }) {
         { title: 'Value', cell: previewOf },
         ...isDead && !queue.items.some(item => item.session) ? [] : [{ title: 'Worker', cell: worker }],
         { title: 'Attempts', kind: 'number', cell: item => number(item.attempts) },
+        ...isDead ? [{ title: 'Failed', cell: (/** @type {Item} */ item) => item.failed ? dateTime(item.failed) : '–' }] : [],
         { title: 'Last error', cell: item => h('bdi', { class: 'name queue-error' }, item.error ?? '–') },
         { title: 'Actions', kind: 'actions', cell: actions },
       ],

@@ -1,0 +1,32 @@
+using Quorate.Wire;
+
+namespace Quorate.Client;
+
+/// <summary>Sends <see cref="ExportOperation.Export"/>.</summary>
+internal static class ExportCalls
+{
+    /// <summary>Reads a page from a view that is in one partition. The next cursor is empty after the last page.</summary>
+    /// <param name="answered">Is called with the session that has answered.</param>
+    public static async Task<(KeyFamily Family, List<ExportEntry> Entries, byte[] Next)> ReadAsync(
+        DataRows part,
+        byte[] cursor,
+        int max,
+        CancellationToken cancellationToken,
+        Action<PartitionSession?>? answered = null
+    )
+    {
+        var call = part.Client.Calls.Begin(part);
+        call.Arguments.Sized(cursor);
+        call.Arguments.Int32(max);
+        await call.Start((DataOperation)ExportOperation.Export, "export", cancellationToken).ConfigureAwait(false);
+        var r = new ByteReader(call.Bytes.Written);
+        var family = KeyFamily.From(r.Int64());
+        var entries = new List<ExportEntry>();
+        for (int left = r.Count(ExportEntry.FixedBytes); left > 0; left--)
+            entries.Add(ExportEntry.Read(ref r));
+        byte[] next = r.Sized().ToArray();
+        answered?.Invoke(call.Session);
+        call.Recycle();
+        return r.Ok ? (family, entries, next) : throw part.Unreadable();
+    }
+}

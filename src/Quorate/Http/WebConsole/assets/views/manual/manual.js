@@ -1,0 +1,20 @@
+import { h } from 'preact';
+import { useLayoutEffect } from 'preact/hooks';
+import { usePoll } from '../../lib/poll.js';
+import { href } from '../../lib/route.js';
+import { loaded } from '../../ui/feedback.js';
+import { readPage, renderPage } from './markdown.js';
+
+/** Shows a page of the manual that the member carries. @param {import('../../lib/types.js').ViewProps} props */
+export function Manual({ params: { path = 'README.md', section } }) {
+  const poll = usePoll(async signal => ({ tokens: await readPage(path, signal), refreshSeconds: 3600 }), [path]);
+  useLayoutEffect(() => {
+    if (!poll.data) return;
+    const heading = section && document.getElementById(`manual-${section}`);
+    // The shell scrolls to the top after a navigation, so this must come later.
+    requestAnimationFrame(() => heading ? heading.scrollIntoView() : scrollTo(0, 0));
+  }, [!poll.data, path, section]);
+  return loaded(poll, ({ tokens }) => h('article', { class: 'card manual' },
+    path !== 'README.md' && h('nav', { class: 'trail', 'aria-label': 'Breadcrumbs' }, h('a', { href: href('manual') }, 'Manual')),
+    renderPage(tokens, path)));
+}
