@@ -13,7 +13,7 @@ public sealed class WebServiceTests : IDisposable
     private readonly int[] _plainPorts = [Ports.Free(), Ports.Free(), Ports.Free()];
 
     [Fact]
-    public async Task Three_instances_share_settings_take_backups_and_outlast_the_loss_of_one()
+    public async Task Three_instances_share_settings_undo_a_typo_take_backups_and_outlast_the_loss_of_one()
     {
         ChildProcess.Run(["bash", "-ec", BlockOf("sh")], options: new ChildOptions { WorkingDirectory = _directory.Path }).AssertSuccess();
         using Sample one = Start(1),
@@ -23,10 +23,15 @@ public sealed class WebServiceTests : IDisposable
             second = await ConnectAsync(two);
         await using var client = QuorateClient.Create($"127.0.0.1:{_plainPorts[0]}");
 
-        await client.GetMap<string, decimal>("settings").SetAsync("Billing:TaxRate", 0.19m);
+        var settings = client.GetMap<string, string>("settings");
+        await settings.History.EnableAsync();
+        await settings.SetAsync("Billing:TaxRate", "0.19");
+        await settings.SetAsync("Billing:TaxRate", "0,2x");
         int id = 0;
+        await Wait.UntilAsync(async () => (await OrderAsync(second, ++id, 100)).Contains("\"status\":500", StringComparison.Ordinal));
+        await settings.History.UndoAsync("Billing:TaxRate");
         await Wait.UntilAsync(async () => await OrderAsync(second, ++id, 100) == $$"""{"id":"{{id}}","total":119.00}""");
-        Assert.Equal($$"""{"id":"{{id}}","total":119.00}""", await OrderAsync(first, id, 500));
+        await Wait.UntilAsync(async () => await OrderAsync(first, id, 500) == $$"""{"id":"{{id}}","total":119.00}""");
         await Wait.UntilAsync(async () => await client.GetWorkQueue<byte[]>("mails").CountAsync() == 0);
         await Wait.UntilAsync(async () => await client.GetMap<string, long>("reports").GetAsync("orders") is not null);
         await Wait.UntilAsync(() => Directory.Exists(PathOf("backups")) && Directory.GetFiles(PathOf("backups"), "*.qbak").Length > 0);

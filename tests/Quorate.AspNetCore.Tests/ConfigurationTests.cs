@@ -3,7 +3,6 @@ using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Diagnostics.HealthChecks;
 using Microsoft.Extensions.Logging;
-using Microsoft.Extensions.Logging.Testing;
 using Microsoft.Extensions.Options;
 
 namespace Quorate.AspNetCore.Tests;
@@ -130,8 +129,8 @@ public class ConfigurationTests : IAsyncLifetime
     public async Task Errors_of_the_source_appear_in_the_log_of_a_host_that_has_a_client()
     {
         var builder = _instances.Begin();
-        var log = new FakeLogCollector();
-        builder.Logging.AddProvider(new FakeLoggerProvider(log));
+        using var log = new MessageLog();
+        builder.Logging.AddProvider(log);
         builder.Configuration.AddQuorate("logged", optional: true);
         builder.Services.AddQuorateClient();
         using var host = builder.Build();
@@ -139,7 +138,7 @@ public class ConfigurationTests : IAsyncLifetime
 
         await _instances.Member.GetMap<string, byte[]>("logged").SetAsync("Broken", "\"\\ud800\""u8.ToArray());
 
-        await Wait.UntilAsync(() => log.GetSnapshot().Any(static line => line.Message.Contains("\"Broken\"", StringComparison.Ordinal)));
+        await Wait.UntilAsync(() => log.Messages.Any(static line => line.Contains("\"Broken\"", StringComparison.Ordinal)));
         await host.StopAsync();
     }
 
@@ -148,5 +147,27 @@ public class ConfigurationTests : IAsyncLifetime
         var reloaded = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
         configuration.GetReloadToken().RegisterChangeCallback(_ => reloaded.TrySetResult(), null);
         return reloaded.Task;
+    }
+
+    private sealed class MessageLog : ILoggerProvider, ILogger
+    {
+        public System.Collections.Concurrent.ConcurrentQueue<string> Messages { get; } = new();
+
+        public ILogger CreateLogger(string categoryName) => this;
+
+        public IDisposable? BeginScope<TState>(TState state)
+            where TState : notnull => null;
+
+        public bool IsEnabled(LogLevel logLevel) => true;
+
+        public void Log<TState>(
+            LogLevel logLevel,
+            EventId eventId,
+            TState state,
+            Exception? exception,
+            Func<TState, Exception?, string> formatter
+        ) => Messages.Enqueue(formatter(state, exception));
+
+        public void Dispose() { }
     }
 }

@@ -17,15 +17,15 @@ public sealed class DataViewTests(CoordinationCluster cluster) : IClassFixture<C
             ("k-counters", "berlin7"),
             ("k-countdown", "Remaining3"),
             ("k-ids", "Highest reserved id"),
-            ("k-set", "\"nut\""),
-            ("k-multimap", "bolt\"M8\""),
+            ("k-set", "nut"),
+            ("k-multimap", "bolt8"),
             ("k-tree", "/eu/berlin1"),
             ("k-list", "1\"second\""),
             ("k-log", "1\"started\""),
             ("k-topic", "current subscribers"),
             ("k-map", "order-1"),
             ("k-queue", "Ready"),
-            ("k-seen", "\"item\""),
+            ("k-seen", "Itemitem"),
             ("k-visits", "Value5"),
         ];
         await using var tab = await cluster.OpenAsync("data?q=k-");
@@ -41,7 +41,7 @@ public sealed class DataViewTests(CoordinationCluster cluster) : IClassFixture<C
             await tab.Page.GoBackAsync();
         }
         await tab.Link("k-set").ClickAsync();
-        await Expect(tab.Main).ToContainTextAsync("\"bolt\"");
+        await Expect(tab.Main).ToContainTextAsync("bolt");
         await tab.Button("Delete").ClickAsync();
         await tab.ChooseAsync("Delete");
         await Expect(tab.Link("k-map")).ToBeVisibleAsync();
@@ -118,7 +118,7 @@ public sealed class DataViewTests(CoordinationCluster cluster) : IClassFixture<C
         await client.GetCountdown("k-countdown", 4).SignalAsync();
         await client.GetIdGenerator("k-ids").NextAsync();
         await Task.WhenAll(shop.GetSet<string>("k-set").AddAsync("nut"), shop.GetSet<string>("k-set").AddAsync("bolt"));
-        await client.GetMultimap<string, string>("k-multimap").AddAsync("bolt", "M8");
+        await client.GetMultimap<string, int>("k-multimap").AddAsync("bolt", 8);
         await client.GetTree<int>("k-tree").SetAsync("/eu/berlin", 1);
         await client.GetList<string>("k-list").AddAsync("first");
         await client.GetList<string>("k-list").AddAsync("second");

@@ -34,7 +34,7 @@ internal static class GossipEntries
                 new("", "string"),
                 PrimitiveContents.TextOf(GossipCounters.Value(siblings))
             ),
-            PrimitiveKind.Set => PrimitiveContents.WithValue(new("", "string"), key),
+            PrimitiveKind.Set => PrimitiveContents.WithItem(new("", "string"), key),
             _ => WithNewest(EntryApi.DescribeKey(primitive, keys, key), siblings, isOnly: primitive.Kind == PrimitiveKind.Variable),
         };
 

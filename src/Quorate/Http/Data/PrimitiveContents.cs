@@ -1,6 +1,7 @@
 using System.Buffers.Binary;
 using System.Buffers.Text;
 using System.Diagnostics;
+using System.Diagnostics.CodeAnalysis;
 using System.Text;
 using Microsoft.AspNetCore.Http;
 using Quorate.Client;
@@ -106,7 +107,7 @@ internal sealed class PrimitiveContents(HttpContext context, ConnectedClient cli
             PrimitiveKind.Variable => WithValue(none, entry.Value, isOnly: true),
             PrimitiveKind.Counter or PrimitiveKind.IdGenerator or PrimitiveKind.Countdown => WithValue(none, number),
             PrimitiveKind.CounterMap => WithValue(EntryApi.DescribeKey(rows, keys, entry.Key), number),
-            PrimitiveKind.Set => WithValue(none, entry.Key),
+            PrimitiveKind.Set => WithItem(none, entry.Key),
             PrimitiveKind.Multimap => DescribePair(entry.Key),
             PrimitiveKind.Log when entry is { Key.Length: 1 + sizeof(long), Value.Length: >= sizeof(long) } => WithValue(
                 new(JsonLine.VersionOf(BinaryPrimitives.ReadInt64BigEndian(entry.Key.AsSpan(1))), "integer"),
@@ -117,19 +118,31 @@ internal sealed class PrimitiveContents(HttpContext context, ConnectedClient cli
         };
     }
 
-    /// <summary>A multimap does not record the type of its keys. Unless that is string, the whole pair is shown as bytes.</summary>
-    private static EntryDetailsJson DescribePair(byte[] pair)
+    /// <summary>Describes an item of a set or a multimap. These record no type, so an item is shown as an integer if it encodes one.</summary>
+    public static EntryDetailsJson WithItem(EntryDetailsJson entry, ReadOnlySpan<byte> item) =>
+        WithValue(entry, TryReadFirst<long>(item, out long number, out int length) && length == item.Length ? TextOf(number) : item);
+
+    /// <summary>Splits a multimap's row into key and item. If the key is neither an integer nor a string, the whole row is shown.</summary>
+    private static EntryDetailsJson DescribePair(ReadOnlySpan<byte> pair) =>
+        TryReadFirst<long>(pair, out long number, out int length) ? WithItem(new(JsonLine.VersionOf(number), "integer"), pair[length..])
+        : TryReadFirst<string>(pair, out string? text, out length) ? WithItem(new(text, "string"), pair[length..])
+        : WithValue(new("", "bytes"), pair);
+
+    /// <summary>An integer begins with a byte from 0x78 to 0x88. Those below 0x80 are also letters, and are left to strings.</summary>
+    private static bool TryReadFirst<T>(ReadOnlySpan<byte> bytes, [NotNullWhen(true)] out T? key, out int length)
+        where T : notnull
     {
+        (key, length) = (default, 0);
+        if (typeof(T) == typeof(long) && bytes is not [>= 0x80 and <= 0x88, ..])
+            return false;
         try
         {
-            string key = KeyFormats.Of<string>().ReadFirst(pair, out int length);
-            if (JsonText.IsJson(pair[length..]))
-                return WithValue(new(key, "string"), pair.AsSpan(length));
+            key = KeyFormats.Of<T>().ReadFirst(bytes, out length);
+            return true;
         }
         catch (FormatException)
         {
-            // The key has another type.
+            return false;
         }
-        return WithValue(new("", "bytes"), pair);
     }
 }

@@ -39,4 +39,13 @@ export const clock = time => dateTime(time).slice(11);
  * Turns a member's message into a sentence.
  * @param {string} text
  */
-export const sentence = text => text.charAt(0).toUpperCase() + text.slice(1) + (/[.?!]$/.test(text) ? '' : '.');
+export const sentence = text => text.charAt(0).toUpperCase() + withRanges(text).slice(1) + (/[.?!]$/.test(text) ? '' : '.');
+
+/**
+ * Shortens each list of four or more consecutive partitions in a member's message to a range.
+ * @param {string} text
+ */
+export const withRanges = text => text.replace(/(?<=partitions )\d+(?:, \d+){3,}/g, list => {
+  const numbers = list.split(', ').map(Number);
+  return numbers.every((one, index) => one === numbers[0] + index) ? `${numbers[0]} to ${numbers.at(-1)}` : list;
+});

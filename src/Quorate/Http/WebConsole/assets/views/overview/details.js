@@ -1,5 +1,5 @@
 import { h } from 'preact';
-import { bytes, count, duration, number } from '../../lib/format.js';
+import { bytes, count, duration, number, withRanges } from '../../lib/format.js';
 import { href } from '../../lib/route.js';
 import { Badge, Card, Facts, Name } from '../../ui/layout.js';
 import { table } from '../../ui/table.js';
@@ -14,7 +14,7 @@ const maxGroups = 10;
 export const Events = ({ report }) => h(Card, { title: 'Recent events', actions: h('small', null, 'As seen by this member') },
   h('ol', { class: 'overview-events', tabIndex: 0, 'aria-label': 'Recent events' },
     report.events.toReversed().map(({ time, level, text }) => h('li', { key: time + text, class: level === 'info' ? 'accent' : level },
-      h('span', null, text), h('small', null, timeOf(time, report.time))))));
+      h('span', null, withRanges(text)), h('small', null, timeOf(time, report.time))))));
 
 /** @param {Status} status */
 function dataOf({ defaultGroupBytes, dataBytes, groups }) {
@@ -28,7 +28,7 @@ function dataOf({ defaultGroupBytes, dataBytes, groups }) {
 /** @param {{status: Status}} props */
 export function Details({ status }) {
   const kind = kindOf(status), hasLog = kind === 'log';
-  const safety = status.safeToStop ? 'Yes' : ['No', h('small', null, status.whyNotSafeToStop)];
+  const safety = status.safeToStop ? 'Yes' : ['No', h('small', null, withRanges(status.whyNotSafeToStop))];
   /** @type {[string, import('preact').ComponentChildren][]} */
   const items = [
     ['Cluster ID', kind !== 'ring' && h('code', null, status.cluster)],
@@ -53,7 +53,8 @@ export function Details({ status }) {
 const stateOf = ({ condition, moving, silent, trouble }) => [
   h(Badge, { tone: condition === 'serving' ? 'ok' : condition === 'unavailable' ? 'error' : 'warning' },
     condition === 'making' ? 'Creating' : condition.charAt(0).toUpperCase() + condition.slice(1)),
-  h('small', null, [moving && `${moving} moving`, silent && `${silent} unavailable on this member`, trouble].filter(Boolean).join('; ')),
+  h('small', null,
+    [moving && `${moving} moving`, silent && `${silent} unavailable on this member`, withRanges(trouble)].filter(Boolean).join('; ')),
 ];
 
 /** @param {{status: Status}} props */
