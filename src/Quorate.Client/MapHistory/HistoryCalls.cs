@@ -2,7 +2,7 @@ using Quorate.Wire;
 
 namespace Quorate.Client;
 
-/// <summary>A response to <see cref="HistoryOperation.Read"/>.</summary>
+/// <summary>A response to <see cref="HistoryOperation.ReadHistory"/>.</summary>
 internal sealed record HistoryPage(HistoryHead Head, IReadOnlyList<ListedChange> Changes, bool HasMore);
 
 /// <summary>Sends each <see cref="HistoryOperation"/> to the partitions that hold a view of a map.</summary>
@@ -10,7 +10,7 @@ internal sealed class HistoryCalls(DataRows map)
 {
     public Task EnableAsync(HistoryHead limits, CancellationToken cancellationToken) =>
         RepeatAsync(
-            HistoryOperation.Enable,
+            HistoryOperation.EnableHistory,
             "enable_history",
             w =>
             {
@@ -23,7 +23,7 @@ internal sealed class HistoryCalls(DataRows map)
     /// <returns>The number of changes that were removed. Disabling an enabled history counts as one more.</returns>
     public Task<long> PurgeAsync(PurgeScope scope, byte[] key, CancellationToken cancellationToken) =>
         RepeatAsync(
-            HistoryOperation.Purge,
+            HistoryOperation.PurgeHistory,
             "purge_history",
             w =>
             {
@@ -46,7 +46,7 @@ internal sealed class HistoryCalls(DataRows map)
     {
         var call = part.Begin();
         query.Write(call.Arguments);
-        await part.RunAsync(call, (DataOperation)HistoryOperation.Read, "history", cancellationToken).ConfigureAwait(false);
+        await part.RunAsync(call, (DataOperation)HistoryOperation.ReadHistory, "history", cancellationToken).ConfigureAwait(false);
         var r = new ByteReader(call.Bytes.Written);
         var head = HistoryHead.Read(ref r);
         var changes = new ListedChange[r.Count(ListedChange.FixedBytes)];

@@ -25,13 +25,22 @@ internal sealed record ConsolePoll(string Url)
     /// <summary>Gets the number of partitions that a request reaches, unless the response reports it.</summary>
     public int Partitions { get; init; } = 1;
 
+    /// <summary>Gets the number of consecutive responses that one page joins, as in views/clients/clients.js.</summary>
+    public int MaxPages { get; init; } = 1;
+
     public async Task<PollResult> RefreshAsync(Func<string, Task<JsonNode>> get, PollResult? previous = null, string? from = null)
     {
         if (Rows is not null)
             return await FillPageAsync(get, Rows, from);
         string url = previous is not null && Echo is { } echo ? With(Url, echo.Parameter, echo.Value(previous.Body)?.ToString()) : Url;
-        var body = await get(With(url, "from", from));
-        return new PollResult(body, (double?)body["refreshSeconds"] ?? DefaultSeconds);
+        double seconds = 0;
+        for (int pages = 1; ; pages++)
+        {
+            var body = await get(With(url, "from", from));
+            seconds += (double?)body["refreshSeconds"] ?? DefaultSeconds;
+            if (pages == MaxPages || (from = (string?)body["next"]) is null)
+                return new PollResult(body, seconds);
+        }
     }
 
     private async Task<PollResult> FillPageAsync(Func<string, Task<JsonNode>> get, string rowsField, string? from)

@@ -21,20 +21,17 @@ internal static class ConsoleViews
             new("znodes", "znodes?path=/parent", Znode, new("api/znodes/children?path=/parent&limit=50")),
             new("locks", "locks", Coordination("locks?show=all")),
             new("queue", "queues?name=jobs", Coordination("queue?group=default&kind=work-queue&name=jobs&show=items")),
-            new("clients", "clients", Coordination("clients")),
+            new("clients", "clients", Coordination("clients?limit=200") with { MaxPages = 5 }),
             new("jobs", "jobs", new ConsolePoll("api/jobs")),
+            new("data", "data", Primitives("group=*", partitions)),
             new("groups", "groups", new ConsolePoll("api/topology?limit=50")),
             new(
                 "entry",
                 "maps?name=entries&key=00000000",
                 new ConsolePoll("api/entries/?name=entries&key=00000000") { Echo = ("known", static entry => entry["version"]) }
             ),
-            new("maps", "maps", new ConsolePoll("api/primitives?kind=map") { Rows = "primitives" }),
-            new(
-                "maps_partitioned",
-                "maps?group=wide",
-                new ConsolePoll("api/primitives?kind=map&group=wide") { Rows = "primitives", Partitions = partitions }
-            ),
+            new("maps", "maps", Primitives("kind=map&group=*", partitions)),
+            new("maps_partitioned", "maps?group=wide", Primitives("kind=map&group=wide", partitions)),
             new("entries_search", "maps?name=entries&match=contains&q=absent", Entries("&contains=absent")),
             new(
                 "znodes_search",
@@ -49,7 +46,12 @@ internal static class ConsoleViews
 
     private static ConsolePoll Znode { get; } = new("api/znodes?path=/parent") { Echo = ("known", static node => node["stat"]?["mzxid"]) };
 
-    private static ConsolePoll Entries(string parameters) => new("api/entries/?name=entries" + parameters) { Rows = "entries" };
+    private static ConsolePoll Entries(string parameters) =>
+        new("api/entries/?name=entries&partial=true" + parameters) { Rows = "entries" };
+
+    /// <param name="partitions">The partitions besides the root.</param>
+    private static ConsolePoll Primitives(string parameters, int partitions) =>
+        new("api/primitives?partial=true&" + parameters) { Rows = "primitives", Partitions = partitions + 1 };
 
     private static ConsolePoll Coordination(string request) => new("api/coordination/" + request);
 }

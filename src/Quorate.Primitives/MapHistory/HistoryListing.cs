@@ -3,7 +3,7 @@ using Quorate.Wire;
 
 namespace Quorate.Primitives.MapHistory;
 
-/// <summary>Answers <see cref="HistoryOperation.Read"/> from the applied rows.</summary>
+/// <summary>Answers <see cref="HistoryOperation.ReadHistory"/> from the applied rows.</summary>
 /// <param name="entries">A view without locks and budget, for the current entries of the map.</param>
 internal sealed class HistoryListing(HistoryRows history, Rows entries)
 {

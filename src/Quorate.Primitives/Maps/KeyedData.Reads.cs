@@ -20,7 +20,7 @@ internal sealed partial class KeyedData
             DataOperation.Count => Count(arguments.Sized(), arguments.Sized(), rows, answer),
             DataOperation.Family when rows.Families is { } families => Describe(families, rows, answer),
             DataOperation.Browse when rows.Families is { } families => Browse(BrowseQuery.Read(ref arguments), families, rows, answer),
-            (DataOperation)HistoryOperation.Read when rows.Kind == PrimitiveKind.Map => rows.Histories!.Listing.Read(
+            (DataOperation)HistoryOperation.ReadHistory when rows.Kind == PrimitiveKind.Map => rows.Histories!.Listing.Read(
                 HistoryQuery.Read(ref arguments),
                 rows,
                 answer

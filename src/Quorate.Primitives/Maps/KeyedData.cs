@@ -36,8 +36,8 @@ internal sealed partial class KeyedData : IPrimitive
                 rows,
                 answer
             ),
-            (DataOperation)HistoryOperation.Enable when MayHaveHistory(rows) => HistoryCommands.Enable(ref arguments, rows, answer),
-            (DataOperation)HistoryOperation.Purge when MayHaveHistory(rows) => HistoryCommands.Purge(ref arguments, rows, answer),
+            (DataOperation)HistoryOperation.EnableHistory when MayHaveHistory(rows) => HistoryCommands.Enable(ref arguments, rows, answer),
+            (DataOperation)HistoryOperation.PurgeHistory when MayHaveHistory(rows) => HistoryCommands.Purge(ref arguments, rows, answer),
             DataOperation.Mark => answer.Refuse("there is no grant to mark"),
             _ => answer.Refuse("data has no such command"),
         };

@@ -28,8 +28,7 @@ internal sealed partial class RowStore
     public const string WrongArguments = "the arguments are not those of this operation";
     private const string TooLarge = "what it changes and answers does not fit into one log entry";
 
-    private readonly Dictionary<long, (long Number, long Sequence)> _numbers = []; // of the sessions that have commands under way
-    private readonly Queue<(long Sequence, long Session)> _numbered = new();
+    private readonly PendingNumbers _numbers = new();
     private readonly ByteWriter _answer = new(256);
     private readonly ByteWriter _dueTaken = new(64);
 
@@ -85,7 +84,7 @@ internal sealed partial class RowStore
         )
             Postpone([(byte)AnswerCode.Locked, .. RowKeys.WasUsed]);
         if (!_isPostponed)
-            RecordNumber(context, command.Number);
+            _numbers.Add(context.Sequence, context.Session, command.Number);
     }
 
     private void Run(in PrepareContext context, in PrimitiveRequest command)
@@ -220,12 +219,7 @@ internal sealed partial class RowStore
         _pending.Release(sequence);
         LargeAnswers.Release(sequence);
         ReleaseTime(sequence);
-        while (_numbered.Count > 0 && _numbered.Peek().Sequence <= sequence)
-        {
-            long session = _numbered.Dequeue().Session;
-            if (_numbers.TryGetValue(session, out var last) && last.Sequence <= sequence)
-                _numbers.Remove(session);
-        }
+        _numbers.Release(sequence);
     }
 
     internal void ResetPending()
@@ -233,8 +227,7 @@ internal sealed partial class RowStore
         _pending.Clear();
         LargeAnswers.Release(long.MaxValue);
         ResetTime();
-        _numbers.Clear();
-        _numbered.Clear();
+        _numbers.Release(long.MaxValue);
 #if MUTANTS
         if (Mutants.On(Mutant.SpaceDueKeptAcrossTerms))
             return;
@@ -244,15 +237,9 @@ internal sealed partial class RowStore
 
     private long LastTakenOf(long session)
     {
-        long number = _numbers.TryGetValue(session, out var last) ? last.Number : LastNumberOf(session);
+        long number = _numbers.Of(session) ?? LastNumberOf(session);
         Mutants.Swap(Mutant.SpaceNumberTwice, ref number, 0);
         return number;
-    }
-
-    private void RecordNumber(in PrepareContext context, long number)
-    {
-        _numbers[context.Session] = (number, context.Sequence);
-        _numbered.Enqueue((context.Sequence, context.Session));
     }
 
     // ---- The due list

@@ -185,7 +185,7 @@ internal sealed class ConnectionCommands(TypedConnection client)
     }
 
     private string? CheckHistoryCommand(in PrimitiveRequest command) =>
-        command is { Kind: PrimitiveKind.Map, Operation: (byte)HistoryOperation.Enable or (byte)HistoryOperation.Purge }
+        command is { Kind: PrimitiveKind.Map, Operation: (byte)HistoryOperation.EnableHistory or (byte)HistoryOperation.PurgeHistory }
             ? client.Frontend.Cluster.Rules.Validate(Since.MapHistory)
             : null;
 

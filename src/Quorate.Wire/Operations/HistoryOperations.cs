@@ -11,22 +11,22 @@ internal enum HistoryOperation : byte
     /// Enables the history, and applies limits to the recorded changes. Int32 changes per key; Int64 age in milliseconds; Sized cursor.
     /// Answer: Done, Int64 the changes that were removed; Sized cursor.
     /// </summary>
-    Enable = 53,
+    EnableHistory = 53,
 
     /// <summary>
-    /// Removes recorded changes. Byte <see cref="PurgeScope"/>; Sized key; Sized cursor. Answer: as for Enable, where disabling an enabled
+    /// Removes recorded changes. Byte <see cref="PurgeScope"/>; Sized key; Sized cursor. Answer: as for EnableHistory, where disabling an enabled
     /// history counts as one more change.
     /// </summary>
-    Purge = 54,
+    PurgeHistory = 54,
 
     /// <summary>
     /// Reads changes, the newest first. <see cref="HistoryQuery"/>. Answer: Done, <see cref="HistoryHead"/>; Int32 count; each
     /// <see cref="ListedChange"/>; Bool whether more may follow.
     /// </summary>
-    Read = 55,
+    ReadHistory = 55,
 }
 
-/// <summary>Selects what <see cref="HistoryOperation.Purge"/> removes.</summary>
+/// <summary>Selects what <see cref="HistoryOperation.PurgeHistory"/> removes.</summary>
 internal enum PurgeScope : byte
 {
     Key = 1,

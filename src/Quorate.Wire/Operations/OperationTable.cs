@@ -167,9 +167,9 @@ internal static class OperationTable
 
         private void Histories()
         {
-            Command((byte)HistoryOperation.Enable, "enablehistory", Permission.Write, CapacityNeed.Data, Fenced);
-            Command((byte)HistoryOperation.Purge, "purgehistory", Permission.Write, CapacityNeed.None, Fenced);
-            Ask((byte)HistoryOperation.Read, "history", Permission.Read, Fenced);
+            Command((byte)HistoryOperation.EnableHistory, "enablehistory", Permission.Write, CapacityNeed.Data, Fenced);
+            Command((byte)HistoryOperation.PurgeHistory, "purgehistory", Permission.Write, CapacityNeed.None, Fenced);
+            Ask((byte)HistoryOperation.ReadHistory, "readhistory", Permission.Read, Fenced);
             const string route = "/api/history/{**key}";
             Http(route, Permission.Read, ServesData, HttpVerb.Get, HttpVerb.Head);
             Http(route, Permission.ReadAndWrite, ServesData, HttpVerb.Post);

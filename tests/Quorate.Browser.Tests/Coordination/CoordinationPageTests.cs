@@ -167,7 +167,7 @@ public sealed class CoordinationPageTests(CoordinationCluster cluster)
         using var session = new RawSession(cluster.Members.ClientPort(), timeOut: 40_000);
         session.CallOrThrow(Op.Create, Op.CreateBody("/worker", [], Acl.Open, flags: 1));
         string id = $"0x{session.Handshake.SessionId:x}";
-        await tab.Field("Search by name, user, address or session").FillAsync("zookeeper");
+        await tab.Field("Search by name, application, user or address").FillAsync("zookeeper");
         await tab.Button("Search").ClickAsync();
         await Expect(tab.Row(id)).ToContainTextAsync("ZooKeeper");
         await Expect(tab.Link("/worker")).ToHaveAttributeAsync("href", "#/znodes?path=/worker");

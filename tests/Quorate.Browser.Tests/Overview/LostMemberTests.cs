@@ -24,13 +24,14 @@ public sealed class LostMemberTests
         await Matches(tab.Row("orders"), "^ordersraftServing22");
 
         cluster.Kill(leader);
-        await Matches(Health(tab, "warning"), $"Member {leader} .*is missing since .*; no further failure can be tolerated");
+        await Matches(Health(tab, "warning"), $"^Member {leader} is down. One more failure stops the cluster. Start it again.$");
         await Matches(Member(tab, leader), "Missingsince .*UTCconnection refused");
         await Matches(tab.Field("Recent events"), $"Member [{own}{other}] was elected leader");
         await Matches(tab.Main, $"What to do.*Member {leader} at [^ ]+ the process is not running");
 
         cluster.Kill(other);
-        await Matches(Health(tab, "error"), "No leader: 2 of 3 voters must be running; .*missing since");
+        await Matches(Health(tab, "error"), "^No quorum: this member reaches 1 of 3 voters. Bring back the missing members.$");
+        await Matches(tab.Main.Locator(".overview-health details"), "No leader: 2 of 3 voters must be running; .*missing since");
         await tab.Page.ReloadAsync();
         await Matches(tab.Main, "No quorum: this member reaches 1 of 3 voters");
         var recovery = tab.Main.GetByText("quorate recover --data DIR");

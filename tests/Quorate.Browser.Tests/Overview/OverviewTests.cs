@@ -19,12 +19,12 @@ public sealed class OverviewTests
         await Matches(tab.Field("Memory of this member"), "of the 64 MiB budget");
         cluster.Kill(2);
         const string outage = "of 3 partitions of group carts (is|are) unavailable";
-        await Matches(Health(tab, "error"), $@"^\d {outage}\. Member 2");
+        await Matches(Health(tab, "error"), $@"^\d {outage}\. Follow the steps below\.$");
         await Matches(tab.Page.GetByRole(AriaRole.Banner), "Partly unavailable");
         await tab.CheckAppearanceAsync("overview-outage");
         await tab.Page.GotoAsync(cluster.Url() + "#/maps?group=carts");
         await Matches(tab.Main, outage + @"\. Waiting for the data");
-        await Matches(tab.Main, @"No member served partition \d+ of the group");
+        await Matches(tab.Main, "This list lacks");
     }
 
     [NeedsFact(Needs.Chromium)]

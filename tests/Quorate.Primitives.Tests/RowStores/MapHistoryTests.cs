@@ -123,7 +123,7 @@ public sealed class MapHistoryTests
     private string Enable(int changes, long ageMillis)
     {
         string refusal = "";
-        var request = Begin((byte)HistoryOperation.Enable);
+        var request = Begin((byte)HistoryOperation.EnableHistory);
         request.Int32(changes);
         request.Int64(ageMillis);
         request.Sized([]);
@@ -164,7 +164,7 @@ public sealed class MapHistoryTests
 
     private (HistoryHead Head, List<ListedChange> Changes) Read(byte[]? key)
     {
-        var r = new ByteReader(_partition.Query(PrimitiveKind.Map, "m", (byte)HistoryOperation.Read, w =>
+        var r = new ByteReader(_partition.Query(PrimitiveKind.Map, "m", (byte)HistoryOperation.ReadHistory, w =>
             {
                 default(FenceMark).Write(w);
                 new HistoryQuery(key, HistoryQuery.MaxPage).Write(w);

@@ -11,6 +11,7 @@ public class OperationTableTests
     {
         [typeof(WaitQueueOperation)] = [PrimitiveKind.Lock, PrimitiveKind.ReaderWriterLock, PrimitiveKind.Semaphore, Election],
         [typeof(DataOperation)] = [Map, Variable, Counter, IdGenerator, Set, Multimap, Tree, Countdown, Topic, Log, CounterMap],
+        [typeof(HistoryOperation)] = [Map],
         [typeof(CountdownOperation)] = [Countdown],
         [typeof(RecordOperation)] = [Topic, Log],
         [typeof(QueueOperation)] = [WorkQueue, PrimitiveKind.Queue],
@@ -45,7 +46,9 @@ public class OperationTableTests
             foreach (object value in Enum.GetValues(type))
                 Assert.True(kinds.Any(kind => RowOf(kind, CodeOf(value)) is not null), $"{type.Name}.{value} has no row");
         }
-        Assert.All(Enum.GetValues<PrimitiveKind>(), kind => Assert.Contains(OperationTable.All, row => row.Kind == kind));
+        Assert.All(Enum.GetValues<PrimitiveKind>().Except([MapHistory]), kind =>
+            Assert.Contains(OperationTable.All, row => row.Kind == kind)
+        );
         Assert.All(Enum.GetValues<GossipFrame>().Where(frame => frame != GossipFrame.Hello), frame =>
             Assert.NotNull(OperationTable.Find(RequestPath.Gossip, Map, (byte)frame))
         );

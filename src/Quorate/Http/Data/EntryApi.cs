@@ -107,7 +107,12 @@ internal sealed class EntryApi(MemberClient member)
     /// <summary>Gives the key as text only if that text encodes to the same bytes, so that it never addresses another entry.</summary>
     public static EntryDetailsJson DescribeKey(DataRows map, KeyFormat<string> keys, byte[] key) =>
         map.ReadKey(keys, key).TryGet(out string? text) && keys.BytesOf(text).AsSpan().SequenceEqual(key)
-            ? new(text, keys.Family.IsKnown ? keys.Family.ToString() : "bytes")
+            ? new(
+                text,
+                keys is PathKeys ? "string"
+                    : keys.Family.IsKnown ? keys.Family.ToString()
+                    : "bytes"
+            )
             : new(Convert.ToHexString(key), "bytes");
 
     private static EntryPageJson Describe(DataRows map, BrowsedPage page)
