@@ -15,11 +15,8 @@ internal sealed partial class ConnectedClient
     /// <summary>Group names are case-insensitive, and transactions and grants identify a group by this object.</summary>
     private readonly ConcurrentDictionary<string, ConnectedGroup> _groups = new(StringComparer.OrdinalIgnoreCase);
 
-    private readonly ClientProcess _process = new(
-        AppDomain.CurrentDomain.FriendlyName,
-        Environment.ProcessId,
-        BitConverter.ToUInt64(RandomNumberGenerator.GetBytes(sizeof(ulong)))
-    );
+    /// <summary>The number by which listings recognize the sessions of this client.</summary>
+    private readonly ulong _number = BitConverter.ToUInt64(RandomNumberGenerator.GetBytes(sizeof(ulong)));
 
     /// <summary>The connections to gossip groups, by their names. Guarded by itself.</summary>
     private readonly Dictionary<string, GossipClientConnection> _gossipConnections = [];
@@ -163,7 +160,7 @@ internal sealed partial class ConnectedClient
             Identity = Identity,
             OnReplaced = OnReplaced,
             Name = _options.ClientName,
-            Process = _process,
+            Process = new ClientProcess(_options.Application, Environment.ProcessId, _number),
             User = _options.User,
             Password = _options.Password,
             SessionTimeoutMillis = (int)_options.SessionTimeout.TotalMilliseconds,

@@ -92,5 +92,8 @@ public sealed class QuorateClientOptions
     /// <summary>Gets or sets whether the client is left out of membership listings, as internal clients are.</summary>
     internal bool IsHidden { get; set; }
 
+    /// <summary>Gets or sets the name of the program, as listings of clients and the histories of maps show it.</summary>
+    internal string Application { get; set; } = AppDomain.CurrentDomain.FriendlyName;
+
     internal QuorateClientOptions Copy() => (QuorateClientOptions)MemberwiseClone();
 }

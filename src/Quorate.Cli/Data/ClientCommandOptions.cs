@@ -94,6 +94,7 @@ internal sealed class ClientCommandOptions
             {
                 ConnectionString = _servers.Of(parsed),
                 ClientName = name,
+                Application = $"quorate run by {Environment.UserName}",
                 Tls = _tls.Of(parsed),
             };
             options.LoggerFactory = new StandardErrorLog();

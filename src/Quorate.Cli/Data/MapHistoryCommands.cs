@@ -42,7 +42,7 @@ internal static class MapHistoryCommands
                 : map.History.UndoAsync(asked, cancelled);
             if (await undoing is not { } undone)
             {
-                string reason = await map.History.GetStatusAsync(cancelled) is null
+                string reason = await map.GetHistoryStatusAsync(asked, cancelled) is null
                     ? NotEnabled(map)
                     : $"the history of key {asked} has no such change (see: quorate map history list {map.Rows.Name})";
                 return Program.Fail(reason, ClientCommandOptions.NotFound);
@@ -55,6 +55,30 @@ internal static class MapHistoryCommands
                 Console.WriteLine($"removed {DataOutput.Sanitize(asked)}, which did not exist before the change");
             return 0;
         });
+    }
+
+    /// <summary>Reports that a deleted map has left its history, if the caller can see one.</summary>
+    public static async Task NoteRemainingAsync(QuorateMap<string, byte[]> map, string name, CancellationToken cancelled)
+    {
+        MapHistoryStatus? status;
+        try
+        {
+            status = await map.History.GetStatusAsync(cancelled);
+        }
+        catch (Exception hidden) when (hidden is QuorateNotAllowedException or InvalidOperationException)
+        {
+            return; // the user may only write, or the members run a release without histories
+        }
+        if (status is null)
+            return;
+        Program.Note($"its history keeps the deleted entries. To free their memory, run: quorate map history purge {name}");
+        NoteUnrecorded(status);
+    }
+
+    private static void NoteUnrecorded(MapHistoryStatus status)
+    {
+        if (status.LastUnrecorded is { } time)
+            Program.Note($"a change at {JsonLine.TimeOf(time)} was not recorded: the cluster was nearly full, or a batch was too large");
     }
 
     private static Command WithAction(
@@ -113,7 +137,7 @@ internal static class MapHistoryCommands
         return WithAction(command, name, async (map, parsed, json, cancelled) =>
         {
             int max = parsed.GetResult(limit) is null ? int.MaxValue : parsed.GetPositive(limit);
-            var status = await map.History.GetStatusAsync(cancelled);
+            var status = await map.GetHistoryStatusAsync(parsed.GetValue(key), cancelled);
             var changes = parsed.GetValue(key) is { } only ? map.History.ReadAsync(only, cancelled) : map.History.ReadAllAsync(cancelled);
             int count = 0;
             await foreach (var change in changes.Take(max))
@@ -122,8 +146,7 @@ internal static class MapHistoryCommands
                 return Program.Fail(NotEnabled(map), ClientCommandOptions.NotFound);
             if (count == 0)
                 Program.Note($"no change is recorded; the history keeps {Describe(status.Limits)}");
-            if (status.LastUnrecorded is { } time)
-                Program.Note($"the cluster was full, or a batch was too large, to record a change at {JsonLine.TimeOf(time)}");
+            NoteUnrecorded(status);
             return 0;
         });
     }

@@ -78,6 +78,8 @@ internal static class PrimitiveCommands
                 DataOutput.WriteLine(json => json.WriteBoolean("deleted", true));
             else
                 Console.WriteLine($"deleted {subject}{(kind == QuoratePrimitiveKind.Log ? "; its last position is kept" : "")}");
+            if (kind == QuoratePrimitiveKind.Map)
+                await MapHistoryCommands.NoteRemainingAsync(group.GetMap<string, byte[]>(given), DataOutput.Sanitize(given), cancelled);
             return 0;
         });
         return command;

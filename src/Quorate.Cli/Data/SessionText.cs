@@ -29,17 +29,20 @@ internal static class SessionText
     public static string More(string id) => $"  and more (see: quorate sessions show {id})";
 
     /// <summary>Describes a client by its name and, if they are known, its program and process.</summary>
-    public static string Describe(string name, string application, int process)
-    {
-        string id = FormattableString.Invariant($", process {process}");
-        return process == 0 ? name : $"{(name.EndsWith(id, StringComparison.Ordinal) ? name[..^id.Length] : name)} ({application}{id})";
-    }
+    public static string Describe(string name, string application, int process) => name + Suffix(name, application, process);
 
     /// <summary>Describes a client's program and process at the end of a line. Scripts get the line of release 0.2.0.</summary>
     public static string ProcessOf(QuorateSessionInfo? session) =>
-        session is not { ProcessId: not 0 } || Console.IsOutputRedirected
+        session is null || Console.IsOutputRedirected
             ? ""
-            : DataOutput.Sanitize(Describe("", session.Application, session.ProcessId));
+            : DataOutput.Sanitize(Suffix(session.ClientName, session.Application, session.ProcessId));
+
+    /// <summary>Gets the program and process that follow a client's name. The name of a command already has its process.</summary>
+    private static string Suffix(string name, string application, int process)
+    {
+        string id = FormattableString.Invariant($", process {process}");
+        return process == 0 ? "" : $" ({application}{(name.EndsWith(id, StringComparison.Ordinal) ? "" : id)})";
+    }
 
     private static string ClientOf(QuorateSessionInfo session) =>
         session.Protocol.Length == 0

@@ -25,9 +25,13 @@ internal sealed class ConnectedMapHistory<TKey, TValue>(DataRows rows, KeyFormat
     public override async Task DisableAsync(CancellationToken cancellationToken = default) =>
         await WholeMap.PurgeAsync(PurgeScope.Disable, [], cancellationToken).ConfigureAwait(false);
 
-    public override async Task<MapHistoryStatus?> GetStatusAsync(CancellationToken cancellationToken = default)
+    public override Task<MapHistoryStatus?> GetStatusAsync(CancellationToken cancellationToken = default) =>
+        GetStatusOfKeyAsync(null, cancellationToken);
+
+    /// <summary>Gets the status from the partition of an encoded key, or with <see langword="null"/> from all partitions.</summary>
+    public async Task<MapHistoryStatus?> GetStatusOfKeyAsync(byte[]? key, CancellationToken cancellationToken)
     {
-        var heads = await new HistoryCalls(rows).ReadHeadsAsync(cancellationToken).ConfigureAwait(false);
+        var heads = await new HistoryCalls(key is null ? rows : rows.ForKey(key)).ReadHeadsAsync(cancellationToken).ConfigureAwait(false);
         if (!Array.TrueForAll(heads, static head => head.IsEnabled))
             return null;
         long unrecorded = heads.Max(static head => head.UnrecordedMillis);
@@ -70,13 +74,14 @@ internal sealed class ConnectedMapHistory<TKey, TValue>(DataRows rows, KeyFormat
         var author = ChangeAuthor.Read(change.Author);
         var kind =
             change.IsRemoval ? RecordedChangeKind.Removed
+            : change.Kind == StoredChangeKind.Ttl ? RecordedChangeKind.Ttl
             : change.PreviousVersion == 0 ? RecordedChangeKind.Added
             : RecordedChangeKind.Updated;
         return new(
             new(key, kind, listed.Version, DateTimeOffset.FromUnixTimeMilliseconds(change.TimeMillis))
             {
                 Before = change.HasPrevious ? ValueOf(key, change.Previous, change.PreviousVersion) : null,
-                After = listed.Value is { } value ? ValueOf(key, value, listed.Version) : null,
+                After = listed.Value is { } value ? ValueOf(key, value, change.EntryVersion(listed.Version)) : null,
                 User = author.User,
                 ClientName = author.ClientName,
                 Application = author.Application,
@@ -134,7 +139,7 @@ internal sealed class ConnectedMapHistory<TKey, TValue>(DataRows rows, KeyFormat
             {
                 Action = change.PreviousVersion == 0 ? DataAction.Remove : DataAction.Set,
                 Condition = condition,
-                Version = condition == DataCondition.HasVersion ? listed.Version : keys.Family.Code,
+                Version = condition == DataCondition.HasVersion ? change.EntryVersion(listed.Version) : keys.Family.Code,
                 Key = change.Key,
                 Value = change.Previous,
                 TtlMillis = change.PreviousTtlMillis,

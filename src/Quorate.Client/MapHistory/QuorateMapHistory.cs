@@ -86,7 +86,7 @@ public sealed record MapHistoryLimits
 /// <summary>Describes an enabled history.</summary>
 /// <param name="Limits">The limits.</param>
 /// <param name="LastUnrecorded">
-/// The time of the last change that could not be recorded, because the cluster was full or a batch was too large. It is
+/// The time of the last change that could not be recorded, because the cluster was nearly full or a batch was too large. It is
 /// <see langword="null"/> if there was none.
 /// </param>
 public sealed record MapHistoryStatus(MapHistoryLimits Limits, DateTimeOffset? LastUnrecorded);
@@ -102,6 +102,9 @@ public enum RecordedChangeKind
 
     /// <summary>The key was removed.</summary>
     Removed,
+
+    /// <summary>The time to live was set, replaced or removed. The entry kept its value and its version.</summary>
+    Ttl,
 }
 
 /// <summary>Describes a change in the history of a map.</summary>

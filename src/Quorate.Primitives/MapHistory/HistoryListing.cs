@@ -67,12 +67,14 @@ internal sealed class HistoryListing(HistoryRows history, Rows entries)
         bool hasNext = history.TryFind(HistoryRows.HashOf(change.Key), change.Sequence + 1, out var nextRow);
         bool exists = entries.TryGet(change.Key, out var entry);
         var next = StoredChange.Read(nextRow.Value);
+        long written = change.EntryVersion(version);
         byte[]? value =
             change.IsRemoval ? null
-            : next.HasPrevious && next.PreviousVersion == version ? next.Previous.ToArray()
-            : entry.Version == version && entry.Value.Length <= StoredChange.MaxValueBytes ? entry.Value.ToArray()
+            : change is { Kind: StoredChangeKind.Ttl, HasPrevious: true } ? change.Previous.ToArray()
+            : next.HasPrevious && next.PreviousVersion == written ? next.Previous.ToArray()
+            : entry.Version == written && entry.Value.Length <= StoredChange.MaxValueBytes ? entry.Value.ToArray()
             : null;
-        bool isCurrent = !hasNext && (change.IsRemoval ? !exists : entry.Version == version);
+        bool isCurrent = !hasNext && (change.IsRemoval ? !exists : entry.Version == written);
         return new(cursor.ToArray(), version, row.Value.ToArray(), isCurrent, value);
     }
 }

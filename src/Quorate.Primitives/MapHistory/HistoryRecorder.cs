@@ -63,7 +63,7 @@ internal sealed class HistoryRecorder(HistoryRows history, Maps.KeyFamilies fami
             PreviousVersion = write.PreviousVersion,
             PreviousTtlMillis = write.PreviousTtlMillis,
             Family = families.RecordOfMap(history.Rows, name),
-            IsRemoval = write.IsRemoval,
+            Kind = write.Kind,
             HasPrevious = hasPrevious,
             Key = key,
             Author = Origin.Author,

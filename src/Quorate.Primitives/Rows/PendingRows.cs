@@ -1,4 +1,5 @@
 using Quorate.Primitives.Tree;
+using Quorate.Wire;
 
 namespace Quorate.Primitives;
 
@@ -155,13 +156,18 @@ internal sealed class PendingRows(RowTable applied)
     /// <summary>Gets the number of rows that the current request has changed so far.</summary>
     public int ChangedCount => _touchedCount;
 
-    /// <summary>Describes a changed row of the current request, unless it has only ended or received another time to live.</summary>
+    /// <summary>Describes a changed row of the current request, unless it has only ended, or restarted the same time to live.</summary>
     public bool TryGetWrite(int index, out RowWrite write)
     {
         var touched = _touched[index];
         var key = _rows.Key(touched.Row);
         bool isRemoval = (touched.What & RowChanges.Deleted) != 0;
-        write = new RowWrite { Key = key, IsRemoval = isRemoval };
+        bool hasValue = (touched.What & RowChanges.Value) != 0;
+        var kind =
+            isRemoval ? StoredChangeKind.Removal
+            : hasValue ? StoredChangeKind.Write
+            : StoredChangeKind.Ttl;
+        write = new RowWrite { Key = key, Kind = kind };
         if (touched.Existed)
         {
             write = write with
@@ -171,7 +177,9 @@ internal sealed class PendingRows(RowTable applied)
                 PreviousTtlMillis = touched.Before.Ttl,
             };
         }
-        return isRemoval ? touched.Existed && (touched.What & RowChanges.Notify) == 0 : (touched.What & RowChanges.Value) != 0;
+        return isRemoval
+            ? touched.Existed && (touched.What & RowChanges.Notify) == 0
+            : hasValue || _rows[touched.Row].Ttl != touched.Before.Ttl;
     }
 
     /// <summary>Appends the current request's changes. Keys that begin with <paramref name="scope"/> are written without it.</summary>
@@ -399,7 +407,7 @@ internal readonly ref struct RowWrite
 {
     /// <summary>Gets the full key.</summary>
     public ReadOnlySpan<byte> Key { get; init; }
-    public bool IsRemoval { get; init; }
+    public StoredChangeKind Kind { get; init; }
     public ReadOnlySpan<byte> Previous { get; init; }
     public long PreviousVersion { get; init; }
     public long PreviousTtlMillis { get; init; }

@@ -72,6 +72,9 @@ internal sealed class Autopilot(ObservedMember[] members, int target)
 
     public Admission Admission { get; init; }
 
+    /// <summary>Gets the time after which an absent member is lost, for messages.</summary>
+    public long ReplaceAfterSeconds { get; init; }
+
     /// <summary>Gets a value indicating whether an operator has paused the changes. That has no effect while a member departs.</summary>
     public bool IsPaused { get; init; }
 
@@ -197,7 +200,7 @@ internal sealed class Autopilot(ObservedMember[] members, int target)
 
     private string DescribeAbsence() =>
         Array.Find(members, static m => m.Condition == MemberCondition.Absent) is { } absent
-            ? $"member {absent.Id.Value} is not connected, and is replaced if that lasts for replaceAfterMs"
+            ? $"member {absent.Id.Value} is not connected, and is replaced if that lasts for {ReplaceAfterSeconds} s (replaceAfterMs)"
             : "";
 
     /// <summary>Counts the staying voters of a zone. Members without the label have no zone in common.</summary>

@@ -52,6 +52,7 @@ internal sealed class AutopilotHost(Instance instance, Member member)
             Admission = Admissions.Update(observed, requests, now),
             IsOverdue = now - _departuresSince >= SuccessorMicros,
             IsPaused = instance.Managed!.IsPaused,
+            ReplaceAfterSeconds = instance.Settings.ReplaceAfterMicros / 1_000_000,
         };
         var step = autopilot.Next();
         IsBusy = step.Action != AutopilotAction.None || hasDeparture || autopilot is { Admission: not Admission.None, IsPaused: false };

@@ -128,7 +128,11 @@ internal sealed class ConnectionCommands(TypedConnection client)
             request.Array[request.Length - command.Arguments.Length - 1] |= TransactionLog.ByReader;
         KeyPlacement.DivideSizeLimit(client.Frontend.Cluster.Keys, command, request);
         if (originBytes > 0)
-            PrimitiveRequest.AddOrigin(request, client.Author, isFull: !client.Sessions.HasMemory || !client.Sessions.HasDiskSpace);
+            PrimitiveRequest.AddOrigin(
+                request,
+                client.Author,
+                isFull: client.Sessions is not { HasHeadroom: true, HasMemory: true, HasDiskSpace: true }
+            );
         _responses.Add(number, cost);
         client.CountBytes(request.Length);
         if (_batch is null && client.Frontend.Cluster.Keys.IsByKey && client.Carrier is { } carrier)

@@ -93,6 +93,16 @@ internal sealed record HistoryQuery(byte[]? Key, int Max)
     }
 }
 
+/// <summary>Specifies what a <see cref="StoredChange"/> did.</summary>
+internal enum StoredChangeKind : byte
+{
+    Write = 0,
+    Removal = 1,
+
+    /// <summary>The entry received another time to live, and kept its value and version.</summary>
+    Ttl = 2,
+}
+
 /// <summary>A change of one entry, as a history stores it. The new value is in the next change, or in the map.</summary>
 internal readonly ref struct StoredChange
 {
@@ -112,7 +122,8 @@ internal readonly ref struct StoredChange
 
     /// <summary>Gets how the key is encoded, which the map forgets when it becomes empty.</summary>
     public KeyFamily Family { get; init; }
-    public bool IsRemoval { get; init; }
+    public StoredChangeKind Kind { get; init; }
+    public bool IsRemoval => Kind == StoredChangeKind.Removal;
 
     /// <summary>Gets whether <see cref="Previous"/> was kept.</summary>
     public bool HasPrevious { get; init; }
@@ -121,6 +132,9 @@ internal readonly ref struct StoredChange
     /// <summary>Gets the encoded <see cref="ChangeAuthor"/>, which is empty if the author is unknown.</summary>
     public ReadOnlySpan<byte> Author { get; init; }
     public ReadOnlySpan<byte> Previous { get; init; }
+
+    /// <summary>Gets the version of the entry after this change, given the version of the change.</summary>
+    public long EntryVersion(long version) => Kind == StoredChangeKind.Ttl ? PreviousVersion : version;
 
     public static StoredChange Read(ReadOnlySpan<byte> bytes)
     {
@@ -132,7 +146,7 @@ internal readonly ref struct StoredChange
             PreviousVersion = r.Int64(),
             PreviousTtlMillis = r.Int64(),
             Family = KeyFamily.From(r.Int64()),
-            IsRemoval = r.Bool(),
+            Kind = (StoredChangeKind)r.Byte(),
             HasPrevious = r.Bool(),
             Key = r.Sized(),
             Author = r.Sized(),
@@ -147,7 +161,7 @@ internal readonly ref struct StoredChange
         into.Int64(PreviousVersion);
         into.Int64(PreviousTtlMillis);
         into.Int64(Family.Code);
-        into.Bool(IsRemoval);
+        into.Byte((byte)Kind);
         into.Bool(HasPrevious);
         into.Sized(Key);
         into.Sized(Author);

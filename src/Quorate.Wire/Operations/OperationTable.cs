@@ -167,7 +167,7 @@ internal static class OperationTable
 
         private void Histories()
         {
-            Command((byte)HistoryOperation.EnableHistory, "enablehistory", Permission.Write, CapacityNeed.Data, Fenced);
+            Command((byte)HistoryOperation.EnableHistory, "enablehistory", Permission.Write, CapacityNeed.Reserve, Fenced);
             Command((byte)HistoryOperation.PurgeHistory, "purgehistory", Permission.Write, CapacityNeed.None, Fenced);
             Ask((byte)HistoryOperation.ReadHistory, "readhistory", Permission.Read, Fenced);
             const string route = "/api/history/{**key}";

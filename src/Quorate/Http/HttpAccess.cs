@@ -147,10 +147,11 @@ internal sealed class HttpAccess(bool anyone, OperatorKey key, IReadOnlyCollecti
             return new ApiError($"changes need the operator's key, and it cannot be kept in {reason}", 0);
         }
         string error =
-            shown.Length > 0
-                ? $"that is not the operator's key of this member: it is in {KeyLocationFor(context)} on its machine"
-                : $"changes need the operator's key of this member: run the command on its machine, where it can read {KeyLocationFor(context)}, "
-                    + $"or send its content as the header {OperatorKey.Header}";
+            shown.Length > 0 ? $"that is not the operator's key of this member: it is in {KeyLocationFor(context)} on its machine"
+            : HttpMethods.IsGet(context.Request.Method)
+                ? $"reading data needs the operator's key: send the content of {KeyLocationFor(context)} in the header {OperatorKey.Header}"
+            : $"changes need the operator's key of this member: run the command on its machine, where it can read {KeyLocationFor(context)}, "
+                + $"or send its content as the header {OperatorKey.Header}";
         return new ApiError(error, 0, KeyFile: KeyFileFor(context));
     }
 

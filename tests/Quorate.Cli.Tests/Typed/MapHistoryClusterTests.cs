@@ -96,25 +96,59 @@ public sealed class MapHistoryClusterTests
     }
 
     [Fact]
-    public async Task A_history_that_fills_the_budget_blocks_neither_a_delete_nor_its_purge()
+    public async Task The_history_of_a_key_is_listed_while_another_partition_is_unavailable()
+    {
+        await using var cluster = await EmbeddedCluster.StartAsync(3, static o => o.Groups = "one=3:replicas=1:partition-by=key");
+        await using var client = cluster.Connect();
+        var map = client.GetGroup("one").GetMap<string, int>("m");
+        string[] keys = [.. Enumerable.Range(0, 30).Select(static i => $"k{i}")];
+        await map.History.EnableAsync();
+        await Task.WhenAll(keys.Select(key => map.SetAsync(key, 1)));
+        await cluster[3].StopAsync();
+
+        var answered = await Task.WhenAny(keys.Select(key => map.GetAsync(key).ContinueWith(_ => key, TaskScheduler.Default)));
+
+        var listed = TestedCommand.Run("map", "history", "list", "m", await answered, "--group", "one", "--servers", cluster[1].ZooKeeper);
+        Assert.Contains("added", listed.AssertSuccess());
+    }
+
+    [Fact]
+    public async Task A_history_leaves_the_last_fifth_of_the_budget_to_other_data()
+    {
+        await using var cluster = await EmbeddedCluster.StartAsync(1, static o => o.MemoryBudget = 32 * 1024 * 1024);
+        await using var client = cluster.Connect();
+        var map = client.GetMap<int, int>("m");
+        foreach (int[] keys in Enumerable.Range(0, 100_000).Chunk(2_000))
+            await Task.WhenAll(keys.Select(key => map.SetAsync(key, 1)));
+        await map.History.EnableAsync();
+
+        await map.DeleteAsync();
+
+        Assert.NotNull((await map.History.GetStatusAsync())!.LastUnrecorded);
+        await client.GetMap<int, byte[]>("other").SetAsync(1, new byte[100_000]);
+    }
+
+    [Fact]
+    public async Task A_full_budget_blocks_neither_a_delete_nor_lower_limits_nor_a_purge()
     {
         await using var cluster = await EmbeddedCluster.StartAsync(1, static o => o.MemoryBudget = 32 * 1024 * 1024);
         await using var client = cluster.Connect();
         var map = client.GetMap<int, byte[]>("m");
         await map.History.EnableAsync(new() { ChangesPerKey = 1_000 });
-        await map.SetAsync(0, [1]);
+        for (int i = 0; i < 100; i++)
+            await map.SetAsync(0, new byte[100_000]);
         await Assert.ThrowsAsync<QuorateUnavailableException>(async () =>
         {
             for (int i = 0; i < 1_000; i++)
-                await map.SetAsync(1, new byte[100_000]);
+                await client.GetMap<int, byte[]>("other").SetAsync(i, new byte[100_000]);
         });
-        int recorded = await map.History.ReadAllAsync().CountAsync();
 
         Assert.True(await map.RemoveAsync(0));
 
-        Assert.Equal(recorded, await map.History.ReadAllAsync().CountAsync());
+        Assert.Equal(100, await map.History.ReadAllAsync().CountAsync());
         Assert.NotNull((await map.History.GetStatusAsync())!.LastUnrecorded);
-        Assert.Equal(recorded, await map.History.PurgeAllAsync());
+        await map.History.EnableAsync(new() { ChangesPerKey = 99 });
+        Assert.Equal(99, await map.History.PurgeAllAsync());
         await cluster.WaitUntilAsync(async () => await Record.ExceptionAsync(() => map.SetAsync(2, new byte[100_000])) is null);
     }
 }

@@ -12,11 +12,9 @@ public sealed class MapHistoryCommandTests(ServedMember member) : IClassFixture<
         Run("put settings Rate 0.19");
         Assert.Equal("map settings keeps up to 10 changes per key for 30d\n", Run("history enable settings"));
         string version = Run("put settings Rate 0,2x").Trim();
+        string author = $@"{Environment.MachineName}, process \d+ \(quorate run by {Environment.UserName}\)";
 
-        Assert.Matches(
-            $@"^{version}\t\d{{4}}-\S+Z\tupdated\tRate\t0.19\t0,2x\t{Environment.MachineName} \(\S+, process \d+\)\n$",
-            Run("history list settings")
-        );
+        Assert.Matches($@"^{version}\t\d{{4}}-\S+Z\tupdated\tRate\t0.19\t0,2x\t{author}\n$", Run("history list settings"));
         Assert.Equal("restored Rate to 0.19\n", Run("undo settings Rate"));
         Run("remove settings Rate");
         Assert.Equal("restored Rate to 0.19\n", Run($"undo settings Rate --change {version}"));
@@ -52,6 +50,17 @@ public sealed class MapHistoryCommandTests(ServedMember member) : IClassFixture<
         var result = member.Run(["map", .. arguments.Split(' ')]);
         Assert.Equal(code, result.Code);
         Assert.Contains(message, result.Error, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public void Deleting_a_map_reports_that_its_history_remains()
+    {
+        Run("put plain k v");
+        Run("put recorded k v");
+        Run("history enable recorded");
+
+        Assert.Empty(member.Run("delete", "map", "plain", "--yes").Error);
+        Assert.Contains("quorate map history purge recorded", member.Run("delete", "map", "recorded", "--yes").Error);
     }
 
     private string Run(string arguments) => member.Run(["map", .. arguments.Split(' ')]).AssertSuccess();

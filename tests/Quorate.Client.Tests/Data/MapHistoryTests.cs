@@ -50,6 +50,24 @@ public sealed class MapHistoryTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task Another_time_to_live_is_a_change_that_can_be_undone_and_a_renewal_is_none()
+    {
+        var map = await EnabledAsync<int, string>();
+        long version = await map.SetAsync(1, "a");
+        await map.ExpireAfterAsync(1, TimeSpan.FromHours(1));
+        await map.ExpireAfterAsync(1, TimeSpan.FromHours(1));
+
+        Assert.Equal(
+            [(Ttl, "a", version), (Added, "a", version)],
+            await map.History.ReadAsync(1).Select(static change => (change.Kind, change.After!.Value, change.After.Version)).ToListAsync()
+        );
+        Assert.Equal(Ttl, (await map.History.UndoAsync(1))!.Kind);
+        Assert.Equal("a", await map.GetValueOrDefaultAsync(1));
+        await map.ExpireAfterAsync(1, TimeSpan.FromHours(1)); // this is a change again only if the undo has removed the time to live
+        Assert.Equal([Ttl, Updated, Ttl, Added], await map.History.ReadAsync(1).Select(static change => change.Kind).ToListAsync());
+    }
+
+    [Fact]
     public async Task An_undo_restores_a_value_a_removed_key_or_the_absence_of_a_key()
     {
         var map = await EnabledAsync<int, string>();

@@ -29,7 +29,7 @@ internal sealed class HistoryApi(MemberClient member)
     private static async Task ListAsync(HttpContext context, TextMap map, string? key)
     {
         var history = map.History;
-        var status = await history.GetStatusAsync().ConfigureAwait(false);
+        var status = await map.GetHistoryStatusAsync(key, CancellationToken.None).ConfigureAwait(false);
         var listed = HistoryPages.ReadAsync(map.Rows, key is null ? null : map.Keys.BytesOf(key), JsonPage.BytesFrom(context), default);
         int unreadable = 0;
         var (changes, next) = await JsonPage

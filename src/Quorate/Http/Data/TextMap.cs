@@ -13,6 +13,10 @@ internal sealed record TextMap(DataRows Rows, KeyFormat<string> Keys)
 
     public ConnectedMapHistory<string, byte[]> History => new(Rows, Keys, KeyRange.All);
 
+    /// <summary>Gets the status of the history. With a key, only the partition of that key has to be available.</summary>
+    public Task<MapHistoryStatus?> GetHistoryStatusAsync(string? key, CancellationToken cancellationToken) =>
+        History.GetStatusOfKeyAsync(key is null ? null : Keys.BytesOf(key), cancellationToken);
+
     /// <summary>Gets this map with the key type of its newest recorded change, unless the type is known otherwise.</summary>
     public async Task<TextMap> WithKeysOfHistoryAsync(CancellationToken cancellationToken)
     {

@@ -19,7 +19,7 @@ internal sealed record RecordedValueJson : ValueJson
 /// <param name="After">The written value. It is missing if the key was removed, or the value was not kept.</param>
 internal sealed record RecordedChangeJson(
     string Key,
-    [property: AllowedValues("added", "updated", "removed")] string Change,
+    [property: AllowedValues("added", "updated", "removed", "ttl")] string Change,
     string Version,
     string Time,
     string? User,

@@ -483,7 +483,7 @@ export interface QueueSummary {
 
 export interface RecordedChange {
   key: string;
-  change: 'added' | 'updated' | 'removed';
+  change: 'added' | 'updated' | 'removed' | 'ttl';
   version: string;
   time: string;
   user?: string;

@@ -26,8 +26,14 @@ export function primitiveLink({ group, kind, name }) {
   return h('a', { href: target }, text);
 }
 
-/** Describes the program of a client, or returns an empty string. @param {{application?: string, process?: number}} client */
-export const processOf = ({ application, process }) => process ? `${application}, process ${process}` : '';
+/**
+ * Describes the program of a client, or returns an empty string. It leaves out a process that the client's name already has.
+ * @param {{client?: string, application?: string, process?: number}} client
+ */
+export function processOf({ client = '', application = '', process }) {
+  const id = `, process ${process}`;
+  return !process ? '' : client.endsWith(id) ? application : application + id;
+}
 
 /**
  * Shows a holder, a waiter or a worker. It links to the session if the member has described that to this user.

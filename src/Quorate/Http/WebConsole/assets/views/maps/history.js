@@ -37,7 +37,7 @@ export function History({ id, from, trail }) {
       status && id.key === undefined && h(Button, { kind: 'danger', onClick: () => confirmDisable(map) }, 'Disable')),
     isEditing && h(LimitsDialog, { map, status, onClose: () => setEditing(false) }),
     status?.lastUnrecorded && h(Notice, { tone: 'warning', title: 'Some changes were not recorded' },
-      `The cluster was full, or a batch was too large, most recently at ${dateTime(status.lastUnrecorded)}.`),
+      `The cluster was nearly full, or a batch was too large, most recently at ${dateTime(status.lastUnrecorded)}.`),
     loaded(poll, page => h(Card, null,
       changeTable(id, page.changes, page.status
         ? h(Empty, { title: 'No recorded changes' }, 'Changes are listed here from the moment the history was enabled.')
@@ -52,7 +52,11 @@ const changeTable = (id, rows, empty) => table({
     { title: 'Time', cell: change => dateTime(change.time) },
     { title: 'Key', cell: ({ key }) => h('a', { href: href('maps', { ...id, key, show: 'history' }) }, h(Name, { text: key })) },
     { title: 'From', cell: change => valueCell(change.before, change.change === 'added' && 'Added') },
-    { title: 'To', cell: change => valueCell(change.after, change.change === 'removed' && 'Removed') },
+    {
+      title: 'To',
+      cell: ({ change, after }) =>
+        change === 'ttl' ? valueCell(undefined, 'Another time to live') : valueCell(after, change === 'removed' && 'Removed'),
+    },
     { title: 'By', cell: authorCell },
     {
       title: 'Actions', kind: 'actions',
