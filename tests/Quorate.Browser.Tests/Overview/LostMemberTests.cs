@@ -36,7 +36,7 @@ public sealed class LostMemberTests
         await Matches(tab.Main, "No quorum: this member reaches 1 of 3 voters");
         var recovery = tab.Main.GetByText("quorate recover --data DIR");
         await Expect(recovery).ToBeHiddenAsync();
-        await tab.Main.Locator("summary").PressAsync("Enter");
+        await tab.Main.GetByText("If a machine or its data is permanently lost").PressAsync("Enter");
         await Expect(recovery).ToBeVisibleAsync();
         await Matches(tab.Field("Recent events"), $"Quorum lost.*Lost contact with member {leader}");
         await tab.CheckAppearanceAsync("overview-no-quorum", bothThemes: true);
