@@ -94,7 +94,8 @@ internal static class MapHistoryCommands
         new("KEY") { Description = description, Arity = ArgumentArity.ZeroOrOne };
 
     private static string NotEnabled(TextMap map) =>
-        $"map {map.Rows.Name} has no history. To record its future changes, run: quorate map history enable {map.Rows.Name}";
+        $"map {map.Rows.Name} does not exist, or has no history (see: quorate list). "
+        + $"To record its future changes, run: quorate map history enable {map.Rows.Name}";
 
     private static Command Enable()
     {

@@ -88,7 +88,7 @@ internal sealed class MemberClient(QuorateMember member) : IAsyncDisposable
         {
             ConnectionString = ToConnectAddress(address),
             ClientName = "HTTP of " + address,
-            Application = "HTTP API",
+            Application = "HTTP API on " + Environment.MachineName,
             IsHidden = true,
             LoggerFactory = new MemberClientLog(member.Logger),
             Tls = hasPlainPort ? null : MemberRunner.Of(member).Tls!.AsClient(),
