@@ -27,6 +27,9 @@ internal sealed partial class ConnectedClient : QuorateClient
 
     public ReservationGate Reservations { get; } = new();
 
+    /// <summary>Gets the queues of contending transactions. With slower turns, the cost of a reservation no longer matters.</summary>
+    public LocalTurns Turns { get; } = new(longestTurn: TimeSpan.FromMilliseconds(100));
+
     public ValueFormat Values { get; }
 
     public ClientLog Log { get; }

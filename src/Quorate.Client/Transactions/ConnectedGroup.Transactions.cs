@@ -8,7 +8,7 @@ internal sealed partial class ConnectedGroup
     )
     {
         ArgumentNullException.ThrowIfNull(work);
-        var contention = new Contention(_client.Reservations);
+        var contention = new Contention(_client.Reservations, _client.Turns);
         try
         {
             while (true)
@@ -33,7 +33,7 @@ internal sealed partial class ConnectedGroup
         }
         finally
         {
-            contention.Release();
+            contention.End();
         }
     }
 }

@@ -42,6 +42,9 @@ internal sealed partial class ConnectedTransaction
             if (_name is not null || Array.Exists(used, static row => row.Value.ReadBy is not null))
                 return false;
         }
+        if (writes)
+            lock (_gate)
+                contention.OnCommitted(_byName);
         return true;
     }
 

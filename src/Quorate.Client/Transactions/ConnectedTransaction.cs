@@ -224,6 +224,7 @@ internal sealed partial class ConnectedTransaction(ConnectedClient client, Conte
     {
         if (TryRead(rows, key, out var known))
             return known;
+        await contention.BeforeReadAsync(NameOf(rows, key), cancellationToken).ConfigureAwait(false);
         var call = rows.Begin();
         call.Generation = _generation;
         call.Get(key);
@@ -283,9 +284,11 @@ internal sealed partial class ConnectedTransaction(ConnectedClient client, Conte
             _fences.Add((view, row));
     }
 
+    private static RowName NameOf(DataRows rows, byte[] key) => new(rows.Client, rows.Kind, rows.Name, Convert.ToHexString(key));
+
     private TransactedRow RowOf(DataRows rows, byte[] key)
     {
-        var name = new RowName(rows.Client, rows.Kind, rows.Name, Convert.ToHexString(key));
+        var name = NameOf(rows, key);
         if (_byName.TryGetValue(name, out var row))
             return row;
         _byName.Add(name, row = new TransactedRow(key));

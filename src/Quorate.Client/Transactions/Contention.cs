@@ -3,10 +3,11 @@ using Quorate.Wire;
 namespace Quorate.Client;
 
 /// <summary>
-/// Decides what one call of TransactAsync does between its attempts (transactions.md §6). After repeated conflicts it reserves the rows
-/// that it has used and waits for its turn, so that younger transactions cannot invalidate its next run.
+/// Decides what one call of TransactAsync does between its attempts (transactions.md §6). It first waits for the
+/// transactions of its own client. After repeated conflicts it reserves the rows that it has used and waits for its turn among all clients,
+/// so that younger transactions cannot invalidate its next run.
 /// </summary>
-internal sealed class Contention(ReservationGate gate)
+internal sealed class Contention(ReservationGate gate, LocalTurns turns)
 {
     internal const int MaxPauseMillis = 128;
 
@@ -16,6 +17,10 @@ internal sealed class Contention(ReservationGate gate)
     /// </summary>
     private const int AttemptsPerTicket = 3;
 
+    private readonly Lock _turnGate = new();
+    private LocalTurn? _turn;
+    private bool _hasEnded;
+    private bool _hasWritten;
     private Dictionary<RowName, TransactedRow>? _rows;
     private IReadOnlyList<TransactionShare> _reserved = [];
     private PrepareOrder? _order;
@@ -35,12 +40,35 @@ internal sealed class Contention(ReservationGate gate)
     internal static int PauseLimit(int conflicts) => Math.Min(1 << Math.Min(conflicts, 30), MaxPauseMillis);
 
     /// <summary>
+    /// Waits before a read, if other transactions of the client queue for the row. A transaction waits only in its first attempt and only
+    /// once, so it never waits while others wait for it.
+    /// </summary>
+    public Task BeforeReadAsync(RowName row, CancellationToken cancellationToken)
+    {
+        lock (_turnGate)
+        {
+            if (Conflicts > 0 || _hasEnded)
+                return Task.CompletedTask;
+            _turn ??= turns.TryJoin(row);
+            return _turn?.Task.WaitAsync(cancellationToken) ?? Task.CompletedTask;
+        }
+    }
+
+    /// <summary>Records which rows the transaction has committed.</summary>
+    public void OnCommitted(Dictionary<RowName, TransactedRow> rows) =>
+        _hasWritten = _turn is { Row: var name } && rows.GetValueOrDefault(name)?.WrittenBy is not null;
+
+    /// <summary>
     /// Waits until the next attempt may begin, given the rows that the failed one used. <paramref name="isBusy"/> means that it met another
     /// transaction. Otherwise a row had changed since it was read.
     /// </summary>
-    public async Task WaitAsync(IEnumerable<KeyValuePair<RowName, TransactedRow>> rows, bool isBusy, CancellationToken cancellationToken)
+    public async Task WaitAsync(KeyValuePair<RowName, TransactedRow>[] rows, bool isBusy, CancellationToken cancellationToken)
     {
-        Conflicts++;
+        if (++Conflicts == 1 && TakeTurn(rows) is { IsCompleted: false } turn)
+        {
+            await turn.WaitAsync(cancellationToken).ConfigureAwait(false);
+            return;
+        }
         if (isBusy && (Ticket != 0 || _cannotReserve))
             await Task.Delay(Random.Shared.Next(PauseLimit(Conflicts)) + 1, cancellationToken).ConfigureAwait(false);
         if (_cannotReserve || (Conflicts == 1 && !isBusy))
@@ -67,8 +95,31 @@ internal sealed class Contention(ReservationGate gate)
         }
     }
 
+    /// <summary>Lets the next transactions run, however the call has ended.</summary>
+    public void End()
+    {
+        Release();
+        lock (_turnGate)
+        {
+            _hasEnded = true;
+            if (_turn is not null)
+                turns.Leave(_turn, _hasWritten);
+        }
+    }
+
+    /// <summary>Queues for the rows that the failed attempt has read and written, unless the transaction has had a turn.</summary>
+    private Task? TakeTurn(KeyValuePair<RowName, TransactedRow>[] rows)
+    {
+        RowName[] changed =
+        [
+            .. rows.Where(static row => row.Value is { ReadBy: not null, WrittenBy: not null }).Select(static row => row.Key),
+        ];
+        lock (_turnGate)
+            return _turn is null && changed.Length > 0 ? (_turn = turns.JoinOrOpen(changed)).Task : null;
+    }
+
     /// <summary>Gives up the reservations without waiting. They expire if this fails.</summary>
-    public void Release()
+    private void Release()
     {
         if (Ticket != 0)
             foreach (var share in _reserved)

@@ -12,7 +12,8 @@ internal static class SlowSyncs
     public static bool ArePossible => File.Exists(Strace);
 
     /// <summary>Gets the wrapper command. With -D the tracer is a grandchild, so the member keeps the process ID.</summary>
-    public static IReadOnlyList<string> Under =>
+    /// <param name="every">The number of syncs of a thread, of which the last one is delayed.</param>
+    public static IReadOnlyList<string> Delayed(int millis, int every = 1) =>
         [
             Strace,
             "-D",
@@ -24,6 +25,6 @@ internal static class SlowSyncs
             "-e",
             "trace=fdatasync",
             "-e",
-            "inject=fdatasync:delay_exit=" + (Millis * 1000).ToString(CultureInfo.InvariantCulture),
+            string.Create(CultureInfo.InvariantCulture, $"inject=fdatasync:delay_exit={millis * 1000}:when={every}+{every}"),
         ];
 }

@@ -1,0 +1,124 @@
+namespace Quorate.Client;
+
+/// <summary>
+/// Lets the transactions of one client that read and change the same row run one after the other (transactions.md §6). A queue opens after
+/// a conflict, and exists only while it has transactions. Turns only choose which transaction goes first; no guarantee depends on them.
+/// </summary>
+/// <param name="longestTurn">The time after which a turn closes its queue, so that no transaction waits for a slow or stuck one.</param>
+internal sealed class LocalTurns(TimeSpan longestTurn)
+{
+    private readonly Lock _gate = new();
+    private readonly Dictionary<RowName, TurnQueue> _queues = [];
+
+    /// <summary>Joins the queue of a row, or returns <see langword="null"/> if it has none.</summary>
+    public LocalTurn? TryJoin(RowName row)
+    {
+        lock (_gate)
+            return _queues.Count > 0 && _queues.TryGetValue(row, out var queue) ? queue.Add(row) : null;
+    }
+
+    /// <summary>Joins the queue of one of the rows. If none has one, it opens a queue for all of them, and takes its first turn.</summary>
+    public LocalTurn JoinOrOpen(RowName[] rows)
+    {
+        lock (_gate)
+        {
+            foreach (var row in rows)
+                if (_queues.TryGetValue(row, out var open))
+                    return open.Add(row);
+            var queue = new TurnQueue(rows, OnOverdue);
+            foreach (var row in rows)
+                _queues.Add(row, queue);
+            var first = queue.Add(rows[0]);
+            queue.TryStartNext(longestTurn);
+            return first;
+        }
+    }
+
+    /// <summary>Ends a turn, or the wait for it.</summary>
+    /// <param name="hasWritten">
+    /// Whether the transaction has changed the row. Otherwise the queue closes, because it would make readers wait for each other.
+    /// </param>
+    public void Leave(LocalTurn turn, bool hasWritten)
+    {
+        lock (_gate)
+        {
+            turn.HasLeft = true;
+            if (turn.Queue.Current == turn && !(hasWritten && turn.Queue.TryStartNext(longestTurn)))
+                Close(turn.Queue);
+        }
+    }
+
+    private void OnOverdue(TurnQueue queue)
+    {
+        lock (_gate)
+            if (queue.Current is not null)
+                Close(queue);
+    }
+
+    private void Close(TurnQueue queue)
+    {
+        foreach (var row in queue.Rows)
+            _queues.Remove(row);
+        queue.Dispose();
+    }
+}
+
+/// <summary>The place of a transaction in a queue. Its task completes when the turn begins or the queue closes.</summary>
+internal sealed class LocalTurn(TurnQueue queue, RowName row) : TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously)
+{
+    public TurnQueue Queue => queue;
+
+    /// <summary>Gets the row through which the transaction has joined.</summary>
+    public RowName Row => row;
+
+    public bool HasLeft { get; set; }
+}
+
+/// <summary>The transactions that wait for the same rows. The lock of <see cref="LocalTurns"/> guards it.</summary>
+internal sealed class TurnQueue : IDisposable
+{
+    private readonly Queue<LocalTurn> _waiting = new();
+    private readonly Timer _overdue;
+
+    public TurnQueue(RowName[] rows, Action<TurnQueue> onOverdue)
+    {
+        Rows = rows;
+        _overdue = new Timer(_ => onOverdue(this));
+    }
+
+    public RowName[] Rows { get; }
+
+    /// <summary>Gets the running turn, or <see langword="null"/> once the queue is closed.</summary>
+    public LocalTurn? Current { get; private set; }
+
+    public LocalTurn Add(RowName row)
+    {
+        var turn = new LocalTurn(this, row);
+        _waiting.Enqueue(turn);
+        return turn;
+    }
+
+    /// <summary>Starts the turn of the oldest transaction that still waits, if there is one.</summary>
+    public bool TryStartNext(TimeSpan longestTurn)
+    {
+        while (_waiting.TryDequeue(out var next))
+        {
+            if (next.HasLeft)
+                continue;
+            Current = next;
+            _overdue.Change(longestTurn, Timeout.InfiniteTimeSpan);
+            next.SetResult();
+            return true;
+        }
+        return false;
+    }
+
+    /// <summary>Closes the queue, so that all its transactions continue at once.</summary>
+    public void Dispose()
+    {
+        Current = null;
+        _overdue.Dispose();
+        while (_waiting.TryDequeue(out var next))
+            next.SetResult();
+    }
+}
