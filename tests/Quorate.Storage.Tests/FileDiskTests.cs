@@ -124,38 +124,6 @@ public class FileDiskTests
         }
     }
 
-    [Theory, InlineData(true), InlineData(false)]
-    public void The_event_loop_writes_the_journal_itself_only_when_it_may(bool maySyncHere)
-    {
-        using var finished = new SemaphoreSlim(0);
-        using var disk = new FileDisk(() => finished.Release()) { MaySyncHere = maySyncHere };
-        bool ranHere = false;
-        // The disk's thread runs the work until it has proved to be fast, and while that thread is not idle.
-        for (int i = 0; i < 500 && !ranHere; i++, Thread.Sleep(1))
-        {
-            var work = new RecordsItsThread();
-            disk.Submit(DiskQueue.Journal, work);
-            finished.Wait();
-            ranHere = work.Thread == Thread.CurrentThread;
-        }
-        Assert.Equal(maySyncHere, ranHere);
-    }
-
-    [Fact]
-    public void Batches_become_durable_when_the_event_loop_writes_them()
-    {
-        using var member = new TestMember(StorageLevel.Disk, simulated: false);
-        member.Open();
-        member.Settle();
-        ((FileDisk)member.Disk).MaySyncHere = true;
-        for (int i = 1; i <= 100; i++)
-        {
-            var ticket = member.Append(i, 1, "x");
-            member.Settle();
-            Assert.Equal(ticket, member.Log.Durable);
-        }
-    }
-
     [Fact]
     public void A_second_process_is_refused()
     {
@@ -177,13 +145,6 @@ public class FileDiskTests
         var bytes = new byte[file.Length];
         file.ReadExactly(bytes);
         return bytes;
-    }
-
-    private sealed class RecordsItsThread : DiskWork
-    {
-        public Thread? Thread { get; private set; }
-
-        public override void Run(IDisk disk) => Thread = Thread.CurrentThread;
     }
 
     private sealed class Failing(bool fail) : DiskWork

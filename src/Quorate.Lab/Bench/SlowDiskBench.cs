@@ -45,12 +45,21 @@ internal sealed class SlowDiskBench(LocalBenchCluster members, double seconds, C
 
     private async Task RunAsync()
     {
+        await WarmUpAsync();
         await MeasureOthersAsync("no slow disk", leader: Slow);
         await RestartAsync(SlowSyncs.Delayed(200));
         await MeasureOthersAsync("a follower's syncs take 200 ms", leader: Slow + 2);
         await MeasureOthersAsync("the leader's syncs take 200 ms", leader: Slow);
         await RestartAsync(SlowSyncs.Delayed(1_000, every: 3 * Rate));
         await MeasureStallsAsync();
+    }
+
+    /// <summary>Runs the code of the members and of this process often enough to have it compiled.</summary>
+    private async Task WarmUpAsync()
+    {
+        await using var client = members.Connect();
+        var map = client.GetMap<int, byte[]>("bench");
+        await LoadAsync(map, map, 3 * SettleSeconds);
     }
 
     private async Task MeasureOthersAsync(string condition, int leader)
@@ -71,11 +80,12 @@ internal sealed class SlowDiskBench(LocalBenchCluster members, double seconds, C
         await using var reader = QuorateClient.Create(members.Servers[Slow].ToString());
         var (written, read) = (writer.GetMap<int, byte[]>("bench"), reader.GetMap<int, byte[]>("bench").WithReads(ReadConsistency.Session));
         await LoadAsync(written, read, 1);
-        double before = await ElectionsAsync();
+        var (elections, stalls) = (await ElectionsAsync(), await StallsAsync());
         var (writes, reads) = await LoadAsync(written, read, seconds);
         Show("some of the leader's syncs take 1 s: slowest write at another member", writes.Max / 1e6, "ms");
         Show("some of the leader's syncs take 1 s: slowest local read at the leader", reads.Max / 1e6, "ms");
-        Show("some of the leader's syncs take 1 s: elections", await ElectionsAsync() - before, "");
+        Show("some of the leader's syncs take 1 s: elections", await ElectionsAsync() - elections, "");
+        Show("some of the leader's syncs take 1 s: such syncs", await StallsAsync() - stalls, "");
     }
 
     private async Task<(LatencyTable Writes, LatencyTable Reads)> LoadAsync(
@@ -90,6 +100,14 @@ internal sealed class SlowDiskBench(LocalBenchCluster members, double seconds, C
     }
 
     private async Task<double> ElectionsAsync() => (await members.MetricAsync("quorate_elections_total", cancelled)).Sum();
+
+    /// <summary>Counts the slow member's syncs that took more than half a second.</summary>
+    private async Task<double> StallsAsync()
+    {
+        var buckets = (await members.SeriesAsync("quorate_fsync_duration_seconds_bucket", cancelled))[Slow];
+        return buckets[^1].Value
+            - Array.Find(buckets, static bucket => bucket.Labels.Contains("le=\"0.5\"", StringComparison.Ordinal)).Value;
+    }
 
     private async Task RestartAsync(IReadOnlyList<string> under)
     {

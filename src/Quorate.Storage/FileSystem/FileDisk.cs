@@ -6,8 +6,6 @@ namespace Quorate.Storage.FileSystem;
 /// </summary>
 internal sealed class FileDisk : IDisk, IDisposable
 {
-    /// <summary>The event loop may sync inline while syncs take less than this (DESIGN §4).</summary>
-    private const double FastSyncMicros = 500;
     private const string LockName = "lock";
     private readonly Queue<DiskWork> _done = new();
     private readonly object _gate = new();
@@ -38,12 +36,6 @@ internal sealed class FileDisk : IDisk, IDisposable
 
     /// <summary>Gets how long the journal has been waiting for its current batch, or zero.</summary>
     public TimeSpan PendingSync => _journal.Running;
-
-    /// <summary>
-    /// Gets or sets whether the next poll may write and sync the journal inline, which saves two thread switches while syncs are fast. The
-    /// event loop sets it when no socket was ready and nothing else is in flight.
-    /// </summary>
-    public bool MaySyncHere { get; set; }
 
     public BackgroundThrottle Background { get; } = new(Thread.Sleep);
 
@@ -111,17 +103,16 @@ internal sealed class FileDisk : IDisk, IDisposable
         Directory.Delete(directory);
     }
 
-    public void Submit(DiskQueue queue, DiskWork work)
-    {
-        if (queue is DiskQueue.Journal or DiskQueue.Unsynced)
-        {
-            var journal = queue == DiskQueue.Journal ? _journal : _unsynced ??= new WorkQueue("quorate-mapped", this, Finished);
-            if (!MaySyncHere || !journal.TryRunHere(work, FastSyncMicros))
-                journal.Add(work);
-        }
-        else
-            (queue == DiskQueue.Reads ? _reads : _background).Add(work);
-    }
+    public void Submit(DiskQueue queue, DiskWork work) =>
+        (
+            queue switch
+            {
+                DiskQueue.Journal => _journal,
+                DiskQueue.Unsynced => _unsynced ??= new WorkQueue("quorate-mapped", this, Finished),
+                DiskQueue.Reads => _reads,
+                _ => _background,
+            }
+        ).Add(work);
 
     public bool TryComplete(out DiskWork work)
     {

@@ -16,7 +16,6 @@ internal sealed class WorkQueue : IDisposable
     private readonly Thread _thread;
     private bool _stopped;
     private bool _running;
-    private double _averageMicros = double.MaxValue;
     private long _began;
 
     public WorkQueue(string name, IDisk disk, Action<DiskWork> done)
@@ -43,19 +42,6 @@ internal sealed class WorkQueue : IDisposable
         }
         if (isIdle)
             _wake.Set();
-    }
-
-    /// <summary>
-    /// Runs the work on the calling thread if the queue is idle and recent work averaged at most <paramref name="micros"/>. Otherwise
-    /// returns false.
-    /// </summary>
-    public bool TryRunHere(DiskWork work, double micros)
-    {
-        lock (_gate)
-            if (_running || _works.Count > 0 || _averageMicros > micros)
-                return false;
-        Run(work);
-        return true;
     }
 
     /// <summary>Finishes the queued work, and stops the thread.</summary>
@@ -106,8 +92,6 @@ internal sealed class WorkQueue : IDisposable
         double micros = Stopwatch.GetElapsedTime(began).TotalMicroseconds;
         Volatile.Write(ref _began, 0);
         Durations.Add((long)micros);
-        lock (_gate)
-            _averageMicros = _averageMicros > 1e9 ? micros : _averageMicros + (micros - _averageMicros) / 8;
         _done(work);
     }
 }

@@ -36,8 +36,8 @@ internal sealed class MemberTurn(Member member, TurnClock clock, IMetricsSource 
         }
     }
 
-    /// <summary>Chooses where to sync. If it is null, syncs always run on the journal's thread.</summary>
-    public SyncScheduler? Syncs { get; init; }
+    /// <summary>Sets the pace of other threads. It is null if the member has no real disk.</summary>
+    public WorkPacer? Pacer { get; init; }
 
 #if MUTANTS
     /// <summary>Whether the member behaves as a Byzantine one.</summary>
@@ -92,7 +92,7 @@ internal sealed class MemberTurn(Member member, TurnClock clock, IMetricsSource 
         if (Ended)
             return Instant.Never;
         clock.Now = now;
-        Syncs?.Choose();
+        Pacer?.Update();
         Recording?.Poll();
         long wake = member.Poll(now);
         Publish(now);

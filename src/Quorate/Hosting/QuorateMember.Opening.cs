@@ -111,7 +111,7 @@ public sealed partial class QuorateMember : IRunnable
         }
         var turn = new MemberTurn(member, _clock, new MemberMetricsSource(member, _frontends!, _tree!, _recording), Describe)
         {
-            Syncs = new SyncScheduler(member, _frontends!, disk, _signatures),
+            Pacer = new WorkPacer(member, _frontends!, disk, _signatures),
             Recording = _recording,
         };
 #if MUTANTS

@@ -1,4 +1,5 @@
 using System.Text;
+using System.Text.RegularExpressions;
 using Quorate.TestKit.Jute;
 using Xunit.Abstractions;
 
@@ -60,20 +61,7 @@ public sealed class DiskTests(ITestOutputHelper output)
         using var s = new RawSession(e[0].Port, 30000);
         for (var i = 0; i < 50; i++)
             _ = s.CallOrThrow(Op.Create, Op.CreateBody("/n" + i, Encoding.ASCII.GetBytes("x"), Acl.Open, 0));
-        using var strace = ChildProcess.Start([
-            "/usr/bin/strace",
-            "-f",
-            "-qq",
-            "-o",
-            "/dev/null",
-            "-e",
-            "trace=fsync,fdatasync,pwritev2,io_uring_enter",
-            "-e",
-            "inject=fsync,fdatasync,pwritev2:error=EIO",
-            "-p",
-            e[0].Process.Pid.ToString(),
-        ]);
-        strace.WaitUntil(() => !File.ReadAllText($"/proc/{e[0].Process.Pid}/status").Contains("TracerPid:\t0\n"), "strace has attached");
+        using var strace = InjectIntoSyncs(e[0], "error=EIO");
         var acknowledged = 50;
         try
         {
@@ -93,5 +81,60 @@ public sealed class DiskTests(ITestOutputHelper output)
         using var again = new RawSession(e[0].Port);
         for (var i = 0; i < acknowledged; i++)
             Assert.True(again.Call(Op.Exists, Op.PathWatch("/n" + i, false)).Err == 0, "/n" + i + " was acknowledged and is lost");
+    }
+
+    /// <remarks>The disk is in memory, so that the stall follows many fast syncs.</remarks>
+    [NeedsFact(Needs.Root | Needs.Strace)]
+    public async Task A_member_answers_reads_while_a_sync_is_stalled()
+    {
+        using var disk = TinyDisk.Mount(400);
+        using var cluster = ProcessCluster.Create(
+            1,
+            new ClusterOptions { Settings = ["segmentBytes=20971520", "snapshotDueBytes=33554432"] }
+        );
+        cluster[0].Data = Path.Combine(disk.Path, "data");
+        cluster[0].Start();
+        cluster[0].WaitUntilServing(120);
+        using var writer = new RawSession(cluster[0].Port, 30000);
+        using var reader = new RawSession(cluster[0].Port, 30000);
+        for (int i = 0; i < 200; i++)
+            writer.CallOrThrow(Op.Create, Op.CreateBody("/n" + i, [], Acl.Open, 0));
+
+        using (InjectIntoSyncs(cluster[0], "delay_enter=600s"))
+        {
+            writer.Connection.Send(RawConnection.Request(1_000, Op.Create, Op.CreateBody("/stalled", [], Acl.Open, 0)));
+            using var http = cluster[0].CreateHttpClient();
+            await Wait.UntilAsync(async () =>
+                Regex.IsMatch(
+                    await http.GetStringAsync(new Uri("/metrics", UriKind.Relative)),
+                    @"quorate_fsync_pending_seconds\S* [1-9]\d*\.\d+\n"
+                )
+            );
+
+            Assert.Equal(0, reader.Call(Op.Exists, Op.PathWatch("/", false)).Err);
+            Assert.False(writer.Connection.WaitForData(TimeSpan.Zero));
+        }
+        Assert.Equal(0, writer.Read(1_000).Err);
+    }
+
+    /// <summary>Attaches strace to all threads of a member, and applies a fault to each sync until it is disposed.</summary>
+    private static ChildProcess InjectIntoSyncs(ClusterMember member, string fault)
+    {
+        const string Syncs = "fsync,fdatasync,pwritev2";
+        int pid = member.Process.Pid;
+        var strace = ChildProcess.Start([
+            "/usr/bin/strace",
+            "-f",
+            "-o",
+            "/dev/null",
+            "-e",
+            $"trace={Syncs}",
+            "-e",
+            $"inject={Syncs}:{fault}",
+            "-p",
+            $"{pid}",
+        ]);
+        strace.WaitUntil(() => strace.Error.Contains("attached with", StringComparison.Ordinal), "strace has attached to all threads");
+        return strace;
     }
 }

@@ -28,10 +28,7 @@ internal sealed class SignatureThreads : ISignatures, IDisposable
 
     public void AddKey(Signer signer, PublicKey key) => Known.Add(signer, key);
 
-    /// <summary>
-    /// Gets or sets how many small work items may still run on the event loop. It is set in turns with little input, like
-    /// <see cref="Quorate.Storage.FileSystem.FileDisk.MaySyncHere"/>.
-    /// </summary>
+    /// <summary>Gets or sets how many small work items may still run on the event loop. It is set in turns with little input.</summary>
     public int InlineBudget { get; set; }
 
     public void Submit(SignatureWork work)

@@ -6,11 +6,11 @@ using Quorate.Storage.FileSystem;
 namespace Quorate.Hosting;
 
 /// <summary>
-/// Chooses the thread that syncs a batch. After a turn with one or two requests the event loop syncs, which avoids waking another thread.
-/// Under load the journal's thread syncs one batch while the next accumulates (DESIGN §4). It also sets the pace of background work.
+/// Adapts the work of other threads to the load. It sets the pace of background disk work, and after a turn with one or two requests lets
+/// the event loop sign, which avoids waking another thread.
 /// </summary>
-/// <param name="signatures">The signing threads, to which the same choice applies; null in groups without keys.</param>
-internal sealed class SyncScheduler(Member member, MemberFrontends frontends, FileDisk disk, SignatureThreads? signatures)
+/// <param name="signatures">The signing threads, or null in groups without keys.</param>
+internal sealed class WorkPacer(Member member, MemberFrontends frontends, FileDisk disk, SignatureThreads? signatures)
 {
     private const int MaxInlineSignatures = 6;
     private const int MaxInlineWindowBytes = 1024;
@@ -19,18 +19,12 @@ internal sealed class SyncScheduler(Member member, MemberFrontends frontends, Fi
     private long _writtenWithSpares;
 
     /// <summary>Called once per turn, before the member is polled.</summary>
-    public void Choose()
+    public void Update()
     {
         long requests = frontends.Received;
         long frames = member.Mesh.FramesReceived;
-        disk.MaySyncHere = requests - _requests <= 2 && frames - _frames <= 4;
-        if (signatures is not null)
-        {
-            // PBFT needs several consecutive syncs per decision, so the event loop must not block on them while more than a few writes
-            // wait.
-            disk.MaySyncHere &= member.Sessions.WindowBytes <= MaxInlineWindowBytes;
-            signatures.InlineBudget = disk.MaySyncHere ? MaxInlineSignatures : 0;
-        }
+        bool isQuiet = requests - _requests <= 2 && frames - _frames <= 4 && member.Sessions.WindowBytes <= MaxInlineWindowBytes;
+        signatures?.InlineBudget = isQuiet ? MaxInlineSignatures : 0;
         _requests = requests;
         _frames = frames;
         UpdateThrottle();
