@@ -120,7 +120,10 @@ internal sealed class RawClient : IConnectionOwner
         }
         Addresses = r.Text();
         Assert.NotEqual(0UL, ClusterIds.Read(ref r));
-        Assert.Equal((0, TypedFeatures.FollowOrigins | TypedFeatures.Pacing), (r.Byte(), (TypedFeatures)r.Byte()));
+        Assert.Equal(
+            (0, TypedFeatures.FollowOrigins | TypedFeatures.Pacing | TypedFeatures.Processes),
+            (r.Byte(), (TypedFeatures)r.Byte())
+        );
         Assert.True(r.Ok && r.AtEnd);
         return verdict;
     }
