@@ -8,6 +8,7 @@ internal sealed partial class ConnectedClient : QuorateClient
 {
     private readonly QuorateClientOptions _options;
     private readonly SessionDriver _driver;
+    private ChangeMarks? _changeMarks;
 
     public ConnectedClient(QuorateClientOptions options)
     {
@@ -29,6 +30,11 @@ internal sealed partial class ConnectedClient : QuorateClient
 
     /// <summary>Gets the queues of contending transactions. With slower turns, the cost of a reservation no longer matters.</summary>
     public LocalTurns Turns { get; } = new(longestTurn: TimeSpan.FromMilliseconds(100));
+
+    /// <summary>Gets the marks that caches check. It is <see langword="null"/> until the first cache, so other clients pay nothing.</summary>
+    public ChangeMarks? ChangeMarks => Volatile.Read(ref _changeMarks);
+
+    public ChangeMarks StartChangeMarks() => LazyInitializer.EnsureInitialized(ref _changeMarks);
 
     public ValueFormat Values { get; }
 

@@ -91,6 +91,10 @@ internal sealed class PartitionClient
         }
     }
 
+    public ChangeMarks? ChangeMarks => _client.ChangeMarks;
+
+    public ChangeMarks StartChangeMarks() => _client.StartChangeMarks();
+
     public ValueFormat Values => _client.Values;
 
     public ReadConsistency Reads => _client.Reads;

@@ -39,7 +39,26 @@ internal sealed partial class ConnectedMap<TKey, TValue>(PartitionClient client,
     public override QuorateMap<TKey, TValue> Descending() =>
         new ConnectedMap<TKey, TValue>(client, rows, keys, range with { IsBackwards = !range.IsBackwards });
 
+    public override QuorateMapCache<TKey, TValue> CreateCache(MapCacheOptions? options = null) =>
+        new ConnectedMapCache<TKey, TValue>(
+            new(client, rows.WithReads(ReadConsistency.Linearizable), keys, range),
+            keys,
+            range,
+            options ?? new()
+        );
+
     // ---- One entry
+
+    /// <summary>Gets an entry by its encoded key, and the size of the response.</summary>
+    public async Task<(Entry<TKey, TValue>? Entry, int Bytes)> GetWithSizeAsync(TKey key, byte[] encoded)
+    {
+        var call = rows.Begin();
+        call.Get(encoded);
+        bool exists = await rows.RunAsync(call, DataOperation.Get, "get", CancellationToken.None).ConfigureAwait(false);
+        var read = (exists ? EntryOf(call, key, mayBeUnreadable: false) : null, call.Bytes.Length);
+        call.Recycle();
+        return read;
+    }
 
     public override Task<Entry<TKey, TValue>?> GetAsync(TKey key, CancellationToken cancellationToken = default) =>
         GetAsync(key, mayBeUnreadable: false, cancellationToken);

@@ -17,6 +17,12 @@ public abstract partial class QuorateMap<TKey, TValue> : QuorateData<QuorateMap<
     /// <summary>Gets the history of the map, which shows and undoes its changes once it is enabled.</summary>
     public virtual QuorateMapHistory<TKey, TValue> History => throw new NotSupportedException();
 
+    /// <summary>Creates a cache that answers repeated reads of this map from the client's memory. Keep it, and dispose it at the end.</summary>
+    /// <param name="options">The bounds of the cache, or <see langword="null"/> for the defaults.</param>
+    /// <exception cref="ArgumentOutOfRangeException">A bound is out of range.</exception>
+    /// <exception cref="InvalidOperationException">This is a fenced view.</exception>
+    public virtual QuorateMapCache<TKey, TValue> CreateCache(MapCacheOptions? options = null) => throw new NotSupportedException();
+
     /// <summary>Gets the entry with the specified key.</summary>
     /// <param name="key">The key of the entry.</param>
     /// <param name="cancellationToken">A token that cancels the call.</param>

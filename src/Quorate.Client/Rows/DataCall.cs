@@ -30,6 +30,9 @@ internal sealed class DataCall : IValueTaskSource<bool>, IThreadPoolWorkItem
     /// <summary>Whether the caller blocks for the answer, so that completing the call must not need the thread pool.</summary>
     private bool _isWaitedFor;
 
+    /// <summary>The <see cref="DataRows.CachedHashOf"/> the only key that the call changes, if it is known.</summary>
+    private int? _changed;
+
     private int _isSettled;
 
     public DataCall(PartitionClient client, DataRows rows)
@@ -70,6 +73,7 @@ internal sealed class DataCall : IValueTaskSource<bool>, IThreadPoolWorkItem
         _rows = rows;
         Session = null;
         Parts = null;
+        _changed = null;
         Generation = rows.Generation;
         Timeout = rows.Timeout;
         KeySlot = rows.KeySlot;
@@ -81,7 +85,7 @@ internal sealed class DataCall : IValueTaskSource<bool>, IThreadPoolWorkItem
     public void Change(in DataChange change)
     {
         if (change.Action != DataAction.RemoveRange)
-            KeySlot = _rows.SlotOf(change.Key);
+            (KeySlot, _changed) = (_rows.SlotOf(change.Key), _rows.CachedHashOf(change.Key));
         _rows.WriteChange(change, Arguments);
     }
 
@@ -153,6 +157,8 @@ internal sealed class DataCall : IValueTaskSource<bool>, IThreadPoolWorkItem
         _expiring.Dispose();
         _deadline?.Dispose();
         _deadline = null;
+        if (!_isReading)
+            _rows.MarkChanged(_changed);
         if (_measurement is not { } measurement)
             return _answer.GetResult(token);
         using (measurement)

@@ -206,6 +206,17 @@ internal sealed class DataRows(PartitionClient client, PrimitiveKind kind, strin
     public Task CheckFenceAsync(CancellationToken cancellationToken) =>
         RowPages.CountAsync(this, KeyRange.None, "fence", cancellationToken);
 
+    /// <summary>Gets the hash under which caches know a key, or <see langword="null"/> if no cache can have it.</summary>
+    public int? CachedHashOf(ReadOnlySpan<byte> key) =>
+        kind == PrimitiveKind.Map && client.ChangeMarks is not null ? ChangeMarks.HashOf(ChangeMarks.HashOf(name), key) : null;
+
+    /// <summary>Tells the client's caches that a write has ended, whatever its outcome. Without a hash, it may have changed any key.</summary>
+    public void MarkChanged(int? hash)
+    {
+        if (kind == PrimitiveKind.Map)
+            client.ChangeMarks?.Advance(hash ?? ChangeMarks.HashOf(name));
+    }
+
     /// <summary>Writes the view's fence, which precedes the other arguments.</summary>
     public void WriteFence(ByteWriter into)
     {

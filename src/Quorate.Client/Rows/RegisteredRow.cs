@@ -41,6 +41,7 @@ internal sealed class RegisteredRow(PartitionClient client, DataRows rows, KeyFa
             _created.TrySetException(client.Closed());
         using var canceling = cancellationToken.UnsafeRegister(static (row, token) => ((RegisteredRow)row!).Cancel(token), this);
         await _created.Task.ConfigureAwait(false);
+        rows.MarkChanged(rows.CachedHashOf(key));
         return this;
     }
 
@@ -52,6 +53,7 @@ internal sealed class RegisteredRow(PartitionClient client, DataRows rows, KeyFa
         if (_at?.TryPost(at => at.UnregisterAndNotify(this, _removed)) != true)
             _removed.TrySetResult();
         await _removed.Task.ConfigureAwait(false);
+        rows.MarkChanged(rows.CachedHashOf(key));
     }
 
     private bool IsWanted => !_isDisposed && _created.Task is { IsCompleted: false } or { IsCompletedSuccessfully: true };

@@ -43,9 +43,17 @@ internal sealed partial class ConnectedTransaction
                 return false;
         }
         if (writes)
-            lock (_gate)
-                contention.OnCommitted(_byName);
+            OnCommitted();
         return true;
+    }
+
+    private void OnCommitted()
+    {
+        lock (_gate)
+        {
+            contention.OnCommitted(_byName);
+            _rows.ForEach(static row => row.MarkChanged());
+        }
     }
 
     /// <summary>Finds the partition of each row. One partition is enough for a fence, because a later holder marks all of them.</summary>

@@ -120,6 +120,9 @@ internal sealed class TransactedRow(byte[] key)
         return bytes;
     }
 
+    /// <summary>Tells the client's caches about the write, if there is one.</summary>
+    public void MarkChanged() => WrittenBy?.MarkChanged(WrittenBy.CachedHashOf(key));
+
     /// <summary>Writes the arguments of a part that checks that the row is unchanged since it was read.</summary>
     public void WriteCheck(ByteWriter into) =>
         ReadBy!.WriteChange(

@@ -43,6 +43,7 @@ internal sealed class ClientBench(
         Add("map get, session", await ManyAsync(maps, (map, key) => map.GetAsync(key, cancelled), cancelled), "/s");
 
         var alone = MapOf(all[0], 0);
+        Add("map get from a cache, mean", await CachedAsync(alone, cancelled), "ns");
         Add("one set at a time, median", await OneAsync(() => alone.SetAsync(1, _value, cancelled), cancelled), "us");
         Add(
             "lock acquire and release, median",
@@ -126,6 +127,18 @@ internal sealed class ClientBench(
                 )
         );
         return done / seconds;
+    }
+
+    /// <summary>Measures reads of all keys in turn. The time includes the reads from the cluster that fill the cache.</summary>
+    private async Task<double> CachedAsync(QuorateMap<int, byte[]> map, CancellationToken cancelled)
+    {
+        await using var cache = map.CreateCache();
+        long began = Stopwatch.GetTimestamp();
+        long reads = 0;
+        for (; Stopwatch.GetElapsedTime(began).TotalSeconds < seconds; reads += Keys)
+        for (int key = 0; key < Keys; key++)
+            await cache.GetAsync(key, cancelled);
+        return Stopwatch.GetElapsedTime(began).TotalNanoseconds / reads;
     }
 
     private async Task<double> OneAsync(Func<Task> act, CancellationToken cancelled)
