@@ -11,7 +11,8 @@ namespace Quorate.TestKit;
 /// </remarks>
 public static class Ports
 {
-    private const int First = 10_000;
+    /// <summary>Browsers refuse to connect to port 10080, and to no higher one.</summary>
+    private const int First = 10_081;
     private const int End = 32_000;
 
     private static readonly ConcurrentBag<Socket> s_reservations = [];
