@@ -122,14 +122,7 @@ internal sealed class PartitionClient
         call.Router = this;
         if (isDirect && _session is { HasEnded: false } session && MayUse(session, call))
             return TryPost(session, work);
-        if (Group.Route is not { } route)
-            return false;
-        CountRouting(1);
-        return _client.Root.TryPost(root =>
-        {
-            RouteReturned(root);
-            Find(root, route, new PendingRoute(this, call, work));
-        });
+        return Group.Route is { } route && TryPostThroughRoot(route, call, work);
     }
 
     /// <summary>Posts work to a session after the calls of the group that are being routed, any of which may go to that session.</summary>
@@ -306,6 +299,17 @@ internal sealed class PartitionClient
             return session.TryPost(work);
         session.Deliver(work);
         return true;
+    }
+
+    /// <summary>Routes a call on the root's thread. It is a separate method, so that only such calls allocate its closure.</summary>
+    private bool TryPostThroughRoot(GroupRoute route, Call call, Action<PartitionSession> work)
+    {
+        CountRouting(1);
+        return _client.Root.TryPost(root =>
+        {
+            RouteReturned(root);
+            Find(root, route, new PendingRoute(this, call, work));
+        });
     }
 
     /// <summary>Routes the calls that a lost partition has returned, so that no later call overtakes them. On the root's thread.</summary>

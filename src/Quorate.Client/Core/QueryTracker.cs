@@ -7,7 +7,6 @@ internal sealed class QueryTracker(SessionChannel channel, CallTimeouts timeouts
 {
     private const long ProbeMicros = 500_000;
     private readonly Dictionary<long, Query> _byId = [];
-    private readonly LinkedList<Query> _inOrder = new();
 
     /// <summary>Gets whether the current connection was used for messages. A reconnect could then lose some of them.</summary>
     public bool CarriesMessages { get; private set; }
@@ -20,7 +19,7 @@ internal sealed class QueryTracker(SessionChannel channel, CallTimeouts timeouts
     {
         if (ProbeAt > channel.Now)
             return false;
-        bool isWaiting = _inOrder.Any(static q => q.ProbesMember && q.IsSent);
+        bool isWaiting = _byId.Values.Any(static q => q.ProbesMember && q.IsSent);
         ProbeAt = isWaiting ? channel.Now + ProbeMicros : Instant.Never;
         return isWaiting;
     }
@@ -36,7 +35,6 @@ internal sealed class QueryTracker(SessionChannel channel, CallTimeouts timeouts
         query.Id = reads.EnqueueNew(PacedFrames.IsUrgent(query.Kind));
         query.IsSent = false;
         _byId.Add(query.Id, query);
-        _inOrder.AddLast(query.PendingNode ??= new LinkedListNode<Query>(query));
         timeouts.Start(query);
     }
 
@@ -46,14 +44,13 @@ internal sealed class QueryTracker(SessionChannel channel, CallTimeouts timeouts
         if (!_byId.TryGetValue(query.Id, out var known) || known != query)
             return; // it may belong to another partition
         _byId.Remove(query.Id);
-        _inOrder.Remove(query.PendingNode!);
         timeouts.Stop(query);
     }
 
     public void Requeue()
     {
         CarriesMessages = false;
-        foreach (var query in _inOrder)
+        foreach (var query in InOrder())
             reads.Enqueue(query.Id, PacedFrames.IsUrgent(query.Kind));
     }
 
@@ -73,7 +70,6 @@ internal sealed class QueryTracker(SessionChannel channel, CallTimeouts timeouts
     {
         if (!_byId.Remove(id, out var query))
             return false;
-        _inOrder.Remove(query.PendingNode!);
         timeouts.Stop(query);
         query.OnReply(code, ref rest);
         return true;
@@ -93,7 +89,7 @@ internal sealed class QueryTracker(SessionChannel channel, CallTimeouts timeouts
 
     public void FailAll(string reason)
     {
-        foreach (var query in _inOrder.ToArray())
+        foreach (var query in InOrder())
             Fail(query, reason);
     }
 
@@ -104,13 +100,15 @@ internal sealed class QueryTracker(SessionChannel channel, CallTimeouts timeouts
         if (Mutants.On(Mutant.MessageSaidTwice))
             return;
 #endif
-        Query[] broken = [.. _inOrder.Where(static q => q.IsUnrepeatable && q.IsSent)];
-        foreach (var query in broken)
+        foreach (var query in Array.FindAll(InOrder(), static q => q.IsUnrepeatable && q.IsSent))
         {
             Cancel(query);
             query.OnConnectionLost(reason);
         }
     }
+
+    /// <summary>Copies the pending queries, in the order in which they were submitted.</summary>
+    private Query[] InOrder() => [.. _byId.Values.OrderBy(static query => query.Id)];
 
     private void Write(Query query)
     {

@@ -1,3 +1,4 @@
+using System.Runtime.CompilerServices;
 using Quorate.Wire;
 
 namespace Quorate.Client;
@@ -173,6 +174,7 @@ internal sealed partial class ConnectedMap<TKey, TValue>(PartitionClient client,
             ? rows.RemoveAsync(KeyRange.None.First, KeyRange.None.End, "delete", cancellationToken)
             : rows.RemoveAsync(range.First, range.End, "delete", cancellationToken);
 
+    [AsyncMethodBuilder(typeof(PooledTaskBuilder<>))]
     private async Task<Entry<TKey, TValue>?> GetAsync(TKey key, bool mayBeUnreadable, CancellationToken cancellationToken)
     {
         var call = rows.Begin();
@@ -185,6 +187,7 @@ internal sealed partial class ConnectedMap<TKey, TValue>(PartitionClient client,
         return entry;
     }
 
+    [AsyncMethodBuilder(typeof(PooledTaskBuilder<>))]
     private async Task<long> SetAsync(TKey key, TValue value, long ttl, CancellationToken cancellationToken)
     {
         var call = Begin(key, value, DataCondition.Always, 0, ttl);
@@ -192,6 +195,7 @@ internal sealed partial class ConnectedMap<TKey, TValue>(PartitionClient client,
         return call.EndWithVersion();
     }
 
+    [AsyncMethodBuilder(typeof(PooledTaskBuilder<>))]
     private async Task<long?> TrySetAsync(
         TKey key,
         TValue value,
@@ -209,6 +213,7 @@ internal sealed partial class ConnectedMap<TKey, TValue>(PartitionClient client,
         return null;
     }
 
+    [AsyncMethodBuilder(typeof(PooledTaskBuilder<>))]
     private async Task<bool> ChangeAsync(
         TKey key,
         DataAction action,
