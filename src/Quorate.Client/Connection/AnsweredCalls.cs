@@ -14,6 +14,7 @@ internal sealed class AnsweredCalls(ClientLoop loop)
     private readonly Queue<AnsweredTurn> _dispatched = new();
     private readonly Stack<AnsweredTurn> _free = new();
     private AnsweredTurn? _turn;
+    private bool _isBatch;
 
     /// <summary>When <see cref="Dispatch"/> must be called at the latest.</summary>
     public long NextWake =>
@@ -21,8 +22,11 @@ internal sealed class AnsweredCalls(ClientLoop loop)
         : _dispatched.TryPeek(out var oldest) ? oldest.DispatchedAt + MaxDelayMicros
         : Instant.Never;
 
-    public void Add(IThreadPoolWorkItem call)
+    /// <summary>Resumes a caller in the thread pool once this turn's input has been read. Called only on the loop's thread.</summary>
+    /// <param name="batchesRequests">Whether its next requests are sent together even if it is the only caller of this turn.</param>
+    public void Add(IThreadPoolWorkItem call, bool batchesRequests)
     {
+        _isBatch = batchesRequests || _turn is not null;
         _turn ??= _free.TryPop(out var free) ? free : new AnsweredTurn(loop);
         _turn.Calls.Add(call);
     }
@@ -41,7 +45,7 @@ internal sealed class AnsweredCalls(ClientLoop loop)
             return;
         _turn = null;
         turn.DispatchedAt = now;
-        if (turn.Calls.Count > 1)
+        if (_isBatch)
         {
             _dispatched.Enqueue(turn);
             ThreadPool.UnsafeQueueUserWorkItem(turn, preferLocal: false);
@@ -123,8 +127,11 @@ internal sealed class AnsweredTurn(ClientLoop loop) : IThreadPoolWorkItem
                 WakeIfNeeded();
         }
         t_current = null;
-        WakeIfNeeded();
-        _isDone = true;
+        bool wakes = _owesWakeup;
+        _owesWakeup = false;
+        _isDone = true; // first, so that the loop does not wake again only to check this turn
+        if (wakes)
+            loop.Wake();
     }
 
     private bool IsOf(ClientLoop other) => loop == other;

@@ -55,8 +55,8 @@ internal sealed class ClientLoop
 
     public void Wake() => _wakeup.Signal();
 
-    /// <summary>Resumes a caller in the thread pool once this turn's input has been read. Called only on the loop's thread.</summary>
-    public void ResumeCaller(IThreadPoolWorkItem call) => _answered.Add(call);
+    /// <inheritdoc cref="AnsweredCalls.Add"/>
+    public void ResumeCaller(IThreadPoolWorkItem call, bool batchesRequests) => _answered.Add(call, batchesRequests);
 
     private void Run()
     {

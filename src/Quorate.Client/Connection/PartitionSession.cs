@@ -102,8 +102,8 @@ internal sealed class PartitionSession
         }
     }
 
-    /// <summary>Resumes a caller in the thread pool once this turn's input has been read. Called only on the client's thread.</summary>
-    public void ResumeCaller(IThreadPoolWorkItem call) => _driver.ResumeCaller(call);
+    /// <inheritdoc cref="AnsweredCalls.Add"/>
+    public void ResumeCaller(IThreadPoolWorkItem call, bool batchesRequests = false) => _driver.ResumeCaller(call, batchesRequests);
 
     /// <summary>Leaves a wait queue, and completes <paramref name="left"/> when the cluster confirms or is unreachable.</summary>
     public void LeaveAndNotify(Waiter waiter, TaskCompletionSource left)

@@ -67,8 +67,8 @@ internal sealed class SessionDriver : ILoopClient
         _loop?.OnWorkPosted();
     }
 
-    /// <inheritdoc cref="ClientLoop.ResumeCaller"/>
-    public void ResumeCaller(IThreadPoolWorkItem call) => _loop!.ResumeCaller(call);
+    /// <inheritdoc cref="AnsweredCalls.Add"/>
+    public void ResumeCaller(IThreadPoolWorkItem call, bool batchesRequests) => _loop!.ResumeCaller(call, batchesRequests);
 
     public long PrepareWait(PolledSockets sockets) => _sockets.PrepareWait(sockets) ? _nextWake : 0;
 

@@ -26,6 +26,7 @@ internal sealed class DataCall : IValueTaskSource<bool>, IThreadPoolWorkItem
     private Telemetry.Measurement? _measurement;
     private DataRows _rows;
     private bool _isReading;
+    private bool _isInterruptible;
 
     /// <summary>Whether the caller blocks for the answer, so that completing the call must not need the thread pool.</summary>
     private bool _isWaitedFor;
@@ -67,6 +68,9 @@ internal sealed class DataCall : IValueTaskSource<bool>, IThreadPoolWorkItem
 
     /// <summary>Gets the write's <see cref="Command.Version"/>.</summary>
     public long Version => _write.Version;
+
+    /// <summary>Gets whether this decides a transaction, whose finishes should share a packet with the caller's next request.</summary>
+    private bool IsDecision => _rows.Kind == PrimitiveKind.Transaction && _write.Operation == (byte)TransactionOperation.Decide;
 
     public void Begin(DataRows rows)
     {
@@ -113,10 +117,8 @@ internal sealed class DataCall : IValueTaskSource<bool>, IThreadPoolWorkItem
         call.KeySlot = KeySlot;
         if (!_client.TryPost(call, isRead ? _sendQuery : _sendCommand))
             Fail(_client.Closed());
-        _canceling = cancellationToken.UnsafeRegister(static (call, canceled) => ((DataCall)call!).Cancel(canceled), this);
-        _fenceEnding = _rows.FenceEnded.UnsafeRegister(static call => ((DataCall)call!).OnFenceEnded(), this);
-        _deadline = Deadline.After(Timeout);
-        _expiring = _deadline?.Token.UnsafeRegister(static call => ((DataCall)call!).OnTimeout(), this) ?? default;
+        if (call.WaitsIndefinitely || _rows.IsFenced)
+            AllowInterruptions(cancellationToken);
         var answer = new ValueTask<bool>(this, _answer.Version);
         if (isWaitedFor)
             AnswerGate.Wait(answer);
@@ -152,11 +154,8 @@ internal sealed class DataCall : IValueTaskSource<bool>, IThreadPoolWorkItem
 
     bool IValueTaskSource<bool>.GetResult(short token)
     {
-        _canceling.Dispose(); // waits for a running cancellation callback
-        _fenceEnding.Dispose();
-        _expiring.Dispose();
-        _deadline?.Dispose();
-        _deadline = null;
+        if (_isInterruptible)
+            EndInterruptions();
         if (!_isReading)
             _rows.MarkChanged(_changed);
         if (_measurement is not { } measurement)
@@ -183,6 +182,26 @@ internal sealed class DataCall : IValueTaskSource<bool>, IThreadPoolWorkItem
         short token,
         ValueTaskSourceOnCompletedFlags flags
     ) => _answer.OnCompleted(continuation, state, token, flags);
+
+    /// <summary>Lets cancellation, the end of the fence and the timeout end the call.</summary>
+    private void AllowInterruptions(CancellationToken cancellationToken)
+    {
+        _isInterruptible = true;
+        _canceling = cancellationToken.UnsafeRegister(static (call, canceled) => ((DataCall)call!).Cancel(canceled), this);
+        _fenceEnding = _rows.FenceEnded.UnsafeRegister(static call => ((DataCall)call!).OnFenceEnded(), this);
+        _deadline = Deadline.After(Timeout);
+        _expiring = _deadline?.Token.UnsafeRegister(static call => ((DataCall)call!).OnTimeout(), this) ?? default;
+    }
+
+    private void EndInterruptions()
+    {
+        _isInterruptible = false;
+        _canceling.Dispose(); // waits for a running cancellation callback
+        _fenceEnding.Dispose();
+        _expiring.Dispose();
+        _deadline?.Dispose();
+        _deadline = null;
+    }
 
     private bool IsRead(DataOperation operation) => OperationTable.Find(RequestPath.Ask, _rows.Kind, (byte)operation) is not null;
 
@@ -253,7 +272,7 @@ internal sealed class DataCall : IValueTaskSource<bool>, IThreadPoolWorkItem
         if (_isWaitedFor)
             ResumeCaller();
         else
-            Session!.ResumeCaller(this);
+            Session!.ResumeCaller(this, IsDecision);
     }
 
     private void KeepAnswer(AnswerCode code, ReadOnlySpan<byte> payload)
@@ -385,25 +404,14 @@ internal sealed class DataCall : IValueTaskSource<bool>, IThreadPoolWorkItem
 /// <summary>The pool of reusable data calls.</summary>
 internal sealed class DataCalls(PartitionClient client)
 {
-    private readonly Lock _gate = new();
-    private readonly Stack<DataCall> _free = [];
+    private readonly Pool<DataCall> _free = new();
 
     public DataCall Begin(DataRows rows)
     {
-        DataCall? call;
-        lock (_gate)
-            _free.TryPop(out call);
-        call ??= new DataCall(client, rows);
+        var call = _free.TryTake() ?? new DataCall(client, rows);
         call.Begin(rows);
         return call;
     }
 
-    public void Return(DataCall call)
-    {
-        lock (_gate)
-        {
-            if (_free.Count < ClientLimits.MaxOpenCommands)
-                _free.Push(call);
-        }
-    }
+    public void Return(DataCall call) => _free.Return(call);
 }

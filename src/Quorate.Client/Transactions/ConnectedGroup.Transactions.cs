@@ -20,9 +20,9 @@ internal sealed partial class ConnectedGroup
                 {
                     result = await work(transaction, cancellationToken).ConfigureAwait(false);
                 }
-                catch (Exception) when (transaction.HasReadSeveral && !cancellationToken.IsCancellationRequested)
+                catch (Exception) when (transaction.NeedsValidation && !cancellationToken.IsCancellationRequested)
                 {
-                    // The reads may be inconsistent with each other, which alone could have caused the exception.
+                    // The reads may be inconsistent or stale, which alone could have caused the exception.
                     if (await transaction.EndAsync(writes: false, cancellationToken).ConfigureAwait(false))
                         throw;
                     continue;

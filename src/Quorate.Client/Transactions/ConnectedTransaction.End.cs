@@ -7,13 +7,19 @@ internal sealed partial class ConnectedTransaction
 {
     private readonly List<TransactionShare> _shares = [];
 
-    /// <summary>Gets whether several rows were read, which may then be inconsistent with each other.</summary>
-    public bool HasReadSeveral
+    /// <summary>The version of a commit in one partition, if it is positive.</summary>
+    private long _version;
+
+    /// <summary>
+    /// Gets whether the reads may not show one moment of this call: several may be inconsistent with each other, and a value that a local
+    /// turn has carried may be stale.
+    /// </summary>
+    public bool NeedsValidation
     {
         get
         {
             lock (_gate)
-                return _rows.Count(static r => r.ReadBy is not null) > 1;
+                return _hasCarriedRead || _rows.Count(static r => r.ReadBy is not null) > 1;
         }
     }
 
@@ -51,7 +57,7 @@ internal sealed partial class ConnectedTransaction
     {
         lock (_gate)
         {
-            contention.OnCommitted(_byName);
+            contention.OnCommitted(_byName, _version, _generation);
             _rows.ForEach(static row => row.MarkChanged());
         }
     }
@@ -82,8 +88,8 @@ internal sealed partial class ConnectedTransaction
             AddFences();
         }
         TransactionName? name = writes && _name is { IsCompletedSuccessfully: true } named ? await named.ConfigureAwait(false) : null;
-        if (name is null && reads < 2 && _shares.Sum(static s => s.Parts.Count) == reads)
-            return AnswerCode.Done; // a single read needs no validation
+        if (name is null && !NeedsValidation && _shares.Sum(static s => s.Parts.Count) == reads)
+            return AnswerCode.Done; // nothing is written
         foreach (var share in _shares)
         foreach (var rows in share.Parts)
             await rows.RegisterFenceAsync(cancellationToken).ConfigureAwait(false);
@@ -134,7 +140,7 @@ internal sealed partial class ConnectedTransaction
         share.Write(call.Arguments, contention.Ticket);
         bool isDone = await call.Start((DataOperation)TransactionOperation.Run, "run", cancellationToken).ConfigureAwait(false);
         var code = share.ReadResult(isDone, call.Bytes.Written);
-        call.Recycle();
+        _version = call.EndWithVersion();
         return code;
     }
 }

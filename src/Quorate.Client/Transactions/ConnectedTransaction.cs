@@ -24,6 +24,7 @@ internal sealed partial class ConnectedTransaction(ConnectedClient client, Conte
 
     private Task<TransactionName>? _name;
     private bool _hasEnded;
+    private volatile bool _hasCarriedRead;
 
     /// <summary>A view whose fence has refused a read. The transaction cannot commit, even if its work has caught the exception.</summary>
     private volatile DataRows? _refused;
@@ -224,7 +225,29 @@ internal sealed partial class ConnectedTransaction(ConnectedClient client, Conte
     {
         if (TryRead(rows, key, out var known))
             return known;
-        await contention.BeforeReadAsync(NameOf(rows, key), cancellationToken).ConfigureAwait(false);
+        var name = NameOf(rows, key);
+        await contention.BeforeReadAsync(name, cancellationToken).ConfigureAwait(false);
+        var (version, value) = TakeCarried(rows, name) ?? await FetchAsync(rows, key, cancellationToken).ConfigureAwait(false);
+        lock (_gate)
+        {
+            var row = RowOf(rows, key);
+            row.Read(rows, version, value);
+            KeepFence(rows, row);
+            return (row.Version, row.Value);
+        }
+    }
+
+    /// <summary>Gets the row from the previous local turn. A fenced read must reach a member, which records the fence.</summary>
+    private (long, byte[]?)? TakeCarried(DataRows rows, RowName name)
+    {
+        if (rows.IsFenced || contention.TakeCarried(name) is not { } carried || carried.Generation != _generation)
+            return null;
+        _hasCarriedRead = true;
+        return (carried.Version, carried.Value);
+    }
+
+    private async ValueTask<(long, byte[]?)> FetchAsync(DataRows rows, byte[] key, CancellationToken cancellationToken)
+    {
         var call = rows.Begin();
         call.Generation = _generation;
         call.Get(key);
@@ -244,13 +267,7 @@ internal sealed partial class ConnectedTransaction(ConnectedClient client, Conte
         if (r.Failed)
             throw rows.Unreadable();
         call.Recycle();
-        lock (_gate)
-        {
-            var row = RowOf(rows, key);
-            row.Read(rows, version, value);
-            KeepFence(rows, row);
-            return (row.Version, row.Value);
-        }
+        return (version, value);
     }
 
     private bool TryRead(DataRows rows, byte[] key, out (long, byte[]?) known)

@@ -21,6 +21,7 @@ internal sealed class Contention(ReservationGate gate, LocalTurns turns)
     private LocalTurn? _turn;
     private bool _hasEnded;
     private bool _hasWritten;
+    private CommittedRow? _committed;
     private Dictionary<RowName, TransactedRow>? _rows;
     private IReadOnlyList<TransactionShare> _reserved = [];
     private PrepareOrder? _order;
@@ -54,9 +55,26 @@ internal sealed class Contention(ReservationGate gate, LocalTurns turns)
         }
     }
 
-    /// <summary>Records which rows the transaction has committed.</summary>
-    public void OnCommitted(Dictionary<RowName, TransactedRow> rows) =>
-        _hasWritten = _turn is { Row: var name } && rows.GetValueOrDefault(name)?.WrittenBy is not null;
+    /// <summary>Returns the row as the previous turn has committed it, at most once. It is as old as that commit.</summary>
+    public CommittedRow? TakeCarried(RowName row)
+    {
+        lock (_turnGate)
+        {
+            if (_turn is not { Task.IsCompleted: true, Carried: { } carried } || carried.Name != row)
+                return null;
+            _turn.Carried = null;
+            return carried;
+        }
+    }
+
+    /// <summary>Records which rows the transaction has committed. Their version is positive if it is known.</summary>
+    public void OnCommitted(Dictionary<RowName, TransactedRow> rows, long version, int generation)
+    {
+        if (_turn is not { Row: var name } || rows.GetValueOrDefault(name) is not { WrittenBy: not null } row)
+            return;
+        _hasWritten = true;
+        _committed = version > 0 && row.SetValue is { } value ? new(name, value, version, generation) : null;
+    }
 
     /// <summary>
     /// Waits until the next attempt may begin, given the rows that the failed one used. <paramref name="isBusy"/> means that it met another
@@ -103,7 +121,7 @@ internal sealed class Contention(ReservationGate gate, LocalTurns turns)
         {
             _hasEnded = true;
             if (_turn is not null)
-                turns.Leave(_turn, _hasWritten);
+                turns.Leave(_turn, _hasWritten, _committed);
         }
     }
 

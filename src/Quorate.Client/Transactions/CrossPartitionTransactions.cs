@@ -8,22 +8,14 @@ namespace Quorate.Client;
 /// </summary>
 internal sealed class CrossPartitionTransactions(ConnectedClient client)
 {
-    /// <summary>The number of transactions that one Settle command names. It stays well within the members' row budget.</summary>
-    private const int MaxSettled = 1_000;
-
     /// <summary>How long to ask for a lost decision. The members keep it for longer (OutcomeMillis).</summary>
     private static readonly TimeSpan s_outcomeTimeout = TimeSpan.FromMinutes(5);
 
-    /// <summary>How long disposing waits for finishes. After that the members are about to take them over anyway.</summary>
-    private static readonly TimeSpan s_drain = TimeSpan.FromSeconds(1);
-
-    private readonly HashSet<Task> _finishing = [];
+    private readonly TransactionFinisher _finisher = new(client);
     private readonly Lock _gate = new();
-    private readonly List<TransactionId> _finished = [];
     private Task<long>? _session;
     private long _number;
     private long _newest;
-    private bool _isSettling;
 
     /// <summary>
     /// Makes one attempt to commit, with one share per partition and the id that the application requested, if any. Only the cluster
@@ -64,12 +56,12 @@ internal sealed class CrossPartitionTransactions(ConnectedClient client)
         }
         catch
         {
-            FinishAll(others, id, commits: false);
+            _finisher.FinishAll(others, id, commits: false);
             throw;
         }
         if (code != AnswerCode.Done)
         {
-            FinishAll(others, id, commits: false);
+            _finisher.FinishAll(others, id, commits: false);
             return code;
         }
         var end = DecideAsync(inRoot, others, known, contention, generation, isAsked);
@@ -103,7 +95,7 @@ internal sealed class CrossPartitionTransactions(ConnectedClient client)
 
     private async Task<long> SendBeginAsync()
     {
-        var call = BeginRootCall();
+        var call = BeginRootCall(client);
         await StartUndecidedAsync(call, TransactionOperation.Begin, "begin", default).ConfigureAwait(false);
         long session = new ByteReader(call.Bytes.Written).Int64();
         RecordVersion(call);
@@ -139,7 +131,7 @@ internal sealed class CrossPartitionTransactions(ConnectedClient client)
         call.Recycle();
     }
 
-    private DataCall BeginRootCall()
+    internal static DataCall BeginRootCall(ConnectedClient client)
     {
         var root = client.DefaultGroup.PartitionOf(TransactionLog.Name);
         return root.Calls.Begin(new DataRows(root, PrimitiveKind.Transaction, TransactionLog.Name));
@@ -206,10 +198,10 @@ internal sealed class CrossPartitionTransactions(ConnectedClient client)
         }
         catch
         {
-            FinishAll(others, id, commits: false);
+            _finisher.FinishAll(others, id, commits: false);
             throw;
         }
-        FinishAll(others, id, code == AnswerCode.Done);
+        _finisher.FinishAll(others, id, code == AnswerCode.Done);
         return code;
     }
 
@@ -222,7 +214,7 @@ internal sealed class CrossPartitionTransactions(ConnectedClient client)
         bool isAsked
     )
     {
-        var call = BeginRootCall();
+        var call = BeginRootCall(client);
         call.Generation = generation;
         call.Timeout = null;
         call.Parts = inRoot?.Parts;
@@ -286,7 +278,7 @@ internal sealed class CrossPartitionTransactions(ConnectedClient client)
     {
         while (true)
         {
-            var call = BeginRootCall();
+            var call = BeginRootCall(client);
             call.Generation = generation;
             call.Timeout = null;
             name.Id.Write(call.Arguments);
@@ -305,96 +297,8 @@ internal sealed class CrossPartitionTransactions(ConnectedClient client)
         }
     }
 
-    /// <summary>Sends the outcome to the partitions. The caller's next requests there are ordered after it.</summary>
-    private void FinishAll(TransactionShare[] shares, TransactionId id, bool commits)
-    {
-        var finishing = Task.WhenAll(shares.Select(s => FinishAsync(s, id, commits)).ToArray());
-        Observe(TrackAsync(finishing));
-        if (commits)
-            Observe(SettleAsync(finishing, id));
-    }
-
-    private async Task TrackAsync(Task finishing)
-    {
-        lock (_gate)
-            _finishing.Add(finishing);
-        try
-        {
-            await finishing.ConfigureAwait(false);
-        }
-        finally
-        {
-            lock (_gate)
-                _finishing.Remove(finishing);
-        }
-    }
-
-    /// <summary>
-    /// Waits briefly for the finishes that are under way. Without this, a client that is disposed right after a commit would leave its
-    /// rows locked until the members notice.
-    /// </summary>
-    public async Task DrainAsync()
-    {
-        Task all;
-        lock (_gate)
-            all = Task.WhenAll(_finishing);
-        Observe(all);
-        await all.WaitAsync(s_drain).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-    }
-
-    private static async Task<bool> FinishAsync(TransactionShare share, TransactionId id, bool commits)
-    {
-        var call = share.Begin();
-        call.Timeout = null;
-        id.Write(call.Arguments);
-        call.Arguments.Bool(commits);
-        bool isDone = await call.Start((DataOperation)TransactionOperation.Finish, "finish", default).ConfigureAwait(false);
-        call.Recycle();
-        return isDone;
-    }
-
-    /// <summary>Lets the root forget a transaction that all partitions finished. Ids are batched while a request is in flight.</summary>
-    private async Task SettleAsync(Task<bool[]> finishing, TransactionId id)
-    {
-        if ((await finishing.ConfigureAwait(false)).Contains(false))
-            return; // the members finish and settle this one
-        lock (_gate)
-        {
-            _finished.Add(id);
-            if (_isSettling)
-                return;
-            _isSettling = true;
-        }
-        try
-        {
-            while (TakeFinished() is { Length: > 0 } over)
-            {
-                var call = BeginRootCall();
-                call.Arguments.Int32(over.Length);
-                foreach (var one in over)
-                    one.Write(call.Arguments);
-                await call.Start((DataOperation)TransactionOperation.Settle, "settle", default).ConfigureAwait(false);
-                call.Recycle();
-            }
-        }
-        catch
-        {
-            lock (_gate)
-                _isSettling = false;
-            throw;
-        }
-    }
-
-    private TransactionId[] TakeFinished()
-    {
-        lock (_gate)
-        {
-            TransactionId[] over = [.. _finished.Take(MaxSettled)];
-            _finished.RemoveRange(0, over.Length);
-            _isSettling = over.Length > 0;
-            return over;
-        }
-    }
+    /// <inheritdoc cref="TransactionFinisher.DrainAsync"/>
+    public Task DrainAsync() => _finisher.DrainAsync();
 
     /// <summary>Observes the exception of a background task. The members complete whatever fails here (transactions.md §4).</summary>
     internal static void Observe(Task task) =>

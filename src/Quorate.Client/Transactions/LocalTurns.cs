@@ -29,7 +29,7 @@ internal sealed class LocalTurns(TimeSpan longestTurn)
             foreach (var row in rows)
                 _queues.Add(row, queue);
             var first = queue.Add(rows[0]);
-            queue.TryStartNext(longestTurn);
+            queue.TryStartNext(longestTurn, null);
             return first;
         }
     }
@@ -38,12 +38,13 @@ internal sealed class LocalTurns(TimeSpan longestTurn)
     /// <param name="hasWritten">
     /// Whether the transaction has changed the row. Otherwise the queue closes, because it would make readers wait for each other.
     /// </param>
-    public void Leave(LocalTurn turn, bool hasWritten)
+    /// <param name="committed">The row as the transaction has left it, if that is known.</param>
+    public void Leave(LocalTurn turn, bool hasWritten, CommittedRow? committed = null)
     {
         lock (_gate)
         {
             turn.HasLeft = true;
-            if (turn.Queue.Current == turn && !(hasWritten && turn.Queue.TryStartNext(longestTurn)))
+            if (turn.Queue.Current == turn && !(hasWritten && turn.Queue.TryStartNext(longestTurn, committed)))
                 Close(turn.Queue);
         }
     }
@@ -72,7 +73,14 @@ internal sealed class LocalTurn(TurnQueue queue, RowName row) : TaskCompletionSo
     public RowName Row => row;
 
     public bool HasLeft { get; set; }
+
+    /// <summary>Gets or sets what the previous turn has committed, which saves this turn a read.</summary>
+    public CommittedRow? Carried { get; set; }
 }
+
+/// <summary>A row as a transaction has committed it. Another client may have changed it since.</summary>
+/// <param name="Generation">The generation of the cluster, outside of which the version means nothing.</param>
+internal sealed record CommittedRow(RowName Name, byte[] Value, long Version, int Generation);
 
 /// <summary>The transactions that wait for the same rows. The lock of <see cref="LocalTurns"/> guards it.</summary>
 internal sealed class TurnQueue : IDisposable
@@ -99,13 +107,14 @@ internal sealed class TurnQueue : IDisposable
     }
 
     /// <summary>Starts the turn of the oldest transaction that still waits, if there is one.</summary>
-    public bool TryStartNext(TimeSpan longestTurn)
+    public bool TryStartNext(TimeSpan longestTurn, CommittedRow? committed)
     {
         while (_waiting.TryDequeue(out var next))
         {
             if (next.HasLeft)
                 continue;
             Current = next;
+            next.Carried = committed;
             _overdue.Change(longestTurn, Timeout.InfiniteTimeSpan);
             next.SetResult();
             return true;

@@ -23,6 +23,9 @@ internal sealed class TransactedRow(byte[] key)
     /// <summary>Gets the value within this transaction, or null if the row does not exist.</summary>
     public byte[]? Value { get; private set; }
 
+    /// <summary>Gets the value that this transaction sets, or null if it does something else to the row.</summary>
+    public byte[]? SetValue => Action == DataAction.Set ? Value : null;
+
     /// <summary>Gets the version, or 0 if this transaction has written the row.</summary>
     public long Version => WrittenBy is null ? ReadVersion : 0;
 
