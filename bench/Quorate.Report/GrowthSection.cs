@@ -15,7 +15,7 @@ internal sealed class GrowthSection(Run run)
         Locks,
     }
 
-    private int Kills => run.Size(3, 1);
+    private int Kills => run.Size(10, 1);
 
     public static async Task MeasureAsync(Run run)
     {

@@ -14,9 +14,12 @@ internal static class Machine
     /// <summary>Throws if a required program is missing, so that a long run does not fail near its end.</summary>
     public static void CheckPrograms(string[] selected, bool isComplete)
     {
-        if (selected.Intersect(["zookeeper", "latency", "failover", "import"]).Any() && ZooKeeperEnsemble.Missing() is { } missing)
+        string[] withZooKeeper = ["zookeeper", "latency", "fixed-rate", "slow-disk", "failover", "import"];
+        if (selected.Intersect(withZooKeeper).Any() && ZooKeeperEnsemble.Missing() is { } missing)
             throw new CommandException("the comparison with ZooKeeper " + missing);
-        if (!selected.Contains("stores"))
+        if (selected.Contains("slow-disk") && !SlowSyncs.ArePossible)
+            throw new CommandException("the section slow-disk needs the Debian package strace");
+        if (!selected.Intersect(["stores", "fixed-rate", "slow-disk"]).Any())
             return;
         foreach (var (program, package) in new[] { (Etcd, "etcd-server"), (Redis, "redis-server"), (Postgres, "postgresql") })
         {

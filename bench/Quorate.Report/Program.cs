@@ -8,6 +8,12 @@ if (args is [BarePath.Verb, var journal, .. var ports])
     return 0;
 }
 
+if (args is [Worker.Verb, var section, .. var arguments])
+{
+    await Worker.RunAsync(section, arguments);
+    return 0;
+}
+
 const int DefaultRounds = 3;
 var only = Flag.Optional<string?>("--only", "SECTION,...", "Measure only these sections: " + string.Join(", ", Sections.Names));
 var output = Flag.Optional<string?>(

@@ -7,6 +7,9 @@ internal static class Sections
     private static readonly (string[] Names, Func<Run, Task> Measure)[] s_all =
     [
         (["zookeeper", "latency"], ZooKeeperSection.MeasureAsync),
+        (["fixed-rate"], FixedRateSection.MeasureAsync),
+        (["slow-disk"], SlowDiskSection.MeasureAsync),
+        (["transactions"], TransactionSection.MeasureAsync),
         (["footprint"], FootprintSection.MeasureAsync),
         (["growth"], GrowthSection.MeasureAsync),
         (["stores"], StoresSection.MeasureAsync),

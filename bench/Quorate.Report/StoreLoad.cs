@@ -2,17 +2,24 @@ using System.Diagnostics;
 
 namespace Quorate.Report;
 
-/// <summary>A store of values by key that has locks, too, with <see cref="StoreLoad.Clients"/> clients.</summary>
-internal interface IStore : IAsyncDisposable
+/// <summary>The clients of a store of values by key.</summary>
+internal interface IValueStore : IAsyncDisposable
 {
     string Name { get; }
-
-    /// <summary>Gets a description of what is durable when the store replies.</summary>
-    string Durability { get; }
 
     Task SetAsync(int client, int key);
 
     Task GetAsync(int client, int key);
+
+    /// <summary>Reads from the connected server, without a round to the others.</summary>
+    Task GetLocalAsync(int client, int key) => GetAsync(client, key);
+}
+
+/// <summary>A store that has locks, too.</summary>
+internal interface IStore : IValueStore
+{
+    /// <summary>Gets a description of what is durable when the store replies.</summary>
+    string Durability { get; }
 
     /// <summary>Acquires the benchmark's lock. Disposing the result releases it.</summary>
     Task<IAsyncDisposable> LockAsync(int client);
@@ -69,7 +76,7 @@ internal sealed class StoreLoad(IStore store, double seconds, CancellationToken 
     }
 
     /// <summary>Measures the median latency of sequential calls, in microseconds.</summary>
-    public async Task<double> OneAsync(Func<Task> act)
+    public static async Task<double> OneAsync(Func<Task> act, double seconds)
     {
         var took = new List<double>();
         long began = Stopwatch.GetTimestamp();

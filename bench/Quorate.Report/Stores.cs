@@ -10,10 +10,10 @@ using V3Lockpb;
 
 namespace Quorate.Report;
 
-internal sealed class QuorateStore(string connection, string group = "default") : IStore
+internal sealed class QuorateStore(string connection, string group = "default", int clients = StoreLoad.Clients) : IStore
 {
-    private readonly BenchClients _clients = new(StoreLoad.Clients, _ => connection);
-    private readonly QuorateMap<int, byte[]>?[] _maps = new QuorateMap<int, byte[]>?[StoreLoad.Clients];
+    private readonly BenchClients _clients = new(clients, _ => connection);
+    private readonly QuorateMap<int, byte[]>?[] _maps = new QuorateMap<int, byte[]>?[clients];
 
     public string Name => "Quorate";
 
@@ -22,6 +22,9 @@ internal sealed class QuorateStore(string connection, string group = "default") 
     public Task SetAsync(int client, int key) => MapOf(client).SetAsync(key, StoreLoad.Value);
 
     public async Task GetAsync(int client, int key) => StoreLoad.Verify(this, (await MapOf(client).GetAsync(key))?.Value.Length);
+
+    public async Task GetLocalAsync(int client, int key) =>
+        StoreLoad.Verify(this, (await MapOf(client).WithReads(ReadConsistency.Session).GetAsync(key))?.Value.Length);
 
     public async Task<IAsyncDisposable> LockAsync(int client) => await _clients[client].GetLock("beside").AcquireAsync();
 
@@ -95,12 +98,12 @@ internal sealed class PostgresStore(NpgsqlDataSource database, string connection
     }
 }
 
-internal sealed class EtcdStore(string connection) : IStore
+internal sealed class EtcdStore(string connection, int clients = StoreLoad.Clients) : IStore
 {
-    private readonly EtcdClient[] _clients = [.. Enumerable.Range(0, StoreLoad.Clients).Select(_ => new EtcdClient(connection))];
+    private readonly EtcdClient[] _clients = [.. Enumerable.Range(0, clients).Select(_ => new EtcdClient(connection))];
 
     /// <summary>Each client keeps one lease for all its locks, as a Quorate client keeps one session.</summary>
-    private readonly LeaseGrantResponse?[] _leases = new LeaseGrantResponse?[StoreLoad.Clients];
+    private readonly LeaseGrantResponse?[] _leases = new LeaseGrantResponse?[clients];
 
     public string Name => "etcd";
 
@@ -109,8 +112,9 @@ internal sealed class EtcdStore(string connection) : IStore
     public Task SetAsync(int client, int key) =>
         _clients[client].PutAsync(new PutRequest { Key = Key(key), Value = ByteString.CopyFrom(StoreLoad.Value) });
 
-    public async Task GetAsync(int client, int key) =>
-        StoreLoad.Verify(this, (await _clients[client].GetAsync(new RangeRequest { Key = Key(key) })).Kvs.FirstOrDefault()?.Value.Length);
+    public Task GetAsync(int client, int key) => ReadAsync(client, new RangeRequest { Key = Key(key) });
+
+    public Task GetLocalAsync(int client, int key) => ReadAsync(client, new RangeRequest { Key = Key(key), Serializable = true });
 
     public async Task<IAsyncDisposable> LockAsync(int client)
     {
@@ -127,6 +131,9 @@ internal sealed class EtcdStore(string connection) : IStore
     }
 
     private static ByteString Key(int key) => ByteString.CopyFrom($"beside/{key}", Encoding.UTF8);
+
+    private async Task ReadAsync(int client, RangeRequest request) =>
+        StoreLoad.Verify(this, (await _clients[client].GetAsync(request)).Kvs.FirstOrDefault()?.Value.Length);
 
     private sealed class Held(EtcdClient client, ByteString key) : IAsyncDisposable
     {

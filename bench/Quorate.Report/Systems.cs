@@ -41,7 +41,9 @@ internal static class Systems
         await client.Groups.CreateAsync(name, new QuorateGroupOptions { Partitions = partitions }, run.Cancelled);
     }
 
-    public static Task<Cluster> ZooKeeperAsync(Run run) => StartAsync(new Cluster(run, "ZooKeeper", 3), async cluster =>
+    /// <summary>Starts three servers, and then optionally prepares their data through one of them.</summary>
+    public static Task<Cluster> ZooKeeperAsync(Run run, Func<Address, Task>? prepare = null) =>
+        StartAsync(new Cluster(run, "ZooKeeper", 3), async cluster =>
         {
             foreach (int i in s_members)
             {
@@ -71,6 +73,8 @@ internal static class Systems
                 );
             }
             await cluster.RetryAsync(() => Failover.WaitUntilAllServeAsync(cluster.Servers, 0, run.Cancelled));
+            if (prepare is not null)
+                await prepare(cluster.Client(0));
         });
 
     public static Task<Cluster> BareAsync(Run run) => StartAsync(new Cluster(run, "bare data path", 1, ports: 4), async cluster =>

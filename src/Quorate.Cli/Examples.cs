@@ -184,8 +184,6 @@ internal static class Examples
                 "quorate bench failover --dev",
             ],
             "client" => ["quorate bench client --dev", "quorate bench client --servers 10.0.0.1:2181 --json"],
-            "contention" => ["quorate bench contention --callers 64"],
-            "slow-disk" => ["quorate bench slow-disk --seconds 30"],
             "memory" => ["quorate bench memory", "quorate bench memory --entries 100000 --size 1000"],
             "failover" =>
             [

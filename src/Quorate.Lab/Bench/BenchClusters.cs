@@ -153,8 +153,10 @@ internal sealed class LocalBenchCluster : IBenchCluster
 
     public void Restart(int index) => Restart(index, []);
 
-    /// <summary>Restarts a member under a wrapper command, such as that of <see cref="SlowSyncs"/>.</summary>
-    public void Restart(int index, IReadOnlyList<string> under)
+    /// <summary>Restarts a member with each sync delayed by <see cref="SlowSyncs.Millis"/>.</summary>
+    public void RestartSlow(int index) => Restart(index, SlowSyncs.Under);
+
+    private void Restart(int index, IReadOnlyList<string> under)
     {
         _members[index].WaitForExit(10_000);
         _members[index].Dispose();

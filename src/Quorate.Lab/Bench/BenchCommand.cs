@@ -59,8 +59,6 @@ internal static class BenchCommand
             BackupBench.Create(),
             ConsoleCommand.Create(),
             ImportBench.Create(),
-            ContentionBench.Create(),
-            SlowDiskBench.Create(),
         };
         var tls = new TlsFlags(command);
         command.SetAction(parsed =>

@@ -157,7 +157,7 @@ internal static class ProtocolsBench
         {
             int member = (leader + next) % group.Servers.Count;
             Signals.Send(group.PidOf(member), Signals.Term);
-            group.Restart(member, SlowSyncs.Delayed(SlowSyncs.Millis));
+            group.RestartSlow(member);
             await Failover.WaitUntilAllServeAsync(group.Servers, 0, cancelled);
             if (next != 1 && next != group.Servers.Count)
                 continue;

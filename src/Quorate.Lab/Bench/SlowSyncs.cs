@@ -7,13 +7,12 @@ internal static class SlowSyncs
 {
     public const int Millis = 10;
 
-    private const string Strace = "/usr/bin/strace";
+    public const string Strace = "/usr/bin/strace";
 
     public static bool ArePossible => File.Exists(Strace);
 
     /// <summary>Gets the wrapper command. With -D the tracer is a grandchild, so the member keeps the process ID.</summary>
-    /// <param name="every">The number of syncs of a thread, of which the last one is delayed.</param>
-    public static IReadOnlyList<string> Delayed(int millis, int every = 1) =>
+    public static IReadOnlyList<string> Under =>
         [
             Strace,
             "-D",
@@ -25,6 +24,6 @@ internal static class SlowSyncs
             "-e",
             "trace=fdatasync",
             "-e",
-            string.Create(CultureInfo.InvariantCulture, $"inject=fdatasync:delay_exit={millis * 1000}:when={every}+{every}"),
+            "inject=fdatasync:delay_exit=" + (Millis * 1000).ToString(CultureInfo.InvariantCulture),
         ];
 }

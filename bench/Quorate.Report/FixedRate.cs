@@ -1,6 +1,6 @@
 using System.Diagnostics;
 
-namespace Quorate.Lab.Bench;
+namespace Quorate.Report;
 
 /// <summary>Starts calls on a schedule, whether or not earlier ones have completed, so that a stall counts for every call that it delays.</summary>
 internal static class FixedRate
