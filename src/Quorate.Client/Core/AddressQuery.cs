@@ -6,15 +6,15 @@ namespace Quorate.Client.Core;
 internal sealed class AddressQuery(QueryTracker queries, MemberSession session)
     : Query(PeerRecord.Kind, PeerRecord.RequestName.ToArray(), (byte)PeerOperation.Addresses)
 {
-    private bool _isOpen;
+    public bool IsOpen { get; private set; }
 
     protected internal override bool WaitsForSeenVersion => false;
 
     public void Ask()
     {
-        if (_isOpen)
+        if (IsOpen)
             return;
-        _isOpen = true;
+        IsOpen = true;
         WaitsIndefinitely = true;
         IsLinearizable = false;
         queries.Submit(this);
@@ -23,12 +23,12 @@ internal sealed class AddressQuery(QueryTracker queries, MemberSession session)
     /// <summary>An older member refuses the query, so its Welcome is the only source until the next connection.</summary>
     protected internal override void OnReply(AnswerCode code, ref ByteReader rest)
     {
-        _isOpen = false;
+        IsOpen = false;
         if (code != AnswerCode.Done)
             return;
         session.LearnAddresses(rest.Text());
         Ask();
     }
 
-    protected internal override void OnUnavailable(string reason) => _isOpen = false;
+    protected internal override void OnUnavailable(string reason) => IsOpen = false;
 }

@@ -76,6 +76,12 @@ internal sealed class ClientCore : IConnectionOwner, ISessionOwner
     public bool IsDeleted => _session.IsDeleted;
     public bool IsReplaced => _session.IsReplaced;
 
+    bool ISessionOwner.IsIdle =>
+        !IsClosed
+        && Commands.IsEmpty
+        && Queries.Count == (_addresses is { IsOpen: true } ? 1 : 0)
+        && _reads.Count + Waiters.Count + Connects.Count == 0;
+
     /// <inheritdoc cref="MemberSession.Lose"/>
     public void LoseSession(string reason) => _session.Lose(reason);
 
@@ -183,7 +189,7 @@ internal sealed class ClientCore : IConnectionOwner, ISessionOwner
             return;
         NextWake = 0;
         _channel.Connection = null;
-        _session.Disconnect(reason);
+        _session.OnClosedByMember(reason);
     }
 
     void ISessionOwner.OnDialing()

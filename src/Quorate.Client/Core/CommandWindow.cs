@@ -36,6 +36,9 @@ internal sealed class CommandWindow(SessionChannel channel, CallTimeouts timeout
     /// <summary>Gets whether a command is queued and the window has a free slot for it.</summary>
     public bool CanSend => (_unsent.Count > 0 || _uploading is not null) && HasSlot;
 
+    /// <summary>Gets whether no command is queued or in flight.</summary>
+    public bool IsEmpty => _unsent.Count == 0 && _uploading is null && _firstInFlight == _nextNumber;
+
     private bool HasSlot => _nextNumber - _firstInFlight < ClientLimits.MaxOpenCommands;
 
     /// <summary>Gets whether the oldest queued command may be sent. The command of a lock needs no space in the link's window.</summary>

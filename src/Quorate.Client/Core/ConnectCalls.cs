@@ -5,6 +5,8 @@ internal sealed class ConnectCalls(SessionChannel channel, CallTimeouts timeouts
 {
     private readonly List<ConnectCall> _calls = [];
 
+    public int Count => _calls.Count;
+
     public void Add(ConnectCall call)
     {
         if (channel.IsServed)

@@ -34,6 +34,12 @@ internal sealed class MemberDialer
     /// <summary>Gets the monotonic time, in microseconds, at which the next attempt is due.</summary>
     public long DialAt { get; private set; }
 
+    /// <summary>Gets or sets the longest <see cref="Pause"/>, as the last member has advised.</summary>
+    public long IdlePauseMicros { get; set; }
+
+    /// <summary>Gets whether the next attempt waits only because the client is idle.</summary>
+    public bool IsPausing { get; private set; }
+
     /// <summary>Adds the addresses that the root partition's client has learned.</summary>
     public void AddRootAddresses()
     {
@@ -67,7 +73,7 @@ internal sealed class MemberDialer
         if (Server.Length == 0 && Shared is not null && _root is not null)
             Servers.ContinueAt(_root.Current);
         Servers.Current = (_redials ? null : _replicas.Next(Servers.Count)) ?? Servers.Next();
-        _redials = false;
+        _redials = IsPausing = false;
         return Shared is not { } shared
             ? _network.Connect(Server, owner)
             : shared.Connect(Server, owner, dialsAgain: Failures / Servers.Count % 2 == 1 && !_identity.IsReported(Server));
@@ -81,6 +87,14 @@ internal sealed class MemberDialer
         long pause =
             Failures == 0 || Failures % round != 0 ? 0 : Math.Min(ClientLimits.MaxBackoffMicros, 25_000L << Math.Min(Failures / round, 10));
         DialAt = now + Jitter(pause);
+    }
+
+    /// <summary>Postpones an attempt that is due, so that the clients of a failed member do not all arrive during the election.</summary>
+    public void Pause(long now)
+    {
+        IsPausing = IdlePauseMicros > 0 && DialAt <= now;
+        if (IsPausing)
+            DialAt = now + Jitter(IdlePauseMicros);
     }
 
     /// <summary>Makes the next attempt return to the current member, at once.</summary>

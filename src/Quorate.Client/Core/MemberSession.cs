@@ -5,6 +5,9 @@ namespace Quorate.Client.Core;
 /// <summary>Receives the events of a <see cref="MemberSession"/> that affect pending calls.</summary>
 internal interface ISessionOwner
 {
+    /// <summary>Gets whether no caller waits for a member and no grant is held, so that reconnecting is not urgent.</summary>
+    bool IsIdle { get; }
+
     void OnDialing();
 
     /// <summary>Called after a successful handshake, when the outcome of all earlier commands is known.</summary>
@@ -129,7 +132,7 @@ internal sealed class MemberSession(
     {
         if (_closeDeadline <= channel.Now)
             Stop();
-        if (channel.Phase == SessionPhase.Disconnected && dialer.DialAt <= channel.Now)
+        if (channel.Phase == SessionPhase.Disconnected && (dialer.DialAt <= channel.Now || (dialer.IsPausing && !owner.IsIdle)))
             Dial(receiver);
         if (_responseDeadline <= channel.Now && channel.IsServed && channel.Connection!.Unsent < _unsent - ClientLimits.MaxUnsentBytes / 4)
             OnProgress();
@@ -188,6 +191,15 @@ internal sealed class MemberSession(
         else if (channel.IsServed)
             SendBye();
         _closeDeadline = channel.Now + ResponseTimeout;
+    }
+
+    /// <summary>Handles a connection that the member has closed. An idle client lets the others reconnect first.</summary>
+    public void OnClosedByMember(string reason)
+    {
+        bool wasServed = channel.IsServed;
+        Disconnect(reason);
+        if (wasServed && owner.IsIdle)
+            dialer.Pause(channel.Now);
     }
 
     /// <summary>Aborts the connection, if it is still open, and schedules the next attempt.</summary>
@@ -279,6 +291,7 @@ internal sealed class MemberSession(
         ulong cluster = ClusterIds.Read(ref r);
         bool canMultiplex = !r.AtEnd && r.Byte() != 0;
         channel.Features = r.AtEnd ? default : (TypedFeatures)r.Byte();
+        dialer.IdlePauseMicros = r.AtEnd ? 0 : Math.Min(Math.Max(0, r.Int32()) * Instant.MicrosPerMilli, timeout / 10);
         if (r.Failed || timeout <= 0 || session == 0)
             return false;
         if (TryLeaveOtherCluster(cluster, result, zxid, addresses))
@@ -328,7 +341,7 @@ internal sealed class MemberSession(
     {
         string reason = r.Text();
         _isEndConfirmed = reason.Length == 0; // with a reason the session continues, even if the client has sent Bye
-        Disconnect(reason);
+        OnClosedByMember(reason);
         return true;
     }
 

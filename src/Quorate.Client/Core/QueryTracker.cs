@@ -8,6 +8,8 @@ internal sealed class QueryTracker(SessionChannel channel, CallTimeouts timeouts
     private const long ProbeMicros = 500_000;
     private readonly Dictionary<long, Query> _byId = [];
 
+    public int Count => _byId.Count;
+
     /// <summary>Gets whether the current connection was used for messages. A reconnect could then lose some of them.</summary>
     public bool CarriesMessages { get; private set; }
 

@@ -28,6 +28,9 @@ internal sealed class WaiterTracker(
     private readonly SortedDictionary<long, Waiter> _watches = [];
     private long _lastOrder;
 
+    /// <summary>Gets the number of requests that wait or hold a grant.</summary>
+    public int Count => _waiters.Count;
+
     public long NextWake => Math.Min(_waitDeadlines.Min?.WaitDeadline ?? Instant.Never, _holdDeadlines.Min?.HeldUntil ?? Instant.Never);
 
     /// <summary>Joins a wait queue. <see cref="Waiter.OnGranted"/> or <see cref="Waiter.OnEnded"/> is called with the result.</summary>

@@ -359,6 +359,7 @@ internal sealed class TypedConnection(TypedFrontend frontend, Connection connect
         ClusterIds.Write(Out, Frontend.Cluster.Id);
         Out.Byte(_shares.Multiplexing?.Identity.Member ?? 0);
         Out.Byte((byte)(TypedFeatures.FollowOrigins | TypedFeatures.Pacing | TypedFeatures.Processes));
+        Out.Int32(Frontend.IdlePauseMillis);
         EndFrame(start);
         Flush();
         if (_hold != Hold.None)

@@ -44,6 +44,12 @@ internal sealed class TypedFrontend : IFrontend, IRowWatcher
     public int ConnectionCount => _clients.Count;
     public int WatchCount => Watches.Count + Feed.Follows.Count;
 
+    /// <summary>
+    /// Gets how long a new client should pause if it is idle when it loses this member (primitives.md §5). It grows by a millisecond for
+    /// every two clients after the first hundred, and stays below the second that a client has to reconnect before it counts as silent.
+    /// </summary>
+    public int IdlePauseMillis => Math.Clamp((ConnectionCount - 100) / 2, 0, 750);
+
     /// <summary>Gets the counters, which all typed frontends of a member share.</summary>
     public TypedMetrics Metrics { get; init; } = new();
 

@@ -123,7 +123,8 @@ internal enum MemberFrame : byte
     /// answers, each with Int64 number, Int64 zxid and Sized answer; Text comma-separated client addresses of all members. The client
     /// resends commands above that last number. Commands below it without an answer never take effect. On failure the connection is closed.
     /// Both forms continue with <see cref="ClusterIds"/>. On success, a member adds its id as a byte, or 0 if it cannot multiplex,
-    /// and Byte <see cref="TypedFeatures"/>. Older members omit both, or the second.
+    /// Byte <see cref="TypedFeatures"/>, and Int32 milliseconds for which an idle client should pause before it reconnects. Older members
+    /// omit some or all of these three.
     /// </summary>
     Welcome = 1,
 

@@ -39,6 +39,9 @@ internal sealed class CoreHarness : IEventLog
     /// <summary>Gets or sets the version in the member's welcome.</summary>
     public long? MemberZxid { get; set; }
 
+    /// <summary>Gets the pause that the member advises. It requires a <see cref="Cluster"/>.</summary>
+    public int? IdlePauseMillis { get; init; }
+
     /// <summary>Gets the monotonic time in microseconds.</summary>
     public long Now { get; private set; } = 1000 * Second;
 
@@ -109,6 +112,10 @@ internal sealed class CoreHarness : IEventLog
             w.Text(others);
             if (Cluster != 0)
                 ClusterIds.Write(w, Cluster);
+            if (IdlePauseMillis is not { } pause)
+                return;
+            w.UInt16(0); // no multiplexing and no features
+            w.Int32(pause);
         });
 
     public void Refuse(HandshakeResult verdict, string reason = "") => Send(MemberFrame.Welcome, w =>

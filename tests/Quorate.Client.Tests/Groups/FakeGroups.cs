@@ -204,7 +204,7 @@ internal sealed class FakeGroups : IAsyncDisposable
         {
             byte[] frame = await ReadFrameAsync(member);
             if ((MemberFrame)frame[4] == MemberFrame.Welcome && frame[5] == 0) // without the member id, the client does not multiplex
-                frame = [.. BitConverter.GetBytes(frame.Length - 6), .. frame[4..^2]];
+                frame = [.. BitConverter.GetBytes(frame.Length - 10), .. frame[4..^6]];
             if ((MemberFrame)frame[4] == MemberFrame.Welcome)
                 _clusterId = System.Text.Encoding.ASCII.GetString(frame[^16..]);
             if (partition == 0 || !DropsAnswers)

@@ -66,6 +66,14 @@ public sealed class ConnectionBudgetTests
             });
     }
 
+    [Fact]
+    public void The_pause_for_idle_clients_grows_with_their_number_up_to_a_limit()
+    {
+        var cluster = new TypedCluster();
+        int[] pauses = [.. Enumerable.Range(0, 1_602).Select(_ => cluster.Connect(timeoutMillis: 40_000).IdlePauseMillis)];
+        Assert.Equal((0, 1, 749, 750, 750), (pauses[100], pauses[101], pauses[1_598], pauses[1_599], pauses[1_601]));
+    }
+
     private static List<RawClient> FillInput(BudgetCluster cluster)
     {
         List<RawClient> clients = [.. Enumerable.Range(0, 64).Select(_ => SendPart(cluster, Share / 64))];

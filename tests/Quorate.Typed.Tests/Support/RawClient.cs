@@ -47,6 +47,7 @@ internal sealed class RawClient : IConnectionOwner
     public Dictionary<long, byte[]> Unconfirmed { get; } = [];
     public string Reason { get; private set; } = "";
     public string Addresses { get; private set; } = "";
+    public int IdlePauseMillis { get; private set; }
 
     public void OnConnected(Connection connection) => IsConnected = true;
 
@@ -124,6 +125,7 @@ internal sealed class RawClient : IConnectionOwner
             (0, TypedFeatures.FollowOrigins | TypedFeatures.Pacing | TypedFeatures.Processes),
             (r.Byte(), (TypedFeatures)r.Byte())
         );
+        IdlePauseMillis = r.Int32();
         Assert.True(r.Ok && r.AtEnd);
         return verdict;
     }
