@@ -1,3 +1,4 @@
+using System.Diagnostics.CodeAnalysis;
 using System.Net;
 using System.Net.Sockets;
 using System.Runtime.InteropServices;
@@ -5,6 +6,7 @@ using System.Runtime.InteropServices;
 namespace Quorate.Transport.Sockets;
 
 /// <summary>A socket in the epoll set, accessed through its raw descriptor. Only the event loop uses it.</summary>
+[SuppressMessage("Design", "CA1001", Justification = "Closing the connection releases its descriptors.")]
 internal sealed unsafe class EpollConnection(EpollNetwork network, Descriptor? descriptor) : SocketConnection(network), IDial, IDetachable
 {
     private readonly EpollNetwork _network = network;
@@ -12,6 +14,7 @@ internal sealed unsafe class EpollConnection(EpollNetwork network, Descriptor? d
     private int _candidate;
     private int _error;
     private uint _interest;
+    private HighDescriptor? _high;
 
     public int Slot;
 
@@ -74,13 +77,24 @@ internal sealed unsafe class EpollConnection(EpollNetwork network, Descriptor? d
     public Socket Detach()
     {
         _network.Unwatch(this);
+        _high?.Dispose();
         var handle = new SafeSocketHandle(Descriptor!.Number, ownsHandle: true);
         Descriptor.SetHandleAsInvalid();
         Descriptor = null;
         return new Socket(handle);
     }
 
-    protected override int Receive(Span<byte> into) => Receive(into, Libc.MSG_DONTWAIT);
+    protected override int Receive(Span<byte> into)
+    {
+        KeepLinkAboveClients();
+        return Receive(into, Libc.MSG_DONTWAIT);
+    }
+
+    private void KeepLinkAboveClients()
+    {
+        if (Urgent && _network.Count > HighDescriptor.FewConnections)
+            (_high ??= new()).KeepAbove(_network.Count, Descriptor!);
+    }
 
     private int Receive(Span<byte> into, int flags)
     {
@@ -98,6 +112,7 @@ internal sealed unsafe class EpollConnection(EpollNetwork network, Descriptor? d
 
     protected override int Send(ReadOnlySpan<byte> bytes)
     {
+        KeepLinkAboveClients();
         while (true)
         {
             nint count;
@@ -128,6 +143,7 @@ internal sealed unsafe class EpollConnection(EpollNetwork network, Descriptor? d
     {
         if (Slot != 0)
             _network.Unwatch(this);
+        _high?.Dispose();
         Descriptor!.Dispose();
         Descriptor = null;
     }

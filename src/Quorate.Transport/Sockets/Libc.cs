@@ -33,6 +33,7 @@ internal static unsafe partial class Libc
     public const int MSG_PEEK = 2;
     public const int MSG_DONTWAIT = 0x40;
     public const int MSG_NOSIGNAL = 0x4000;
+    public const int F_DUPFD_CLOEXEC = 1030;
     public const int SHUT_RD = 0;
     public const int SHUT_WR = 1;
     public const int EFD_NONBLOCK = 0x800;
@@ -91,6 +92,9 @@ internal static unsafe partial class Libc
 
     [LibraryImport("libc", SetLastError = true)]
     public static partial int close(int descriptor);
+
+    [LibraryImport("libc", SetLastError = true)]
+    public static partial int fcntl(int descriptor, int command, int argument);
 
     [LibraryImport("libc", SetLastError = true)]
     public static partial int clock_gettime(int clock, Timespec* into);

@@ -64,6 +64,40 @@ public sealed partial class ManyConnectionsTests
         }
     }
 
+    [LinuxFact]
+    public void A_link_has_a_descriptor_above_those_of_many_clients_and_still_closes()
+    {
+        using var host = new TestHost("epoll");
+        host.Loop.Start();
+        Connection? accepted = null;
+        using var peer = TestHost.Connect(
+            host.Listen(connection =>
+            {
+                (accepted, connection.Urgent) = (connection, true);
+                return DelegateOwner.Echo();
+            })
+        );
+        var clients = new List<Descriptor>();
+        try
+        {
+            Dial(host.Listen(_ => DelegateOwner.Echo()), HighDescriptor.FewConnections, clients);
+            Wait.Until(() => host.Invoke(() => host.Network.Count) > clients.Count, "the server accepts all connections");
+            peer.Send("x"u8);
+            TestHost.ReadAll(peer, 1);
+
+            var open = new DirectoryInfo("/proc/self/fd").GetFileSystemInfos().ToDictionary(fd => int.Parse(fd.Name), fd => fd.LinkTarget);
+            int own = ((EpollConnection)accepted!).Descriptor!.Number;
+            Assert.Equal(open[own], open[open.Keys.Max()]);
+            Assert.NotEqual(own, open.Keys.Max());
+            host.Loop.Post(accepted.Abort);
+            Assert.Equal(0, peer.Receive(new byte[1]));
+        }
+        finally
+        {
+            clients.ForEach(static client => client.Dispose());
+        }
+    }
+
     private static unsafe void Dial(string address, int count, List<Descriptor> clients)
     {
         var to = System.Net.IPEndPoint.Parse(address).Serialize();
