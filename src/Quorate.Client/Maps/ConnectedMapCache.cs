@@ -95,6 +95,7 @@ internal sealed class ConnectedMapCache<TKey, TValue> : QuorateMapCache<TKey, TV
 
     private async Task WatchAsync(CancellationToken cancellationToken)
     {
+        string? lastFailure = null;
         while (!cancellationToken.IsCancellationRequested)
         {
             try
@@ -107,8 +108,11 @@ internal sealed class ConnectedMapCache<TKey, TValue> : QuorateMapCache<TKey, TV
             {
                 // The next reads go to the cluster, and report a lasting cause, such as a revoked permission, to their callers.
                 _marks.Advance(_mapHash);
-                if (ended is ObjectDisposedException)
+                if (ended is ObjectDisposedException or OperationCanceledException)
                     return;
+                if (lastFailure != ended.Message)
+                    _map.Rows.Client.LogWork(2, $"the cache of {_map.Rows} cannot watch for changes, and will retry: {ended.Message}");
+                lastFailure = ended.Message;
             }
             await Task.Delay(TimeSpan.FromSeconds(1), cancellationToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }

@@ -35,6 +35,23 @@ public sealed class RevokedCallTests
     }
 
     [Fact]
+    public async Task A_cached_read_fails_after_the_permission_was_revoked()
+    {
+        using var authority = new Authority();
+        string file = authority.Write("users", $"ann {SecureMember.Secret} read=* write=*\n");
+        await using var cluster = await SecureMember.StartAsync(authority, o => o.Users = file);
+        await using var ann = QuorateClient.Create(cluster.ConnectionString + ";user=ann;password=right");
+        var map = ann.GetMap<int, int>("prices");
+        await map.SetAsync(1, 1);
+        await using var cache = map.CreateCache(new() { MaxStaleness = TimeSpan.FromSeconds(1) });
+        Assert.Equal(1, (await cache.GetAsync(1))?.Value);
+
+        await File.WriteAllTextAsync(file, $"ann {SecureMember.Secret} read=other\n");
+
+        await Wait.UntilAsync(async () => await Record.ExceptionAsync(() => cache.GetAsync(1)) is QuorateNotAllowedException);
+    }
+
+    [Fact]
     public async Task The_waiting_calls_of_a_removed_user_do_not_report_that_nothing_happened()
     {
         using var authority = new Authority();
