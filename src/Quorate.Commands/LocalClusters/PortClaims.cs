@@ -11,7 +11,8 @@ namespace Quorate.Commands;
 internal static class PortClaims
 {
     // The range lies below the ephemeral ports, so an outgoing connection cannot take a killed member's port.
-    private const int First = 10_000;
+    // It begins above 10080, which browsers refuse.
+    private const int First = 10_081;
     private const int End = 32_000;
 
     private static readonly List<Socket> s_held = [];
