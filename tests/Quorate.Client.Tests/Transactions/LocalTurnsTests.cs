@@ -84,6 +84,30 @@ public class LocalTurnsTests(MemberFixture member) : IClassFixture<MemberFixture
         Assert.InRange(runs, 800, 1_400); // with reservations alone, each transaction runs at least twice
     }
 
+    /// <summary>A single read from a member is never validated, so a second run also shows that the value was carried.</summary>
+    [Theory, InlineData(false), InlineData(true)]
+    public async Task A_carried_value_is_validated_even_if_the_callback_writes_nothing_or_throws(bool throws)
+    {
+        await using var client = member.Connect();
+        var variable = client.GetVariable<int>($"carried-{throws}");
+
+        // A turn that is delayed for too long carries nothing.
+        await Wait.UntilAsync(async () =>
+        {
+            var seen = new List<int>();
+            var reading = await QueueBehindAWriteAsync(client, variable, async (transaction, token) =>
+            {
+                seen.Add((await transaction.GetAsync(variable, token))!.Value);
+                if (seen.Count == 1)
+                    await variable.SetAsync(9, token);
+                if (throws)
+                    throw new FormatException();
+            });
+            Assert.Equal(throws, await Record.ExceptionAsync(() => reading) is FormatException);
+            return seen is [2, 9];
+        });
+    }
+
     [Fact]
     public async Task A_callback_can_wait_for_another_transaction_that_reads_its_row()
     {
@@ -105,5 +129,28 @@ public class LocalTurnsTests(MemberFixture member) : IClassFixture<MemberFixture
             .WaitAsync(Wait.Timeout);
 
         Assert.Equal((2, 1), (runs, seen));
+    }
+
+    /// <summary>Commits the value 2 in a turn, and returns a transaction that was started during that turn.</summary>
+    private static async Task<Task> QueueBehindAWriteAsync(
+        QuorateClient client,
+        QuorateVariable<int> variable,
+        Func<QuorateTransaction, CancellationToken, Task> work
+    )
+    {
+        int runs = 0;
+        Task? queued = null;
+        await client.TransactAsync(
+            async (transaction, token) =>
+            {
+                await transaction.GetAsync(variable, token);
+                transaction.Set(variable, 2);
+                if (++runs == 1)
+                    await variable.SetAsync(1, token); // the conflict gives the second run a turn
+                else
+                    queued ??= client.TransactAsync(work, token);
+            }
+        );
+        return queued!;
     }
 }
