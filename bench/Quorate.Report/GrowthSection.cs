@@ -27,7 +27,7 @@ internal sealed class GrowthSection(Run run)
             Time is the duration of the fill, and memory is the growth of a member's resident memory, both divided by the number of items.
             The memory range is over the members; garbage collection can dominate it for small items. The failover range is over
             {section.Kills} kills of the leader, with the items in place. Entries are written in batches of {BatchEntries}. During the
-            kills, the thousands of clients run at the lowest priority, because they would otherwise starve the members of CPU time.
+            kills, the thousands of clients run in the idle scheduling class, because they would otherwise starve the members of CPU time.
             """
         );
         run.Page.Table("contents", "µs per item", "bytes per item", "failover, ms");
@@ -112,6 +112,7 @@ internal sealed class GrowthSection(Run run)
                 .Where(static line => line.EndsWith("quorate-client", StringComparison.Ordinal))
                 .Select(static line => line.TrimStart().Split(' ')[0]),
         ];
-        await Shell.OutputAsync(["renice", "-n", "19", "-p", .. ids], run.Cancelled);
+        foreach (string id in ids)
+            await Shell.OutputAsync(["chrt", "--idle", "--pid", "0", id], run.Cancelled);
     }
 }
