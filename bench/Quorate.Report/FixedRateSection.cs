@@ -3,11 +3,11 @@ namespace Quorate.Report;
 /// <summary>Compares the latency of new processes with that of warm ones, at a fixed rate of writes.</summary>
 internal static class FixedRateSection
 {
-    private const int Rate = 5000,
-        WindowSeconds = 10;
+    private const int WindowSeconds = 10;
 
-    /// <summary>The client of etcd cannot sustain the full rate on a small machine, and its backlog would grow without a limit.</summary>
-    private const int EtcdRate = 1000;
+    /// <summary>On two cores, ZooKeeper and etcd cannot sustain the high rate, and their backlog would grow without a limit.</summary>
+    private const int HighRate = 5000,
+        CommonRate = 1000;
 
     public static async Task MeasureAsync(Run run)
     {
@@ -22,12 +22,15 @@ internal static class FixedRateSection
         );
         run.Page.Table("system", "writes per second", "warm p99, ms", "new client", "factor", "new client and servers", "factor");
         var systems = ReplicatedSystem.All;
-        foreach (var (system, rounds) in systems.Zip(await run.AlternateAsync(systems, system => RoundAsync(run, system))))
+        (ReplicatedSystem System, int Rate)[] loads = [(systems[0], HighRate), .. systems.Select(static system => (system, CommonRate))];
+        foreach (
+            var ((system, rate), rounds) in loads.Zip(await run.AlternateAsync(loads, load => RoundAsync(run, load.System, load.Rate)))
+        )
         {
             var (cold, warm, newClient) = (rounds.Select(r => r[0]), rounds.Select(r => r[1]), rounds.Select(r => r[2]));
             run.Page.Row(
                 system.Name,
-                Page.Number(RateOf(system)),
+                Page.Number(rate),
                 Page.Spread(warm),
                 Page.Spread(newClient),
                 Page.Ratio(newClient, warm),
@@ -43,25 +46,24 @@ internal static class FixedRateSection
         var system = ReplicatedSystem.All.Single(one => one.Name == arguments[0]);
         await using var store = system.Open(new Address("127.0.0.1", (int)Worker.Parse(arguments[1])));
         await store.SetAsync(0, 0); // connects
+        int rate = (int)Worker.Parse(arguments[2]);
         var results = new List<double>();
-        foreach (double seconds in arguments[2..].Select(Worker.Parse))
+        foreach (double seconds in arguments[3..].Select(Worker.Parse))
         {
-            var latencies = await FixedRate.RunAsync(i => store.SetAsync(0, i % StoreLoad.Keys), RateOf(system), seconds, default);
+            var latencies = await FixedRate.RunAsync(i => store.SetAsync(0, i % StoreLoad.Keys), rate, seconds, default);
             results.Add(latencies.Quantile(0.99) / 1e6);
         }
         return [.. results];
     }
 
-    private static int RateOf(ReplicatedSystem system) => system.Name == "etcd" ? EtcdRate : Rate;
-
-    private static async Task<double[]> RoundAsync(Run run, ReplicatedSystem system)
+    private static async Task<double[]> RoundAsync(Run run, ReplicatedSystem system, int rate)
     {
         await using var cluster = await system.StartAsync(run);
         int port = cluster.Client(((await system.LeaderAsync(cluster, run.Cancelled)).Index + 1) % 3).Port;
         double window = run.Size(WindowSeconds, 0.2),
             warmUp = run.Size(system.WarmUpSeconds - WindowSeconds / 2, 0.1);
-        double[] first = await Worker.StartAsync(run, nameof(FixedRateSection), system.Name, port, window, warmUp, window);
-        double[] second = await Worker.StartAsync(run, nameof(FixedRateSection), system.Name, port, window);
+        double[] first = await Worker.StartAsync(run, nameof(FixedRateSection), system.Name, port, rate, window, warmUp, window);
+        double[] second = await Worker.StartAsync(run, nameof(FixedRateSection), system.Name, port, rate, window);
         run.Log($"{system.Name}: p99 {first[0]:0.0} ms new, {first[2]:0.0} ms warm, {second[0]:0.0} ms with a new client");
         return [first[0], first[2], second[0]];
     }

@@ -32,7 +32,7 @@ internal sealed class SlowDiskSection(Run run, ReplicatedSystem system, Cluster 
         }
         run.Page.Text(
             $"Then the next sync of each of the leader's threads stalls for {StallMillis / 1000} s, once per round. A client of the leader "
-                + "reads locally, and a client of a\nfollower writes."
+                + "reads locally, and a client of a\nfollower writes. etcd syncs on several threads, so it can stall several times in a row."
         );
         run.Page.Table("system", "elections", "slowest local read, ms", "slowest write, ms");
         stalls.ForEach(run.Page.Row);

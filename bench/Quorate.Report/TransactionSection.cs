@@ -114,7 +114,7 @@ internal sealed class TransactionSection(Run run, Cluster cluster, QuorateClient
             first = client.GetGroup("first").GetCounter("sum"),
             second = client.GetGroup("second").GetCounter("sum");
         Func<Task>[] loads = [() => first.AddAsync(1), () => AddAsync(root, first), () => AddAsync(first, second)];
-        await TakeTurnsAsync(loads, run.Size(5, 0.1));
+        await TakeTurnsAsync(loads, run.Size(15, 0.1));
         var rounds = (await run.AlternateAsync([loads], all => TakeTurnsAsync(all, run.Seconds)))[0];
         double[][] micros = [.. loads.Select((_, i) => rounds.Select(round => round[i]).ToArray())];
         run.Page.Row("a single write, median, µs", Page.Spread(micros[0]), "");
