@@ -17,6 +17,8 @@ internal sealed class Contention(ReservationGate gate, LocalTurns turns)
     /// </summary>
     private const int AttemptsPerTicket = 3;
 
+    private static readonly TimeSpan s_cancellationDelay = TimeSpan.FromSeconds(5);
+
     private readonly Lock _turnGate = new();
     private LocalTurn? _turn;
     private bool _hasEnded;
@@ -24,6 +26,7 @@ internal sealed class Contention(ReservationGate gate, LocalTurns turns)
     private CommittedRow? _committed;
     private Dictionary<RowName, TransactedRow>? _rows;
     private IReadOnlyList<TransactionShare> _reserved = [];
+    private Task? _reserving;
     private PrepareOrder? _order;
     private int _ticketAttempts;
     private bool _cannotReserve;
@@ -101,8 +104,12 @@ internal sealed class Contention(ReservationGate gate, LocalTurns turns)
         try
         {
             // A transaction that has a ticket must not wait at the gate for a younger one, which waits for its reservations.
-            await gate.PassAsync(Ticket == 0 ? _rows.Keys : [], () => ReserveAsync(_rows.Values, cancellationToken), cancellationToken)
-                .ConfigureAwait(false);
+            _reserving = gate.PassAsync(
+                Ticket == 0 ? _rows.Keys : [],
+                () => ReserveAsync(_rows.Values, cancellationToken),
+                cancellationToken
+            );
+            await _reserving.WaitAsync(cancellationToken).ConfigureAwait(false);
         }
         catch (Exception e) when (e is QuorateException or InvalidOperationException)
         {
@@ -116,7 +123,10 @@ internal sealed class Contention(ReservationGate gate, LocalTurns turns)
     /// <summary>Lets the next transactions run, however the call has ended.</summary>
     public void End()
     {
-        Release();
+        if (_reserving is { IsCompleted: false } canceled)
+            CrossPartitionTransactions.Observe(ReleaseAfterAsync(canceled));
+        else
+            Release();
         lock (_turnGate)
         {
             _hasEnded = true;
@@ -148,7 +158,24 @@ internal sealed class Contention(ReservationGate gate, LocalTurns turns)
         _rows?.Clear();
     }
 
+    private async Task ReleaseAfterAsync(Task reserving)
+    {
+        await reserving.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        Release();
+    }
+
+    /// <summary>
+    /// Queues for the rows. A request that was sent may reserve them even if it is canceled, which would block the others until it expires.
+    /// Cancellation therefore takes effect only after a time, so that the answer can arrive and the release can follow it.
+    /// </summary>
     private async Task ReserveAsync(IEnumerable<TransactedRow> rows, CancellationToken cancellationToken)
+    {
+        using var late = new CancellationTokenSource();
+        using var delaying = cancellationToken.Register(() => late.CancelAfter(s_cancellationDelay));
+        await QueueAsync(rows, cancellationToken.CanBeCanceled ? late.Token : default).ConfigureAwait(false);
+    }
+
+    private async Task QueueAsync(IEnumerable<TransactedRow> rows, CancellationToken cancellationToken)
     {
         var shares = new List<TransactionShare>();
         foreach (var row in rows)

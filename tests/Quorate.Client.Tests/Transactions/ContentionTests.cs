@@ -35,6 +35,31 @@ public class ContentionTests(MemberFixture member) : IClassFixture<MemberFixture
     }
 
     [Fact]
+    public async Task A_transaction_that_is_canceled_while_it_reserves_releases_its_reservation()
+    {
+        await using var client = member.Connect();
+        var counter = client.GetCounter("canceled");
+        using var cancel = new CancellationTokenSource();
+        using var calls = new TracedCalls(onStart: name =>
+        {
+            if (name == "transaction.reserve")
+                cancel.Cancel();
+        });
+
+        var conflicting = client.TransactAsync(
+            async (transaction, token) =>
+            {
+                transaction.Add(counter, await transaction.GetAsync(counter, token));
+                await counter.IncrementAsync(token);
+            },
+            cancel.Token
+        );
+
+        await Assert.ThrowsAnyAsync<OperationCanceledException>(() => conflicting);
+        await Wait.UntilAsync(() => calls.Succeeded.Contains("transaction.release"));
+    }
+
+    [Fact]
     public async Task A_transaction_commits_after_many_conflicts_and_aborts()
     {
         await using var client = member.Connect();

@@ -9,19 +9,7 @@ public class SettleTests
     public async Task Transactions_are_settled_together_and_at_the_latest_on_disposal()
     {
         await using var cluster = await EmbeddedCluster.StartAsync(1, static o => (o.Storage, o.Groups) = ("memory", "shop=1"));
-        using var trace = new Activity("test").Start();
-        var ended = new System.Collections.Concurrent.ConcurrentQueue<string>();
-        using var listener = new ActivityListener
-        {
-            ShouldListenTo = static source => source.Name == QuorateClient.TelemetryName,
-            Sample = static (ref _) => ActivitySamplingResult.AllData,
-            ActivityStopped = call =>
-            {
-                if (call.TraceId == trace.TraceId && call.Status != ActivityStatusCode.Error)
-                    ended.Enqueue(call.OperationName);
-            },
-        };
-        ActivitySource.AddActivityListener(listener);
+        using var calls = new TracedCalls();
         var clock = Stopwatch.StartNew();
 
         await using (var client = cluster.Connect())
@@ -36,7 +24,7 @@ public class SettleTests
                 );
 
         // There is one command for each 100 ms, and disposal may add two.
-        Assert.InRange(ended.Count(static name => name.Contains("transaction.settle")), 1, 3 + (clock.ElapsedMilliseconds / 90));
-        Assert.Contains("transaction.settle", ended.Last());
+        Assert.InRange(calls.Succeeded.Count(static name => name == "transaction.settle"), 1, 3 + (clock.ElapsedMilliseconds / 90));
+        Assert.Equal("transaction.settle", calls.Succeeded.Last());
     }
 }
