@@ -57,6 +57,9 @@ internal static class Limits
     /// <summary>Maximum time in microseconds by which a serving member may lag in applying committed entries.</summary>
     public const long MaxApplyLagMicros = 10_000_000;
 
+    /// <summary>Maximum time in microseconds by which a member's disk may lag before the member gives up leading and its clients.</summary>
+    public const long MaxDiskLagMicros = 2_000_000;
+
     /// <summary>Microseconds that a member waits before it requests a snapshot again after failing to store the copy it received.</summary>
     public const long ReceiveRetryMicros = 1_000_000;
 

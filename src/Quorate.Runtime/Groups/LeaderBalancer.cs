@@ -4,7 +4,7 @@ namespace Quorate.Runtime.Groups;
 
 /// <summary>
 /// Transfers the leadership of each partition to its preferred member, so that leaders are spread evenly (partitions.md §6), and away from
-/// a full disk (§5). While the preferred member is unreachable, the others share its partitions.
+/// a full or slow disk (§5). While the preferred member is unreachable, the others share its partitions.
 /// </summary>
 internal sealed class LeaderBalancer(Member member)
 {
@@ -35,15 +35,16 @@ internal sealed class LeaderBalancer(Member member)
         }
         bool isFull = sessions.LowSpace;
         Mutants.Swap(Mutant.FullMemberLeadsPartitions, ref isFull, false);
-        var successor = isFull ? sessions.BestVoterWithSpace() : Placement.Preferred(row);
-        bool standsIn = !isFull && !IsReachable(successor);
+        bool isUnfit = isFull || sessions.IsDiskBehind;
+        var successor = isUnfit ? sessions.BestVoterWithSpace() : Placement.Preferred(row);
+        bool standsIn = !isUnfit && !IsReachable(successor);
         Mutants.Swap(Mutant.NobodyStandsIn, ref standsIn, false);
         if (standsIn)
             successor = _substituted.Contains(partition.Number) ? ReplicaId.None : Placement.Preferred(row, IsReachable);
         if (!MayTakeOver(successor, partition))
             _handOverAt.Remove(partition.Number);
         else if (!_handOverAt.TryGetValue(partition.Number, out long at))
-            _handOverAt[partition.Number] = now.Micros + (isFull ? 0 : SettleMicros);
+            _handOverAt[partition.Number] = now.Micros + (isUnfit ? 0 : SettleMicros);
         else if (now.Micros >= at)
         {
             _handOverAt[partition.Number] = now.Micros + 5 * SettleMicros;

@@ -5,7 +5,8 @@ namespace Quorate.Runtime.Membership;
 
 /// <summary>
 /// Tracks which members have full disks, and logs each by name (storage.md §3). A leader with a full disk transfers leadership to a voter
-/// with free space, because it would otherwise stop the whole cluster.
+/// with free space, because it would otherwise stop the whole cluster. So does one whose disk is behind, because its unwritten entries
+/// would fill its memory.
 /// </summary>
 internal sealed class DiskSpaceMonitor(SessionHost sessions, PeerFacts facts, IEventLog eventLog)
 {
@@ -41,6 +42,8 @@ internal sealed class DiskSpaceMonitor(SessionHost sessions, PeerFacts facts, IE
             _stuck = false;
         else if (_leads && now.Micros >= _next)
             HandOver(now, host);
+        if (_leads && sessions.IsDiskBehind && now.Micros >= _next && sessions.BestVoterWithSpace() is { IsNone: false } heir)
+            Transfer(now, host, heir, LogEvent.NotLeading, "because the disk of this member is too slow");
     }
 
     private void LogPeerChange(ConfiguredMember member)
@@ -75,8 +78,13 @@ internal sealed class DiskSpaceMonitor(SessionHost sessions, PeerFacts facts, IE
             _stuck = true;
             return;
         }
+        Transfer(now, host, heir, LogEvent.NoRoom, "which has free disk space");
+    }
+
+    private void Transfer(Instant now, ReplicaHost host, ReplicaId heir, LogEvent kind, string reason)
+    {
         _next = now.Micros + PauseMicros;
-        eventLog.Log(LogEvent.NoRoom, 1, $"transferring leadership to member {heir.Value}, which has free disk space");
+        eventLog.Log(kind, 1, $"transferring leadership to member {heir.Value}, {reason}");
         host.Ask(ProposalKind.Transfer, null, heir, static (_, _) => { });
     }
 }

@@ -27,6 +27,7 @@ internal class ReplicaHost
     private readonly PeerSender _sender;
     private readonly EntryApplier _applier;
     private readonly LogCompactor _compactor;
+    private readonly DiskLag _diskLag = new();
     private readonly OutgoingSnapshots _outgoing;
     private readonly IncomingSnapshots _incoming;
     private readonly OperatorRequests _operators = new();
@@ -333,6 +334,7 @@ internal class ReplicaHost
         if (!IsSuspended)
             TakeSnapshotEvents();
         _compactor.CheckDiskSpace();
+        _state.OnDiskLag(_diskLag.IsBehind(now.Micros, Durable, Math.Max(Status.Commit, Status.ProvenCommit)));
         if (_driver.WakeIfDue(now))
             _state.OnCoreWoke(); // before what the core sends
         Act();
@@ -411,8 +413,10 @@ internal class ReplicaHost
         foreach (ref readonly var action in outbox.Actions)
         {
             hasMoreWork |= action.Kind is OutboxActionKind.Persist or OutboxActionKind.Deliver;
-            if (action.Kind == OutboxActionKind.Persist)
-                _log.Gather(action, outbox.EntriesOf(action));
+            if (action.Kind != OutboxActionKind.Persist)
+                continue;
+            _log.Gather(action, outbox.EntriesOf(action));
+            _diskLag.OnWrite(action);
         }
         foreach (ref readonly var action in outbox.Actions)
         {

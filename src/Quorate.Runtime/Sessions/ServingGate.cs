@@ -145,9 +145,10 @@ internal sealed class ServingGate(SessionContext context, SessionClients clients
         context.IsHistoryInDoubt || !context.Veto.ForgottenStartWitness.IsNone ? "this member's history may differ from that of the others"
         : !context.IsConfigured ? "this member's data directory is not listed in the last configuration that it applied"
         : context.Veto.WaitingFor is { } awaited ? $"waiting for {awaited}"
-        : !HasProof ? "no contact with a leader that has a quorum"
+        : !HasProof && !context.IsDiskBehind ? "no contact with a leader that has a quorum"
         : _suspended ? "a snapshot is being installed"
         : context.LowSpace ? "the disk of this member is full, so it cannot store new entries"
+        : context.IsDiskBehind ? "the disk of this member is too slow to keep up with the others"
         : "this member is too far behind in applying committed entries";
 
     /// <summary>Records the proven commit index, once per sixteenth of MaxApplyLag.</summary>
@@ -186,8 +187,9 @@ internal sealed class ServingGate(SessionContext context, SessionClients clients
             return _caughtUpOnce;
         }
         Mutants.Swap(Mutant.ApplyLagIgnored, ref proven, applied);
+        long maxLag = Math.Min(context.Options.MaxApplyLagMicros, context.IsDiskBehind ? Limits.MaxDiskLagMicros : long.MaxValue);
         for (int i = 0; i < _proofCount; i++)
-            if (context.NowMicros - _proofs[i].At <= context.Options.MaxApplyLagMicros && applied >= _proofs[i].Commit)
+            if (context.NowMicros - _proofs[i].At <= maxLag && applied >= _proofs[i].Commit)
                 return true;
         return applied >= proven;
     }

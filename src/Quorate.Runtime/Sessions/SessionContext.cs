@@ -40,6 +40,7 @@ internal sealed class SessionContext(
     public ClusterConfiguration Configuration { get; set; } = ClusterConfiguration.None;
     public long AppliedIndex { get; set; }
     public bool LowSpace { get; set; }
+    public bool IsDiskBehind { get; set; }
     public bool MayPrepare { get; set; } = true;
 
     /// <summary>Gets or sets a value indicating whether the replica may not serve, because its history may be wrong.</summary>

@@ -219,6 +219,10 @@ internal sealed class SessionHost : ISessions, IReplicaState
     /// <inheritdoc cref="MemberStreams.BestVoterWithSpace"/>
     public ReplicaId BestVoterWithSpace() => _streams.BestVoterWithSpace();
 
+    public bool IsDiskBehind => _context.IsDiskBehind;
+
+    public void OnDiskLag(bool isBehind) => _context.IsDiskBehind = isBehind;
+
     // ---- Admission (sessions.md §4.4, §4.5)
 
     public bool LowSpace
