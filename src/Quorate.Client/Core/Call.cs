@@ -89,6 +89,8 @@ internal abstract class Query(PrimitiveKind kind, byte[] name, byte operation) :
 
     internal long Id { get; set; }
 
+    internal LinkedListNode<Query>? PendingNode { get; set; }
+
     /// <summary>Writes the arguments, which follow the operation code.</summary>
     protected internal virtual void Write(ByteWriter into) { }
 

@@ -2,28 +2,6 @@ using Quorate.Wire;
 
 namespace Quorate.Client.Core;
 
-/// <summary>Receives the events of a <see cref="MemberSession"/> that affect pending calls.</summary>
-internal interface ISessionOwner
-{
-    /// <summary>Gets whether no caller waits for a member and no grant is held, so that reconnecting is not urgent.</summary>
-    bool IsIdle { get; }
-
-    void OnDialing();
-
-    /// <summary>Called after a successful handshake, when the outcome of all earlier commands is known.</summary>
-    void OnServing();
-
-    /// <summary>Called when a connection on which a member served has ended.</summary>
-    void OnConnectionLost(string reason);
-
-    void OnSessionLost();
-
-    void OnLoginRefused(string reason);
-
-    /// <summary>Closes the client, because its partition no longer exists.</summary>
-    void Close();
-}
-
 /// <summary>
 /// The state machine of a session and its connection. It finds a member that serves, keeps one session across all members, and decides by
 /// the client's own clock when that session is lost (primitives.md §5). It also keeps the client on one cluster (primitives.md §13).
@@ -275,55 +253,44 @@ internal sealed class MemberSession(
             OnHandshakeRefused(result, reason);
             return true;
         }
-        long session = r.Int64();
-        ulong low = r.UInt64();
-        ulong high = r.UInt64();
-        long timeout = r.Int32() * Instant.MicrosPerMilli;
-        long zxid = r.Int64();
-        long lastApplied = r.Int64();
-        var answers = r;
-        for (int left = r.Count(20); left > 0 && r.Ok; left--)
-        {
-            r.Bytes(2 * sizeof(long));
-            r.Sized();
-        }
-        string addresses = r.Text();
-        ulong cluster = ClusterIds.Read(ref r);
-        bool canMultiplex = !r.AtEnd && r.Byte() != 0;
-        channel.Features = r.AtEnd ? default : (TypedFeatures)r.Byte();
-        dialer.IdlePauseMicros = r.AtEnd ? 0 : Math.Min(Math.Max(0, r.Int32()) * Instant.MicrosPerMilli, timeout / 10);
-        if (r.Failed || timeout <= 0 || session == 0)
-            return false;
-        if (TryLeaveOtherCluster(cluster, result, zxid, addresses))
+        var welcome = new WelcomeFields(ref r);
+        return r.Ok && welcome is { TimeoutMicros: > 0, Session: not 0 } && Attach(welcome);
+    }
+
+    /// <summary>Continues or begins the session. Returns false if the Welcome is malformed or names another session.</summary>
+    private bool Attach(in WelcomeFields welcome)
+    {
+        if (TryLeaveOtherCluster(welcome.Cluster, HandshakeResult.Welcome, welcome.Zxid, welcome.Addresses))
             return true;
-        if (Id != 0 && session != Id)
+        if (Id != 0 && welcome.Session != Id)
             return false;
-        if (zxid < channel.Zxid)
-            OnStateWentBack(cluster);
-        Id = session;
-        _passwordLow = low;
-        _passwordHigh = high;
-        _timeoutMicros = timeout;
-        channel.Observe(zxid);
+        if (welcome.Zxid < channel.Zxid)
+            OnStateWentBack(welcome.Cluster);
+        Id = welcome.Session;
+        (_passwordLow, _passwordHigh) = welcome.Password;
+        _timeoutMicros = welcome.TimeoutMicros;
+        dialer.IdlePauseMicros = Math.Min(welcome.IdlePauseMicros, _timeoutMicros / 10);
+        channel.Features = welcome.Features;
+        channel.Observe(welcome.Zxid);
         bool ends = _isLost || channel.IsClosed;
         Mutants.Swap(Mutant.LostSessionKept, ref ends, channel.IsClosed);
         if (ends)
         {
-            if (!commands.Reconcile(answers, lastApplied, sessionContinues: false))
+            if (!commands.Reconcile(welcome.Answers, welcome.LastApplied, sessionContinues: false))
                 return false;
             SendBye();
             return true;
         }
-        LearnAddresses(addresses, cluster);
+        LearnAddresses(welcome.Addresses, welcome.Cluster);
         if (channel.Features.HasFlag(TypedFeatures.Pacing))
             channel.StartPacing();
         Introduce();
-        if (!BeginServing(answers, lastApplied))
+        if (!BeginServing(welcome.Answers, welcome.LastApplied))
             return false;
         if (channel.Connection is ChannelConnection shared)
             dialer.Shared!.OnWelcome(shared);
         else if (channel.Connection is not null)
-            OnPlainWelcome(canMultiplex);
+            OnPlainWelcome(welcome.CanMultiplex);
         return true;
     }
 

@@ -7,6 +7,7 @@ internal sealed class QueryTracker(SessionChannel channel, CallTimeouts timeouts
 {
     private const long ProbeMicros = 500_000;
     private readonly Dictionary<long, Query> _byId = [];
+    private readonly LinkedList<Query> _inOrder = new();
 
     public int Count => _byId.Count;
 
@@ -21,7 +22,7 @@ internal sealed class QueryTracker(SessionChannel channel, CallTimeouts timeouts
     {
         if (ProbeAt > channel.Now)
             return false;
-        bool isWaiting = _byId.Values.Any(static q => q.ProbesMember && q.IsSent);
+        bool isWaiting = _inOrder.Any(static q => q.ProbesMember && q.IsSent);
         ProbeAt = isWaiting ? channel.Now + ProbeMicros : Instant.Never;
         return isWaiting;
     }
@@ -37,6 +38,7 @@ internal sealed class QueryTracker(SessionChannel channel, CallTimeouts timeouts
         query.Id = reads.EnqueueNew(PacedFrames.IsUrgent(query.Kind));
         query.IsSent = false;
         _byId.Add(query.Id, query);
+        _inOrder.AddLast(query.PendingNode ??= new LinkedListNode<Query>(query));
         timeouts.Start(query);
     }
 
@@ -46,13 +48,14 @@ internal sealed class QueryTracker(SessionChannel channel, CallTimeouts timeouts
         if (!_byId.TryGetValue(query.Id, out var known) || known != query)
             return; // it may belong to another partition
         _byId.Remove(query.Id);
+        _inOrder.Remove(query.PendingNode!);
         timeouts.Stop(query);
     }
 
     public void Requeue()
     {
         CarriesMessages = false;
-        foreach (var query in InOrder())
+        foreach (var query in _inOrder)
             reads.Enqueue(query.Id, PacedFrames.IsUrgent(query.Kind));
     }
 
@@ -72,6 +75,7 @@ internal sealed class QueryTracker(SessionChannel channel, CallTimeouts timeouts
     {
         if (!_byId.Remove(id, out var query))
             return false;
+        _inOrder.Remove(query.PendingNode!);
         timeouts.Stop(query);
         query.OnReply(code, ref rest);
         return true;
@@ -91,7 +95,7 @@ internal sealed class QueryTracker(SessionChannel channel, CallTimeouts timeouts
 
     public void FailAll(string reason)
     {
-        foreach (var query in InOrder())
+        foreach (var query in _inOrder.ToArray())
             Fail(query, reason);
     }
 
@@ -102,15 +106,13 @@ internal sealed class QueryTracker(SessionChannel channel, CallTimeouts timeouts
         if (Mutants.On(Mutant.MessageSaidTwice))
             return;
 #endif
-        foreach (var query in Array.FindAll(InOrder(), static q => q.IsUnrepeatable && q.IsSent))
+        Query[] broken = [.. _inOrder.Where(static q => q.IsUnrepeatable && q.IsSent)];
+        foreach (var query in broken)
         {
             Cancel(query);
             query.OnConnectionLost(reason);
         }
     }
-
-    /// <summary>Copies the pending queries, in the order in which they were submitted.</summary>
-    private Query[] InOrder() => [.. _byId.Values.OrderBy(static query => query.Id)];
 
     private void Write(Query query)
     {
