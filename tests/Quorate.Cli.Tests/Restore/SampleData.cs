@@ -63,7 +63,11 @@ internal static class SampleData
         Assert.Equal(0, CreateZnode(server).Error);
         await using var held = await client.GetLock("held").AcquireAsync();
         await new LeasedLock(PartitionOf(client, "disk"), "leased").TryAcquireAsync("http", TimeSpan.Zero, TimeSpan.FromHours(1), default);
-        await Task.WhenAll(PrepareAsync(client, "decided", number: 1), PrepareAsync(client, "undecided", number: 2));
+        long number = 1;
+
+        // The members abort a transaction that stays undecided for 1.2 seconds, as can happen on a busy machine.
+        await Wait.UntilAsync(() => TryPrepareAsync(client, "decided", number++));
+        Assert.True(await TryPrepareAsync(client, "undecided", number));
         await client.BackupAsync(backup);
     }
 
@@ -115,10 +119,10 @@ internal static class SampleData
     private static PartitionClient PartitionOf(QuorateClient client, string group) =>
         (client.GetGroup(group) as ConnectedGroup ?? ((ConnectedClient)client).DefaultGroup).PartitionOf("any");
 
-    private static async Task PrepareAsync(QuorateClient client, string map, long number)
+    private static async Task<bool> TryPrepareAsync(QuorateClient client, string map, long number)
     {
         var root = PartitionOf(client, "default");
-        var id = new TransactionId(BitConverter.ToInt64(await SendAsync(root, TransactionOperation.Begin, static _ => { })), number);
+        var id = new TransactionId(BitConverter.ToInt64((await SendAsync(root, TransactionOperation.Begin, static _ => { }))!), number);
         foreach (var partition in new[] { PartitionOf(client, "disk"), PartitionOf(client, "memory") })
         {
             var change = new ByteWriter();
@@ -132,7 +136,7 @@ internal static class SampleData
                 },
                 change
             );
-            await SendAsync(partition, TransactionOperation.Prepare, w =>
+            byte[]? prepared = await SendAsync(partition, TransactionOperation.Prepare, w =>
             {
                 id.Write(w);
                 w.Bool(false);
@@ -145,10 +149,12 @@ internal static class SampleData
                     Arguments = change.Written,
                 }.Write(w);
             });
+            if (prepared is null)
+                return false;
         }
         if (map != "decided")
-            return;
-        await SendAsync(root, TransactionOperation.Decide, w =>
+            return true;
+        byte[]? decided = await SendAsync(root, TransactionOperation.Decide, w =>
         {
             id.Write(w);
             w.Bool(false);
@@ -157,14 +163,17 @@ internal static class SampleData
             w.Int32(3);
             w.Int32(0);
         });
+        return decided is not null;
     }
 
-    private static async Task<byte[]> SendAsync(PartitionClient partition, TransactionOperation operation, Action<ByteWriter> arguments)
+    /// <summary>Returns the response, or null if the members answer no.</summary>
+    private static async Task<byte[]?> SendAsync(PartitionClient partition, TransactionOperation operation, Action<ByteWriter> arguments)
     {
         var call = partition.Calls.Begin(new DataRows(partition, PrimitiveKind.Transaction, TransactionLog.Name));
         arguments(call.Arguments);
-        Assert.True(await call.Start((DataOperation)operation, operation.ToString(), CancellationToken.None));
-        return call.Bytes.Written.ToArray();
+        return await call.Start((DataOperation)operation, operation.ToString(), CancellationToken.None)
+            ? call.Bytes.Written.ToArray()
+            : null;
     }
 
     /// <summary>Returns true only for the first request with a key.</summary>
