@@ -1,7 +1,7 @@
 namespace Quorate.Runtime.Replica;
 
 /// <summary>
-/// Detects that this member's disk has fallen behind the others: an entry that they committed long ago is still not durable here
+/// Measures how far this member's disk is behind the others: for how long an entry has been committed without being durable here
 /// (sessions.md §6.2). It watches one write at a time. If all disks are slow, nothing is committed early, and no member is behind.
 /// </summary>
 internal sealed class DiskLag
@@ -16,13 +16,13 @@ internal sealed class DiskLag
             _newest = (write.Ticket, write.First);
     }
 
-    /// <summary>Returns whether the disk is behind. Call it in every turn.</summary>
-    public bool IsBehind(long now, Ticket durable, long commit)
+    /// <summary>Returns the lag in microseconds. Call it in every turn. A full disk has its own rules, and does not count.</summary>
+    public long Measure(long now, Ticket durable, long commit, bool isFull)
     {
-        if (_watched.Ticket <= durable)
+        if (_watched.Ticket <= durable || isFull)
             (_watched, _committedAt) = (_newest, Instant.Never);
         if (_watched.Ticket > durable && commit >= _watched.Index)
             _committedAt = Math.Min(_committedAt, now);
-        return _committedAt <= now - Limits.MaxDiskLagMicros;
+        return now - Math.Min(_committedAt, now);
     }
 }

@@ -30,8 +30,8 @@ internal interface IReplicaState : IEntryTarget
     /// <summary>Gets or sets a value indicating whether there is disk space for newly prepared commands.</summary>
     bool MayPrepare { get; set; }
 
-    /// <summary>Reports whether this member's disk is behind the others (<see cref="DiskLag"/>).</summary>
-    void OnDiskLag(bool isBehind) { }
+    /// <summary>Reports how far this member's disk is behind the others (<see cref="DiskLag"/>).</summary>
+    void OnDiskLag(long micros) { }
 
     /// <summary>Gets the next deadline, in monotonic microseconds.</summary>
     long NextWake => Instant.Never;

@@ -334,7 +334,7 @@ internal class ReplicaHost
         if (!IsSuspended)
             TakeSnapshotEvents();
         _compactor.CheckDiskSpace();
-        _state.OnDiskLag(_diskLag.IsBehind(now.Micros, Durable, Math.Max(Status.Commit, Status.ProvenCommit)));
+        _state.OnDiskLag(_diskLag.Measure(now.Micros, Durable, Math.Max(Status.Commit, Status.ProvenCommit), _log.LowSpace));
         if (_driver.WakeIfDue(now))
             _state.OnCoreWoke(); // before what the core sends
         Act();

@@ -187,7 +187,7 @@ internal sealed class ServingGate(SessionContext context, SessionClients clients
             return _caughtUpOnce;
         }
         Mutants.Swap(Mutant.ApplyLagIgnored, ref proven, applied);
-        long maxLag = Math.Min(context.Options.MaxApplyLagMicros, context.IsDiskBehind ? Limits.MaxDiskLagMicros : long.MaxValue);
+        long maxLag = context.IsDiskBehind ? context.Options.MaxDiskLagMicros : context.Options.MaxApplyLagMicros;
         for (int i = 0; i < _proofCount; i++)
             if (context.NowMicros - _proofs[i].At <= maxLag && applied >= _proofs[i].Commit)
                 return true;

@@ -40,8 +40,11 @@ internal sealed class SessionContext(
     public ClusterConfiguration Configuration { get; set; } = ClusterConfiguration.None;
     public long AppliedIndex { get; set; }
     public bool LowSpace { get; set; }
-    public bool IsDiskBehind { get; set; }
     public bool MayPrepare { get; set; } = true;
+    public long DiskLagMicros { get; set; }
+
+    /// <summary>Gets whether the disk is too slow to keep up with the others.</summary>
+    public bool IsDiskBehind => DiskLagMicros >= Options.MaxDiskLagMicros;
 
     /// <summary>Gets or sets a value indicating whether the replica may not serve, because its history may be wrong.</summary>
     public bool IsHistoryInDoubt { get; set; }

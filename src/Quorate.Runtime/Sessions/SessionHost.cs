@@ -221,7 +221,7 @@ internal sealed class SessionHost : ISessions, IReplicaState
 
     public bool IsDiskBehind => _context.IsDiskBehind;
 
-    public void OnDiskLag(bool isBehind) => _context.IsDiskBehind = isBehind;
+    public void OnDiskLag(long micros) => _context.DiskLagMicros = micros;
 
     // ---- Admission (sessions.md §4.4, §4.5)
 

@@ -7,6 +7,7 @@ internal sealed record SessionOptions
     public int StreamWindowBytes { get; init; } = Limits.StreamWindowBytes;
     public long ServeWithoutLeaderMicros { get; init; } = Limits.ServeWithoutLeaderMicros;
     public long MaxApplyLagMicros { get; init; } = Limits.MaxApplyLagMicros;
+    public long MaxDiskLagMicros { get; init; } = Limits.MaxDiskLagMicros;
     public long HeartbeatMicros { get; init; } = Limits.HeartbeatMicros;
 
     /// <summary>Gets the bytes that all members divide among their windows (sessions.md §4.3).</summary>

@@ -9,6 +9,8 @@ namespace Quorate.Simulation.Scenarios;
 /// <summary>Commands that start, stop, pause and restart members and clients.</summary>
 internal sealed partial class ScriptedWorld
 {
+    private Runtime.Sessions.SessionOptions _sessionOptions = new();
+
     private readonly SortedDictionary<int, SimMember> _members = [];
     private readonly SortedDictionary<int, IReadOnlyList<(ReplicaId Id, string Address)>> _listed = [];
     private readonly SortedDictionary<int, List<string>> _told = [];
@@ -75,6 +77,8 @@ internal sealed partial class ScriptedWorld
             SnapshotBytes = CommandTokens.BytesOf(snapshot);
         if (tokens.Setting("trailing") is { } trailing)
             TrailingBytes = CommandTokens.BytesOf(trailing);
+        if (tokens.Setting("disklag") is { } lag)
+            _sessionOptions = new() { MaxDiskLagMicros = CommandTokens.MicrosOf(lag) };
         if (tokens.Setting("level") is { } level)
             Level = Enum.Parse<StorageLevel>(level, ignoreCase: true);
         if (tokens.Setting("protocol") is { } protocol)
@@ -107,7 +111,7 @@ internal sealed partial class ScriptedWorld
     private SimMember AddMember(int number)
     {
         var clock = new SimClock(_seeds.Below(1L << 40), 0, 1_700_000_000_000);
-        var member = new SimMember(this, number, clock, NewDisk(), _seeds.Next());
+        var member = new SimMember(this, number, clock, NewDisk(), _seeds.Next()) { FrameLimits = _sessionOptions };
         _members.Add(number, member);
         _told.Add(number, []);
         return member;
