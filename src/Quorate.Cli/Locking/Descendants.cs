@@ -33,7 +33,9 @@ internal abstract class Descendants
             int[] refused = [.. found.Where(static process => !Signals.Send(process, Signals.Kill))];
             if (refused.Length == found.Count && exited == Exited && previous?.SequenceEqual(found) == true)
                 return refused;
-            previous = found;
+
+            // A process that was killed can be found once more, and then be gone before the next signal. That is not a refusal.
+            previous = refused.Length == found.Count ? found : null;
         }
     }
 
