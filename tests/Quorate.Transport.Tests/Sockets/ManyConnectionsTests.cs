@@ -87,8 +87,8 @@ public sealed partial class ManyConnectionsTests
 
             var open = new DirectoryInfo("/proc/self/fd").GetFileSystemInfos().ToDictionary(fd => int.Parse(fd.Name), fd => fd.LinkTarget);
             int own = ((EpollConnection)accepted!).Descriptor!.Number;
-            Assert.Equal(open[own], open[open.Keys.Max()]);
-            Assert.NotEqual(own, open.Keys.Max());
+            int copy = Assert.Single(open, fd => fd.Value == open[own] && fd.Key != own).Key;
+            Assert.True(copy > clients.Max(static client => client.Number));
             host.Loop.Post(accepted.Abort);
             Assert.Equal(0, peer.Receive(new byte[1]));
         }
