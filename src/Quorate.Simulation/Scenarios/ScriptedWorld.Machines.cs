@@ -9,6 +9,7 @@ namespace Quorate.Simulation.Scenarios;
 /// <summary>Commands that start, stop, pause and restart members and clients.</summary>
 internal sealed partial class ScriptedWorld
 {
+    private readonly DiskCommands _disks = new();
     private Runtime.Sessions.SessionOptions _sessionOptions = new();
 
     private readonly SortedDictionary<int, SimMember> _members = [];
@@ -115,6 +116,14 @@ internal sealed partial class ScriptedWorld
         _members.Add(number, member);
         _told.Add(number, []);
         return member;
+    }
+
+    private bool RunDiskCommand(string verb, CommandTokens tokens)
+    {
+        if (verb != "disk")
+            return false;
+        _disks.Run(MemberOf(tokens.Next("a member")), tokens, Schedule.NowMicros);
+        return true;
     }
 
     private SimDisk NewDisk() => new(_seeds.Next()) { JournalMicros = (100, 100), BackgroundMicros = (1_000, 1_000) };

@@ -1,23 +1,21 @@
 using System.Globalization;
 using Quorate.Simulation.Faults;
+using Quorate.Simulation.Served;
 
 namespace Quorate.Simulation.Scenarios;
 
 /// <summary>Disk commands: slow, full, failing and corrupted disks. This folder's README gives their syntax.</summary>
-internal sealed partial class ScriptedWorld
+internal sealed class DiskCommands
 {
     private (string Path, long Offset, int Bit) _flipped;
 
-    private bool RunDiskCommand(string verb, CommandTokens tokens)
+    public void Run(SimMember member, CommandTokens tokens, long now)
     {
-        if (verb != "disk")
-            return false;
-        var member = MemberOf(tokens.Next("a member"));
         var disk = member.Disk;
         switch (tokens.Next("a disk fault"))
         {
             case "stall":
-                disk.Stall(DiskQueue.Journal, Schedule.NowMicros + tokens.Micros());
+                disk.Stall(DiskQueue.Journal, now + tokens.Micros());
                 break;
             case "takes":
                 long micros = tokens.Micros();
@@ -75,6 +73,5 @@ internal sealed partial class ScriptedWorld
             default:
                 throw new ScenarioException($"unknown disk fault: {tokens.Line}");
         }
-        return true;
     }
 }
