@@ -7,7 +7,7 @@ namespace Quorate.Client;
 /// wait here, in order and at no cost to the members. Rows share a fixed number of gates, which also bounds the commands that wait at a
 /// member. A gate is held only while waiting for a turn, never while the caller's work runs.
 /// </summary>
-[SuppressMessage("Design", "CA1001", Justification = "Its sources and semaphores have no timer and no wait handle.")]
+[SuppressMessage("Design", "CA1001", Justification = "Its cancellation sources have no timer and no wait handle.")]
 internal sealed class ReservationGate
 {
     /// <summary>A quarter of the commands that a client may have open in a partition.</summary>
@@ -15,25 +15,23 @@ internal sealed class ReservationGate
 
     private static readonly TimeSpan s_stall = TimeSpan.FromSeconds(5);
 
-    private readonly SemaphoreSlim?[] _gates = new SemaphoreSlim?[Gates];
+    private readonly Lock _order = new();
+
+    /// <summary>For each gate, a task that completes when all transactions that have joined it so far have left.</summary>
+    private readonly Task[] _drained = [.. Enumerable.Repeat(Task.CompletedTask, Gates)];
     private CancellationTokenSource _stalled = new();
 
     /// <summary>
-    /// Reserves while holding the gates of the rows, which are entered in one order. Returns without reserving if the transaction ahead
-    /// gets no answer: each caller must notice an outage by its own next attempt, and not one after the other.
+    /// Reserves once all earlier transactions have left the gates of the rows. Returns without reserving if the transaction ahead gets no
+    /// answer: each caller must notice an outage by its own next attempt, and not one after the other.
     /// </summary>
     public async Task PassAsync(IEnumerable<RowName> rows, Func<Task> reserve, CancellationToken cancellationToken)
     {
-        var held = new List<SemaphoreSlim>();
+        var left = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
         using var waiting = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken, Volatile.Read(ref _stalled).Token);
         try
         {
-            foreach (int index in rows.Select(static row => row.GetHashCode() & (Gates - 1)).Distinct().Order())
-            {
-                var gate = LazyInitializer.EnsureInitialized(ref _gates[index], static () => new SemaphoreSlim(1));
-                await gate.WaitAsync(waiting.Token).ConfigureAwait(false);
-                held.Add(gate);
-            }
+            await Join(rows, left.Task).WaitAsync(waiting.Token).ConfigureAwait(false);
             using var stall = new Timer(static gate => ((ReservationGate)gate!).Dismiss(), this, s_stall, s_stall);
             await reserve().ConfigureAwait(false);
         }
@@ -48,8 +46,24 @@ internal sealed class ReservationGate
         }
         finally
         {
-            foreach (var gate in held)
-                gate.Release();
+            left.SetResult();
+        }
+    }
+
+    /// <summary>
+    /// Joins all gates at once, and returns the wait for the transactions ahead. If a transaction joined them one after the other, everything
+    /// behind it at the first gate would wait again for each whole queue at the later ones.
+    /// </summary>
+    private Task Join(IEnumerable<RowName> rows, Task left)
+    {
+        int[] gates = [.. rows.Select(static row => row.GetHashCode() & (Gates - 1)).Distinct()];
+        lock (_order)
+        {
+            var ahead = Task.WhenAll(gates.Select(gate => _drained[gate]));
+            var drained = Task.WhenAll(ahead, left);
+            foreach (int gate in gates)
+                _drained[gate] = drained;
+            return ahead;
         }
     }
 

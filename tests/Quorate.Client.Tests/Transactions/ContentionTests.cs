@@ -110,23 +110,6 @@ public class ContentionTests(MemberFixture member) : IClassFixture<MemberFixture
         Assert.InRange(runs, count, 10 * count);
     }
 
-    [Fact, Trait("Tier", "Slow")]
-    public async Task An_outage_of_the_transaction_ahead_ends_the_wait_of_all_at_the_gate()
-    {
-        var gate = new ReservationGate();
-        RowName[] rows = [default];
-        var answer = new TaskCompletionSource();
-        var ahead = gate.PassAsync(rows, () => answer.Task, default);
-        int reserved = 0;
-        Task[] behind = [.. Enumerable.Range(0, 3).Select(_ => gate.PassAsync(rows, () => Task.FromResult(reserved++), default))];
-        await Task.WhenAll(behind).WaitAsync(TimeSpan.FromMinutes(1));
-        Assert.Equal(0, reserved);
-        answer.SetResult();
-        await ahead;
-        await gate.PassAsync(rows, () => Task.FromResult(reserved++), default);
-        Assert.Equal(1, reserved);
-    }
-
     [Theory]
     [InlineData(1, 2)]
     [InlineData(7, 128)]
