@@ -55,6 +55,9 @@ internal sealed partial class PbftCore
     private void LeaveFor(View view)
     {
         Rules.Reached(Rule.PbftLeftView);
+        // A completed turn proves progress, however short it was. Otherwise, one faulty primary would double the timeout in every round.
+        if (IsTurnOver)
+            HalveTimeout();
         bool planned = IsTurnOver || PassesOver();
         S.Progressed |= planned;
         Mutants.Swap(Mutant.PbftTurnTouchesTimeout, ref S.Progressed, false, when: planned);
@@ -347,8 +350,12 @@ internal sealed partial class PbftCore
     {
         S.Progressed = true;
         S.DecidedSince = S.CountedNow;
-        if (S.Timeout <= _options.TimeoutMicros || S.CountedNow - S.TimeoutDecayedAt < S.Timeout)
-            return;
+        if (S.Timeout > _options.TimeoutMicros && S.CountedNow - S.TimeoutDecayedAt >= S.Timeout)
+            HalveTimeout();
+    }
+
+    private void HalveTimeout()
+    {
         S.Timeout = Math.Max(_options.TimeoutMicros, S.Timeout / 2);
         S.TimeoutDecayedAt = S.CountedNow;
     }

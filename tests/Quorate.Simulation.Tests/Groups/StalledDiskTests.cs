@@ -1,4 +1,5 @@
 using Quorate.Simulation.Groups;
+using Quorate.Simulation.Scenarios;
 
 namespace Quorate.Simulation.Tests.Groups;
 
@@ -8,10 +9,10 @@ public class StalledDiskTests
 {
     private const long Second = 1_000_000;
 
-    [Fact]
-    public void A_member_whose_disk_stalls_stops_leading_and_serving_and_then_returns()
+    [Theory, InlineData("raft"), InlineData("multi-paxos"), InlineData("zab")]
+    public void A_member_whose_disk_stalls_stops_leading_and_serving_and_then_returns(string protocol)
     {
-        var cluster = Form();
+        var cluster = Form(protocol);
         var stalled = cluster.Members.Single(static member => member.Member.Status.Role == Role.Leader);
         cluster.NewWriter(0);
 
@@ -38,12 +39,25 @@ public class StalledDiskTests
         Assert.Equal(terms, Terms(cluster));
     }
 
+    /// <summary>With this seed, the members of PBFT take turns as the primary, so the stalled one is asked to lead several times.</summary>
+    [Theory, InlineData("totem", 3), InlineData("pbft", 4)]
+    public void Writes_continue_while_a_disk_stalls_in_a_protocol_that_cannot_hand_over(string protocol, int members)
+    {
+        var (transcript, failure) = Scenario.Run(
+            $"cluster {members} protocol={protocol} seed=1\nclient Y n2\nY create /a v0\ndisk n1 stall 15s\n"
+                + "repeat 600 Y set /a *12KiB\nrun 15s\nsettle\nexpect digests equal\n"
+        );
+
+        Assert.Null(failure);
+        Assert.DoesNotContain("Y lost its connection", transcript, StringComparison.Ordinal);
+    }
+
     private static ulong[] Terms(GroupCluster cluster) => [.. cluster.Members[0].Member.Groups!.All.Select(static p => p.Status.Term)];
 
-    private static GroupCluster Form()
+    private static GroupCluster Form(string protocol = "raft")
     {
-        var cluster = new GroupCluster(3);
-        cluster.Form(3);
+        var cluster = new GroupCluster(3) { Protocol = protocol };
+        cluster.Form(3, protocol);
         cluster.Run(5 * Second); // the leaders move to their preferred members
         return cluster;
     }
