@@ -31,7 +31,7 @@ public sealed class LockDescendantsTests(ServedMember member) : IClassFixture<Se
     [InlineData("kill -KILL {0}")]
     [InlineData("kill -KILL -- -{0}")]
     [InlineData("while kill -SEGV {0}; do sleep 0.05; done")] // the runtime returns from the first one, and expects the fault to recur
-    [FullData("kill -ABRT {0}")]
+    [FullData("while kill -ABRT {0}; do sleep 0.05; done")] // likewise, unless the command is native
     public void A_holder_that_dies_takes_its_command_with_it(string kill)
     {
         using var holder = Hold("wait");
