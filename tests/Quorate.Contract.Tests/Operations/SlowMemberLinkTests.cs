@@ -58,10 +58,14 @@ public sealed class SlowMemberLinkTests(ITestOutputHelper output)
         for (int key = 0; !Logged(leader, @"snapshot at index (\d+) stored").Any(index => index > Values + 100); key++)
             await map.SetAsync(key % Values, value, stop.Token);
         link.BytesPerSecond = Rate;
+        stop.CancelAfter(s_timeout); // filling can take minutes on a busy machine, and catching up at this rate takes three more
 
         cluster[2].Start();
         var serving = cluster[2].WaitUntilServingAsync(s_timeout.TotalSeconds);
         var clock = Stopwatch.StartNew();
+        using var reporting = stop.Token.Register(() =>
+            output.WriteLine($"The link carried {link.Bytes / clock.Elapsed.TotalSeconds / Rate:P0} of its rate.\n{cluster.Output()}")
+        );
         long written = 0;
         long writtenDuringTransfer = 0;
         using var timer = new PeriodicTimer(TimeSpan.FromMilliseconds(50));
