@@ -106,11 +106,7 @@ public sealed class Relay : IAsyncDisposable
         {
             try
             {
-                _ = ForwardAsync(await _listener.AcceptSocketAsync().ConfigureAwait(false));
-            }
-            catch (SocketException reset) when (reset.SocketErrorCode is SocketError.ConnectionReset or SocketError.ConnectionAborted)
-            {
-                continue; // Windows reports a connection that the client has given up
+                _ = ForwardAsync(await _listener.AcceptLiveAsync().ConfigureAwait(false));
             }
             catch (Exception stopped) when (stopped is SocketException or InvalidOperationException)
             {

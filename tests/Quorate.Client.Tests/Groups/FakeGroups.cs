@@ -119,7 +119,7 @@ internal sealed class FakeGroups : IAsyncDisposable
             Socket client;
             try
             {
-                client = await _listener.AcceptSocketAsync();
+                client = await _listener.AcceptLiveAsync();
             }
             catch (Exception stopped) when (stopped is SocketException or InvalidOperationException)
             {

@@ -41,7 +41,7 @@ internal sealed class FullDiskProxy : IAsyncDisposable
         {
             while (true)
             {
-                var client = await _listener.AcceptTcpClientAsync();
+                var client = new TcpClient { Client = await _listener.AcceptLiveAsync() };
                 var member = new TcpClient();
                 await member.ConnectAsync(_member);
                 var (near, far) = (client.GetStream(), member.GetStream());

@@ -150,7 +150,7 @@ public sealed class SocketFaultTests : IDisposable
             _ = Task.Run(async () =>
             {
                 for (; ; Interlocked.Increment(ref _resets))
-                    Reset(await _listener.AcceptSocketAsync()); // throws when the server is disposed
+                    Reset(await _listener.AcceptLiveAsync()); // throws when the server is disposed
             });
         }
 
