@@ -6,6 +6,9 @@ namespace Quorate.Lab.Chaos.Members;
 /// <summary>A small tmpfs that holds a member's data during a full-disk fault. Mounting it requires root.</summary>
 internal sealed class SmallDisk(string mountPoint) : IDisposable
 {
+    /// <summary>The error number ENOSPC.</summary>
+    private const int NoSpaceLeft = 28;
+
     private readonly string _ballast = System.IO.Path.Combine(mountPoint, "ballast");
 
     /// <summary>Gets the data directory on this disk.</summary>
@@ -33,16 +36,16 @@ internal sealed class SmallDisk(string mountPoint) : IDisposable
     /// <summary>Fills the disk, except for <paramref name="leave"/> bytes.</summary>
     public void Fill(long leave)
     {
-        using var file = new FileStream(_ballast, FileMode.Create);
+        using var file = new FileStream(_ballast, FileMode.Create, FileAccess.Write, FileShare.Read, bufferSize: 0);
         byte[] block = new byte[1 << 20];
         try
         {
             for (long left = new DriveInfo(mountPoint).AvailableFreeSpace - leave; left > 0; left -= block.Length)
                 file.Write(block, 0, (int)Math.Min(left, block.Length));
         }
-        catch (IOException) when (new DriveInfo(mountPoint).AvailableFreeSpace <= leave)
+        catch (IOException full) when (full.HResult == NoSpaceLeft)
         {
-            // The member used space in the meantime, so the disk is already full.
+            // The member used space in the meantime. It may already have freed some again, so the free space proves nothing.
         }
     }
 
