@@ -49,7 +49,7 @@ internal sealed partial class Member
     /// <summary>Gets the comparison of this member's logs with those of the other replicas.</summary>
     public History.HistoryMonitor History => _history ??= new(this);
 
-    public DiskSpaceMonitor DiskSpace => Root.DiskSpace;
+    public DiskMonitor DiskSpace => Root.DiskSpace;
     public MemoryMonitor Memory => _memory!;
     public PartitionLimits PartitionLimits => new(_options.Memory.Data);
 

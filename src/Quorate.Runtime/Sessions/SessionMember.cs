@@ -23,7 +23,7 @@ internal sealed class SessionMember(IFrontendFactory frontends) : IMemberKind
     private RemovalNotifier? _notifier;
     private PeerLoads? _loads;
     private AgeExchange? _ages;
-    private DiskSpaceMonitor? _diskSpace;
+    private DiskMonitor? _diskSpace;
     private FailureDetectorHost? _peers;
     private Messenger? _messages;
     private long _peersIndex = -1;
@@ -37,7 +37,7 @@ internal sealed class SessionMember(IFrontendFactory frontends) : IMemberKind
     public FamilyLookups? Families { get; private set; }
     public RemovalNotifier Farewell => _notifier!;
     public PeerLoads Loads => _loads!;
-    public DiskSpaceMonitor DiskSpace => _diskSpace!;
+    public DiskMonitor DiskSpace => _diskSpace!;
 
     /// <summary>Gets the advisory view of which members and clients are alive, or null if this member keeps none.</summary>
     public FailureDetectorHost? Peers => _peers;
@@ -160,7 +160,7 @@ internal sealed class SessionMember(IFrontendFactory frontends) : IMemberKind
     public void Start(Instant now)
     {
         var member = _member!;
-        _diskSpace = new DiskSpaceMonitor(Sessions, member.Facts, member.Notes);
+        _diskSpace = new DiskMonitor(Sessions, member.Facts, member.Notes);
         if (Options.Group is not null || frontends.CatalogOf(Sessions.Machine) is not { } catalog)
             return;
         _groups = new GroupHost(member, catalog, new PartitionIO(member.Network, member.Seed, member.Notes, frontends));

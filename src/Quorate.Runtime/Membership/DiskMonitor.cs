@@ -8,7 +8,7 @@ namespace Quorate.Runtime.Membership;
 /// with free space, because it would otherwise stop the whole cluster. So does one whose disk is behind, because its unwritten entries
 /// would fill its memory.
 /// </summary>
-internal sealed class DiskSpaceMonitor(SessionHost sessions, PeerFacts facts, IEventLog eventLog)
+internal sealed class DiskMonitor(SessionHost sessions, PeerFacts facts, IEventLog eventLog)
 {
     /// <summary>The minimum time between two transfers, so that leadership does not oscillate.</summary>
     private const long PauseMicros = 5_000_000;
