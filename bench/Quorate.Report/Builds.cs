@@ -1,3 +1,4 @@
+using System.Diagnostics;
 using System.Reflection.PortableExecutable;
 
 namespace Quorate.Report;
@@ -5,22 +6,26 @@ namespace Quorate.Report;
 /// <summary>Finds the builds of Quorate that a run measures.</summary>
 internal static class Builds
 {
+    public const string Previous = "0.2.0";
+
     /// <summary>Returns the given command, or that of <c>./quorate</c>. Resolves links, because a new build moves its link.</summary>
     public static Task<string> CurrentAsync(string repository, string? given, CancellationToken cancelled) =>
         Shell.OutputAsync(["realpath", "-m", Path.GetFullPath(given ?? Path.Combine(repository, ".build/current/Quorate.Cli"))], cancelled);
 
-    /// <summary>Returns the command of release 0.1.1, built like the measured command. Builds it unless it is given or cached.</summary>
+    /// <summary>Returns the command of the previous release, built like the measured one. Builds it unless it is given or cached.</summary>
     public static async Task<string> BaselineAsync(string repository, string? given, string measured, CancellationToken cancelled)
     {
         if (given is null)
-            Console.Error.WriteLine("building release 0.1.1, unless it is cached");
+            Console.Error.WriteLine($"building release {Previous}, unless it is cached");
         string script = Path.GetFullPath("tests/build-release", repository);
         string[] kind = IsReadyToRun(measured) ? ["--ready-to-run"] : [];
-        string baseline = Path.GetFullPath(given ?? await Shell.OutputAsync([script, "0.1.1", .. kind], cancelled) + "/Quorate.Cli");
+        string baseline = Path.GetFullPath(given ?? await Shell.OutputAsync([script, Previous, .. kind], cancelled) + "/Quorate.Cli");
         return IsReadyToRun(baseline) == IsReadyToRun(measured)
             ? baseline
             : throw new CommandException($"only equal builds have comparable restart times; pass a --baseline built {KindOf(measured)}");
     }
+
+    public static string VersionOf(string command) => FileVersionInfo.GetVersionInfo(command + ".dll").ProductVersion!.Split('+')[0];
 
     public static string KindOf(string command) => IsReadyToRun(command) ? "with ReadyToRun" : "without ReadyToRun";
 

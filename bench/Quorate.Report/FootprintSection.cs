@@ -5,7 +5,7 @@ using System.Text;
 
 namespace Quorate.Report;
 
-/// <summary>Compares memory, disk space, restart time, stalls and idle CPU use with those of release 0.1.1.</summary>
+/// <summary>Compares memory, disk space, restart time, stalls and idle CPU use with those of the previous release.</summary>
 internal sealed class FootprintSection(Run run, Cluster[] clusters)
 {
     private int Nodes => run.Size(1_000_000, 5000);
@@ -25,7 +25,7 @@ internal sealed class FootprintSection(Run run, Cluster[] clusters)
             acknowledges a write. Idle CPU use is measured after {section.SettleSeconds} s, because a new process also compiles code.
             """
         );
-        run.Page.Table("measurement", "this build", "0.1.1", "ratio");
+        run.Page.Table("measurement", "this build", Builds.VersionOf(run.Baseline!), "ratio");
         await section.IdleAsync();
         await section.FilledAsync();
         await new Stalls(run, current).MeasureAsync();
@@ -36,7 +36,7 @@ internal sealed class FootprintSection(Run run, Cluster[] clusters)
         foreach (var cluster in clusters)
             await Systems.CreateGroupAsync(run, cluster, "idle", 1);
         await run.DelayAsync(SettleSeconds);
-        Row(
+        run.Page.Comparison(
             "idle member, % of one core",
             await Task.WhenAll(
                 clusters.Select(async cluster =>
@@ -58,13 +58,13 @@ internal sealed class FootprintSection(Run run, Cluster[] clusters)
         foreach (var cluster in clusters)
             Fill(cluster);
         await run.DelayAsync(run.Size(10, 0)); // until snapshots in progress are complete
-        Row("resident memory per member, MB", [.. clusters.Select(static c => c.Each(static process => process.WorkingSet64 / 1e6))]);
-        Row("disk space per member, MB", await Task.WhenAll(clusters.Select(DiskAsync)));
-        Row("restart until serving, s", await run.AlternateAsync(clusters, RestartAsync));
+        run.Page.Comparison(
+            "resident memory per member, MB",
+            [.. clusters.Select(static c => c.Each(static process => process.WorkingSet64 / 1e6))]
+        );
+        run.Page.Comparison("disk space per member, MB", await Task.WhenAll(clusters.Select(DiskAsync)));
+        run.Page.Comparison("restart until serving, s", await run.AlternateAsync(clusters, RestartAsync));
     }
-
-    private void Row(string title, IReadOnlyList<double>[] values) =>
-        run.Page.Row(title, Page.Spread(values[0]), Page.Spread(values[1]), Page.Ratio(values[0], values[1]));
 
     private void Fill(Cluster cluster)
     {

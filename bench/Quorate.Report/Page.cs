@@ -41,6 +41,10 @@ internal sealed partial class Page(string file)
 
     public void Row(params string[] cells) => Line($"| {string.Join(" | ", cells)} |");
 
+    /// <summary>Writes a row with the results of two subjects, and the ratio of the first to the second.</summary>
+    public void Comparison(string title, IReadOnlyList<double>[] values) =>
+        Row(title, Spread(values[0]), Spread(values[1]), Ratio(values[0], values[1]));
+
     public void Headline(string title, IReadOnlyList<double> zookeeper, IReadOnlyList<double> quorate) =>
         Headlines.Add($"| {title} | {Number(LatencyTable.Median(zookeeper))} | {Number(LatencyTable.Median(quorate))} |");
 

@@ -22,7 +22,7 @@ var output = Flag.Optional<string?>(
     "The page to write; default: docs/reference/benchmarks.md, or artifacts/benchmarks.md with --only or --smoke"
 );
 var program = Flag.Optional<string?>("--command", "PATH", "The built Quorate.Cli to measure; default: the build that ./quorate runs");
-var baseline = Flag.Optional<string?>("--baseline", "PATH", "The built Quorate.Cli of release 0.1.1; default: built from the Git history");
+var baseline = Flag.Optional<string?>("--baseline", "PATH", $"The built Quorate.Cli to compare with; default: release {Builds.Previous}");
 var smoke = Flag.Switch("--smoke", "Use tiny sizes, to test the benchmark itself");
 var rounds = Flag.WithDefault("--rounds", "N", DefaultRounds, "Rounds of each comparison; a run with fewer than the default is partial");
 var seconds = Flag.Seconds("--seconds", 1.5, "Duration of one measurement in a round");
@@ -66,7 +66,7 @@ command.SetAction(parsed =>
             Rounds = isSmoke ? Math.Min(count, 2) : count,
             Seconds = isSmoke ? 0.15 : duration,
             Command = measured,
-            Baseline = selected.Contains("footprint")
+            Baseline = selected.Intersect(["release", "footprint"]).Any()
                 ? await Builds.BaselineAsync(root, parsed.GetValue(baseline), measured, cancelled)
                 : null,
         };

@@ -13,7 +13,7 @@ internal sealed class Run
     public required string Repository { get; init; }
     public required string Command { get; init; }
 
-    /// <summary>Gets the command of release 0.1.1, or null if no selected section needs it.</summary>
+    /// <summary>Gets the command of the previous release, or null if no selected section needs it.</summary>
     public required string? Baseline { get; init; }
     public required string[] Selected { get; init; }
     public required bool IsSmoke { get; init; }
@@ -50,10 +50,14 @@ internal sealed class Run
     }
 
     /// <summary>Measures each subject once per round, reversing the order in every other round. Returns each subject's results.</summary>
-    public async Task<List<TResult>[]> AlternateAsync<T, TResult>(IReadOnlyList<T> subjects, Func<T, Task<TResult>> measure)
+    public async Task<List<TResult>[]> AlternateAsync<T, TResult>(
+        IReadOnlyList<T> subjects,
+        Func<T, Task<TResult>> measure,
+        int? rounds = null
+    )
     {
         List<TResult>[] results = [.. subjects.Select(static _ => new List<TResult>())];
-        for (int round = 0; round < Rounds; round++)
+        for (int round = 0; round < (rounds ?? Rounds); round++)
         for (int turn = 0; turn < subjects.Count; turn++)
         {
             Cancelled.ThrowIfCancellationRequested();

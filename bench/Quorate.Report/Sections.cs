@@ -10,6 +10,7 @@ internal static class Sections
         (["fixed-rate"], FixedRateSection.MeasureAsync),
         (["slow-disk"], SlowDiskSection.MeasureAsync),
         (["transactions"], TransactionSection.MeasureAsync),
+        (["release"], ReleaseSection.MeasureAsync),
         (["footprint"], FootprintSection.MeasureAsync),
         (["growth"], GrowthSection.MeasureAsync),
         (["stores"], StoresSection.MeasureAsync),

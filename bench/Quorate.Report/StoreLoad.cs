@@ -89,6 +89,9 @@ internal sealed class StoreLoad(IStore store, double seconds, CancellationToken 
         return LatencyTable.Median(took);
     }
 
+    /// <summary>Measures the median time to acquire and release a free lock, in microseconds.</summary>
+    public Task<double> LockAsync() => OneAsync(async () => await (await store.LockAsync(0)).DisposeAsync(), seconds);
+
     /// <summary>Measures the median time from releasing a lock until the next waiter has it, in microseconds.</summary>
     public async Task<double> HandoffAsync(int count)
     {

@@ -51,7 +51,7 @@ internal static partial class StoresSection
             await load.ManyAsync(store.SetAsync),
             await load.ManyAsync(store.GetAsync),
             await StoreLoad.OneAsync(() => store.SetAsync(0, 0), run.Seconds),
-            await StoreLoad.OneAsync(async () => await (await store.LockAsync(0)).DisposeAsync(), run.Seconds),
+            await load.LockAsync(),
             await load.HandoffAsync(run.Size(7, 1)),
         ];
     }

@@ -7,6 +7,32 @@ internal sealed record Workload(LoadMode Mode, int Size = 100, int Connections =
 {
     public static Workload Writes { get; } = new(LoadMode.Set);
     public static Workload Reads { get; } = new(LoadMode.Get);
+    public static Workload Creates { get; } = new(LoadMode.Create);
+    public static Workload SingleWrites { get; } = new(LoadMode.Set, Connections: 1, Pipeline: 1);
+    public static Workload SingleReads { get; } = SingleWrites with { Mode = LoadMode.Get };
+    private static Workload LargeWrites { get; } = new(LoadMode.Set, Size: 1024);
+
+    /// <summary>Gets the throughput workloads that use the znodes of <see cref="WarmUpAsync"/>.</summary>
+    public static (string Title, Workload Load)[] Rates { get; } =
+    [
+        ("writes of 100 bytes per second", Writes),
+        ("writes of 1 KiB per second", LargeWrites),
+        ("reads of 100 bytes per second", Reads),
+        ("reads of 1 KiB per second", LargeWrites with { Mode = LoadMode.Get }),
+        ("operations of 1 KiB per second, nine reads for each write", LargeWrites with { Mode = LoadMode.Mix }),
+        ("writes per second, 200 connections with one write each", SingleWrites with { Connections = 200 }),
+    ];
+
+    /// <summary>Creates the znodes of both sizes, and runs a mix of workloads.</summary>
+    public static async Task WarmUpAsync(Run run, Cluster cluster, double seconds)
+    {
+        run.Log($"warming up {cluster.Name} for {seconds} s");
+        Writes.Prepare(run, cluster);
+        LargeWrites.Prepare(run, cluster);
+        (Workload, double)[] shares = [(Writes, 0.35), (new(LoadMode.Mix), 0.1), (Reads, 0.2), (SingleWrites, 0.1), (Writes, 0.25)];
+        foreach (var (load, share) in shares)
+            await load.MeasureAsync(run, cluster, seconds * share);
+    }
 
     /// <summary>Creates the znodes that all reads and writes of this size use.</summary>
     public void Prepare(Run run, Cluster cluster) => new Load(Options(run, cluster.Servers)).Prepare();

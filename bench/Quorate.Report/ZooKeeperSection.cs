@@ -3,20 +3,6 @@ namespace Quorate.Report;
 /// <summary>Compares Quorate with a warm ZooKeeper and the bare data path, and the typed client with the ZooKeeper port.</summary>
 internal sealed class ZooKeeperSection(Run run, Cluster quorate, Cluster zookeeper, Cluster bare)
 {
-    private static readonly Workload s_large = new(LoadMode.Set, Size: 1024),
-        s_single = new(LoadMode.Set, Connections: 1, Pipeline: 1),
-        s_wide = new(LoadMode.Set, Connections: 200, Pipeline: 1),
-        s_creates = new(LoadMode.Create);
-
-    private static readonly (Workload Load, double Share)[] s_warmUp =
-    [
-        (Workload.Writes, 0.35),
-        (new(LoadMode.Mix), 0.1),
-        (Workload.Reads, 0.2),
-        (s_single, 0.1),
-        (Workload.Writes, 0.25),
-    ];
-
     private static readonly (int Connections, int Pipeline)[] s_steps = [(1, 1), (6, 1), (30, 2), (30, 16), (30, 64)];
     private readonly Cluster[] _all = [quorate, zookeeper, bare];
 
@@ -44,14 +30,8 @@ internal sealed class ZooKeeperSection(Run run, Cluster quorate, Cluster zookeep
 
     private async Task WarmAsync()
     {
-        foreach (var (cluster, seconds) in new[] { (zookeeper, WarmSeconds), (quorate, OwnWarmSeconds) })
-        {
-            run.Log($"warming up {cluster.Name} for {seconds} s");
-            Workload.Writes.Prepare(run, cluster);
-            s_large.Prepare(run, cluster);
-            foreach (var (load, share) in s_warmUp)
-                await load.MeasureAsync(run, cluster, seconds * share);
-        }
+        await Workload.WarmUpAsync(run, zookeeper, WarmSeconds);
+        await Workload.WarmUpAsync(run, quorate, OwnWarmSeconds);
         await Workload.Writes.MeasureAsync(run, bare);
     }
 
@@ -76,23 +56,19 @@ internal sealed class ZooKeeperSection(Run run, Cluster quorate, Cluster zookeep
             """
         );
         run.Page.Table("workload", "Quorate", "ZooKeeper", "factor", "bare data path");
-        await RateAsync("writes of 100 bytes per second", Workload.Writes, isHeadline: true);
-        await RateAsync("writes of 1 KiB per second", s_large);
-        await RateAsync("reads of 100 bytes per second", Workload.Reads, isHeadline: true);
-        await RateAsync("reads of 1 KiB per second", s_large with { Mode = LoadMode.Get });
-        await RateAsync("operations of 1 KiB per second, nine reads for each write", s_large with { Mode = LoadMode.Mix });
-        await RateAsync("writes per second, 200 connections with one write each", s_wide);
-        var single = await RoundsAsync(s_single);
+        foreach (var (title, load) in Workload.Rates)
+            await RateAsync(title, load, isHeadline: load == Workload.Writes || load == Workload.Reads);
+        var single = await RoundsAsync(Workload.SingleWrites);
         Row("one write at a time, median, µs", single, static result => result.P50Us, isLatency: true, isHeadline: true);
         Row("one write at a time, p99, µs", single, static result => result.P99Us, isLatency: true);
-        var singleReads = await RoundsAsync(s_single with { Mode = LoadMode.Get });
+        var singleReads = await RoundsAsync(Workload.SingleReads);
         Row("one read at a time, median, µs", singleReads, static result => result.P50Us, isLatency: true);
 
         // Creates run last, because their znodes enlarge every later snapshot.
         var typed = await TypedAsync();
         foreach (var cluster in _all[..2])
-            await s_creates.MeasureAsync(run, cluster);
-        await RateAsync("creates of 100 bytes per second", s_creates);
+            await Workload.Creates.MeasureAsync(run, cluster);
+        await RateAsync("creates of 100 bytes per second", Workload.Creates);
 
         run.Page.Section(
             "Typed client and ZooKeeper port",
