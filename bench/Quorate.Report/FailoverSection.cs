@@ -36,7 +36,7 @@ internal static class FailoverSection
     }
 
     /// <summary>Returns the milliseconds of each failover. The last killed server is not restarted.</summary>
-    public static async Task<IReadOnlyList<double>> KillAsync(Run run, Cluster cluster, int kills)
+    public static async Task<IReadOnlyList<double>> KillAsync(Run run, Cluster cluster, int kills, Func<Task>? afterKill = null)
     {
         await cluster.RetryAsync(() => Task.Run(() => s_load.Prepare(run, cluster)));
         var times = new List<double>();
@@ -46,6 +46,8 @@ internal static class FailoverSection
                 await cluster.RestartKilledAsync();
             times.Add(await KillOnceAsync(run, cluster));
             run.Log($"{cluster.Name}, kill {times.Count} of {kills}: {times[^1]:0.0} ms");
+            if (afterKill is not null)
+                await afterKill();
         }
         return times;
     }

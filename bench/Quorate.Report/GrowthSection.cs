@@ -8,13 +8,6 @@ internal sealed class GrowthSection(Run run)
     private const int BatchEntries = 100,
         ConcurrentBatches = 12;
 
-    private enum Item
-    {
-        Entries,
-        Clients,
-        Locks,
-    }
-
     private int Kills => run.Size(10, 1);
 
     public static async Task MeasureAsync(Run run)
@@ -26,66 +19,83 @@ internal sealed class GrowthSection(Run run)
             Each row fills a new, warm cluster once: with map entries of 100 bytes, connected clients that each write once, or held locks.
             Time is the duration of the fill, and memory is the growth of a member's resident memory, both divided by the number of items.
             The memory range is over the members; garbage collection can dominate it for small items. The failover range is over
-            {section.Kills} kills of the leader, with the items in place. Entries are written in batches of {BatchEntries}. During the
-            kills, the thousands of clients run in the idle scheduling class, because they would otherwise starve the members of CPU time.
+            {section.Kills} kills of the leader, with the items in place. Entries are written in batches of {BatchEntries}. The thousands
+            of clients have their own process. During the kills, it runs in the idle scheduling class, because it would otherwise starve
+            the members of CPU time. All clients reconnect and read before the next kill.
             """
         );
         run.Page.Table("contents", "µs per item", "bytes per item", "failover, ms");
-        await section.RowAsync(Item.Entries, 0);
-        foreach (var (item, usual) in new[] { (Item.Entries, 1_000_000), (Item.Clients, 1000), (Item.Locks, 10_000) })
+        await section.OnNewClusterAsync(section.EntriesAsync, 0);
+        await section.BothSizesAsync(section.EntriesAsync, 1_000_000);
+        await section.BothSizesAsync(section.ClientsAsync, 1000);
+        await section.BothSizesAsync(section.LocksAsync, 10_000);
+    }
+
+    /// <summary>Writes at full speed, so that the members and the calling process compile their code.</summary>
+    public static async Task WarmUpAsync(string connection, double seconds, CancellationToken cancelled)
+    {
+        await using var store = new QuorateStore(connection);
+        await new StoreLoad(store, seconds, cancelled).ManyAsync(store.SetAsync);
+    }
+
+    private async Task BothSizesAsync(Func<Cluster, int, Task> measure, int usual)
+    {
+        foreach (int count in run.Size<int[]>([usual, 10 * usual], [usual / 50]))
+            await OnNewClusterAsync(measure, count);
+    }
+
+    private async Task OnNewClusterAsync(Func<Cluster, int, Task> measure, int count)
+    {
+        await using var cluster = await Systems.QuorateAsync(run);
+        await WarmUpAsync(cluster.Connection, run.Size(6, 0.1), run.Cancelled);
+        await measure(cluster, count);
+    }
+
+    private async Task EntriesAsync(Cluster cluster, int count)
+    {
+        await using var clients = new BenchClients(StoreLoad.Clients, _ => cluster.Connection);
+        var maps = clients.ConvertAll(static client => client.GetMap<int, byte[]>("growth"));
+        await RowAsync(cluster, count, "entries", () => FillAsync(maps, count));
+    }
+
+    private async Task ClientsAsync(Cluster cluster, int count)
+    {
+        await using var clients = new IdleClients(run, cluster, count);
+        await clients.WarmUpAsync();
+        await RowAsync(cluster, count, "clients", clients.ConnectAsync, clients.VerifyAsync);
+    }
+
+    private async Task LocksAsync(Cluster cluster, int count)
+    {
+        await using var clients = new BenchClients(StoreLoad.Clients, _ => cluster.Connection);
+        var grants = new ExclusiveGrant[count];
+        await RowAsync(cluster, count, "locks", () => StoreLoad.ForEachAsync(count, AcquireAsync, run.Cancelled));
+        await StoreLoad.ForEachAsync(count, VerifyAndReleaseAsync, run.Cancelled);
+
+        QuorateLock LockOf(int i) => clients[i % clients.Count].GetLock($"lock{i}");
+
+        async Task AcquireAsync(int i) => grants[i] = await LockOf(i).AcquireAsync(run.Cancelled);
+
+        async Task VerifyAndReleaseAsync(int i)
         {
-            int count = run.Size(usual, usual / 500);
-            if (!run.IsSmoke)
-                await section.RowAsync(item, count);
-            await section.RowAsync(item, 10 * count);
+            if (await LockOf(i).GetHolderAsync(run.Cancelled) is null)
+                throw new IOException($"lock {i} was lost during a failover");
+            await grants[i].DisposeAsync();
         }
     }
 
-    private async Task RowAsync(Item item, int count)
+    private async Task RowAsync(Cluster cluster, int count, string items, Func<Task> fill, Func<Task>? afterKill = null)
     {
-        await using var cluster = await Systems.QuorateAsync(run);
-        await using (var store = new QuorateStore(cluster.Connection))
-            await new StoreLoad(store, run.Size(6, 0.1), run.Cancelled).ManyAsync(store.SetAsync);
         double[] before = cluster.Each(static process => process.WorkingSet64);
         var clock = Stopwatch.StartNew();
-        await using var clients = new BenchClients(item == Item.Clients ? count : StoreLoad.Clients, _ => cluster.Connection);
-        var maps = clients.ConvertAll(static client => client.GetMap<int, byte[]>("growth"));
-        var grants = new ExclusiveGrant[item == Item.Locks ? count : 0];
-        if (item == Item.Entries)
-            await FillAsync(maps, count);
-        else
-            await StoreLoad.ForEachAsync(
-                count,
-                async i =>
-                {
-                    if (item == Item.Locks)
-                        grants[i] = await LockOf(i).AcquireAsync(run.Cancelled);
-                    else
-                        await maps[i % maps.Count].SetAsync(i, StoreLoad.Value);
-                },
-                run.Cancelled
-            );
+        await fill();
         double micros = clock.Elapsed.TotalMicroseconds;
         var bytes = cluster.Each(static process => process.WorkingSet64).Zip(before, (now, then) => (now - then) / count);
-        if (item == Item.Clients)
-            await LowerClientPriorityAsync();
-        string failover = Page.Spread(await FailoverSection.KillAsync(run, cluster, Kills));
-        await StoreLoad.ForEachAsync(
-            grants.Length,
-            async i =>
-            {
-                if (await LockOf(i).GetHolderAsync(run.Cancelled) is null)
-                    throw new IOException($"lock {i} was lost during a failover");
-                await grants[i].DisposeAsync();
-            },
-            run.Cancelled
-        );
+        string failover = Page.Spread(await FailoverSection.KillAsync(run, cluster, Kills, afterKill));
         if (count == 0)
             run.Page.Row("only the warm-up data", "not applicable", "not applicable", failover);
         else
-            run.Page.Row($"{count:N0} {item.ToString().ToLowerInvariant()}", Page.Number(micros / count), Page.Spread(bytes), failover);
-
-        QuorateLock LockOf(int i) => clients[i % clients.Count].GetLock($"lock{i}");
+            run.Page.Row($"{count:N0} {items}", Page.Number(micros / count), Page.Spread(bytes), failover);
     }
 
     private Task FillAsync(List<QuorateMap<int, byte[]>> maps, int count) =>
@@ -100,19 +110,4 @@ internal sealed class GrowthSection(Run run)
                         cancelled
                     )
         );
-
-    /// <summary>Lowers the priority of the typed clients' threads, which exit when those clients are disposed.</summary>
-    private async Task LowerClientPriorityAsync()
-    {
-        string threads = await Shell.OutputAsync(["ps", "-T", "-o", "tid=,comm=", "-p", $"{Environment.ProcessId}"], run.Cancelled);
-        string[] ids =
-        [
-            .. threads
-                .Split('\n')
-                .Where(static line => line.EndsWith("quorate-client", StringComparison.Ordinal))
-                .Select(static line => line.TrimStart().Split(' ')[0]),
-        ];
-        foreach (string id in ids)
-            await Shell.OutputAsync(["chrt", "--idle", "--pid", "0", id], run.Cancelled);
-    }
 }

@@ -5,10 +5,11 @@ namespace Quorate.Report;
 /// <summary>Starts programs without the Quorate settings of the caller's environment.</summary>
 internal static class Shell
 {
-    public static Process Start(string[] command)
+    public static Process Start(string[] command, bool hasInput = false)
     {
         var start = new ProcessStartInfo(command[0], command[1..])
         {
+            RedirectStandardInput = hasInput,
             RedirectStandardOutput = true,
             RedirectStandardError = true,
             WorkingDirectory = Path.GetTempPath(),

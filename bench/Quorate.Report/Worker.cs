@@ -10,15 +10,16 @@ internal static class Worker
     private static readonly Dictionary<string, Func<string[], Task<double[]>>> s_loads = new()
     {
         [nameof(FixedRateSection)] = FixedRateSection.WorkAsync,
+        [nameof(IdleClients)] = IdleClients.WorkAsync,
         [nameof(TransactionSection)] = TransactionSection.WorkAsync,
     };
 
     /// <summary>Runs the load of a section in a new process, and returns its results.</summary>
-    public static async Task<double[]> StartAsync(Run run, string section, params object[] arguments)
-    {
-        string[] command = [Environment.ProcessPath!, Verb, section, .. arguments.Select(Format)];
-        return Array.ConvertAll((await Shell.OutputAsync(command, run.Cancelled)).Split(' '), Parse);
-    }
+    public static async Task<double[]> StartAsync(Run run, string section, params object[] arguments) =>
+        Array.ConvertAll((await Shell.OutputAsync(CommandOf(section, arguments), run.Cancelled)).Split(' '), Parse);
+
+    public static string[] CommandOf(string section, params object[] arguments) =>
+        [Environment.ProcessPath!, Verb, section, .. arguments.Select(Format)];
 
     public static async Task RunAsync(string section, string[] arguments) =>
         Console.WriteLine(string.Join(' ', (await s_loads[section](arguments)).Select(static result => Format(result))));
