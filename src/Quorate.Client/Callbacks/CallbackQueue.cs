@@ -4,14 +4,23 @@ namespace Quorate.Client;
 /// Calls the application's loggers and listeners in order, on a thread of its own. A call that blocks delays only later calls, and one that
 /// throws is lost. The first failure is written to standard error.
 /// </summary>
-/// <param name="name">Names the thread, and what has failed.</param>
-internal sealed class CallbackQueue(string name)
+internal sealed class CallbackQueue
 {
     private const int Capacity = 16 * 1024;
     private const int IdleMillis = 1_000;
     private readonly Queue<Action> _calls = new();
+    private readonly string _name;
+    private readonly Action _writeFailure; // created early, because the failure may be a full heap
+    private Exception? _failure;
     private bool _isRunning;
-    private bool _hasFailed;
+
+    /// <param name="name">Names the thread, and what has failed.</param>
+    /// <param name="error">Replaces standard error.</param>
+    public CallbackQueue(string name, TextWriter? error = null)
+    {
+        _name = name;
+        _writeFailure = () => (error ?? Console.Error).WriteLine(DescribeFailure());
+    }
 
     /// <summary>Queues a call. Returns false, and drops it, if the queue is full.</summary>
     public bool TryPost(Action call)
@@ -24,7 +33,7 @@ internal sealed class CallbackQueue(string name)
             if (_isRunning)
                 Monitor.Pulse(_calls);
             else
-                new Thread(Run) { IsBackground = true, Name = "quorate-client-" + name }.UnsafeStart();
+                new Thread(Run) { IsBackground = true, Name = "quorate-client-" + _name }.UnsafeStart();
             return _isRunning = true;
         }
     }
@@ -44,11 +53,14 @@ internal sealed class CallbackQueue(string name)
     /// <summary>Reports an exception of the application's code that has no caller to receive it.</summary>
     public void Report(Exception failure)
     {
-        if (_hasFailed)
-            return;
-        _hasFailed = true;
-        TryPost(() => Console.Error.WriteLine($"Quorate: the application's {name} threw an exception, which is ignored: {failure}"));
+        if (Interlocked.CompareExchange(ref _failure, failure, null) is null)
+            TryPost(_writeFailure);
     }
+
+    private string DescribeFailure() =>
+        _failure is OutOfMemoryException
+            ? $"Quorate: an event did not reach the application's {_name}, because the process is out of memory"
+            : $"Quorate: the application's {_name} threw an exception, which is ignored: {_failure}";
 
     private void Run()
     {
