@@ -77,8 +77,9 @@ internal sealed class PrimaryCoordinator(Member member, ICatalog catalog, Intern
         }
         if (!_isNeeded)
             return;
-        foreach (var partition in here)
+        for (int i = 0; i < here.Count; i++) // an enumerator would be allocated in every turn
         {
+            var partition = here[i];
             if (partition.Host is not { Begun: true, Core: PrimaryBackupCore core })
                 continue;
             var (row, asked) = _notified.GetValueOrDefault(partition.Number);

@@ -20,4 +20,11 @@ internal static class PeerAddresses
                 places.Add(place);
         return places;
     }
+
+    /// <summary>Returns the discovered addresses, and those of removed members whose IDs are not among them.</summary>
+    public static List<(ReplicaId Id, string Address)> OfDiscovered(
+        ReplicaId self,
+        IReadOnlyList<(ReplicaId Id, string Address)> found,
+        IReadOnlyList<(ConfiguredMember Member, long Until)> gone
+    ) => Of(self, [], [.. gone.Where(removed => !found.Any(peer => peer.Id == removed.Member.Id))], found);
 }

@@ -340,12 +340,7 @@ internal sealed class SessionMember(IFrontendFactory frontends) : IMemberKind
         var configuration = logged?.Configuration ?? Configuration;
         mesh.SetPeers(
             found is { Count: > 0 }
-                ? PeerAddresses.Of(
-                    Options.Self,
-                    [],
-                    [.. _notifier!.RecentlyRemoved.Where(gone => !found.Any(m => m.Id == gone.Member.Id))],
-                    found
-                )
+                ? PeerAddresses.OfDiscovered(Options.Self, found, _notifier!.RecentlyRemoved)
                 : PeerAddresses.Of(Options.Self, configuration.Members, _notifier!.RecentlyRemoved, Options.Members)
         );
         if (!configuration.HasServerLines)
