@@ -28,8 +28,7 @@ internal sealed partial class ConnectedClient : QuorateClient
 
     public ReservationGate Reservations { get; } = new();
 
-    /// <summary>Gets the queues of contending transactions. With slower turns, the cost of a reservation no longer matters.</summary>
-    public LocalTurns Turns { get; } = new(longestTurn: TimeSpan.FromMilliseconds(100));
+    public LocalTurns Turns { get; init; } = new(TimeProvider.System);
 
     /// <summary>Gets the marks that caches check. It is <see langword="null"/> until the first cache, so other clients pay nothing.</summary>
     public ChangeMarks? ChangeMarks => Volatile.Read(ref _changeMarks);

@@ -38,6 +38,7 @@ internal sealed partial class ConnectedTransaction
             foreach (var removal in _itemRemovals)
                 await removal(cancellationToken).ConfigureAwait(false);
         await PlaceAsync(cancellationToken).ConfigureAwait(false);
+        contention.OnCommitting();
         while (await TryCommitAsync(writes, cancellationToken).ConfigureAwait(false) is not AnswerCode.Done and var code)
         {
             lock (_gate)

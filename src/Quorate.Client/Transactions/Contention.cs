@@ -23,6 +23,7 @@ internal sealed class Contention(ReservationGate gate, LocalTurns turns)
     private LocalTurn? _turn;
     private bool _hasEnded;
     private bool _hasWritten;
+    private long _commitBegan;
     private CommittedRow? _committed;
     private Dictionary<RowName, TransactedRow>? _rows;
     private IReadOnlyList<TransactionShare> _reserved = [];
@@ -69,6 +70,9 @@ internal sealed class Contention(ReservationGate gate, LocalTurns turns)
             return carried;
         }
     }
+
+    /// <summary>Records that the callback has returned and its commit begins.</summary>
+    public void OnCommitting() => _commitBegan = ClientClock.Micros();
 
     /// <summary>Records which rows the transaction has committed. Their version is positive if it is known.</summary>
     public void OnCommitted(Dictionary<RowName, TransactedRow> rows, long version, int generation)
@@ -143,7 +147,7 @@ internal sealed class Contention(ReservationGate gate, LocalTurns turns)
             .. rows.Where(static row => row.Value is { ReadBy: not null, WrittenBy: not null }).Select(static row => row.Key),
         ];
         lock (_turnGate)
-            return _turn is null && changed.Length > 0 ? (_turn = turns.JoinOrOpen(changed)).Task : null;
+            return _turn is null && changed.Length > 0 ? (_turn = turns.JoinOrOpen(changed, ClientClock.Micros() - _commitBegan)).Task : null;
     }
 
     /// <summary>Gives up the reservations without waiting. They expire if this fails.</summary>

@@ -4,9 +4,14 @@ namespace Quorate.Client;
 /// Lets the transactions of one client that read and change the same row run one after the other (transactions.md §6). A queue opens after
 /// a conflict, and exists only while it has transactions. Turns only choose which transaction goes first; no guarantee depends on them.
 /// </summary>
-/// <param name="longestTurn">The time after which a turn closes its queue, so that no transaction waits for a slow or stuck one.</param>
-internal sealed class LocalTurns(TimeSpan longestTurn)
+internal sealed class LocalTurns(TimeProvider time)
 {
+    /// <summary>The round trips that a turn may take. One that meets a conflict and then reserves its rows needs six.</summary>
+    private const int RoundTripsPerTurn = 8;
+
+    private const long MinTurnMicros = 100_000;
+    private const long MaxTurnMicros = 1_000_000;
+
     private readonly Lock _gate = new();
     private readonly Dictionary<RowName, TurnQueue> _queues = [];
 
@@ -18,18 +23,20 @@ internal sealed class LocalTurns(TimeSpan longestTurn)
     }
 
     /// <summary>Joins the queue of one of the rows. If none has one, it opens a queue for all of them, and takes its first turn.</summary>
-    public LocalTurn JoinOrOpen(RowName[] rows)
+    /// <param name="commitMicros">The duration of the failed commit, which determines how long the turns of a new queue may take.</param>
+    public LocalTurn JoinOrOpen(RowName[] rows, long commitMicros)
     {
         lock (_gate)
         {
             foreach (var row in rows)
                 if (_queues.TryGetValue(row, out var open))
                     return open.Add(row);
-            var queue = new TurnQueue(rows, OnOverdue);
+            var longestTurn = TimeSpan.FromMicroseconds(Math.Clamp(RoundTripsPerTurn * commitMicros, MinTurnMicros, MaxTurnMicros));
+            var queue = new TurnQueue(rows, time, longestTurn, OnOverdue);
             foreach (var row in rows)
                 _queues.Add(row, queue);
             var first = queue.Add(rows[0]);
-            queue.TryStartNext(longestTurn, null);
+            queue.TryStartNext(null);
             return first;
         }
     }
@@ -44,10 +51,18 @@ internal sealed class LocalTurns(TimeSpan longestTurn)
         lock (_gate)
         {
             turn.HasLeft = true;
-            if (turn.Queue.Current == turn && !(hasWritten && turn.Queue.TryStartNext(longestTurn, committed)))
+            if (turn.Queue.Current is null && hasWritten)
+                ExtendNextQueue(turn.Row);
+            else if (turn.Queue.Current == turn && !(hasWritten && turn.Queue.TryStartNext(committed)))
                 Close(turn.Queue);
         }
     }
+
+    /// <summary>
+    /// Keeps a row's queue open while the transactions of a closed one still commit. Its first turn waits behind their reservations, so it
+    /// would close too, and so would every later queue.
+    /// </summary>
+    private void ExtendNextQueue(RowName row) => _queues.GetValueOrDefault(row)?.RestartTimer();
 
     private void OnOverdue(TurnQueue queue)
     {
@@ -86,12 +101,15 @@ internal sealed record CommittedRow(RowName Name, byte[] Value, long Version, in
 internal sealed class TurnQueue : IDisposable
 {
     private readonly Queue<LocalTurn> _waiting = new();
-    private readonly Timer _overdue;
+    private readonly TimeSpan _longestTurn;
+    private readonly ITimer _overdue;
 
-    public TurnQueue(RowName[] rows, Action<TurnQueue> onOverdue)
+    /// <param name="longestTurn">The time after which a turn closes the queue, so that no transaction waits for a slow or stuck one.</param>
+    public TurnQueue(RowName[] rows, TimeProvider time, TimeSpan longestTurn, Action<TurnQueue> onOverdue)
     {
         Rows = rows;
-        _overdue = new Timer(_ => onOverdue(this));
+        _longestTurn = longestTurn;
+        _overdue = time.CreateTimer(_ => onOverdue(this), null, Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
     }
 
     public RowName[] Rows { get; }
@@ -107,7 +125,7 @@ internal sealed class TurnQueue : IDisposable
     }
 
     /// <summary>Starts the turn of the oldest transaction that still waits, if there is one.</summary>
-    public bool TryStartNext(TimeSpan longestTurn, CommittedRow? committed)
+    public bool TryStartNext(CommittedRow? committed)
     {
         while (_waiting.TryDequeue(out var next))
         {
@@ -115,12 +133,14 @@ internal sealed class TurnQueue : IDisposable
                 continue;
             Current = next;
             next.Carried = committed;
-            _overdue.Change(longestTurn, Timeout.InfiniteTimeSpan);
+            RestartTimer();
             next.SetResult();
             return true;
         }
         return false;
     }
+
+    public void RestartTimer() => _overdue.Change(_longestTurn, Timeout.InfiniteTimeSpan);
 
     /// <summary>Closes the queue, so that all its transactions continue at once.</summary>
     public void Dispose()

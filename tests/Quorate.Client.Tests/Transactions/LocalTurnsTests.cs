@@ -1,3 +1,4 @@
+using Microsoft.Extensions.Time.Testing;
 using Quorate.Wire;
 
 namespace Quorate.Client.Tests.Transactions;
@@ -7,58 +8,82 @@ public class LocalTurnsTests(MemberFixture member) : IClassFixture<MemberFixture
 {
     private static readonly RowName s_hot = new(null!, PrimitiveKind.Map, "m", "01");
     private static readonly RowName s_other = s_hot with { Key = "02" };
-    private readonly LocalTurns _turns = new(Timeout.InfiniteTimeSpan);
+    private readonly FakeTimeProvider _time = new();
+
+    private LocalTurns Turns => field ??= new(_time);
 
     [Fact]
     public void Turns_pass_in_order_and_skip_a_transaction_that_has_left()
     {
-        Assert.Null(_turns.TryJoin(s_hot));
+        Assert.Null(Turns.TryJoin(s_hot));
         LocalTurn[] turns =
         [
-            _turns.JoinOrOpen([s_other, s_hot]),
-            _turns.JoinOrOpen([s_hot]),
-            _turns.TryJoin(s_hot)!,
-            _turns.TryJoin(s_other)!,
+            Turns.JoinOrOpen([s_other, s_hot], 0),
+            Turns.JoinOrOpen([s_hot], 0),
+            Turns.TryJoin(s_hot)!,
+            Turns.TryJoin(s_other)!,
         ];
 
-        _turns.Leave(turns[1], hasWritten: false);
+        Turns.Leave(turns[1], hasWritten: false);
         Assert.Equal([true, false, false, false], turns.Select(static turn => turn.Task.IsCompleted));
-        _turns.Leave(turns[0], hasWritten: true);
+        Turns.Leave(turns[0], hasWritten: true);
         Assert.Equal([true, false], turns[2..].Select(static turn => turn.Task.IsCompleted));
-        _turns.Leave(turns[2], hasWritten: true);
-        _turns.Leave(turns[3], hasWritten: true);
+        Turns.Leave(turns[2], hasWritten: true);
+        Turns.Leave(turns[3], hasWritten: true);
 
-        Assert.Null(_turns.TryJoin(s_hot) ?? _turns.TryJoin(s_other));
+        Assert.Null(Turns.TryJoin(s_hot) ?? Turns.TryJoin(s_other));
     }
 
     [Fact]
     public void A_turn_without_a_write_lets_all_others_run_and_does_not_affect_a_later_queue()
     {
-        LocalTurn[] turns = [_turns.JoinOrOpen([s_hot]), _turns.TryJoin(s_hot)!, _turns.TryJoin(s_hot)!];
+        LocalTurn[] turns = [Turns.JoinOrOpen([s_hot], 0), Turns.TryJoin(s_hot)!, Turns.TryJoin(s_hot)!];
 
-        _turns.Leave(turns[0], hasWritten: false);
+        Turns.Leave(turns[0], hasWritten: false);
 
         Assert.All(turns, static turn => Assert.True(turn.Task.IsCompleted));
-        _turns.JoinOrOpen([s_hot]);
-        _turns.Leave(turns[1], hasWritten: true);
-        Assert.False(_turns.TryJoin(s_hot)!.Task.IsCompleted);
+        Turns.JoinOrOpen([s_hot], 0);
+        Turns.Leave(turns[1], hasWritten: true);
+        Assert.False(Turns.TryJoin(s_hot)!.Task.IsCompleted);
+    }
+
+    [Theory, InlineData(1, 100), InlineData(60, 480), InlineData(5_000, 1_000)]
+    public void A_stuck_turn_lets_all_others_run_after_a_time_that_depends_on_the_latency(int commitMillis, int limitMillis)
+    {
+        Turns.JoinOrOpen([s_hot], commitMillis * 1_000);
+        LocalTurn[] waiting = [Turns.TryJoin(s_hot)!, Turns.TryJoin(s_hot)!];
+
+        Advance(limitMillis - 1);
+        Assert.DoesNotContain(waiting, static turn => turn.Task.IsCompleted);
+        Advance(1);
+
+        Assert.All(waiting, static turn => Assert.True(turn.Task.IsCompleted));
+        Assert.Null(Turns.TryJoin(s_hot));
     }
 
     [Fact]
-    public async Task A_stuck_turn_lets_all_others_run()
+    public void A_queue_stays_open_only_while_the_transactions_of_a_closed_one_commit()
     {
-        var turns = new LocalTurns(TimeSpan.FromMilliseconds(50));
-        turns.JoinOrOpen([s_hot]);
+        LocalTurn[] earlier = [.. Enumerable.Range(0, 4).Select(_ => Turns.JoinOrOpen([s_hot], 0))];
+        Advance(100);
+        Turns.JoinOrOpen([s_hot], 0);
+        var waiting = Turns.TryJoin(s_hot)!;
 
-        await Task.WhenAll(Enumerable.Range(0, 3).Select(_ => turns.JoinOrOpen([s_hot]).Task)).WaitAsync(Wait.Timeout);
+        foreach (var turn in earlier)
+        {
+            Advance(99);
+            Turns.Leave(turn, hasWritten: turn != earlier[^1]);
+        }
 
-        await Wait.UntilAsync(() => turns.TryJoin(s_hot) is null);
+        Assert.False(waiting.Task.IsCompleted);
+        Advance(1);
+        Assert.True(waiting.Task.IsCompleted);
     }
 
     [Fact]
     public async Task Contending_transactions_of_one_client_rarely_run_twice()
     {
-        await using var client = member.Connect();
+        await using var client = ConnectWithFakeTime();
         var variable = client.GetVariable<int>("turns");
         int runs = 0;
 
@@ -81,31 +106,28 @@ public class LocalTurnsTests(MemberFixture member) : IClassFixture<MemberFixture
         );
 
         Assert.Equal(800, (await variable.GetAsync())?.Value);
-        Assert.InRange(runs, 800, 1_400); // with reservations alone, each transaction runs at least twice
+        Assert.InRange(runs, 800, 1_000); // with reservations alone, each transaction runs at least twice
     }
 
     /// <summary>A single read from a member is never validated, so a second run also shows that the value was carried.</summary>
     [Theory, InlineData(false), InlineData(true)]
     public async Task A_carried_value_is_validated_even_if_the_callback_writes_nothing_or_throws(bool throws)
     {
-        await using var client = member.Connect();
+        await using var client = ConnectWithFakeTime();
         var variable = client.GetVariable<int>($"carried-{throws}");
+        var seen = new List<int>();
 
-        // A turn that is delayed for too long carries nothing.
-        await Wait.UntilAsync(async () =>
+        var reading = await QueueBehindAWriteAsync(client, variable, async (transaction, token) =>
         {
-            var seen = new List<int>();
-            var reading = await QueueBehindAWriteAsync(client, variable, async (transaction, token) =>
-            {
-                seen.Add((await transaction.GetAsync(variable, token))!.Value);
-                if (seen.Count == 1)
-                    await variable.SetAsync(9, token);
-                if (throws)
-                    throw new FormatException();
-            });
-            Assert.Equal(throws, await Record.ExceptionAsync(() => reading) is FormatException);
-            return seen is [2, 9];
+            seen.Add((await transaction.GetAsync(variable, token))!.Value);
+            if (seen.Count == 1)
+                await variable.SetAsync(9, token);
+            if (throws)
+                throw new FormatException();
         });
+
+        Assert.Equal(throws, await Record.ExceptionAsync(() => reading) is FormatException);
+        Assert.Equal([2, 9], seen);
     }
 
     [Fact]
@@ -130,6 +152,11 @@ public class LocalTurnsTests(MemberFixture member) : IClassFixture<MemberFixture
 
         Assert.Equal((2, 1), (runs, seen));
     }
+
+    private void Advance(int millis) => _time.Advance(TimeSpan.FromMilliseconds(millis));
+
+    /// <summary>Creates a client whose turns do not expire, however busy the machine is.</summary>
+    private ConnectedClient ConnectWithFakeTime() => new(new QuorateClientOptions { ConnectionString = member.Address }) { Turns = Turns };
 
     /// <summary>Commits the value 2 in a turn, and returns a transaction that was started during that turn.</summary>
     private static async Task<Task> QueueBehindAWriteAsync(
