@@ -63,13 +63,13 @@ public sealed class CostTests(ITestOutputHelper output)
     }
 
     /// <summary>
-    /// Heartbeats, metrics and a snapshot that the writes made due allocate a little, independently of reads. The first two are measured
-    /// while the cluster is idle, and subtracted. The snapshot ends eventually, so several windows are tried.
+    /// Heartbeats and metrics allocate a little, independently of reads. That rate is measured while the cluster is idle, and subtracted.
+    /// A snapshot that the writes made due also allocates until it ends, so several windows are tried.
     /// </summary>
     private async Task CheckReadsAsync(ProcessCluster cluster, LoadOptions load)
     {
         await RunAsync(load, s_reads);
-        double[] idleRates = await IdleRatesAsync(cluster);
+        double[] idleRates = [.. (await IdleRatesAsync(cluster)).Zip(await IdleRatesAsync(cluster), Math.Min)];
         double[] quietest = [double.MaxValue, double.MaxValue, double.MaxValue];
         for (int window = 0; window < 5 && quietest.Max() > 1; window++)
         {
@@ -78,11 +78,10 @@ public sealed class CostTests(ITestOutputHelper output)
                 double reads = after.Requests - before.Requests,
                     allocated = (after.Allocated - before.Allocated - idleRates[i] * (after.Seconds - before.Seconds)) / reads;
                 Report(after, $"{reads} reads, allocated {allocated:0.000} bytes each, in addition to {idleRates[i]:0} bytes per second");
-                Assert.True(reads >= s_reads);
                 quietest[i] = Math.Min(quietest[i], allocated);
             }
         }
-        // One small object per turn would add at least 2.
+        // IdleTurnTests checks exactly what a turn allocates.
         Assert.All(quietest, allocated => Assert.True(allocated <= 1, $"{allocated} bytes per read"));
     }
 
@@ -96,28 +95,34 @@ public sealed class CostTests(ITestOutputHelper output)
         return [.. first.Zip(last, static (before, after) => (after.Allocated - before.Allocated) / (after.Seconds - before.Seconds))];
     }
 
-    /// <summary>Returns the members' counts before and after each has served the minimum number of reads.</summary>
-    private static async Task<(Count Before, Count After)[]> MeasureReadsAsync(ProcessCluster cluster, LoadOptions load)
+    /// <summary>Returns the members' counts before and after each has served enough reads. Opening the connections is not counted.</summary>
+    private static async Task<(Count Before, Count After)[]> MeasureReadsAsync(ProcessCluster cluster, LoadOptions options)
     {
-        var before = await CountsAsync(cluster);
-        var after = before;
-
-        // The members share the load unevenly, so one round may give one of them too few requests.
-        for (int round = 0; round < 3 && after.Zip(before, static (a, b) => a.Requests - b.Requests).Min() < s_reads; round++)
+        (Count Before, Count After)[] counts = [];
+        await RunAsync(options, async _ =>
         {
-            await RunAsync(load, 4 * s_reads);
-            after = await CountsAsync(cluster);
-        }
-        return [.. before.Zip(after)];
+            var before = await CountsAsync(cluster);
+            await Wait.UntilAsync(async () =>
+            {
+                counts = [.. before.Zip(await CountsAsync(cluster))];
+                return counts.All(static member => member.After.Requests - member.Before.Requests >= s_reads);
+            });
+        });
+        return counts;
     }
 
-    private static async Task RunAsync(LoadOptions options, long requests)
+    private static Task RunAsync(LoadOptions options, long requests) =>
+        RunAsync(options, load =>
+            Wait.UntilAsync(() => load.Done >= requests || load.Errors > 0, details: () => $"{load.Done} of {requests} are done.")
+        );
+
+    private static async Task RunAsync(LoadOptions options, Func<Load, Task> meanwhile)
     {
         var load = new Load(options);
         load.Open();
         using var stop = new CancellationTokenSource();
         var running = load.RunAsync(stop.Token);
-        await Wait.UntilAsync(() => load.Done >= requests || running.IsCompleted, details: () => $"{load.Done} of {requests} are done.");
+        await meanwhile(load);
         await stop.CancelAsync();
         await running;
         Assert.Equal(0, load.Errors);
