@@ -25,6 +25,8 @@ execute() {
     fi
     [[ -z $NATIVE_COMMAND || ! $native_threads =~ \ $job=([0-9]+) ]] || settings+=("xUnit.MaxParallelThreads=${BASH_REMATCH[1]}")
     [[ $job != *.Exclusive ]] || settings+=(xUnit.ParallelizeTestCollections=false)
+    # The longest simulations are jobs of one test. Profile-guided optimization pays off for them after about three minutes.
+    [[ $job != Simulation.*.[0-9]* ]] || local -x DOTNET_TieredPGO=1
     timeout -k 10 $seconds dotnet test "$dll" ${filter:+--filter "$filter"} --results-directory "$results" \
         --logger "console;verbosity=minimal" --logger "trx;LogFileName=$job.trx" -- "${settings[@]}"
 }
