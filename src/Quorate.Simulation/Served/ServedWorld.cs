@@ -254,7 +254,7 @@ internal sealed class ServedWorld : IMemberWorld
     {
         _checker.After(member, Schedule.NowMicros);
         _limitUser?.Observe(member);
-        Data.Interests.Observe(member, Limits is not null, Protocol);
+        Data.Interests.Observe(member, Partition, Limits is not null, Protocol);
         _falsePresence?.Inject(member, Schedule.NowMicros);
     }
 

@@ -17,4 +17,8 @@ public class GroupRegressionTests
     [Fact]
     public void An_older_copy_never_replaces_the_last_replica_that_is_in_sync() =>
         SeededRun.AssertPasses(301, s_options with { Protocol = "zab" });
+
+    [Fact]
+    public void A_watch_may_report_a_gap_if_only_its_own_partition_had_full_disks() =>
+        SeededRun.AssertPasses(494, s_options with { Protocol = "raft" });
 }
