@@ -95,7 +95,7 @@ public sealed class CostTests(ITestOutputHelper output)
         return [.. first.Zip(last, static (before, after) => (after.Allocated - before.Allocated) / (after.Seconds - before.Seconds))];
     }
 
-    /// <summary>Returns the members' counts before and after each has served enough reads. Opening the connections is not counted.</summary>
+    /// <summary>Returns the members' counts before and after each has served enough reads. Connecting is not counted.</summary>
     private static async Task<(Count Before, Count After)[]> MeasureReadsAsync(ProcessCluster cluster, LoadOptions options)
     {
         (Count Before, Count After)[] counts = [];

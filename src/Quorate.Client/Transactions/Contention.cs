@@ -146,8 +146,9 @@ internal sealed class Contention(ReservationGate gate, LocalTurns turns)
         [
             .. rows.Where(static row => row.Value is { ReadBy: not null, WrittenBy: not null }).Select(static row => row.Key),
         ];
+        long commitMicros = ClientClock.Micros() - _commitBegan;
         lock (_turnGate)
-            return _turn is null && changed.Length > 0 ? (_turn = turns.JoinOrOpen(changed, ClientClock.Micros() - _commitBegan)).Task : null;
+            return _turn is null && changed.Length > 0 ? (_turn = turns.JoinOrOpen(changed, commitMicros)).Task : null;
     }
 
     /// <summary>Gives up the reservations without waiting. They expire if this fails.</summary>

@@ -104,7 +104,7 @@ internal sealed class TurnQueue : IDisposable
     private readonly TimeSpan _longestTurn;
     private readonly ITimer _overdue;
 
-    /// <param name="longestTurn">The time after which a turn closes the queue, so that no transaction waits for a slow or stuck one.</param>
+    /// <param name="longestTurn">The time after which a turn closes the queue, so that no transaction waits for a stuck one.</param>
     public TurnQueue(RowName[] rows, TimeProvider time, TimeSpan longestTurn, Action<TurnQueue> onOverdue)
     {
         Rows = rows;
