@@ -10,7 +10,10 @@ internal sealed class OwnerRequests(Backplane backplane, TimeSpan timeout)
 
     private readonly ConcurrentDictionary<string, ChannelWriter<(Guid Server, bool IsOwner)>> _open = new();
 
-    /// <summary>Returns the server that has carried out the request, or null if no server has the connection.</summary>
+    /// <summary>
+    /// Returns the server that has carried out the request, or null if no server has the connection. If all others have declined, a server
+    /// that has stopped without an answer is returned, because it may have carried out the request.
+    /// </summary>
     /// <exception cref="QuorateOutcomeUnknownException">Not every server has answered in time.</exception>
     public async Task<Guid?> SendAsync(Envelope request, CancellationToken cancellationToken)
     {
@@ -21,8 +24,9 @@ internal sealed class OwnerRequests(Backplane backplane, TimeSpan timeout)
         try
         {
             await backplane.Joined.WaitAsync(deadline.Token).ConfigureAwait(false);
+            var listing = TryListAsync(deadline.Token); // starts first, so that it includes a server that stops right after the request
             await backplane.SendAsync(request).WaitAsync(deadline.Token).ConfigureAwait(false);
-            return await FindOwnerAsync(answers.Reader, deadline.Token).ConfigureAwait(false);
+            return await FindOwnerAsync(listing, answers.Reader, deadline.Token).ConfigureAwait(false);
         }
         catch (OperationCanceledException) when (!cancellationToken.IsCancellationRequested)
         {
@@ -40,12 +44,18 @@ internal sealed class OwnerRequests(Backplane backplane, TimeSpan timeout)
         _open.GetValueOrDefault(answer.Id)?.TryWrite((server, answer.Kind == EnvelopeKind.Found));
 
     /// <summary>Collects answers. The servers are listed again every second, because one that has crashed never answers.</summary>
-    private async Task<Guid?> FindOwnerAsync(ChannelReader<(Guid Server, bool IsOwner)> answers, CancellationToken deadline)
+    private async Task<Guid?> FindOwnerAsync(
+        Task<List<Guid>?> listing,
+        ChannelReader<(Guid Server, bool IsOwner)> answers,
+        CancellationToken deadline
+    )
     {
+        var listed = new HashSet<Guid>();
         var declined = new HashSet<Guid>();
         while (true)
         {
-            var servers = await TryListAsync(deadline).ConfigureAwait(false);
+            var servers = await listing.ConfigureAwait(false);
+            listed.UnionWith(servers ?? []);
             var interval = Task.Delay(s_listInterval, deadline);
             do
             {
@@ -56,11 +66,12 @@ internal sealed class OwnerRequests(Backplane backplane, TimeSpan timeout)
                     declined.Add(answer.Server);
                 }
                 if (servers is not null && declined.IsSupersetOf(servers))
-                    return null;
+                    return listed.Except(declined).Cast<Guid?>().FirstOrDefault();
             } while (
                 await Task.WhenAny(interval, answers.WaitToReadAsync(CancellationToken.None).AsTask()).ConfigureAwait(false) != interval
             );
             await interval.ConfigureAwait(false);
+            listing = TryListAsync(deadline);
         }
     }
 

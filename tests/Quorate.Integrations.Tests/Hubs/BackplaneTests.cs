@@ -104,6 +104,22 @@ public sealed class BackplaneTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task An_invocation_fails_in_the_same_way_if_a_server_goes_away_before_it_confirms()
+    {
+        var servers = _client.GetMap<Guid, byte[]>($"signalr:{typeof(NewsHub)}:use-reserve");
+        var silent = Guid.NewGuid();
+        await servers.SetAsync(silent, []);
+        var reader = await _far.ConnectAsync();
+        await _near.Groups.AddToGroupAsync(reader.Id, "joined");
+        var call = _near.Clients.Client("at the silent server").InvokeAsync<int>("Hang", default).WaitAsync(Wait.Timeout);
+        await _near.Groups.AddToGroupAsync(reader.Id, "sent");
+
+        await servers.RemoveAsync(silent);
+
+        Assert.Equal("Connection disconnected.", (await Assert.ThrowsAsync<HubException>(() => call)).Message);
+    }
+
+    [Fact]
     public async Task Large_messages_and_a_burst_beyond_the_buffer_of_a_topic_arrive_whole()
     {
         var reader = await _far.ConnectAsync();
