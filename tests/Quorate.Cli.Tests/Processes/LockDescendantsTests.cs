@@ -94,9 +94,15 @@ public sealed class LockDescendantsTests(ServedMember member) : IClassFixture<Se
     public void The_command_has_the_signal_actions_and_descriptors_of_a_shell_s_child()
     {
         const string Show = "sh -c 'ls /proc/self/fd; trap; yes | head -1; kill -HUP $$; echo survived' 5</dev/null";
-        var direct = _bash.Run($"nohup {Show}");
-        Assert.EndsWith("survived\n", direct.Output);
-        Assert.Equal(direct, _bash.Run($"nohup quorate lock {_lock} -- {Show}"));
+
+        // One shell runs both, because a shell inherits the files that the test host's runtime happens to have open.
+        string[] outputs = _bash
+            .Run($"exec 2>&1; nohup {Show} && echo NEXT && nohup quorate lock {_lock} -- {Show}")
+            .AssertSuccess()
+            .Split("NEXT\n");
+
+        Assert.EndsWith("survived\n", outputs[0]);
+        Assert.Equal(outputs[0], outputs[1]);
     }
 
     [Theory]
