@@ -3,6 +3,7 @@ namespace Quorate.Client.Tests.Queues;
 /// <summary>Tests workers whose connections are cut, whose sessions are lost, and whose clients are disposed while they work.</summary>
 [Trait("Tier", "Slow")]
 [Trait("Category", "Exclusive")] // a worker must reconnect and complete an item between cuts that are 50 ms apart
+[Trait("Platform", "NotWine")] // the server process of Wine 8 sometimes aborts with a corrupt heap during this test
 public class CutOffWorkersTests(MemberFixture member) : IClassFixture<MemberFixture>
 {
     private const int Workers = 6;
