@@ -149,4 +149,7 @@ internal static class Since
 
     /// <summary>A dead letter records when its last attempt failed.</summary>
     public const RulesLevel FailureTimes = RulesLevel.V12;
+
+    /// <summary>Transactions can share a reservation. Only a leader evaluates this rule, so it needs no level of its own.</summary>
+    public const RulesLevel SharedReservations = RulesLevel.V12;
 }

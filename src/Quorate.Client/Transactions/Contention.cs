@@ -25,7 +25,7 @@ internal sealed class Contention(ReservationGate gate, LocalTurns turns)
     private bool _hasWritten;
     private long _commitBegan;
     private CommittedRow? _committed;
-    private Dictionary<RowName, TransactedRow>? _rows;
+    private ReservedRows? _rows;
     private IReadOnlyList<TransactionShare> _reserved = [];
     private Task? _reserving;
     private PrepareOrder? _order;
@@ -98,19 +98,19 @@ internal sealed class Contention(ReservationGate gate, LocalTurns turns)
             await Task.Delay(Random.Shared.Next(PauseLimit(Conflicts)) + 1, cancellationToken).ConfigureAwait(false);
         if (_cannotReserve || (Conflicts == 1 && !isBusy))
             return;
+        _rows ??= new();
+        _rows.AreWritesExclusive |= isBusy && Ticket != 0;
         if (_ticketAttempts == AttemptsPerTicket)
             Release();
         _ticketAttempts++;
-        _rows ??= [];
         foreach (var (name, row) in rows)
-            if (row.UsedBy is not null && _rows.Count < TransactionLog.MaxReservedRows)
-                _rows.TryAdd(name, row);
+            _rows.Add(name, row);
         try
         {
             // A transaction that has a ticket must not wait at the gate for a younger one, which waits for its reservations.
             _reserving = gate.PassAsync(
-                Ticket == 0 ? _rows.Keys : [],
-                () => ReserveAsync(_rows.Values, cancellationToken),
+                Ticket == 0 ? _rows.Names : [],
+                () => ReserveAsync(_rows.ToShares(), cancellationToken),
                 cancellationToken
             );
             await _reserving.WaitAsync(cancellationToken).ConfigureAwait(false);
@@ -173,18 +173,15 @@ internal sealed class Contention(ReservationGate gate, LocalTurns turns)
     /// Queues for the rows. A request that was sent may reserve them even if it is canceled, which would block the others until it expires.
     /// Cancellation therefore takes effect only after a time, so that the answer can arrive and the release can follow it.
     /// </summary>
-    private async Task ReserveAsync(IEnumerable<TransactedRow> rows, CancellationToken cancellationToken)
+    private async Task ReserveAsync(List<TransactionShare> shares, CancellationToken cancellationToken)
     {
         using var late = new CancellationTokenSource();
         using var delaying = cancellationToken.Register(() => late.CancelAfter(s_cancellationDelay));
-        await QueueAsync(rows, cancellationToken.CanBeCanceled ? late.Token : default).ConfigureAwait(false);
+        await QueueAsync(shares, cancellationToken.CanBeCanceled ? late.Token : default).ConfigureAwait(false);
     }
 
-    private async Task QueueAsync(IEnumerable<TransactedRow> rows, CancellationToken cancellationToken)
+    private async Task QueueAsync(List<TransactionShare> shares, CancellationToken cancellationToken)
     {
-        var shares = new List<TransactionShare>();
-        foreach (var row in rows)
-            TransactionShare.Of(row.UsedBy!, shares).Add(row.UsedBy!, DataOperation.Change, row.WriteKey);
         _reserved = shares.Count < 2 ? shares : await TransactionShare.JoinAsync(shares, cancellationToken).ConfigureAwait(false);
         bool isFirst = false;
         if (Ticket == 0 && _reserved.Count > 0)

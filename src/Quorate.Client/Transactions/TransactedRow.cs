@@ -142,6 +142,17 @@ internal sealed class TransactedRow(byte[] key)
     /// <summary>Writes the arguments of a part that only names the row.</summary>
     public void WriteKey(ByteWriter into) => UsedBy!.WriteChange(new DataChange { Action = DataAction.Check, Key = key }, into);
 
+    public void WriteReservation(ReservationMode mode, ByteWriter into) =>
+        UsedBy!.WriteChange(
+            new DataChange
+            {
+                Action = DataAction.Check,
+                Key = key,
+                Value = [(byte)mode],
+            },
+            into
+        );
+
     public void WriteChange(ByteWriter into) =>
         WrittenBy!.WriteChange(
             new DataChange

@@ -7,7 +7,7 @@ namespace Quorate.Primitives.Transactions;
 /// Orders contending transactions, oldest first (transactions.md §6). A transaction that has met conflicts takes a ticket and reserves its
 /// rows before it reads them again. Reservations only decide which transaction goes first; no guarantee of isolation depends on them.
 /// <code>
-/// 1, hash of a row's key, ticket: nothing. Owned by the session, and expires after <see cref="TtlMillis"/>
+/// 1, hash of a row's key plus the mode, ticket: nothing. Owned by the session, and expires after <see cref="TtlMillis"/>
 /// 2, session: Byte how often the session was refused because of a reservation, or <see cref="Reserves"/>. Owned by the session
 /// 3 and 4: see <see cref="ReaderHolds"/>
 /// </code>
@@ -31,12 +31,14 @@ internal sealed class Reservations(Rows own, RowLocks locks)
     private const int RowBytes = 1 + 8;
     private const int VersionBits = 20;
 
-    private readonly List<ulong> _rows = [];
+    private readonly List<RowUse> _rows = [];
     private readonly ByteWriter _key = new(32);
     private ReaderHolds? _readers;
 
     /// <summary>Gets the bounds on what users without write permission lock and reserve.</summary>
     public ReaderHolds Readers => _readers ??= new ReaderHolds(own, locks);
+
+    private static ReadOnlySpan<ReservationMode> Modes => [ReservationMode.Exclusive, ReservationMode.Read, ReservationMode.Write];
 
     /// <summary>Implements <see cref="TransactionOperation.Reserve"/>.</summary>
     public AnswerCode Reserve(ref ByteReader r, Rows rows, ByteWriter answer)
@@ -46,9 +48,9 @@ internal sealed class Reservations(Rows own, RowLocks locks)
             ticket = FirstTicketAt(rows.TimeMillis) | rows.Version & ((1 << VersionBits) - 1);
         bool isQueued = true;
         bool isFirst = true;
-        foreach (ulong row in _rows)
+        foreach (var row in _rows)
             isQueued &= own.TryGet(KeyOf(row, ticket), out _);
-        foreach (ulong row in _rows)
+        foreach (var row in _rows)
         {
             if (!TryGetOlder(row, ticket, out var ahead))
                 continue;
@@ -56,7 +58,7 @@ internal sealed class Reservations(Rows own, RowLocks locks)
                 throw locks.Conflict(own.FullKey(ahead.Key));
             isFirst = false;
         }
-        foreach (ulong row in _rows)
+        foreach (var row in _rows)
             own.Put(KeyOf(row, ticket), default, rows.Session, lifeMillis: TtlMillis);
         if (RefusalsOf(rows.Session) != Reserves)
             own.Put(KeyOf(rows.Session), [Reserves], rows.Session);
@@ -68,9 +70,13 @@ internal sealed class Reservations(Rows own, RowLocks locks)
     public AnswerCode Release(ref ByteReader r, Rows rows)
     {
         long ticket = ReadRequest(ref r, rows);
-        foreach (ulong row in _rows)
-            if (own.TryGet(KeyOf(row, ticket), out var reserved) && reserved.Owner == rows.Session)
-                own.Delete(KeyOf(row, ticket));
+        foreach (var row in _rows)
+        foreach (var mode in Modes) // the attempts may have used the row in different ways
+        {
+            var key = KeyOf(row with { Mode = mode }, ticket);
+            if (own.TryGet(key, out var reserved) && reserved.Owner == rows.Session)
+                own.Delete(key);
+        }
         return AnswerCode.Done;
     }
 
@@ -87,7 +93,7 @@ internal sealed class Reservations(Rows own, RowLocks locks)
         for (int i = 0, count = parts.Int32(); i < count && parts.Ok; i++)
         {
             _rows.Clear();
-            AddRows(TransactionPart.Read(ref parts));
+            AddRows(TransactionPart.Read(ref parts), ModeInCommit);
             if (!HasOlder(ticket))
                 continue;
             if (refusals != Reserves)
@@ -103,7 +109,7 @@ internal sealed class Reservations(Rows own, RowLocks locks)
         own.BeginInternal(rows, RowKeys.Reservations);
         _rows.Clear();
         for (int left = parts.Int32(); left > 0 && parts.Ok; left--)
-            AddRows(TransactionPart.Read(ref parts));
+            AddRows(TransactionPart.Read(ref parts), ModeInCommit);
         return HasOlder(ticket);
     }
 
@@ -112,7 +118,7 @@ internal sealed class Reservations(Rows own, RowLocks locks)
 
     private bool HasOlder(long ticket)
     {
-        foreach (ulong row in _rows)
+        foreach (var row in _rows)
             if (TryGetOlder(row, ticket, out _))
                 return true;
         return false;
@@ -123,9 +129,11 @@ internal sealed class Reservations(Rows own, RowLocks locks)
     {
         if (!rows.HasLeader || rows.Level < Since.Reservations)
             throw new FunctionException("cannot reserve rows: this needs a protocol with a leader and release 0.2.0 on all members");
+        Func<DataChange, ReservationMode> modeOf =
+            rows.Level >= Since.SharedReservations ? RequestedMode : static _ => ReservationMode.Exclusive;
         _rows.Clear();
         for (int left = r.Int32(); left > 0 && r.Ok; left--)
-            AddRows(TransactionPart.Read(ref r));
+            AddRows(TransactionPart.Read(ref r), modeOf);
         long ticket = r.Int64();
         if (ticket < 0 || _rows.Count is 0 or > TransactionLog.MaxReservedRows)
             throw new FunctionException($"a reservation needs 1 to {TransactionLog.MaxReservedRows} rows and a ticket of 0 or more");
@@ -134,7 +142,7 @@ internal sealed class Reservations(Rows own, RowLocks locks)
     }
 
     /// <summary>Adds the hashes of the part's rows. A collision only makes two unrelated transactions take turns.</summary>
-    private void AddRows(in TransactionPart part)
+    private void AddRows(in TransactionPart part, Func<DataChange, ReservationMode> modeOf)
     {
         if (TransactionParts.IsItem(part))
             return;
@@ -142,23 +150,43 @@ internal sealed class Reservations(Rows own, RowLocks locks)
         var r = new ByteReader(part.Arguments);
         FenceMark.Read(ref r);
         for (int left = r.Int32(); left > 0 && r.Ok; left--)
-            _rows.Add(Hash64.Of(DataChange.Read(ref r).Key, primitive));
+        {
+            var change = DataChange.Read(ref r);
+            _rows.Add(new(Hash64.Of(change.Key, primitive), modeOf(change)));
+        }
     }
+
+    private static ReservationMode RequestedMode(DataChange change) =>
+        change is { Action: DataAction.Check, Value: [<= (byte)ReservationMode.Write and var mode] }
+            ? (ReservationMode)mode
+            : ReservationMode.Exclusive;
+
+    /// <summary>Classifies one change. A commit has two for a row that it reads and writes, so any reservation blocks one of them.</summary>
+    private static ReservationMode ModeInCommit(DataChange change) =>
+        change.Action == DataAction.Check ? ReservationMode.Read : ReservationMode.Write;
 
     private byte RefusalsOf(long session) => own.TryGet(KeyOf(session), out var row) ? row.Value[0] : (byte)0;
 
-    /// <summary>Gets the reservation of the row that is just ahead of the ticket.</summary>
-    private bool TryGetOlder(ulong row, long ticket, out Row ahead)
+    /// <summary>Gets a reservation of the row that is just ahead of the ticket, and that cannot be shared with this use.</summary>
+    private bool TryGetOlder(RowUse row, long ticket, out Row ahead)
     {
-        var key = KeyOf(row, ticket);
-        return own.ScanBack(key).TryNext(key[..RowBytes], out ahead);
+        foreach (var mode in Modes)
+        {
+            if (mode == row.Mode && mode != ReservationMode.Exclusive)
+                continue;
+            var key = KeyOf(row with { Mode = mode }, ticket);
+            if (own.ScanBack(key).TryNext(key[..RowBytes], out ahead))
+                return true;
+        }
+        ahead = default;
+        return false;
     }
 
-    private ReadOnlySpan<byte> KeyOf(ulong row, long ticket)
+    private ReadOnlySpan<byte> KeyOf(RowUse row, long ticket)
     {
         _key.Clear();
         _key.Byte(Reservation);
-        _key.Int64Big((long)row);
+        _key.Int64Big((long)row.Hash + (long)row.Mode);
         _key.Int64Big(ticket);
         return _key.Written;
     }
@@ -183,4 +211,6 @@ internal sealed class Reservations(Rows own, RowLocks locks)
             last = Math.Max(last, rows[row].ExpiresAt - rows[row].Ttl);
         return last;
     }
+
+    private readonly record struct RowUse(ulong Hash, ReservationMode Mode);
 }

@@ -61,7 +61,7 @@ internal enum TransactionOperation : byte
     /// <summary>
     /// Queues a transaction for rows (transactions.md §6). Parts as for Run, of which only the keys count; Int64 its ticket, or 0 to get
     /// one. Answer: Done, Int64 the ticket: it is the first for all rows. No, Int64 the ticket: it is queued, and the same command with
-    /// that ticket waits for its turn.
+    /// that ticket waits for its turn. The value of a check may be one byte, its <see cref="ReservationMode"/>.
     /// </summary>
     Reserve = 10,
 

@@ -34,6 +34,33 @@ public class ContentionTests(MemberFixture member) : IClassFixture<MemberFixture
         Assert.Equal((rivals.Count, rivals.Count), (await hot.GetAsync(), rivalRuns));
     }
 
+    [Theory, InlineData(true), InlineData(false)]
+    public async Task A_reservation_does_not_delay_transactions_that_also_only_read_or_only_add(bool reads)
+    {
+        await using var client = member.Connect();
+        var shared = client.GetCounter($"shared:{reads}");
+        var (first, second) = (client.GetCounter($"first:{reads}"), client.GetCounter($"second:{reads}"));
+        int runs = 0;
+        int rivalRuns = 0;
+
+        await TransactAsync(first, () => ++runs <= 2 ? first.IncrementAsync() : TransactAsync(second, () => Task.FromResult(++rivalRuns)));
+
+        Assert.Equal((3, 1), (runs, rivalRuns));
+
+        Task TransactAsync(QuorateCounter own, Func<Task> beforeCommit) =>
+            client.TransactAsync(
+                async (transaction, token) =>
+                {
+                    transaction.Add(own, await transaction.GetAsync(own, token) + 1);
+                    if (reads)
+                        await transaction.GetAsync(shared, token);
+                    else
+                        transaction.Add(shared, 1);
+                    await beforeCommit();
+                }
+            );
+    }
+
     [Fact]
     public async Task A_transaction_that_is_canceled_while_it_reserves_releases_its_reservation()
     {

@@ -101,6 +101,47 @@ public sealed class ReservationTests
         Assert.Equal(AnswerCode.Invalid, Reserve(new Partition { IsLeaderless = true }, Ada, 0, "a").Code);
     }
 
+    [Fact]
+    public void Only_readers_or_only_writers_share_a_row()
+    {
+        foreach (var older in Enum.GetValues<ReservationMode>())
+        foreach (var younger in Enum.GetValues<ReservationMode>())
+        {
+            var partition = new Partition();
+            Assert.True(Check(partition, TransactionOperation.Reserve, 10, older));
+
+            Assert.Equal(older == ReservationMode.Read, Check(partition, TransactionOperation.Run, 20, default));
+            Assert.Equal(older == ReservationMode.Write, Run(partition, Ada, 20, "a"));
+            Assert.Equal(
+                older == younger && older != ReservationMode.Exclusive,
+                Check(partition, TransactionOperation.Reserve, 20, younger)
+            );
+
+            Send(partition, Ada, TransactionOperation.Release, 10, "a");
+            Assert.True(Check(partition, TransactionOperation.Reserve, 20, younger));
+        }
+    }
+
+    [Theory, InlineData(true), InlineData(false)]
+    public void A_reservation_is_exclusive_under_older_rules_or_with_an_unknown_mode(bool hasOlderRules)
+    {
+        var partition = new Partition { Level = hasOlderRules ? Since.SharedReservations - 1 : Since.SharedReservations };
+        var mode = hasOlderRules ? ReservationMode.Write : ReservationMode.Write + 1;
+
+        Assert.True(Check(partition, TransactionOperation.Reserve, 10, mode));
+
+        Assert.False(Run(partition, Ada, 20, "a"));
+    }
+
+    /// <summary>Sends a command whose only part checks the row "a", and returns whether it is done.</summary>
+    private static bool Check(Partition partition, TransactionOperation operation, long ticket, ReservationMode mode) =>
+        Ask(partition, Ada, operation, w =>
+        {
+            w.Int32(1);
+            TransactionLimitTests.WritePart(w, "m", new TestChange(DataAction.Check, [(byte)'a'], [(byte)mode]));
+            w.Int64(ticket);
+        }).Code == AnswerCode.Done;
+
     private static Answer Reserve(Partition partition, long session, long ticket, params string[] keys) =>
         Send(partition, session, TransactionOperation.Reserve, ticket, keys);
 
