@@ -108,7 +108,8 @@ internal sealed class ClusterSurvey(Member member)
             return ReplicaCondition.Conflicting;
         if (!m.Voter || m.Directory != directory || member.RunsOnOlderCopy(m.Id))
             return ReplicaCondition.WithoutVote;
-        return member.DiskSpace.IsFull(m.Id) ? ReplicaCondition.Behind : ReplicaCondition.Current;
+        bool isBehind = m.Id == Self ? member.Health.Lag.IsBehindInRoot : member.Facts.Of(m.Id) is { IsBehind: true };
+        return isBehind || member.DiskSpace.IsFull(m.Id) ? ReplicaCondition.Behind : ReplicaCondition.Current;
     }
 
     private ReplicaCondition InGroup(ConfiguredMember m, GroupRow group, int partition)

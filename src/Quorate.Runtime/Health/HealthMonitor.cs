@@ -15,10 +15,12 @@ internal sealed class HealthMonitor(Member member)
     private readonly List<ReplicaReport> _replicas = [];
     private readonly List<(string Name, uint Epoch)> _gossip = [];
     private long _next;
+    private long _nextLagCheck;
 
     public ClusterSurvey Survey { get; } = new(member);
     public Readiness Readiness { get; } = new(member);
 
+    public OwnLag Lag { get; } = new(member);
     public QuorumMonitor Quorum { get; } = new(member);
     public EmptiedPartitions Emptied { get; } = new(member.Notes);
 
@@ -29,6 +31,12 @@ internal sealed class HealthMonitor(Member member)
     public void Poll(Instant now)
     {
         Quorum.Poll(now);
+        if (now.Micros >= _nextLagCheck)
+        {
+            _nextLagCheck = now.Micros + IntervalMicros;
+            Lag.Poll(now);
+            member.Facts.ResendDropped();
+        }
         if (member.Groups is { } groups && (groups.All.Count > 0 || groups.Catalog.Version != 0))
         {
             if (now.Micros < _next)
@@ -59,10 +67,7 @@ internal sealed class HealthMonitor(Member member)
             holdsUnshared = holdsUnshared || groups.Gossip?.HoldsUnsharedData(row.Name) == true;
         }
         if (Report.Has(CollectionsMarshal.AsSpan(_replicas), CollectionsMarshal.AsSpan(_gossip), holdsUnshared))
-        {
-            member.Facts.ResendDropped();
             return;
-        }
         Report = MemberReport.Of(CollectionsMarshal.AsSpan(_replicas), CollectionsMarshal.AsSpan(_gossip), holdsUnshared);
         member.Facts.Announce(Report);
     }
@@ -71,7 +76,7 @@ internal sealed class HealthMonitor(Member member)
     private static bool HasCaughtUp(GroupHost groups, GroupRow row) =>
         groups.Gossip is { } gossip && gossip.IsCaughtUp(row.Name) && gossip.CloseReasonOf(row.Name) is null;
 
-    private static ReplicaReport ReportOf(Partition partition)
+    private ReplicaReport ReportOf(Partition partition)
     {
         var sessions = partition.Sessions;
         var status = partition.Status;
@@ -89,7 +94,7 @@ internal sealed class HealthMonitor(Member member)
         if (sessions.Serving)
         {
             bool votes = status.Role != Role.Learner && sessions.Configuration.IsVoter(sessions.Self, sessions.Directory);
-            return report with { Leader = status.Leader, IsCurrent = votes };
+            return report with { Leader = status.Leader, IsCurrent = votes && !Lag.IsDiskBehind };
         }
         // After a start, the log may hold a newer configuration than the one that is applied.
         return partition.Host?.Recorded is { } logged && logged.Index > sessions.ConfigurationIndex

@@ -3,7 +3,7 @@ namespace Quorate.Runtime.Health;
 /// <summary>The state of one replica of a group's partition, as its member reports it.</summary>
 /// <param name="Directory">The directory id under which the replica votes.</param>
 /// <param name="Leader">The leader that the replica follows while it serves clients, or none if it does not serve.</param>
-/// <param name="IsCurrent">The replica serves clients and has applied the configuration that gives it its vote.</param>
+/// <param name="IsCurrent">The replica serves, has applied the configuration that gives it its vote, and its disk keeps up.</param>
 /// <param name="ConfigurationIndex">The log position of <paramref name="Configuration"/>.</param>
 /// <param name="Configuration">The newest configuration that the replica knows.</param>
 internal readonly record struct ReplicaReport(

@@ -6,7 +6,7 @@ internal enum ReplicaCondition : byte
     /// <summary>It has its vote and serves clients.</summary>
     Current,
 
-    /// <summary>It has its vote and its data, but does not serve: it is behind, or there is no leader.</summary>
+    /// <summary>It has its vote and its data, but it or its disk is behind, or there is no leader.</summary>
     Behind,
 
     /// <summary>It came back without its data, or fell out of sync, and has not regained its vote.</summary>

@@ -69,6 +69,9 @@ internal readonly record struct PeerFact(
     /// <summary>Gets a value indicating whether the member is departing (joining.md §6).</summary>
     public bool IsDeparting { get; init; }
 
+    /// <summary>Gets a value indicating whether the member is far behind in the root (<see cref="OwnLag"/>).</summary>
+    public bool IsBehind { get; init; }
+
     /// <summary>Gets what the member's autopilot is doing or waiting for. It is empty unless the member leads.</summary>
     public string Autopilot { get; init; } = "";
 
@@ -167,6 +170,7 @@ internal sealed class PeerFacts(Mesh mesh, PeerFact own)
 
         /// <summary>Repeated for each group: its name.</summary>
         FullGroup = 47,
+        IsBehind = 48,
     }
 
     /// <summary>Derives the nonce of a process that starts now.</summary>
@@ -212,6 +216,8 @@ internal sealed class PeerFacts(Mesh mesh, PeerFact own)
     public void AnnounceFullGroups(string[] groups) => Update(_own with { FullGroups = groups });
 
     public void AnnounceDeparture() => Update(_own with { IsDeparting = true });
+
+    public void AnnounceBehind(bool isBehind) => Update(_own with { IsBehind = isBehind });
 
     public void AnnounceAutopilot(string activity) => Update(_own with { Autopilot = activity });
 
@@ -305,6 +311,8 @@ internal sealed class PeerFacts(Mesh mesh, PeerFact own)
             Write(w, Tag.FullGroup, group);
         if (_own.IsDeparting)
             Write(w, Tag.IsDeparting, 1);
+        if (_own.IsBehind)
+            Write(w, Tag.IsBehind, 1);
         if (_own.Autopilot.Length > 0)
             Write(w, Tag.Autopilot, _own.Autopilot);
     }
@@ -317,6 +325,7 @@ internal sealed class PeerFacts(Mesh mesh, PeerFact own)
             Tag.Memory => fact with { Memory = (MemoryLevel)Math.Min(r.UInt64(), (ulong)MemoryLevel.Exhausted) },
             Tag.FullGroup when fact.FullGroups.Length < GroupRow.MaxGroups => fact with { FullGroups = [.. fact.FullGroups, Text(ref r)] },
             Tag.IsDeparting => fact with { IsDeparting = r.UInt64() != 0 },
+            Tag.IsBehind => fact with { IsBehind = r.UInt64() != 0 },
             Tag.Autopilot => fact with { Autopilot = Text(ref r) },
             Tag.Need => fact with { Need = Text(ref r) },
             _ => ReadDirectory(fact, tag, ref r),

@@ -1,3 +1,4 @@
+using Quorate.Runtime.Health;
 using Quorate.Simulation.Groups;
 using Quorate.Simulation.Scenarios;
 
@@ -23,6 +24,26 @@ public class StalledDiskTests
         Assert.All(stalled.Member.Groups!.All, static p => Assert.Equal((false, false), (p.Sessions.Leading, p.Sessions.Serving)));
         cluster.Until(() => stalled.Member.Groups!.All.All(static p => p.Sessions.Serving), "the member serves again");
         cluster.AwaitWrites(20);
+    }
+
+    [Theory, InlineData("raft", true), InlineData("raft", false), InlineData("multi-paxos", true), InlineData("zab", true)]
+    public void A_member_whose_disk_stalls_counts_as_a_copy_of_no_partition(string protocol, bool writesToRoot)
+    {
+        var cluster = Form(protocol);
+        var healthy = cluster.Members.Single(static member => member.Member.Status.Role == Role.Leader);
+        var stalled = cluster.Members.First(member => member != healthy);
+        cluster.CreateGroup("idle");
+        if (writesToRoot)
+            cluster.NewWriter(0, healthy);
+        cluster.Until(() => ClusterHealth.Of(healthy.Member).IsSafeToStop, "all replicas are current");
+
+        stalled.Disk.Stall(DiskQueue.Journal, cluster.Schedule.NowMicros + (4 * Second));
+        cluster.Run(3 * Second);
+
+        var health = ClusterHealth.Of(healthy.Member);
+        Assert.StartsWith("the other voters are not a quorum", health.UnsafeToStopReason, StringComparison.Ordinal);
+        Assert.All(health.Groups, static group => Assert.InRange(group.MayFail, -1, 0));
+        cluster.Until(() => ClusterHealth.Of(healthy.Member) is { IsSafeToStop: true, MayFail: 1 }, "the member counts again");
     }
 
     [Theory, InlineData(1, Limits.MaxDiskLagMicros - 50_000), InlineData(3, 5 * Second)]

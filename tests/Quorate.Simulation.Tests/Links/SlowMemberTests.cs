@@ -1,3 +1,4 @@
+using Quorate.Runtime.Health;
 using Quorate.Simulation.Served;
 using Quorate.Wire;
 using static Quorate.Simulation.Tests.Links.LinkCluster;
@@ -58,6 +59,25 @@ public class SlowMemberTests
             Keys,
             delayMillis
         );
+
+    [Theory, InlineData("raft"), InlineData("zab"), InlineData("multi-paxos")]
+    public void No_other_member_is_safe_to_stop_during_a_long_catch_up(string protocol)
+    {
+        var cluster = new LinkCluster(protocol);
+        var (leader, away) = (cluster.Leader, cluster.Follower);
+        away.Kill();
+        var client = cluster.Connect(leader);
+        for (int key = 0; key < 5 * SlowRate / ValueBytes; key++)
+            cluster.Await(cluster.Put(client, key, ValueBytes));
+        cluster.Throttle(away.Network, SlowRate, 0);
+
+        away.Start();
+        cluster.Schedule.RunFor(4 * Second);
+
+        Assert.Equal((true, false), (leader.Member.Health.Survey.IsReachable(away.Member.Options.Self), away.Member.Serving));
+        Assert.Equal("the other voters are not a quorum", ClusterHealth.Of(leader.Member).UnsafeToStopReason);
+        cluster.Until(() => ClusterHealth.Of(leader.Member).IsSafeToStop);
+    }
 
     /// <summary>The segments, the snapshot interval and the state have the proportions of the defaults and 300 MiB.</summary>
     [Fact]
