@@ -1,3 +1,4 @@
+using Quorate.Protocols.PrimaryBackup;
 using Quorate.Runtime.Bootstrap;
 using Quorate.Simulation.Faults;
 using Quorate.Simulation.Network;
@@ -167,7 +168,20 @@ internal sealed partial class ServedFaults(ServedWorld world, List<SimMember> me
         && leader.Member.Sessions.Configuration.Find(new ReplicaId((byte)member.Number)) is { Voter: true } me
         && me.Directory == member.Directory
         && (leader.Member.Sessions.Leading || !world.HasGroups)
-        && TakesPartInGroups(member, leader);
+        && TakesPartInGroups(member, leader)
+        && (member.Alive || !IsOutOfSync(member, leader));
+
+    /// <summary>Determines whether the leader's catalog has the member as a backup that lacks committed entries.</summary>
+    private static bool IsOutOfSync(SimMember member, SimMember leader) =>
+        leader.Member.Groups?.Catalog is { } catalog
+        && catalog
+            .Groups.Where(static g => g is { State: GroupState.Listed, IsVolatile: false })
+            .SelectMany(static g => g.Partitions)
+            .Any(p =>
+                catalog.ViewOf(p.Number) is { } row
+                && View.Decode(row) is { } view
+                && view.Learners.Any(learner => learner.Id.Value == member.Number)
+            );
 
     /// <summary>
     /// A member that lost its disk is a learner in its partitions for a while. A second loss during that time could destroy the last copy.
