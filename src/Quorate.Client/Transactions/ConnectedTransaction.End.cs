@@ -98,9 +98,17 @@ internal sealed partial class ConnectedTransaction
             name is null && _shares.Count == 1
                 ? _shares
                 : await TransactionShare.JoinAsync(_shares, cancellationToken).ConfigureAwait(false);
-        return name is null && shares.Count == 1
-            ? await SendAsync(shares[0], cancellationToken).ConfigureAwait(false)
-            : await client.Transactions.RunAsync(shares, name, _generation, contention, cancellationToken).ConfigureAwait(false);
+        if (name is null && shares.Count == 1)
+            return await SendAsync(shares[0], cancellationToken).ConfigureAwait(false);
+        if (writes && shares.Any(static share => !share.Client.IsRoot))
+            await contention.BeforeLockingAsync(WrittenNames(), cancellationToken).ConfigureAwait(false);
+        return await client.Transactions.RunAsync(shares, name, _generation, contention, cancellationToken).ConfigureAwait(false);
+    }
+
+    private RowName[] WrittenNames()
+    {
+        lock (_gate)
+            return [.. _byName.Where(static row => row.Value.WrittenBy is not null).Select(static row => row.Key)];
     }
 
     private void AddWrites()

@@ -23,6 +23,7 @@ internal sealed class Contention(ReservationGate gate, LocalTurns turns)
     private LocalTurn? _turn;
     private bool _hasEnded;
     private bool _hasWritten;
+    private bool _locksRows;
     private long _commitBegan;
     private CommittedRow? _committed;
     private ReservedRows? _rows;
@@ -48,13 +49,23 @@ internal sealed class Contention(ReservationGate gate, LocalTurns turns)
     /// Waits before a read, if other transactions of the client queue for the row. A transaction waits only in its first attempt and only
     /// once, so it never waits while others wait for it.
     /// </summary>
-    public Task BeforeReadAsync(RowName row, CancellationToken cancellationToken)
+    public Task BeforeReadAsync(RowName row, CancellationToken cancellationToken) => JoinQueueAsync([row], cancellationToken);
+
+    /// <summary>Waits in the same way before a commit across partitions, whose locks conflict even for rows that were not read.</summary>
+    public Task BeforeLockingAsync(ReadOnlySpan<RowName> written, CancellationToken cancellationToken)
+    {
+        _locksRows = true;
+        return JoinQueueAsync(written, cancellationToken);
+    }
+
+    private Task JoinQueueAsync(ReadOnlySpan<RowName> rows, CancellationToken cancellationToken)
     {
         lock (_turnGate)
         {
             if (Conflicts > 0 || _hasEnded)
                 return Task.CompletedTask;
-            _turn ??= turns.TryJoin(row);
+            foreach (var row in rows)
+                _turn ??= turns.TryJoin(row);
             return _turn?.Task.WaitAsync(cancellationToken) ?? Task.CompletedTask;
         }
     }
@@ -89,7 +100,7 @@ internal sealed class Contention(ReservationGate gate, LocalTurns turns)
     /// </summary>
     public async Task WaitAsync(KeyValuePair<RowName, TransactedRow>[] rows, bool isBusy, CancellationToken cancellationToken)
     {
-        if (++Conflicts == 1 && TakeTurn(rows) is { IsCompleted: false } turn)
+        if (++Conflicts == 1 && TakeTurn(rows, isBusy && _locksRows) is { IsCompleted: false } turn)
         {
             await turn.WaitAsync(cancellationToken).ConfigureAwait(false);
             return;
@@ -140,11 +151,13 @@ internal sealed class Contention(ReservationGate gate, LocalTurns turns)
     }
 
     /// <summary>Queues for the rows that the failed attempt has read and written, unless the transaction has had a turn.</summary>
-    private Task? TakeTurn(KeyValuePair<RowName, TransactedRow>[] rows)
+    /// <param name="includesUnread">Whether rows that it has written without reading them count too.</param>
+    private Task? TakeTurn(KeyValuePair<RowName, TransactedRow>[] rows, bool includesUnread)
     {
         RowName[] changed =
         [
-            .. rows.Where(static row => row.Value is { ReadBy: not null, WrittenBy: not null }).Select(static row => row.Key),
+            .. rows.Where(row => row.Value.WrittenBy is not null && (includesUnread || row.Value.ReadBy is not null))
+                .Select(static row => row.Key),
         ];
         long commitMicros = ClientClock.Micros() - _commitBegan;
         lock (_turnGate)

@@ -1,7 +1,7 @@
 namespace Quorate.Client;
 
 /// <summary>
-/// Lets the transactions of one client that read and change the same row run one after the other (transactions.md §6). A queue opens after
+/// Lets the transactions of one client that contend for the same row run one after the other (transactions.md §6). A queue opens after
 /// a conflict, and exists only while it has transactions. Turns only choose which transaction goes first; no guarantee depends on them.
 /// </summary>
 internal sealed class LocalTurns(TimeProvider time)

@@ -47,6 +47,38 @@ public class LocalTurnsTests(MemberFixture member) : IClassFixture<MemberFixture
         Assert.False(Turns.TryJoin(s_hot)!.Task.IsCompleted);
     }
 
+    /// <summary>A pause of the machine closes a queue, so the test needs only one round without one.</summary>
+    [Fact]
+    public async Task Additions_across_groups_take_turns_instead_of_meeting_at_the_locks()
+    {
+        const int Callers = 8;
+        const int Commits = 64;
+        await using var client = member.Connect();
+        await client.Groups.CreateAsync("added", new QuorateGroupOptions { Partitions = 1 });
+        QuorateCounter[] counters = [client.GetCounter("added"), client.GetGroup("added").GetCounter("added")];
+        long total = 0;
+
+        await Wait.UntilAsync(async () =>
+        {
+            using var calls = new TracedCalls();
+            await Parallel.ForAsync(0, Commits, new ParallelOptions { MaxDegreeOfParallelism = Callers }, AddAsync);
+            total += Commits;
+            return calls.Succeeded.Count(static name => name == "transaction.prepare") is >= Commits and <= Commits + (2 * Callers);
+        });
+
+        Assert.Equal((total, total), (await counters[0].GetAsync(), await counters[1].GetAsync()));
+
+        async ValueTask AddAsync(int number, CancellationToken token) =>
+            await client.TransactAsync(
+                (transaction, _) =>
+                {
+                    Array.ForEach(counters, counter => transaction.Add(counter, 1));
+                    return Task.CompletedTask;
+                },
+                token
+            );
+    }
+
     [Theory, InlineData(1, 100), InlineData(60, 480), InlineData(5_000, 1_000)]
     public void A_stuck_turn_lets_all_others_run_after_a_time_that_depends_on_the_latency(int commitMillis, int limitMillis)
     {
