@@ -31,7 +31,7 @@ internal sealed class HealthMonitor(Member member)
     public void Poll(Instant now)
     {
         Quorum.Poll(now);
-        if (now.Micros >= _nextLagCheck)
+        if (now.Micros >= _nextLagCheck || (Lag.IsBehindInRoot && !Readiness.HasCaughtUp)) // peers must know before this member is ready
         {
             _nextLagCheck = now.Micros + IntervalMicros;
             Lag.Poll(now);
