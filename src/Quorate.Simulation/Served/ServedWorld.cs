@@ -193,9 +193,7 @@ internal sealed class ServedWorld : IMemberWorld
             if (IsTyped && deadline - Schedule.NowMicros < _options.HealMicros / 2)
                 _faults.Calm();
         }
-        Schedule.RunFor(200_000);
-        foreach (var client in _clients)
-            client.Verify();
+        VerifyClients();
         _crowd?.Check();
         foreach (var client in _clients)
             client.CloseSession();
@@ -388,6 +386,18 @@ internal sealed class ServedWorld : IMemberWorld
             applied = member.Member.Sessions.AppliedIndex;
         }
         return _groups is not { IsCalm: false };
+    }
+
+    private void VerifyClients()
+    {
+        Schedule.RunFor(200_000);
+
+        // A row can expire at any time, and its event needs a moment to reach the clients.
+        long deadline = Schedule.NowMicros + 1_000_000;
+        while (Schedule.NowMicros < deadline && !_clients.All(static c => c.Done))
+            Schedule.RunFor(10_000);
+        foreach (var client in _clients)
+            client.Verify();
     }
 
     // Checks that an idle group sends only heartbeats (DESIGN §3). It first waits for the sessions of vanished clients to expire.

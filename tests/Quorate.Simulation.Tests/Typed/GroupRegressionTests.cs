@@ -21,4 +21,7 @@ public class GroupRegressionTests
     [Fact]
     public void A_watch_may_report_a_gap_if_only_its_own_partition_had_full_disks() =>
         SeededRun.AssertPasses(494, s_options with { Protocol = "raft" });
+
+    [Fact]
+    public void The_final_check_waits_for_an_event_that_is_in_flight() => SeededRun.AssertPasses(258, s_options with { Protocol = "zab" });
 }
