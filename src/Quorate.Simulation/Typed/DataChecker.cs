@@ -4,7 +4,7 @@ namespace Quorate.Simulation.Typed;
 
 /// <summary>
 /// Checks maps and counters. ExactlyOnce: an acknowledged write takes effect once, an unanswered one at most once, and a refused one never.
-/// AnswersFit: a read returns the state at the version that its client has then seen, and a write has the version reported for it.
+/// AnswersFit: a read returns the state at its reply's version and never goes back, and a write has the version reported for it.
 /// NothingAcknowledgedLost: an entry disappears only if it is removed, its owner's session ends, or it expires. Fencing: after a mark is
 /// acknowledged, no request under an older grant of that lock succeeds. Linearizable: one order explains all results.
 /// </summary>
@@ -86,7 +86,7 @@ internal sealed class DataChecker
             throw new BreachException("NothingAcknowledgedLost", $"{asked} was acknowledged but had no effect");
     }
 
-    /// <summary>Checks a read against the state at <paramref name="zxid"/>, the highest version that its client has seen.</summary>
+    /// <summary>Checks a read against the state at <paramref name="zxid"/>, the version that it must reflect.</summary>
     public void OnRead(SimDataOperation asked, long zxid, long version)
     {
         var stood = Rows.At(asked.Row, zxid);

@@ -73,6 +73,9 @@ internal sealed class TypedClient : ClientTurns, IServedClient, IEventLog
     public string Status =>
         _gone ? "gone" : $"{(Core.IsServed ? "served" : $"not served ({Core.LastError})")}: {string.Join(", ", _users)}";
 
+    /// <summary>Gets or sets the highest version at which a member has answered one of this client's reads of a row.</summary>
+    public long NewestRead { get; set; }
+
     public void Finish()
     {
         _finishing = true;

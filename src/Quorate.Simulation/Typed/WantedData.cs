@@ -164,6 +164,7 @@ internal sealed class SimReadRequest : Query
     private readonly DataUser _user;
     private readonly SimDataOperation _asked;
     private readonly long _mark;
+    private long _seenWhenSent;
 
     public SimReadRequest(ServedWorld world, TypedClient client, DataUser user, SimDataOperation asked, bool isLinearizable)
         : base(DataRows.KindOf(asked.Row), DataRows.NameOf(asked.Row), (byte)DataOperation.Get)
@@ -175,6 +176,7 @@ internal sealed class SimReadRequest : Query
 
     protected internal override void Write(ByteWriter into)
     {
+        _seenWhenSent = _client.Core.Zxid;
         DataUser.MarkFor(_world, _asked).Write(into);
         into.Sized(DataRows.KeyOf(_asked.Row));
     }
@@ -196,7 +198,10 @@ internal sealed class SimReadRequest : Query
         if (code == AnswerCode.Done)
             (version, _asked.Seen) = (rest.Int64(), DataRows.Number(rest.Sized()));
         _asked.Outcome = DataOutcome.Done;
-        _world.Data.OnRead(_asked, _client.Core.Zxid, version);
+
+        // Replies keep their order, but the answer to a concurrent write may overtake them (links.md §4).
+        _client.NewestRead = Math.Max(_client.NewestRead, _client.Core.Follows.LastReplyVersion);
+        _world.Data.OnRead(_asked, Math.Max(_seenWhenSent, _client.NewestRead), version);
         if (code == AnswerCode.Done && !DataRows.IsCounter(_asked.Row))
             _client.Saw(_asked.Row, version);
         if (_asked.Token != 0)

@@ -32,10 +32,11 @@ public class TypedSimulationTests(ITestOutputHelper output)
     }
 
     /// <summary>
-    /// Seeds that once failed: a disk error while the format is raised, two older copies of directories at once, and a session that expires
-    /// late because PBFT's timeout has grown.
+    /// Seeds that once failed: a disk error while the format is raised, two older copies of directories at once, a session that expires
+    /// late because PBFT's timeout has grown, and a write's answer that overtakes the reply to a concurrent read.
     /// </summary>
     [Theory, InlineData("raft", 439), InlineData("pbft", 493), InlineData("totem", 609), InlineData("pbft", 557)]
+    [InlineData("multi-paxos", 352)]
     public void Earlier_failures_stay_fixed(string protocol, ulong seed)
     {
         SeededRun.AssertPasses(seed, Options with { Protocol = protocol });
