@@ -114,6 +114,16 @@ internal sealed partial class PbftCore
         PollTransfer();
     }
 
+    /// <summary>Ends a transfer whose parts the host has discarded. The next one waits, because the cause may be a full disk.</summary>
+    private void OnReceiveFailed(ReceiveFailed m)
+    {
+        if (S.Transfer?.Slot != m.Snapshot.Index)
+            return;
+        S.Transfer = null;
+        S.WantsState = false;
+        S.FetchUntil = S.CountedNow + Limits.ReceiveRetryMicros;
+    }
+
     /// <summary>
     /// Requests a few parts from every peer that has the snapshot. Abandons a stalled transfer, because the peers may no longer have the
     /// snapshot.

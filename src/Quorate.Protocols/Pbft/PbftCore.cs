@@ -275,6 +275,9 @@ internal sealed partial class PbftCore : IProtocolCore
             case PartsHeld m:
                 OnPartsHeld(m);
                 break;
+            case ReceiveFailed m:
+                OnReceiveFailed(m);
+                break;
             case LinkUp m:
                 OnLinkUp(m);
                 break;
@@ -294,7 +297,7 @@ internal sealed partial class PbftCore : IProtocolCore
                     reason: "PBFT repairs damaged decisions from other members, so there is no loss to accept"
                 );
                 break;
-            // Undelivered, Delayed and ReceiveFailed need no action, because missing data is requested again. The session layer's
+            // Undelivered and Delayed need no action, because missing data is requested again. The session layer's
             // heartbeats replace Answered, and Retire has no leadership to hand over.
             default:
                 break;

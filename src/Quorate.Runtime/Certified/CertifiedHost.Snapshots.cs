@@ -106,9 +106,10 @@ internal sealed partial class CertifiedHost
             }
             else if (_incoming is { IsWritten: true } taken && taken.Identity == e.Identity)
             {
-                _incoming = null;
                 if (stored)
                     HandOver(taken, e.Body);
+                else
+                    Discard(taken);
             }
         }
     }

@@ -108,7 +108,7 @@ internal sealed partial class CertifiedHost
     {
         if (_core.State.Transfer?.Slot != file.Identity.Index || _stored.Identity.Index >= file.Identity.Index || _finished)
         {
-            _incoming = null; // not wanted any more
+            Discard(file); // it is no longer wanted, or another snapshot is being stored
             return;
         }
         GiveUpWriting();
@@ -120,8 +120,16 @@ internal sealed partial class CertifiedHost
         writer.Finish(file.Parts.Length);
     }
 
+    /// <summary>Drops the received parts and notifies the core, which would otherwise keep requesting only the last one.</summary>
+    private void Discard(Incoming file)
+    {
+        _incoming = null;
+        _notifications.Enqueue(new ReceiveFailed(ReplicaId.None, file.Identity));
+    }
+
     private void HandOver(Incoming taken, BodyHandle body)
     {
+        _incoming = null;
         taken.WhenStored!(body);
         if (_sessions.AppliedIndex < taken.Identity.Index || _core.State.Stored.Index >= taken.Identity.Index)
             return;
