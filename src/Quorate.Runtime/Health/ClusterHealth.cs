@@ -39,9 +39,26 @@ internal sealed record ClusterHealth(
             return "this member is not serving, so it cannot determine whether it is safe to stop";
         string quorum = root.Needs(member.Options.Self) ? "the other voters are not a quorum" : "";
         string[] reasons = [.. groups.Select(static g => g.UnsafeToStopReason).Prepend(quorum).Where(static reason => reason.Length > 0)];
-        return reasons.Length > 0
-            ? ListFormat.JoinTruncated(reasons, "; ")
-            : FindBrokenLinks(member, groups.SelectMany(static g => g.Partitions).Prepend(root));
+        if (reasons.Length > 0)
+            return ListFormat.JoinTruncated(reasons, "; ");
+        var partitions = groups.SelectMany(static g => g.Partitions).Prepend(root);
+        return FindStalledDisks(member, partitions) ?? FindBrokenLinks(member, partitions);
+    }
+
+    /// <summary>Uses the reported sync times. While the disks of a majority stall, nothing commits, so no replica is behind.</summary>
+    private static string? FindStalledDisks(Member member, IEnumerable<PartitionHealth> partitions)
+    {
+        var self = member.Options.Self;
+        ReplicaId[] stalled =
+        [
+            .. member
+                .Sessions.Configuration.Members.Select(static m => m.Id)
+                .Where(id => id != self && member.Loads.Of(id)?.Measured.SlowSyncMicros >= Limits.MaxDiskLagMicros),
+        ];
+        return stalled.Length == 0 || partitions.All(p => p.HasQuorumWithout(self, stalled))
+            ? null
+            : "the other voters are not a quorum: "
+                + ListFormat.JoinTruncated([.. stalled.Select(static id => $"the disk of member {id.Value} is stalled")], "; ");
     }
 
     private static string FindBrokenLinks(Member member, IEnumerable<PartitionHealth> partitions)

@@ -67,7 +67,7 @@ internal sealed record PartitionHealth(
     /// <summary>Determines whether stopping the member would interrupt the partition or put its data at risk.</summary>
     public bool Needs(ReplicaId member)
     {
-        bool needs = Counts(member) && (!HasLeader || Tolerance(id => id != member && ConditionOf(id) == ReplicaCondition.Current) < 0);
+        bool needs = Counts(member) && (!HasLeader || !HasQuorumWithout(member, []));
         needs |= !HasLeader && ConditionOf(member) == ReplicaCondition.Conflicting;
         Mutants.Swap(Mutant.SafeToStopCountsLinks, ref needs, Replicas.Count(static r => r.Condition != ReplicaCondition.Unreachable) < 3);
         return needs;
@@ -88,6 +88,10 @@ internal sealed record PartitionHealth(
         }
         return false;
     }
+
+    /// <summary>Determines whether the other current voters include a quorum that needs none of the excluded members.</summary>
+    public bool HasQuorumWithout(ReplicaId member, ReplicaId[] excluded) =>
+        !Counts(member) || Tolerance(id => id != member && !excluded.Contains(id) && ConditionOf(id) == ReplicaCondition.Current) >= 0;
 
     private bool Counts(ReplicaId member) => ConditionOf(member) is ReplicaCondition.Current or ReplicaCondition.Behind;
 

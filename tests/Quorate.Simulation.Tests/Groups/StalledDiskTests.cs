@@ -46,6 +46,25 @@ public class StalledDiskTests
         cluster.Until(() => ClusterHealth.Of(healthy.Member) is { IsSafeToStop: true, MayFail: 1 }, "the member counts again");
     }
 
+    [Theory, InlineData(Limits.MaxDiskLagMicros - 1, true), InlineData(Limits.MaxDiskLagMicros, false)]
+    public void A_member_is_not_safe_to_stop_while_the_others_report_stalled_syncs(long syncMicros, bool isSafe)
+    {
+        var cluster = Form();
+        var healthy = cluster.Members[0].Member;
+        const string reason = "the other voters are not a quorum: the disk of member 2 is stalled; the disk of member 3 is stalled";
+
+        Assert.Equal(isSafe ? "" : reason, ReasonAfterReports(syncMicros));
+        Assert.Equal("", ReasonAfterReports(0));
+
+        string ReasonAfterReports(long micros)
+        {
+            foreach (var other in cluster.Members.Skip(1))
+                other.Member.Measured(new(-1, -1, 0, "") { SlowSyncMicros = micros });
+            cluster.Run(Second / 10);
+            return ClusterHealth.Of(healthy).UnsafeToStopReason;
+        }
+    }
+
     [Theory, InlineData(1, Limits.MaxDiskLagMicros - 50_000), InlineData(3, 5 * Second)]
     public void A_short_stall_or_one_of_all_disks_changes_no_leader(int disks, long micros)
     {
