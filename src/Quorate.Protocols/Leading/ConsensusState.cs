@@ -8,6 +8,9 @@ namespace Quorate.Protocols.Leading;
 /// </summary>
 internal abstract class ConsensusState(ReadRounds reads) : ReplicaState(reads)
 {
+    private const long FirstBackoffMicros = 200_000;
+    private const int MaxBackoffDoublings = 6;
+
     /// <summary>The configuration entries of the snapshot and log, in order. Each protocol decides which of them are active.</summary>
     public List<ConfigurationAt> Configurations = [];
 
@@ -38,6 +41,15 @@ internal abstract class ConsensusState(ReadRounds reads) : ReplicaState(reads)
     /// <summary>An operator's request to accept a loss that is not durable yet, and the ticket that it waits for.</summary>
     public long AcceptedLoss;
     public Ticket AcceptedTicket;
+
+    /// <summary>How often the replica has raised its term, ballot or epoch since it last led or heard from a leader.</summary>
+    public int TermsWithoutLeader;
+
+    /// <summary>
+    /// Gets the additional time that an election may take. It starts in the third term without a leader, and doubles with each further one.
+    /// Every new term needs syncs at the candidate and then at its voters, so slow disks would otherwise never elect a leader.
+    /// </summary>
+    public long ElectionBackoff => TermsWithoutLeader < 3 ? 0 : FirstBackoffMicros << Math.Min(TermsWithoutLeader - 3, MaxBackoffDoublings);
 
     public long HighestDamagedIndex => Damaged.Count == 0 ? 0 : Damaged[^1].Index;
 

@@ -184,7 +184,7 @@ internal sealed partial class MultiPaxosCore
         }
         S.LeaderContactAt = S.CountedNow;
         S.LeaderSuspected = false;
-        S.HintedTries = S.LostBallots = 0;
+        S.HintedTries = S.LostBallots = S.TermsWithoutLeader = 0;
         ArmElection();
     }
 

@@ -19,6 +19,7 @@ internal sealed partial class MultiPaxosCore
     {
         if (min < 0)
             min = _options.ElectionTimeoutMicros;
+        min += S.ElectionBackoff;
         if (S.LogSpaceLow || S.Damaged.Count > 0)
             min += _options.ElectionSpreadMicros;
         S.ElectionDeadline = S.SelfVotes ? S.CountedNow + min + S.Rng.Below(_options.ElectionSpreadMicros) : Instant.Never;
@@ -32,7 +33,7 @@ internal sealed partial class MultiPaxosCore
         Rules.Reached(Rule.BallotBackedOff);
         long width = Math.Min(_options.BackoffMaxMicros, _options.BackoffMinMicros << Math.Min(S.LostBallots, 20));
         S.LostBallots++;
-        S.ElectionDeadline = S.CountedNow + _options.HintStaggerMicros + S.Rng.Below(width);
+        S.ElectionDeadline = S.CountedNow + _options.HintStaggerMicros + S.ElectionBackoff + S.Rng.Below(width);
     }
 
     /// <summary>
@@ -41,7 +42,7 @@ internal sealed partial class MultiPaxosCore
     /// </summary>
     private void YieldToCandidate()
     {
-        long min = S.CountedNow + _options.ElectionTimeoutMicros / 2 + S.Rng.Below(_options.ElectionSpreadMicros);
+        long min = S.CountedNow + _options.ElectionTimeoutMicros / 2 + S.ElectionBackoff + S.Rng.Below(_options.ElectionSpreadMicros);
         if (S.SelfVotes)
             S.ElectionDeadline = S.ElectionDeadline == Instant.Never ? min : Math.Max(S.ElectionDeadline, min);
     }

@@ -35,7 +35,7 @@ internal sealed partial class MultiPaxosCore
         S.Leader = S.Self;
         S.ElectionDeadline = Instant.Never;
         S.LeaderSuspected = S.LeaseGivenUp = false;
-        S.HintedTries = S.LostBallots = 0;
+        S.HintedTries = S.LostBallots = S.TermsWithoutLeader = 0;
         S.Reads.BeginLeadership();
         S.QuorumDeadline = S.CountedNow + _options.ElectionTimeoutMicros;
         S.HeartbeatDeadline = S.CountedNow + _options.HeartbeatMicros;

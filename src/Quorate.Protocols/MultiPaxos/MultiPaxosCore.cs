@@ -270,6 +270,7 @@ internal sealed partial class MultiPaxosCore(MultiPaxosOptions options) : IProto
     private void PromiseTo(Ballot ballot)
     {
         S.Promised = ballot;
+        S.TermsWithoutLeader++;
         S.SeenRound = Math.Max(S.SeenRound, ballot.Round);
         S.EchoedRound = S.AckedUpTo = 0; // these belong to the previous ballot
         S.AckedGate = Ticket.None;

@@ -14,6 +14,7 @@ internal sealed partial class RaftCore
     {
         if (min < 0)
             min = _options.ElectionTimeoutMicros;
+        min += S.ElectionBackoff;
         // With low disk space it would win and then stall, so let others campaign first (raft.md §15.3.3).
         if (S.LogSpaceLow)
             min += _options.ElectionSpreadMicros;
@@ -133,6 +134,7 @@ internal sealed partial class RaftCore
         Rules.Reached(Rule.CampaignedWhenPreElected, !transfer);
         S.CampaignsByTransfer = transfer;
         S.Term++;
+        S.TermsWithoutLeader++;
         PersistPromise(S.Self, S.Directory);
         ArmElection();
         _out.Log("candidate in term", (long)S.Term);
@@ -338,7 +340,7 @@ internal sealed partial class RaftCore
         S.Leader = S.Self;
         S.ElectionDeadline = Instant.Never;
         S.LeaderSuspected = false;
-        S.HintedTries = 0;
+        S.HintedTries = S.TermsWithoutLeader = 0;
         S.Ballots.Clear();
         S.Reads.BeginLeadership();
         S.QuorumDeadline = S.CountedNow + _options.ElectionTimeoutMicros;

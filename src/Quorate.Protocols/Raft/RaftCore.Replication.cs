@@ -240,7 +240,7 @@ internal sealed partial class RaftCore
         Rules.Reached(Rule.HeardLeader);
         S.LeaderContactAt = S.CountedNow;
         S.LeaderSuspected = false;
-        S.HintedTries = 0;
+        S.HintedTries = S.TermsWithoutLeader = 0;
         ArmElection();
         return true;
     }

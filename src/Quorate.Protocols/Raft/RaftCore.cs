@@ -272,6 +272,7 @@ internal sealed partial class RaftCore(RaftOptions options) : IProtocolCore
             return true;
         }
 #endif
+        S.TermsWithoutLeader++;
         BecomeFollower(ReplicaId.None, "a higher term");
         S.Term = term;
         PersistPromise(ReplicaId.None, 0);

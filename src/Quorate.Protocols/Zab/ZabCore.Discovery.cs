@@ -64,10 +64,12 @@ internal sealed partial class ZabCore
             BecomeProspectiveLeader("it heard of nobody better");
         }
         else if (S.Role == Role.Candidate && S.SoleVoter && S.PromisePending)
-            S.InitDeadline = S.CountedNow + _options.InitMicros; // only its slow disk is missing, and a new epoch would wait for it again
+            AwaitElection(); // only its slow disk is missing, and a new epoch would wait for it again
         else
             StartLooking("nobody was elected in time");
     }
+
+    private void AwaitElection() => S.InitDeadline = S.CountedNow + _options.InitMicros + S.ElectionBackoff;
 
     /// <summary>Acts on the election's result, if there is one.</summary>
     private void Decided(in Vote vote)
@@ -146,7 +148,7 @@ internal sealed partial class ZabCore
         S.Role = Role.Candidate;
         S.Leader = ReplicaId.None;
         S.LeaderEnd = S.End;
-        S.InitDeadline = S.CountedNow + _options.InitMicros;
+        AwaitElection();
         _out.Log("prospective leader: " + reason, (long)S.Accepted);
         Rules.Reached(Rule.ZabProspected);
         _election!.OnLeaderFound(S.Self, 0, S.End);
@@ -322,7 +324,7 @@ internal sealed partial class ZabCore
         S.Leader = vote.Leader;
         S.LeaderEnd = vote.End;
         AwaitLeader(_options.SilenceMicros);
-        S.InitDeadline = S.CountedNow + _options.InitMicros;
+        AwaitElection();
         _out.Log("turns to", vote.Leader.Value);
         Rules.Reached(Rule.ZabTurned);
         if (S.SuspectedLeader == vote.Leader)
@@ -417,7 +419,7 @@ internal sealed partial class ZabCore
         if (S.Role != Role.Follower || S.Leader != from.Id)
         {
             Leave();
-            S.InitDeadline = S.CountedNow + _options.InitMicros;
+            AwaitElection();
         }
         if (S.Leader != from.Id || epoch != S.Accepted || S.Phase < ZabPhase.Synchronisation)
         {

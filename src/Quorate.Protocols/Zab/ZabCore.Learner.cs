@@ -83,6 +83,7 @@ internal sealed partial class ZabCore
         Rules.Reached(Rule.ZabHeardLeader);
         RecordLeaderContact(from, IsBehind(m));
         S.InitDeadline = S.LossDeadline = Instant.Never; // the elected leader will repair any damage
+        S.TermsWithoutLeader = 0;
         if (from.Old || m.ProvenMicros == 0)
             return true;
         S.MayServeUntil = Math.Max(S.MayServeUntil, m.ProvenMicros + _options.ServeWithoutLeaderMicros);

@@ -23,6 +23,7 @@ internal sealed partial class ZabCore
         S.Role = Role.Leader;
         S.Leader = S.Self;
         S.InitDeadline = Instant.Never;
+        S.TermsWithoutLeader = 0;
         S.Reads.BeginLeadership();
         S.ChangeIndex = S.Outgoing is null ? 0 : S.Latest.Index; // an inherited change commits with the epoch and then completes as usual
         _out.Log("leads epoch", (long)S.Accepted);
@@ -51,16 +52,16 @@ internal sealed partial class ZabCore
     /// <summary>Sends a learner the next message that it needs: an invitation, NEWEPOCH, or the continuation of its stream.</summary>
     private void InviteLearner(LearnerProgress p)
     {
-        if (S.Role == Role.Candidate && p.State == LearnerState.Away && !(p.SentCEpoch && S.EpochChosen))
+        if (S.Role == Role.Candidate)
         {
-            if (p.IsVoter)
+            // NEWEPOCH and ACK-E wait for a disk, so the invitation and its reply show that both members are alive.
+            if (p.IsVoter || p.State != LearnerState.Away)
                 _out.Send(p.Id, new Call(S.End));
+            if (p.State == LearnerState.Away && p.SentCEpoch && S.EpochChosen && !S.PromisePending)
+                SendNewEpoch(p);
         }
         else if (p.State == LearnerState.Away)
             SendNewEpoch(p);
-        // The learner sent ACK-E and is waiting; show that this member is alive.
-        else if (S.Role == Role.Candidate)
-            _out.Send(p.Id, new Call(S.End));
         else
         {
             SendEntries(p);

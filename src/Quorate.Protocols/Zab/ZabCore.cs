@@ -296,6 +296,7 @@ internal sealed partial class ZabCore(ZabOptions options, IElection? election = 
     private void Accept(ulong epoch, ReplicaId leader, ulong directory)
     {
         S.Accepted = epoch;
+        S.TermsWithoutLeader++;
         S.PromisedTo = leader;
         S.PromisedToDirectory = directory;
         S.HighestAccepted = Math.Max(S.HighestAccepted, epoch);

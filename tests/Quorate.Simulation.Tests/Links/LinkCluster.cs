@@ -24,7 +24,8 @@ internal sealed class LinkCluster : IMemberWorld
         int entryBytes = 1100 * 1024,
         long snapshotBytes = 64_000_000,
         ulong seed = 1,
-        long serveMicros = SimMember.DefaultServeMicros
+        long serveMicros = SimMember.DefaultServeMicros,
+        int? members = null
     )
     {
         _seeds = new Prng(seed);
@@ -35,7 +36,7 @@ internal sealed class LinkCluster : IMemberWorld
         _checker = new MemberChecker(trace, Digests);
         Keys = protocol == "pbft" ? new ServedKeys(seed, Schedule) : null;
         int windowEntries = protocol == "totem" ? 4 : 1; // for the writes that accumulate while a ring forms
-        for (int number = 1; number <= (Keys is null ? 3 : 4); number++)
+        for (int number = 1; number <= (members ?? (Keys is null ? 3 : 4)); number++)
             Members.Add(
                 new(this, number, NewClock(), NewDisk(), _seeds.Next())
                 {
