@@ -169,7 +169,7 @@ internal sealed partial class ServedFaults(ServedWorld world, List<SimMember> me
         && me.Directory == member.Directory
         && (leader.Member.Sessions.Leading || !world.HasGroups)
         && TakesPartInGroups(member, leader)
-        && (member.Alive || !IsOutOfSync(member, leader));
+        && !IsOutOfSync(member, leader);
 
     /// <summary>Determines whether the leader's catalog has the member as a backup that lacks committed entries.</summary>
     private static bool IsOutOfSync(SimMember member, SimMember leader) =>

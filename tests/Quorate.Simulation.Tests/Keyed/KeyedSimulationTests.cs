@@ -16,6 +16,9 @@ public class KeyedSimulationTests(ITestOutputHelper output)
         Assert.Equal(SimRun.Run(seed, s_options), SimRun.Run(seed, s_options with { Line = _ => { } }));
 
     [Fact]
+    public void The_only_disk_that_is_in_sync_is_not_replaced_while_the_other_members_start() => SeededRun.AssertPasses(31, s_options);
+
+    [Fact]
     public void Every_invariant_holds_in_a_group_partitioned_by_key()
     {
         List<KeyStats> seen = [];
