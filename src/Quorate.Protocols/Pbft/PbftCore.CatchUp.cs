@@ -9,6 +9,10 @@ internal sealed partial class PbftCore
     /// <summary>The time within which a peer that only fetches must get nearer. It covers a few replies on a slow link.</summary>
     private const long GainTimeoutMicros = 10_000_000;
 
+    // A peer is asked again only this often, and only after a reply within this time, so a Byzantine one causes a bounded delay.
+    private const int MaxFetchRepeats = 8;
+    private const long PromptReplyMicros = 2_000_000;
+
     // ---- Batches referenced by a certificate or a plan
 
     private void RequestBatches()
@@ -118,7 +122,7 @@ internal sealed partial class PbftCore
             return;
         }
         Rules.Reached(Rule.PbftDecisionsFetched);
-        S.FetchUntil = S.CountedNow + FetchTimeout / 4;
+        S.FetchUntil = S.CountedNow + FetchTimeout / (S.FetchRepeats > 0 ? 2 : 4); // an early retry would duplicate a large reply
         S.FetchSource = peer.Signer.Id;
         if (S.FetchBegan == 0)
             S.FetchBegan = S.CountedNow;
@@ -166,7 +170,8 @@ internal sealed partial class PbftCore
         bool isFar = decided < peer.FetchedSnapshot || lag > _options.Window;
         if (isFar || lag < peer.LeastLag)
             (peer.LeastLag, peer.GainedAt) = (lag, S.CountedNow);
-        bool isGaining = lag > _options.MaxInFlight && S.CountedNow - peer.GainedAt < GainTimeoutMicros;
+        // A stable checkpoint discards the batches below it, so the gap must be small enough to close before the next one.
+        bool isGaining = lag > _options.MaxInFlight / 2 && S.CountedNow - peer.GainedAt < GainTimeoutMicros;
         Mutants.Swap(Mutant.PbftRejoinsFromAfar, ref isGaining, false);
         peer.IsLeftOut = isFar || (peer.IsLeftOut && isGaining);
     }
@@ -223,6 +228,7 @@ internal sealed partial class PbftCore
         if (S.Log.Last == before && S.Mark.Count == marked)
             return;
         S.FetchedNothing = 0;
+        KeepFastSource(S.Log.Last > before ? S.Log.BytesOf(before + 1, S.Log.Last) : 0);
         if (S.FetchBegan != 0)
             S.FetchAllowance = Math.Clamp(4 * (S.CountedNow - S.FetchBegan), FetchTimeout, 2 * _options.MaxTimeoutMicros);
         S.FetchUntil = S.FetchBegan = 0;
@@ -234,6 +240,15 @@ internal sealed partial class PbftCore
         if (S.Low > S.Log.Last || S.Mark.Count > 0 || S.Peers.Any(p => p.LastStatus?.Decided > expected))
             Fetch();
         TryPropose();
+    }
+
+    /// <summary>Gives the next turn to the same peer after a large, prompt reply, because the window of an idle link shrinks.</summary>
+    private void KeepFastSource(long bytes)
+    {
+        bool isFast = bytes >= Limits.MaxAppendBytes / 2 && S.FetchBegan != 0 && S.CountedNow - S.FetchBegan < PromptReplyMicros;
+        S.FetchRepeats = isFast && S.FetchRepeats < MaxFetchRepeats ? S.FetchRepeats + 1 : 0;
+        if (S.FetchRepeats > 0)
+            S.FetchTurn += S.Peers.Length - 1;
     }
 
     private void TakeDecision(Decision decision)

@@ -266,6 +266,9 @@ internal sealed class PbftState
 
     /// <summary>Whether a snapshot is needed because no peer has the next decision.</summary>
     public bool WantsState;
+
+    /// <summary>How often in a row the same peer was asked for decisions again.</summary>
+    public int FetchRepeats;
     public StateTransfer? Transfer;
 
     public Electorate? ElectorateAt(long slot)
