@@ -32,7 +32,8 @@ public sealed class BenchRunTests
             Seconds = 0.05,
             WarmSeconds = 0,
         };
-        foreach (var mode in Enum.GetValues<LoadMode>())
+        // The second load that creates nodes has the process ID of the first, like every run in a container.
+        foreach (var mode in Enum.GetValues<LoadMode>().Append(LoadMode.Create))
             await Wait.UntilAsync(async () =>
             {
                 var result = await Load.Start(options with { Mode = mode }).MeasureAsync(null, default);

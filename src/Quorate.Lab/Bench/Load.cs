@@ -2,6 +2,7 @@ using System.Buffers.Binary;
 using System.Diagnostics;
 using System.Globalization;
 using System.Net.Sockets;
+using System.Security.Cryptography;
 using System.Text;
 
 namespace Quorate.Lab.Bench;
@@ -14,6 +15,7 @@ internal sealed class Load(LoadOptions options)
 {
     private readonly byte[] _payload = [.. Enumerable.Repeat((byte)'x', options.Size)];
     private readonly List<Loop> _loops = [];
+    private readonly string _suffix = RandomNumberGenerator.GetHexString(8); // keeps new nodes apart from those of earlier loads
     private volatile bool _measuring;
     private volatile bool _stopping;
     private long _created;
@@ -325,5 +327,5 @@ internal sealed class Load(LoadOptions options)
         }
     }
 
-    private string NextName() => $"{options.Root}/c{Interlocked.Increment(ref _created)}-{Environment.ProcessId}";
+    private string NextName() => $"{options.Root}/c{Interlocked.Increment(ref _created)}-{_suffix}";
 }
