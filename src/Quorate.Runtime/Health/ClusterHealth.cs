@@ -42,19 +42,12 @@ internal sealed record ClusterHealth(
         if (reasons.Length > 0)
             return ListFormat.JoinTruncated(reasons, "; ");
         var partitions = groups.SelectMany(static g => g.Partitions).Prepend(root);
-        return FindStalledDisks(member, partitions) ?? FindBrokenLinks(member, partitions);
+        return FindStalledDisks(member.Options.Self, root, partitions) ?? FindBrokenLinks(member, partitions);
     }
 
-    /// <summary>Uses the reported sync times. While the disks of a majority stall, nothing commits, so no replica is behind.</summary>
-    private static string? FindStalledDisks(Member member, IEnumerable<PartitionHealth> partitions)
+    private static string? FindStalledDisks(ReplicaId self, PartitionHealth root, IEnumerable<PartitionHealth> partitions)
     {
-        var self = member.Options.Self;
-        ReplicaId[] stalled =
-        [
-            .. member
-                .Sessions.Configuration.Members.Select(static m => m.Id)
-                .Where(id => id != self && member.Loads.Of(id)?.Measured.SlowSyncMicros >= Limits.MaxDiskLagMicros),
-        ];
+        ReplicaId[] stalled = [.. root.StalledDisks.Where(id => id != self)];
         return stalled.Length == 0 || partitions.All(p => p.HasQuorumWithout(self, stalled))
             ? null
             : "the other voters are not a quorum: "

@@ -19,7 +19,10 @@ internal sealed class ClusterSurvey(Member member)
     public PartitionHealth OfRoot()
     {
         var configuration = member.KnownConfiguration;
-        return new PartitionHealth(0, configuration, member.Serving, [.. DueVotes(configuration).Select(m => (m.Id, InRoot(m)))]);
+        return new PartitionHealth(0, configuration, member.Serving, [.. DueVotes(configuration).Select(m => (m.Id, InRoot(m)))])
+        {
+            StalledDisks = FindStalledDisks(),
+        };
     }
 
     /// <summary>Surveys a partition of a listed group.</summary>
@@ -39,6 +42,7 @@ internal sealed class ClusterSurvey(Member member)
         )
         {
             OneIsEnough = isBacked,
+            StalledDisks = FindStalledDisks(),
             HasServingReplica = reports.Exists(static r => !r.Report.Leader.IsNone),
         };
         if (partition.State != GroupState.Listed)
@@ -98,6 +102,13 @@ internal sealed class ClusterSurvey(Member member)
 
     private bool Leads(ReplicaId id, int partition) =>
         !id.IsNone && IsReachable(id) && (ReportOf(id) is not { } report || report.Find(partition)?.Leader == id);
+
+    private ReplicaId[] FindStalledDisks() =>
+        [
+            .. member
+                .Sessions.Configuration.Members.Select(static m => m.Id)
+                .Where(id => member.Loads.Of(id)?.Measured.SlowSyncMicros >= Limits.MaxDiskLagMicros),
+        ];
 
     private ReplicaCondition InRoot(ConfiguredMember m)
     {

@@ -40,11 +40,15 @@ internal sealed record PartitionHealth(
     /// <summary>Gets a value indicating whether a replica reports that it serves, even if its leader is unreachable from here.</summary>
     public bool HasServingReplica { get; init; }
 
+    /// <summary>Gets the members whose disks are stalled. If they are a majority, nothing commits, so none is behind.</summary>
+    public ReplicaId[] StalledDisks { get; init; } = [];
+
     /// <summary>Gets a value indicating whether no reachable member serves the partition.</summary>
     public bool IsUnavailable => !HasLeader && !HasServingReplica;
 
     /// <summary>Gets the number of members that may fail while the partition keeps serving, or -1 if it does not serve.</summary>
-    public int MayFail => HasLeader ? Tolerance(id => ConditionOf(id) == ReplicaCondition.Current) : -1;
+    public int MayFail =>
+        HasLeader && Tolerance(IsCurrent) >= 0 ? Math.Max(0, Tolerance(id => IsCurrent(id) && !StalledDisks.Contains(id))) : -1;
 
     /// <summary>Gets the number of voters that are reachable and have their data.</summary>
     public int AvailableVoters => Replicas.Count(r => Counts(r.Id));
@@ -91,7 +95,9 @@ internal sealed record PartitionHealth(
 
     /// <summary>Determines whether the other current voters include a quorum that needs none of the excluded members.</summary>
     public bool HasQuorumWithout(ReplicaId member, ReplicaId[] excluded) =>
-        !Counts(member) || Tolerance(id => id != member && !excluded.Contains(id) && ConditionOf(id) == ReplicaCondition.Current) >= 0;
+        !Counts(member) || Tolerance(id => id != member && !excluded.Contains(id) && IsCurrent(id)) >= 0;
+
+    private bool IsCurrent(ReplicaId member) => ConditionOf(member) == ReplicaCondition.Current;
 
     private bool Counts(ReplicaId member) => ConditionOf(member) is ReplicaCondition.Current or ReplicaCondition.Behind;
 

@@ -54,6 +54,8 @@ public class StalledDiskTests
         const string reason = "the other voters are not a quorum: the disk of member 2 is stalled; the disk of member 3 is stalled";
 
         Assert.Equal(isSafe ? "" : reason, ReasonAfterReports(syncMicros));
+        var health = ClusterHealth.Of(healthy);
+        Assert.All([health.MayFail, health.Groups[0].MayFail], mayFail => Assert.Equal(isSafe ? 1 : 0, mayFail));
         Assert.Equal("", ReasonAfterReports(0));
 
         string ReasonAfterReports(long micros)
