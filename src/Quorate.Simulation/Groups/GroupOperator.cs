@@ -31,6 +31,9 @@ internal sealed class GroupOperator : SingleCoreClient
     /// <summary>The last refusal, or an empty string.</summary>
     public string Refusal { get; private set; } = "";
 
+    /// <summary>Gets a value indicating whether the last command was refused because the release of a member was unknown.</summary>
+    public bool MustRetry { get; private set; }
+
     public void Create(
         string group,
         string protocol,
@@ -82,6 +85,7 @@ internal sealed class GroupOperator : SingleCoreClient
     private void Submit(GroupOperation operation, Action<ByteWriter> arguments)
     {
         Open++;
+        MustRetry = false;
         Core.Commands.Submit(new OperatorCommand(this, operation, arguments) { WaitsIndefinitely = true });
         WakeSoon();
     }
@@ -100,7 +104,10 @@ internal sealed class GroupOperator : SingleCoreClient
             if (code == AnswerCode.Done)
                 owner.Done++;
             else
+            {
                 owner.Refusal = $"{operation}: {code} {rest.Text()}";
+                owner.MustRetry = owner.Refusal.Contains("may run an older release", StringComparison.Ordinal);
+            }
         }
 
         protected internal override void OnOutcomeUnknown(string reason) => owner.Open--;

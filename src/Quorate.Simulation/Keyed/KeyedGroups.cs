@@ -86,10 +86,17 @@ internal sealed class KeyedGroups(ServedWorld world, IReadOnlyList<SimMember> me
     /// <summary>Creates a group that is partitioned by key, and runs until it serves.</summary>
     public GroupRow Create(string name, string protocol, int partitions, int replicas = 0, string storage = GroupRow.Disk)
     {
-        _operator!.Create(name, protocol, partitions, replicas, storage, isByKey: true);
-        bool IsServing(GroupPartition partition) => Running.Any(m => m.Member.Groups!.Find(partition.Number) is { Sessions.Serving: true });
-        Await("GroupsForm", () => Find(name)?.Partitions.All(IsServing) == true);
+        Request();
+        Await("GroupsForm", () =>
+        {
+            if (_operator!.MustRetry)
+                Request();
+            return Find(name)?.Partitions.All(IsServing) == true;
+        });
         return Find(name)!;
+
+        void Request() => _operator!.Create(name, protocol, partitions, replicas, storage, isByKey: true);
+        bool IsServing(GroupPartition partition) => Running.Any(m => m.Member.Groups!.Find(partition.Number) is { Sessions.Serving: true });
     }
 
     /// <summary>Gets a group from the newest catalog, or <see langword="null"/> unless all of its partitions exist.</summary>

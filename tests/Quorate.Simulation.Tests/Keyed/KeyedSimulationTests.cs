@@ -19,6 +19,9 @@ public class KeyedSimulationTests(ITestOutputHelper output)
     public void The_only_disk_that_is_in_sync_is_not_replaced_while_the_other_members_start() => SeededRun.AssertPasses(31, s_options);
 
     [Fact]
+    public void The_group_is_created_although_a_member_crashes_before_the_first_command() => SeededRun.AssertPasses(50, s_options);
+
+    [Fact]
     public void Every_invariant_holds_in_a_group_partitioned_by_key()
     {
         List<KeyStats> seen = [];
