@@ -24,6 +24,10 @@ internal static class SeedRange
             {
                 failures.Add($"seed {seed}: {e.Message}");
             }
+            catch (Xunit.Sdk.XunitException e) when (Amounts.Full)
+            {
+                failures.Add($"seed {seed}: {e}");
+            }
         }
         Assert.True(failures.Count == 0, string.Join('\n', failures));
     }
