@@ -41,7 +41,8 @@ internal sealed class LeaderBalancer(Member member)
         Mutants.Swap(Mutant.NobodyStandsIn, ref standsIn, false);
         if (standsIn)
             successor = _substituted.Contains(partition.Number) ? ReplicaId.None : Placement.Preferred(row, IsReachable);
-        if (!MayTakeOver(successor, partition))
+        bool mustTransfer = isUnfit || row.Outgoing?.Id == member.Options.Self;
+        if (!MayTakeOver(successor, partition) || (!mustTransfer && HasSlowDisk(successor)))
             _handOverAt.Remove(partition.Number);
         else if (!_handOverAt.TryGetValue(partition.Number, out long at))
             _handOverAt[partition.Number] = now.Micros + (isUnfit ? 0 : SettleMicros);
@@ -55,6 +56,9 @@ internal sealed class LeaderBalancer(Member member)
     }
 
     private bool IsReachable(ReplicaId id) => id == member.Options.Self || member.Mesh.IsUp(id);
+
+    /// <summary>Determines whether a member reports slow syncs. Its election would interrupt the partition for several of them.</summary>
+    private bool HasSlowDisk(ReplicaId id) => member.Loads.Of(id)?.Measured.SlowSyncMicros > 0;
 
     private bool MayTakeOver(ReplicaId successor, Partition partition)
     {

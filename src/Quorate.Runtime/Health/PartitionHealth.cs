@@ -47,8 +47,7 @@ internal sealed record PartitionHealth(
     public bool IsUnavailable => !HasLeader && !HasServingReplica;
 
     /// <summary>Gets the number of members that may fail while the partition keeps serving, or -1 if it does not serve.</summary>
-    public int MayFail =>
-        HasLeader && Tolerance(IsCurrent) >= 0 ? Math.Max(0, Tolerance(id => IsCurrent(id) && !StalledDisks.Contains(id))) : -1;
+    public int MayFail => HasLeader ? Tolerance(id => IsCurrent(id) && !StalledDisks.Contains(id)) : -1;
 
     /// <summary>Gets the number of voters that are reachable and have their data.</summary>
     public int AvailableVoters => Replicas.Count(r => Counts(r.Id));

@@ -71,7 +71,7 @@ internal readonly record struct MeasuredLoad(long FreeBytes, long DiskBytes, lon
 internal readonly record struct PeerLoad(MeasuredLoad Measured, int Connections, long Applied, long Behind, bool Lags);
 
 /// <summary>
-/// Exchanges load and disk space between members, for status and health. A frame has a count, that many numbers, a string, and a
+/// Exchanges load and disk space between members. A frame has a count, that many numbers, a string, and a
 /// list of the partitions that the sender holds. A release skips the numbers and trailing bytes that it does not know, and release 0.1.0
 /// ignores the frame.
 /// </summary>

@@ -1,6 +1,7 @@
 using Quorate.Runtime.Health;
 using Quorate.Simulation.Groups;
 using Quorate.Simulation.Scenarios;
+using Quorate.Simulation.Served;
 
 namespace Quorate.Simulation.Tests.Groups;
 
@@ -55,16 +56,48 @@ public class StalledDiskTests
 
         Assert.Equal(isSafe ? "" : reason, ReasonAfterReports(syncMicros));
         var health = ClusterHealth.Of(healthy);
-        Assert.All([health.MayFail, health.Groups[0].MayFail], mayFail => Assert.Equal(isSafe ? 1 : 0, mayFail));
+        Assert.All([health.MayFail, health.Groups[0].MayFail], mayFail => Assert.Equal(isSafe ? 1 : -1, mayFail));
         Assert.Equal("", ReasonAfterReports(0));
 
         string ReasonAfterReports(long micros)
         {
             foreach (var other in cluster.Members.Skip(1))
-                other.Member.Measured(new(-1, -1, 0, "") { SlowSyncMicros = micros });
+                ReportSyncs(other, micros);
             cluster.Run(Second / 10);
             return ClusterHealth.Of(healthy).UnsafeToStopReason;
         }
+    }
+
+    [Fact]
+    public void A_preferred_leader_gets_its_partition_back_only_when_its_disk_is_no_longer_slow()
+    {
+        var cluster = Form();
+        int partition = cluster.Clients[0].Partition;
+        var preferred = cluster.LeaderOf(partition);
+        ReportSyncs(preferred, Second);
+        preferred.Disk.Stall(DiskQueue.Journal, cluster.Schedule.NowMicros + (3 * Second));
+
+        cluster.Run(7 * Second);
+
+        Assert.NotEqual(preferred.Number, cluster.LeaderOf(partition).Number);
+        ReportSyncs(preferred, 0);
+        cluster.Run(3 * Second);
+        Assert.Equal(preferred.Number, cluster.LeaderOf(partition).Number);
+    }
+
+    [Fact]
+    public void A_member_that_leads_a_partition_can_be_removed_while_all_disks_are_slow()
+    {
+        var cluster = Form();
+        var leaving = cluster.Members.First(static member => !member.Member.Sessions.Leading);
+        Assert.Contains(leaving.Member.Groups!.All, static p => p.Sessions.Leading);
+        cluster.Add();
+        foreach (var member in cluster.Members)
+            ReportSyncs(member, Second);
+
+        cluster.Remove(leaving);
+
+        cluster.AwaitWrites(20);
     }
 
     [Theory, InlineData(1, Limits.MaxDiskLagMicros - 50_000), InlineData(3, 5 * Second)]
@@ -93,6 +126,9 @@ public class StalledDiskTests
         Assert.Null(failure);
         Assert.DoesNotContain("Y lost its connection", transcript, StringComparison.Ordinal);
     }
+
+    private static void ReportSyncs(SimMember member, long micros) =>
+        member.Member.Measured(new(-1, -1, 0, "") { SlowSyncMicros = micros });
 
     private static ulong[] Terms(GroupCluster cluster) => [.. cluster.Members[0].Member.Groups!.All.Select(static p => p.Status.Term)];
 
