@@ -115,6 +115,7 @@ internal sealed partial class CertifiedHost
         file.IsWritten = true;
         file.WhenStored = whenStored;
         var writer = _store.Snapshots.BeginWrite(Partition, file.Identity);
+        writer.IsFetched = true;
         foreach (byte[]? part in file.Parts)
             Append(writer, part, file.Extents);
         writer.Finish(file.Parts.Length);

@@ -86,6 +86,9 @@ internal sealed class SnapshotWriter : SnapshotSink
     /// <summary>Gets or sets whether a follower or the memory budget waits for the snapshot.</summary>
     public bool IsUrgent { get; set; }
 
+    /// <summary>Gets or sets whether the content came from other members, as in a state transfer of PBFT.</summary>
+    public bool IsFetched { get; set; }
+
     /// <summary>Gets the bytes that follow the snapshot's content, at most <see cref="SnapshotFormat.MaxTrailerBytes"/>.</summary>
     public byte[] Trailer { get; init; } = [];
 

@@ -20,7 +20,8 @@ internal readonly record struct SnapshotEvent(
     int Partition,
     SnapshotIdentity Identity,
     BodyHandle Body,
-    string Reason
+    string Reason,
+    bool IsFetched = false
 );
 
 /// <summary>
@@ -105,7 +106,7 @@ internal sealed partial class SnapshotStore
         if (at == _events.Count)
             return false;
         _events.RemoveAt(at);
-        Totals.Add(e.Kind);
+        Totals.Add(e.IsFetched ? SnapshotEventKind.Received : e.Kind);
         return true;
     }
 
@@ -423,7 +424,8 @@ internal sealed partial class SnapshotStore
                 sink.Partition,
                 sink is SnapshotWriter && sink.Existing is not null ? file.Identity : sink.Identity,
                 file.Handle,
-                ""
+                "",
+                sink is SnapshotWriter { IsFetched: true }
             )
         );
 

@@ -23,5 +23,7 @@ public class FailedSnapshotTests
         cluster.Until(() => cluster.Count("Write failed") > 0);
 
         cluster.Until(() => cluster.ReplicaOf(away)!.Sessions.Serving, 3 * Limits.ReceiveRetryMicros);
+
+        Assert.Equal(1, away.Member.Store.Snapshots.Totals.Received);
     }
 }
