@@ -83,6 +83,11 @@ internal static class StatusText
         return string.Create(CultureInfo.InvariantCulture, $"a certificate {when} ({expiry.UtcDateTime:yyyy-MM-dd HH:mm} UTC)");
     }
 
+    private static string LagOf(MemberView m) =>
+        m.Lags != true ? ""
+        : m.Behind > 0 ? $", {Text(m.Behind.Value)} behind"
+        : ", behind";
+
     private static string MayFail(int members) =>
         members switch
         {
@@ -126,7 +131,7 @@ internal static class StatusText
             : IsStandaloneRing(s) ? "no"
             : "learner",
             StateOf(s, m),
-            m.Applied is { } applied ? Text(applied) + (m.Lags == true ? $", {Text(m.Behind ?? 0)} behind" : "") : Unknown,
+            m.Applied is { } applied ? Text(applied) + LagOf(m) : Unknown,
             .. ReportsFreeSpace(s) ? new[] { (m.FreeBytes is { } free ? Bytes(free) : Unknown) + (m.LowSpace ? ", FULL" : "") } : [],
             m.Http.Length == 0 ? "none" : m.Http,
         ];

@@ -15,6 +15,9 @@ internal sealed class ClusterSurvey(Member member)
     /// <summary>Determines whether a member is this one, or is linked and has introduced itself.</summary>
     public bool IsReachable(ReplicaId id) => id == Self || (member.Mesh.IsUp(id) && member.Facts.HasAnnounced(id));
 
+    /// <summary>Determines whether a member has announced that it or its disk is behind.</summary>
+    public bool IsBehindInRoot(ReplicaId id) => id == Self ? member.Health.Lag.IsBehindInRoot : member.Facts.Of(id) is { IsBehind: true };
+
     /// <summary>Surveys the root. Every member holds it, so no reports are needed.</summary>
     public PartitionHealth OfRoot()
     {
@@ -119,8 +122,7 @@ internal sealed class ClusterSurvey(Member member)
             return ReplicaCondition.Conflicting;
         if (!m.Voter || m.Directory != directory || member.RunsOnOlderCopy(m.Id))
             return ReplicaCondition.WithoutVote;
-        bool isBehind = m.Id == Self ? member.Health.Lag.IsBehindInRoot : member.Facts.Of(m.Id) is { IsBehind: true };
-        return isBehind || member.DiskSpace.IsFull(m.Id) ? ReplicaCondition.Behind : ReplicaCondition.Current;
+        return IsBehindInRoot(m.Id) || member.DiskSpace.IsFull(m.Id) ? ReplicaCondition.Behind : ReplicaCondition.Current;
     }
 
     private ReplicaCondition InGroup(ConfiguredMember m, GroupRow group, int partition)

@@ -306,7 +306,7 @@ public sealed record MemberView(int Id, string Address, bool Voter, bool Linked,
     /// <summary>Gets the number of committed entries that the member has not applied.</summary>
     public long? Behind { get; init; }
 
-    /// <summary>Gets a value indicating whether the member is more than a second late in applying committed entries.</summary>
+    /// <summary>Gets a value indicating whether the member is more than a second late in storing or applying entries.</summary>
     public bool? Lags { get; init; }
 
     /// <summary>Gets a value indicating whether the member last reported that its disk is full.</summary>

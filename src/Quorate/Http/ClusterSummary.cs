@@ -126,8 +126,8 @@ internal static class ClusterSummary
         foreach (string warning in s.MemoryWarnings.Concat(s.ResourceWarnings))
             yield return warning;
         foreach (var m in s.Members)
-            if (m is { Linked: true, Lags: true, Behind: { } behind })
-                yield return $"member {Text(m.Id)} is {Text(behind)} entries behind";
+            if (m is { Linked: true, Lags: true })
+                yield return $"member {Text(m.Id)} is {(m.Behind > 0 ? $"{Text(m.Behind.Value)} entries " : "")}behind";
         if (s.Damaged > 0)
             yield return $"{Text(s.Damaged)} entries of this member's log are damaged, and are being repaired";
         if (s.BackupFailure is { } backup)

@@ -58,7 +58,7 @@ internal static class MemberViews
         return new MemberView(m.Id.Value, m.Address, m.Voter, true, member.Sessions.AppliedIndex, HttpEndpoint.Reachable(http, m.Address))
         {
             Behind = Math.Max(0, member.Status.Commit - member.Sessions.AppliedIndex),
-            Lags = false,
+            Lags = member.Health.Survey.IsBehindInRoot(m.Id),
             LowSpace = member.Formed && member.Sessions.LowSpace,
             FreeBytes = Known(load?.Measured.FreeBytes),
             DiskBytes = Known(load?.Measured.DiskBytes),
@@ -80,7 +80,7 @@ internal static class MemberViews
             Why = member.Mesh.DownReason(m.Id),
             Since = linked ? "" : TimeOf(member.Loads.MissingSince(m.Id)),
             Behind = load?.Behind,
-            Lags = load?.Lags,
+            Lags = linked && member.Health.Survey.IsBehindInRoot(m.Id) ? true : load?.Lags,
             LowSpace = member.Formed && member.DiskSpace.IsFull(m.Id),
             FreeBytes = Known(load?.Measured.FreeBytes),
             DiskBytes = Known(load?.Measured.DiskBytes),

@@ -188,6 +188,7 @@ public class ClusterSummaryTests
         );
         AssertSummary("warning", "member 3 is 1,200 entries behind", Status(View(1), View(2), View(3) with { Behind = 1200, Lags = true }));
         AssertSummary("ok", "all 3 members are up to date", Status(View(1), View(2), View(3) with { Behind = 1200, Lags = false }));
+        AssertSummary("warning", "member 3 is behind", Status(View(1), View(2), View(3) with { Behind = 0, Lags = true }));
     }
 
     [Fact]
