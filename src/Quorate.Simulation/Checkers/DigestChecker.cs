@@ -11,6 +11,9 @@ internal sealed class DigestChecker
     /// <summary>Gets or sets a value indicating whether a test has made replicas differ on purpose (history.md).</summary>
     public bool AllowsConflicts { get; set; }
 
+    /// <summary>Gets or sets a value indicating whether a member may lie about its history. The replicas must still be equal.</summary>
+    public bool AllowsFalseReports { get; set; }
+
     /// <summary>Checks StateMachineSafety: no two replicas apply different entries at the same index.</summary>
     public void Applied(long index, ulong term, uint checksum, int member)
     {

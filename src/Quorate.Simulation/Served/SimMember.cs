@@ -296,7 +296,7 @@ internal class SimMember : SimMachine, IFrontendFactory, IApplyObserver
         }
         ObservePartitions();
         SeeBroken();
-        if (member.History.ConflictCount > 0 && !_world.Digests.AllowsConflicts)
+        if (member.History.ConflictCount > 0 && _world.Digests is { AllowsConflicts: false, AllowsFalseReports: false })
             throw new BreachException("NoFalseConflict", $"n{Number}: {string.Join("; ", member.History.Describe())}");
         _world.OnTurn(this);
         if (_retiringUntil != 0)

@@ -51,6 +51,7 @@ internal sealed class DamagedCluster : IMemberWorld
     /// <summary>
     /// Gets or sets the one member that may fail, because requests that it never made are sent in its name. It relies on the leader to
     /// order its requests as they are, just as it relies on the messages of its protocol. The members that receive them must not fail.
+    /// The same applies to its journal position: if that is overstated, its directory counts as an older copy at its next start.
     /// </summary>
     public SimMember? Impersonated { get; set; }
 

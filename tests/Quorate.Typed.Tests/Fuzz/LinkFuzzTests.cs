@@ -37,7 +37,8 @@ public class LinkFuzzTests
                     DecodeHistory(fields.Damage(frame.Body[sizeof(int)..]));
                 if (frame.IsOfProtocol || frame.Kind is FrameKind.Facts or FrameKind.History or FrameKind.Hello or FrameKind.Welcome)
                     return null;
-                if (frame.HasRequests ? frame.From != cluster.Impersonated || !fields.OneIn(3) : !fields.OneIn(10))
+                bool misquotes = frame.HasRequests || frame.Kind == FrameKind.JournalProgress;
+                if (misquotes ? frame.From != cluster.Impersonated || !fields.OneIn(3) : !fields.OneIn(10))
                     return null;
                 damaged.Add(frame.Type);
                 return fields.Damage(frame.Body);
@@ -54,9 +55,11 @@ public class LinkFuzzTests
         {
             var (cluster, fields) = (Started("pbft", "", seed), new Fields(seed));
             var byzantine = cluster.Members[(int)(seed % 4)];
+            cluster.Digests.AllowsFalseReports = true;
             cluster.Filter = frame => frame.From == byzantine && fields.OneIn(5) ? fields.Damage(frame.Body) : null;
             int before = cluster.Writes;
             cluster.RunUntil(() => cluster.Writes > before + (int)Amounts.Of(80, 200));
+            Assert.All(cluster.Members.Except([byzantine]), static correct => Assert.Equal(0, correct.Member.History.StoppedCount));
         }
     }
 
