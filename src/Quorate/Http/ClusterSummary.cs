@@ -1,4 +1,5 @@
 using System.Globalization;
+using Quorate.Hosting;
 using Quorate.Runtime.Health;
 using Quorate.Runtime.Membership;
 
@@ -16,8 +17,8 @@ internal static class ClusterSummary
     {
         if (s.Role == "removed")
             return (Error, Removed(s));
-        if (s.Role is Hosting.CandidateStatus.Joining or Hosting.CandidateStatus.Standby)
-            return (s.Role == Hosting.CandidateStatus.Standby ? Ok : Warning, $"this instance is no member: {s.Autopilot}");
+        if (s.Role is CandidateStatus.Joining or CandidateStatus.Standby)
+            return (s.Role == CandidateStatus.Standby ? Ok : Warning, $"this instance is no member: {s.Autopilot}");
         if (s.Role == "forming")
             return s.MembershipWarnings is [var notAdmitted] ? (Warning, WithResources(s, notAdmitted)) : Forming(s);
         var missing = s.Members.Where(m => !m.Linked).ToArray();
@@ -81,10 +82,16 @@ internal static class ClusterSummary
             return $"this member is not serving yet: it waits for {s.WaitingFor}{found}{damage}";
         if (s is { Role: "standalone", Commit: var commit } && commit <= s.Applied)
             return $"this member is not serving yet: it is replaying its log{damage}";
+        if (LagsWithSlowDisk(s))
+            return $"this member is not serving: it is behind the others{found}{damage}";
         return s.Commit > s.Applied
             ? $"this member is not serving yet: it is {Text(s.Commit - s.Applied)} entries behind{found}{damage}"
             : $"this member is not serving: it has no contact with a leader that has a quorum{found}{damage}";
     }
+
+    private static bool LagsWithSlowDisk(MemberStatus s) =>
+        s.Members.Any(m => m.Id == s.Id && m.Lags == true)
+        && s.ResourceWarnings.Any(w => w.Contains($"member {Text(s.Id)} {ResourceWarnings.Slow}", StringComparison.Ordinal));
 
     /// <summary>Explains why there is no leader. It mentions an election only if nothing is known that could prevent one.</summary>
     private static string? NoLeader(MemberStatus s, bool tooFew)

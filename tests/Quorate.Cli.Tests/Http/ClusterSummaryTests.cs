@@ -235,4 +235,13 @@ public class ClusterSummaryTests
                 VotersNeeded = null,
             }
         );
+
+    [Fact]
+    public void A_member_that_lags_with_a_slow_disk_does_not_blame_its_leader()
+    {
+        const string slow = "the disk of member 1 is slow (a sync takes 6,000 ms)";
+        var status = Status(View(1) with { Lags = true }, View(2), View(3)) with { Serving = false, ResourceWarnings = [slow] };
+
+        AssertSummary("error", $"this member is not serving: it is behind the others; {slow}", status);
+    }
 }
