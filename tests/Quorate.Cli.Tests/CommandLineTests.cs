@@ -132,5 +132,5 @@ public class CommandLineTests
     }
 
     [Fact]
-    public void The_version_is_one_line() => Assert.Equal(new ProcessResult(0, "quorate 0.3.0\n", ""), TestedCommand.Run("--version"));
+    public void The_version_is_one_line() => Assert.Equal(new ProcessResult(0, "quorate 0.4.0\n", ""), TestedCommand.Run("--version"));
 }
