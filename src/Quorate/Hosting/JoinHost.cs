@@ -1,5 +1,3 @@
-using System.Net;
-using System.Net.Sockets;
 using Quorate.Runtime.Bootstrap;
 using Quorate.Runtime.Joining;
 using Quorate.Storage;
@@ -12,7 +10,6 @@ namespace Quorate.Hosting;
 internal sealed class JoinHost
 {
     private static readonly TimeSpan s_resolveInterval = TimeSpan.FromSeconds(1);
-    private static readonly TimeSpan s_resolveTimeout = TimeSpan.FromSeconds(5);
 
     private readonly QuorateOptions _options;
     private readonly Address[] _seeds;
@@ -24,17 +21,13 @@ internal sealed class JoinHost
     {
         _options = options;
         _seeds = Array.ConvertAll(InstanceSettings.Seeds(options), static seed => Address.Parse(seed, out _)!.Value);
-        var listen = options.Peer.Length > 0 ? Address.Parse(options.Peer, out _)!.Value : new Address(FindOwnHost(), _seeds[0].Port);
-        if (listen.Port == 0)
-            throw new QuorateConfigurationException("peer: with 'join', the port must not be 0, because other instances have to find it");
+        var (listen, advertised) = OwnAddress.Choose(options, _seeds);
         if (!listen.IsLoopback && options.ClusterSecret.Length == 0 && !OpenPorts.ChecksPeers(options))
             throw new QuorateConfigurationException(
                 $"join: any machine that reaches {listen} could become a member. Set clusterSecret (QUORATE_CLUSTER_SECRET) to the same "
                     + "random text at every instance, or use member certificates"
             );
-        var advertised =
-            listen.Host is "0.0.0.0" or "::" && options.Advertise.Length == 0 ? new Address(FindOwnHost(), listen.Port) : listen;
-        Settings = CreateSettings(options, listen.ToString(), options.Advertise.Length > 0 ? options.Advertise : advertised.ToString());
+        Settings = CreateSettings(options, listen.ToString(), advertised);
         if (options.GivenZooKeeper is null && options.SecureClientPort.Length == 0) // with a TLS port, the plain one stays on loopback
             options.ZooKeeper = new Address(listen.Host, Address.Parse(options.ZooKeeper, out _)!.Value.Port).ToString();
         if (options.ClusterSecret.Length > 0)
@@ -69,7 +62,7 @@ internal sealed class JoinHost
     {
         while (!until.IsCompleted)
         {
-            var results = await Task.WhenAll(_seeds.Select(ResolveAsync)).ConfigureAwait(false);
+            var results = await Task.WhenAll(_seeds.Select(OwnAddress.ResolveAsync)).ConfigureAwait(false);
             report(
                 [.. results.SelectMany(static r => r.Found).Select(static at => Endpoints.Text(at))],
                 results.Max(static r => r.Failure)!
@@ -96,53 +89,4 @@ internal sealed class JoinHost
             ReplaceAfterMicros = options.ReplaceAfterMs * Instant.MicrosPerMilli,
             LeaveTimeoutMicros = options.LeaveTimeoutMs * Instant.MicrosPerMilli,
         };
-
-    private static async Task<(IPEndPoint[] Found, string Failure)> ResolveAsync(Address seed)
-    {
-        using var timeout = new CancellationTokenSource(s_resolveTimeout);
-        try
-        {
-            return (await Endpoints.ResolveAsync(seed.Host, seed.Port, timeout.Token).ConfigureAwait(false), "");
-        }
-        catch (NetworkException failure)
-        {
-            return ([], $"{seed.Host}: {failure.Message}");
-        }
-    }
-
-    /// <summary>
-    /// Returns the local address that leads to a seed. A name may list no instance yet, so the host's own name comes last. It often has a
-    /// loopback address, which other instances could not dial.
-    /// </summary>
-    private string FindOwnHost() =>
-        _seeds
-            .SelectMany(RoutesTo)
-            .Concat(RoutesTo(new Address(Dns.GetHostName(), _seeds[0].Port)).Where(static own => !IPAddress.IsLoopback(own)))
-            .FirstOrDefault()
-            ?.ToString()
-        ?? throw new QuorateConfigurationException(
-            $"join: no network leads to {_options.Join}, so this instance cannot choose its own address. Check the name, or set 'peer'"
-        );
-
-    private static IEnumerable<IPAddress> RoutesTo(Address target)
-    {
-        foreach (var found in ResolveAsync(target).GetAwaiter().GetResult().Found.OrderBy(static at => at.AddressFamily))
-            if (RouteTo(found) is { } own)
-                yield return own;
-    }
-
-    /// <summary>Connecting a datagram socket sends nothing, and only looks up the route.</summary>
-    private static IPAddress? RouteTo(IPEndPoint target)
-    {
-        try
-        {
-            using var socket = new Socket(target.AddressFamily, SocketType.Dgram, ProtocolType.Udp);
-            socket.Connect(target);
-            return ((IPEndPoint)socket.LocalEndPoint!).Address;
-        }
-        catch (SocketException)
-        {
-            return null; // the caller tries the next address
-        }
-    }
 }
