@@ -1,4 +1,5 @@
 using Quorate.Runtime.Sessions;
+using Quorate.Simulation.Groups;
 using Quorate.Simulation.Time;
 
 namespace Quorate.Simulation.Tests.Groups;

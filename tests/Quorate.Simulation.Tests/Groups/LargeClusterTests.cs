@@ -1,4 +1,5 @@
 using Quorate.Runtime.Membership;
+using Quorate.Simulation.Groups;
 using Quorate.Simulation.Served;
 using Quorate.Simulation.Time;
 using Quorate.Wire;

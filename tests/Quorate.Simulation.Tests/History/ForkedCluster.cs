@@ -1,5 +1,6 @@
 using Quorate.Runtime;
 using Quorate.Runtime.History;
+using Quorate.Simulation.Groups;
 using Quorate.Simulation.Served;
 using Quorate.Simulation.Tests.Groups;
 using Quorate.Wire;

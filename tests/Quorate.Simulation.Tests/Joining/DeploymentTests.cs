@@ -1,4 +1,4 @@
-using Quorate.Simulation.Tests.Groups;
+using Quorate.Simulation.Groups;
 using Quorate.Wire;
 
 namespace Quorate.Simulation.Tests.Joining;

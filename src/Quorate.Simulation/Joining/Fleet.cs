@@ -3,12 +3,11 @@ using Quorate.Simulation.Checkers;
 using Quorate.Simulation.Groups;
 using Quorate.Simulation.Network;
 using Quorate.Simulation.Served;
-using Quorate.Simulation.Tests.Groups;
 using Quorate.Simulation.Time;
 using Quorate.Storage;
 using Quorate.Wire;
 
-namespace Quorate.Simulation.Tests.Joining;
+namespace Quorate.Simulation.Joining;
 
 /// <summary>Simulates identical instances that come and go, and checks the invariants of joining.md §1 after every turn.</summary>
 internal sealed class Fleet : IMemberWorld

@@ -3,7 +3,7 @@ using Quorate.Simulation.Served;
 using Quorate.Simulation.Time;
 using Quorate.Storage;
 
-namespace Quorate.Simulation.Tests.Joining;
+namespace Quorate.Simulation.Joining;
 
 /// <summary>A machine that runs an instance, and hosts its member as production does.</summary>
 internal sealed class SimInstance(Fleet fleet, int number, SimClock clock, SimDisk disk, ulong seed)

@@ -1,11 +1,10 @@
 using Quorate.Client.Core;
-using Quorate.Simulation.Groups;
 using Quorate.Simulation.Network;
 using Quorate.Simulation.Served;
 using Quorate.Simulation.Time;
 using Quorate.Wire;
 
-namespace Quorate.Simulation.Tests.Groups;
+namespace Quorate.Simulation.Groups;
 
 /// <summary>Simulates a client that writes a sequence of values to a map in one partition.</summary>
 internal sealed class PartitionWriter : SingleCoreClient
