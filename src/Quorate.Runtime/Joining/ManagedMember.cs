@@ -48,6 +48,8 @@ internal sealed class ManagedMember
 
     public KnownDepartures Departures { get; }
 
+    public AutopilotHost Autopilot => _autopilot;
+
     /// <inheritdoc cref="Groups.ICatalog.IsPaused"/>
     public bool IsPaused => _member.Groups!.Catalog.IsPaused;
 

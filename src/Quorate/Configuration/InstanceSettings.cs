@@ -71,6 +71,13 @@ internal static class InstanceSettings
             (o, v) => o.AllowForming = v,
             o => o.AllowForming
         ),
+        new(
+            "onLoss",
+            "wait|empty",
+            "with 'join': whether instances wait for a cluster that no longer answers, or replace it with an empty one, as for a cache",
+            PutOnLoss,
+            o => o.OnLoss.ToString().ToLowerInvariant()
+        ),
         Millis(
             "formingDelayMs",
             "with 'join': how long an empty instance looks for a cluster before it forms one; 500 if there is no DNS name",
@@ -113,6 +120,15 @@ internal static class InstanceSettings
 
     public static string? Check(QuorateOptions options) =>
         options.Join.Length == 0 ? CheckUnused(options) : CheckAddresses(options) ?? CheckCombination(options) ?? CheckNumbers(options);
+
+    private static string? PutOnLoss(QuorateOptions options, string value)
+    {
+        string word = SettingValues.Unquote(value).Trim();
+        if (!word.All(char.IsAsciiLetter) || !Enum.TryParse(word, ignoreCase: true, out ClusterLossAction action))
+            return $"'{word}' is not valid; it must be wait or empty";
+        options.OnLoss = action;
+        return null;
+    }
 
     private static string? CheckUnused(QuorateOptions options)
     {

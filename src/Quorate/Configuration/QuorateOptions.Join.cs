@@ -73,6 +73,9 @@ public sealed partial class QuorateOptions
     /// <summary>Gets or sets a value indicating whether this instance may form a new cluster. Otherwise it only joins one.</summary>
     public bool AllowForming { get; set; } = true;
 
+    /// <summary>Gets or sets what empty instances do when their cluster no longer answers. By default, they wait.</summary>
+    public ClusterLossAction OnLoss { get; set; }
+
     /// <summary>
     /// Gets or sets how long an empty instance looks for a cluster before it forms one, in milliseconds. It must exceed the time that DNS
     /// takes to list a new instance. The default is 5,000, or 500 if <see cref="Join"/> has only IP addresses and localhost.
