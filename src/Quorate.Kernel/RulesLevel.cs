@@ -46,6 +46,9 @@ internal enum RulesLevel : byte
     /// <summary>The history of maps, and the time at which an item became a dead letter.</summary>
     V12 = 12,
 
+    /// <summary>The target number of voters in the catalog.</summary>
+    V13 = 13,
+
     /// <summary>The highest level that this release implements.</summary>
-    Latest = V12,
+    Latest = V13,
 }

@@ -152,4 +152,7 @@ internal static class Since
 
     /// <summary>Transactions can share a reservation. Only a leader evaluates this rule, so it needs no level of its own.</summary>
     public const RulesLevel SharedReservations = RulesLevel.V12;
+
+    /// <summary>The catalog records the number of voters that the autopilot maintains.</summary>
+    public const RulesLevel VoterTarget = RulesLevel.V13;
 }

@@ -24,7 +24,10 @@ internal sealed class RulesMonitor(Member member)
     {
         if (Level >= level || FirstUnconfirmed(level) is not { } id)
             return null;
-        string release = level >= RulesLevel.V9 ? "0.3.0" : "0.2.0";
+        string release =
+            level >= RulesLevel.V13 ? "0.4.0"
+            : level >= RulesLevel.V9 ? "0.3.0"
+            : "0.2.0";
         return member.Facts.IsLinked(id)
             ? $"this needs release {release} at every member, and member {id.Value} runs an older release: upgrade it"
             : $"this needs release {release} at every member, and member {id.Value} is unreachable and may run an older release: "

@@ -152,4 +152,10 @@ internal enum GroupOperation : byte
     /// group; Int64 version as for Offer; Sized member ids. Answer: Done, or No if the row has changed.
     /// </summary>
     Prune = 24,
+
+    /// <summary>
+    /// From a member: records the target number of voters. It needs <see cref="Since.VoterTarget"/>. A <see cref="VoterTargetRow"/>; from
+    /// the root's leader also the row that it has read. Answer: Done, or No if the row has changed.
+    /// </summary>
+    SetVoterTarget = 25,
 }

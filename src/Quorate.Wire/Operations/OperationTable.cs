@@ -294,6 +294,7 @@ internal static class OperationTable
             MemberOnly((byte)GroupOperation.Abandon, "abandon");
             MemberOnly((byte)GroupOperation.Pause, "pause");
             MemberOnly((byte)GroupOperation.Prune, "prune");
+            MemberOnly((byte)GroupOperation.SetVoterTarget, "setvotertarget");
         }
 
         private void Peers()
@@ -378,6 +379,7 @@ internal static class OperationTable
                 Http("/api/members/" + change, Permission.Manage, None, HttpVerb.Post);
             Http("/api/autopilot/pause", Permission.Manage, None, HttpVerb.Post);
             Http("/api/autopilot/resume", Permission.Manage, None, HttpVerb.Post);
+            Http("/api/autopilot/voters", Permission.Manage, None, HttpVerb.Post);
             Http("/api/transfer", Permission.Manage, None, HttpVerb.Post);
             Http("/api/members/keys", Permission.None, None, HttpVerb.Post); // it lists public keys
             Http("/api/login", Permission.None, None, HttpVerb.Get, HttpVerb.Head, HttpVerb.Post, HttpVerb.Delete);
