@@ -36,6 +36,12 @@ internal sealed class JoinDirectory : IDisposable
 
     public bool WasDeparting { get; private set; }
 
+    /// <summary>Gets a value indicating whether the member has not been ready since its admission.</summary>
+    public bool IsNew { get; private set; }
+
+    /// <summary>Gets the encoded clusters that the instance knows of, or no bytes. They outlast its directory id (joining.md §3.1).</summary>
+    public byte[] KnownClusters { get; private set; } = [];
+
     private string Path => StorePaths.Join(_root, "join");
 
     /// <summary>Opens the directory, and sets the data of a removed member aside. It stays locked until there is an <see cref="Id"/>.</summary>
@@ -64,6 +70,31 @@ internal sealed class JoinDirectory : IDisposable
         Save();
     }
 
+    public void SaveKnownClusters(byte[] clusters)
+    {
+        KnownClusters = clusters;
+        Save();
+    }
+
+    public void MarkReady()
+    {
+        if (!IsNew)
+            return;
+        IsNew = false;
+        Save();
+    }
+
+    /// <summary>Makes the instance a candidate. The data of its stopped member is set aside until an operator deletes it.</summary>
+    /// <exception cref="StorageRefusal">The member is running.</exception>
+    public void Retire()
+    {
+        _lock ??= MemberStore.Hold(_disk, _options);
+        if (!Id.IsNone)
+            RenameIdentity(Directory);
+        Id = ReplicaId.None;
+        Renew();
+    }
+
     /// <summary>Takes a new directory id, which ends every agreement and admission of the former one.</summary>
     public void Renew()
     {
@@ -75,7 +106,7 @@ internal sealed class JoinDirectory : IDisposable
     /// <summary>Creates the identity of a member of a cluster, and unlocks the directory for that member.</summary>
     public void Admit(ReplicaId id, ulong cluster, byte[] bootstrap, long admittedAt, ClusterWait wait)
     {
-        (_cluster, AdmittedAt) = (cluster, admittedAt);
+        (_cluster, AdmittedAt, IsNew) = (cluster, admittedAt, true);
         Save();
         var seat = new IdentityFile.Seat(Directory, cluster, bootstrap, wait);
         IdentityFile.Create(_disk, _root, StorePaths.Identity(_root), _options with { Self = id }, _source, seat).Dispose();
@@ -123,6 +154,7 @@ internal sealed class JoinDirectory : IDisposable
         if (!isKnown)
         {
             (Directory, _cluster, AdmittedAt, WasDeparting, _isRemoved) = (identity.Directory, identity.ClusterId, 0, false, false);
+            IsNew = false;
             Save();
         }
         Id = identity.Self;
@@ -136,9 +168,14 @@ internal sealed class JoinDirectory : IDisposable
             _disk.Delete(FormerIdentity(_setAside));
         (_setAside, _isRemoved) = (directory, true);
         Save();
+        RenameIdentity(directory);
+        Renew();
+    }
+
+    private void RenameIdentity(ulong directory)
+    {
         _disk.Rename(StorePaths.Identity(_root), FormerIdentity(directory));
         _disk.SyncDirectory(_root);
-        Renew();
     }
 
     private string FormerIdentity(ulong directory) =>
@@ -157,6 +194,8 @@ internal sealed class JoinDirectory : IDisposable
         w.Bool(WasDeparting);
         w.Bool(_isRemoved);
         w.UInt64(_setAside);
+        w.Bool(IsNew);
+        w.Sized(KnownClusters);
         w.PatchUInt32(0, Crc32C.Of(w.Written[sizeof(uint)..]));
         new ReplaceFileWork(_root, Path, w.Written.ToArray()).Run(_disk);
     }
@@ -174,5 +213,7 @@ internal sealed class JoinDirectory : IDisposable
             return;
         (Directory, Agreement, LastProposal) = (r.UInt64(), r.Sized().ToArray(), r.Int64());
         (_cluster, AdmittedAt, WasDeparting, _isRemoved, _setAside) = (r.UInt64(), r.Int64(), r.Bool(), r.Bool(), r.UInt64());
+        if (!r.AtEnd) // the file of release 0.3.0 ends here
+            (IsNew, KnownClusters) = (r.Bool(), r.Sized().ToArray());
     }
 }

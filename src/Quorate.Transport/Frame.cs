@@ -91,6 +91,9 @@ internal enum FrameKind : byte
 
     /// <summary>An operator's membership change for the leader, or its answer. It needs <see cref="Since.ForwardedChanges"/>.</summary>
     Changes = 43,
+
+    /// <summary>A request of the recovery command, or its reply (joining.md §8). No link carries it.</summary>
+    Recovery = 48,
 }
 
 /// <summary>The result of parsing a frame.</summary>

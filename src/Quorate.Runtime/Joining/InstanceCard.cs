@@ -26,6 +26,9 @@ internal sealed record InstanceCard(string ClusterName, ulong Directory, string 
 
     public bool IsDeparting { get; init; }
 
+    /// <summary>Gets a value indicating whether it is a candidate that has not been a ready standby yet.</summary>
+    public bool IsWaiting { get; init; }
+
     /// <inheritdoc cref="JoinSettings.Zone"/>
     public string Zone { get; init; } = "";
 
