@@ -128,7 +128,7 @@ internal sealed class IncomingLink(Mesh mesh, Connection connection) : IConnecti
         return bytes.Length;
     }
 
-    public void OnClosed(Connection connection, string reason)
+    public void OnClosed(Connection connection, CloseReason reason)
     {
         if (Stage != LinkStage.Closed)
             mesh.IncomingClosed(this);

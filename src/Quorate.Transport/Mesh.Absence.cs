@@ -10,7 +10,8 @@ internal sealed partial class Mesh
     public string Describe(ReplicaId id) => _byId[id.Value]?.Describe() ?? NameOf(id);
 
     /// <summary>Returns why the link to a member is down, or an empty string if it is up or the reason is unknown.</summary>
-    public string DownReason(ReplicaId id) => _byId[id.Value] is { IsEstablished: false } peer ? peer.DownReason : "";
+    public CloseReason DownReason(ReplicaId id) =>
+        _byId[id.Value] is { IsEstablished: false } peer ? new(peer.DownKind, peer.DownReason) : CloseReason.None;
 
     /// <summary>Determines whether a dial to a member has succeeded or failed since the start.</summary>
     public bool HasDialed(ReplicaId id) => _byId[id.Value] is not { WasUp: false, Address: not null, DownReason.Length: 0 };

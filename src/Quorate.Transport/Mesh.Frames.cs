@@ -80,7 +80,7 @@ internal sealed partial class Mesh
         link.HasReceived = false;
         if (_now - link.LastReceivedAt >= LinkLimits.SilentMicros)
         {
-            peer.SetDownReason(LinkReasons.NoAnswer);
+            peer.SetDownReason(CloseReason.NoAnswer);
             BreakIncoming(link, null);
         }
         else
@@ -91,7 +91,11 @@ internal sealed partial class Mesh
     {
         if (peer.Out is { Stage: LinkStage.Connecting or LinkStage.Handshaking } dial && _now >= dial.Deadline)
         {
-            peer.SetDownReason(dial.Stage == LinkStage.Connecting ? LinkReasons.NoAnswer : "it accepts the connection but does not answer");
+            peer.SetDownReason(
+                dial.Stage == LinkStage.Connecting
+                    ? CloseReason.NoAnswer
+                    : new(CloseKind.Unresponsive, "it accepts the connection but does not answer")
+            );
             DropOutgoing(peer);
             ScheduleRedial(peer);
         }
@@ -112,7 +116,7 @@ internal sealed partial class Mesh
         bool expectsPongs = peer.In != null || _identity.ClusterId != 0;
         if (expectsPongs && peer.UnansweredSince != Instant.Never && _now - peer.UnansweredSince >= LinkLimits.PongMicros)
         {
-            peer.SetDownReason(LinkReasons.NoAnswer);
+            peer.SetDownReason(CloseReason.NoAnswer);
             BreakOutgoing(peer.Out!, null);
             return;
         }

@@ -16,7 +16,7 @@ internal sealed partial class Mesh
         catch (NetworkException refused)
         {
             _eventLog.Log(2, peer.Name, refused.Message);
-            peer.SetDownReason(refused.Message);
+            peer.SetDownReason(refused.Reason);
             link.Stage = LinkStage.Closed;
             peer.Out = null;
             ScheduleRedial(peer);
@@ -77,7 +77,7 @@ internal sealed partial class Mesh
     private void RefuseAnswer(Peer peer, string wrong)
     {
         Refused(peer.Name, wrong);
-        peer.SetDownReason(wrong);
+        peer.SetDownReason(new(CloseKind.Rejected, wrong));
         RedialSlowly(peer);
     }
 
@@ -104,10 +104,12 @@ internal sealed partial class Mesh
     {
         var peer = link.Peer;
         var refusal = Refusal.Read(body, peer.Id);
-        if (refusal is var (_, text, claim))
+        if (refusal is var (reason, text, claim))
         {
             Refused(peer.Name, $"refuses this member: {text}");
-            peer.SetDownReason($"it refuses this member: {text}");
+            peer.SetDownReason(
+                new(reason == RefusalReason.DuplicateId ? CloseKind.DuplicateMember : CloseKind.Rejected, $"it refuses this member: {text}")
+            );
             if (HandshakeRules.AreDifferentClusters(_identity.ClusterId, claim.Cluster))
                 _handler.OnOtherCluster(peer.Id, peer.DownAddress, claim);
             _handler.OnRefusedBy(peer.Id, claim with { HasTwin = claim.HasTwin && peer.Listed.Contains(peer.DownAddress) });
@@ -314,13 +316,13 @@ internal sealed partial class Mesh
         if (complaint is not null)
         {
             _eventLog.Log(2, link.Peer.Name, complaint);
-            link.Peer.SetDownReason(complaint);
+            link.Peer.SetDownReason(CloseReason.Other(complaint));
         }
         DropOutgoing(link.Peer);
         ScheduleRedial(link.Peer);
     }
 
-    internal void OutgoingClosed(OutgoingLink link, string reason)
+    internal void OutgoingClosed(OutgoingLink link, CloseReason reason)
     {
         link.Peer.SetDownReason(reason);
         Detach(link);

@@ -44,7 +44,7 @@ internal sealed class OutageLog(DeduplicatingLog eventLog, IMeshHandler handler)
         peer.WasUp = true;
         peer.LoggedGone = false;
         peer.DownAt = Instant.Never;
-        peer.DownReason = "";
+        (peer.DownKind, peer.DownReason) = CloseReason.None;
     }
 
     private static string Suffix(string? attendance) => string.IsNullOrEmpty(attendance) ? "" : "; " + attendance;

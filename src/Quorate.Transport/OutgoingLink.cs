@@ -122,7 +122,7 @@ internal sealed class OutgoingLink(Mesh mesh, Peer peer, long number, long deadl
         }
     }
 
-    public void OnClosed(Connection connection, string reason)
+    public void OnClosed(Connection connection, CloseReason reason)
     {
         if (Stage != LinkStage.Closed)
             mesh.OutgoingClosed(this, reason);

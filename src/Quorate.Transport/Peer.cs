@@ -40,6 +40,7 @@ internal sealed class Peer(ReplicaId id)
 
     // Why the link is down and which address was dialed. The reason is empty if the link is up or it is unknown.
     public string DownReason = "";
+    public CloseKind DownKind;
     public string DownAddress = "";
 
     /// <summary>The time at which a poll first found the link down.</summary>
@@ -85,13 +86,13 @@ internal sealed class Peer(ReplicaId id)
         if (IsEstablished || DownReason.Length == 0)
             return $"{Name} ({address})";
         // The port is irrelevant if the host does not exist.
-        return $"{Name} ({(DownReason == LinkReasons.NoHost ? address[..address.LastIndexOf(':')] : DownAddress)}: {DownReason})";
+        return $"{Name} ({(DownKind == CloseKind.NoHost ? address[..address.LastIndexOf(':')] : DownAddress)}: {DownReason})";
     }
 
     /// <summary>Records why the link is down. The reason is logged if the outage lasts.</summary>
-    public void SetDownReason(string reason)
+    public void SetDownReason(CloseReason reason)
     {
-        DownReason = LinkReasons.Normalize(reason);
+        (DownKind, DownReason) = (reason.Kind, reason.Summary);
         DownAddress = Address ?? "";
     }
 

@@ -35,12 +35,12 @@ internal sealed class InMemoryConnection(NetworkEndpoint endpoint) : Connection
     {
         if (!IsOpen)
             return;
-        Endpoint.Arrive(() => NotifyClosed("reset"));
+        Endpoint.Arrive(() => NotifyClosed(CloseReason.Reset));
         if (Other is { } other)
-            other.Endpoint.Arrive(() => other.NotifyClosed("reset"));
+            other.Endpoint.Arrive(() => other.NotifyClosed(CloseReason.Reset));
     }
 
-    internal void NotifyClosed(string reason)
+    internal void NotifyClosed(CloseReason reason)
     {
         if (!IsOpen)
             return;
@@ -80,6 +80,6 @@ internal sealed class InMemoryConnection(NetworkEndpoint endpoint) : Connection
         IsOpen = false;
         Endpoint.Connections.Remove(this);
         if (Other is { } other)
-            other.Endpoint.Arrive(() => other.NotifyClosed("closed"));
+            other.Endpoint.Arrive(() => other.NotifyClosed(CloseReason.Closed));
     }
 }

@@ -75,7 +75,7 @@ internal sealed class NetworkEndpoint(InMemoryNetwork network, string address) :
             if (!connection.IsOpen)
                 continue;
             if (listener is null)
-                Arrive(() => connection.NotifyClosed("refused"));
+                Arrive(() => connection.NotifyClosed(CloseReason.Refused));
             else
                 Establish(connection, listener);
         }

@@ -105,21 +105,4 @@ public class MeshAbsenceTests
         network.Run(10 * Second);
         Assert.Empty(members[0].AbsenceLines);
     }
-
-    [Theory]
-    [InlineData("Connection refused", "connection refused")]
-    [InlineData("No connection could be made because the target machine actively refused it.", "connection refused")]
-    [InlineData("was refused: its key is not that of member 2", "was refused: its key is not that of member 2")]
-    [InlineData("TLS: its certificate is refused: NotTimeNested", "TLS: its certificate is refused: NotTimeNested")]
-    [InlineData("Connection reset by peer", "connection reset")]
-    [InlineData("the other end closed", "it closed the connection")]
-    [InlineData("Connection timed out", "no answer")]
-    [InlineData("No route to host", "no route to host")]
-    [InlineData("Network is unreachable", "no route to host")]
-    [InlineData("no such host", "no such host")]
-    [InlineData("Name or service not known", "no such host")]
-    [InlineData("the name server does not answer", "the name server does not answer")]
-    [InlineData("it refuses this member: it belongs to cluster 1", "it refuses this member: it belongs to cluster 1")]
-    public void Reasons_have_the_same_text_on_every_system(string systemText, string plain) =>
-        Assert.Equal(plain, LinkReasons.Normalize(systemText));
 }

@@ -15,7 +15,7 @@ public sealed class MeshGarbageTests
 
         public int OnBytes(Connection connection, ReadOnlySpan<byte> bytes) => bytes.Length;
 
-        public void OnClosed(Connection connection, string reason) => Closed = true;
+        public void OnClosed(Connection connection, CloseReason reason) => Closed = true;
     }
 
     private static (SimulatedNetwork, SimulatedMember Target, SimulatedMember Stranger) CreatePair()

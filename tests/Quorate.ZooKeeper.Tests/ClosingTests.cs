@@ -62,7 +62,7 @@ public sealed class ClosingTests
         Assert.EndsWith("was disconnected: expired", TakeLogLine(server), StringComparison.Ordinal);
 
         client = server.Connect("10.0.0.9:1241");
-        client.Connection.Owner!.OnClosed(client.Connection, "Connection reset by peer");
+        client.Connection.Owner!.OnClosed(client.Connection, CloseReason.Other("Connection reset by peer"));
         Assert.EndsWith(
             "it disconnected without closing its session: Connection reset by peer",
             TakeLogLine(server),
@@ -89,7 +89,7 @@ public sealed class ClosingTests
         client.Ask(OpCode.CloseSession, _ => { });
         server.Accept().Send("ruok"u8);
         var probe = server.Accept();
-        probe.Connection.Owner!.OnClosed(probe.Connection, "the other end closed");
+        probe.Connection.Owner!.OnClosed(probe.Connection, CloseReason.Closed);
         server.Turn();
         Assert.Empty(server.DisconnectLines);
     }

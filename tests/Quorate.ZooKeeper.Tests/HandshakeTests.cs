@@ -242,7 +242,7 @@ public sealed class HandshakeTests
         var server = new TestServer(appliesImmediately: false);
         var client = server.Accept();
         client.Send(RawClient.ConnectFrame());
-        client.Connection.Owner!.OnClosed(client.Connection, "reset");
+        client.Connection.Owner!.OnClosed(client.Connection, CloseReason.Reset);
         Assert.Single(server.Sessions.Departed);
         server.Sessions.ApplyAll();
         Assert.Empty(client.TakeBytes());
@@ -257,7 +257,7 @@ public sealed class HandshakeTests
         server.Accept("10.0.0.1:2");
         Assert.True(server.Accept("10.0.0.1:3").IsClosed);
         Assert.False(server.Accept("10.0.0.2:1").IsClosed);
-        a.Connection.Owner!.OnClosed(a.Connection, "gone");
+        a.Connection.Owner!.OnClosed(a.Connection, CloseReason.Other("gone"));
         Assert.False(server.Accept("10.0.0.1:4").IsClosed);
     }
 
@@ -299,8 +299,8 @@ public sealed class HandshakeTests
             client.Send(RawClient.ConnectFrame());
         Assert.Equal(10, server.Frontend.Shares.AwaitingWindow);
         foreach (int i in new[] { 9, 0, 4 })
-            ((IConnectionOwner)clients[i].Connection.Owner!).OnClosed(clients[i].Connection, "gone");
-        clients[5].Connection.Owner!.OnClosed(clients[5].Connection, "gone");
+            ((IConnectionOwner)clients[i].Connection.Owner!).OnClosed(clients[i].Connection, CloseReason.Other("gone"));
+        clients[5].Connection.Owner!.OnClosed(clients[5].Connection, CloseReason.Other("gone"));
         Assert.Equal(6, server.Frontend.Shares.AwaitingWindow);
         server.Sessions.WindowSize = 100;
         server.Frontend.WindowOpened();

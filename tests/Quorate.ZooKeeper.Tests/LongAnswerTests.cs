@@ -144,7 +144,7 @@ public sealed class LongAnswerTests
         client.Post(OpCode.GetChildren, RawClient.PathFlag("/p"));
         client.Turn();
         client.Turn();
-        client.Connection.Owner!.OnClosed(client.Connection, "gone");
+        client.Connection.Owner!.OnClosed(client.Connection, CloseReason.Other("gone"));
         int length = client.Connection.Output.Length;
         other.Create("/p/x");
         Assert.Equal(length, client.Connection.Output.Length);

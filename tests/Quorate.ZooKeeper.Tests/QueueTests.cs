@@ -334,7 +334,7 @@ public sealed class QueueTests
         client.PostCreate("/a");
         client.Post(OpCode.GetData, RawClient.PathFlag("/a"));
         client.Turn();
-        client.Connection.Owner!.OnClosed(client.Connection, "reset");
+        client.Connection.Owner!.OnClosed(client.Connection, CloseReason.Reset);
         server.Sessions.ApplyAll();
         Assert.Empty(client.TakeBytes());
         Assert.NotEqual(0, server.Tree.Find("/a"u8)); // the write still takes effect

@@ -2,6 +2,7 @@ using System.Globalization;
 using System.Net;
 using System.Net.Security;
 using System.Net.Sockets;
+using Quorate.Wire.Tls;
 
 namespace Quorate.Client;
 
@@ -25,7 +26,7 @@ internal sealed class ClientNetwork(Action<Action> post, SslClientAuthentication
         int colon = address.LastIndexOf(':');
         string host = address[..Math.Max(0, colon)].Trim('[', ']');
         if (!ushort.TryParse(address.AsSpan(colon + 1), NumberStyles.None, CultureInfo.InvariantCulture, out ushort port))
-            connection.Dial([], port, "the address is not in the form HOST:PORT"); // an address that a member reported
+            connection.Dial([], port, CloseReason.Other("the address is not in the form HOST:PORT")); // an address that a member reported
         else if (IPAddress.TryParse(host, out var ip))
             connection.Dial([ip], port);
         else
@@ -93,14 +94,15 @@ internal sealed class ClientNetwork(Action<Action> post, SslClientAuthentication
     private void Resolve(ClientConnection connection, string host, int port)
     {
         IPAddress[] found = [];
-        string failure = "";
+        CloseReason? failure = null;
         try
         {
             found = Dns.GetHostAddresses(host);
         }
         catch (Exception unknown) when (unknown is SocketException or ArgumentException)
         {
-            failure = $"the host name cannot be resolved: {unknown.Message}";
+            var kind = unknown is SocketException error ? SocketErrors.Of(error).Kind : CloseKind.Unknown;
+            failure = new(kind, $"the host name cannot be resolved: {unknown.Message}");
         }
         post(() => connection.Dial(found, port, failure));
     }
@@ -113,7 +115,7 @@ internal sealed class ClientConnection : Connection
     private readonly uint _attempt;
     private IPEndPoint[] _candidates = [];
     private int _candidate;
-    private string? _closeReason;
+    private CloseReason? _closeReason;
 
     /// <summary>If a name has several addresses, as a headless service does, each attempt starts with the next one.</summary>
     public ClientConnection(string address, IConnectionOwner owner, uint turn)
@@ -160,14 +162,11 @@ internal sealed class ClientConnection : Connection
         Drop();
     }
 
-    public void Dial(IPAddress[] found, int port, string failure = "")
+    public void Dial(IPAddress[] found, int port, CloseReason? failure = null)
     {
         if (IsClosed)
             return;
-        _closeReason =
-            failure.Length > 0 ? failure
-            : found.Length == 0 ? "the host name has no address"
-            : null;
+        _closeReason = failure ?? (found.Length == 0 ? new CloseReason(CloseKind.NoHost, "the host name has no address") : null);
         _candidates = new IPEndPoint[found.Length];
         for (int i = 0; i < found.Length; i++)
             _candidates[i] = new IPEndPoint(found[(i + _attempt) % found.Length], port);
@@ -191,7 +190,7 @@ internal sealed class ClientConnection : Connection
             Owner!.OnConnected(this);
             return;
         }
-        _closeReason = new SocketException((int)error).Message;
+        _closeReason = SocketErrors.Of(error);
         Drop();
         TryNextAddress();
     }
@@ -207,7 +206,7 @@ internal sealed class ClientConnection : Connection
                 return;
             if (error != SocketError.Success || count == 0)
             {
-                Break(error == SocketError.Success ? "the member closed the connection" : new SocketException((int)error).Message);
+                Break(error == SocketError.Success ? new(CloseKind.Closed, "the member closed the connection") : SocketErrors.Of(error));
                 return;
             }
             Deliver(buffer.AsSpan(0, count));
@@ -222,7 +221,7 @@ internal sealed class ClientConnection : Connection
             if (count > 0)
                 Deliver(buffer.AsSpan(0, count));
             else
-                Break(secure.FailureText);
+                Break(CloseReason.Other(secure.FailureText));
     }
 
     /// <summary>Takes the socket back after the TLS handshake.</summary>
@@ -230,7 +229,7 @@ internal sealed class ClientConnection : Connection
     {
         Socket = socket;
         IsConnecting = false;
-        _closeReason = failure;
+        _closeReason = failure is null ? null : new(CloseKind.Tls, failure);
         if (failure is null)
         {
             Owner!.OnConnected(this);
@@ -243,7 +242,7 @@ internal sealed class ClientConnection : Connection
     public void SendOutput()
     {
         if (Tls is not null && !IsConnecting && Socket is not null && !Tls.TrySend(Output))
-            Break(Tls.FailureText);
+            Break(CloseReason.Other(Tls.FailureText));
         while (Tls is null && !IsConnecting && Output.Length > 0 && Socket is { } socket)
         {
             int count = socket.Send(Output.Written, SocketFlags.None, out var error);
@@ -251,7 +250,7 @@ internal sealed class ClientConnection : Connection
                 return;
             if (error != SocketError.Success)
             {
-                Break(new SocketException((int)error).Message);
+                Break(SocketErrors.Of(error));
                 return;
             }
             Output.Consume(count);
@@ -266,7 +265,7 @@ internal sealed class ClientConnection : Connection
         IsClosed = true;
         var owner = Owner!;
         Owner = null;
-        owner.OnClosed(this, _closeReason!);
+        owner.OnClosed(this, _closeReason!.Value);
     }
 
     private void Deliver(ReadOnlySpan<byte> arrived)
@@ -285,7 +284,7 @@ internal sealed class ClientConnection : Connection
             _unread.Release();
     }
 
-    private void Break(string reason)
+    private void Break(CloseReason reason)
     {
         _closeReason = reason;
         Drop();
@@ -336,7 +335,7 @@ internal sealed class ClientConnection : Connection
             }
             catch (SocketException failed)
             {
-                _closeReason = failed.Message;
+                _closeReason = SocketErrors.Of(failed);
                 Drop();
             }
         }

@@ -183,13 +183,13 @@ internal sealed class ClientCore : IConnectionOwner, ISessionOwner
         return used;
     }
 
-    void IConnectionOwner.OnClosed(Connection connection, string reason)
+    void IConnectionOwner.OnClosed(Connection connection, CloseReason reason)
     {
         if (connection != _channel.Connection)
             return;
         NextWake = 0;
         _channel.Connection = null;
-        _session.OnClosedByMember(reason);
+        _session.OnClosedByMember(reason.Text);
     }
 
     void ISessionOwner.OnDialing()

@@ -172,10 +172,10 @@ internal sealed class GossipCore(INetwork network, ClientSettings settings, stri
         return connection == _connection ? used : bytes.Length;
     }
 
-    void IConnectionOwner.OnClosed(Connection connection, string reason)
+    void IConnectionOwner.OnClosed(Connection connection, CloseReason reason)
     {
         if (connection == _connection)
-            Disconnect(reason);
+            Disconnect(reason.Text);
     }
 
     private static GossipCall[] TakeAll(SortedDictionary<long, GossipCall> calls)

@@ -64,7 +64,7 @@ internal sealed class SharedConnection : Multiplexer
     {
         other._waiting.AddRange(_waiting);
         _waiting.Clear();
-        Fail("");
+        Fail(CloseReason.None);
     }
 
     public void Poll()
@@ -76,7 +76,7 @@ internal sealed class SharedConnection : Multiplexer
         _opened.Clear();
         if (IsSilent())
         {
-            Fail("the member stopped responding");
+            Fail(new(CloseKind.Unresponsive, "the member stopped responding"));
             return;
         }
         _waiting.RemoveAll(static channel => channel.HasEnded);
@@ -110,16 +110,16 @@ internal sealed class SharedConnection : Multiplexer
     }
 
     /// <summary>A member of an earlier release closes the connection when it reads the prefix.</summary>
-    public override void OnClosed(Connection connection, string reason)
+    public override void OnClosed(Connection connection, CloseReason reason)
     {
         if (_hasSentPrefix && !IsReady)
             _all.OnCannotMultiplex(_dialed);
         Fail(reason);
     }
 
-    protected override void OnInvalidFrame(ChannelFrame kind) => Fail(ClientLimits.UnreadableFrame);
+    protected override void OnInvalidFrame(ChannelFrame kind) => Fail(CloseReason.Other(ClientLimits.UnreadableFrame));
 
-    protected override void Fail(string reason)
+    protected override void Fail(CloseReason reason)
     {
         IsExtra = false;
         base.Fail(reason);
@@ -150,7 +150,7 @@ internal sealed class SharedConnection : Multiplexer
         if (!broken && (MemberFrame)frame[0] == MemberFrame.Multiplexed)
             ReceiveConfirmation(new ByteReader(frame[1..]));
         else
-            OnClosed(Socket, ClientLimits.NotQuorate);
+            OnClosed(Socket, CloseReason.Other(ClientLimits.NotQuorate));
         return sizeof(int) + frame.Length;
     }
 
@@ -160,7 +160,7 @@ internal sealed class SharedConnection : Multiplexer
         var member = new MemberIdentity(ClusterIds.Read(ref r), r.Byte());
         if (r.Failed || window <= 0)
         {
-            OnClosed(Socket, ClientLimits.UnreadableFrame);
+            OnClosed(Socket, CloseReason.Other(ClientLimits.UnreadableFrame));
             return;
         }
         Window = window;

@@ -200,7 +200,7 @@ internal interface IConnectionOwner
     int OnBytes(Connection connection, ReadOnlySpan<byte> bytes);
 
     /// <summary>Called when the remote end closed the connection, or it was reset or refused.</summary>
-    void OnClosed(Connection connection, string reason);
+    void OnClosed(Connection connection, CloseReason reason);
 }
 
 /// <summary>The I/O interface for byte streams to members and clients.</summary>
@@ -221,8 +221,12 @@ internal interface INetwork
     void FlushPeers() { }
 }
 
-/// <summary>An address that cannot be bound or parsed.</summary>
-internal sealed class NetworkException(string message, Exception? inner = null) : Exception(message, inner);
+/// <summary>An address that cannot be bound, parsed or resolved.</summary>
+internal sealed class NetworkException(string message, Exception? inner = null, CloseKind kind = CloseKind.Unknown)
+    : Exception(message, inner)
+{
+    public CloseReason Reason => new(kind, Message);
+}
 
 /// <summary>Receives the event loop's log events, which become log lines and metrics. It never blocks, and may drop events.</summary>
 internal interface IEventLog

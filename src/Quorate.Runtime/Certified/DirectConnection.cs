@@ -109,7 +109,7 @@ internal sealed class DirectConnection(CertifiedHost host, Connection connection
             connection.Flush();
     }
 
-    public void OnClosed(Connection _, string reason) => Dispose();
+    public void OnClosed(Connection _, CloseReason reason) => Dispose();
 
     public void Disconnect()
     {

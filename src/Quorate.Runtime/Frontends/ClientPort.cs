@@ -108,7 +108,7 @@ internal sealed class UnroutedConnection(ClientPort port, IConnectionOwner owner
             connection.Owner = owner;
             return owner.OnBytes(connection, bytes);
         }
-        owner.OnClosed(connection, ""); // the ZooKeeper frontend sees a connection that closed without sending
+        owner.OnClosed(connection, CloseReason.None); // the ZooKeeper frontend sees a connection that closed without sending
         if (accept(connection) is not { } other)
         {
             connection.Close();
@@ -119,5 +119,5 @@ internal sealed class UnroutedConnection(ClientPort port, IConnectionOwner owner
             + (bytes.Length > ClientPort.PrefixBytes ? other.OnBytes(connection, bytes[ClientPort.PrefixBytes..]) : 0);
     }
 
-    public void OnClosed(Connection connection, string reason) => owner.OnClosed(connection, reason);
+    public void OnClosed(Connection connection, CloseReason reason) => owner.OnClosed(connection, reason);
 }

@@ -124,7 +124,7 @@ internal sealed class MultiplexedConnection : Multiplexer, IAdmittedClient
         string reason = isEarly ? ClosingReasons.NotQuorate : ClientMemory.InputFull;
         Log(2, reason, isEarly ? ": it sent too much on a channel before its handshake" : "");
         SendClose(channel);
-        channel.Fail(reason);
+        channel.Fail(CloseReason.Other(reason));
         return false;
     }
 
@@ -167,7 +167,7 @@ internal sealed class MultiplexedConnection : Multiplexer, IAdmittedClient
             string.Create(CultureInfo.InvariantCulture, $": a channel frame of kind {(byte)kind} is invalid or exceeds its credit")
         );
 
-    protected override void Fail(string reason)
+    protected override void Fail(CloseReason reason)
     {
         if (IsClosed)
             return;
@@ -207,7 +207,7 @@ internal sealed class MultiplexedConnection : Multiplexer, IAdmittedClient
         if (IsClosed)
             return;
         Log(level, reason, detail);
-        Fail(reason);
+        Fail(CloseReason.Other(reason));
     }
 
     private void Log(int level, string reason, string detail = "") =>

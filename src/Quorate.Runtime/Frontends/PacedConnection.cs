@@ -135,7 +135,7 @@ internal abstract class PacedConnection(ClientResources shares, Connection conne
 
     public abstract int OnBytes(Connection connection, ReadOnlySpan<byte> bytes);
 
-    public abstract void OnClosed(Connection connection, string reason);
+    public abstract void OnClosed(Connection connection, CloseReason reason);
 
     public void OnConnected(Connection connection) { }
 

@@ -59,7 +59,7 @@ internal sealed class PartitionPort(Member member) : IFrontend
             return sizeof(int) + (bytes.Length > sizeof(int) ? owner.OnBytes(connection, bytes[sizeof(int)..]) : 0);
         }
 
-        public void OnClosed(Connection connection, string reason) { }
+        public void OnClosed(Connection connection, CloseReason reason) { }
 
         /// <summary>Returns the addresses of the other members that hold a partition, by the catalog (partitions.md §3.4).</summary>
         private string ReplicasOf(int number, bool secure)

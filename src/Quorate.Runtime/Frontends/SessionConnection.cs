@@ -103,6 +103,9 @@ internal abstract class SessionConnection
 
     /// <summary>Closes the connection immediately without a response, for example because its session has moved or expired.</summary>
     public abstract void Disconnect(string reason);
+
+    /// <summary>Closes the connection because an administrator has ended its session.</summary>
+    public virtual void DisconnectRevoked() => Disconnect(ClosingReasons.SessionRevoked);
 }
 
 /// <summary>The session services that a partition offers to its frontend. They may be used only on the event loop.</summary>

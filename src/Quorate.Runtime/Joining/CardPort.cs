@@ -10,7 +10,7 @@ internal interface ICardHandler
     /// <param name="address">The address that was dialed, or the advertised one of a caller.</param>
     void OnCard(string address, InstanceCard card);
 
-    void OnFailure(string address, string reason);
+    void OnFailure(string address, CloseReason reason);
 }
 
 /// <summary>
@@ -46,7 +46,7 @@ internal sealed class CardPort(INetwork network, ICardHandler handler) : INetwor
         }
         catch (NetworkException failure)
         {
-            handler.OnFailure(address, failure.Message);
+            handler.OnFailure(address, failure.Reason);
         }
     }
 
@@ -55,7 +55,10 @@ internal sealed class CardPort(INetwork network, ICardHandler handler) : INetwor
     {
         _now = now.Micros;
         while (_open is [var oldest, ..] && oldest.Deadline <= _now)
-            Fail(oldest, oldest.IsConnected ? "it accepts connections, but does not respond" : LinkReasons.NoAnswer);
+            Fail(
+                oldest,
+                oldest.IsConnected ? new(CloseKind.Unresponsive, "it accepts connections, but does not respond") : CloseReason.NoAnswer
+            );
     }
 
     Connection INetwork.Connect(string address, IConnectionOwner owner) => network.Connect(address, owner);
@@ -87,7 +90,7 @@ internal sealed class CardPort(INetwork network, ICardHandler handler) : INetwor
             return 0;
         if (result != FrameReadResult.Complete || kind != FrameKind.Card || InstanceCard.Decode(body) is not { } card)
         {
-            Fail(exchange, "it sent unrecognized data");
+            Fail(exchange, CloseReason.Other("it sent unrecognized data"));
             return bytes.Length;
         }
         End(exchange);
@@ -116,7 +119,7 @@ internal sealed class CardPort(INetwork network, ICardHandler handler) : INetwor
         connection.Flush();
     }
 
-    private void Fail(Exchange exchange, string reason, bool isClosed = false)
+    private void Fail(Exchange exchange, CloseReason reason, bool isClosed = false)
     {
         if (!End(exchange))
             return; // the card has arrived together with the end of the connection
@@ -152,6 +155,6 @@ internal sealed class CardPort(INetwork network, ICardHandler handler) : INetwor
 
         public int OnBytes(Connection connection, ReadOnlySpan<byte> bytes) => port.Receive(this, bytes);
 
-        public void OnClosed(Connection connection, string reason) => port.Fail(this, reason, isClosed: true);
+        public void OnClosed(Connection connection, CloseReason reason) => port.Fail(this, reason, isClosed: true);
     }
 }

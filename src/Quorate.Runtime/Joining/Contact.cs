@@ -1,5 +1,3 @@
-using Quorate.Transport;
-
 namespace Quorate.Runtime.Joining;
 
 /// <summary>The result of the last exchange with an address.</summary>
@@ -56,6 +54,8 @@ internal sealed class Contact(string address)
     /// <summary>Gets why the last exchange failed.</summary>
     public string Failure { get; private set; } = "";
 
+    public CloseKind FailureKind { get; private set; }
+
     public bool IsDiscovered { get; set; }
 
     /// <summary>Gets or sets when the address was last discovered, heard from, or named by a card.</summary>
@@ -87,21 +87,29 @@ internal sealed class Contact(string address)
 
     public void OnStranger() => (State, Card, IsBeingAsked) = (ContactState.Vacant, null, false);
 
-    public void OnFailure(string reason, long now)
+    public void OnFailure(CloseReason reason, long now)
     {
-        Failure = reason.StartsWith("TLS", StringComparison.Ordinal) ? reason : LinkReasons.Normalize(reason);
-        var state = Failure switch
-        {
-            LinkReasons.Refused => ContactState.Vacant,
-            LinkReasons.NoAnswer or LinkReasons.NoHost or LinkReasons.NoRoute => ContactState.Silent,
-            _ => ContactState.Unusable,
-        };
+        (FailureKind, Failure) = (reason.Kind, reason.Summary);
+        var state = StateAfter(reason.Kind);
         if (state == ContactState.Unusable)
             MeasureExchange(now);
         if (state != State)
             _silentSince = now;
         (State, IsBeingAsked) = (state, false);
     }
+
+    /// <summary>
+    /// Decides what a failure proves. No process can listen at the IPv6 loopback address of a machine without IPv6. At the IPv4 one, the
+    /// same error means that the local ports are exhausted.
+    /// </summary>
+    private ContactState StateAfter(CloseKind failure) =>
+        failure switch
+        {
+            CloseKind.Refused => ContactState.Vacant,
+            CloseKind.UnusableAddress when address.StartsWith("[::1]:", StringComparison.Ordinal) => ContactState.Vacant,
+            CloseKind.NoAnswer or CloseKind.NoHost or CloseKind.NoRoute or CloseKind.UnusableAddress => ContactState.Silent,
+            _ => ContactState.Unusable,
+        };
 
     /// <summary>It takes two slow exchanges to cause a pause, because the first one of a process also loads the TLS library.</summary>
     private void MeasureExchange(long now)

@@ -101,5 +101,5 @@ internal sealed class Instance : ICardHandler, IDisposable
 
     void ICardHandler.OnCard(string address, InstanceCard card) => View.OnCard(address, card, Directory.Directory, _now);
 
-    void ICardHandler.OnFailure(string address, string reason) => View.OnFailure(address, reason, _now);
+    void ICardHandler.OnFailure(string address, CloseReason reason) => View.OnFailure(address, reason, _now);
 }

@@ -81,7 +81,7 @@ internal sealed class InstanceView(JoinSettings settings)
             Mention(member.Address, now);
     }
 
-    public void OnFailure(string address, string reason, long now) => _contacts.GetValueOrDefault(address)?.OnFailure(reason, now);
+    public void OnFailure(string address, CloseReason reason, long now) => _contacts.GetValueOrDefault(address)?.OnFailure(reason, now);
 
     /// <summary>Starts the exchanges that are due: those that a rule is waiting for, and now and then the oldest other one.</summary>
     public void Ask(CardPort port, Func<Contact, Urgency> urgencyOf, long now)

@@ -157,7 +157,7 @@ internal sealed class SessionApplier(SessionContext context, RequestWindow windo
         var connection = clients.ConnectionOf(id);
         Mutants.Swap(Mutant.RevokedPingsAnswered, ref connection, null);
         if (connection is not null)
-            clients.Disconnect(connection, ClosingReasons.SessionRevoked);
+            clients.DisconnectRevoked(connection);
     }
 
     /// <summary>Applies a transaction of the state machine, and returns its zxid.</summary>

@@ -151,6 +151,14 @@ internal sealed class SessionClients(SessionContext context, RequestWindow windo
         connection.Disconnect(reason);
     }
 
+    public void DisconnectRevoked(SessionConnection connection)
+    {
+        if (connection.IsGone)
+            return;
+        Remove(connection);
+        connection.DisconnectRevoked();
+    }
+
     /// <summary>Closes a connection whose session has ended or is attached elsewhere (sessions.md §5.3).</summary>
     public void DisconnectStale(SessionConnection connection) => Disconnect(connection, "its session is no longer attached to this member");
 

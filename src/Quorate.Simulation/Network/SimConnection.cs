@@ -25,7 +25,7 @@ internal sealed class SimConnection(SimNetwork home) : Connection
         Asked,
         Flushed,
         Closing;
-    internal string? Ended;
+    internal CloseReason? Ended;
 
     public override bool Reading
     {
@@ -69,6 +69,6 @@ internal sealed class SimConnection(SimNetwork home) : Connection
             return;
         Over = true;
         Output.Release();
-        Out?.Finish("connection reset by peer");
+        Out?.Finish(Wire.ResetByPeer);
     }
 }

@@ -106,7 +106,7 @@ internal sealed class SimFabric(Schedule schedule, ulong seed, Trace trace)
         foreach (var wire in _wires.ToArray())
             if (wire.Joins(a, b))
             {
-                wire.Break("connection reset");
+                wire.Break(CloseReason.Reset);
                 any = true;
             }
         Sweep();
@@ -145,7 +145,7 @@ internal sealed class SimFabric(Schedule schedule, ulong seed, Trace trace)
         address = Resolve?.Invoke(address) ?? address;
         if (!TryParse(address, out int to) || to >= _machines.Count)
         {
-            dialer.Home.ClosedLater(dialer, "no such host", 1);
+            dialer.Home.ClosedLater(dialer, CloseReason.NoHost, 1);
             return;
         }
         SendSyn(dialer, to, address, began);
@@ -163,14 +163,14 @@ internal sealed class SimFabric(Schedule schedule, ulong seed, Trace trace)
             if (IsBlocked(from, to) || IsBlocked(to, from) || !target.Powered)
             {
                 if (Schedule.NowMicros - began >= ConnectTimeoutMicros)
-                    dialer.Home.ClosedLater(dialer, "timed out", 0);
+                    dialer.Home.ClosedLater(dialer, new(CloseKind.NoAnswer, "timed out"), 0);
                 else
                     Schedule.After(200_000, () => SendSyn(dialer, to, address, began));
                 return;
             }
             if (!target.Accepts(address))
             {
-                dialer.Home.ClosedLater(dialer, "connection refused", DelayOf(to, from));
+                dialer.Home.ClosedLater(dialer, CloseReason.Refused, DelayOf(to, from));
                 return;
             }
             var wire = new Wire(this, dialer, target, address);

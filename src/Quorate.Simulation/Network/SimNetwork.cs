@@ -142,7 +142,7 @@ internal sealed class SimNetwork(SimFabric fabric, int number, Action wake) : IN
         Mark(end);
     }
 
-    internal void Closed(SimConnection end, string reason)
+    internal void Closed(SimConnection end, CloseReason reason)
     {
         if (end.Over)
             return;
@@ -150,7 +150,7 @@ internal sealed class SimNetwork(SimFabric fabric, int number, Action wake) : IN
         Mark(end);
     }
 
-    internal void ClosedLater(SimConnection end, string reason, long delay) => fabric.Schedule.After(delay, () => Closed(end, reason));
+    internal void ClosedLater(SimConnection end, CloseReason reason, long delay) => fabric.Schedule.After(delay, () => Closed(end, reason));
 
     internal void OnCapacityAvailable(SimConnection end)
     {
@@ -222,7 +222,7 @@ internal sealed class SimNetwork(SimFabric fabric, int number, Action wake) : IN
         if (!end.Closing || end.Output.Length > 0)
             return;
         end.Over = true;
-        end.Out.Finish("closed by peer");
+        end.Out.Finish(new(CloseKind.Closed, "closed by peer"));
     }
 
     private void Ends(bool silent)

@@ -3,6 +3,8 @@ namespace Quorate.Simulation.Network;
 /// <summary>A simulated connection: two ends and a pipe in each direction.</summary>
 internal sealed class Wire
 {
+    public static readonly CloseReason ResetByPeer = new(CloseKind.Reset, "connection reset by peer");
+
     private readonly SimFabric _fabric;
     private readonly Pipe _there,
         _back;
@@ -41,7 +43,7 @@ internal sealed class Wire
     }
 
     /// <summary>Resets the connection as a middlebox would. Data in flight is lost.</summary>
-    public void Break(string reason)
+    public void Break(CloseReason reason)
     {
         _there.Lose();
         _back.Lose();
@@ -66,7 +68,7 @@ internal sealed class Wire
             return;
         end.Over = true;
         if (!silent)
-            outward.Finish("connection reset by peer");
+            outward.Finish(ResetByPeer);
     }
 }
 
@@ -95,7 +97,7 @@ internal sealed class Pipe(SimFabric fabric, SimConnection from, SimConnection t
     }
 
     /// <summary>Ends the stream after all data sent so far.</summary>
-    public void Finish(string reason)
+    public void Finish(CloseReason reason)
     {
         if (_finished)
             return;
@@ -164,7 +166,7 @@ internal sealed class Pipe(SimFabric fabric, SimConnection from, SimConnection t
             sender,
             receiver,
             fabric.Schedule.NowMicros,
-            piece.Reason ?? Picture.FrameNames.Of(piece.Bytes, fabric.Protocol)
+            piece.Reason?.Text ?? Picture.FrameNames.Of(piece.Bytes, fabric.Protocol)
         );
     }
 
@@ -178,7 +180,7 @@ internal sealed class Pipe(SimFabric fabric, SimConnection from, SimConnection t
         {
             // The receiver has closed, so the sender gets a reset.
             if (!from.Over && piece.Reason is null)
-                from.Home.ClosedLater(from, "connection reset by peer", fabric.DelayOf(to.Home.Number, from.Home.Number));
+                from.Home.ClosedLater(from, Wire.ResetByPeer, fabric.DelayOf(to.Home.Number, from.Home.Number));
             return;
         }
         if (piece.Reason is { } reason)
@@ -188,5 +190,5 @@ internal sealed class Pipe(SimFabric fabric, SimConnection from, SimConnection t
     }
 
     /// <summary>A piece of data in flight.</summary>
-    private readonly record struct Piece(byte[] Bytes, string? Reason, long Drawn = -1);
+    private readonly record struct Piece(byte[] Bytes, CloseReason? Reason, long Drawn = -1);
 }

@@ -24,7 +24,7 @@ internal sealed class PeerTap(INetwork network, FrameFilter filter) : INetwork
     {
         public void OnConnected(Connection connection) => mesh.OnConnected(connection);
 
-        public void OnClosed(Connection connection, string reason) => mesh.OnClosed(connection, reason);
+        public void OnClosed(Connection connection, CloseReason reason) => mesh.OnClosed(connection, reason);
 
         public int OnBytes(Connection connection, ReadOnlySpan<byte> bytes)
         {

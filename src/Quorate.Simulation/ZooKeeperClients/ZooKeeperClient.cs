@@ -158,7 +158,7 @@ internal sealed partial class ZooKeeperClient : IConnectionOwner
         return ReferenceEquals(connection, _connection) ? used : bytes.Length;
     }
 
-    public void OnClosed(Connection connection, string reason)
+    public void OnClosed(Connection connection, CloseReason reason)
     {
         if (_connection is not null && !ReferenceEquals(connection, _connection))
             return;

@@ -1,6 +1,7 @@
 using System.Globalization;
 using System.Net;
 using System.Net.Sockets;
+using Quorate.Wire.Tls;
 
 namespace Quorate.Transport.Sockets;
 
@@ -35,7 +36,7 @@ internal static class Endpoints
         }
         catch (SocketException unknown)
         {
-            throw new NetworkException($"cannot resolve the host '{host}': {unknown.Message}", unknown);
+            throw new NetworkException($"cannot resolve the host '{host}': {unknown.Message}", unknown, SocketErrors.Of(unknown).Kind);
         }
     }
 
@@ -55,8 +56,9 @@ internal static class Endpoints
         }
         catch (SocketException unknown)
         {
-            bool isNone = unknown.SocketErrorCode is SocketError.HostNotFound or SocketError.NoData;
-            throw new NetworkException(isNone ? "no such host" : "the name server does not answer: " + unknown.Message, unknown);
+            throw SocketErrors.Of(unknown).Kind == CloseKind.NoHost
+                ? new NetworkException(CloseReason.NoHost.Text, unknown, CloseKind.NoHost)
+                : new NetworkException("the name server does not answer: " + unknown.Message, unknown);
         }
     }
 

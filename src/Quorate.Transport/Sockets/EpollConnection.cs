@@ -2,6 +2,7 @@ using System.Diagnostics.CodeAnalysis;
 using System.Net;
 using System.Net.Sockets;
 using System.Runtime.InteropServices;
+using Quorate.Wire.Tls;
 
 namespace Quorate.Transport.Sockets;
 
@@ -12,6 +13,7 @@ internal sealed unsafe class EpollConnection(EpollNetwork network, Descriptor? d
     private readonly EpollNetwork _network = network;
     private IPEndPoint[]? _candidates;
     private int _candidate;
+    private DialFailures _dialFailures;
     private int _error;
     private uint _interest;
     private HighDescriptor? _high;
@@ -20,9 +22,16 @@ internal sealed unsafe class EpollConnection(EpollNetwork network, Descriptor? d
 
     public Descriptor? Descriptor { get; private set; } = descriptor;
 
-    protected override string FailureText => Libc.Error(_error);
+    protected override CloseReason Failure => ReasonOf(_error);
 
     private uint Wanted => Connecting ? Libc.EPOLLOUT : (Reading && !Closing ? Libc.EPOLLIN : 0) | (WantsWrite ? Libc.EPOLLOUT : 0);
+
+    /// <summary>Classifies an error number. Only the parameterless constructor of the exception translates a native one.</summary>
+    public static CloseReason ReasonOf(int error)
+    {
+        Marshal.SetLastPInvokeError(error);
+        return SocketErrors.Of(new SocketException());
+    }
 
     /// <summary>Adds the socket to the poll set.</summary>
     public void Watched()
@@ -56,7 +65,7 @@ internal sealed unsafe class EpollConnection(EpollNetwork network, Descriptor? d
             if (Closing)
                 GiveUp();
             else
-                Break("reset by the other end");
+                Break(new(CloseKind.Reset, "reset by the other end"));
             return;
         }
         ReadReady(buffer);
@@ -68,7 +77,6 @@ internal sealed unsafe class EpollConnection(EpollNetwork network, Descriptor? d
             return;
         _candidates = endPoints;
         _candidate = -1;
-        _error = 0;
         Next();
     }
 
@@ -165,7 +173,10 @@ internal sealed unsafe class EpollConnection(EpollNetwork network, Descriptor? d
             var descriptor = new Descriptor(Libc.socket(family, Libc.SOCK_STREAM | Libc.SOCK_NONBLOCK | Libc.SOCK_CLOEXEC, 0));
             _error = Marshal.GetLastPInvokeError();
             if (descriptor.IsInvalid)
+            {
+                _dialFailures.Add(Failure);
                 continue;
+            }
             Libc.SetOption(descriptor.Number, Libc.IPPROTO_TCP, Libc.TCP_NODELAY, 1);
             // Keep unsent data out of the kernel, so that urgent frames take priority over bulk (LinkLimits.BulkBelowBytes).
             Libc.SetOption(descriptor.Number, Libc.IPPROTO_TCP, Libc.TCP_NOTSENT_LOWAT, 128 * 1024);
@@ -180,9 +191,10 @@ internal sealed unsafe class EpollConnection(EpollNetwork network, Descriptor? d
                 Watched();
                 return;
             }
+            _dialFailures.Add(Failure);
             descriptor.Dispose();
         }
-        Break(_error == 0 ? "the host name has no address" : Libc.Error(_error));
+        Break(_dialFailures.Reason);
     }
 
     /// <summary>Handles the success or failure of a connection attempt.</summary>
@@ -197,7 +209,7 @@ internal sealed unsafe class EpollConnection(EpollNetwork network, Descriptor? d
             ConnectedNow();
             return;
         }
-        _error = error;
+        _dialFailures.Add(ReasonOf(error));
         ReleaseDescriptor();
         Next();
     }

@@ -1,5 +1,6 @@
 using System.Net;
 using System.Net.Sockets;
+using Quorate.Wire.Tls;
 
 namespace Quorate.Transport.Sockets;
 
@@ -150,13 +151,14 @@ internal sealed class ManagedConnection(ManagedNetwork network, Socket? socket) 
     private readonly ManagedNetwork _network = network;
     private IPEndPoint[]? _candidates;
     private int _candidate;
-    private string _failure = "";
+    private DialFailures _dialFailures;
+    private SocketError _error;
 
     public int ListIndex;
 
     public Socket? Socket { get; private set; } = socket;
 
-    protected override string FailureText => _failure;
+    protected override CloseReason Failure => SocketErrors.Of(_error);
 
     /// <summary>Does nothing, because each turn builds the lists for Select again.</summary>
     public override void ApplyInterest() { }
@@ -167,7 +169,6 @@ internal sealed class ManagedConnection(ManagedNetwork network, Socket? socket) 
             return;
         _candidates = endPoints;
         _candidate = -1;
-        _failure = "the host name has no address";
         Next();
     }
 
@@ -180,7 +181,7 @@ internal sealed class ManagedConnection(ManagedNetwork network, Socket? socket) 
             ConnectedNow();
             return;
         }
-        _failure = new SocketException((int)error).Message;
+        _dialFailures.Add(SocketErrors.Of(error));
         Drop();
         Next();
     }
@@ -223,7 +224,7 @@ internal sealed class ManagedConnection(ManagedNetwork network, Socket? socket) 
             }
             catch (SocketException gone)
             {
-                _failure = gone.Message; // the peer closed first
+                _error = gone.SocketErrorCode; // the peer closed first
             }
         }
         Drop();
@@ -233,7 +234,7 @@ internal sealed class ManagedConnection(ManagedNetwork network, Socket? socket) 
     {
         if (error is SocketError.WouldBlock or SocketError.Interrupted or SocketError.IOPending)
             return WouldBlock;
-        _failure = new SocketException((int)error).Message;
+        _error = error;
         return Failed;
     }
 
@@ -265,10 +266,10 @@ internal sealed class ManagedConnection(ManagedNetwork network, Socket? socket) 
             }
             catch (SocketException failed)
             {
-                _failure = failed.Message;
+                _dialFailures.Add(SocketErrors.Of(failed));
                 Drop();
             }
         }
-        Break(_failure);
+        Break(_dialFailures.Reason);
     }
 }

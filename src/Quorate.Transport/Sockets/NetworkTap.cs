@@ -22,7 +22,7 @@ internal abstract class NetworkTap
     /// <summary>Called before the owner receives its unconsumed input again.</summary>
     public abstract void Again(Connection connection);
 
-    public abstract void Closed(Connection connection, string reason);
+    public abstract void Closed(Connection connection, CloseReason reason);
 
     /// <summary>Called when a closing connection is dropped because its remaining output is not being read.</summary>
     public abstract void Dropped(Connection connection);

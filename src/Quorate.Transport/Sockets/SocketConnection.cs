@@ -45,7 +45,7 @@ internal abstract class SocketConnection(SocketNetwork network) : Connection
     public int ClosingSweeps;
 
     /// <summary>The reason for a failure that the owner has not been notified of yet.</summary>
-    public string? Broken;
+    public CloseReason? Broken;
 
     public override int Unsent => Output.Length - _sent;
 
@@ -74,7 +74,7 @@ internal abstract class SocketConnection(SocketNetwork network) : Connection
     protected abstract int Send(ReadOnlySpan<byte> bytes);
 
     /// <summary>Gets the reason for the last Failed result.</summary>
-    protected abstract string FailureText { get; }
+    protected abstract CloseReason Failure { get; }
 
     /// <summary>Closes the socket. With <paramref name="orderly"/>, sent data is still delivered.</summary>
     protected abstract void CloseSocket(bool orderly);
@@ -146,7 +146,7 @@ internal abstract class SocketConnection(SocketNetwork network) : Connection
         if (count <= 0 || buffer[0] != TlsHandshake.HandshakeRecordType)
             return true;
         beginTls(plain.Detach(), RemoteAddress);
-        Break("");
+        Break(CloseReason.None);
         NotifyBroken();
         return false;
     }
@@ -190,7 +190,7 @@ internal abstract class SocketConnection(SocketNetwork network) : Connection
         if (read > 0)
             return read == asked && !Closed && !Closing && !AgainAsked && _reading;
         if (read != WouldBlock)
-            Break(read == 0 ? "the other end closed" : FailureText);
+            Break(read == 0 ? CloseReason.Closed : Failure);
         return false;
     }
 
@@ -274,7 +274,7 @@ internal abstract class SocketConnection(SocketNetwork network) : Connection
             int sent = Send(Output.Written[_sent..]);
             if (sent == Failed)
             {
-                Break(FailureText);
+                Break(Failure);
                 return;
             }
             if (sent > 0)
@@ -329,7 +329,7 @@ internal abstract class SocketConnection(SocketNetwork network) : Connection
     }
 
     /// <summary>Records a failure. The owner is notified in the read phase of a turn, never from inside its own flush.</summary>
-    public void Break(string reason)
+    public void Break(CloseReason reason)
     {
         if (Closed || Broken != null)
             return;
@@ -341,11 +341,11 @@ internal abstract class SocketConnection(SocketNetwork network) : Connection
     {
         if (Closed)
             return;
-        _network.Tap?.Closed(this, Broken!);
+        _network.Tap?.Closed(this, Broken!.Value);
         var owner = Owner;
         Owner = null;
         Shut(false);
-        owner?.OnClosed(this, Broken!);
+        owner?.OnClosed(this, Broken!.Value);
     }
 
     /// <summary>Aborts a closing connection on the network's own initiative.</summary>

@@ -137,7 +137,7 @@ internal abstract class SocketNetwork(IEventLog eventLog, Wakeup wakeup) : INetw
         }
         catch (NetworkException unknown)
         {
-            Post(() => connection.Break(unknown.Message));
+            Post(() => connection.Break(unknown.Reason));
         }
     }
 

@@ -14,7 +14,7 @@ internal sealed class SecureConnection(SocketNetwork network, TlsPollSet side, H
     public int ListIndex;
     public bool IsListed;
 
-    protected override string FailureText => _stream!.FailureText;
+    protected override CloseReason Failure => _stream!.Failure;
 
     /// <summary>Gets whether the connection can make progress without waiting for an event.</summary>
     private bool IsReady => _stream is { } stream && !Closed && ((Reading && !Closing && !stream.IsDrained) || stream.IsBroken);
@@ -48,7 +48,7 @@ internal sealed class SecureConnection(SocketNetwork network, TlsPollSet side, H
             if (Closing)
                 GiveUp();
             else
-                Break(stream.FailureText);
+                Break(stream.Failure);
             return false;
         }
         ReadReady(buffer);
@@ -68,7 +68,7 @@ internal sealed class SecureConnection(SocketNetwork network, TlsPollSet side, H
             return count;
         // A peer that rejects the local certificate reports it only after the local handshake has completed, or simply disconnects.
         if (!_hasReceived && count == Failed)
-            notes.Log(RemoteAddress, FailureText, TlsErrors.IsRefusal(FailureText) ? 2 : 1);
+            notes.Log(RemoteAddress, Failure.Text, Failure.Kind == CloseKind.Tls ? 2 : 1);
         // Members that dial each other simultaneously close a connection without sending.
         else if (!_hasReceived && count == 0)
             notes.Log(RemoteAddress, TlsErrors.ClosedAfterHandshake, notes.AreMembers ? 0 : 1);

@@ -122,7 +122,7 @@ internal sealed class TlsNetwork(SocketNetwork network, Certificates certificate
         {
             // Port probes connect and disconnect without sending anything, so they are logged only at debug level.
             if (!side.End.IsCancellationRequested)
-                notes.Log(from, refused.Message, refused.Message == TlsErrors.ClosedBeforeHandshake ? 0 : 2);
+                notes.Log(from, refused.Message, refused.Kind == CloseKind.Closed ? 0 : 2);
         }
         catch (Exception gone) when (gone is SocketException or IOException)
         {
@@ -139,7 +139,7 @@ internal sealed class TlsNetwork(SocketNetwork network, Certificates certificate
     {
         using var timeout = CancellationTokenSource.CreateLinkedTokenSource(network.Secure.End);
         timeout.CancelAfter(HandshakeTimeoutMillis);
-        string failure = "the host name has no address";
+        var failures = new DialFailures();
         try
         {
             var found = IPAddress.TryParse(host, out var number)
@@ -152,17 +152,17 @@ internal sealed class TlsNetwork(SocketNetwork network, Certificates certificate
                     network.Post(() => Conclude(connection, stream));
                     return;
                 }
-                failure = reason;
+                failures.Add(reason);
             }
         }
         catch (NetworkException unknown)
         {
-            failure = unknown.Message;
+            failures.Add(unknown.Reason);
         }
-        network.Post(() => connection.Break(failure));
+        network.Post(() => connection.Break(failures.Reason));
     }
 
-    private async Task<(SslStream? Stream, string Why)> TryAsync(string host, IPEndPoint endPoint, CancellationToken timeout)
+    private async Task<(SslStream? Stream, CloseReason Why)> TryAsync(string host, IPEndPoint endPoint, CancellationToken timeout)
     {
         Socket? socket = null;
         try
@@ -173,21 +173,16 @@ internal sealed class TlsNetwork(SocketNetwork network, Certificates certificate
             string? name = IPAddress.TryParse(host, out _) ? null : host;
             if (certificates.Current.Rules is { ServerName: ServerNameCheck.HostOrAddress } rules)
                 await HostVerifier.VerifyAsync(stream, endPoint.Address, name, rules, timeout).ConfigureAwait(false);
-            return (stream, "");
+            return (stream, CloseReason.None);
         }
         catch (TlsException refused)
         {
-            return (null, "TLS: " + refused.Message);
+            return (null, new(refused.Kind, "TLS: " + refused.Message));
         }
         catch (Exception failed) when (failed is SocketException or OperationCanceledException)
         {
             socket?.Dispose();
-            return (
-                null,
-                failed is SocketException { SocketErrorCode: SocketError.ConnectionRefused } ? "connection refused"
-                : failed is SocketException ? failed.Message
-                : "no answer"
-            );
+            return (null, failed is SocketException error ? SocketErrors.Of(error) : CloseReason.NoAnswer);
         }
     }
 

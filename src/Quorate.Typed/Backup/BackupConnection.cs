@@ -62,7 +62,7 @@ internal sealed class BackupConnection(Member member, ClientResources shares, Ba
         // Only outgoing connections raise this event.
     }
 
-    public void OnClosed(Connection connection, string reason) => Leave();
+    public void OnClosed(Connection connection, CloseReason reason) => Leave();
 
     public int OnBytes(Connection connection, ReadOnlySpan<byte> bytes)
     {

@@ -150,16 +150,26 @@ internal abstract class FramedConnection : PacedConnection
     {
         if (_stage == Stage.Gone)
             return;
-        // A revoked session cannot be resumed, so its client needs the responses that are still buffered.
-        if ((_connection.Unsent > 0 && reason != ClosingReasons.SessionRevoked) || _stage == Stage.Fresh)
+        if (_connection.Unsent > 0 || _stage == Stage.Fresh)
         {
             base.Disconnect(level, reason, detail);
             return;
         }
-        if (reason == ClosingReasons.SessionRevoked)
-            Pacing?.SendAll();
         WriteClosing(reason);
         Refuse(level, reason, detail);
+    }
+
+    /// <summary>Sends the buffered responses before it closes, because a revoked session cannot be resumed.</summary>
+    public override void DisconnectRevoked()
+    {
+        if (_stage is Stage.Gone or Stage.Fresh)
+        {
+            base.DisconnectRevoked();
+            return;
+        }
+        Pacing?.SendAll();
+        WriteClosing(ClosingReasons.SessionRevoked);
+        Refuse(1, ClosingReasons.SessionRevoked, "");
     }
 
     internal void WriteClosing(string reason)

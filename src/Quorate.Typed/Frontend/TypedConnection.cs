@@ -64,7 +64,7 @@ internal sealed class TypedConnection(TypedFrontend frontend, Connection connect
         Disconnect(2, ClosingReasons.Revoked);
     }
 
-    public override void OnClosed(Connection connection, string reason)
+    public override void OnClosed(Connection connection, CloseReason reason)
     {
         if (_stage == Stage.Open && !IsEndingSession)
             _shares.Disconnects.Add(1, ClosingReasons.Disconnected, Remote, _sessionId, ": " + reason);

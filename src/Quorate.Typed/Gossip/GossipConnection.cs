@@ -59,7 +59,7 @@ internal sealed class GossipConnection(Member member, ClientResources shares, Go
         // Only outgoing connections raise this event.
     }
 
-    public void OnClosed(Connection connection, string reason) => Leave();
+    public void OnClosed(Connection connection, CloseReason reason) => Leave();
 
     public int OnBytes(Connection connection, ReadOnlySpan<byte> bytes)
     {

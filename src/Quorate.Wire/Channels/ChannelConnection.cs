@@ -102,7 +102,7 @@ internal sealed class ChannelConnection : Connection
     }
 
     /// <summary>Ends the channel without sending anything, and notifies its owner.</summary>
-    public void Fail(string reason)
+    public void Fail(CloseReason reason)
     {
         var owner = Owner;
         End();

@@ -68,7 +68,7 @@ internal abstract class Multiplexer(bool isMember, SpareBuffers spare) : IConnec
 
     public abstract int OnBytes(Connection connection, ReadOnlySpan<byte> bytes);
 
-    public virtual void OnClosed(Connection connection, string reason) => Fail(reason);
+    public virtual void OnClosed(Connection connection, CloseReason reason) => Fail(reason);
 
     /// <summary>Moves output to the socket while it has fewer unsent bytes than the limit. Returns whether anything was moved.</summary>
     public bool Send(int limit)
@@ -191,7 +191,7 @@ internal abstract class Multiplexer(bool isMember, SpareBuffers spare) : IConnec
     }
 
     /// <summary>Closes the socket without sending more, and ends every channel.</summary>
-    protected virtual void Fail(string reason)
+    protected virtual void Fail(CloseReason reason)
     {
         IsClosed = true;
         Socket.Abort();
@@ -280,7 +280,7 @@ internal abstract class Multiplexer(bool isMember, SpareBuffers spare) : IConnec
                 channel.Flush();
                 return true;
             case ChannelFrame.Close:
-                channel?.Fail(isMember ? "the other end closed" : "the member closed the connection");
+                channel?.Fail(isMember ? CloseReason.Closed : new(CloseKind.Closed, "the member closed the connection"));
                 return true;
             default:
                 return false;
@@ -296,7 +296,7 @@ internal abstract class Multiplexer(bool isMember, SpareBuffers spare) : IConnec
         {
             if (_lastId == int.MaxValue)
             {
-                Fail("the connection has used all channel numbers");
+                Fail(CloseReason.Other("the connection has used all channel numbers"));
                 return;
             }
             channel.Id = ++_lastId;

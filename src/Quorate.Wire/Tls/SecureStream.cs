@@ -31,7 +31,7 @@ internal sealed class SecureStream
     private Task _sending = Task.CompletedTask;
     private int _waiting;
     private int _wantsCapacity;
-    private volatile string? _failure;
+    private volatile Exception? _failure;
     private volatile MessageBoundaries? _boundaries;
 
     /// <summary>Takes ownership of an authenticated stream. The callback runs on any thread when I/O may be possible.</summary>
@@ -48,7 +48,7 @@ internal sealed class SecureStream
     public bool IsBroken => _failure is not null;
 
     /// <summary>Gets the reason for the last Failed result.</summary>
-    public string FailureText => _failure ?? "";
+    public CloseReason Failure => _failure is { } failure ? TlsErrors.ReasonOf(failure) : CloseReason.None;
 
     /// <summary>Starts the background tasks. Call it once, when the ready callback can be handled.</summary>
     public void Begin()
@@ -134,7 +134,7 @@ internal sealed class SecureStream
         }
         catch (Exception broken) when (IsTransportError(broken))
         {
-            _failure ??= TlsErrors.Of(broken);
+            _failure ??= broken;
         }
         finally
         {
@@ -175,7 +175,7 @@ internal sealed class SecureStream
         }
         catch (Exception broken) when (IsTransportError(broken))
         {
-            _failure ??= TlsErrors.Of(broken);
+            _failure ??= broken;
             _ready();
         }
         finally

@@ -1,5 +1,6 @@
 using System.Globalization;
 using System.Net.Security;
+using System.Net.Sockets;
 using System.Security.Cryptography.X509Certificates;
 
 namespace Quorate.Wire.Tls;
@@ -55,19 +56,20 @@ internal static class TlsErrors
     }
 
     /// <summary>Explains an exception thrown during or shortly after a handshake.</summary>
-    public static string Of(Exception failed)
+    public static string Of(Exception failed) => ReasonOf(failed).Text;
+
+    /// <summary>Classifies such an exception. The kind is <see cref="CloseKind.Tls"/> if the peer rejected the connection.</summary>
+    public static CloseReason ReasonOf(Exception failed)
     {
         string all = "";
         for (var e = failed; e is not null; e = e.InnerException)
             all += e.Message + " ";
         foreach (var (fragment, means) in s_alerts)
             if (all.Contains(fragment, StringComparison.OrdinalIgnoreCase))
-                return means;
-        return failed.GetBaseException().Message.ReplaceLineEndings(" ");
+                return new(CloseKind.Tls, means);
+        var cause = failed.GetBaseException();
+        return cause is SocketException socket ? SocketErrors.Of(socket) : CloseReason.Other(cause.Message.ReplaceLineEndings(" "));
     }
-
-    /// <summary>Determines whether a reason means that the peer rejected the connection, and not that the network failed.</summary>
-    public static bool IsRefusal(string reason) => Array.Exists(s_alerts, a => a.Means == reason);
 
     private static string Time(X509Certificate2 certificate)
     {

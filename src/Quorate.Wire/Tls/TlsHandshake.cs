@@ -34,7 +34,7 @@ internal static class TlsHandshake
             byte[] first = new byte[1];
             int count = await socket.ReceiveAsync(first, SocketFlags.Peek, timeout).ConfigureAwait(false);
             if (count == 0)
-                throw new TlsException(TlsErrors.ClosedBeforeHandshake);
+                throw new TlsException(TlsErrors.ClosedBeforeHandshake) { Kind = CloseKind.Closed };
             if (first[0] != HandshakeRecordType)
                 throw new TlsException(TlsErrors.Plaintext);
         }
@@ -184,6 +184,10 @@ internal static class TlsHandshake
             TlsException known => known,
             _ when refused is not null => new TlsException(refused, failed),
             OperationCanceledException => new TlsException(TlsErrors.HandshakeTimeout, failed),
+            _ when TlsErrors.ReasonOf(failed) is { Kind: CloseKind.Reset } reset => new TlsException(reset.Text, failed)
+            {
+                Kind = reset.Kind,
+            },
             _ => new TlsException(TlsErrors.Of(failed), failed),
         };
 }

@@ -59,7 +59,7 @@ internal sealed class ZooKeeperConnection : ReplyingConnection
             Metrics.AppendSession(text, _sessionId, _timeout, _sessions.Now);
     }
 
-    public override void OnClosed(Connection connection, string reason)
+    public override void OnClosed(Connection connection, CloseReason reason)
     {
         if (_stage == Stage.Open && !_inputEnded)
             _shares.Disconnects.Add(1, ClosingReasons.Disconnected, Remote, _sessionId, ": " + reason);

@@ -294,6 +294,9 @@ public sealed record MemberView(int Id, string Address, bool Voter, bool Linked,
     [JsonIgnore]
     public string DisconnectReason => Why;
 
+    /// <summary>Gets the kind of <see cref="DisconnectReason"/>. It is not part of the JSON.</summary>
+    internal CloseKind DisconnectKind { get; init; }
+
     /// <summary>
     /// Gets the time at which the connection was lost, such as 2026-12-03T18:15:37Z. It is empty if the member is connected or the time is
     /// unknown.

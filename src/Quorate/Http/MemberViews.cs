@@ -50,7 +50,11 @@ internal static class MemberViews
 
     /// <summary>Builds the view of another member from the state of its connection alone.</summary>
     public static MemberView FromLink(Mesh mesh, ReplicaId id, string address, bool votes) =>
-        new(id.Value, address, votes, mesh.IsUp(id), null, HttpEndpoint.Reachable(mesh.HttpOf(id), address)) { Why = mesh.DownReason(id) };
+        new(id.Value, address, votes, mesh.IsUp(id), null, HttpEndpoint.Reachable(mesh.HttpOf(id), address))
+        {
+            Why = mesh.DownReason(id).Text,
+            DisconnectKind = mesh.DownReason(id).Kind,
+        };
 
     private static MemberView ForSelf(Member member, ConfiguredMember m, string http)
     {
@@ -77,7 +81,8 @@ internal static class MemberViews
         string http = load?.Measured.Http is { Length: > 0 } told ? told : member.Mesh.HttpOf(m.Id);
         return new MemberView(m.Id.Value, m.Address, m.Voter, linked, reported ?? load?.Applied, HttpEndpoint.Reachable(http, m.Address))
         {
-            Why = member.Mesh.DownReason(m.Id),
+            Why = member.Mesh.DownReason(m.Id).Text,
+            DisconnectKind = member.Mesh.DownReason(m.Id).Kind,
             Since = linked ? "" : TimeOf(member.Loads.MissingSince(m.Id)),
             Behind = load?.Behind,
             Lags = linked && member.Health.Survey.IsBehindInRoot(m.Id) ? true : load?.Lags,

@@ -6,7 +6,6 @@ namespace Quorate.Testing;
 /// </summary>
 internal sealed class LinkedNetwork(TestTopology topology, int machine, INetwork network, Action<Action> post) : INetwork
 {
-    private const string NoRoute = "no route to host";
     private readonly List<(Connection Connection, int To)> _outgoing = [];
     private bool _hasPeerListener;
 
@@ -16,7 +15,7 @@ internal sealed class LinkedNetwork(TestTopology topology, int machine, INetwork
         if (topology.Find(machine, address, out int to) is not { } bound)
         {
             var none = new NoConnection { RemoteAddress = address, Owner = owner };
-            post(() => none.Owner?.OnClosed(none, NoRoute));
+            post(() => none.Owner?.OnClosed(none, CloseReason.NoRoute));
             return none;
         }
         var connection = network.Connect(bound, owner);
@@ -45,7 +44,7 @@ internal sealed class LinkedNetwork(TestTopology topology, int machine, INetwork
                     continue;
                 var owner = connection.Owner;
                 connection.Abort();
-                owner?.OnClosed(connection, NoRoute);
+                owner?.OnClosed(connection, CloseReason.NoRoute);
             }
             _outgoing.RemoveAll(outgoing => !topology.AreLinked(machine, outgoing.To));
         });

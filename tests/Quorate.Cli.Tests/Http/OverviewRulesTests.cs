@@ -83,6 +83,17 @@ public class OverviewRulesTests
         Assert.Equal(kind, Assert.Single(ClusterAdvice.Of(Snapshot(s_problems[kind]))).Kind);
     }
 
+    [Theory]
+    [InlineData(nameof(CloseKind.Refused), "a translated text", "Member 3 is down.", "the process is not running")]
+    [InlineData(nameof(CloseKind.Unknown), "the name server does not answer", "Member 3 is unreachable.", "running and reachable")]
+    public void The_advice_for_a_missing_member_follows_the_kind_of_failure(string kind, string text, string headline, string remedy)
+    {
+        var status = WithThird(View(3, text) with { DisconnectKind = Enum.Parse<CloseKind>(kind) });
+        var advice = ClusterAdvice.Of(Snapshot(status));
+        Assert.StartsWith(headline, Headline.Of(status, advice)!.Text);
+        Assert.Contains(advice[0].Steps, step => step.Text.Contains(remedy, StringComparison.Ordinal));
+    }
+
     [Fact]
     public void A_healthy_cluster_has_no_advice_and_no_events()
     {

@@ -195,7 +195,7 @@ internal sealed class CoreHarness : IEventLog
     public void Disconnect(string reason = "connection reset by peer")
     {
         Core.BeginTurn(Instant);
-        Network.Last.Owner!.OnClosed(Network.Last, reason);
+        Network.Last.Owner!.OnClosed(Network.Last, CloseReason.Other(reason));
         Poll();
     }
 

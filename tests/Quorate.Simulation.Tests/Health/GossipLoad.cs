@@ -127,7 +127,7 @@ internal sealed class GossipLoad : ClientTurns, IConnectionOwner
         return bytes.Length;
     }
 
-    public void OnClosed(Connection connection, string reason)
+    public void OnClosed(Connection connection, CloseReason reason)
     {
         if (connection == _connection)
             (_connection, _isWelcome, _isWaiting) = (null, false, false);

@@ -24,7 +24,7 @@ public class FabricTests
             return n;
         }
 
-        public void OnClosed(Connection connection, string reason) => Events.Add(reason);
+        public void OnClosed(Connection connection, CloseReason reason) => Events.Add(reason.Text);
 
         public void Send(string text)
         {

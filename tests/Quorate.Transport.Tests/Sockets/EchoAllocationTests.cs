@@ -18,7 +18,7 @@ public sealed class EchoAllocationTests
 
         public void OnConnected(Connection connection) { }
 
-        public void OnClosed(Connection connection, string reason) { }
+        public void OnClosed(Connection connection, CloseReason reason) { }
 
         public int OnBytes(Connection connection, ReadOnlySpan<byte> bytes)
         {
@@ -38,7 +38,7 @@ public sealed class EchoAllocationTests
     {
         private static readonly byte[] s_request = new byte[Frame];
 
-        public void OnClosed(Connection connection, string reason) { }
+        public void OnClosed(Connection connection, CloseReason reason) { }
 
         public void OnConnected(Connection connection)
         {

@@ -181,7 +181,7 @@ public sealed class EventLoopTests
                 received += bytes.Length;
                 return bytes.Length;
             },
-            Closed = (_, reason) => reasons.Add(reason),
+            Closed = (_, reason) => reasons.Add(reason.Text),
         });
         using (var client = TestHost.Connect(address))
             client.Send("x"u8);
@@ -239,7 +239,7 @@ public sealed class EventLoopTests
                     events.Add(name + " " + System.Text.Encoding.UTF8.GetString(bytes));
                     return bytes.Length;
                 },
-                Closed = (_, reason) => events.Add(name + " closed: " + reason),
+                Closed = (_, reason) => events.Add(name + " closed: " + reason.Kind),
             };
         host.Invoke(() => host.Network.Connect(address, RecordingOwner("number")));
         host.Invoke(() => host.Network.Connect(address.Replace("127.0.0.1", "localhost"), RecordingOwner("name")));
@@ -247,7 +247,7 @@ public sealed class EventLoopTests
         Wait.Until(() => host.Invoke(() => events.Count) == 5, details: () => host.Invoke(() => string.Join(", ", events)));
         Assert.Contains("number hi", events);
         Assert.Contains("name hi", events);
-        Assert.Contains(events, line => line.StartsWith("dead closed: ", StringComparison.Ordinal) && line.Contains("refused"));
+        Assert.Contains("dead closed: Refused", events);
         Assert.Throws<NetworkException>(() => host.Invoke(() => host.Network.Connect("nonsense", new DelegateOwner())));
     }
 
@@ -256,7 +256,7 @@ public sealed class EventLoopTests
     {
         using var host = Start(kind);
         string? reason = null;
-        host.Invoke(() => host.Network.Connect("no-such-host.invalid:5", new DelegateOwner { Closed = (_, why) => reason = why }));
+        host.Invoke(() => host.Network.Connect("no-such-host.invalid:5", new DelegateOwner { Closed = (_, why) => reason = why.Text }));
         Wait.Until(() => host.Invoke(() => reason) is not null, "the connection attempt fails");
         // The reason depends on whether this machine has a name server.
         Assert.Matches("^(no such host$|the name server does not answer)", reason);

@@ -94,7 +94,7 @@ public sealed class TapTests
 
         public override void Again(Connection connection) { }
 
-        public override void Closed(Connection connection, string reason) { }
+        public override void Closed(Connection connection, CloseReason reason) { }
 
         public override void Dropped(Connection connection) { }
 

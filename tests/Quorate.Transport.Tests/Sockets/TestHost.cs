@@ -42,13 +42,13 @@ internal sealed class DelegateOwner : IConnectionOwner
 {
     public Action<Connection> Connected { get; set; } = _ => { };
     public Func<Connection, byte[], int> Bytes { get; set; } = (_, bytes) => bytes.Length;
-    public Action<Connection, string> Closed { get; set; } = (_, _) => { };
+    public Action<Connection, CloseReason> Closed { get; set; } = (_, _) => { };
 
     public void OnConnected(Connection connection) => Connected(connection);
 
     public int OnBytes(Connection connection, ReadOnlySpan<byte> bytes) => Bytes(connection, bytes.ToArray());
 
-    public void OnClosed(Connection connection, string reason) => Closed(connection, reason);
+    public void OnClosed(Connection connection, CloseReason reason) => Closed(connection, reason);
 
     /// <summary>Creates an owner that sends back all bytes that it receives.</summary>
     public static DelegateOwner Echo() =>

@@ -273,8 +273,10 @@ public sealed class TlsNetworkTests : IDisposable
         );
         string wrong = host.Invoke(() => elsewhere.Listen("127.0.0.1:0", _ => DelegateOwner.Echo())),
             reason = "";
-        host.Invoke(() => tls.Connect(wrong, new DelegateOwner { Closed = (_, why) => Volatile.Write(ref reason, why) }));
+        host.Invoke(() =>
+            tls.Connect(wrong, new DelegateOwner { Closed = (_, why) => Volatile.Write(ref reason, $"{why.Kind}, {why.Text}") })
+        );
         Wait.Until(() => Volatile.Read(ref reason).Length > 0, "the connection attempt fails");
-        Assert.Equal("TLS: the peer's certificate is not for 127.0.0.1: it names other.example", reason);
+        Assert.Equal("Tls, TLS: the peer's certificate is not for 127.0.0.1: it names other.example", reason);
     }
 }

@@ -51,7 +51,7 @@ internal sealed class SimulatedConnection(SimulatedNetwork network, SimulatedMem
         Open = false;
         Owner = null;
         Output.Release();
-        End("closed");
+        End(CloseReason.Closed);
     }
 
     /// <summary>Simulates a network fault, after which both ends see a reset.</summary>
@@ -60,9 +60,9 @@ internal sealed class SimulatedConnection(SimulatedNetwork network, SimulatedMem
         if (!Open)
             return;
         var other = _other;
-        network.At(network.Delay(), () => Member.Arrive(() => NotifyClosed("cut")));
+        network.At(network.Delay(), () => Member.Arrive(() => NotifyClosed(CloseReason.Other("cut"))));
         if (other != null)
-            network.At(network.Delay(), () => other.Member.Arrive(() => other.NotifyClosed("cut")));
+            network.At(network.Delay(), () => other.Member.Arrive(() => other.NotifyClosed(CloseReason.Other("cut"))));
     }
 
     /// <summary>Resets the connection because its process was killed.</summary>
@@ -72,7 +72,7 @@ internal sealed class SimulatedConnection(SimulatedNetwork network, SimulatedMem
             return;
         Open = false;
         Owner = null;
-        End("reset");
+        End(CloseReason.Reset);
     }
 
     public void SendNow()
@@ -102,7 +102,7 @@ internal sealed class SimulatedConnection(SimulatedNetwork network, SimulatedMem
         if (!_closing || Output.Length > 0)
             return;
         Open = false;
-        network.AtTime(Math.Max(_lastArrival, network.Now + 1), () => End("closed"));
+        network.AtTime(Math.Max(_lastArrival, network.Now + 1), () => End(CloseReason.Closed));
     }
 
     /// <summary>Delivers the chunks that are due, in order.</summary>
@@ -121,7 +121,7 @@ internal sealed class SimulatedConnection(SimulatedNetwork network, SimulatedMem
             Flush();
     }
 
-    public void NotifyClosed(string reason)
+    public void NotifyClosed(CloseReason reason)
     {
         if (!Open)
             return;
@@ -141,7 +141,7 @@ internal sealed class SimulatedConnection(SimulatedNetwork network, SimulatedMem
             _held.Consume(consumed);
     }
 
-    private void End(string reason)
+    private void End(CloseReason reason)
     {
         var other = _other;
         if (other == null || network.IsPartitioned(Member, other.Member))

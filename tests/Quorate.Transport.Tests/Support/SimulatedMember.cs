@@ -140,7 +140,7 @@ internal sealed class SimulatedMember : INetwork, IMeshHandler, IEventLog
             if (other != null && _network.IsPartitioned(this, other))
                 return; // the SYN is lost
             if (other == null)
-                Arrive(() => mine.NotifyClosed("connection refused"));
+                Arrive(() => mine.NotifyClosed(CloseReason.Refused));
             else
             {
                 var theirs = new SimulatedConnection(_network, other)

@@ -98,7 +98,7 @@ internal sealed class GateClient : IConnectionOwner
 
     public void OnConnected(Connection connection) => _isConnected = true;
 
-    public void OnClosed(Connection connection, string reason) => IsClosed = true;
+    public void OnClosed(Connection connection, CloseReason reason) => IsClosed = true;
 
     public int OnBytes(Connection connection, ReadOnlySpan<byte> bytes)
     {

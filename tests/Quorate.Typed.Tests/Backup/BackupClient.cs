@@ -53,7 +53,7 @@ internal sealed class BackupClient : IConnectionOwner
         return 4 + frame.Length;
     }
 
-    public void OnClosed(Connection connection, string reason) => IsClosed = true;
+    public void OnClosed(Connection connection, CloseReason reason) => IsClosed = true;
 
     private BackupClient Send(BackupFrame kind, Action<ByteWriter> fields)
     {

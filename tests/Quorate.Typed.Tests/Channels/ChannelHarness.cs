@@ -141,7 +141,7 @@ internal sealed class Echo(ChannelHarness harness, Connection channel) : IConnec
         return used;
     }
 
-    public void OnClosed(Connection connection, string reason) => Assert.True(harness.Echoes.Remove(this));
+    public void OnClosed(Connection connection, CloseReason reason) => Assert.True(harness.Echoes.Remove(this));
 
     public void EndHandshake() => throw new NotSupportedException();
 
@@ -188,7 +188,7 @@ internal sealed class Caller : IConnectionOwner
         return bytes.Length;
     }
 
-    public void OnClosed(Connection connection, string reason)
+    public void OnClosed(Connection connection, CloseReason reason)
     {
         Assert.False(IsClosed);
         IsClosed = true;
@@ -227,7 +227,7 @@ internal sealed class FakeSocket : Connection
     {
         var owner = Owner;
         Abort();
-        owner?.OnClosed(this, "reset");
+        owner?.OnClosed(this, CloseReason.Reset);
     }
 
     public void Read(int most)
@@ -255,5 +255,5 @@ internal sealed class Discarding(IConnectionOwner? former = null) : IConnectionO
 
     public int OnBytes(Connection connection, ReadOnlySpan<byte> bytes) => bytes.Length;
 
-    public void OnClosed(Connection connection, string reason) => former?.OnClosed(connection, reason);
+    public void OnClosed(Connection connection, CloseReason reason) => former?.OnClosed(connection, reason);
 }

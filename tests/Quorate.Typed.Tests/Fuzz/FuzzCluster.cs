@@ -134,7 +134,7 @@ internal sealed class FuzzClient : IConnectionOwner
         return used;
     }
 
-    public void OnClosed(Connection connection, string reason) => IsClosed = true;
+    public void OnClosed(Connection connection, CloseReason reason) => IsClosed = true;
 }
 
 /// <summary>
@@ -292,6 +292,6 @@ internal sealed class FuzzedMember : INetwork, IEventLog, IRandomSource, IFronte
             return used;
         }
 
-        public void OnClosed(Connection connection, string reason) => mesh.OnClosed(connection, reason);
+        public void OnClosed(Connection connection, CloseReason reason) => mesh.OnClosed(connection, reason);
     }
 }

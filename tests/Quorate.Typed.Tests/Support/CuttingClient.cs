@@ -52,12 +52,12 @@ internal sealed class CuttingClient : ITurnHandler, INetwork, IEventLog
                     continue;
                 client.CutCount++;
                 connection.Abort();
-                owner.OnClosed(connection, "cut");
+                owner.OnClosed(connection, CloseReason.Other("cut"));
                 return bytes.Length;
             }
             return used;
         }
 
-        public void OnClosed(Connection connection, string reason) => owner.OnClosed(connection, reason);
+        public void OnClosed(Connection connection, CloseReason reason) => owner.OnClosed(connection, reason);
     }
 }

@@ -63,7 +63,7 @@ internal sealed class RawClient : IConnectionOwner
         return bytes.Length;
     }
 
-    public void OnClosed(Connection connection, string reason) => Ended = reason;
+    public void OnClosed(Connection connection, CloseReason reason) => Ended = reason.Text;
 
     private bool IsTyped { get; set; }
 

@@ -38,9 +38,9 @@ internal sealed class FakeNetwork : INetwork
                 continue;
             _pairs.RemoveAll(p => p.Client == client);
             if (!server!.IsClosed)
-                server.Owner!.OnClosed(server, "killed");
+                server.Owner!.OnClosed(server, CloseReason.Other("killed"));
             if (!client.IsClosed)
-                client.Owner!.OnClosed(client, "reset");
+                client.Owner!.OnClosed(client, CloseReason.Reset);
         }
     }
 
@@ -48,7 +48,7 @@ internal sealed class FakeNetwork : INetwork
     {
         foreach (var c in _toRefuse.ToList())
             if (!c.IsClosed)
-                c.Owner!.OnClosed(c, "refused");
+                c.Owner!.OnClosed(c, CloseReason.Refused);
         _toRefuse.Clear();
         var connecting = _toConnect.ToList();
         _toConnect.Clear();
@@ -66,7 +66,7 @@ internal sealed class FakeNetwork : INetwork
             if (client.IsClosed && !server.IsClosed)
             {
                 server.Turn();
-                server.Owner!.OnClosed(server, "closed");
+                server.Owner!.OnClosed(server, CloseReason.Closed);
             }
         }
         foreach (var host in _servers.Values)
@@ -78,7 +78,7 @@ internal sealed class FakeNetwork : INetwork
                 client.Arrive(server!.Aborted ? [] : server.TakeOutput());
                 client.Turn();
                 if (server.IsClosed && !client.IsClosed)
-                    client.Owner!.OnClosed(client, "closed");
+                    client.Owner!.OnClosed(client, CloseReason.Closed);
             }
             if (server!.IsClosed || client.IsClosed)
                 _pairs.RemoveAll(p => p.Client == client);

@@ -60,7 +60,7 @@ internal sealed class Pipe : IConnectionOwner
         return bytes.Length;
     }
 
-    public void OnClosed(Connection connection, string reason)
+    public void OnClosed(Connection connection, CloseReason reason)
     {
         int way = ReferenceEquals(connection, _down) ? 0 : 1;
         if (way == 1 && !_reached && _proxies.Now < _dialsUntil)

@@ -218,13 +218,14 @@ internal sealed class Recording : NetworkTap, IDisposable
 
     public override void Again(Connection connection) => Begin(RecordEvent.Again)?.Var(connection.Number);
 
-    public override void Closed(Connection connection, string reason)
+    public override void Closed(Connection connection, CloseReason reason)
     {
         _connections.Remove(connection);
         if (Begin(RecordEvent.Closed) is not { } e)
             return;
         e.Var(connection.Number);
-        e.Text(reason);
+        e.Var((long)reason.Kind);
+        e.Text(reason.Text);
     }
 
     public override void Dropped(Connection connection)

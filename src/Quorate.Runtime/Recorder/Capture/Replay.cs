@@ -310,7 +310,7 @@ internal sealed class Replay
     private void Closed()
     {
         long number = _record.Var();
-        string reason = _record.Text();
+        var reason = new CloseReason((CloseKind)_record.Var(), _record.Text());
         Trace($"closed c{number}: {reason}");
         _network[number].Broke(reason);
     }

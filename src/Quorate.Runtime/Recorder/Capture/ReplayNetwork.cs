@@ -176,7 +176,7 @@ internal sealed class ReplayConnection(ReplayNetwork network) : Connection
             _held = all[consumed..];
     }
 
-    public void Broke(string reason)
+    public void Broke(CloseReason reason)
     {
         if (Closed)
             return;

@@ -186,30 +186,28 @@ internal static class ClusterAdvice
 
     private static IEnumerable<AdviceStep> Reconnect(MemberView[] missing) =>
         missing
-            .GroupBy(static m => RemedyFor(m.Why))
+            .GroupBy(static m => RemedyFor(m.DisconnectKind))
             .Select(same => new AdviceStep(
                 $"{Capitalize(JoinWithAnd([.. same.Select(m => $"member {m.Id} at {m.Address}")]))}: {same.Key}"
             ));
 
-    private static string RemedyFor(string reason)
-    {
-        bool Has(string words) => reason.Contains(words, StringComparison.OrdinalIgnoreCase);
-        if (Has("connection refused"))
-            return "the process is not running. Start it with its usual command and data.";
-        if (Has("does not answer"))
-            return "the port is open, but the process is paused or stalled. Resume it (kill -CONT PID), check for swapping, or restart it.";
-        if (Has("no answer") || Has("no route"))
-            return "there is no response. Check whether the machine is down, the process is paused, or a firewall drops the traffic.";
-        if (Has("no such host"))
-            return "the host name does not resolve. Repair DNS, or correct the address in --members.";
-        if (Has("certificate") || Has("TLS"))
-            return "TLS fails. All members need valid certificates from a CA that the others trust.";
-        if (Has("a second member"))
-            return "two processes use this member's ID. Stop one of them, and never start a member on a copy of a data directory.";
-        if (Has("refuses") || Has("cluster"))
-            return "the link is refused. Compare the cluster ID, data directory and member list on both sides. Their logs give the reason.";
-        return "check that the process is running and reachable. If it has stopped, start it with its usual command.";
-    }
+    private static string RemedyFor(CloseKind cause) =>
+        cause switch
+        {
+            CloseKind.Refused => "the process is not running. Start it with its usual command and data.",
+            CloseKind.Unresponsive =>
+                "the port is open, but the process is paused or stalled. Resume it (kill -CONT PID), check for swapping, or restart it.",
+            CloseKind.NoAnswer or CloseKind.NoRoute =>
+                "there is no response. Check whether the machine is down, the process is paused, or a firewall drops the traffic.",
+            CloseKind.NoHost => "the host name does not resolve. Repair DNS, or correct the address in --members.",
+            CloseKind.UnusableAddress => "this machine cannot use that address. Check its IP version and the free local ports.",
+            CloseKind.Tls => "TLS fails. All members need valid certificates from a CA that the others trust.",
+            CloseKind.DuplicateMember =>
+                "two processes use this member's ID. Stop one of them, and never start a member on a copy of a data directory.",
+            CloseKind.Rejected =>
+                "the link is refused. Compare the cluster ID, data directory and member list on both sides. Their logs give the reason.",
+            _ => "check that the process is running and reachable. If it has stopped, start it with its usual command.",
+        };
 
     private static Advice NotServing(MemberStatus s, MemberView[] missing)
     {

@@ -19,7 +19,7 @@ internal sealed record Headline(string Text, string NextStep)
     private static Headline Missing(MemberStatus s)
     {
         MemberView[] missing = [.. s.Members.Where(static m => !m.Linked)];
-        bool isDown = missing.All(static m => m.Why.Contains("connection refused", StringComparison.OrdinalIgnoreCase));
+        bool isDown = missing.All(static m => m.DisconnectKind == CloseKind.Refused);
         string members = missing.Length switch
         {
             1 => $"Member {missing[0].Id} is",
