@@ -193,7 +193,8 @@ internal sealed class Fleet : IMemberWorld
             return;
         int voters = sessions.Configuration.VoterCount;
         bool hasDeparture = _all.Exists(static instance => instance.IsStopping);
-        if (voters < Math.Min(_configuration.Voters, Settings.Voters) && voters % 2 == 0 && !hasDeparture)
+        bool hadSpare = sessions.Configuration.Members.Length > _configuration.Voters;
+        if (voters < Math.Min(_configuration.Voters, Settings.Voters) && voters % 2 == 0 && !hasDeparture && !hadSpare)
             throw new BreachException("VotersKept", EndOfLog());
         _configuration = (sessions.ConfigurationIndex, voters);
         var named = member.Member.Groups!.Catalog.Groups.SelectMany(static g => g.Partitions).SelectMany(static p => p.Present.Members);
