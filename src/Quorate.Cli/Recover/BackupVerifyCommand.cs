@@ -34,6 +34,7 @@ internal static class BackupVerifyCommand
 
     public static string Describe(BackupContents contents)
     {
+        string name = contents.Header.ClusterName.Length > 0 ? $" ({contents.Header.ClusterName})" : "";
         int width = contents.Groups.Max(static g => g.Name.Length);
         var rows = contents.Groups.Select(g =>
             string.Create(
@@ -46,7 +47,7 @@ internal static class BackupVerifyCommand
                 CultureInfo.InvariantCulture,
                 $"""
                   taken    {RecoverText.Time(contents.Header.Time.ToUnixTimeMilliseconds())}
-                  cluster  {ClusterIds.Format(contents.Header.ClusterId)}, protocol {contents.Header.Protocol}
+                  cluster  {ClusterIds.Format(contents.Header.ClusterId)}{name}, protocol {contents.Header.Protocol}
                   file     {contents.FileBytes:#,0} bytes
                   znodes   {contents.Znodes:#,0} ({contents.ZnodeBytes:#,0} bytes)
 
@@ -62,6 +63,8 @@ internal static class BackupVerifyCommand
     {
         json.WriteString("time", contents.Header.Time.UtcDateTime);
         json.WriteString("cluster", ClusterIds.Format(contents.Header.ClusterId));
+        if (contents.Header.ClusterName.Length > 0)
+            json.WriteString("clusterName", contents.Header.ClusterName);
         json.WriteString("protocol", contents.Header.Protocol);
         json.WriteNumber("fileBytes", contents.FileBytes);
         json.WriteNumber("znodes", contents.Znodes);

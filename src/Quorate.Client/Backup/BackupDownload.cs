@@ -19,7 +19,10 @@ internal sealed class BackupDownload(BackupLinks links, BackupPlan plan, BackupW
     public async Task<QuorateBackupResult> RunAsync(DateTimeOffset started, CancellationToken cancellationToken)
     {
         var root = plan.Partitions[0].Source;
-        var header = new BackupHeader(root.ClusterId, root.Protocol, started, plan.Partitions.Max(static partition => partition.Rules));
+        var header = new BackupHeader(root.ClusterId, root.Protocol, started, plan.Partitions.Max(static partition => partition.Rules))
+        {
+            ClusterName = links.All.Select(static link => link.ClusterName).FirstOrDefault(static name => name.Length > 0, ""),
+        };
         await writer.WriteHeaderAsync(header, cancellationToken).ConfigureAwait(false);
         foreach (var partition in plan.Partitions)
             await CopyAsync(partition, cancellationToken).ConfigureAwait(false);

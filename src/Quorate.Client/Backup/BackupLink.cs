@@ -31,6 +31,7 @@ internal sealed class BackupLink(string address) : IAsyncDisposable
 
     public string Address => address;
     public ulong ClusterId { get; private set; }
+    public string ClusterName { get; private set; } = "";
     public int Member { get; private set; }
     public string Protocol { get; private set; } = "";
     public bool SupportsComplete { get; private set; }
@@ -60,6 +61,7 @@ internal sealed class BackupLink(string address) : IAsyncDisposable
                         Members.Add((r.Byte(), r.Text()));
                     SupportsComplete = !r.AtEnd && r.Bool();
                     _supportsKeepAlive = !r.AtEnd && r.Bool();
+                    ClusterName = r.AtEnd ? "" : r.Text();
                     return true;
                 },
                 cancellationToken

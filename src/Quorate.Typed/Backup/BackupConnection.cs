@@ -240,6 +240,7 @@ internal sealed class BackupConnection(Member member, ClientResources shares, Ba
         }
         response.Bool(true); // supports Complete
         response.Bool(true); // supports KeepAlive
+        response.Text(member.Options.Instance?.Settings.ClusterName ?? "");
     }
 
     private void WriteReplicas(ByteWriter response)

@@ -29,7 +29,8 @@ internal enum BackupFrame : byte
     /// <summary>
     /// Logs in and authorizes all later requests. UInt16 version; Text user; Text password. Response: UInt64 cluster; Byte member; Text
     /// the root's protocol; Int32 count; for each member, Byte id and Text client address, which is empty if unknown; Bool whether
-    /// the member supports <see cref="Complete"/>; Bool whether it supports <see cref="KeepAlive"/>. Older members omit these two.
+    /// the member supports <see cref="Complete"/>; Bool whether it supports <see cref="KeepAlive"/>; Text the name of the cluster.
+    /// Older members omit up to three of the last fields.
     /// </summary>
     Hello = 1,
 

@@ -10,32 +10,21 @@ namespace Quorate.Backups;
 /// </summary>
 internal sealed class BackupFolder(string directory, ulong cluster, int member)
 {
-    private readonly string _prefix = string.Create(CultureInfo.InvariantCulture, $"quorate-{ClusterIds.Format(cluster)}-{member}-");
+    private const string TimeFormat = "yyyyMMdd'T'HHmmss'Z'";
 
-    private string NameFormat => $"'{_prefix}'yyyyMMdd'T'HHmmss'Z.qbak'";
+    private readonly string _prefix = $"quorate-{ClusterIds.Format(cluster)}-";
 
-    public string PathOf(DateTimeOffset time) => Path.Join(directory, time.UtcDateTime.ToString(NameFormat, CultureInfo.InvariantCulture));
+    private sealed record Entry(string Path, int Member, DateTimeOffset Time, bool IsComplete);
 
-    /// <summary>Lists the times of the backups, newest first. Later ones were dated by a wrong clock, and do not count.</summary>
-    public List<DateTimeOffset> TimesUpTo(DateTimeOffset now)
-    {
-        var times = new List<DateTimeOffset>();
-        foreach (string path in Directory.Exists(directory) ? Directory.GetFiles(directory, _prefix + "*") : [])
-        {
-            if (
-                DateTimeOffset.TryParseExact(
-                    Path.GetFileName(path),
-                    NameFormat,
-                    CultureInfo.InvariantCulture,
-                    DateTimeStyles.AssumeUniversal,
-                    out var time
-                )
-                && time <= now
-            )
-                times.Add(time);
-        }
-        return [.. times.OrderDescending()];
-    }
+    public string PathOf(DateTimeOffset time) =>
+        Path.Join(
+            directory,
+            $"{_prefix}{member}-{time.UtcDateTime.ToString(TimeFormat, CultureInfo.InvariantCulture)}{StoredBackup.Extension}"
+        );
+
+    /// <summary>Lists the times of this member's backups, newest first. Later ones were dated by a wrong clock, and do not count.</summary>
+    public List<DateTimeOffset> TimesUpTo(DateTimeOffset now) =>
+        [.. List().Where(file => file.IsComplete && file.Member == member && file.Time <= now).Select(static file => file.Time)];
 
     /// <summary>Creates the directory, and deletes the incomplete files that a killed process of this member left.</summary>
     public void Prepare()
@@ -43,8 +32,8 @@ internal sealed class BackupFolder(string directory, ulong cluster, int member)
         if (File.Exists(directory))
             throw new IOException($"the backupDirectory {directory} is a file, not a directory");
         PrivateFiles.CreateDirectory(directory);
-        foreach (string path in Directory.GetFiles(directory, $"{_prefix}*Z.qbak.*{AtomicFile.TemporarySuffix}"))
-            File.Delete(path);
+        foreach (var file in List().Where(file => !file.IsComplete && file.Member == member))
+            File.Delete(file.Path);
     }
 
     /// <summary>Deletes old backups, so that this many remain, including the one that was just written.</summary>
@@ -53,4 +42,43 @@ internal sealed class BackupFolder(string directory, ulong cluster, int member)
         foreach (var time in TimesUpTo(written).Skip(keep))
             File.Delete(PathOf(time));
     }
+
+    /// <summary>
+    /// Deletes the files of former members, except the cluster's first backup in each recent interval (joining.md §6.2). Only intervals
+    /// with a backup count, so call this before <see cref="Prune"/>.
+    /// </summary>
+    /// <param name="keep">The number of intervals that remain in addition to the current one.</param>
+    public void PruneDeparted(DateTimeOffset written, int keep, TimeSpan interval, IReadOnlyCollection<int> members)
+    {
+        var files = List().FindAll(file => file.Time <= written && (file.IsComplete || file.Time < written - interval));
+        var history = files
+            .Where(static file => file.IsComplete)
+            .GroupBy(file => file.Time.UtcTicks / interval.Ticks)
+            .Where((_, newer) => newer <= keep)
+            .Select(static ofInterval => ofInterval.Last());
+        foreach (var file in files.Except(history).Where(file => file.Member != member && !members.Contains(file.Member)))
+            File.Delete(file.Path);
+    }
+
+    /// <summary>Lists the files of this cluster, newest first, in the same order at every member.</summary>
+    private List<Entry> List() =>
+        Directory.Exists(directory)
+            ?
+            [
+                .. Directory
+                    .GetFiles(directory, _prefix + "*")
+                    .Select(Parse)
+                    .OfType<Entry>()
+                    .OrderByDescending(static f => (f.Time, f.Member)),
+            ]
+            : [];
+
+    private Entry? Parse(string path) =>
+        Path.GetFileName(path)[_prefix.Length..].Split(StoredBackup.Extension) is [var stem, var suffix]
+        && (suffix.Length == 0 || suffix.EndsWith(AtomicFile.TemporarySuffix, StringComparison.Ordinal))
+        && stem.Split('-') is [var id, var stamp]
+        && int.TryParse(id, NumberStyles.None, CultureInfo.InvariantCulture, out int owner)
+        && DateTimeOffset.TryParseExact(stamp, TimeFormat, CultureInfo.InvariantCulture, DateTimeStyles.AssumeUniversal, out var time)
+            ? new(path, owner, time, IsComplete: suffix.Length == 0)
+            : null;
 }

@@ -110,16 +110,31 @@ internal sealed class BackupSchedule
         Log(LogEvent.BackupWritten, 1, $"wrote the scheduled backup {folder.PathOf(time)} ({result.Bytes} bytes)");
         foreach (int id in result.MissingGossipMembers)
             Log(LogEvent.BackupFailed, 2, $"member {id} could not be read, so gossip writes that only it had are not in the backup");
+        await PruneAsync(folder, time, stop).ConfigureAwait(false);
+        return AtMostInterval(Interval - Stopwatch.GetElapsedTime(began));
+    }
+
+    private async Task PruneAsync(BackupFolder folder, DateTimeOffset written, CancellationToken stop)
+    {
+        static int[] IdsOf(Runtime.Member member) => Array.ConvertAll(member.KnownConfiguration.Members, static m => (int)m.Id.Value);
+        int keep = _member.Options.BackupRetention;
         try
         {
-            folder.Prune(time, _member.Options.BackupRetention);
+            try
+            {
+                if (_member.Options.Join.Length > 0)
+                    folder.PruneDeparted(written, keep, Interval, await _member.QueryAsync(IdsOf, stop).ConfigureAwait(false));
+            }
+            finally
+            {
+                folder.Prune(written, keep);
+            }
         }
-        catch (Exception failure) when (failure is IOException or UnauthorizedAccessException)
+        catch (Exception failure) when (failure is IOException or UnauthorizedAccessException or QuorateException)
         {
             // An early retry would only fill the directory faster.
             Log(LogEvent.BackupFailed, 2, $"old scheduled backups cannot be deleted: {failure.Message}");
         }
-        return AtMostInterval(Interval - Stopwatch.GetElapsedTime(began));
     }
 
     /// <summary>Limits a pause to the range from zero to the interval, whatever the wall clock has done.</summary>

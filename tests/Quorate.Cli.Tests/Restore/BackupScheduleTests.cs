@@ -28,6 +28,49 @@ public sealed class BackupScheduleTests
         Assert.Equivalent(kept, Directory.GetFiles(directory.Path), strict: true);
     }
 
+    /// <summary>Each file is from another departed member, and is given by its age in minutes at half past twelve.</summary>
+    [Theory]
+    [InlineData(new[] { 60, 120, 180 }, new[] { 60, 120 })]
+    [InlineData(new[] { 1, 2, 3, 4, 31, 90, 91, 150, 151 }, new[] { 4, 90, 150 })] // many deployments
+    [InlineData(new[] { -600, 6_000, 6_060, 6_120 }, new[] { -600, 6_000, 6_060 })] // a wrong clock, and an outage
+    public void Departed_members_leave_one_file_for_each_retained_interval(int[] ages, int[] retained)
+    {
+        using var directory = new TemporaryDirectory();
+        var now = new DateTimeOffset(2027, 1, 1, 12, 30, 0, TimeSpan.Zero);
+        string PathOf(ulong cluster, int member, int age) => new BackupFolder(directory.Path, cluster, member).PathOf(now.AddMinutes(-age));
+        string OfDeparted(int age) => PathOf(5, 10 + Array.IndexOf(ages, age), age);
+        string[] kept =
+        [
+            PathOf(5, 1, 0),
+            PathOf(5, 2, 9_000),
+            PathOf(4, 9, 9_000),
+            PathOf(5, 9, 9_000) + ".saved",
+            PathOf(5, 9, 1) + ".1.partial",
+        ];
+        foreach (string path in kept.Concat(ages.Select(OfDeparted)).Append(PathOf(5, 9, 61) + ".1.partial"))
+            File.WriteAllText(path, "");
+
+        new BackupFolder(directory.Path, 5, 1).PruneDeparted(now, keep: 2, TimeSpan.FromHours(1), members: [1, 2]);
+
+        Assert.Equal(kept.Concat(retained.Select(OfDeparted)).Order(), Directory.GetFiles(directory.Path).Order());
+    }
+
+    [Fact]
+    public void A_directory_lists_old_renamed_and_damaged_backups()
+    {
+        using var directory = new TemporaryDirectory();
+        File.Copy(SampleData.FirstFormat, directory.PathOf("renamed"));
+        File.Copy(SampleData.FirstFormat, directory.PathOf("unfinished.qbak.1.partial"));
+        File.WriteAllText(directory.PathOf("damaged.qbak"), "no backup");
+        File.WriteAllText(directory.PathOf("notes"), "no backup");
+
+        var listed = StoredBackup.ListIn(directory.Path).Select(static b => (Path.GetFileName(b.Path), b.ClusterName, b.ClusterId != 0));
+
+        Assert.Equal([("damaged.qbak", "", false), ("renamed", "", true)], listed.Order());
+        Assert.Empty(StoredBackup.ListIn(directory.PathOf("missing")));
+        Assert.ThrowsAny<IOException>(() => StoredBackup.ListIn(directory.PathOf("notes")));
+    }
+
     [Fact]
     public void The_settings_are_checked()
     {

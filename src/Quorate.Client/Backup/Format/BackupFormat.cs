@@ -51,4 +51,8 @@ internal enum BackupRecord : byte
 /// <param name="Protocol">The root's protocol, as in the setting <c>protocol</c>.</param>
 /// <param name="Time">The time at which the backup started. It is stored in milliseconds.</param>
 /// <param name="Rules">The level that a release must implement to read the slices. It comes from the members, not from the client.</param>
-internal sealed record BackupHeader(ulong ClusterId, string Protocol, DateTimeOffset Time, RulesLevel Rules);
+internal sealed record BackupHeader(ulong ClusterId, string Protocol, DateTimeOffset Time, RulesLevel Rules)
+{
+    /// <summary>Gets the name of the cluster. It is empty without <c>--join</c>, and in the backups of release 0.3.0 and earlier.</summary>
+    public string ClusterName { get; init; } = "";
+}

@@ -27,9 +27,10 @@ internal sealed class BackupReader
         ulong cluster = r.UInt64();
         long time = r.Int64();
         string protocol = r.Text();
+        string name = r.AtEnd ? "" : r.Text();
         if (r.Failed || time < 0 || time > DateTimeOffset.MaxValue.ToUnixTimeMilliseconds())
             throw Corrupted("the header is malformed");
-        Header = new BackupHeader(cluster, protocol, DateTimeOffset.FromUnixTimeMilliseconds(time), rules);
+        Header = new BackupHeader(cluster, protocol, DateTimeOffset.FromUnixTimeMilliseconds(time), rules) { ClusterName = name };
     }
 
     public BackupHeader Header { get; }

@@ -32,6 +32,8 @@ internal sealed class BackupWriter(Stream output)
         _content.UInt64(header.ClusterId);
         _content.Int64(header.Time.ToUnixTimeMilliseconds());
         _content.Text(header.Protocol);
+        if (header.ClusterName.Length > 0)
+            _content.Text(header.ClusterName);
         return WriteAsync(BackupRecord.Header, _content.Written, cancellationToken);
     }
 
