@@ -11,7 +11,7 @@ public sealed class PortCheckTests
     [Theory]
     [InlineData("127.0.0.1:7", "0.0.0.0:7", true), InlineData("0.0.0.0:7", "127.0.0.1:7", true), InlineData("[::1]:7", "[::]:7", true)]
     [InlineData("127.0.0.1:7", "127.0.0.1:7", true), InlineData("127.0.0.1:7", "127.0.0.2:7", false)]
-    [InlineData("127.0.0.1:7", "0.0.0.0:8", false), InlineData("127.0.0.1:7", "[::]:7", false)]
+    [InlineData("127.0.0.1:7", "0.0.0.0:8", false), InlineData("127.0.0.1:7", "[::]:7", false), InlineData("[::]:7", "127.0.0.1:7", true)]
     public void Listeners_overlap_if_a_connection_could_reach_either(string wanted, string existing, bool overlap) =>
         Assert.Equal(overlap, Listening.Overlap(IPEndPoint.Parse(wanted), IPEndPoint.Parse(existing)));
 

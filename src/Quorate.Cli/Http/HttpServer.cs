@@ -59,7 +59,7 @@ internal sealed class HttpServer(KestrelServer server, ServiceProvider services)
         options.Limits.MaxRequestBufferSize = ReadBufferBytes;
         options.Limits.MaxRequestLineSize = RequestLineBytes;
         if (IPAddress.TryParse(address.Host, out var host))
-            options.Listen(host, address.Port, Configure);
+            options.Listen(ListenSockets.Supported(host), address.Port, Configure);
         else
             options.ListenLocalhost(address.Port, Configure);
         var transport = new SocketTransportOptions { MaxReadBufferSize = ReadBufferBytes };

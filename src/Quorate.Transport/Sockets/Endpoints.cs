@@ -84,8 +84,7 @@ internal static class Endpoints
             Socket? socket = null;
             try
             {
-                socket = new Socket(endPoint.AddressFamily, SocketType.Stream, ProtocolType.Tcp);
-                socket.Bind(endPoint);
+                socket = ListenSockets.Bind(endPoint);
                 socket.Listen(SocketNetwork.Backlog);
                 socket.Blocking = false;
                 return socket;

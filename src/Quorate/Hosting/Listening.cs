@@ -2,6 +2,7 @@ using System.ComponentModel;
 using System.Net;
 using System.Net.NetworkInformation;
 using System.Net.Sockets;
+using Quorate.Transport.Sockets;
 
 namespace Quorate.Doors;
 
@@ -46,7 +47,7 @@ public static class Listening
     /// <summary>Determines whether two listeners would compete for the same connections.</summary>
     internal static bool Overlap(IPEndPoint wanted, IPEndPoint existing) =>
         wanted.Port == existing.Port
-        && wanted.AddressFamily == existing.AddressFamily
+        && (wanted.AddressFamily == existing.AddressFamily || wanted.Address.Equals(IPAddress.IPv6Any))
         && (wanted.Address.Equals(existing.Address) || IsWildcard(wanted.Address) || IsWildcard(existing.Address));
 
     private static bool IsWildcard(IPAddress address) => address.Equals(IPAddress.Any) || address.Equals(IPAddress.IPv6Any);
@@ -63,6 +64,8 @@ public static class Listening
         try
         {
             Probe(new IPEndPoint(IsWildcard(wanted.Address) ? loopback : any, wanted.Port));
+            if (wanted.Address.Equals(IPAddress.IPv6Any))
+                Probe(new IPEndPoint(IPAddress.Loopback, wanted.Port));
             return false;
         }
         catch (SocketException)
@@ -73,11 +76,7 @@ public static class Listening
     }
 
     /// <summary>Binds without listening, which would accept the connections of early clients and then reset them.</summary>
-    private static void Probe(IPEndPoint endPoint)
-    {
-        using var socket = new Socket(endPoint.AddressFamily, SocketType.Stream, ProtocolType.Tcp);
-        socket.Bind(endPoint);
-    }
+    private static void Probe(IPEndPoint endPoint) => ListenSockets.Bind(endPoint).Dispose();
 
     private static string? Try(string setting, Address address, IPEndPoint endPoint)
     {

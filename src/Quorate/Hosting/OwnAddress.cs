@@ -12,15 +12,21 @@ internal static class OwnAddress
     /// <exception cref="QuorateConfigurationException">There is no address that other instances could dial.</exception>
     public static (Address Listen, string Advertised) Choose(QuorateOptions options, Address[] seeds)
     {
-        var listen =
-            options.Peer.Length > 0 ? Address.Parse(options.Peer, out _)!.Value : new Address(FindOwnHost(options, seeds), seeds[0].Port);
+        var listen = options.Peer.Length > 0 ? Address.Parse(options.Peer, out _)!.Value : new Address(FindOwnHost(seeds), seeds[0].Port);
         if (listen.Port == 0)
             throw new QuorateConfigurationException("peer: with 'join', the port must not be 0, because other instances have to find it");
-        var advertised =
-            listen.Host is "0.0.0.0" or "::" && options.Advertise.Length == 0
-                ? new Address(FindOwnHost(options, seeds), listen.Port)
-                : listen;
-        return (listen, options.Advertise.Length > 0 ? options.Advertise : advertised.ToString());
+        if (options.Advertise.Length > 0)
+        {
+            // A name may have a loopback address only on this machine, so it is not resolved.
+            if (Address.Parse(options.Advertise, out _)!.Value.IsLoopback)
+                RefuseOtherMachines("advertise", options.Advertise, seeds);
+            return (listen, options.Advertise);
+        }
+        if (listen.Host is "0.0.0.0" or "::")
+            return (listen, (listen with { Host = FindOwnHost(seeds, isIPv4Only: listen.Host != "::") }).ToString());
+        if (options.Peer.Length > 0 && Resolve(listen) is [var bound, ..] && IPAddress.IsLoopback(bound.Address))
+            RefuseOtherMachines("peer", options.Peer, seeds);
+        return (listen, listen.ToString());
     }
 
     public static async Task<(IPEndPoint[] Found, string Failure)> ResolveAsync(Address seed)
@@ -36,26 +42,52 @@ internal static class OwnAddress
         }
     }
 
-    /// <summary>
-    /// Returns the local address that leads to a seed. A name may list no instance yet, so the host's own name comes last. It often has a
-    /// loopback address, which other instances could not dial.
-    /// </summary>
-    private static string FindOwnHost(QuorateOptions options, Address[] seeds) =>
-        seeds
-            .SelectMany(RoutesTo)
-            .Concat(RoutesTo(new Address(Dns.GetHostName(), seeds[0].Port)).Where(static own => !IPAddress.IsLoopback(own)))
-            .FirstOrDefault()
-            ?.ToString()
-        ?? throw new QuorateConfigurationException(
-            $"join: no network leads to {options.Join}, so this instance cannot choose its own address. Check the name, or set 'peer'"
-        );
+    private static IPEndPoint[] Resolve(Address target) => ResolveAsync(target).GetAwaiter().GetResult().Found;
 
-    private static IEnumerable<IPAddress> RoutesTo(Address target)
+    private static void RefuseOtherMachines(string setting, string loopback, Address[] seeds)
     {
-        foreach (var found in ResolveAsync(target).GetAwaiter().GetResult().Found.OrderBy(static at => at.AddressFamily))
-            if (RouteTo(found) is { } own)
-                yield return own;
+        static bool IsElsewhere(IPEndPoint at) => !IPAddress.IsLoopback(at.Address) && !at.Address.Equals(RouteTo(at));
+        if (Array.FindAll(seeds, static seed => Array.Exists(Resolve(seed), IsElsewhere)) is [var remote, ..])
+            throw new QuorateConfigurationException(
+                $"{setting}: {loopback} is a loopback address here, but {remote} is on another machine, which could not dial it. "
+                    + $"Remove '{setting}', or set it to an IP address that the other machines can reach"
+            );
     }
+
+    /// <summary>
+    /// Returns the local address that leads to a seed. It is loopback only if all seeds are, because many systems give their own name such
+    /// an address. A seed may list no instance yet, and the host's own name is then the last resort.
+    /// </summary>
+    private static string FindOwnHost(Address[] seeds, bool isIPv4Only = false)
+    {
+        IPAddress? loopback = null;
+        Address? unreachable = null;
+        foreach (var seed in seeds)
+        {
+            var own = BestRouteTo(seed, isIPv4Only);
+            if (own is null)
+                unreachable ??= seed.IsLoopback ? null : seed;
+            else if (IPAddress.IsLoopback(own))
+                loopback ??= own;
+            else
+                return own.ToString();
+        }
+        if (unreachable is null && loopback is not null)
+            return loopback.ToString();
+        return BestRouteTo(seeds[0] with { Host = Dns.GetHostName() }, isIPv4Only) is { } named && !IPAddress.IsLoopback(named)
+            ? named.ToString()
+            : throw new QuorateConfigurationException(
+                $"join: no {(isIPv4Only ? "IPv4 " : "")}network leads to {unreachable ?? seeds[0]}, so this instance cannot choose its own "
+                    + "address. Check the name, or set 'peer'"
+            );
+    }
+
+    private static IPAddress? BestRouteTo(Address target, bool isIPv4Only) =>
+        Resolve(target)
+            .Where(at => !isIPv4Only || at.AddressFamily == AddressFamily.InterNetwork)
+            .Select(RouteTo)
+            .OfType<IPAddress>()
+            .MinBy(static own => (own.IsIPv6LinkLocal, IPAddress.IsLoopback(own), own.AddressFamily));
 
     /// <summary>Connecting a datagram socket sends nothing, and only looks up the route.</summary>
     private static IPAddress? RouteTo(IPEndPoint target)

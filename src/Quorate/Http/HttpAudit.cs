@@ -3,6 +3,7 @@ using System.Net;
 using Microsoft.AspNetCore.Http;
 using Quorate.Hosting;
 using Quorate.Runtime.Frontends;
+using Quorate.Transport.Sockets;
 
 namespace Quorate.Http;
 
@@ -11,7 +12,7 @@ namespace Quorate.Http;
 internal sealed class HttpAudit(IAudit audit, HttpContext context, string what, bool omitsQuery)
 {
     private readonly string _from = context.Connection.RemoteIpAddress is { } address
-        ? new IPEndPoint(address, context.Connection.RemotePort).ToString()
+        ? Endpoints.Text(new IPEndPoint(address, context.Connection.RemotePort))
         : "";
 
     private string? _tracked;

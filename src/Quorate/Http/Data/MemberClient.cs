@@ -60,14 +60,9 @@ internal sealed class MemberClient(QuorateMember member) : IAsyncDisposable
             await _userClients.DisposeAsync().ConfigureAwait(false);
     }
 
-    /// <summary>Replaces a wildcard listen address with the loopback address.</summary>
+    /// <summary>Replaces a wildcard listen address with 127.0.0.1. A container can often listen on [::], but has no ::1.</summary>
     public static string ToConnectAddress(string bound) =>
-        Address.Parse(bound, out _) switch
-        {
-            { Host: "0.0.0.0" } all => (all with { Host = "127.0.0.1" }).ToString(),
-            { Host: "::" } all => (all with { Host = "::1" }).ToString(),
-            _ => bound,
-        };
+        Address.Parse(bound, out _) is { Host: "0.0.0.0" or "::" } all ? (all with { Host = "127.0.0.1" }).ToString() : bound;
 
     private UserClients<ConnectedClient> CreateUserClients(UsersFile users)
     {

@@ -5,6 +5,7 @@ using Quorate.Hosting;
 using Quorate.Primitives.Tree;
 using Quorate.Runtime.Frontends;
 using Quorate.Shell;
+using Quorate.Transport.Sockets;
 using Quorate.Typed;
 using Quorate.Wire.Tls;
 using Quorate.ZooKeeper;
@@ -39,7 +40,7 @@ internal sealed class ZnodeAccess(QuorateMember member)
             throw Refusal(closed);
         var rules = member.Frontends?.Frontend?.Options.Authentication ?? throw ZnodeErrors.NotServing();
 
-        string from = connection.RemoteIpAddress is { } address ? new IPEndPoint(address, connection.RemotePort).ToString() : "";
+        string from = connection.RemoteIpAddress is { } address ? Endpoints.Text(new IPEndPoint(address, connection.RemotePort)) : "";
         // The address may be a proxy's, so the ip identity is empty, and matches no entry.
         var caller = new ZnodeCaller(http.Name.Length > 0 ? http.Name : from, from, Identities.OfAddress(""), mayWrite);
         string[] credentials = context.Request.Headers.GetCommaSeparatedValues(Header);
