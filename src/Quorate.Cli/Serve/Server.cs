@@ -161,9 +161,10 @@ internal static class Server
         return await member.Ended;
     }
 
+    /// <summary>The handover and the final backup each have the limit of a departure.</summary>
     private static TimeSpan DepartureTime(QuorateOptions options) =>
         options.Disposable || options.StatefulSetPod.Length > 0
-            ? TimeSpan.FromMilliseconds(Math.Min(int.MaxValue, (long)Runtime.Joining.Departure.MaxTimeouts * options.LeaveTimeoutMs))
+            ? TimeSpan.FromMilliseconds(Math.Min(int.MaxValue, 2L * Runtime.Joining.Departure.MaxTimeouts * options.LeaveTimeoutMs))
             : TimeSpan.Zero;
 
     /// <summary>Stops the member when standard input is closed, so that it does not outlive its parent process.</summary>

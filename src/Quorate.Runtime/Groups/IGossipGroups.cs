@@ -16,6 +16,9 @@ internal interface IGossipGroups : IMeasuredState
     /// <summary>Stops serving clients, and asks the other members to fetch what only this member has.</summary>
     void Retire();
 
+    /// <summary>Serves clients again after <see cref="Retire"/>, until the next call of that method.</summary>
+    void Resume();
+
     /// <summary>Logs a warning for each group that was not handed over. The member is about to exit.</summary>
     void Stop();
 

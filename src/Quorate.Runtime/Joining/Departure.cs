@@ -1,6 +1,6 @@
 namespace Quorate.Runtime.Joining;
 
-/// <summary>Decides how long a member that stops for good waits for its removal (joining.md §6).</summary>
+/// <summary>Decides how long a stopping member waits for its removal, and for the applications that need it (joining.md §6).</summary>
 internal sealed class Departure(Instance instance, Member member, KnownDepartures departures)
 {
     /// <summary>The multiple of the timeout that a departure takes at most, even if replicas are still moving.</summary>
@@ -9,28 +9,39 @@ internal sealed class Departure(Instance instance, Member member, KnownDeparture
     /// <summary>How long the member must have seen no successor. It covers an exchange with every address.</summary>
     private const long LastMicros = 3 * InstanceView.AskMicros;
 
+    private readonly StoppingPeers _peers = new(instance.View, member, departures);
+    private LastMember? _last;
     private long _deadline = Instant.Never;
     private long _lastDeadline;
     private long _countedVersion = -1;
     private int _replicasToMove;
     private long _aloneSince = Instant.Never;
     private bool _isCanceling;
+    private bool _hasServed;
+    private bool _isLast;
+    private bool _hasLoggedWait;
 
-    public bool HasBegun => _deadline != Instant.Never;
+    public bool HasBegun => _last is not null;
 
     /// <summary>Gets a value indicating whether the member may now stop.</summary>
     public bool HasEnded { get; private set; }
 
-    /// <summary>Gets the error with which the member stops because its time is up, or <see langword="null"/>.</summary>
+    /// <summary>Gets the error with which the member stops because its data may be lost, or <see langword="null"/>.</summary>
     public string? Failure { get; private set; }
 
     /// <summary>Gets a value indicating whether no other member stays, so that the departure depends on a candidate.</summary>
     public bool SeeksSuccessor { get; private set; }
 
+    private InstanceStop Stop => instance.Stop;
+
+    /// <summary>Begins the departure. Unless an application drains, the instance is released at once.</summary>
     public void Begin()
     {
         if (HasBegun)
             return;
+        if (!Stop.HasBegun)
+            Stop.Advance(StopStage.Released);
+        _last = new LastMember(instance, member, _peers);
         _deadline = member.Now.Micros + instance.Settings.LeaveTimeoutMicros;
         _lastDeadline = member.Now.Micros + MaxTimeouts * instance.Settings.LeaveTimeoutMicros;
         member.Notes.Log(LogEvent.Configuration, 1, "departing: this member hands over its vote and its data before it stops");
@@ -38,20 +49,47 @@ internal sealed class Departure(Instance instance, Member member, KnownDeparture
         member.Groups?.Gossip?.Retire();
     }
 
+    public void OnStage(StopStage stage)
+    {
+        if (_deadline == Instant.Never)
+            _deadline = member.Now.Micros + instance.Settings.LeaveTimeoutMicros;
+        member.Facts.Announce(stage);
+    }
+
+    /// <summary>Determines whether a released member may close, be it departing or not.</summary>
+    public bool MayStop() =>
+        HasBegun ? HasEnded : !Stop.HasApplication || _peers.KeepQuorum || !WaitsForApplications(member.Now.Micros, _deadline);
+
     public void Poll(long now, ClusterConfiguration configuration)
     {
+        _hasServed |= member.Serving;
         if (!HasBegun)
-        {
             CancelEarlierDrain();
-            return;
-        }
+        else if (!HasEnded && Stop.Stage < StopStage.Closed)
+            HandOver(now, configuration);
+        else if (!HasEnded && _last!.TryFinish(now))
+            EndCluster(_last.Loss);
+    }
+
+    public void End(string reason, int level = 1)
+    {
+        if (!HasEnded)
+            member.Notes.Log(LogEvent.Configuration, level, reason);
+        instance.Access.Remember();
+        HasEnded = true;
+    }
+
+    private void HandOver(long now, ClusterConfiguration configuration)
+    {
         instance.Directory.SaveDeparture(isDeparting: true);
-        SeeksSuccessor = Array.TrueForAll(configuration.Members, departures.Contains);
-        _aloneSince = HasSuccessor(configuration) ? Instant.Never : Math.Min(_aloneSince, now);
+        UpdateSuccessors(now, configuration);
         ExtendOnProgress(now, configuration);
-        if (now - _aloneSince >= LastMicros)
-            End("no other instance stays, so this member stops without a handover");
-        else if (now >= _deadline && !HasEnded)
+        _last!.BackUpProvisionally(now);
+        if (Stop.Stage == StopStage.Draining)
+            return;
+        if (_isLast && !WaitsForApplications(now, _lastDeadline))
+            _last.Close(now, hasData: _hasServed);
+        else if (now >= _deadline && _aloneSince == Instant.Never)
         {
             Failure =
                 "the departure did not finish within leaveTimeoutMs, so this member stops as if it had failed. Keep its data directory, "
@@ -60,12 +98,39 @@ internal sealed class Departure(Instance instance, Member member, KnownDeparture
         }
     }
 
-    public void End(string reason, int level = 1)
+    private void UpdateSuccessors(long now, ClusterConfiguration configuration)
     {
-        if (!HasEnded)
-            member.Notes.Log(LogEvent.Configuration, level, reason);
-        HasEnded = true;
+        bool seeks = Array.TrueForAll(configuration.Members, departures.Contains);
+        if (seeks)
+            member.Groups?.Gossip?.Resume(); // its clients have no other member to turn to
+        else if (SeeksSuccessor)
+            member.Groups?.Gossip?.Retire();
+        SeeksSuccessor = seeks;
+        _aloneSince = HasSuccessor(configuration) ? Instant.Never : Math.Min(_aloneSince, now);
+        if (_isLast)
+            RestartTimeout(now); // a successor that comes late gets the whole time
+        else if (now - _aloneSince >= LastMicros)
+            member.Notes.Log(LogEvent.Configuration, 1, "no other instance stays, so this member stops without a handover");
+        _isLast = now - _aloneSince >= LastMicros;
     }
+
+    private bool WaitsForApplications(long now, long deadline)
+    {
+        bool waits = now < deadline && _hasServed && _peers.IsAnyDraining;
+        if (waits && !_hasLoggedWait)
+            member.Notes.Log(LogEvent.Stopping, 1, "this member keeps serving until the applications of other instances have stopped");
+        _hasLoggedWait |= waits;
+        return waits;
+    }
+
+    /// <summary>A loss is a failure if the operator expects a backup, and this process has served clients.</summary>
+    private void EndCluster(string? loss)
+    {
+        Failure = _hasServed && Stop.Backups is not null ? loss : null;
+        End(loss ?? "the data of the cluster is in the final backup", level: loss is null ? 1 : 2);
+    }
+
+    private void RestartTimeout(long now) => _deadline = Math.Min(_lastDeadline, now + instance.Settings.LeaveTimeoutMicros);
 
     /// <summary>Restarts the timeout when a replica has left a departing member. The replicas of this one may be the last to move.</summary>
     private void ExtendOnProgress(long now, ClusterConfiguration configuration)
@@ -75,7 +140,7 @@ internal sealed class Departure(Instance instance, Member member, KnownDeparture
         var departing = Array.FindAll(configuration.Members, departures.Contains);
         int replicas = catalog.Groups.SelectMany(static g => g.Partitions).Sum(p => departing.Count(m => p.Names(m.Id)));
         if (replicas < _replicasToMove)
-            _deadline = Math.Min(_lastDeadline, now + instance.Settings.LeaveTimeoutMicros);
+            RestartTimeout(now);
         (_countedVersion, _replicasToMove) = (catalog.Version, replicas);
     }
 

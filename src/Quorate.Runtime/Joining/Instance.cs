@@ -22,6 +22,7 @@ internal sealed class Instance : ICardHandler, IDisposable
         (Settings, Directory, EventLog, _now) = (settings, directory, eventLog, now.Micros);
         Kind = $"protocol {settings.Protocol}" + (settings.LargeRequests ? " and large requests" : "");
         View = new InstanceView(settings);
+        (Stop, Access) = (new InstanceStop(this), new ClusterAccess(this));
         _port = new CardPort(network, this);
         _port.Open(settings.ListenAddress);
         _port.Poll(now);
@@ -39,6 +40,10 @@ internal sealed class Instance : ICardHandler, IDisposable
 
     public InstanceView View { get; }
 
+    public InstanceStop Stop { get; }
+
+    public ClusterAccess Access { get; }
+
     /// <summary>Gets the network for the member's links.</summary>
     public INetwork Peers => _port;
 
@@ -49,7 +54,7 @@ internal sealed class Instance : ICardHandler, IDisposable
     public ManagedMember? Managed { get; private set; }
 
     /// <summary>Gets what the instance is doing or waiting for, or an empty string.</summary>
-    public string Activity => Managed?.Activity ?? _candidate?.Activity ?? "";
+    public string Activity => Managed?.Activity ?? (Stop.HasBegun ? InstanceStop.Activity : _candidate?.Activity) ?? "";
 
     public long NextWake { get; private set; }
 
@@ -73,11 +78,15 @@ internal sealed class Instance : ICardHandler, IDisposable
             return;
         NextWake = _now + (Managed is { IsIdle: true } ? InstanceView.AskMicros : PollMicros);
         _port.Poll(now);
+        if (Managed is null)
+            Access.Update();
         if (Managed is { } managed)
         {
             managed.Poll(now);
             View.Ask(_port, managed.UrgencyOf, _now);
         }
+        else if (Stop.HasBegun)
+            View.Ask(_port, Stop.UrgencyOf, _now);
         else if (Id.IsNone)
         {
             _candidate!.Poll(_now);
@@ -95,8 +104,9 @@ internal sealed class Instance : ICardHandler, IDisposable
             Kind = Kind,
             Zone = Settings.Zone,
             Acquaintances = View.Acquaintances,
+            Clients = new(Access.Login),
         };
-        return Managed?.Describe(card) ?? _candidate!.Describe(card);
+        return Managed?.Describe(card) ?? (Stop.HasBegun ? InstanceStop.Describe(card) : _candidate!.Describe(card));
     }
 
     void ICardHandler.OnCard(string address, InstanceCard card) => View.OnCard(address, card, Directory.Directory, _now);

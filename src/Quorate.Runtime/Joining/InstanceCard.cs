@@ -38,6 +38,8 @@ internal sealed record InstanceCard(string ClusterName, ulong Directory, string 
     /// <summary>Gets its state as a member, or <see langword="null"/> if it is a candidate.</summary>
     public MemberCard? Member { get; init; }
 
+    public ClientAccessCard Clients { get; init; } = new();
+
     /// <summary>Gets a value indicating whether everything that a receiver stores, commits or dials has a usable size.</summary>
     private bool IsValid =>
         Directory != 0
@@ -63,6 +65,7 @@ internal sealed record InstanceCard(string ClusterName, ulong Directory, string 
             Acquaintances = r.Text().Split(',', StringSplitOptions.RemoveEmptyEntries),
             Zone = r.Text(),
             Member = r.Bool() ? MemberCard.Read(ref r) : null,
+            Clients = ClientAccessCard.Read(ref r),
         };
         return r.Ok && card.IsValid ? card : null;
     }
@@ -81,6 +84,7 @@ internal sealed record InstanceCard(string ClusterName, ulong Directory, string 
         w.Text(Zone);
         w.Bool(Member is not null);
         Member?.Write(w);
+        Clients.Write(w);
     }
 }
 

@@ -46,6 +46,8 @@ internal sealed class ManagedMember
     /// <inheritdoc cref="Departure.Failure"/>
     public string? DepartureFailure => _departure.Failure;
 
+    public Departure Departure => _departure;
+
     public KnownDepartures Departures { get; }
 
     public AutopilotHost Autopilot => _autopilot;
@@ -94,6 +96,7 @@ internal sealed class ManagedMember
         card with
         {
             IsDeparting = IsDeparting,
+            Clients = ClientAccessCard.Of(_member),
             Member = new MemberCard(_member.Options.Self, _record, _reported?.Index > Applied.Index ? _reported : Applied)
             {
                 Leader = _member.Status.Leader,

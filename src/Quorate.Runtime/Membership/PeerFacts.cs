@@ -69,6 +69,8 @@ internal readonly record struct PeerFact(
     /// <summary>Gets a value indicating whether the member is departing (joining.md §6).</summary>
     public bool IsDeparting { get; init; }
 
+    public Joining.StopStage StopStage { get; init; }
+
     /// <summary>Gets a value indicating whether the member is far behind in the root (<see cref="OwnLag"/>).</summary>
     public bool IsBehind { get; init; }
 
@@ -171,6 +173,7 @@ internal sealed class PeerFacts(Mesh mesh, PeerFact own)
         /// <summary>Repeated for each group: its name.</summary>
         FullGroup = 47,
         IsBehind = 48,
+        StopStage = 56,
     }
 
     /// <summary>Derives the nonce of a process that starts now.</summary>
@@ -216,6 +219,8 @@ internal sealed class PeerFacts(Mesh mesh, PeerFact own)
     public void AnnounceFullGroups(string[] groups) => Update(_own with { FullGroups = groups });
 
     public void AnnounceDeparture() => Update(_own with { IsDeparting = true });
+
+    public void Announce(Joining.StopStage stage) => Update(_own with { StopStage = stage });
 
     public void AnnounceBehind(bool isBehind) => Update(_own with { IsBehind = isBehind });
 
@@ -311,6 +316,8 @@ internal sealed class PeerFacts(Mesh mesh, PeerFact own)
             Write(w, Tag.FullGroup, group);
         if (_own.IsDeparting)
             Write(w, Tag.IsDeparting, 1);
+        if (_own.StopStage != Joining.StopStage.None)
+            Write(w, Tag.StopStage, (ulong)_own.StopStage);
         if (_own.IsBehind)
             Write(w, Tag.IsBehind, 1);
         if (_own.Autopilot.Length > 0)
@@ -325,6 +332,7 @@ internal sealed class PeerFacts(Mesh mesh, PeerFact own)
             Tag.Memory => fact with { Memory = (MemoryLevel)Math.Min(r.UInt64(), (ulong)MemoryLevel.Exhausted) },
             Tag.FullGroup when fact.FullGroups.Length < GroupRow.MaxGroups => fact with { FullGroups = [.. fact.FullGroups, Text(ref r)] },
             Tag.IsDeparting => fact with { IsDeparting = r.UInt64() != 0 },
+            Tag.StopStage => fact with { StopStage = (Joining.StopStage)Math.Min(r.UInt64(), (ulong)Joining.StopStage.Finished) },
             Tag.IsBehind => fact with { IsBehind = r.UInt64() != 0 },
             Tag.Autopilot => fact with { Autopilot = Text(ref r) },
             Tag.Need => fact with { Need = Text(ref r) },

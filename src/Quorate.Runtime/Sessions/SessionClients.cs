@@ -13,6 +13,7 @@ internal sealed class SessionClients(SessionContext context, RequestWindow windo
     private readonly List<SessionConnection> _live = [];
     private long _lastConnection;
     private bool _hasNewRequests;
+    private bool _isRefusing;
 
     public IReadOnlyList<SessionConnection> Live => _live;
 
@@ -100,6 +101,11 @@ internal sealed class SessionClients(SessionContext context, RequestWindow windo
     public void CompleteHandshake(SessionConnection connection, Session session, long zxid)
     {
         connection.Unapplied--;
+        if (_isRefusing)
+        {
+            Disconnect(connection, ClosingReasons.NotServing);
+            return;
+        }
         connection.Handshaking = false;
         connection.Session = session.Id;
         connection.TimeoutMillis = session.TimeoutMillis;
@@ -161,6 +167,14 @@ internal sealed class SessionClients(SessionContext context, RequestWindow windo
 
     /// <summary>Closes a connection whose session has ended or is attached elsewhere (sessions.md §5.3).</summary>
     public void DisconnectStale(SessionConnection connection) => Disconnect(connection, "its session is no longer attached to this member");
+
+    /// <summary>Disconnects all sessions, and completes no further handshake. A backup needs no session, and remains possible.</summary>
+    public void Refuse()
+    {
+        _isRefusing = true;
+        while (_live.Count > 0)
+            Disconnect(_live[^1], ClosingReasons.NotServing);
+    }
 
     public void DisconnectAll(string reason)
     {

@@ -494,6 +494,9 @@ internal sealed class SessionHost : ISessions, IReplicaState
     /// <summary>Disconnects every client and stops serving.</summary>
     public void Stop() => _gate.Stop();
 
+    /// <inheritdoc cref="SessionClients.Refuse"/>
+    public void RefuseClients() => _clients.Refuse();
+
     void IReplicaState.TakeProposals() => ProposeRequests();
 
     void IReplicaState.OnSuspended(bool isSuspended) => _context.IsHistoryInDoubt = isSuspended;

@@ -196,6 +196,8 @@ internal sealed class GossipGroups(IGossipHost host, GossipLimits limits) : IGos
             group.Core?.Retire();
     }
 
+    public void Resume() => _isRetiring = false;
+
     public void Stop()
     {
         if (_isStopped)

@@ -18,7 +18,8 @@ internal static class BackupMetrics
     {
         foreach (var metric in Table)
         {
-            IEnumerable<Measurement<double>> Measure() => member.Backups is { } schedule ? [new(metric.Read(schedule), tag)] : [];
+            IEnumerable<Measurement<double>> Measure() =>
+                member.Backups is { IsActive: true } schedule ? [new(metric.Read(schedule), tag)] : [];
             if (metric.IsCounter)
                 meter.CreateObservableCounter(metric.Name, Measure, metric.Unit, metric.Description);
             else

@@ -18,6 +18,7 @@ internal sealed class BackupSchedule
 
     private readonly QuorateMember _member;
     private readonly DateTimeOffset _started = DateTimeOffset.UtcNow;
+    private readonly TaskCompletionSource _ending = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private volatile Outcomes _outcomes = new(null, 0, null);
     private volatile bool _hasListed;
 
@@ -45,13 +46,31 @@ internal sealed class BackupSchedule
     /// <summary>Gets why the last attempt failed, or null if it did not.</summary>
     public string? Failure => _outcomes.Failure;
 
+    /// <summary>Gets a value indicating whether the instance is a member. A standby takes no backups.</summary>
+    public bool IsActive => MemberRunner.Of(_member).Candidacy is null;
+
+    /// <summary>Ends the schedule before the member stops, and returns <see cref="Completion"/>.</summary>
+    public Task EndAsync()
+    {
+        _ending.TrySetResult();
+        return Completion;
+    }
+
+    public void LogWritten(string kind, string path, QuorateBackupResult result)
+    {
+        Log(LogEvent.BackupWritten, 1, $"wrote the {kind} backup {path} ({result.Bytes} bytes)");
+        foreach (int id in result.MissingGossipMembers)
+            Log(LogEvent.BackupFailed, 2, $"member {id} could not be read, so gossip writes that only it had are not in the backup");
+    }
+
     private async Task RunUntilEndedAsync()
     {
-        if (await Task.WhenAny(_member.Ended, MemberRunner.Of(_member).Ready).ConfigureAwait(false) == _member.Ended)
+        Task ended = Task.WhenAny(_member.Ended, _ending.Task);
+        if (await Task.WhenAny(ended, MemberRunner.Of(_member).Ready).ConfigureAwait(false) == ended)
             return;
         using var stop = new CancellationTokenSource();
         var running = RunAsync(stop.Token);
-        await _member.Ended.ConfigureAwait(false);
+        await ended.ConfigureAwait(false);
         await stop.CancelAsync().ConfigureAwait(false);
         await running.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing); // it ends only by this cancellation
     }
@@ -66,7 +85,7 @@ internal sealed class BackupSchedule
             {
                 // An instance that joins by itself may be a standby, or have another identity than at the last backup.
                 var runner = MemberRunner.Of(_member);
-                if (runner.Candidacy is not null)
+                if (!IsActive)
                     pause = AtMostInterval(s_maxRetry);
                 else if (folder is null || owner.Target != runner.Member)
                 {
@@ -107,9 +126,7 @@ internal sealed class BackupSchedule
         folder.Prepare();
         var result = await new MemberBackup(_member).WriteAsync(folder.PathOf(time), stop).ConfigureAwait(false);
         _outcomes = _outcomes with { Newest = time, Failure = null };
-        Log(LogEvent.BackupWritten, 1, $"wrote the scheduled backup {folder.PathOf(time)} ({result.Bytes} bytes)");
-        foreach (int id in result.MissingGossipMembers)
-            Log(LogEvent.BackupFailed, 2, $"member {id} could not be read, so gossip writes that only it had are not in the backup");
+        LogWritten("scheduled", folder.PathOf(time), result);
         await PruneAsync(folder, time, stop).ConfigureAwait(false);
         return AtMostInterval(Interval - Stopwatch.GetElapsedTime(began));
     }

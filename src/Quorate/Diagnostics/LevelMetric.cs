@@ -12,7 +12,7 @@ internal static class LevelMetric
 
     /// <summary>Gets the value. A main loop that has stalled publishes nothing and serves no client, so it counts as an error.</summary>
     public static int Of(IServed member) =>
-        (member.IsLive ? MemberRunner.Of(member).Metrics?.Level : null) switch
+        (member.IsLive ? LevelOf(MemberRunner.Of(member)) : null) switch
         {
             ClusterSummary.Ok => 0,
             ClusterSummary.Warning => 1,
@@ -21,4 +21,7 @@ internal static class LevelMetric
 
     public static void AddTo(StringBuilder text, IServed member) =>
         PrometheusText.Add(text, Name.Replace('.', '_'), Description, false, Of(member), MemberRunner.Of(member).Options.Id);
+
+    private static string? LevelOf(MemberRunner runner) =>
+        runner.Candidacy is { } candidacy ? CandidateStatus.Of(runner, candidacy).Level : runner.Metrics?.Level;
 }

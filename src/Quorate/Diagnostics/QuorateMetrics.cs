@@ -219,7 +219,7 @@ public sealed class QuorateMetrics : IDisposable
         var metrics = member.Metrics;
         var id = member.Options.Id;
         PrometheusText.Add(text, s_metrics, metrics, id);
-        if (member.Backups is { } backups)
+        if (member.Backups is { IsActive: true } backups)
             PrometheusText.Add(text, Backups.BackupMetrics.Table, backups, id);
         LevelMetric.AddTo(text, member);
         metrics.Links.AddTo(text, id);

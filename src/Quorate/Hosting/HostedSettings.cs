@@ -28,13 +28,17 @@ internal sealed class HostedSettings : IHostedService, IDisposable
     }
 
     /// <summary>Blocks until the settings are loaded, like any configuration provider.</summary>
-    /// <exception cref="OperationCanceledException">The application is stopping.</exception>
+    /// <exception cref="OperationCanceledException">The application is stopping, or the timeout has passed.</exception>
     /// <exception cref="QuorateException">The member has stopped.</exception>
-    public void WaitUntilLoaded(Task<Exception?> memberEnded, CancellationToken stopping)
+    public void WaitUntilLoaded(Task<Exception?> memberEnded, TimeSpan startupTimeout, CancellationToken stopping)
     {
-        var outcome = Task.WhenAny(_settings.Loaded, memberEnded);
+        var outcome = Task.WhenAny(_settings.Loaded, memberEnded, Task.Delay(startupTimeout, CancellationToken.None));
         for (var timeout = s_firstWarning; !outcome.Wait(timeout, stopping); timeout = s_warningInterval)
             s_warn(_logger, _settings, "The application starts when they are.", null);
+        if (!_settings.Loaded.IsCompleted && !memberEnded.IsCompleted)
+            throw new OperationCanceledException(
+                $"Cannot load the settings in {_settings}: the cluster was not available within the host's StartupTimeout of {startupTimeout}."
+            );
         if (!_settings.Loaded.IsCompleted)
             throw new QuorateException($"Cannot load the settings in {_settings}: the member has stopped. {memberEnded.Result?.Message}");
     }

@@ -28,6 +28,12 @@ internal interface IRunnable
         // Optional.
     }
 
+    /// <summary>Called for each new instance, before its first turn.</summary>
+    void Prepare(Runtime.Joining.Instance instance)
+    {
+        // Optional.
+    }
+
     /// <summary>Called after the member has started, before the event loop's first turn.</summary>
     void Started()
     {
@@ -63,12 +69,10 @@ internal sealed class MemberRunner : IAsyncDisposable
     private readonly TaskCompletionSource _serving = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private readonly TaskCompletionSource _ready = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private readonly TaskCompletionSource<Exception?> _ended = new(TaskCreationOptions.RunContinuationsAsynchronously);
-    private readonly Lazy<Task<bool>> _isForGood;
     private SocketNetwork? _network;
     private FileDisk? _disk;
     private volatile MemberTurn? _turn;
     private volatile InstanceTurn? _instance;
-    private volatile bool _isStopping;
     private EventLoop? _eventLoop;
     private Timer? _tickTimer;
     private Task _logTask = Task.CompletedTask;
@@ -81,7 +85,7 @@ internal sealed class MemberRunner : IAsyncDisposable
         Options = options;
         _log = new EventLogWriter(logger, () => options.Id);
         Lifecycle = new LifecycleLog(options, EventLog);
-        _isForGood = new(IsStopForGoodAsync);
+        Stop = new StopRequest(options, EventLog);
         Http = options.Http == "none" ? "" : options.Http;
     }
 
@@ -92,6 +96,8 @@ internal sealed class MemberRunner : IAsyncDisposable
     public EventLogQueue EventLog { get; } = new();
 
     public LifecycleLog Lifecycle { get; }
+
+    public StopRequest Stop { get; }
 
     public MemberHistory History { get; } = new();
 
@@ -220,11 +226,15 @@ internal sealed class MemberRunner : IAsyncDisposable
         }
         _kind.OpenCandidate();
         var instance = Join.Open(_network, Tls?.ForMembers(_network), _disk, EventLog);
+        _kind.Prepare(instance);
+        if (Stop.IsDraining && Instance?.Access.Entry is { } last)
+            instance.Access.Continue(last, BootClock.Micros());
         Options.Id = 0;
         _instance = new InstanceTurn(instance, () => StartMember(OpenMember())) { StoodBy = () => _ready.TrySetResult() };
         _eventLoop = NewEventLoop(_instance, "quorate");
         _turn = null; // releases the data of a former member
         _instance.TryStartMember();
+        Stop.ApplyTo(instance);
     }
 
     private EventLoop NewEventLoop(IPollable pollable, string name) =>
@@ -254,6 +264,17 @@ internal sealed class MemberRunner : IAsyncDisposable
         _kind.Tick();
     }
 
+    /// <summary>Begins the stop and any departure, but keeps running for the application until <see cref="StopAsync"/>.</summary>
+    public async Task DrainAsync()
+    {
+        if (_eventLoop is null || _ended.Task.IsCompleted)
+            return;
+        var deciding = Stop.BeginAsync(hasApplication: true);
+        RequestStop(); // Kubernetes may take long to answer
+        await deciding.ConfigureAwait(false);
+        RequestStop();
+    }
+
     /// <summary>Flushes pending writes and stops the member. Idempotent.</summary>
     public async Task StopAsync()
     {
@@ -264,23 +285,25 @@ internal sealed class MemberRunner : IAsyncDisposable
         }
         Lifecycle.Stopping("shutdown requested");
         if (!_ended.Task.IsCompleted)
-            await _isForGood.Value.ConfigureAwait(false);
-        _isStopping = true;
+            await Stop.BeginAsync(hasApplication: false).ConfigureAwait(false);
+        Stop.Release();
         RequestStop();
         await _ended.Task.ConfigureAwait(false);
         await _logTask.ConfigureAwait(false);
     }
 
-    private async Task<bool> IsStopForGoodAsync() =>
-        Options.Disposable
-        || (StatefulSetPod.Parse(Options.StatefulSetPod) is { } pod && await pod.IsScaledAwayAsync(EventLog).ConfigureAwait(false));
-
     private void RequestStop()
     {
         var loop = _eventLoop!;
-        if (_instance is { } instance)
-            loop.Post(() => instance.Stop(loop, isForGood: _isForGood is { IsValueCreated: true, Value.Result: true }));
-        else if (_turn is { Ended: false } turn)
+        if (_instance is not null)
+            loop.Post(() =>
+            {
+                bool isReleased = Stop.IsReleased;
+                Stop.ApplyTo(_instance.Instance);
+                if (isReleased)
+                    _instance.Stop(loop, Stop.IsForGood);
+            });
+        else if (Stop.IsReleased && _turn is { Ended: false } turn)
             loop.Post(turn.Retire);
     }
 
@@ -370,9 +393,10 @@ internal sealed class MemberRunner : IAsyncDisposable
         Instance?.Dispose();
         _disk!.Dispose();
         failure ??= Candidacy is null ? _turn!.Failed : null;
-        if (Join is not null && failure is DiskException { Failure: DiskFailure.OlderCopy })
+        bool hasLeft = failure is null && Stop.IsDraining && Instance?.Managed is { HasDeparted: true };
+        if (hasLeft || (Join is not null && failure is DiskException { Failure: DiskFailure.OlderCopy }))
         {
-            if (_isStopping)
+            if (Stop.IsReleased)
                 failure = null;
             else if ((failure = JoinAgain()) is null)
                 return;
@@ -398,7 +422,7 @@ internal sealed class MemberRunner : IAsyncDisposable
             return failure;
         }
         _eventLoop!.Start();
-        if (_isStopping)
+        if (Stop.Begun.IsCompleted)
             RequestStop(); // the request may have reached the former event loop
         return null;
     }

@@ -18,6 +18,7 @@ internal sealed class MemberTurn(Member member, TurnClock clock, IMetricsSource 
     private const long HandOverMicros = 2_000_000;
     private const long CloseMicros = 1_000_000;
     private LoopMetrics _metrics = LoopMetrics.None;
+    private bool _isReleased;
     private long _retiringUntil;
     private long _closingUntil;
     private long _nextMetrics;
@@ -68,7 +69,8 @@ internal sealed class MemberTurn(Member member, TurnClock clock, IMetricsSource 
     {
         if (_retiringUntil != 0 || Ended)
             return;
-        if (member.Managed is { IsDeparting: true, HasDeparted: false })
+        _isReleased = true;
+        if (member.Managed?.Departure.MayStop() == false)
             return; // Poll calls this again
         _retiringUntil = clock.Now.Micros + HandOverMicros;
         Recording?.Ask(RecordAsk.Retire);
@@ -96,7 +98,7 @@ internal sealed class MemberTurn(Member member, TurnClock clock, IMetricsSource 
         Recording?.Poll();
         long wake = member.Poll(now);
         Publish(now);
-        if (member.Managed is { HasDeparted: true })
+        if (_isReleased || member.Managed is { HasDeparted: true })
             Retire();
         if (member.Failed is { } failed)
             End(failed);

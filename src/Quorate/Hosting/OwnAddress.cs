@@ -42,12 +42,14 @@ internal static class OwnAddress
         }
     }
 
+    /// <summary>Determines whether an address belongs to this machine.</summary>
+    public static bool IsLocal(IPEndPoint at) => IPAddress.IsLoopback(at.Address) || at.Address.Equals(RouteTo(at));
+
     private static IPEndPoint[] Resolve(Address target) => ResolveAsync(target).GetAwaiter().GetResult().Found;
 
     private static void RefuseOtherMachines(string setting, string loopback, Address[] seeds)
     {
-        static bool IsElsewhere(IPEndPoint at) => !IPAddress.IsLoopback(at.Address) && !at.Address.Equals(RouteTo(at));
-        if (Array.FindAll(seeds, static seed => Array.Exists(Resolve(seed), IsElsewhere)) is [var remote, ..])
+        if (Array.FindAll(seeds, static seed => !Array.TrueForAll(Resolve(seed), IsLocal)) is [var remote, ..])
             throw new QuorateConfigurationException(
                 $"{setting}: {loopback} is a loopback address here, but {remote} is on another machine, which could not dial it. "
                     + $"Remove '{setting}', or set it to an IP address that the other machines can reach"

@@ -1,6 +1,7 @@
 using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
+using Microsoft.Extensions.Options;
 using Quorate;
 using Quorate.Client;
 using Quorate.Hosting;
@@ -61,7 +62,11 @@ public static class QuorateHostBuilderExtensions
         try
         {
             if (waits)
-                hosted.WaitUntilLoaded(member.Ended, provider.GetRequiredService<IHostApplicationLifetime>().ApplicationStopping);
+                hosted.WaitUntilLoaded(
+                    member.Ended,
+                    provider.GetRequiredService<IOptions<HostOptions>>().Value.StartupTimeout,
+                    provider.GetRequiredService<IHostApplicationLifetime>().ApplicationStopping
+                );
             return hosted;
         }
         catch

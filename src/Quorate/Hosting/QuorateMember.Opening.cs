@@ -32,6 +32,7 @@ public sealed partial class QuorateMember : IRunnable
     private HttpLogin? _memberLogin;
     private AuditLog? _audit;
     private LoadMeter? _meter;
+    private DepartureBackups? _departureBackups;
 
     MemberRunner IRunnable.Runner => _runner;
 
@@ -123,10 +124,18 @@ public sealed partial class QuorateMember : IRunnable
     /// <summary>A candidate opens these files too, so that it does not take a member id that it cannot use.</summary>
     void IRunnable.OpenCandidate() => OpenAccessFiles();
 
+    void IRunnable.Prepare(Runtime.Joining.Instance instance)
+    {
+        instance.Access.Login = _memberLogin?.Hash ?? "";
+        instance.Stop.Backups = _departureBackups ??= Options.BackupDirectory.Length > 0 ? new DepartureBackups(this) : null;
+    }
+
     private void OpenAccessFiles()
     {
         var notes = _runner.EventLog;
         _users ??= Options.Users.Length == 0 ? null : new UsersFile(Options.Users, notes, action => _runner.Network.Post(action));
+        _memberLogin ??= _users?.Http
+            ?? (AuthenticationSettings.AnonymousAccessOf(Options) == AnonymousAccess.Unrestricted ? null : new HttpLogin());
         if (AuditLog.IsInDataDirectory(Options))
             _runner.Disk.CreateDirectory(Options.Data);
         _audit ??= Options.AuditLog.Length == 0 ? null : new AuditLog(Options.AuditLog, Options.Id, notes);
@@ -225,7 +234,6 @@ public sealed partial class QuorateMember : IRunnable
         _tree = machine.Tree;
         var process = _recording is { } record ? record.Name("process", new ProcessMetrics(record.Metric)) : new ProcessMetrics();
         var access = AuthenticationSettings.AnonymousAccessOf(Options);
-        _memberLogin ??= _users?.Http ?? (access == AnonymousAccess.Unrestricted ? null : new HttpLogin());
         var anonymous =
             access == AnonymousAccess.Unrestricted ? null : new AnonymousRules(access, _users is not null, _tree, _memberLogin!.Verify);
         _frontends = new MemberFrontends(

@@ -50,7 +50,8 @@ public sealed partial class QuorateMember : IServed
     internal ulong? ClusterThatMayEnd =>
         IsServing && _runner.Member is { } member && (member.Sessions.Configuration.Members.Length == 1 || Options.Join.Length > 0)
             ? member.ClusterId
-            : null;
+        : _runner.Candidacy is not null ? _runner.Instance!.Access.Entry?.Member!.Cluster
+        : null;
 
     /// <summary>Gets a task that completes when the member first serves clients.</summary>
     /// <remarks>
@@ -345,6 +346,8 @@ public sealed partial class QuorateMember : IServed
         await _savingAges.ConfigureAwait(false);
         if (Backups is not null)
             await Backups.Completion.ConfigureAwait(false);
+        if (_departureBackups is not null)
+            await _departureBackups.Completion.ConfigureAwait(false);
         if (_audit is not null)
             await _audit.EndAsync().ConfigureAwait(false);
     }

@@ -33,7 +33,7 @@ internal static class MemberHttp
     private static HttpRoute[] OfTree(QuorateMember member) =>
         [
             .. new AdminApi(member).Routes,
-            .. new DataApi(member).Routes,
+            .. new DataApi(member).Routes.Select(route => LongRequest.WithStop(route, MemberRunner.Of(member).Stop)),
             new("/health/safe-to-stop", context => SafeToStopAsync(context, member)),
             .. new Topology.TopologyApi(member).Routes,
         ];

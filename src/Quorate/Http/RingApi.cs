@@ -37,14 +37,16 @@ internal sealed class RingApi(RingGroup ring)
             ),
         ];
 
-    private async Task StreamAsync(HttpContext context)
+    private Task StreamAsync(HttpContext context) => Data.LongRequest.StreamAsync(context, ended => StreamAsync(context, ended));
+
+    private async Task StreamAsync(HttpContext context, CancellationToken ended)
     {
         context.Response.ContentType = "application/x-ndjson";
         context.Response.Headers[Data.EventStream.ProxyBuffering] = "no";
-        await foreach (var delivery in ring.ListenAsync(context.RequestAborted).ConfigureAwait(false))
+        await foreach (var delivery in ring.ListenAsync(ended).ConfigureAwait(false))
         {
-            await context.Response.Body.WriteAsync(LineOf(delivery), context.RequestAborted).ConfigureAwait(false);
-            await context.Response.Body.FlushAsync(context.RequestAborted).ConfigureAwait(false);
+            await context.Response.Body.WriteAsync(LineOf(delivery), ended).ConfigureAwait(false);
+            await context.Response.Body.FlushAsync(ended).ConfigureAwait(false);
         }
     }
 

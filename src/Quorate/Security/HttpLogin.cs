@@ -35,7 +35,10 @@ internal sealed class HttpLogin
             return LoginResult.Accepted;
         if (Member is not { Formed: true } member)
             return LoginResult.Busy;
-        var result = LoginResult.Rejected;
+        var instance = member.Options.Instance;
+        if (instance?.Access.Knows(hash) == true)
+            return LoginResult.Accepted;
+        var result = instance is null ? LoginResult.Rejected : LoginResult.Busy; // the card of a standby may still arrive
         foreach (var peer in member.Sessions.Configuration.Members)
         {
             if (peer.Id == member.Options.Self)

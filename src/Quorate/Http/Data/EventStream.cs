@@ -1,7 +1,5 @@
 using System.Text;
 using Microsoft.AspNetCore.Http;
-using Microsoft.Extensions.DependencyInjection;
-using Microsoft.Extensions.Hosting;
 using Quorate.Http.Responses;
 
 namespace Quorate.Http.Data;
@@ -58,23 +56,13 @@ internal static class EventStream
         context.Response.Headers.CacheControl = "no-store";
         context.Response.Headers[ProxyBuffering] = "no";
         await context.Response.Body.FlushAsync(context.RequestAborted).ConfigureAwait(false);
-
-        // Without this, application shutdown would wait for the stream to end.
-        var stopping = context.RequestServices?.GetService<IHostApplicationLifetime>()?.ApplicationStopping ?? CancellationToken.None;
-        using var either = CancellationTokenSource.CreateLinkedTokenSource(context.RequestAborted, stopping);
-        try
-        {
-            await SendAsync(context.Response.Body, events, either).ConfigureAwait(false);
-        }
-        catch (OperationCanceledException) when (stopping.IsCancellationRequested)
-        {
-            await context.Response.CompleteAsync().ConfigureAwait(false);
-        }
+        await LongRequest.StreamAsync(context, ended => SendAsync(context.Response.Body, events, ended)).ConfigureAwait(false);
     }
 
     /// <summary>Sends the events that are ready in one write, and a comment while there are none.</summary>
-    private static async Task SendAsync(Stream body, IAsyncEnumerable<byte[]> source, CancellationTokenSource stop)
+    private static async Task SendAsync(Stream body, IAsyncEnumerable<byte[]> source, CancellationToken ended)
     {
+        using var stop = CancellationTokenSource.CreateLinkedTokenSource(ended);
         var events = source.GetAsyncEnumerator(stop.Token);
         var next = events.MoveNextAsync().AsTask();
         try

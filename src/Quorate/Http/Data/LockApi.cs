@@ -37,10 +37,10 @@ internal sealed class LockApi(MemberClient member, LeaseRunners runners, Primiti
     {
         if (!IsLock) // released programs may send other parameters for a lock
             DataPath.AllowParameters(context, "lease", "wait", "candidate");
-        var wait = LeaseQuery.WaitOf(context);
         var lease = LeaseQuery.LeaseOf(context);
         string? who = JsonLine.IfAny(context.Request.Query[IsLock ? "holder" : "candidate"].ToString());
-        if (await LockOf(context).TryAcquireAsync(who, wait, lease, context.RequestAborted).ConfigureAwait(false) is { } fence)
+        var acquiring = LongRequest.PollAsync(context, (wait, ended) => LockOf(context).TryAcquireAsync(who, wait, lease, ended));
+        if (await acquiring.ConfigureAwait(false) is { } fence)
             await SendLeaseAsync(context, fence, lease).ConfigureAwait(false);
         else
             await Reply

@@ -12,12 +12,11 @@ namespace Quorate.Http.Data;
 /// </summary>
 internal sealed class MemberClient(QuorateMember member) : IAsyncDisposable
 {
-    private static readonly TimeSpan s_sweepInterval = TimeSpan.FromSeconds(30);
-
     private readonly Lock _gate = new();
-    private ConnectedClient? _client;
-    private UserClients<ConnectedClient>? _userClients;
-    private Timer? _sweeper;
+    private readonly WeakReference _localOwner = new(null);
+    private CallerClients? _local;
+    private CallerClients? _remote;
+    private Task _closing = Task.CompletedTask;
     private Task? _disposal;
 
     /// <summary>Returns a client with the caller's permissions. It may be used until the response ends.</summary>
@@ -32,14 +31,15 @@ internal sealed class MemberClient(QuorateMember member) : IAsyncDisposable
             throw new QuorateUnavailableException("this member is not serving because of a conflict with other members: see its status");
         lock (_gate)
         {
-            if (HttpCaller.Of(context) is not { Kind: CallerKind.User, User: var user })
-                return _client ??= Connect(UsersFile.Member, member.InternalPassword);
-            var lease = (_userClients ??= CreateUserClients(member.Users!)).Rent(
-                user,
-                CallGate.Current is RequestSlots.Slot slot ? slot.IsInOutage : null
+            if (member.Ended.IsCompleted)
+                throw NotRunning();
+            _disposal ??= member.Ended.ContinueWith(
+                _ => DisposeAsync().AsTask(),
+                CancellationToken.None,
+                TaskContinuationOptions.None,
+                TaskScheduler.Default
             );
-            context.Response.RegisterForDispose(lease);
-            return lease.Client;
+            return (FindRemote() ?? FindLocal()).Open(context);
         }
     }
 
@@ -50,55 +50,56 @@ internal sealed class MemberClient(QuorateMember member) : IAsyncDisposable
         return Open(context).GetGroup(name.Length == 0 ? GroupRow.DefaultName : name) as ConnectedGroup ?? Open(context).DefaultGroup;
     }
 
-    public async ValueTask DisposeAsync()
+    public ValueTask DisposeAsync()
     {
         lock (_gate)
-            _sweeper?.Dispose();
-        if (_client is not null)
-            await _client.DisposeAsync().ConfigureAwait(false);
-        if (_userClients is not null)
-            await _userClients.DisposeAsync().ConfigureAwait(false);
+        {
+            Close(ref _local);
+            Close(ref _remote);
+            return new(_closing);
+        }
     }
 
     /// <summary>Replaces a wildcard listen address with 127.0.0.1. A container can often listen on [::], but has no ::1.</summary>
     public static string ToConnectAddress(string bound) =>
         Address.Parse(bound, out _) is { Host: "0.0.0.0" or "::" } all ? (all with { Host = "127.0.0.1" }).ToString() : bound;
 
-    private UserClients<ConnectedClient> CreateUserClients(UsersFile users)
+    /// <summary>Returns the clients of the other members for a standby, also while it joins, and for a member that has left.</summary>
+    private CallerClients? FindRemote()
     {
-        var clients = new UserClients<ConnectedClient>(user => Connect(user.Name, users.Http.DelegatedPassword), TimeProvider.System);
-        void Sweep(object? state) => clients.Sweep(users.FindForSignIn);
-        users.Changed += () => ThreadPool.QueueUserWorkItem(Sweep);
-        _sweeper = new Timer(Sweep, null, s_sweepInterval, s_sweepInterval);
-        return clients;
+        var runner = MemberRunner.Of(member);
+        if (runner.IsServing || runner.Instance?.Access.Entry is not { } card)
+            return null;
+        var route = ClientRoute.ToMembers(member, card);
+        bool isKnown = _remote?.Route.Cluster == route.Cluster;
+        if (!isKnown && !member.IsReady && !runner.Stop.IsDraining)
+            return null;
+        if (route.Addresses.Length == 0)
+            throw new QuorateUnavailableException("this instance holds no data, and the client ports of the members are on loopback");
+        if (!isKnown)
+            Close(ref _remote);
+        _remote?.Route = route;
+        return _remote ??= new(member, route);
     }
 
-    private ConnectedClient Connect(string user, string? password)
+    /// <summary>An instance that has joined again gets new clients, because its port or its cluster may have changed.</summary>
+    private CallerClients FindLocal()
     {
-        bool hasPlainPort = member.ZooKeeper.Length > 0;
-        string address = hasPlainPort ? member.ZooKeeper : member.SecureClients;
-        if (address.Length == 0 || member.Ended.IsCompleted)
-            throw new QuorateUnavailableException("this member is not running");
-        var options = new QuorateClientOptions
-        {
-            ConnectionString = ToConnectAddress(address),
-            ClientName = "HTTP of " + address,
-            Application = "HTTP API on " + Environment.MachineName,
-            IsHidden = true,
-            LoggerFactory = new MemberClientLog(member.Logger),
-            Tls = hasPlainPort ? null : MemberRunner.Of(member).Tls!.AsClient(),
-        };
-        if (password is not null)
-        {
-            options.User = user;
-            options.Password = password;
-        }
-        _disposal ??= member.Ended.ContinueWith(
-            _ => DisposeAsync().AsTask(),
-            CancellationToken.None,
-            TaskContinuationOptions.None,
-            TaskScheduler.Default
-        );
-        return new ConnectedClient(ConnectionString.Apply(options)) { Identity = { IsPermanent = true } };
+        var running = MemberRunner.Of(member).Member;
+        if (_local is not null && running is not null && _localOwner.Target == running)
+            return _local;
+        if (ClientRoute.ToSelf(member) is not { Addresses.Length: > 0 } route)
+            throw NotRunning();
+        Close(ref _local);
+        _localOwner.Target = running;
+        return _local = new(member, route);
+    }
+
+    private static QuorateUnavailableException NotRunning() => new("this member is not running");
+
+    private void Close(ref CallerClients? clients)
+    {
+        _closing = Task.WhenAll(_closing, clients?.DisposeAsync().AsTask() ?? Task.CompletedTask);
+        clients = null;
     }
 }

@@ -54,7 +54,7 @@ internal sealed class WorkerApi(MemberClient member, Uploads uploads, LeaseRunne
     {
         DataPath.AllowParameters(context, "lease", "wait", "maxAttempts", "retryDelay");
         var lease = LeaseQuery.LeaseOf(context);
-        var taking = ItemsOf(context).TryTakeAsync(OptionsOf(context), LeaseQuery.WaitOf(context), lease, context.RequestAborted);
+        var taking = LongRequest.PollAsync(context, (wait, ended) => ItemsOf(context).TryTakeAsync(OptionsOf(context), wait, lease, ended));
         if (await taking.ConfigureAwait(false) is { } item)
             await Reply.JsonAsync(context, new TakenItemJson(item, lease)).ConfigureAwait(false);
         else

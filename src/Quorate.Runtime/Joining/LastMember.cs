@@ -1,0 +1,82 @@
+namespace Quorate.Runtime.Joining;
+
+/// <summary>Saves the data of a departing member that has no successor, and ends its part of the cluster (joining.md §6.1).</summary>
+internal sealed class LastMember(Instance instance, Member member, StoppingPeers peers)
+{
+    /// <summary>The time without a linked successor before a provisional backup, and between two of them.</summary>
+    private const long ProvisionalMicros = 2_000_000;
+
+    /// <summary>How long the final backup waits for a quorum.</summary>
+    private const long OutageMicros = 5_000_000;
+
+    private long _provisionalAt = Instant.Never;
+    private bool _isWritingProvisional;
+    private long _closedAt;
+    private long _servedAt;
+    private bool _hasStartedFinal;
+    private bool _mayLackWrites;
+    private bool _isSaved;
+
+    /// <summary>Gets how the data was lost, or <see langword="null"/> if all of it is in the final backup.</summary>
+    public string? Loss =>
+        _isSaved && !_mayLackWrites ? null
+        : _isSaved ? "another member still served clients during the final backup, so the newest writes may be missing from it"
+        : "this member stops without a successor and without a final backup, so the data of the cluster is DISCARDED with the disks of "
+            + "its members. To keep it, start them again with their data directories"
+            + (Stop.Backups is null ? ". Set backupDirectory in order to get a final backup" : "");
+
+    private InstanceStop Stop => instance.Stop;
+
+    /// <summary>Writes backups while no successor is linked, because the process may be killed at any time.</summary>
+    public void BackUpProvisionally(long now)
+    {
+        _provisionalAt =
+            _isWritingProvisional || peers.HasLinkedSuccessor ? Instant.Never : Math.Min(_provisionalAt, now + ProvisionalMicros);
+        if (now < _provisionalAt || !member.Serving || Stop.Backups is not { } backups)
+            return;
+        _isWritingProvisional = true;
+        backups.Write(isFinal: false, _ => (_isWritingProvisional, _provisionalAt) = (false, Instant.Never));
+    }
+
+    /// <summary>Disconnects the clients for good, so that no write is acknowledged after the final backup has begun.</summary>
+    /// <param name="hasData">Whether there is anything to save.</param>
+    public void Close(long now, bool hasData)
+    {
+        (_closedAt, _servedAt) = (now, now);
+        member.Groups?.Gossip?.Retire();
+        RefuseClients();
+        Stop.Advance(hasData && Stop.Backups is not null ? StopStage.Closed : StopStage.Finished);
+    }
+
+    /// <summary>Takes the next step after <see cref="Close"/>, and returns whether the member may stop.</summary>
+    public bool TryFinish(long now)
+    {
+        RefuseClients(); // a replica may have opened since
+        long timeouts = (now - _closedAt) / instance.Settings.LeaveTimeoutMicros;
+        bool awaitsClosing = timeouts == 0 && peers.IsAnyIn(StopStage.Draining, StopStage.Released);
+        if (member.Serving)
+            _servedAt = now;
+        if (Stop.Stage == StopStage.Closed && !_hasStartedFinal && !awaitsClosing)
+            WriteFinalBackup();
+        return (Stop.Stage == StopStage.Finished && !awaitsClosing && !peers.IsAnyIn(StopStage.Closed, StopStage.Closed))
+            || now - _servedAt >= OutageMicros
+            || timeouts >= Departure.MaxTimeouts;
+    }
+
+    private void WriteFinalBackup()
+    {
+        (_hasStartedFinal, _mayLackWrites) = (true, peers.IsAnyIn(StopStage.None, StopStage.Released));
+        Stop.Backups!.Write(isFinal: true, isWritten =>
+        {
+            _isSaved = isWritten;
+            Stop.Advance(StopStage.Finished);
+        });
+    }
+
+    private void RefuseClients()
+    {
+        member.Sessions.RefuseClients();
+        foreach (var partition in member.Groups?.All ?? [])
+            partition.Sessions.RefuseClients();
+    }
+}

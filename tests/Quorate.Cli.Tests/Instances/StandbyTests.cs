@@ -1,0 +1,57 @@
+using System.Net;
+using System.Net.Http.Json;
+using System.Text.Json;
+using Quorate.Hosting;
+using Quorate.Http.SignIn;
+
+namespace Quorate.Cli.Tests.Instances;
+
+/// <summary>Tests the HTTP port of an instance that is no member (joining.md §9).</summary>
+[Trait("Tier", "Slow")]
+public sealed class StandbyTests
+{
+    [Fact]
+    public async Task A_standby_exports_nothing_that_raises_an_alert()
+    {
+        await using var apps = new Applications();
+        void Configure(QuorateOptions o) => (o.MaxMembers, o.BackupDirectory) = (1, apps.BackupDirectory);
+        await apps.StartAsync(Configure);
+        var standby = await apps.StartAsync(Configure);
+
+        string metrics = await standby.Http.GetStringAsync("/metrics");
+
+        Assert.Contains("quorate_status_level{id=\"0\"} 0", metrics);
+        Assert.DoesNotContain("quorate_backup_age", metrics); // it would hide that the members' backups are overdue
+    }
+
+    [Fact]
+    public async Task A_user_has_its_permissions_at_a_standby_that_joins_and_departs()
+    {
+        await using var apps = new Applications();
+        string users = apps.Cluster.PathOf("users");
+        await File.WriteAllTextAsync(users, $"ann {UserLine.SecretOf("a long password")} read=visits write=visits\n");
+        void Configure(QuorateOptions o) => (o.MaxMembers, o.Users, o.HttpChanges, o.AuditLog) = (1, users, "users", o.Data + ".audit");
+        var first = await apps.StartAsync(Configure);
+        var app = await apps.StartAsync(Configure);
+        Assert.Equal(HttpStatusCode.Forbidden, (await app.Http.PostAsync("/api/counters/visits", null)).StatusCode);
+        using var login = await app.Http.PostAsJsonAsync(LoginApi.Path, new { user = "ann", password = "a long password" });
+        var token = (await login.EnsureSuccessStatusCode().Content.ReadFromJsonAsync<JsonElement>()).GetProperty("token");
+        app.Http.DefaultRequestHeaders.Add(SignInTokens.Header, token.GetString());
+
+        await AssertCountsAsync(1);
+        await first.StopAsync();
+        Assert.Contains("\"who\":\"ann\"", await File.ReadAllTextAsync(first.Member.Options.AuditLog));
+        await AssertCountsAsync(2);
+        await apps.StartAsync(Configure);
+        app.AnnounceStop();
+        await apps.Cluster.WaitUntilAsync(() => app.Member.Options.Id == 0);
+        await AssertCountsAsync(3);
+
+        async Task AssertCountsAsync(int expected)
+        {
+            using var allowed = await app.Http.PostAsync("/api/counters/visits", null);
+            Assert.Equal($"{{\"value\":{expected}}}", (await allowed.Content.ReadAsStringAsync()).Trim());
+            Assert.Equal(HttpStatusCode.Forbidden, (await app.Http.PostAsync("/api/counters/other", null)).StatusCode);
+        }
+    }
+}
