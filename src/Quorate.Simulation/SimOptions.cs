@@ -56,6 +56,9 @@ public enum WorldKind
 
     /// <summary><see cref="Typed"/>, plus administrators that break locks and end sessions.</summary>
     Revocations,
+
+    /// <summary>Identical instances that form a cluster, replace each other, and meet other clusters of their name.</summary>
+    Joining,
 }
 
 /// <summary>The options of a run. Together with the seed, they determine it completely.</summary>

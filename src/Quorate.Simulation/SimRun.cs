@@ -27,6 +27,7 @@ internal static class SimRun
             WorldKind.Served or WorldKind.Typed or WorldKind.Queues or WorldKind.Groups or WorldKind.Rumours => RunServed(seed, options),
             WorldKind.Keys or WorldKind.Revocations => RunServed(seed, options),
             WorldKind.Scale => RunScale(seed, options),
+            WorldKind.Joining => RunJoining(seed, options),
             WorldKind.Pbft => RunPbft(seed, options),
             WorldKind.Swim => RunSwim(seed, options),
             WorldKind.Commit => RunCommit(seed, options),
@@ -101,6 +102,15 @@ internal static class SimRun
     {
         var world = new Scale.ScaleWorld(seed, options);
         return Watch(seed, world.Run, world.Cluster.Schedule, world.Cluster.Fabric.Trace, world.Faults.Tally, options.Timeline) with
+        {
+            Operations = world.Operations,
+        };
+    }
+
+    private static SimOutcome RunJoining(ulong seed, SimOptions options)
+    {
+        var world = new Joining.JoiningWorld(seed, options);
+        return Watch(seed, world.Run, world.Fleet.Schedule, world.Fleet.Fabric.Trace, world.Faults.Tally, options.Timeline) with
         {
             Operations = world.Operations,
         };

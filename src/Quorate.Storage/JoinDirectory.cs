@@ -36,7 +36,7 @@ internal sealed class JoinDirectory : IDisposable
 
     public bool WasDeparting { get; private set; }
 
-    /// <summary>Gets a value indicating whether the member has not been ready since its admission.</summary>
+    /// <summary>Gets a value indicating whether the instance has not been ready since it got its directory id, or its member id.</summary>
     public bool IsNew { get; private set; }
 
     /// <summary>Gets the encoded clusters that the instance knows of, or no bytes. They outlast its directory id (joining.md §3.1).</summary>
@@ -99,7 +99,7 @@ internal sealed class JoinDirectory : IDisposable
     public void Renew()
     {
         Directory = IdentityFile.NewDirectoryId(_source);
-        (Agreement, AdmittedAt, WasDeparting, _cluster, _isRemoved) = ([], 0, false, 0, false);
+        (Agreement, AdmittedAt, WasDeparting, _cluster, _isRemoved, IsNew) = ([], 0, false, 0, false, true);
         Save();
     }
 

@@ -173,7 +173,7 @@ public sealed class JoinTests : IAsyncLifetime
         var stranger = Start(1, static o => (o.Voters, o.ClusterSecret) = (1, Secret + "!"));
 
         await _cluster.WaitUntilAsync(async () =>
-            await stranger.StatusAsync() is { UptimeSeconds: > 2 } s && s.Summary.Contains("another clusterSecret")
+            await stranger.StatusAsync() is { UptimeSeconds: > 2 } s && s.Summary.Contains("another secret")
         );
         Assert.False(stranger.IsReady);
     }

@@ -15,6 +15,7 @@ internal sealed class NewCluster : IDisposable
     public const int Jump = 1 << 20;
 
     private readonly uint _usedEpoch;
+    private readonly int _maxLeaseMillis;
     private readonly Survivor _survivor;
     private readonly IDisk _disk;
     private readonly MemberStore _store;
@@ -26,8 +27,10 @@ internal sealed class NewCluster : IDisposable
     /// </summary>
     /// <param name="survivor">The surviving member. Its state is modified to become that of the new cluster.</param>
     /// <param name="above">Every token and version of the new cluster, in every partition of every group, is greater than this.</param>
-    public NewCluster(Survivor survivor, IDisk disk, IRandomSource source, IEventLog eventLog, long above = 0)
+    /// <param name="maxLeaseMillis">The minimum time for which the new cluster refuses clients.</param>
+    public NewCluster(Survivor survivor, IDisk disk, IRandomSource source, IEventLog eventLog, long above = 0, int maxLeaseMillis = 0)
     {
+        _maxLeaseMillis = maxLeaseMillis;
         _usedEpoch = Math.Max(RecoveryEpochs.EpochOf(above), survivor.Formed.FirstEpoch);
         _survivor = survivor;
         _disk = disk;
@@ -88,7 +91,7 @@ internal sealed class NewCluster : IDisposable
     /// <summary>Moves a replica into the new cluster. Returns the lowest term in which votes are allowed.</summary>
     private ulong Recover(SurvivingReplica replica, MemberStore into, ClusterConfiguration configuration, EpochJump jump)
     {
-        ulong term = replica.Recover(configuration, jump, RandomOffset);
+        ulong term = replica.Recover(configuration, jump, RandomOffset, _maxLeaseMillis);
         _snapshots.Add(replica, into, term);
         return term;
     }

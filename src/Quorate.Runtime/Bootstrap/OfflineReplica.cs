@@ -73,7 +73,8 @@ internal class OfflineReplica
     /// Adopts the configuration of the recovered cluster, and moves all counters above anything that the lost members may have issued, plus
     /// <paramref name="randomOffset"/>. Returns the lowest term in which votes are allowed.
     /// </summary>
-    public ulong Recover(ClusterConfiguration configuration, EpochJump jump, int randomOffset)
+    /// <param name="maxLeaseMillis">The minimum time for which the recovered replica refuses clients.</param>
+    public ulong Recover(ClusterConfiguration configuration, EpochJump jump, int randomOffset, int maxLeaseMillis = 0)
     {
         ulong term = jump.TermAfter(_firstEpoch, HighestTerm);
         Sessions.BeginEntry(Sessions.AppliedIndex + 1, Sessions.AppliedTerm); // the position of the new configuration
@@ -83,6 +84,8 @@ internal class OfflineReplica
             return term;
 #endif
         Sessions.Table.BeginRecovery(_firstEpoch + (uint)term, NewCluster.Jump + randomOffset);
+        if (Sessions.Table.HoldBack is { } holdBack && holdBack.TimeoutMillis < maxLeaseMillis)
+            Sessions.Table.Attach(holdBack, holdBack.Attached, maxLeaseMillis);
         (Sessions.Machine as INumberingMachine)?.SkipNumbers(NewCluster.Jump + randomOffset);
         (Sessions.Machine as IIdIssuingMachine)?.RecordRecovery(Sessions.Table.Epoch);
         if (Number != 0)

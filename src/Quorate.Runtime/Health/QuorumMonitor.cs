@@ -19,10 +19,13 @@ internal sealed class QuorumMonitor(Member member)
     /// <summary>How long voters must be unreachable before advice is given.</summary>
     private const long AwayMicros = 60_000_000;
 
+    /// <summary>The same for an instance that joins by itself, which its orchestrator may soon replace.</summary>
+    private const long InstanceAwayMicros = 5_000_000;
+
     private const string AlsoAdvice = "with `--also DIR` for the directory of each other member that has data";
 
     private Lasting _lost = new(LostMicros);
-    private Lasting _away = new(AwayMicros);
+    private Lasting _away = new(member.Options.Instance is null ? AwayMicros : InstanceAwayMicros);
     private bool _lostLogged;
     private bool _awayLogged;
 
@@ -41,8 +44,8 @@ internal sealed class QuorumMonitor(Member member)
     /// <summary>Gets what to do if too many voters have been unreachable for a long time, or <see langword="null"/>.</summary>
     public string? Absence =>
         _away.HasLasted && !IsInMemory && !IsByzantine
-            ? "start the missing members. If they are permanently lost, so is the quorum: only then run "
-                + "`quorate recover --data DIR` at the stopped member that has the newest data"
+            ? "start the missing members. If they are permanently lost, so is the quorum: only then "
+                + (InstanceAdvice ?? "run `quorate recover --data DIR` at the stopped member that has the newest data")
             : null;
 
     private ClusterConfiguration Configuration
@@ -65,12 +68,20 @@ internal sealed class QuorumMonitor(Member member)
 
     private bool IsByzantine => Configuration.Rule.Kind == QuorumKind.Byzantine;
 
+    /// <summary>Gets how to recover instances that join by themselves, or <see langword="null"/> for other members.</summary>
+    private string? InstanceAdvice =>
+        member.Options.Instance is { } instance
+            ? $"run `{instance.Settings.RecoveryCommand}`. Do not stop this instance, which may have the last copy of the data"
+            : null;
+
     private string NextStep
     {
         get
         {
             if (IsInMemory)
                 return "The data is in memory only. To start over, stop all members and then start them again";
+            if (InstanceAdvice is { } advice)
+                return $"If the newest disk of such a member still exists, start the member with it. Otherwise, {advice}";
             ConfiguredMember[] holders = [.. Configuration.Members.Where(m => m.Directory != 0 && !IsUnusable(m))]; // also learners
             string intact = Named(holders);
             return "If the newest disk of such a member still exists, start the member with it. Otherwise, "
@@ -158,7 +169,8 @@ internal sealed class QuorumMonitor(Member member)
     private string RecoveryAdvice =>
         IsByzantine
             ? "replace the lost members: quorate members approve"
-            : $"stop this member and form a new cluster from its data: quorate recover --data {member.Store.DataDirectory}";
+            : InstanceAdvice
+                ?? $"stop this member and form a new cluster from its data: quorate recover --data {member.Store.DataDirectory}";
 
     private string Last => member.Store.Journal.Partition(0).Map.Last.ToString(CultureInfo.InvariantCulture);
 

@@ -72,5 +72,8 @@ internal sealed class Admissions(Instance instance, Member member)
     private bool IsTaken(ReplicaId id) => member.Mesh.AdvertisedBy(id) is not null || member.Groups?.Drains.IsNamed(id) == true;
 
     private bool IsAdmissible(InstanceCard? card) =>
-        card is { Member: null } && card.Kind == instance.Kind && !Array.Exists(Present.Members, m => m.Directory == card.Directory);
+        card is { Member: null }
+        && card.Kind == instance.Kind
+        && instance.Managed!.Admits(card)
+        && !Array.Exists(Present.Members, m => m.Directory == card.Directory);
 }

@@ -1,105 +1,157 @@
-using Quorate.Wire;
-
 namespace Quorate.Runtime.Joining;
 
 /// <summary>An instance without a member id. It joins the cluster that it sees, and otherwise takes part in forming one (joining.md §4).</summary>
 internal sealed class Candidate(Instance instance, long startedAt)
 {
-    /// <summary>The activity of a standby.</summary>
-    public const string StandingBy = "standing by, because the cluster has enough members";
-
-    private const string FormsAgain = "If none of them runs for 30 s, the waiting instances form a new, EMPTY cluster";
-
-    /// <summary>How long no member of a disposable cluster must have been running before a candidate forgets that cluster.</summary>
-    private const long ForgetMicros = 30_000_000;
-
-    /// <summary>The interval at which a standby asks the leader.</summary>
-    private const long StandbyMicros = 1_000_000;
+    /// <summary>How long a cluster may lack a leader, or serve no clients, before that is more than an election.</summary>
+    private const long ElectionMicros = 15_000_000;
 
     /// <summary>How long an activity must last before it is logged.</summary>
     private const long LogMicros = 1_000_000;
 
     private readonly Formation _formation = new(instance, startedAt);
-    private long _memberSeenAt = Instant.Never;
+    private readonly ClusterEvidence _evidence = new(instance);
+    private readonly StandbyReadiness _standby = new(instance, startedAt);
+    private long _leaderSeenAt = startedAt;
+    private long _servingSeenAt = startedAt;
     private long _now;
-    private long _activitySince;
-    private string _logged = "";
+    private long _candidacySince;
+    private Candidacy? _logged;
+    private string? _objection;
     private string _leader = "";
+    private ClusterConfiguration _members = ClusterConfiguration.None;
+    private bool _seesMember;
+    private bool _isClusterFull;
 
-    public string Activity { get; private set; } = "looking for other instances";
+    public Candidacy Candidacy { get; private set; } = Candidacy.Searching;
 
     private InstanceView View => instance.View;
 
-    private bool KnowsCluster => _memberSeenAt != Instant.Never;
+    private JoinSettings Settings => instance.Settings;
 
-    public InstanceCard Describe(InstanceCard card) => _formation.Describe(card, mayForm: !KnowsCluster);
+    public InstanceCard Describe(InstanceCard card) =>
+        _formation.Describe(card, objects: _seesMember || _objection is not null) with
+        {
+            Objection = _objection ?? "",
+            IsWaiting = instance.Directory.IsNew && _standby.WasDialed,
+            AwaitsDial = !_standby.WasDialed,
+        };
 
-    public Urgency UrgencyOf(Contact contact) => IsUrgent(contact) ? Urgency.Urgent : Urgency.Background;
+    public void OnCall(InstanceCard caller) => _standby.OnCall(caller);
 
-    /// <summary>Determines whether the next step depends on an address.</summary>
-    private bool IsUrgent(Contact contact) =>
-        _leader.Length > 0 ? contact.Address == _leader && (Activity != StandingBy || _now - contact.AskedAt >= StandbyMicros)
-        : KnowsCluster ? contact.Answer is not { Member: null }
-        : contact.Answer?.Member is not null || _formation.IsUrgent(contact);
+    public Urgency UrgencyOf(Contact contact)
+    {
+        if (contact.Address == _leader)
+            return !_isClusterFull || _now - contact.AskedAt >= _standby.AskMicros ? Urgency.Urgent : Urgency.Never;
+        bool isUrgent =
+            _leader.Length > 0 ? contact.State == ContactState.NotAsked && _members.Members.Any(m => m.Address == contact.Address)
+            : Candidacy.State == CandidateState.Blocked ? contact.Answer is null
+            : _seesMember ? contact.Answer is not { Member: null }
+            : _formation.IsUrgent(contact, _now);
+        return isUrgent ? Urgency.Urgent : Urgency.Background;
+    }
 
     public void Poll(long now)
     {
         InstanceCard[] members = [.. View.Answers.Where(static card => card.Member is not null)];
-        RememberCluster(members, now);
-        (_leader, _now) = ("", now);
-        if (members.Length > 0 || KnowsCluster)
-        {
+        (_leader, _now, _seesMember) = ("", now, members.Length > 0);
+        SeparateFromClone();
+        _evidence.Observe(now);
+        _objection = _seesMember ? null : _evidence.FindObjection(now);
+        if (_seesMember || _objection is not null)
             _formation.Withdraw();
-            Report(Join(members), now);
-        }
-        else
-            Report(_formation.Poll(now), now);
+        if (!_seesMember)
+            _leaderSeenAt = now;
+        Report(
+            _seesMember ? Join(members)
+            : _objection is not null ? Candidacy.Blocked(_objection)
+            : _formation.Poll(now)
+        );
     }
 
-    private void RememberCluster(InstanceCard[] members, long now)
+    /// <summary>Machines that start from the image of a booted one share its directory id.</summary>
+    private void SeparateFromClone()
     {
-        bool mayRun = View.Contacts.Any(static c => c is { Card.Member.HasLog: true, IsDiscovered: true, State: not ContactState.Vacant });
-        bool isSeen = mayRun || Array.Exists(members, static card => card.Member!.HasLog);
-        bool isForgotten = instance.Settings.IsDisposable && now - _memberSeenAt >= ForgetMicros;
-        Mutants.Swap(Mutant.CandidateForgetsCluster, ref isForgotten, true);
-        Mutants.Swap(Mutant.CandidateForgetsCluster, ref isSeen, members.Length > 0);
-        _memberSeenAt =
-            isSeen ? now
-            : isForgotten ? Instant.Never
-            : _memberSeenAt;
+        var clone = View.Answers.FirstOrDefault(card => card.Directory == instance.Directory.Directory);
+        Mutants.Swap(Mutant.CloneKeepsDirectoryId, ref clone, null);
+        if (clone is null)
+            return;
+        instance.EventLog.Log(LogEvent.Waiting, 1, $"{clone.Address} has a copy of this data directory, which takes a new id");
+        _formation.RenewDirectory();
     }
 
-    /// <summary>Takes the seat that a cluster has given this directory, or chooses the leader to ask. Returns the activity.</summary>
-    private string Join(InstanceCard[] members)
+    /// <summary>Takes the seat that a cluster has given this directory, or chooses the leader to ask.</summary>
+    private Candidacy Join(InstanceCard[] members)
     {
-        if (members.Length == 0)
-            return "waiting for the members of the existing cluster, which no longer answer. "
-                + (instance.Settings is { IsDisposable: true, MayForm: true } ? FormsAgain : "If they are lost, restart this instance");
-        if (Choose(members) is not { } newest)
-            return $"two clusters are named {instance.Settings.ClusterName}, so this instance joins neither: stop one of them";
-        var member = newest.Member!;
+        if (Choose(members) is not { Member: { } member, Sighting: { } cluster } newest || !MayJoin(cluster))
+            return Refuse(members);
+        instance.Clusters.Remember(members.Aggregate(cluster, static (merged, card) => merged.MergedWith(card.Sighting)));
         if (newest.Kind != instance.Kind)
-            return $"the cluster uses {newest.Kind}, but this instance was started with {instance.Kind}";
+            return Candidacy.Blocked($"the cluster uses {newest.Kind}, but this instance was started with {instance.Kind}");
         if (Array.Find(member.Applied.Configuration.Members, m => m.Directory == instance.Directory.Directory) is { } seat)
-        {
-            _formation.TakeSeat(seat.Id, member.Record, member.Applied.Index);
-            return "";
-        }
+            return TakeSeat(seat, member);
+        if (member.Rival is not null)
+            return Refuse(members);
+        if (member.IsServing)
+            _servingSeenAt = _now;
+        bool staysReady = _standby.HasBeenReady && _now - _servingSeenAt < ElectionMicros;
         if (member.Applied.Configuration.Find(member.Leader) is not { } leader || (!member.IsServing && IsGone(leader.Address)))
-            return $"waiting for cluster {ClusterIds.Format(member.Cluster)} to have a leader";
+            return staysReady ? Candidacy.Standby : AwaitLeader(member);
+        Follow(leader, member);
+        return staysReady ? Candidacy.Standby : AwaitAdmission(leader, member);
+    }
+
+    private bool MayJoin(ClusterSighting cluster) => instance.MayJoin(cluster, instance.Clusters.Sighting);
+
+    private Candidacy Refuse(InstanceCard[] members)
+    {
+        if (instance.Clusters.Sighting is not { HasLog: true })
+            instance.Clusters.Remember(members.MaxBy(static card => card.Sighting!.Stage)!.Sighting!);
+        return Candidacy.Blocked(
+            $"two clusters are named {Settings.ClusterName}, so this instance joins neither. Run `{Settings.RecoveryCommand}` to "
+                + "compare them, and to retire one"
+        );
+    }
+
+    /// <summary>A seat at another address may belong to a clone that has already voted.</summary>
+    private Candidacy TakeSeat(ConfiguredMember seat, MemberCard member)
+    {
+        if (seat.Address != Settings.Address && member.HasLog)
+            _formation.RenewDirectory();
+        else
+            _formation.TakeSeat(seat.Id, member.Record, member.Applied.Index);
+        return Candidacy.Joining($"joining {ClusterText.NameOf(member.Cluster)}");
+    }
+
+    private Candidacy AwaitLeader(MemberCard member)
+    {
+        string waiting = $"waiting for {ClusterText.NameOf(member.Cluster)} to have a leader";
+        return _now - _leaderSeenAt < ElectionMicros
+            ? Candidacy.Joining(waiting)
+            : Candidacy.Blocked(
+                $"{waiting}. Start its missing voters. If they are lost, keep all instances running, and run `{Settings.RecoveryCommand}`"
+            );
+    }
+
+    private void Follow(ConfiguredMember leader, MemberCard member)
+    {
+        (_leaderSeenAt, _members) = (_now, member.Applied.Configuration);
+        _isClusterFull = member.Applied.Configuration.Members.Length >= Settings.MaxMembers && member.IsServing;
         if (
-            View.Contacts.Any(c =>
-                c.Address == leader.Address && (c.Answer?.Member?.Leader == leader.Id || c.State == ContactState.NotAsked)
-            )
+            View.Find(leader.Address) is { } contact
+            && (contact.Answer?.Member?.Leader == leader.Id || contact.State == ContactState.NotAsked)
         )
             _leader = leader.Address;
-        return member.Applied.Configuration.Members.Length >= instance.Settings.MaxMembers && member.IsServing
-            ? StandingBy
-            : $"waiting for member {leader.Id.Value} to admit this instance{(member.IsPaused ? ", but " + Autopilot.Paused : "")}";
     }
 
-    private bool IsGone(string address) =>
-        View.Contacts.Any(c => c.Address == address && c.State is ContactState.Vacant or ContactState.Silent);
+    private Candidacy AwaitAdmission(ConfiguredMember leader, MemberCard member) =>
+        Settings.DescribeLoopbackMix(leader.Address) is { } mix ? Candidacy.Blocked($"this instance cannot join, because {mix}")
+        : _isClusterFull ? _standby.Evaluate(leader)
+        : Candidacy.Joining(
+            $"waiting for member {leader.Id.Value} to admit this instance{(member.IsPaused ? ", but " + Autopilot.Paused : "")}"
+        );
+
+    private bool IsGone(string address) => View.Find(address) is { State: ContactState.Vacant or ContactState.Silent };
 
     /// <summary>Returns the most current card of the cluster to join: the one that it has agreed to found, or the only one that counts.</summary>
     private InstanceCard? Choose(InstanceCard[] members)
@@ -107,15 +159,21 @@ internal sealed class Candidate(Instance instance, long startedAt)
         var clusters = members.GroupBy(static card => card.Member!.Cluster).ToList();
         var chosen = clusters.Find(cluster => cluster.Key == _formation.AgreedCluster)
             ?? (clusters.Count == 1 ? clusters[0] : null)
-            ?? (clusters.FindAll(static cluster => cluster.Any(static card => card.Member!.IsServing)) is [var serving] ? serving : null);
-        return chosen?.MaxBy(static card => (card.Member!.Applied.Index, card.Member.Leader == card.Member.Id, !card.Member.Leader.IsNone));
+            ?? Only(static member => member.IsServing)
+            ?? Only(static member => member is { HasLog: true, Rival: null });
+        return chosen?.MaxBy(static card => (card.Member!.Applied.Index, card.Member.IsLeader, !card.Member.Leader.IsNone));
+
+        IGrouping<ulong, InstanceCard>? Only(Func<MemberCard, bool> counts) =>
+            clusters.FindAll(cluster => cluster.Any(card => counts(card.Member!))) is [var only] ? only : null;
     }
 
-    private void Report(string activity, long now)
+    private void Report(Candidacy candidacy)
     {
-        if (activity != Activity)
-            (Activity, _activitySince) = (activity, now);
-        if (activity.Length > 0 && activity != _logged && now - _activitySince >= LogMicros)
-            instance.EventLog.Log(LogEvent.Waiting, 1, _logged = activity);
+        if (candidacy != Candidacy)
+            (Candidacy, _candidacySince) = (candidacy, _now);
+        if (candidacy == _logged || _now - _candidacySince < LogMicros)
+            return;
+        _logged = candidacy;
+        instance.EventLog.Log(LogEvent.Waiting, candidacy.State == CandidateState.Blocked ? 3 : 1, candidacy.Activity);
     }
 }

@@ -10,6 +10,9 @@ internal interface ICardHandler
     /// <param name="address">The address that was dialed, or the advertised one of a caller.</param>
     void OnCard(string address, InstanceCard card);
 
+    /// <summary>Called after <see cref="OnCard"/> if the other instance has dialed.</summary>
+    void OnCall(InstanceCard card);
+
     void OnFailure(string address, CloseReason reason);
 }
 
@@ -31,6 +34,12 @@ internal sealed class CardPort(INetwork network, ICardHandler handler) : INetwor
 
     /// <summary>Gets the number of exchanges that this instance has started, and that have not ended.</summary>
     public int Dialed { get; private set; }
+
+    /// <summary>Gets or sets the owner of the recovery command's connections (joining.md §8).</summary>
+    public Func<Connection, IConnectionOwner?>? AcceptRecovery { get; set; }
+
+    /// <summary>Gets or sets a value indicating whether callers get no card.</summary>
+    public bool IsSuspended { get; set; }
 
     /// <exception cref="NetworkException">The address cannot be bound.</exception>
     public void Open(string address) => _bound = network.Listen(address, Accept);
@@ -83,8 +92,11 @@ internal sealed class CardPort(INetwork network, ICardHandler handler) : INetwor
     {
         if (bytes.Length <= Frame.HeaderBytes)
             return 0;
-        if (exchange.Address is null && (FrameKind)bytes[Frame.HeaderBytes] != FrameKind.Card)
-            return PassToMesh(exchange, bytes);
+        var first = (FrameKind)bytes[Frame.HeaderBytes];
+        if (exchange.Address is null && first != FrameKind.Card)
+            return PassOn(exchange, bytes, first == FrameKind.Recovery ? AcceptRecovery : _acceptLink);
+        if (IsSuspended)
+            return PassOn(exchange, bytes, accept: null);
         var result = Frame.Read(bytes, MaxCardBytes, out var kind, out var body, out _);
         if (result == FrameReadResult.Incomplete)
             return 0;
@@ -96,25 +108,28 @@ internal sealed class CardPort(INetwork network, ICardHandler handler) : INetwor
         End(exchange);
         handler.OnCard(exchange.Address ?? card.Address, card);
         if (exchange.Address is null)
-            SendCard(exchange.Connection!);
+        {
+            handler.OnCall(card);
+            SendCard(exchange.Connection!, dialed: "");
+        }
         exchange.Connection!.Close();
         return bytes.Length;
     }
 
-    private int PassToMesh(Exchange exchange, ReadOnlySpan<byte> bytes)
+    private int PassOn(Exchange exchange, ReadOnlySpan<byte> bytes, Func<Connection, IConnectionOwner?>? accept)
     {
         End(exchange);
         var connection = exchange.Connection!;
-        if (_acceptLink?.Invoke(connection) is { } link)
-            return (connection.Owner = link).OnBytes(connection, bytes);
+        if (accept?.Invoke(connection) is { } owner)
+            return (connection.Owner = owner).OnBytes(connection, bytes);
         connection.Abort();
         return bytes.Length;
     }
 
-    private void SendCard(Connection connection)
+    private void SendCard(Connection connection, string dialed)
     {
         int start = Frame.Begin(connection.Output, FrameKind.Card);
-        handler.CreateCard().Write(connection.Output);
+        (handler.CreateCard() with { Dialed = dialed }).Write(connection.Output);
         Frame.End(connection.Output, start);
         connection.Flush();
     }
@@ -150,7 +165,7 @@ internal sealed class CardPort(INetwork network, ICardHandler handler) : INetwor
         public void OnConnected(Connection connection)
         {
             (Connection, IsConnected) = (connection, true);
-            port.SendCard(connection);
+            port.SendCard(connection, address!);
         }
 
         public int OnBytes(Connection connection, ReadOnlySpan<byte> bytes) => port.Receive(this, bytes);

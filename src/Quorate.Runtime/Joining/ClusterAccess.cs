@@ -15,7 +15,12 @@ internal sealed class ClusterAccess(Instance instance)
     /// <summary>Follows the only cluster that serves. A stopping instance keeps to the one that it has used.</summary>
     public void Update()
     {
-        InstanceCard[] serving = [.. instance.View.Answers.Where(static card => card.Member is { IsServing: true })];
+        InstanceCard[] serving =
+        [
+            .. instance.View.Answers.Where(card =>
+                card.Member is { IsServing: true } && instance.MayJoin(card.Sighting!, instance.Clusters.Sighting)
+            ),
+        ];
         bool maySwitch = !instance.Stop.HasBegun && serving.DistinctBy(static card => card.Member!.Cluster).Count() == 1;
         Entry = Array.Find(serving, card => maySwitch || card.Member!.Cluster == Entry?.Member!.Cluster) ?? Entry;
     }
@@ -29,5 +34,5 @@ internal sealed class ClusterAccess(Instance instance)
     }
 
     /// <summary>Records this member's own card, when it has left.</summary>
-    public void Remember() => Entry = ((ICardHandler)instance).CreateCard();
+    public void Remember() => Entry = instance.CreateCard();
 }

@@ -31,7 +31,7 @@ internal enum Urgency : byte
 /// <summary>An address in an <see cref="InstanceView"/>.</summary>
 internal sealed class Contact(string address)
 {
-    /// <summary>How long a silent address counts as a running instance (joining.md §3.1).</summary>
+    /// <summary>How long a silent address counts as a running instance (joining.md §3).</summary>
     public const long SilenceMicros = 10_000_000;
 
     /// <summary>It is shorter than the time for which a candidate's card counts as a request.</summary>
@@ -39,6 +39,13 @@ internal sealed class Contact(string address)
 
     private const int PausePerDuration = 8;
 
+    /// <summary>How often a possible load balancer is asked before a cluster forms, so that each instance behind it is likely to answer.</summary>
+    private const int SharedExchanges = 12;
+
+    private string _answeredBy = "";
+    private int _changes;
+    private int _exchanges;
+    private bool _hasLedToSelf;
     private long _silentSince;
     private long _lastDuration;
 
@@ -58,6 +65,17 @@ internal sealed class Contact(string address)
 
     public bool IsDiscovered { get; set; }
 
+    /// <summary>Gets or sets how it was last discovered. That outlasts the discovery for a while, because DNS answers can be wrong.</summary>
+    public AddressSource Source { get; set; }
+
+    public long DiscoveredAt { get; set; }
+
+    /// <summary>Gets a value indicating whether the address may be a load balancer.</summary>
+    public bool MayBeShared => _hasLedToSelf || _changes > 0;
+
+    /// <summary>Gets a value indicating whether different instances take turns in answering.</summary>
+    public bool IsShared => _changes > 1;
+
     /// <summary>Gets or sets when the address was last discovered, heard from, or named by a card.</summary>
     public long MentionedAt { get; set; }
 
@@ -74,7 +92,9 @@ internal sealed class Contact(string address)
 
     /// <summary>Determines whether it is known what runs at the address, or the address has been silent for long enough.</summary>
     public bool IsSettled(long now) =>
-        State is ContactState.Answers or ContactState.Vacant || (State == ContactState.Silent && now - _silentSince >= SilenceMicros);
+        State is ContactState.Answers or ContactState.Vacant
+            ? !MayBeShared || _exchanges >= SharedExchanges
+            : State == ContactState.Silent && now - _silentSince >= SilenceMicros;
 
     /// <summary>Determines whether the instance with <see cref="Card"/> may still be running.</summary>
     public bool MayRun(long now) => Card is not null && (State == ContactState.Answers || !IsSettled(now));
@@ -82,15 +102,25 @@ internal sealed class Contact(string address)
     public void OnCard(InstanceCard card, long now)
     {
         MeasureExchange(now);
+        CountAnswer(card.Address);
         (State, Card, HeardAt, MentionedAt, AskedAt, IsBeingAsked) = (ContactState.Answers, card, now, now, now, false);
     }
 
-    public void OnStranger() => (State, Card, IsBeingAsked) = (ContactState.Vacant, null, false);
+    /// <summary>Records the card of an instance that does not count: this one, or one of another cluster name.</summary>
+    public void OnIgnoredCard(InstanceCard card, bool isOwn)
+    {
+        CountAnswer(card.Address);
+        _hasLedToSelf |= isOwn;
+        (State, Card, IsBeingAsked) = (ContactState.Vacant, null, false);
+    }
+
+    public void ForgetCard() => (State, Card) = (ContactState.NotAsked, null);
 
     public void OnFailure(CloseReason reason, long now)
     {
         (FailureKind, Failure) = (reason.Kind, reason.Summary);
-        var state = StateAfter(reason.Kind);
+        _exchanges++;
+        var state = StateAfter(reason.Kind, address);
         if (state == ContactState.Unusable)
             MeasureExchange(now);
         if (state != State)
@@ -102,7 +132,7 @@ internal sealed class Contact(string address)
     /// Decides what a failure proves. No process can listen at the IPv6 loopback address of a machine without IPv6. At the IPv4 one, the
     /// same error means that the local ports are exhausted.
     /// </summary>
-    private ContactState StateAfter(CloseKind failure) =>
+    public static ContactState StateAfter(CloseKind failure, string address) =>
         failure switch
         {
             CloseKind.Refused => ContactState.Vacant,
@@ -110,6 +140,13 @@ internal sealed class Contact(string address)
             CloseKind.NoAnswer or CloseKind.NoHost or CloseKind.NoRoute or CloseKind.UnusableAddress => ContactState.Silent,
             _ => ContactState.Unusable,
         };
+
+    private void CountAnswer(string advertised)
+    {
+        _exchanges++;
+        _changes += _answeredBy.Length > 0 && _answeredBy != advertised ? 1 : 0;
+        _answeredBy = advertised;
+    }
 
     /// <summary>It takes two slow exchanges to cause a pause, because the first one of a process also loads the TLS library.</summary>
     private void MeasureExchange(long now)

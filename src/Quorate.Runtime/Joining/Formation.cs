@@ -7,7 +7,7 @@ namespace Quorate.Runtime.Joining;
 /// <summary>Agrees with the other candidates on the one proposal from which a cluster forms (joining.md §3).</summary>
 internal sealed class Formation(Instance instance, long startedAt)
 {
-    private const string Agreeing = "waiting for all instances to agree on a new cluster";
+    private static readonly Candidacy s_agreeing = Candidacy.Forming("waiting for all instances to agree on a new cluster");
 
     private BootstrapRecord? _agreement = instance.Directory.Agreement is { Length: > 0 } stored ? BootstrapRecord.Decode(stored) : null;
     private long _proposerSeenAt;
@@ -26,25 +26,27 @@ internal sealed class Formation(Instance instance, long startedAt)
 
     private bool IsProposer => Proposer == Directory.Directory;
 
-    public InstanceCard Describe(InstanceCard card, bool mayForm) =>
+    /// <param name="objects">Whether it withholds its agreement. That also stops a proposer of release 0.3.0.</param>
+    public InstanceCard Describe(InstanceCard card, bool objects) =>
         card with
         {
-            FormsWith = mayForm && Settings.MayForm ? Settings.Voters : 0,
-            Agreement = _agreement,
+            FormsWith = Settings.MayForm ? Settings.Voters : 0,
+            Agreement = objects ? null : _agreement,
             LastProposal = Directory.LastProposal,
         };
 
     /// <summary>Selects the unsettled addresses and the awaited candidate. A proposer awaits all that have not agreed.</summary>
-    public bool IsUrgent(Contact contact) =>
+    public bool IsUrgent(Contact contact, long now) =>
         contact.Answer is not { } card
+        || !contact.IsSettled(now)
         || card.Directory == _awaited
         || (IsProposer && card.FormsWith > 0 && card.Agreement?.ClusterId != AgreedCluster);
 
     /// <summary>Takes the next step while no member is known, and returns what the candidate is waiting for.</summary>
-    public string Poll(long now)
+    public Candidacy Poll(long now)
     {
         if (!Settings.MayForm)
-            return "waiting for an existing cluster, because allowForming is false";
+            return Candidacy.Joining("waiting for an existing cluster, because allowForming is false");
         InstanceCard[] others =
         [
             .. View
@@ -54,8 +56,11 @@ internal sealed class Formation(Instance instance, long startedAt)
                 .DistinctBy(static c => c.Directory)
                 .OrderBy(static c => c.Directory),
         ];
-        if (_agreement is not null && !IsProposer && IsStillProposed(now))
-            return Agreeing;
+        if (_agreement is not null && !IsProposer)
+        {
+            ReviewAgreement(now);
+            return s_agreeing;
+        }
         var lowest = others.FirstOrDefault(other => other.Directory < Directory.Directory);
         _awaited = lowest?.Directory ?? 0;
         if (FindObstacle(others, now) is { } obstacle)
@@ -63,14 +68,16 @@ internal sealed class Formation(Instance instance, long startedAt)
         if (lowest is null)
             Propose(others);
         else if (lowest.Agreement?.FirstEpoch < Settings.FirstEpoch)
-            return $"no cluster forms while the settings differ: {lowest.Address} has a lower tokensAbove than this instance";
+            return Candidacy.Blocked(
+                $"no cluster forms while the settings differ: {lowest.Address} has a lower tokensAbove than this instance"
+            );
         else if (lowest.Agreement is { } proposal && proposal.Members[0].Directory == lowest.Directory)
             Agree(proposal, now);
         else
             Withdraw();
         return others.Length + 1 < Settings.Voters
-            ? $"waiting for more instances: a new cluster needs {Settings.Voters}, and this one sees {others.Length + 1}"
-            : Agreeing;
+            ? Candidacy.Forming($"waiting for more instances: a new cluster needs {Settings.Voters}, and this one sees {others.Length + 1}")
+            : s_agreeing;
     }
 
     /// <summary>Withdraws this candidate's own proposal. Its number is never used again.</summary>
@@ -78,6 +85,13 @@ internal sealed class Formation(Instance instance, long startedAt)
     {
         if (IsProposer)
             Store(null);
+    }
+
+    /// <summary>Takes a new directory id, which no proposal and no cluster names.</summary>
+    public void RenewDirectory()
+    {
+        _agreement = null;
+        Directory.Renew();
     }
 
     /// <summary>Makes this candidate a member. Clients of a lost disposable cluster may hold locks, so its founders wait (§3.2).</summary>
@@ -96,10 +110,10 @@ internal sealed class Formation(Instance instance, long startedAt)
     }
 
     /// <summary>
-    /// Determines whether the proposer may still decide the agreed proposal, and otherwise gives it up. A silent proposer may have decided,
-    /// so this candidate then takes a new directory id, which that cluster does not name.
+    /// Gives up the agreed proposal if its proposer can no longer decide it. A silent proposer may have decided, so this candidate then
+    /// remembers that cluster, and takes a new directory id.
     /// </summary>
-    private bool IsStillProposed(long now)
+    private void ReviewAgreement(long now)
     {
         _awaited = Proposer;
         var contact = View.Contacts.Where(c => c.Card?.Directory == Proposer).MaxBy(static c => c.HeardAt);
@@ -108,28 +122,38 @@ internal sealed class Formation(Instance instance, long startedAt)
             Store(null);
         else if (now - _proposerSeenAt >= Contact.SilenceMicros)
         {
-            _agreement = null;
-            Directory.Renew();
+            bool remembers = instance.Clusters.Sighting is not { HasLog: true };
+            Mutants.Swap(Mutant.DecidedProposalForgotten, ref remembers, false);
+            if (remembers)
+                instance.Clusters.Remember(ClusterSighting.Of(_agreement!));
+            RenewDirectory();
         }
-        return _agreement is not null;
     }
 
-    private string? FindObstacle(InstanceCard[] others, long now)
+    private Candidacy? FindObstacle(InstanceCard[] others, long now)
     {
-        if (View.DiscoveryFailure.Length > 0)
-            return $"no cluster forms while the discovery fails: {View.DiscoveryFailure}";
+        if (View.Discovery is { Failure: { Length: > 0 } failure })
+            return Candidacy.Forming($"no cluster forms while the discovery fails: {failure}");
+        if (View.Answers.Where(static card => card.Objection.Length > 0).MinBy(static card => card.Directory) is { } objector)
+            return Candidacy.Blocked($"{objector.Address} reports: {objector.Objection}");
         var unsettled = View.Contacts.Where(c => !c.IsSettled(now)).MaxBy(static c => c.State);
         Mutants.Swap(Mutant.FormedBeforeAllAnswered, ref unsettled, null);
         if (unsettled is { State: ContactState.Unusable })
-            return $"no cluster forms while {unsettled.Address} cannot be asked ({unsettled.Failure}): it may belong to a cluster "
-                + "that is paused or starting, has another clusterSecret, or was started without --join";
-        if (unsettled is not null || now - startedAt < Settings.FormingDelayMicros)
-            return "looking for other instances";
-        if (Array.Find(others, other => other.Kind != instance.Kind || other.FormsWith != Settings.Voters) is { } different)
-            return $"no cluster forms while the settings differ: {different.Address} has {different.Kind} and {different.FormsWith} "
-                + $"voters, but this instance has {instance.Kind} and {Settings.Voters}";
-        return null;
+            return Candidacy.Forming(
+                $"no cluster forms while {unsettled.Address} cannot be asked ({unsettled.Failure}): it may belong to a cluster "
+                    + "that is paused or starting, has another secret, or was started without --join"
+            );
+        if (unsettled is not null || View.Discovery is null || now - startedAt < Settings.FormingDelayMicros)
+            return Candidacy.Searching;
+        return others.Select(DescribeDifference).FirstOrDefault(static text => text is not null) is { } difference
+            ? Candidacy.Blocked($"no cluster forms while the settings differ: {difference}")
+            : null;
     }
+
+    private string? DescribeDifference(InstanceCard other) =>
+        other.Kind != instance.Kind || other.FormsWith != Settings.Voters
+            ? $"{other.Address} has {other.Kind} and {other.FormsWith} voters, but this instance has {instance.Kind} and {Settings.Voters}"
+            : Settings.DescribeLoopbackMix(other.Address);
 
     private void Agree(BootstrapRecord proposal, long now)
     {
@@ -154,10 +178,33 @@ internal sealed class Formation(Instance instance, long startedAt)
                 {
                     LargeRequests = Settings.LargeRequests,
                     FirstEpoch = Settings.FirstEpoch,
+                    Origin = FindLostCluster(others),
                 }
             );
         else if (HaveAllAgreed(others))
-            TakeSeat(founders[0].Id, _agreement, admittedAt: 0);
+            Decide(_agreement);
+    }
+
+    /// <summary>Returns the cluster that an empty one replaces with onLoss=empty, if any candidate has seen it.</summary>
+    private ClusterOrigin? FindLostCluster(InstanceCard[] others) =>
+        others
+            .Select(static card => card.Sighting)
+            .Prepend(instance.Clusters.Sighting)
+            .FirstOrDefault(static seen => seen is { HasLog: true })
+            is { } lost
+            ? ClusterOrigin.Of(lost.Cluster, lost.Members.Configuration)
+            : null;
+
+    private void Decide(BootstrapRecord record)
+    {
+        instance.Clusters.Remember(ClusterSighting.Of(record) with { CreatedMillis = instance.WallMillis });
+        TakeSeat(record.Members[0].Id, record, admittedAt: 0);
+        if (record.Origin is { } lost)
+            instance.EventLog.Log(
+                LogEvent.Formed,
+                2,
+                $"the new cluster is EMPTY, and replaces {ClusterText.NameOf(lost.Cluster)} (onLoss=empty)"
+            );
     }
 
     private bool HaveAllAgreed(InstanceCard[] others)

@@ -21,8 +21,9 @@ internal sealed class Instance : ICardHandler, IDisposable
     {
         (Settings, Directory, EventLog, _now) = (settings, directory, eventLog, now.Micros);
         Kind = $"protocol {settings.Protocol}" + (settings.LargeRequests ? " and large requests" : "");
-        View = new InstanceView(settings);
         (Stop, Access) = (new InstanceStop(this), new ClusterAccess(this));
+        View = new InstanceView(settings, eventLog);
+        Clusters = new KnownClusters(directory, eventLog);
         _port = new CardPort(network, this);
         _port.Open(settings.ListenAddress);
         _port.Poll(now);
@@ -44,6 +45,20 @@ internal sealed class Instance : ICardHandler, IDisposable
 
     public ClusterAccess Access { get; }
 
+    public KnownClusters Clusters { get; }
+
+    /// <summary>Gets the wall-clock time of the last poll.</summary>
+    public long WallMillis { get; private set; }
+
+    /// <summary>Gets a value indicating whether the instance only answers the recovery command (joining.md §8).</summary>
+    public bool IsSuspended => _port.IsSuspended;
+
+    /// <summary>Gets the state in which the instance waits for its member to start.</summary>
+    public Candidacy Candidacy =>
+        IsSuspended ? Candidacy.Suspended
+        : Stop.HasBegun ? Candidacy.Stopping
+        : _candidate?.Candidacy ?? Candidacy.Searching;
+
     /// <summary>Gets the network for the member's links.</summary>
     public INetwork Peers => _port;
 
@@ -54,7 +69,7 @@ internal sealed class Instance : ICardHandler, IDisposable
     public ManagedMember? Managed { get; private set; }
 
     /// <summary>Gets what the instance is doing or waiting for, or an empty string.</summary>
-    public string Activity => Managed?.Activity ?? (Stop.HasBegun ? InstanceStop.Activity : _candidate?.Activity) ?? "";
+    public string Activity => Managed?.Activity ?? Candidacy.Activity;
 
     public long NextWake { get; private set; }
 
@@ -62,7 +77,31 @@ internal sealed class Instance : ICardHandler, IDisposable
     public string Kind { get; }
 
     /// <inheritdoc cref="InstanceView.Discover"/>
-    public void Discover(IReadOnlyList<string> addresses, string failure = "") => View.Discover(addresses, failure, _now);
+    public void Discover(Discovery discovery) => View.Discover(discovery, _now);
+
+    /// <summary>Determines whether a candidate with a sighting may join a cluster (joining.md §4).</summary>
+    public bool MayJoin(ClusterSighting cluster, ClusterSighting? seen)
+    {
+        Mutants.Swap(Mutant.CandidateJoinsLaterCluster, ref seen, null);
+        return Settings.ReplacesLostCluster || !cluster.WasFormedBeside(seen);
+    }
+
+    public void AcceptRecovery(Func<Connection, IConnectionOwner?> accept) => _port.AcceptRecovery = accept;
+
+    /// <summary>Suspends an instance that has not been polled, and unlocks its data directory for the recovery.</summary>
+    public void Suspend()
+    {
+        _port.IsSuspended = true;
+        Directory.Dispose();
+    }
+
+    /// <summary>Forgets a cluster that an operator has retired, and of which this instance is no member (joining.md §8).</summary>
+    public void Forget(ulong retired, ClusterSighting kept)
+    {
+        Clusters.Replace(retired, kept);
+        foreach (var contact in View.Contacts.Where(c => c.Card?.Sighting?.Cluster == retired))
+            contact.ForgetCard();
+    }
 
     /// <summary>Takes over a member that has just opened its store.</summary>
     public void Attach(Member member) => Managed = new ManagedMember(this, member);
@@ -73,11 +112,13 @@ internal sealed class Instance : ICardHandler, IDisposable
     /// <exception cref="DiskException">The file `join` or the identity cannot be written.</exception>
     public void Poll(Instant now)
     {
-        _now = now.Micros;
+        (_now, WallMillis) = now;
         if (_now < NextWake)
             return;
         NextWake = _now + (Managed is { IsIdle: true } ? InstanceView.AskMicros : PollMicros);
         _port.Poll(now);
+        if (IsSuspended)
+            return;
         if (Managed is null)
             Access.Update();
         if (Managed is { } managed)
@@ -97,7 +138,7 @@ internal sealed class Instance : ICardHandler, IDisposable
 
     public void Dispose() => Directory.Dispose();
 
-    InstanceCard ICardHandler.CreateCard()
+    public InstanceCard CreateCard()
     {
         var card = new InstanceCard(Settings.ClusterName, Directory.Directory, Settings.Address)
         {
@@ -105,11 +146,14 @@ internal sealed class Instance : ICardHandler, IDisposable
             Zone = Settings.Zone,
             Acquaintances = View.Acquaintances,
             Clients = new(Access.Login),
+            Sighting = Clusters.Sighting,
         };
         return Managed?.Describe(card) ?? (Stop.HasBegun ? InstanceStop.Describe(card) : _candidate!.Describe(card));
     }
 
     void ICardHandler.OnCard(string address, InstanceCard card) => View.OnCard(address, card, Directory.Directory, _now);
+
+    void ICardHandler.OnCall(InstanceCard card) => _candidate?.OnCall(card);
 
     void ICardHandler.OnFailure(string address, CloseReason reason) => View.OnFailure(address, reason, _now);
 }

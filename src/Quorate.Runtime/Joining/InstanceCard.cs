@@ -29,6 +29,18 @@ internal sealed record InstanceCard(string ClusterName, ulong Directory, string 
     /// <summary>Gets a value indicating whether it is a candidate that has not been a ready standby yet.</summary>
     public bool IsWaiting { get; init; }
 
+    /// <summary>Gets a value indicating whether it is a candidate that no leader has dialed yet (joining.md §4.3).</summary>
+    public bool AwaitsDial { get; init; }
+
+    /// <summary>Gets the address that the sender has dialed. It is empty in an answer, and from release 0.3.0.</summary>
+    public string Dialed { get; init; } = "";
+
+    /// <summary>Gets a candidate's evidence of a cluster, as text for a message, or an empty string if it has none.</summary>
+    public string Objection { get; init; } = "";
+
+    /// <summary>Gets the cluster that it knows. A member always describes its own.</summary>
+    public ClusterSighting? Sighting { get; init; }
+
     /// <inheritdoc cref="JoinSettings.Zone"/>
     public string Zone { get; init; } = "";
 
@@ -49,6 +61,7 @@ internal sealed record InstanceCard(string ClusterName, ulong Directory, string 
         && new[] { Agreement, Member?.Record }.All(static record =>
             record is null || (record.Members.Length > 0 && record.Encode().Length <= Storage.IdentityFile.MaxBootstrapBytes)
         )
+        && (Member is null || Member.Cluster == Sighting?.Cluster)
         && Member?.Applied.Configuration.Members.Length is null or <= Limits.MaxMembers;
 
     /// <summary>Decodes a card, or returns <see langword="null"/> if it is malformed.</summary>
@@ -67,6 +80,10 @@ internal sealed record InstanceCard(string ClusterName, ulong Directory, string 
             Member = r.Bool() ? MemberCard.Read(ref r) : null,
             Clients = ClientAccessCard.Read(ref r),
         };
+        if (!r.AtEnd)
+            card = card.ReadAdditions(ref r);
+        else if (card.Member is { } member)
+            card = card with { Sighting = ClusterSighting.Of(member) };
         return r.Ok && card.IsValid ? card : null;
     }
 
@@ -85,7 +102,25 @@ internal sealed record InstanceCard(string ClusterName, ulong Directory, string 
         w.Bool(Member is not null);
         Member?.Write(w);
         Clients.Write(w);
+        w.Bool(IsWaiting);
+        w.Bool(AwaitsDial);
+        w.Text(Dialed);
+        w.Text(Objection);
+        w.Sized(Sighting?.Encode() ?? []);
+        Member?.WriteAdditions(w);
     }
+
+    /// <summary>Reads the fields that release 0.3.0 lacks.</summary>
+    private InstanceCard ReadAdditions(ref ByteReader r) =>
+        this with
+        {
+            IsWaiting = r.Bool(),
+            AwaitsDial = r.Bool(),
+            Dialed = r.Text(),
+            Objection = r.Text(),
+            Sighting = ClusterSighting.Decode(r.Sized()),
+            Member = Member?.ReadAdditions(ref r),
+        };
 }
 
 /// <summary>The part of a card that only a member has.</summary>
@@ -104,6 +139,17 @@ internal sealed record MemberCard(ReplicaId Id, BootstrapRecord Record, Configur
 
     /// <inheritdoc cref="Groups.ICatalog.IsPaused"/>
     public bool IsPaused { get; init; }
+
+    public bool IsLeader => Leader == Id;
+
+    /// <summary>Gets a value indicating whether it is linked with a quorum.</summary>
+    public bool HasQuorum { get; init; }
+
+    /// <summary>Gets whether it leads, and has no member to replace. It is <see langword="null"/> from release 0.3.0.</summary>
+    public bool? IsSettled { get; init; }
+
+    /// <summary>Gets the cluster to which it yields (joining.md §7), or <see langword="null"/>.</summary>
+    public ClusterSighting? Rival { get; init; }
 
     public static MemberCard? Read(ref ByteReader r)
     {
@@ -135,5 +181,20 @@ internal sealed record MemberCard(ReplicaId Id, BootstrapRecord Record, Configur
         w.Bool(IsServing);
         w.Bool(HasLog);
         w.Bool(IsPaused);
+    }
+
+    public MemberCard ReadAdditions(ref ByteReader r) =>
+        this with
+        {
+            HasQuorum = r.Bool(),
+            IsSettled = r.Bool(),
+            Rival = ClusterSighting.Decode(r.Sized()),
+        };
+
+    public void WriteAdditions(ByteWriter w)
+    {
+        w.Bool(HasQuorum);
+        w.Bool(IsSettled == true);
+        w.Sized(Rival?.Encode() ?? []);
     }
 }

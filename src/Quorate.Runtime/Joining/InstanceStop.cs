@@ -29,9 +29,6 @@ internal interface IDepartureBackups
 /// <summary>Tracks the stop of an instance, from the signal to the end of its application (joining.md §6).</summary>
 internal sealed class InstanceStop(Instance instance)
 {
-    /// <summary>The activity of a stopping candidate.</summary>
-    public const string Activity = "this instance is stopping, and takes no place in the cluster";
-
     private readonly HashSet<string> _notified = [];
 
     public StopStage Stage { get; private set; }

@@ -1,7 +1,7 @@
 namespace Quorate.Runtime.Joining;
 
 /// <summary>The addresses that an instance knows of, and what answers there (joining.md §2).</summary>
-internal sealed class InstanceView(JoinSettings settings)
+internal sealed class InstanceView(JoinSettings settings, IEventLog log)
 {
     /// <summary>The shortest interval between two exchanges with one address.</summary>
     public const long AskMicros = 250_000;
@@ -20,6 +20,7 @@ internal sealed class InstanceView(JoinSettings settings)
     private readonly SortedList<string, Contact> _contacts = new(StringComparer.Ordinal);
     private readonly HashSet<string> _own = [settings.Address];
     private long _nextBackground;
+    private bool _hasWarned;
 
     public IList<Contact> Contacts => _contacts.Values;
 
@@ -31,22 +32,32 @@ internal sealed class InstanceView(JoinSettings settings)
             .Select(static c => c.Card!)
             .DistinctBy(static c => c.Directory);
 
-    /// <summary>Gets why the last discovery was incomplete, or an empty string.</summary>
-    public string DiscoveryFailure { get; private set; } = "the addresses have not been resolved yet";
+    /// <summary>Gets the last discovery, or <see langword="null"/> before the first.</summary>
+    public Discovery? Discovery { get; private set; }
+
+    /// <summary>Gets a value indicating whether an exchange with every discovered address has ended.</summary>
+    public bool HasAskedAll =>
+        Discovery is not null && !Contacts.Any(static c => c is { IsDiscovered: true, State: ContactState.NotAsked });
 
     /// <summary>Gets the addresses to pass on: those of members, then those of the likeliest proposers.</summary>
     public string[] Acquaintances =>
         [.. Answers.OrderBy(static c => (c.Member is null, c.Directory)).Take(InstanceCard.MaxAcquaintances).Select(static c => c.Address)];
 
+    public Contact? Find(string address) => _contacts.GetValueOrDefault(address);
+
     /// <summary>Replaces the discovered addresses.</summary>
-    /// <param name="failure">Why some addresses may be missing, or an empty string.</param>
-    public void Discover(IReadOnlyList<string> addresses, string failure, long now)
+    public void Discover(Discovery discovery, long now)
     {
-        DiscoveryFailure = failure;
+        Discovery = discovery;
         foreach (var contact in Contacts)
+        {
             contact.IsDiscovered = false;
-        foreach (string address in addresses)
-            Mention(address, now)?.IsDiscovered = true;
+            if (now - contact.DiscoveredAt >= ExpiryMicros)
+                contact.Source = AddressSource.Mentioned;
+        }
+        foreach (var (address, source) in discovery.Addresses)
+            if (Mention(address, now) is { } contact)
+                (contact.IsDiscovered, contact.DiscoveredAt, contact.Source) = (true, now, source);
     }
 
     /// <summary>Adds an address, or postpones its expiry. Returns <see langword="null"/> for an address of this instance.</summary>
@@ -63,18 +74,38 @@ internal sealed class InstanceView(JoinSettings settings)
     /// <param name="self">This instance's directory id.</param>
     public void OnCard(string address, InstanceCard card, ulong self, long now)
     {
-        if (card.Directory == self && card.Address == settings.Address)
+        bool isOwn = card.Directory == self && card.Address == settings.Address;
+        bool isLocal = Find(address) is null or { Source: AddressSource.Local };
+        Mutants.Swap(Mutant.BalancerTakenForSelf, ref isLocal, true);
+        if (isOwn && isLocal)
         {
             _own.Add(address);
             _contacts.Remove(address);
-            return;
         }
-        if (card.ClusterName != settings.ClusterName)
-        {
-            _contacts.GetValueOrDefault(address)?.OnStranger();
-            return;
-        }
+        else if (isOwn || card.ClusterName != settings.ClusterName)
+            Find(address)?.OnIgnoredCard(card, isOwn);
+        else
+            Record(address, card, now);
+        if (Find(address) is { IsShared: true } && !_hasWarned)
+            WarnOfBalancer(address);
+    }
+
+    private void WarnOfBalancer(string address)
+    {
+        _hasWarned = true;
+        log.Log(
+            LogEvent.Waiting,
+            2,
+            $"different instances answer at {address}, so it is a load balancer, which can hide a running cluster. "
+                + "Set 'join' to a name that lists every instance, such as a headless service"
+        );
+    }
+
+    private void Record(string address, InstanceCard card, long now)
+    {
         Mention(address, now)?.OnCard(card, now);
+        if (Find(address) is { MayBeShared: true })
+            Mention(card.Address, now);
         foreach (string acquaintance in card.Acquaintances)
             Mention(acquaintance, now);
         foreach (var member in card.Member?.Applied.Configuration.Members ?? [])

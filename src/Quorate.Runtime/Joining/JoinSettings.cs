@@ -31,10 +31,28 @@ internal sealed record JoinSettings
 
     public bool MayForm { get; init; } = true;
 
+    /// <summary>Gets a value indicating whether an empty cluster may form against evidence of another (joining.md §3.2).</summary>
+    public bool ReplacesLostCluster { get; init; }
+
+    /// <summary>Gets the command line that finds these instances, for messages (joining.md §8).</summary>
+    public string RecoveryCommand { get; init; } = "quorate recover --join";
+
     /// <summary>Gets how long an instance runs before it may form a cluster. It must exceed the staleness of the discovery.</summary>
     public long FormingDelayMicros { get; init; }
 
     public long ReplaceAfterMicros { get; init; } = 600_000_000;
 
     public long LeaveTimeoutMicros { get; init; } = 25_000_000;
+
+    /// <summary>Explains that only one of this instance and another has a loopback address, or returns <see langword="null"/>.</summary>
+    public string? DescribeLoopbackMix(string other) =>
+        other.Length == 0 || IsLoopback(other) == IsLoopback(Address)
+            ? null
+            : $"the instances advertise {Address} and {other}, but other machines cannot dial a loopback address. "
+                + "Set 'advertise' at the instance that has one";
+
+    private static bool IsLoopback(string address) =>
+        address.StartsWith("127.", StringComparison.Ordinal)
+        || address.StartsWith("[::1]:", StringComparison.Ordinal)
+        || address.StartsWith("localhost:", StringComparison.OrdinalIgnoreCase);
 }

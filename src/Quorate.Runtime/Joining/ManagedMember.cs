@@ -1,5 +1,5 @@
 using Quorate.Runtime.Bootstrap;
-using Quorate.Wire;
+using Quorate.Runtime.Membership;
 
 namespace Quorate.Runtime.Joining;
 
@@ -17,6 +17,7 @@ internal sealed class ManagedMember
     private readonly AutopilotHost _autopilot;
     private readonly Departure _departure;
     private readonly BootstrapRecord _record;
+    private readonly OwnSighting _sighting;
     private ConfigurationAt? _reported;
     private long _lifeSeenAt;
 
@@ -27,13 +28,18 @@ internal sealed class ManagedMember
         Departures = new KnownDepartures(instance.View, member);
         _departure = new Departure(instance, member, Departures);
         _record = BootstrapRecord.Decode(member.Store.Identity.BootstrapState.Span)!;
+        _sighting = new OwnSighting(instance, member, _record);
+        _sighting.Update(Own, []);
+        Namesakes = new NamesakeClusters(instance, member);
     }
 
     /// <summary>Gets the addresses at which members were last found. The list is replaced when it changes.</summary>
     public IReadOnlyList<(ReplicaId Id, string Address)> Addresses { get; private set; } = [];
 
-    /// <summary>Gets the description of another cluster with this name, or an empty string.</summary>
-    public string Conflict { get; private set; } = "";
+    public NamesakeClusters Namesakes { get; }
+
+    /// <inheritdoc cref="NamesakeClusters.Conflict"/>
+    public string Conflict => Namesakes.Conflict;
 
     /// <summary>Gets the error with which the member stops in order to join again, or <see langword="null"/>.</summary>
     public DiskException? Failed { get; private set; }
@@ -78,7 +84,7 @@ internal sealed class ManagedMember
 
     private ulong Directory => _member.Store.Identity.Directory;
 
-    private bool HasLog => _member.Store.Journal.Partition(0).Map.Last > 0;
+    private bool HasLog => _sighting.HasLog;
 
     /// <summary>Starts the departure of a member that does not return with its disk.</summary>
     public void Depart() => _departure.Begin();
@@ -92,6 +98,12 @@ internal sealed class ManagedMember
         return isReplaced;
     }
 
+    /// <summary>Determines whether a candidate would take the seat that this member gives it as the leader (§4).</summary>
+    public bool Admits(InstanceCard candidate) =>
+        !Namesakes.Yields
+        && _instance.MayJoin(_instance.Clusters.Sighting!, candidate.Sighting)
+        && _instance.Settings.DescribeLoopbackMix(candidate.Address) is null;
+
     public InstanceCard Describe(InstanceCard card) =>
         card with
         {
@@ -103,6 +115,9 @@ internal sealed class ManagedMember
                 IsServing = _member.Serving,
                 HasLog = HasLog,
                 IsPaused = IsPaused,
+                HasQuorum = VoterReachability.HasQuorum(_member),
+                IsSettled = true,
+                Rival = _instance.Clusters.Rival,
             },
         };
 
@@ -113,9 +128,11 @@ internal sealed class ManagedMember
     public Urgency UrgencyOf(Contact contact)
     {
         if (contact.Answer is { Member.Id: var id } card && _member.DirectoryOf(id) == card.Directory)
-            return _member.Serving ? Urgency.Never : Urgency.Background;
+            return _member.Serving && !contact.MayBeShared ? Urgency.Never : Urgency.Background;
+        if (contact.Answer is { Member: not null } other && Namesakes.IsOfRival(other))
+            return Urgency.Background;
         bool isUrgent = contact.Answer is { Member: null }
-            ? _autopilot.Admissions.NeedsConfirmation(contact)
+            ? _autopilot.Admissions.NeedsConfirmation(contact) || OwesDial(contact)
             : !_member.Serving || Array.Exists(Newest.Configuration.Members, IsMissing);
         return isUrgent || _departure.SeeksSuccessor ? Urgency.Urgent : Urgency.Background;
     }
@@ -124,8 +141,7 @@ internal sealed class ManagedMember
     {
         foreach (var m in Newest.Configuration.Members)
             _instance.View.Mention(m.Address, now.Micros);
-        InstanceCard[] members = [.. _instance.View.Answers.Where(static card => card.Member is not null)];
-        InstanceCard[] peers = Array.FindAll(members, card => card.Member!.Cluster == _member.ClusterId);
+        InstanceCard[] peers = [.. _instance.View.Answers.Where(card => card.Member?.Cluster == _member.ClusterId)];
         if (
             peers.MaxBy(static card => card.Member!.Applied.Index)?.Member!.Applied is { } newest
             && newest.Index > (_reported?.Index ?? -1)
@@ -134,7 +150,8 @@ internal sealed class ManagedMember
         if (HasLog || Array.Exists(peers, static card => card.Member!.HasLog))
             _lifeSeenAt = now.Micros;
         UpdateAddresses(peers);
-        UpdateConflict(Array.Find(members, card => card.Member!.Cluster != _member.ClusterId && card.Member.HasLog));
+        _sighting.Update(Newest, peers);
+        Namesakes.Poll(now.Micros);
         Departures.Update(Newest.Configuration, IsDeparting);
         _departure.Poll(now.Micros, Newest.Configuration);
         if (FindReasonToLeave(now.Micros) is { } reason)
@@ -142,6 +159,9 @@ internal sealed class ManagedMember
         else
             _autopilot.Poll(now.Micros);
     }
+
+    private bool OwesDial(Contact contact) =>
+        _member.Sessions.Leading && contact.Answer is { AwaitsDial: true } card && card.Address == contact.Address;
 
     private bool IsMissing(ConfiguredMember m) => m.Id != _member.Options.Self && !_member.Mesh.IsUp(m.Id);
 
@@ -156,22 +176,6 @@ internal sealed class ManagedMember
             _member.DirectoryOf(m.Id) == m.Directory && _member.Mesh.AdvertisedBy(m.Id) is { Length: > 0 } advertised
                 ? advertised
                 : Array.Find(peers, card => card.Directory == m.Directory)?.Address ?? m.Address;
-    }
-
-    private void UpdateConflict(InstanceCard? rival)
-    {
-        if (rival is null == (Conflict.Length == 0))
-            return;
-        Conflict = rival is null
-            ? ""
-            : $"two clusters are named {_instance.Settings.ClusterName}: {rival.Address} belongs to cluster "
-                + $"{ClusterIds.Format(rival.Member!.Cluster)}, but this member belongs to cluster {ClusterIds.Format(_member.ClusterId)}. "
-                + "They are never merged. Stop all instances of one, and start them with empty data directories";
-        _member.Notes.Log(
-            LogEvent.ClusterConflict,
-            rival is null ? 1 : 3,
-            rival is null ? "no other cluster of this name answers any more" : Conflict
-        );
     }
 
     private string? FindReasonToLeave(long now)
@@ -191,6 +195,7 @@ internal sealed class ManagedMember
     {
         if (HasDeparted || Failed is not null)
             return;
+        _instance.Clusters.Save();
         _instance.Directory.MarkRemoved();
         if (IsDeparting)
         {

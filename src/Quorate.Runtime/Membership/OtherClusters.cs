@@ -50,6 +50,7 @@ internal sealed class OtherClusters(Member member, ClusterBootstrap bootstrap, S
     private readonly SortedList<byte, ConflictFindings> _reports = [];
     private ConflictFindings _own;
     private ConflictFindings _reported;
+    private ConflictFindings _onCards;
     private long _begunAt = Instant.Never;
     private long _locksExpireAt;
     private bool _hasChanged;
@@ -73,6 +74,8 @@ internal sealed class OtherClusters(Member member, ClusterBootstrap bootstrap, S
     public long NextWake { get; private set; } = Instant.Never;
 
     private ClusterOrigin? Origin => bootstrap.Formed?.Origin;
+
+    private Joining.NamesakeClusters? Namesakes => member.Managed?.Namesakes;
 
     private ClusterWait SavedWait => member.Store.Identity.Wait;
 
@@ -158,7 +161,9 @@ internal sealed class OtherClusters(Member member, ClusterBootstrap bootstrap, S
         if (_begunAt == Instant.Never)
             Begin(now);
         _hasServed = HasServed;
-        bool isWaiting = _isAsking || WaitingFor is not null || SavedWait != ClusterWait.None;
+        var onCards = Namesakes?.Findings ?? ConflictFindings.None;
+        (_hasChanged, _onCards) = (_hasChanged || onCards != _onCards, onCards);
+        bool isWaiting = _isAsking || onCards != ConflictFindings.None || WaitingFor is not null || SavedWait != ClusterWait.None;
         if (_hasChanged || isWaiting || Conflict.Length > 0 || _reports.Count > 0 || _expected.Caller is not null)
             Update(now);
     }
@@ -211,6 +216,7 @@ internal sealed class OtherClusters(Member member, ClusterBootstrap bootstrap, S
         _own = _answers.IsEmpty && _swap.Owner == 0 ? ConflictFindings.None : ConflictFindings.Answers;
         if (rivals.Length > 0)
             _own |= MustYield(rivals) ? ConflictFindings.HasRival | ConflictFindings.Yields : ConflictFindings.HasRival;
+        _own |= _onCards;
         EvaluateCalls();
         _reported = TrustsClaims ? _reports.Values.Aggregate(ConflictFindings.None, static (all, one) => all | one) : default;
         string conflict = DescribeConflict();
@@ -246,6 +252,8 @@ internal sealed class OtherClusters(Member member, ClusterBootstrap bootstrap, S
             return ClusterConflictText.Of(member.ClusterId, Origin?.Cluster ?? 0, _answers.All);
         if (_isUnwanted || IsFoundByMajority(ConflictFindings.IsExpected))
             return ClusterConflictText.Expected(_expected.Caller);
+        if (_onCards != ConflictFindings.None)
+            return Conflict; // the status shows the description of NamesakeClusters instead
         byte witness = _reports.FirstOrDefault(static report => report.Value.HasFlag(ConflictFindings.Answers)).Key;
         return witness == 0 ? "" : ClusterConflictText.SeenBy(new ReplicaId(witness));
     }
@@ -289,7 +297,8 @@ internal sealed class OtherClusters(Member member, ClusterBootstrap bootstrap, S
         bool isHeldBack = root?.Partition.Sessions.Table.HoldBack is not null;
         bool restartsHoldBack = isHeldBack && findings.HasFlag(ConflictFindings.HasRival);
         Mutants.Swap(Mutant.NewClusterIgnoresOldMembers, ref restartsHoldBack, false);
-        bool yields = !isHeldBack && ((findings.HasFlag(ConflictFindings.Yields) && MayYield) || _isUnwanted);
+        bool yieldsWithPeers = findings.HasFlag(ConflictFindings.Yields) && (MayYield || Namesakes is not null);
+        bool yields = !isHeldBack && (yieldsWithPeers || _isUnwanted || Namesakes is { Yields: true });
         if (yields && (root is not null || _isUnwanted))
             _locksExpireAt = now.Micros + LockMicros;
         Mutants.Swap(Mutant.OtherClustersLocksNotAwaited, ref _locksExpireAt, 0);
@@ -305,7 +314,7 @@ internal sealed class OtherClusters(Member member, ClusterBootstrap bootstrap, S
             _swap.Owner != 0 ? Restart
             : yields ? Shutdown
             : _locksExpireAt != 0 || joinsWait ? Locks
-            : _isAsking ? FirstAnswers
+            : _isAsking || Namesakes is { IsAsking: true } ? FirstAnswers
             : null;
         if (root is not null && (restartsHoldBack || WaitingFor != before))
             NotifyPartitions(root, restartsHoldBack, hasNewVeto: WaitingFor != before);

@@ -15,7 +15,7 @@ internal sealed class Fleet : IMemberWorld
     private const long Second = 1_000_000;
 
     /// <summary>The DNS name of all running instances.</summary>
-    private const string ClientName = "shop:2181";
+    public const string ClientName = "shop:2181";
 
     private readonly List<SimInstance> _all = [];
     private readonly Dictionary<int, DigestChecker> _digests = [];
@@ -23,11 +23,11 @@ internal sealed class Fleet : IMemberWorld
     private ulong _servingCluster;
     private (long Index, int Voters) _configuration;
 
-    public Fleet(string protocol = "raft", ulong seed = 1, bool isDisposable = true)
+    public Fleet(string protocol = "raft", ulong seed = 1, bool isDisposable = true, Trace? trace = null)
     {
         _seeds = new Prng(seed);
         Protocol = protocol;
-        Fabric = new SimFabric(Schedule, seed, new Trace(null));
+        Fabric = new SimFabric(Schedule, seed, trace ?? new Trace(null)) { Protocol = protocol };
         Fabric.Resolve = name =>
             name == ClientName && Running is { Length: > 0 } running ? running[Below(running.Length)].ClientAddress : null;
         Discovery = _ => [.. Running.Select(static instance => instance.PeerAddress)];
@@ -63,10 +63,13 @@ internal sealed class Fleet : IMemberWorld
     /// <summary>Gets or sets what an instance resolves. By default, it finds all running instances.</summary>
     public Func<SimInstance, string[]> Discovery { get; set; }
 
+    /// <summary>Gets the kind of the addresses that <see cref="Discovery"/> returns.</summary>
+    public AddressSource Source { get; init; } = AddressSource.Listed;
+
     /// <summary>Gets or sets what happens after an instance has stored its identity, before its member starts.</summary>
     public Action<SimInstance> OnAdmitted { get; set; } = static _ => { };
 
-    /// <summary>Gets or sets a value indicating whether a test violates the assumption of joining.md §3.1 on purpose.</summary>
+    /// <summary>Gets or sets a value indicating whether a test violates the assumption of joining.md §3.3 on purpose.</summary>
     public bool AllowsSecondCluster { get; set; }
 
     public List<string> LogLines { get; } = [];
@@ -107,10 +110,12 @@ internal sealed class Fleet : IMemberWorld
         return instance;
     }
 
+    public SimInstance[] AddMany(int count) => [.. Enumerable.Range(0, count).Select(_ => Add())];
+
     /// <summary>Starts instances, and runs until they are ready.</summary>
     public SimInstance[] AddReady(int count)
     {
-        SimInstance[] added = [.. Enumerable.Range(0, count).Select(_ => Add())];
+        var added = AddMany(count);
         Until(() => added.All(static instance => instance.IsReady), "the new instances are ready");
         return added;
     }
@@ -141,6 +146,14 @@ internal sealed class Fleet : IMemberWorld
             Fabric.Block(a, b);
             Fabric.Block(b, a);
         }
+    }
+
+    /// <inheritdoc cref="SimFabric.Filter"/>
+    public void Filter(SimInstance[] callers, SimInstance[] targets, bool resets)
+    {
+        foreach (var caller in callers)
+        foreach (var target in targets)
+            Fabric.Filter(caller.Network.Number, target.Network.Number, resets);
     }
 
     /// <summary>Creates the only group, and runs until it is listed.</summary>
@@ -177,6 +190,7 @@ internal sealed class Fleet : IMemberWorld
 
     public void OnLogged(SimMember member, int level, string text)
     {
+        Fabric.Trace.Line(Schedule.NowMicros, $"n{member.Number}", text);
         if (level > 0 && !text.Contains("snapshot") && !text.Contains("disconnected"))
             LogLines.Add($"{Schedule.NowMicros / 1_000} ms n{member.Number}({member.Instance?.Id.Value}) {text}");
     }
@@ -220,5 +234,5 @@ internal sealed class Fleet : IMemberWorld
 
     public string EndOfLog() => string.Join('\n', LogLines.TakeLast(40).Prepend($"at {Schedule.NowMicros / 1_000} ms"));
 
-    private SimClock NewClock() => new(_seeds.Below(1L << 40), 0, 1_700_000_000_000);
+    public SimClock NewClock() => new(_seeds.Below(1L << 40), 0, 1_700_000_000_000);
 }

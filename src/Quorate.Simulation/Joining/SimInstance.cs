@@ -15,13 +15,16 @@ internal sealed class SimInstance(Fleet fleet, int number, SimClock clock, SimDi
 
     public required JoinSettings Settings { get; set; }
 
+    /// <inheritdoc cref="Discovery.Backup"/>
+    public string Backup { get; set; } = "";
+
     public override bool Alive => Instance is not null;
 
     public bool IsMember => base.Alive;
 
     public bool Serves => IsMember && Member.Serving;
 
-    public bool IsReady => Serves ? Member.HasCaughtUp : Instance?.Activity == Candidate.StandingBy;
+    public bool IsReady => Serves ? Member.HasCaughtUp : !IsMember && Instance is { Candidacy.IsStandby: true };
 
     /// <summary>Gets a value indicating whether it was told to stop.</summary>
     public bool IsStopping { get; private set; }
@@ -59,7 +62,7 @@ internal sealed class SimInstance(Fleet fleet, int number, SimClock clock, SimDi
         if (Now.Micros >= _nextResolve)
         {
             _nextResolve = Now.Micros + ResolveMicros;
-            Instance.Discover(fleet.Discovery(this));
+            Instance.Discover(new([.. fleet.Discovery(this).Select(address => (address, fleet.Source))], Backup: Backup));
         }
         if (IsMember)
             MemberTurn();

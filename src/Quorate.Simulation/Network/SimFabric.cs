@@ -17,6 +17,7 @@ internal sealed class SimFabric(Schedule schedule, ulong seed, Trace trace)
     private readonly List<Wire> _wires = [];
     private readonly List<(int From, int To)> _blocked = [];
     private readonly List<(int From, int To, Delay Delay)> _slow = [];
+    private readonly List<(int From, int To, bool Resets)> _filters = [];
     private readonly List<Bottleneck> _bottlenecks = [];
     private Prng _prng = new(seed);
 
@@ -56,6 +57,13 @@ internal sealed class SimFabric(Schedule schedule, ulong seed, Trace trace)
     /// </summary>
     public void Block(int from, int to) => _blocked.Add((from, to));
 
+    /// <summary>Drops or resets the connections that one machine opens to another, as a firewall does.</summary>
+    public void Filter(int from, int to, bool resets)
+    {
+        _filters.Add((from, to, resets));
+        Cut(from, to);
+    }
+
     public void Slow(int from, int to, Delay delay)
     {
         _slow.RemoveAll(s => s.From == from && s.To == to);
@@ -94,6 +102,7 @@ internal sealed class SimFabric(Schedule schedule, ulong seed, Trace trace)
     public void Heal()
     {
         _blocked.Clear();
+        _filters.Clear();
         _slow.Clear();
         _bottlenecks.Clear();
         Resume();
@@ -160,7 +169,7 @@ internal sealed class SimFabric(Schedule schedule, ulong seed, Trace trace)
             if (dialer.Over)
                 return;
             var target = _machines[to];
-            if (IsBlocked(from, to) || IsBlocked(to, from) || !target.Powered)
+            if (IsBlocked(from, to) || IsBlocked(to, from) || !target.Powered || _filters.Contains((from, to, false)))
             {
                 if (Schedule.NowMicros - began >= ConnectTimeoutMicros)
                     dialer.Home.ClosedLater(dialer, new(CloseKind.NoAnswer, "timed out"), 0);
@@ -168,7 +177,7 @@ internal sealed class SimFabric(Schedule schedule, ulong seed, Trace trace)
                     Schedule.After(200_000, () => SendSyn(dialer, to, address, began));
                 return;
             }
-            if (!target.Accepts(address))
+            if (!target.Accepts(address) || _filters.Contains((from, to, true)))
             {
                 dialer.Home.ClosedLater(dialer, CloseReason.Refused, DelayOf(to, from));
                 return;

@@ -1,5 +1,6 @@
 using Quorate.Runtime.Groups;
 using Quorate.Simulation.Groups;
+using Quorate.Simulation.Served;
 using Quorate.Wire;
 
 namespace Quorate.Simulation.Scale;
@@ -48,7 +49,7 @@ internal sealed class ScaleWorld
     {
         Cluster.Start();
         for (int i = 0; i < Writers; i++)
-            _writers.Add(new ScaleWriter(Cluster, i, _random.Next()));
+            _writers.Add(new ScaleWriter(NewCaller(i)));
         _writers[0].Add(0);
         Faults.Start();
         Grow();
@@ -68,6 +69,15 @@ internal sealed class ScaleWorld
         Cluster.RunUntil(() => _writers.TrueForAll(static w => w.IsCurrent), "all acknowledged writes were read");
         CheckPlacement();
     }
+
+    private ScriptedCaller NewCaller(int number) =>
+        new(Cluster.Fabric, [], Cluster.NewClock(), "writer" + number, _random.Next())
+        {
+            ServersOf = partition =>
+                Cluster.Partitions.FirstOrDefault(p => p.Number == partition) is not { } row
+                    ? Cluster.Servers
+                    : [.. Cluster.Members.Where(m => row.Names(ScaleCluster.IdOf(m))).Select(static m => m.ClientAddress)],
+        };
 
     /// <summary>Keeps the members in proportion to the partitions. The last members get replicas only by rebalancing.</summary>
     private void Grow()

@@ -9,23 +9,18 @@ namespace Quorate.Simulation.Scale;
 /// </summary>
 internal sealed class ScaleWriter
 {
-    private const long PauseMicros = 250_000;
     private static readonly byte[] s_map = "ledger"u8.ToArray();
     private readonly ScriptedCaller _caller;
     private readonly SortedDictionary<int, List<long>> _acknowledged = [];
     private readonly Queue<int> _urgent = new(),
         _rotation = new();
+    private readonly long _pauseMicros;
     private long _lastKey;
 
-    public ScaleWriter(ScaleCluster cluster, int number, ulong seed)
+    /// <param name="pauseMicros">The pause between two visits.</param>
+    public ScaleWriter(ScriptedCaller caller, long pauseMicros = 250_000)
     {
-        _caller = new ScriptedCaller(cluster.Fabric, [], cluster.NewClock(), "writer" + number, seed)
-        {
-            ServersOf = partition =>
-                cluster.Partitions.FirstOrDefault(p => p.Number == partition) is not { } row
-                    ? cluster.Servers
-                    : [.. cluster.Members.Where(m => row.Names(ScaleCluster.IdOf(m))).Select(static m => m.ClientAddress)],
-        };
+        (_caller, _pauseMicros) = (caller, pauseMicros);
         _caller.Run(Script());
     }
 
@@ -54,7 +49,7 @@ internal sealed class ScaleWriter
         while (true)
         {
             if (IsCurrent)
-                yield return _caller.Pause(PauseMicros);
+                yield return _caller.Pause(_pauseMicros);
             bool isUrgent = _urgent.TryPeek(out int partition);
             if (!isUrgent && !_rotation.TryDequeue(out partition))
                 continue;

@@ -77,8 +77,8 @@ internal sealed class ClusterRestore(QuorateOptions settings)
             Target.Begin(disk);
             hasBegun = true;
             ulong cluster;
-            using (var store = new RestoredStore(this, contents))
-                cluster = store.Write(new BackupLoader(backup));
+            using (var store = new RestoredStore(this))
+                cluster = store.Write(new BackupLoader(backup), contents);
             Target.Complete(disk);
             return (contents, cluster);
         }
@@ -88,6 +88,18 @@ internal sealed class ClusterRestore(QuorateOptions settings)
             if (!hasBegun)
                 Target.Marker.Undo(disk);
         }
+    }
+
+    /// <summary>Creates a cluster without data, which has the token floor and the wait of a restored one.</summary>
+    public void BeginEmpty(ClusterOrigin? origin)
+    {
+        Validate();
+        using var disk = new FileDisk(static () => { });
+        using var held = Target.MarkAndLock(disk);
+        Target.Begin(disk);
+        using (var store = new RestoredStore(this))
+            store.WriteEmpty(origin);
+        Target.Complete(disk);
     }
 
     private BackupContents Verify(Stream backup)

@@ -1,6 +1,7 @@
 using Quorate.Hosting;
 using Quorate.Primitives;
 using Quorate.Primitives.Convergent;
+using Quorate.Protocols.PrimaryBackup;
 using Quorate.Runtime;
 using Quorate.Runtime.Bootstrap;
 using Quorate.Runtime.Groups;
@@ -20,7 +21,6 @@ internal sealed class RestoredStore : IEventLog, IDisposable
     private const int PollMillis = 2;
 
     private readonly ClusterRestore _restore;
-    private readonly BackupContents _contents;
     private readonly AutoResetEvent _wakeup = new(false);
     private readonly FileDisk _disk;
     private readonly OfflineSnapshots _snapshots = new();
@@ -28,10 +28,9 @@ internal sealed class RestoredStore : IEventLog, IDisposable
     private string? _diskFailure;
     private int _seeds;
 
-    public RestoredStore(ClusterRestore restore, BackupContents contents)
+    public RestoredStore(ClusterRestore restore)
     {
         _restore = restore;
-        _contents = contents;
         _disk = new FileDisk(() => _wakeup.Set());
     }
 
@@ -42,13 +41,13 @@ internal sealed class RestoredStore : IEventLog, IDisposable
     private int RandomOffset => RecoveryEpochs.RandomOffset(Store.Identity.Directory);
 
     /// <summary>Writes everything and closes the store. Returns the id of the new cluster.</summary>
-    public ulong Write(BackupLoader loader)
+    public ulong Write(BackupLoader loader, BackupContents contents)
     {
-        var formed = Open(ClusterOrigin.Of(loader.Header.ClusterId, loader.Root.Sessions.Configuration));
+        var formed = Open(_restore.ProtocolFor(contents), ClusterOrigin.Of(loader.Header.ClusterId, loader.Root.Sessions.Configuration));
         if (_restore.AsRaft)
             loader.Root.Sessions.Table.ForgetOrderedState();
         uint usedEpoch = RecoveryEpochs.EpochOf(_restore.Above);
-        uint highestEpoch = Math.Max(loader.Root.Sessions.Table.Epoch, _contents.HighestEpoch); // groups begin above a root's first epoch
+        uint highestEpoch = Math.Max(loader.Root.Sessions.Table.Epoch, contents.HighestEpoch); // groups begin above a root's first epoch
         ulong term = Recover(loader.Root, formed.Configuration, RecoveryEpochs.OfRoot(usedEpoch, RandomOffset));
         var catalog = new OfflineCatalog(loader.Root.Sessions);
         var jump = catalog.SkipNumbers(Math.Max(usedEpoch, highestEpoch), RandomOffset);
@@ -61,11 +60,29 @@ internal sealed class RestoredStore : IEventLog, IDisposable
             catalog.CancelDrain(member);
         if (formed.Members.Length > 1)
             catalog.Balance();
-        _snapshots.Add(loader.Root, Store, term);
+        Close(loader.Root, term);
+        return formed.ClusterId;
+    }
+
+    /// <summary>Writes a cluster without data, and closes the store.</summary>
+    public void WriteEmpty(ClusterOrigin? origin)
+    {
+        var formed = Open(_restore.Settings.Protocol, origin);
+        var root = OfflineReplica.Create(0, new PartitionStateMachine(views: CatalogedViews.Instance), firstEpoch: 0);
+        root.Sessions.Begin(formed.Configuration);
+        root.Sessions.BeginEntry(1, 1); // a snapshot needs a position and a term
+        uint usedEpoch = RecoveryEpochs.EpochOf(_restore.Above);
+        ulong term = Recover(root, formed.Configuration, RecoveryEpochs.OfRoot(usedEpoch, RandomOffset));
+        new OfflineCatalog(root.Sessions).SkipNumbers(usedEpoch, RandomOffset);
+        Close(root, term);
+    }
+
+    private void Close(OfflineReplica root, ulong term)
+    {
+        _snapshots.Add(root, Store, term);
         PollUntil(() => _snapshots.Poll() && NewCluster.IsSaved(Store));
         Store.BeginClose();
         PollUntil(() => Store.IsClosed);
-        return formed.ClusterId;
     }
 
     public void Dispose()
@@ -82,10 +99,9 @@ internal sealed class RestoredStore : IEventLog, IDisposable
             _diskFailure ??= text;
     }
 
-    private BootstrapRecord Open(ClusterOrigin origin)
+    private BootstrapRecord Open(string protocol, ClusterOrigin? origin)
     {
         var settings = _restore.Settings;
-        var protocol = _restore.ProtocolFor(_contents);
         _store = MemberStore.Open(
             _disk,
             new StorageOptions
@@ -154,11 +170,8 @@ internal sealed class RestoredStore : IEventLog, IDisposable
 
     private ulong Recover(OfflineReplica replica, ClusterConfiguration configuration, EpochJump jump)
     {
-        ulong term = replica.Recover(configuration, jump, RandomOffset);
-        var table = replica.Sessions.Table;
+        ulong term = replica.Recover(configuration, jump, RandomOffset, _restore.MaxLeaseMillis);
         var rows = BackupLoader.MachineOf(replica).Store;
-        if (table.HoldBack is { } holdBack)
-            table.Attach(holdBack, holdBack.Attached, Math.Max(holdBack.TimeoutMillis, _restore.MaxLeaseMillis));
         OfflineRows.RestartLeases(rows);
         Store.UseRules(rows.Level);
         return term;

@@ -9,13 +9,14 @@ internal static class CandidateStatus
     public const string Joining = "joining";
     public const string Standby = "standby";
 
-    public static MemberStatus Of(MemberRunner runner, string activity) =>
+    public static MemberStatus Of(MemberRunner runner, Candidacy candidacy) =>
         new()
         {
             Id = 0,
             Protocol = runner.Options.Protocol,
-            Role = activity == Candidate.StandingBy ? Standby : Joining,
-            Autopilot = activity,
+            Role = candidacy.IsStandby ? Standby : Joining,
+            Autopilot = candidacy.Activity,
+            Blocked = candidacy.State == CandidateState.Blocked,
             Serving = false,
             Term = 0,
             Leader = 0,
@@ -38,6 +39,6 @@ internal static class CandidateStatus
             Version = QuorateVersion.Text,
             Time = MemberViews.TimeOf(DateTimeOffset.UtcNow.ToUnixTimeMilliseconds()),
             Members = [],
-            SafeToStop = true,
+            SafeToStop = candidacy.State != CandidateState.Suspended,
         };
 }

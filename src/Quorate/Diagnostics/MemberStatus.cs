@@ -161,6 +161,12 @@ public sealed record MemberStatus
         init;
     }
 
+    /// <summary>Gets whether this instance can neither join nor form a cluster safely. <see cref="Autopilot"/> has the reason.</summary>
+    public bool Blocked { get; init; }
+
+    /// <summary>Gets the ID of the cluster that this one has replaced, or <see langword="null"/>. Only instances that join report it.</summary>
+    public string? Origin { get; init; }
+
     /// <summary>Gets whether an operator has paused the autopilot, or <see langword="null"/> if this is no member with one.</summary>
     public bool? AutopilotPaused { get; init; }
 

@@ -9,13 +9,13 @@ internal sealed class InstanceTurn(Instance instance, Func<MemberTurn> startMemb
 {
     private MemberTurn? _member;
     private bool _isStopped;
-    private volatile string? _activity = instance.Activity;
+    private volatile Candidacy? _candidacy = instance.Candidacy;
     private long _polledAt = BootClock.Micros();
 
     public Instance Instance => instance;
 
     /// <summary>Gets what the candidate is doing, or <see langword="null"/> once it is a member. Thread-safe.</summary>
-    public string? Candidacy => _activity;
+    public Candidacy? Candidacy => _candidacy;
 
     /// <summary>Gets the time of the candidate's last turn. Thread-safe.</summary>
     public long PolledAt => Volatile.Read(ref _polledAt);
@@ -26,8 +26,8 @@ internal sealed class InstanceTurn(Instance instance, Func<MemberTurn> startMemb
     /// <summary>Starts the member if the instance has an id, and returns whether there is a member.</summary>
     public bool TryStartMember()
     {
-        if (_member is null && !instance.Id.IsNone)
-            (_member, _activity) = (startMember(), null);
+        if (_member is null && !instance.Id.IsNone && !instance.IsSuspended)
+            (_member, _candidacy) = (startMember(), null);
         return _member is not null;
     }
 
@@ -61,9 +61,9 @@ internal sealed class InstanceTurn(Instance instance, Func<MemberTurn> startMemb
         instance.Poll(now);
         if (TryStartMember())
             return now.Micros;
-        _activity = instance.Activity;
+        _candidacy = instance.Candidacy;
         Volatile.Write(ref _polledAt, now.Micros);
-        if (_activity == Candidate.StandingBy)
+        if (_candidacy.IsStandby)
             StoodBy?.Invoke();
         return instance.NextWake;
     }

@@ -12,7 +12,6 @@ internal sealed class JoinHost
     private static readonly TimeSpan s_resolveInterval = TimeSpan.FromSeconds(1);
 
     private readonly QuorateOptions _options;
-    private readonly Address[] _seeds;
     private readonly Certificates? _secret;
 
     /// <summary>Chooses the addresses, and completes the options with those that depend on them. It waits for DNS.</summary>
@@ -20,8 +19,8 @@ internal sealed class JoinHost
     public JoinHost(QuorateOptions options)
     {
         _options = options;
-        _seeds = Array.ConvertAll(InstanceSettings.Seeds(options), static seed => Address.Parse(seed, out _)!.Value);
-        var (listen, advertised) = OwnAddress.Choose(options, _seeds);
+        var seeds = Array.ConvertAll(InstanceSettings.Seeds(options), static seed => Address.Parse(seed, out _)!.Value);
+        var (listen, advertised) = OwnAddress.Choose(options, seeds);
         if (!listen.IsLoopback && options.ClusterSecret.Length == 0 && !OpenPorts.ChecksPeers(options))
             throw new QuorateConfigurationException(
                 $"join: any machine that reaches {listen} could become a member. Set clusterSecret (QUORATE_CLUSTER_SECRET) to the same "
@@ -45,6 +44,7 @@ internal sealed class JoinHost
         var storage = new StorageOptions { DataDirectory = Path.GetFullPath(_options.Data), Self = ReplicaId.None };
         if (_secret is not null)
             peers = new TlsNetwork(network, _secret, ClientCertificatePolicy.Need, new HandshakeFailureLog(eventLog, areMembers: true));
+        new Recovery.RecoveryDirectory(_options.Data, eventLog).Complete(disk);
         var directory = JoinDirectory.Open(disk, storage, new SystemSeed());
         try
         {
@@ -57,16 +57,15 @@ internal sealed class JoinHost
         }
     }
 
-    /// <summary>Resolves the addresses every second until a task completes, and reports them with the first failure, if any.</summary>
-    public async Task DiscoverAsync(Action<IReadOnlyList<string>, string> report, Task until)
+    /// <summary>Reports a discovery every second until a task completes.</summary>
+    /// <param name="isCandidate">Returns whether the instance has no member.</param>
+    public async Task DiscoverAsync(Action<Discovery> report, Func<bool> isCandidate, Task until)
     {
+        var own = Address.Parse(Settings.Address, out _)!.Value with { Port = Address.Parse(Settings.ListenAddress, out _)!.Value.Port };
+        var discovery = new InstanceDiscovery(_options, own);
         while (!until.IsCompleted)
         {
-            var results = await Task.WhenAll(_seeds.Select(OwnAddress.ResolveAsync)).ConfigureAwait(false);
-            report(
-                [.. results.SelectMany(static r => r.Found).Select(static at => Endpoints.Text(at))],
-                results.Max(static r => r.Failure)!
-            );
+            report(await discovery.RunAsync(mayForm: isCandidate() && !Settings.ReplacesLostCluster).ConfigureAwait(false));
             await Task.WhenAny(until, Task.Delay(s_resolveInterval)).ConfigureAwait(false);
         }
     }
@@ -85,6 +84,9 @@ internal sealed class JoinHost
             IsDisposable = options.Disposable,
             FirstEpoch = options.TokensAbove == 0 ? 0 : RecoveryEpochs.EpochOf(options.TokensAbove) + RecoveryEpochs.RootJump,
             MayForm = options.AllowForming,
+            ReplacesLostCluster = options.OnLoss == ClusterLossAction.Empty,
+            RecoveryCommand =
+                $"quorate recover --join {string.Join(',', InstanceSettings.Seeds(options))} --cluster-name {options.ClusterName}",
             FormingDelayMicros = options.FormingDelayMs * Instant.MicrosPerMilli,
             ReplaceAfterMicros = options.ReplaceAfterMs * Instant.MicrosPerMilli,
             LeaveTimeoutMicros = options.LeaveTimeoutMs * Instant.MicrosPerMilli,

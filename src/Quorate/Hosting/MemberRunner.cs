@@ -69,6 +69,7 @@ internal sealed class MemberRunner : IAsyncDisposable
     private readonly TaskCompletionSource _serving = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private readonly TaskCompletionSource _ready = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private readonly TaskCompletionSource<Exception?> _ended = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    private readonly Recovery.Suspension _suspension;
     private SocketNetwork? _network;
     private FileDisk? _disk;
     private volatile MemberTurn? _turn;
@@ -85,6 +86,7 @@ internal sealed class MemberRunner : IAsyncDisposable
         Options = options;
         _log = new EventLogWriter(logger, () => options.Id);
         Lifecycle = new LifecycleLog(options, EventLog);
+        _suspension = new(this);
         Stop = new StopRequest(options, EventLog);
         Http = options.Http == "none" ? "" : options.Http;
     }
@@ -126,7 +128,7 @@ internal sealed class MemberRunner : IAsyncDisposable
     public Runtime.Joining.Instance? Instance => _instance?.Instance;
 
     /// <inheritdoc cref="InstanceTurn.Candidacy"/>
-    public string? Candidacy => _ended.Task.IsCompleted ? null : _instance?.Candidacy;
+    public Runtime.Joining.Candidacy? Candidacy => _ended.Task.IsCompleted ? null : _instance?.Candidacy;
 
     public SocketNetwork Network => _network!;
     public FileDisk Disk => _disk!;
@@ -204,7 +206,8 @@ internal sealed class MemberRunner : IAsyncDisposable
         }
         Lifecycle.Opened(_disk!.BootId);
         _eventLoop!.Start();
-        _discovery = Join?.DiscoverAsync((found, failure) => Post(() => Instance!.Discover(found, failure)), _ended.Task) ?? _discovery;
+        _discovery = Join?.DiscoverAsync(found => Post(() => Instance!.Discover(found)), () => Candidacy is not null, _ended.Task)
+            ?? _discovery;
         _tickTimer = new Timer(_ => Tick(), null, s_tickInterval, s_tickInterval);
     }
 
@@ -227,6 +230,7 @@ internal sealed class MemberRunner : IAsyncDisposable
         _kind.OpenCandidate();
         var instance = Join.Open(_network, Tls?.ForMembers(_network), _disk, EventLog);
         _kind.Prepare(instance);
+        _suspension.Attach(instance);
         if (Stop.IsDraining && Instance?.Access.Entry is { } last)
             instance.Access.Continue(last, BootClock.Micros());
         Options.Id = 0;
@@ -261,6 +265,7 @@ internal sealed class MemberRunner : IAsyncDisposable
     private void Tick()
     {
         Tls?.ReloadIfChanged();
+        _suspension.Tick();
         _kind.Tick();
     }
 
@@ -290,6 +295,13 @@ internal sealed class MemberRunner : IAsyncDisposable
         RequestStop();
         await _ended.Task.ConfigureAwait(false);
         await _logTask.ConfigureAwait(false);
+    }
+
+    /// <summary>Stops the present instance without a departure, so that the next one opens suspended or resumed.</summary>
+    public void EndInstance()
+    {
+        var (loop, instance) = (_eventLoop!, _instance!);
+        loop.Post(() => instance.Stop(loop, isForGood: false));
     }
 
     private void RequestStop()
@@ -323,7 +335,9 @@ internal sealed class MemberRunner : IAsyncDisposable
         if (_instance is not null && (turn is null || Candidacy is not null))
         {
             failed(
-                AdminErrors.Create($"no cluster is formed yet, or this instance is no member of it: {Candidacy ?? "it is not running"}")
+                AdminErrors.Create(
+                    $"no cluster is formed yet, or this instance is no member of it: {Candidacy?.Activity ?? "it is not running"}"
+                )
             );
             return;
         }
@@ -394,7 +408,11 @@ internal sealed class MemberRunner : IAsyncDisposable
         _disk!.Dispose();
         failure ??= Candidacy is null ? _turn!.Failed : null;
         bool hasLeft = failure is null && Stop.IsDraining && Instance?.Managed is { HasDeparted: true };
-        if (hasLeft || (Join is not null && failure is DiskException { Failure: DiskFailure.OlderCopy }))
+        if (
+            hasLeft
+            || (failure is null && _suspension.NeedsRestart)
+            || (Join is not null && failure is DiskException { Failure: DiskFailure.OlderCopy })
+        )
         {
             if (Stop.IsReleased)
                 failure = null;

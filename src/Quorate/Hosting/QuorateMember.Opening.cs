@@ -88,7 +88,6 @@ public sealed partial class QuorateMember : IRunnable
             : new LinkThread(_signatures!, _keyedIdentity.Key, _keyedIdentity.Self, _keyedIdentity.Group, network.Wakeup.Signal);
         OpenAccessFiles();
         _audit?.Member = Options.Id;
-        _runner.Instance?.Audit = _audit;
         if (_audit is not null)
             _recording?.Name<IAudit>("audit", _audit);
         _meter ??= new LoadMeter(_runner);
@@ -126,6 +125,7 @@ public sealed partial class QuorateMember : IRunnable
 
     void IRunnable.Prepare(Runtime.Joining.Instance instance)
     {
+        instance.Audit = _audit;
         instance.Access.Login = _memberLogin?.Hash ?? "";
         instance.Stop.Backups = _departureBackups ??= Options.BackupDirectory.Length > 0 ? new DepartureBackups(this) : null;
     }

@@ -117,7 +117,7 @@ public sealed partial class QuorateMember : IServed
     public bool IsServing => _runner.IsServing && Metrics.AcceptsClients;
 
     /// <summary>Gets a value indicating whether the member serves clients and has caught up after starting, or is a standby.</summary>
-    public bool IsReady => (IsServing && Metrics.CaughtUp) || _runner.Candidacy == Runtime.Joining.Candidate.StandingBy;
+    public bool IsReady => (IsServing && Metrics.CaughtUp) || _runner.Candidacy is { IsStandby: true };
 
     /// <summary>Gets the leader's ID, or 0 if this member knows of no leader.</summary>
     public int Leader => Metrics.Leader;
@@ -194,8 +194,8 @@ public sealed partial class QuorateMember : IServed
     /// <inheritdoc/>
     public async Task<MemberStatus> StatusAsync(CancellationToken cancellationToken = default)
     {
-        if (_runner.Candidacy is { } activity)
-            return CandidateStatus.Of(_runner, activity);
+        if (_runner.Candidacy is { } candidacy)
+            return CandidateStatus.Of(_runner, candidacy);
         var (status, configuration) = await QueryAsync(
                 member => (Describe(member), member.Formed ? member.KnownConfiguration : null),
                 cancellationToken
@@ -472,6 +472,7 @@ public sealed partial class QuorateMember : IServed
             MemoryWarnings = [.. member.Memory.Warnings()],
             BackupFailure = Backups?.Failure,
             Autopilot = member.Options.Instance?.Activity ?? "",
+            Origin = member.Options.Instance?.Clusters.Sighting is { Origin: not 0 and var origin } ? Wire.ClusterIds.Format(origin) : null,
             AutopilotPaused = member.Managed?.IsPaused,
             WithoutVote = [.. health.WithoutVote.Select(static id => (int)id.Value)],
         };

@@ -18,7 +18,12 @@ internal static class ClusterSummary
         if (s.Role == "removed")
             return (Error, Removed(s));
         if (s.Role is CandidateStatus.Joining or CandidateStatus.Standby)
-            return (s.Role == CandidateStatus.Standby ? Ok : Warning, $"this instance is no member: {s.Autopilot}");
+            return (
+                s.Role == CandidateStatus.Standby ? Ok
+                : s.Blocked ? Error
+                : Warning,
+                $"this instance is no member: {s.Autopilot}"
+            );
         if (s.Role == "forming")
             return s.MembershipWarnings is [var notAdmitted] ? (Warning, WithResources(s, notAdmitted)) : Forming(s);
         var missing = s.Members.Where(m => !m.Linked).ToArray();

@@ -20,6 +20,19 @@ internal sealed class OperatorKey(string directory)
     /// <summary>Checks the format of a key, so that the content of any other file is never sent to a server that asks for it.</summary>
     public static bool IsKey(string text) => text.Length == KeyLength && text.All(char.IsAsciiHexDigitLower);
 
+    /// <summary>Reads the key that a member asks for. The member chooses the path, so both the file name and the content are validated.</summary>
+    public static string? ReadRequested(string file)
+    {
+        try
+        {
+            return Path.GetFileName(file) == FileName && System.IO.File.ReadAllText(file).Trim() is var text && IsKey(text) ? text : null;
+        }
+        catch (Exception unreadable) when (unreadable is IOException or UnauthorizedAccessException)
+        {
+            return null; // the member's response explains what is required
+        }
+    }
+
     /// <summary>Creates the key at startup, because the disk may be full by the time an operator needs it.</summary>
     public static void Prepare(QuorateOptions options)
     {

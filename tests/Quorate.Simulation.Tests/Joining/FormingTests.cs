@@ -189,33 +189,13 @@ public class FormingTests
     }
 
     [Fact]
-    public void Two_clusters_of_one_name_are_reported_and_never_merged()
-    {
-        var fleet = new Fleet(isDisposable: false) { AllowsSecondCluster = true };
-        fleet.Settings = fleet.Settings with { Voters = 1 };
-        var everything = fleet.Discovery;
-        fleet.Discovery = static _ => [];
-        var two = fleet.AddReady(2);
-
-        fleet.Discovery = everything;
-        var third = fleet.Add();
-
-        fleet.Until(
-            () => two.All(static i => i.Member.ClusterConflict.StartsWith("two clusters are named shop")),
-            "both report it",
-            5 * Second
-        );
-        fleet.Keep(() => two.All(static i => i.Serves) && two[0].Member.ClusterId != two[1].Member.ClusterId, "NeverMerged", 5 * Second);
-        Assert.True(third.IsMember || third.Instance!.Activity.Contains("joins neither"));
-    }
-
-    [Fact]
     public void After_a_total_loss_a_disposable_cluster_waits_for_the_old_locks()
     {
         var fleet = new Fleet();
-        fleet.Settings = fleet.Settings with { MaxMembers = 3 };
+        fleet.Settings = fleet.Settings with { MaxMembers = 3, ReplacesLostCluster = true };
         var members = fleet.AddReady(3);
         fleet.AddReady(3);
+        ulong lost = members[0].Member.ClusterId;
 
         Array.ForEach(members, static member => member.Kill());
         fleet.ForgetCluster();
@@ -227,5 +207,6 @@ public class FormingTests
             Simulation.Served.SimMember.LongestTimeoutMillis * 1_000L
         );
         fleet.UntilSettled(voters: 3);
+        Assert.Equal(lost, fleet.Leader!.Instance!.Clusters.Sighting!.Origin);
     }
 }

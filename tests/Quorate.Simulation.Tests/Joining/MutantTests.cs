@@ -14,7 +14,6 @@ public class MutantTests
     {
         [Mutant.FormedBeforeAllAnswered] = s_forming.No_cluster_forms_while_a_discovered_instance_has_not_answered,
         [Mutant.FormedWithoutAgreement] = s_forming.A_cluster_forms_only_when_its_founders_have_agreed,
-        [Mutant.CandidateForgetsCluster] = s_forming.Standbys_that_are_cut_off_form_no_cluster,
         [Mutant.NewDisposableClusterServesAtOnce] = s_forming.After_a_total_loss_a_disposable_cluster_waits_for_the_old_locks,
         [Mutant.FormerOwnerOfIdAccepted] = s_deployment.A_former_owner_of_an_id_gets_no_link_and_joins_again,
         [Mutant.OldConfigurationRemovesMember] = s_deployment.A_new_member_that_knows_only_older_configurations_keeps_its_identity,

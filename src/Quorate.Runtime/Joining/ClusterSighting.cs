@@ -1,0 +1,98 @@
+using Quorate.Runtime.Bootstrap;
+
+namespace Quorate.Runtime.Joining;
+
+/// <summary>How far a cluster is known to have come.</summary>
+internal enum ClusterStage : byte
+{
+    /// <summary>It may never have had a leader.</summary>
+    Proposed,
+    HasLog,
+    HasServed,
+}
+
+/// <summary>What an instance knows about a cluster (joining.md §3.1). A later release may append fields.</summary>
+/// <param name="Origin">The cluster that it was created to replace, or 0.</param>
+/// <param name="Members">Its newest known configuration.</param>
+internal sealed record ClusterSighting(ulong Cluster, ulong Origin, ConfigurationAt Members)
+{
+    public ClusterStage Stage { get; init; }
+
+    /// <summary>Gets the wall-clock time of its creation, or 0 if it was not recorded.</summary>
+    public long CreatedMillis { get; init; }
+
+    /// <summary>Gets an upper bound of the epochs of its tokens, in all groups.</summary>
+    public uint Epoch { get; init; }
+
+    /// <summary>Gets the size of the data at one member.</summary>
+    public long DataBytes { get; init; }
+
+    public bool HasLog => Stage >= ClusterStage.HasLog;
+
+    public bool HasServed => Stage >= ClusterStage.HasServed;
+
+    public ConfiguredMember[] Voters => Array.FindAll(Members.Configuration.Members, static m => m.Voter);
+
+    public static ClusterSighting Of(BootstrapRecord record) =>
+        new(record.ClusterId, record.Origin?.Cluster ?? 0, new ConfigurationAt(0, record.Configuration)) { Epoch = record.FirstEpoch };
+
+    /// <summary>Describes the cluster of a member of release 0.3.0, whose card has no sighting.</summary>
+    public static ClusterSighting Of(MemberCard member) =>
+        Of(member.Record) with
+        {
+            Members = member.Applied,
+            Stage = member.HasLog ? ClusterStage.HasServed : ClusterStage.Proposed,
+        };
+
+    /// <summary>Decodes a sighting, or returns <see langword="null"/> if the bytes are empty or malformed.</summary>
+    public static ClusterSighting? Decode(ReadOnlySpan<byte> bytes)
+    {
+        var r = new ByteReader(bytes);
+        var (cluster, origin, index) = (r.UInt64(), r.UInt64(), r.Int64());
+        if (!r.Ok || ClusterConfiguration.Decode(r.Sized()) is not { Members.Length: <= Limits.MaxMembers } configuration)
+            return null;
+        var sighting = new ClusterSighting(cluster, origin, new ConfigurationAt(index, configuration))
+        {
+            Stage = (ClusterStage)r.Byte(),
+            CreatedMillis = r.Int64(),
+            Epoch = r.UInt32(),
+            DataBytes = r.Int64(),
+        };
+        return r.Ok ? sighting : null;
+    }
+
+    public byte[] Encode()
+    {
+        var w = new ByteWriter(256);
+        w.UInt64(Cluster);
+        w.UInt64(Origin);
+        w.Int64(Members.Index);
+        w.Sized(Members.Configuration.Encode());
+        w.Byte((byte)Stage);
+        w.Int64(CreatedMillis);
+        w.UInt32(Epoch);
+        w.Int64(DataBytes);
+        return w.Written.ToArray();
+    }
+
+    /// <summary>Orders two clusters by facts that never change, so that both compute the same order (joining.md §7).</summary>
+    public bool Precedes(ClusterSighting other) =>
+        other.Origin == Cluster
+        || (Origin != other.Cluster && (CreatedMillis, Cluster).CompareTo((other.CreatedMillis, other.Cluster)) < 0);
+
+    /// <summary>Determines whether this cluster formed empty, although the other one already had data.</summary>
+    public bool WasFormedBeside(ClusterSighting? other) =>
+        other is { HasLog: true } && other.Cluster != Cluster && Origin == 0 && (!HasLog || other.Precedes(this));
+
+    /// <summary>Adds what another sighting knows, if it describes the same cluster.</summary>
+    public ClusterSighting MergedWith(ClusterSighting? other) =>
+        other?.Cluster != Cluster
+            ? this
+            : this with
+            {
+                Members = other.Members.Index > Members.Index ? other.Members : Members,
+                Stage = other.Stage > Stage ? other.Stage : Stage,
+                CreatedMillis = Math.Max(CreatedMillis, other.CreatedMillis),
+                Epoch = Math.Max(Epoch, other.Epoch),
+            };
+}

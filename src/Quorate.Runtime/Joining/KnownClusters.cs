@@ -1,0 +1,74 @@
+using Quorate.Storage;
+
+namespace Quorate.Runtime.Joining;
+
+/// <summary>The clusters that an instance remembers across restarts (joining.md §3.1, §7).</summary>
+internal sealed class KnownClusters
+{
+    private readonly JoinDirectory _directory;
+    private readonly IEventLog _log;
+
+    public KnownClusters(JoinDirectory directory, IEventLog log)
+    {
+        (_directory, _log) = (directory, log);
+        byte[] stored = directory.KnownClusters;
+        Mutants.Swap(Mutant.SightingNotStored, ref stored, []);
+        var r = new ByteReader(stored);
+        (Sighting, Rival) = (ClusterSighting.Decode(r.Sized()), ClusterSighting.Decode(r.Sized()));
+    }
+
+    /// <summary>Gets the cluster to which the instance belongs, has belonged, or wants to belong.</summary>
+    public ClusterSighting? Sighting { get; private set; }
+
+    /// <summary>Gets the cluster to which that one yields.</summary>
+    public ClusterSighting? Rival { get; private set; }
+
+    /// <summary>Replaces or completes the sighting. A member's log has its members and epochs, so it does not sync a file for those.</summary>
+    public void Remember(ClusterSighting sighting)
+    {
+        var former = Sighting;
+        Sighting = sighting.MergedWith(former);
+        if (former?.Cluster != sighting.Cluster)
+            Rival = null;
+        bool hasNewDetails = (former?.Epoch, former?.Members.Index) != (Sighting.Epoch, Sighting.Members.Index);
+        if ((former?.Cluster, former?.Stage) != (Sighting.Cluster, Sighting.Stage) || (hasNewDetails && _directory.Id.IsNone))
+            Save();
+    }
+
+    public void SetRival(ClusterSighting? rival)
+    {
+        bool hasChanged = (rival?.Cluster, rival?.Stage) != (Rival?.Cluster, Rival?.Stage);
+        Rival = rival;
+        if (hasChanged)
+            Save();
+    }
+
+    /// <summary>Forgets a cluster that an operator has retired in favor of another.</summary>
+    public void Replace(ulong retired, ClusterSighting kept)
+    {
+        if (Sighting?.Cluster == retired)
+            Remember(kept);
+        if (Rival?.Cluster == retired)
+            SetRival(null);
+    }
+
+    /// <summary>Stores both clusters. A full disk must not stop a member, so a failure is only logged.</summary>
+    public void Save()
+    {
+        var w = new ByteWriter(256);
+        w.Sized(Sighting?.Encode() ?? []);
+        w.Sized(Rival?.Encode() ?? []);
+        try
+        {
+            _directory.SaveKnownClusters(w.Written.ToArray());
+        }
+        catch (DiskException failure)
+        {
+            _log.Log(
+                LogEvent.DiskFailed,
+                2,
+                $"cannot store which clusters this instance has seen, so a restart may forget them: {failure.Message}"
+            );
+        }
+    }
+}

@@ -1,0 +1,168 @@
+using Quorate.Runtime.Membership;
+
+namespace Quorate.Runtime.Joining;
+
+/// <summary>
+/// Decides from cards whether a member's cluster must yield to another one with its name (joining.md §7).
+/// <see cref="OtherClusters"/> enforces the result.
+/// </summary>
+internal sealed class NamesakeClusters(Instance instance, Member member)
+{
+    /// <summary>How long no member must have been seen serving before the cluster is dormant.</summary>
+    private const long DormantMicros = 10_000_000;
+
+    /// <summary>How long a starting member waits for DNS.</summary>
+    private const long DiscoveryMicros = 6_000_000;
+
+    /// <summary>How long it then waits for the first answers.</summary>
+    private const long AnswerMicros = 2_000_000;
+
+    private const long LongAgo = long.MinValue / 2;
+
+    private long _asksUntil = member.Now.Micros + DiscoveryMicros;
+    private long _yieldedAt = member.Now.Micros;
+    private long _servedAt = LongAgo;
+    private bool _stopsPeers;
+    private (ulong Cluster, bool Yields) _logged;
+    private ClusterSighting? _reported;
+
+    /// <summary>Gets a value indicating whether the member has started, and does not know yet whether a rival answers.</summary>
+    public bool IsAsking { get; private set; } = true;
+
+    public bool Yields => Rival is not null;
+
+    /// <summary>Gets what the peers are told. Only rule 2 stops those that serve, because the others rest on one member's history.</summary>
+    public ConflictFindings Findings =>
+        (_reported is null ? ConflictFindings.None : ConflictFindings.Answers)
+        | (Yields ? ConflictFindings.HasRival : ConflictFindings.None)
+        | (Yields && _stopsPeers ? ConflictFindings.Yields : ConflictFindings.None);
+
+    /// <summary>Gets both clusters and the remedy, or an empty string if there is no rival.</summary>
+    public string Conflict => _reported is null ? "" : Describe(_reported);
+
+    private ClusterSighting Own => instance.Clusters.Sighting!;
+
+    private ClusterSighting? Rival => instance.Clusters.Rival;
+
+    private InstanceView View => instance.View;
+
+    public bool IsOfRival(InstanceCard card) => card.Sighting is { HasLog: true } other && other.Cluster != member.ClusterId;
+
+    public void Poll(long now)
+    {
+        ObserveOwnCluster(now);
+        InstanceCard[] rivals = [.. View.Answers.Where(IsOfRival)];
+        if (Rival is { } known)
+            Reconsider(known, rivals);
+        if (Rival is null)
+            Judge(rivals, now);
+        Report(Rival ?? Array.Find(rivals, static card => card.Member is not null)?.Sighting);
+    }
+
+    private void ObserveOwnCluster(long now)
+    {
+        if (member.Serving && !Yields)
+            _servedAt = now;
+        foreach (var contact in View.Contacts)
+            if (contact.Answer?.Member is { IsServing: true } peer && peer.Cluster == Own.Cluster)
+                _servedAt = Math.Max(_servedAt, contact.HeardAt);
+        if (View.Discovery is not null)
+            _asksUntil = Math.Min(_asksUntil, now + AnswerMicros);
+        bool isAsking = IsAsking && now < _asksUntil && _servedAt == LongAgo && !View.HasAskedAll;
+        Mutants.Swap(Mutant.ServedBeforeDiscovery, ref isAsking, false);
+        IsAsking = isAsking;
+    }
+
+    private void Judge(InstanceCard[] rivals, long now)
+    {
+        bool isActive = now - _servedAt < DormantMicros;
+        Predicate<InstanceCard> stops =
+            isActive ? StopsActiveCluster
+            : Own.HasServed ? StopsDormantCluster
+            : StopsNewCluster;
+        if (Array.Find(rivals, stops) is not { } rival)
+            return;
+        (_stopsPeers, _yieldedAt) = (isActive, now);
+        instance.Clusters.SetRival(rival.Sighting);
+    }
+
+    /// <summary>Applies rule 1.</summary>
+    private bool StopsNewCluster(InstanceCard rival)
+    {
+        bool stops = rival.Member is not null || !instance.MayJoin(Own, rival.Sighting);
+        Mutants.Swap(Mutant.NewClusterServesBesideNamesake, ref stops, false);
+        return stops;
+    }
+
+    /// <summary>Applies rule 2.</summary>
+    private bool StopsActiveCluster(InstanceCard rival)
+    {
+        bool stops = rival.Member is { IsServing: true, Rival: null } && rival.Sighting!.Precedes(Own);
+        Mutants.Swap(Mutant.LaterNamesakeKeepsServing, ref stops, false);
+        return stops;
+    }
+
+    /// <summary>Applies rule 3.</summary>
+    private bool StopsDormantCluster(InstanceCard rival)
+    {
+        bool stops =
+            rival is { Member: { Rival: null } theirs, Sighting: { HasServed: true } other }
+            && (theirs.HasQuorum || theirs.IsServing || (other.Origin != 0 && Own.Precedes(other)));
+        Mutants.Swap(Mutant.DormantClusterServesBesideNamesake, ref stops, false);
+        return stops;
+    }
+
+    /// <summary>Applies rule 4.</summary>
+    private void Reconsider(ClusterSighting rival, InstanceCard[] cards)
+    {
+        rival = cards.Select(static card => card.Sighting!).Aggregate(rival, static (merged, seen) => merged.MergedWith(seen));
+        bool endsWithRival = EndsWith(rival);
+        Mutants.Swap(Mutant.NamesakeForgotten, ref endsWithRival, true);
+        bool isOverruled = !_stopsPeers && _servedAt > _yieldedAt;
+        bool isOver = endsWithRival && View.HasAskedAll && !View.Contacts.Any(contact => MayBelongTo(rival, contact));
+        instance.Clusters.SetRival(isOverruled || isOver ? null : rival);
+    }
+
+    /// <summary>Determines whether this cluster was meant to replace the rival, or the rival has no data.</summary>
+    private bool EndsWith(ClusterSighting rival) =>
+        instance.Settings.ReplacesLostCluster
+        || (rival.HasServed ? Own.Origin != 0 && rival.Precedes(Own) : Own.Origin != 0 || rival.Origin == 0);
+
+    private bool MayBelongTo(ClusterSighting rival, Contact contact)
+    {
+        if (contact.Answer is { } card)
+            return card.Sighting?.Cluster == rival.Cluster && StopsNewCluster(card);
+        bool wasMember = contact.Card is { } last
+            ? last.Member?.Cluster == rival.Cluster
+            : Array.Exists(rival.Members.Configuration.Members, m => m.Address == contact.Address);
+        return wasMember && contact.State != ContactState.Vacant && contact.Source != AddressSource.Mentioned;
+    }
+
+    private void Report(ClusterSighting? rival)
+    {
+        _reported = rival;
+        if (_logged == (rival?.Cluster ?? 0, Yields))
+            return;
+        _logged = (rival?.Cluster ?? 0, Yields);
+        if (rival is null)
+            member.Notes.Log(LogEvent.ClusterConflict, 1, "no other cluster of this name answers any more");
+        else
+            member.Notes.Log(LogEvent.ClusterConflict, 3, Conflict);
+    }
+
+    private string Describe(ClusterSighting rival)
+    {
+        long now = member.Now.WallMillis;
+        string[] addresses = [.. View.Answers.Where(card => card.Member?.Cluster == rival.Cluster).Select(static card => card.Address)];
+        string place =
+            addresses.Length == 0
+                ? "does not answer now"
+                : $"answers at {Health.ListFormat.JoinTruncated([.. addresses.Order(StringComparer.Ordinal)], ", ")}";
+        string effect = Yields
+            ? "This cluster serves no clients, and keeps its data for as long as its disks exist"
+            : "They are never merged";
+        return $"two clusters are named {instance.Settings.ClusterName}: this member belongs to {ClusterText.Describe(Own, now)}, and "
+            + $"{ClusterText.Describe(rival, now)} {place}. {effect}. Choose the one to give up, and run "
+            + $"`{instance.Settings.RecoveryCommand} --retire CLUSTER`";
+    }
+}

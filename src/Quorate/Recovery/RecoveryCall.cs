@@ -1,0 +1,151 @@
+using Quorate.Hosting;
+using Quorate.Http;
+using Quorate.Runtime;
+using Quorate.Runtime.Frontends;
+using Quorate.Runtime.Joining;
+using Quorate.Transport.Sockets;
+
+namespace Quorate.Recovery;
+
+/// <summary>Authenticates and answers one request of the recovery command (joining.md §8). Files are accessed off the event loop.</summary>
+internal sealed class RecoveryCall(MemberRunner runner, Instance instance, Suspension suspension) : IConnectionOwner
+{
+    private readonly SocketNetwork _network = runner.Network;
+    private bool _hasRequest;
+    private bool _isClosed;
+
+    private QuorateOptions Options => runner.Options;
+
+    public void OnConnected(Connection connection)
+    {
+        // The command opens the connection.
+    }
+
+    public int OnBytes(Connection connection, ReadOnlySpan<byte> bytes)
+    {
+        if (_hasRequest)
+            return bytes.Length;
+        if (!RecoveryFrames.TryRead(bytes, RecoveryJson.Default.RecoveryRequest, out var request))
+            return 0;
+        _hasRequest = true;
+        if (request is null)
+            connection.Abort();
+        else
+            _ = Task.Run(() => ReplyAsync(connection, request));
+        return bytes.Length;
+    }
+
+    public void OnClosed(Connection connection, CloseReason reason) => _isClosed = true;
+
+    private async Task ReplyAsync(Connection connection, RecoveryRequest request)
+    {
+        RecoveryReply reply;
+        try
+        {
+            reply = Authenticate(request) ?? await ExecuteAsync(request).ConfigureAwait(false);
+        }
+        catch (Exception failure)
+        {
+            reply = new(Error: failure.Message.ReplaceLineEndings(" ")); // no failure of a step may stop the instance
+        }
+        Audit(connection, request, reply);
+        _network.Post(() =>
+        {
+            if (_isClosed)
+                return;
+            RecoveryFrames.Send(connection, reply, RecoveryJson.Default.RecoveryReply);
+            connection.Close();
+        });
+    }
+
+    private RecoveryReply? Authenticate(RecoveryRequest request)
+    {
+        var key = new OperatorKey(Options.Data);
+        return Options.ClusterSecret.Length > 0 || OpenPorts.ChecksPeers(Options) || key.Matches(request.Key ?? "")
+            ? null
+            : new(
+                Error: $"its peer port requires no secret, so the command needs the operator's key. Run it as a user who can read {key.File}",
+                KeyFile: key.File
+            );
+    }
+
+    private async Task<RecoveryReply> ExecuteAsync(RecoveryRequest request) =>
+        request.Step switch
+        {
+            RecoveryStep.Survey => AddBackups(await OnLoopAsync(Survey).ConfigureAwait(false)),
+            _ when request.ClusterName != Options.ClusterName => new(Error: $"it belongs to the cluster {Options.ClusterName}"),
+            RecoveryStep.Suspend or RecoveryStep.SuspendToRetire => await OnLoopAsync(() => Suspend(request)).ConfigureAwait(false),
+            RecoveryStep.Forget => await OnLoopAsync(() => Forget(request)).ConfigureAwait(false),
+            RecoveryStep.Resume => suspension.End(request.Run),
+            _ => suspension.Execute(request),
+        };
+
+    /// <summary>If the event loop ends first, it closes the connection, and the command repeats its request.</summary>
+    private Task<RecoveryReply> OnLoopAsync(Func<RecoveryReply> step)
+    {
+        var reply = new TaskCompletionSource<RecoveryReply>(TaskCreationOptions.RunContinuationsAsynchronously);
+        _network.Post(() => reply.SetResult(step()));
+        return reply.Task;
+    }
+
+    private RecoveryReply Survey()
+    {
+        if (instance.IsSuspended)
+            return Suspension.Busy;
+        var w = new ByteWriter(1024);
+        var card = instance.CreateCard();
+        card.Write(w);
+        return new(Card: w.Written.ToArray(), Copy: card.Member is { HasLog: true } ? Describe(runner.Member!) : null);
+    }
+
+    private static SurvivingCopy Describe(Member member)
+    {
+        var log = member.Store.Journal.Partition(0).Map;
+        return new(log.LastTerm, log.Last, member.Sessions.Table.LogTimeMillis, CanVote: !member.HasOlderCopy);
+    }
+
+    private RecoveryReply AddBackups(RecoveryReply survey)
+    {
+        try
+        {
+            return survey with { Backups = InstanceDiscovery.BackupsOf(Options) };
+        }
+        catch (Exception failure) when (failure is IOException or UnauthorizedAccessException)
+        {
+            return survey with { Warnings = [$"its backups are unknown: {failure.Message}"] };
+        }
+    }
+
+    private RecoveryReply Suspend(RecoveryRequest request) =>
+        instance.Stop.HasBegun ? new(Error: "it is stopping. Run the command again when it has exited")
+        : request.Step == RecoveryStep.Suspend && runner.Member is { Serving: true } ? new(Error: "its cluster has regained a quorum")
+        : suspension.Begin(request.Run);
+
+    private RecoveryReply Forget(RecoveryRequest request)
+    {
+        if (instance.IsSuspended)
+            return Suspension.Busy;
+        if (ClusterSighting.Decode(request.Kept) is not { } kept || runner.Member?.ClusterId == request.Retired)
+            return new(Error: "it cannot forget its own cluster. Run the command again");
+        instance.Forget(request.Retired, kept);
+        return new();
+    }
+
+    private void Audit(Connection connection, RecoveryRequest request, RecoveryReply reply)
+    {
+        bool isOrder =
+            request.Step
+            is RecoveryStep.Suspend
+                or RecoveryStep.SuspendToRetire
+                or RecoveryStep.Create
+                or RecoveryStep.Retire
+                or RecoveryStep.Forget;
+        if (!isOrder || reply.IsPending)
+            return;
+        string who = reply.KeyFile is null ? IAudit.Operator : connection.RemoteAddress;
+        string what = $"recover {request.Step} {request.Order?.Source}".TrimEnd().ToLowerInvariant();
+        instance.Audit?.Changed(
+            new(who, connection.RemoteAddress, what, Options.ClusterName, reply.Error is { } error ? IAudit.Refused + error : IAudit.Done)
+        );
+    }
+}

@@ -1,0 +1,152 @@
+using System.Text.Json;
+using System.Text.Json.Serialization;
+using System.Text.Json.Serialization.Metadata;
+using Quorate.Backups;
+using Quorate.Transport;
+
+namespace Quorate.Recovery;
+
+/// <summary>What the recovery command requests from an instance (joining.md §8). The numbers are on the wire.</summary>
+internal enum RecoveryStep
+{
+    Survey = 0,
+
+    /// <summary>Suspends the instance, unless its member has a quorum.</summary>
+    Suspend = 1,
+
+    /// <summary>Suspends the instance, because its cluster will be retired.</summary>
+    SuspendToRetire = 2,
+
+    /// <summary>Extends the suspension, and fails if it has ended.</summary>
+    Renew = 3,
+    ListFiles = 4,
+    ReadFile = 5,
+    WriteFile = 6,
+    Create = 7,
+
+    /// <summary>Makes a suspended instance an empty candidate for the cluster that is kept.</summary>
+    Retire = 8,
+    Resume = 9,
+
+    /// <summary>Makes a running instance forget a retired cluster.</summary>
+    Forget = 10,
+}
+
+/// <summary>The data from which a new cluster is created.</summary>
+internal enum RecoverySource
+{
+    Copies = 0,
+    Backup = 1,
+    Empty = 2,
+}
+
+/// <summary>The operator's choices for a new cluster.</summary>
+/// <param name="Above">A value that all new tokens exceed.</param>
+/// <param name="Backup">The path of a backup at the instance, or null if the command has sent the file.</param>
+/// <param name="Lost">The encoded sighting of the lost cluster, if there is one.</param>
+internal sealed record RecoveryOrder(
+    RecoverySource Source,
+    long Above,
+    int MaxLeaseMillis,
+    bool AcceptsDamage,
+    bool AcceptsMissingPartitions,
+    string? Backup = null,
+    byte[]? Lost = null
+);
+
+/// <summary>A file, or a piece of it.</summary>
+/// <param name="Name">The relative path, with forward slashes.</param>
+/// <param name="Length">The length of the whole file.</param>
+/// <param name="Bytes">The content at the offset, without trailing zeros.</param>
+internal sealed record FilePiece(string Name, long Length, long Offset = 0, byte[]? Bytes = null)
+{
+    public const int MaxBytes = 2 << 20;
+
+    public IEnumerable<FilePiece> Split() =>
+        Enumerable.Range(0, (int)(Math.Max(0, Length - 1) / MaxBytes) + 1).Select(i => this with { Offset = (long)i * MaxBytes });
+
+    public FilePiece ReadFrom(string path)
+    {
+        using var file = File.OpenRead(path);
+        byte[] bytes = new byte[Math.Clamp(file.Length - Offset, 0, MaxBytes)];
+        file.Position = Offset;
+        file.ReadExactly(bytes);
+        return this with { Bytes = bytes[..(bytes.AsSpan().LastIndexOfAnyExcept((byte)0) + 1)] };
+    }
+}
+
+/// <summary>A request of the recovery command. Repeating it has no further effect.</summary>
+/// <param name="Run">A random number that identifies this run of the command.</param>
+/// <param name="Key">The operator's key, if the instance has asked for it.</param>
+/// <param name="Kept">The encoded sighting of the cluster that takes the place of the retired one.</param>
+internal sealed record RecoveryRequest(
+    RecoveryStep Step,
+    string ClusterName = "",
+    long Run = 0,
+    string? Key = null,
+    FilePiece? File = null,
+    RecoveryOrder? Order = null,
+    ulong Retired = 0,
+    byte[]? Kept = null
+);
+
+/// <summary>Describes the data of a running member.</summary>
+/// <param name="Position">The index of the root's last entry.</param>
+/// <param name="CanVote">Whether the copy could be part of a quorum.</param>
+internal sealed record SurvivingCopy(ulong Term, long Position, long LastWriteMillis, bool CanVote);
+
+/// <summary>An instance's reply to the recovery command.</summary>
+/// <param name="IsPending">Whether the step is in progress, so that the command must repeat the request.</param>
+/// <param name="KeyFile">The path of the operator's key, if the request needs it.</param>
+/// <param name="Card">The instance's encoded card.</param>
+/// <param name="Created">The encoded sighting of the new cluster.</param>
+internal sealed record RecoveryReply(
+    string? Error = null,
+    bool IsPending = false,
+    string? KeyFile = null,
+    string[]? Warnings = null,
+    byte[]? Card = null,
+    SurvivingCopy? Copy = null,
+    StoredBackup[]? Backups = null,
+    FilePiece[]? Files = null,
+    byte[]? Created = null
+);
+
+[JsonSourceGenerationOptions(
+    DefaultIgnoreCondition = JsonIgnoreCondition.WhenWritingNull,
+    GenerationMode = JsonSourceGenerationMode.Metadata
+)]
+[JsonSerializable(typeof(RecoveryRequest))]
+[JsonSerializable(typeof(RecoveryReply))]
+internal sealed partial class RecoveryJson : JsonSerializerContext;
+
+/// <summary>Reads and writes the one frame that each side of a recovery connection sends.</summary>
+internal static class RecoveryFrames
+{
+    private const int MaxBytes = 2 * FilePiece.MaxBytes;
+
+    public static void Send<T>(Connection connection, T message, JsonTypeInfo<T> type)
+    {
+        int start = Frame.Begin(connection.Output, FrameKind.Recovery);
+        connection.Output.Sized(JsonSerializer.SerializeToUtf8Bytes(message, type));
+        Frame.End(connection.Output, start);
+        connection.Flush();
+    }
+
+    /// <summary>Returns false while the frame is incomplete. The message is null if the frame is malformed.</summary>
+    public static bool TryRead<T>(ReadOnlySpan<byte> bytes, JsonTypeInfo<T> type, out T? message)
+        where T : class
+    {
+        var result = Frame.Read(bytes, MaxBytes, out var kind, out var body, out _);
+        try
+        {
+            bool isValid = result == FrameReadResult.Complete && kind == FrameKind.Recovery;
+            message = isValid ? JsonSerializer.Deserialize(new ByteReader(body).Sized(), type) : null;
+        }
+        catch (JsonException)
+        {
+            message = null;
+        }
+        return result != FrameReadResult.Incomplete;
+    }
+}

@@ -1,0 +1,119 @@
+using Quorate.Hosting;
+using Quorate.Runtime.Joining;
+using Quorate.Transport.Sockets;
+
+namespace Quorate.Recovery;
+
+/// <summary>
+/// Keeps an instance's member stopped for one run of the recovery command, which alone may then use the data directory (joining.md §8).
+/// It outlasts the instances of its runner. Thread-safe.
+/// </summary>
+internal sealed class Suspension(MemberRunner runner)
+{
+    private const long TimeoutSeconds = 60;
+
+    private readonly Lock _lock = new();
+    private long? _run;
+    private long _expiresAt;
+    private bool _isSuspended;
+    private Task<RecoveryReply>? _creation;
+
+    public static RecoveryReply Busy { get; } =
+        new(Error: $"another run of this command has suspended it. If that run was interrupted, wait {TimeoutSeconds} s");
+
+    /// <summary>Gets a value indicating whether the runner must open a new instance when its event loop has ended.</summary>
+    public bool NeedsRestart
+    {
+        get
+        {
+            lock (_lock)
+                return _run.HasValue != _isSuspended;
+        }
+    }
+
+    /// <summary>Takes over a new instance, before its member starts.</summary>
+    public void Attach(Instance instance)
+    {
+        instance.AcceptRecovery(_ => new RecoveryCall(runner, instance, this));
+        lock (_lock)
+        {
+            if (_run.HasValue)
+                instance.Suspend();
+            _isSuspended = _run.HasValue;
+        }
+    }
+
+    public RecoveryReply Begin(long run)
+    {
+        lock (_lock)
+        {
+            if (_run is null && !_isSuspended)
+                Switch(run, "suspending this instance, because an operator runs `quorate recover`");
+            return TryRenew(run) ? new(IsPending: !_isSuspended) : Busy;
+        }
+    }
+
+    /// <summary>Resumes the instance, but not before its member has stopped and a new cluster is complete.</summary>
+    public RecoveryReply End(long run)
+    {
+        lock (_lock)
+        {
+            if (_run == run && _isSuspended && _creation is not { IsCompleted: false })
+                Switch(null, "resuming this instance after `quorate recover`");
+            return new(IsPending: _run == run || (_run is null && _isSuspended));
+        }
+    }
+
+    /// <summary>Ends a suspension whose command has been interrupted.</summary>
+    public void Tick()
+    {
+        lock (_lock)
+            if (_run is { } run && BootClock.Micros() >= _expiresAt)
+                End(run);
+    }
+
+    /// <summary>Runs a step that uses the data directory. Its exceptions describe the failure for the operator.</summary>
+    public RecoveryReply Execute(RecoveryRequest request)
+    {
+        lock (_lock)
+        {
+            if (!TryRenew(request.Run) || !_isSuspended)
+                return new(Error: "it is no longer suspended, because it has restarted or the command was too slow");
+            var directory = new RecoveryDirectory(runner.Options.Data, runner.EventLog);
+            switch (request)
+            {
+                case { Step: RecoveryStep.Renew }:
+                    return new();
+                case { Step: RecoveryStep.ListFiles }:
+                    return new(Files: directory.ListStore());
+                case { Step: RecoveryStep.ReadFile, File: { } file }:
+                    return new(Files: [directory.Read(file)]);
+                case { Step: RecoveryStep.WriteFile, File: { } file }:
+                    directory.Receive(file);
+                    return new();
+                case { Step: RecoveryStep.Create, Order: { } order }:
+                    _creation ??= Task.Run(new ClusterCreation(runner, directory, order).Run);
+                    return _creation.IsCompleted ? _creation.GetAwaiter().GetResult() : new(IsPending: true);
+                case { Step: RecoveryStep.Retire } when ClusterSighting.Decode(request.Kept) is { } kept:
+                    directory.Adopt(kept);
+                    return new();
+                default:
+                    return new(Error: $"release {QuorateVersion.Text} does not support this request");
+            }
+        }
+    }
+
+    private bool TryRenew(long run)
+    {
+        if (_run == run)
+            _expiresAt = BootClock.Micros() + TimeoutSeconds * 1_000_000;
+        return _run == run;
+    }
+
+    private void Switch(long? run, string message)
+    {
+        (_run, _creation) = (run, null);
+        runner.EventLog.Log(LogEvent.Configuration, 2, message);
+        runner.EndInstance();
+    }
+}
