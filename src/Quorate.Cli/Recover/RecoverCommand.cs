@@ -2,13 +2,11 @@ using System.CommandLine;
 using System.Globalization;
 using Quorate.Commands;
 using Quorate.Hosting;
-using Quorate.Primitives;
-using Quorate.Protocols.PrimaryBackup;
+using Quorate.Recovery;
 using Quorate.Runtime.Bootstrap;
 using Quorate.Storage;
 using Quorate.Storage.FileSystem;
 using Quorate.Transport.Sockets;
-using Quorate.Typed;
 
 namespace Quorate.Cli.Recover;
 
@@ -17,7 +15,7 @@ internal static class RecoverCommand
 {
     public static Command Create()
     {
-        var data = Flag.Required<string>("--data", "DIR", "Data directory of a surviving member, which must be stopped");
+        var data = Flag.Optional<string?>("--data", "DIR", "Data directory of a surviving member, which must be stopped");
         var also = Flag.Optional<string[]>(
             "--also",
             "DIR",
@@ -38,7 +36,8 @@ internal static class RecoverCommand
         var command = new Command(
             "recover",
             "Recover from the permanent loss of a quorum, or from a copied data directory. Creates a "
-                + "new cluster from the data of one member. Shows what it found before asking for confirmation, and keeps the old data."
+                + "new cluster from the data of a stopped member (--data), or at running instances (--join). "
+                + "Shows what it found before asking for confirmation, and keeps the old data."
         )
         {
             data,
@@ -52,13 +51,20 @@ internal static class RecoverCommand
             partition,
             yes,
         };
+        var instances = new InstanceRecoveryOptions(command);
         command.SetAction(parsed =>
         {
             if (parsed.GetValue(storage) is { } level)
                 CommandException.ThrowIfNotAllowed(["disk", "mapped"], "--storage", level);
             long token = parsed.GetValue(above);
             CheckAbove(token, parsed.GetValue(high));
-            var request = new RecoveryRequest(
+            if (parsed.GetValue(data) is null)
+            {
+                RefuseAny(parsed, [also, storage, group, partition], "needs --data");
+                return instances.Run(parsed, new(default, token, 0, parsed.GetValue(damage), parsed.GetValue(empty)), parsed.GetValue(yes));
+            }
+            RefuseAny(parsed, instances.All, "applies to running instances, and cannot be used with --data");
+            var request = new DirectoryRequest(
                 Path.GetFullPath(parsed.GetValue(data)!),
                 [.. parsed.GetValue(also)!.Select(Path.GetFullPath)],
                 parsed.GetValue(storage) is { } named ? Enum.Parse<StorageLevel>(named, ignoreCase: true) : null,
@@ -106,7 +112,7 @@ internal static class RecoverCommand
             );
     }
 
-    private sealed record RecoveryRequest(
+    private sealed record DirectoryRequest(
         string Data,
         string[] Also,
         StorageLevel? Level,
@@ -118,7 +124,7 @@ internal static class RecoverCommand
         int[] Partitions
     );
 
-    private static int Run(RecoveryRequest request)
+    private static int Run(DirectoryRequest request)
     {
         if (request.Group is null && request.Partitions.Length > 0)
             throw new CommandException("--partition needs --group");
@@ -146,18 +152,18 @@ internal static class RecoverCommand
     }
 
     private static int Recover(
-        RecoveryRequest request,
+        DirectoryRequest request,
         StorageOptions options,
         UnfinishedMarker marker,
         FileDisk disk,
         AutoResetEvent wakeup
     )
     {
-        using var survivors = new OtherSurvivors();
         var notes = new WarningLog();
-        using var survivor = Read(disk, options, notes);
+        using var survivors = new SurvivorSet(disk, notes);
+        var survivor = survivors.Read(options);
         foreach (string directory in request.Also)
-            survivors.Add(disk, directory, survivor, notes);
+            Merge(survivor, survivors.LockAndRead(Survivor.Find(disk, directory, null)));
         Console.WriteLine(RecoverText.Found(survivor));
         string groups = request.Group is null ? GroupsText.Found(survivor.Groups!) : "";
         if (groups.Length > 0)
@@ -190,7 +196,7 @@ internal static class RecoverCommand
         return 0;
     }
 
-    private static int RecoverPartitions(RecoveryRequest request, Survivor survivor, FileDisk disk, AutoResetEvent wakeup)
+    private static int RecoverPartitions(DirectoryRequest request, Survivor survivor, FileDisk disk, AutoResetEvent wakeup)
     {
         var partitions = PartitionChoice.Of(survivor, request.Group!, request.Partitions);
         Console.WriteLine(PartitionChoice.Consequences);
@@ -204,49 +210,21 @@ internal static class RecoverCommand
         return 0;
     }
 
-    private static Survivor Read(FileDisk disk, StorageOptions options, WarningLog notes) =>
-        Survivor.Read(
-            disk,
-            options,
-            new PartitionStateMachine(views: CatalogedViews.Instance),
-            notes,
-            new GroupReader(static root => new CatalogView(((PartitionStateMachine)root).Store), static () => new PartitionStateMachine())
-        );
-
-    /// <summary>The survivors that --also names. Their directories are read, but not modified.</summary>
-    private sealed class OtherSurvivors : IDisposable
+    private static void Merge(Survivor survivor, Survivor other)
     {
-        private readonly Stack<IDisposable> _open = [];
-
-        public void Add(FileDisk disk, string directory, Survivor survivor, WarningLog notes)
-        {
-            var options = Survivor.Find(disk, directory, null);
-            _open.Push(MemberStore.Hold(disk, options));
-            var other = Read(disk, options, notes);
-            _open.Push(other);
-            if (other.ClusterId != survivor.ClusterId)
-                throw new CommandException($"--also {directory} belongs to a different cluster than {survivor.Storage.DataDirectory}");
-            if (!survivor.Merge(other))
-                Console.Error.WriteLine(
-                    $"history conflict: member {other.Self.Value} has applied other writes than member {survivor.Self.Value}, so "
-                        + $"{directory} is used only for partitions that have no other copy. To keep its history instead, pass it as --data"
-                );
-        }
-
-        public void Dispose()
-        {
-            while (_open.TryPop(out var open))
-                open.Dispose();
-        }
+        string directory = other.Storage.DataDirectory;
+        if (other.ClusterId != survivor.ClusterId)
+            throw new CommandException($"--also {directory} belongs to a different cluster than {survivor.Storage.DataDirectory}");
+        if (!survivor.Merge(other))
+            Console.Error.WriteLine(
+                $"history conflict: member {other.Self.Value} has applied other writes than member {survivor.Self.Value}, so "
+                    + $"{directory} is used only for partitions that have no other copy. To keep its history instead, pass it as --data"
+            );
     }
 
-    /// <summary>Prints warnings to standard error.</summary>
-    private sealed class WarningLog : IEventLog
+    private static void RefuseAny(ParseResult parsed, Option[] options, string reason)
     {
-        public void Log(LogEvent kind, int level, string text)
-        {
-            if (level >= 2)
-                Console.Error.WriteLine(text);
-        }
+        if (Array.Find(options, option => parsed.GetResult(option) is { Implicit: false }) is { } given)
+            throw new CommandException($"{given.Name} {reason}");
     }
 }

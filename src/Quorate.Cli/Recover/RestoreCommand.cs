@@ -22,11 +22,7 @@ internal static class RestoreCommand
         var members = Flag.Optional<string?>("--members", "ID=HOST:PORT,...", "Members of the new cluster; default: only this member");
         var above = RecoverCommand.AboveOption();
         var high = RecoverCommand.HighTokenOption();
-        var lease = Flag.Optional<int>(
-            "--max-lease",
-            "SECONDS",
-            "Longest HTTP lease or session timeout of the old cluster; the new one refuses clients for at least this long"
-        );
+        var lease = MaxLeaseOption();
         var raft = Flag.Switch("--as-raft", "Create a Raft cluster, whichever protocol the backup has; required for pbft");
         var json = Flag.Switch("--json", "Print the result as JSON");
         var command = new Command(
@@ -58,7 +54,7 @@ internal static class RestoreCommand
             var restore = new ClusterRestore(settings.Valid())
             {
                 Above = parsed.GetValue(above),
-                MaxLeaseMillis = parsed.GetInRange(lease, 0, LongestLeaseSeconds) * 1000,
+                MaxLeaseMillis = MaxLeaseMillis(parsed, lease),
                 AsRaft = parsed.GetValue(raft),
             };
             var (contents, cluster) = Run(restore, parsed.GetValue(file)!);
@@ -70,6 +66,15 @@ internal static class RestoreCommand
         });
         return command;
     }
+
+    internal static Option<int> MaxLeaseOption() =>
+        Flag.Optional<int>(
+            "--max-lease",
+            "SECONDS",
+            "Longest HTTP lease or session timeout of the old cluster; the new one refuses clients for at least this long"
+        );
+
+    internal static int MaxLeaseMillis(ParseResult parsed, Option<int> lease) => parsed.GetInRange(lease, 0, LongestLeaseSeconds) * 1000;
 
     private static (BackupContents, ulong) Run(ClusterRestore restore, string file)
     {

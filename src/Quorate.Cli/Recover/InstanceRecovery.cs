@@ -1,0 +1,135 @@
+using System.Globalization;
+using Quorate.Commands;
+using Quorate.Recovery;
+using Quorate.Runtime.Bootstrap;
+using Quorate.Runtime.Joining;
+
+namespace Quorate.Cli.Recover;
+
+/// <summary>What the operator has chosen on the command line of <c>quorate recover --join</c>.</summary>
+/// <param name="Order">The new cluster, if <paramref name="Creates"/> is set.</param>
+/// <param name="Retired">The cluster to retire, or null.</param>
+/// <param name="Gone">The addresses or ids that are confirmed as gone.</param>
+internal sealed record RecoveryChoice(
+    RecoveryOrder Order,
+    bool Creates,
+    ulong? Retired,
+    string[] Gone,
+    bool AcceptsLowerTokens,
+    bool IsConfirmed
+);
+
+/// <summary>Checks an operator's choice against what the running instances know, and then has it carried out (joining.md §8).</summary>
+internal sealed class InstanceRecovery(InstanceSurvey survey, RecoveryChoice choice)
+{
+    private const string RetireAdvice = "Choose the cluster to give up, and repeat this command with --retire CLUSTER";
+
+    /// <summary>Returns the work to do, or null if the operator has made no choice yet.</summary>
+    /// <exception cref="CommandException">The choice is refused or not confirmed.</exception>
+    public Func<RecoverySteps, Task>? Plan()
+    {
+        if (choice.Retired is { } retired)
+            return PlanRetirement(retired);
+        var (clusters, above) = (survey.Clusters, FindFloor());
+        bool hasQuorum = Array.Exists(clusters, survey.HasQuorum);
+        if (clusters.Length > 1 && (hasQuorum || survey.Copies.DistinctBy(static i => i.Card.Member!.Cluster).Count() > 1))
+            throw Refuse($"several clusters have this name. {RetireAdvice}");
+        if (hasQuorum)
+            throw Refuse("a quorum of the voters answers, so the cluster needs no recovery. If it does not serve, see `quorate status`");
+        Console.WriteLine(SurveyText.Floor(above));
+        if (choice.Creates)
+            return PlanCreation(choice.Order with { Above = above, Lost = clusters.FirstOrDefault()?.Encode() });
+        Console.WriteLine(SurveyText.Choices(survey, Silent(clusters).Select(static silent => silent.Name)));
+        return null;
+    }
+
+    private Func<RecoverySteps, Task> PlanCreation(RecoveryOrder order)
+    {
+        RequireGone(survey.Clusters);
+        var (target, stored) = order.Source switch
+        {
+            RecoverySource.Copies => (survey.Copies.FirstOrDefault() ?? throw Refuse("no running instance has a copy of the data"), null),
+            RecoverySource.Backup => FindBackup(order.Backup),
+            _ => (survey.Instances[0], null),
+        };
+        Console.WriteLine(SurveyText.Consequences(order, stored ?? order.Backup ?? ""));
+        Confirm();
+        return steps => steps.CreateAsync(target, order with { Backup = stored }, localBackup: stored is null ? order.Backup : null);
+    }
+
+    /// <summary>Returns the instance that restores, and the path there. The path is null if the file is on this machine.</summary>
+    private (SurveyedInstance Target, string? Stored) FindBackup(string? given)
+    {
+        if (File.Exists(given))
+            return (survey.Instances[0], null);
+        foreach (var (file, holder) in survey.Backups)
+            if (given is null ? file.ClusterId != 0 : given == file.Path || given == Path.GetFileName(file.Path))
+                return (holder, file.Path);
+        throw Refuse(
+            given is null
+                ? "no instance has a readable backup in its backupDirectory. Name a file on this machine with --backup FILE"
+                : $"--backup {given} is neither a file on this machine, nor a backup that an instance has listed"
+        );
+    }
+
+    private Func<RecoverySteps, Task> PlanRetirement(ulong id)
+    {
+        string name = ClusterText.NameOf(id);
+        var retired = Array.Find(survey.Clusters, cluster => cluster.Cluster == id) ?? throw Refuse($"no instance knows {name}");
+        var kept = survey
+            .Clusters.Where(cluster => cluster.Cluster != id)
+            .MaxBy(cluster => (survey.HasQuorum(cluster), survey.MembersOf(cluster).Length))
+            ?? throw Refuse($"{name} is the only cluster. To replace it, choose the new data with --use");
+        RequireGone([retired]);
+        if (retired.HasServed && retired.Epoch >= kept.Epoch && !choice.AcceptsLowerTokens)
+            throw Refuse(
+                $"{name} may have issued higher fencing tokens than {ClusterText.NameOf(kept.Cluster)} will, up to {LastTokenOf(retired.Epoch)}. "
+                    + "A system that has stored one would refuse the new lock holders. To continue, pass --accept-lower-tokens"
+            );
+        Console.WriteLine(
+            $"The members of {name} will set their data aside, and join {ClusterText.NameOf(kept.Cluster)}. No data is merged."
+        );
+        if (!survey.HasQuorum(kept))
+            Console.WriteLine("That cluster has NO QUORUM, so no client is served until its voters return, or it is recovered.");
+        Confirm();
+        return steps => steps.RetireAsync(retired, kept);
+    }
+
+    private long FindFloor() => survey.Clusters.Select(static cluster => LastTokenOf(cluster.Epoch)).Append(choice.Order.Above).Max();
+
+    private static long LastTokenOf(uint epoch) => (long)Math.Min(((ulong)epoch << 32) | uint.MaxValue, RecoveryEpochs.LargestToken);
+
+    /// <summary>Lists what the operator must confirm as gone. A voter can also be named by its id.</summary>
+    private IEnumerable<(string Name, string Alias)> Silent(ClusterSighting[] clusters) =>
+        clusters
+            .SelectMany(survey.SilentVotersOf)
+            .Select(static voter => (voter.Address, Id: voter.Id.Value.ToString(CultureInfo.InvariantCulture)))
+            .Select(static voter => (Name: voter.Address.Length > 0 ? voter.Address : voter.Id, Alias: voter.Id))
+            .Concat(survey.Unreachable.Select(static address => (Name: address, Alias: address)))
+            .DistinctBy(static silent => silent.Name);
+
+    private void RequireGone(ClusterSighting[] clusters)
+    {
+        if (survey.Unusable.Intersect(survey.Unreachable).FirstOrDefault() is { } running)
+            throw Refuse(
+                $"a process runs at {survey.Describe(running)}, and may be a member that is paused, has another secret or runs an earlier "
+                    + "release. Stop it, or remove its address from --join if it is no member"
+            );
+        string[] open =
+        [
+            .. Silent(clusters).Where(s => !choice.Gone.Contains(s.Name) && !choice.Gone.Contains(s.Alias)).Select(static s => s.Name),
+        ];
+        if (open.Length > 0)
+            throw Refuse(
+                $"silent instances may still be serving, or have newer data. If they are gone for good, add --gone {string.Join(',', open)}"
+            );
+    }
+
+    private void Confirm()
+    {
+        if (!choice.IsConfirmed)
+            UserConfirmation.Require("", "nothing was changed");
+    }
+
+    private static CommandException Refuse(string reason) => new($"nothing was changed: {reason}", 1);
+}

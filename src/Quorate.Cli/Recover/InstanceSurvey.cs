@@ -1,0 +1,127 @@
+using Quorate.Backups;
+using Quorate.Commands;
+using Quorate.Hosting;
+using Quorate.Recovery;
+using Quorate.Runtime.Joining;
+
+namespace Quorate.Cli.Recover;
+
+/// <summary>An instance that has answered the recovery command.</summary>
+/// <param name="Address">The address at which it has answered.</param>
+internal sealed record SurveyedInstance(string Address, InstanceCard Card, RecoveryReply Reply);
+
+/// <summary>What the running instances know about the clusters of one name (joining.md §8, step 1).</summary>
+internal sealed class InstanceSurvey
+{
+    private readonly List<SurveyedInstance> _answers = [];
+    private readonly Dictionary<string, CloseReason> _failures = [];
+    private readonly HashSet<string> _asked = [];
+    private readonly HashSet<string> _listed = [];
+
+    /// <summary>Gets each instance once, preferably at its own address, because another may be a load balancer.</summary>
+    public SurveyedInstance[] Instances =>
+        [
+            .. _answers
+                .OrderBy(static i => i.Address != i.Card.Address)
+                .DistinctBy(static i => i.Card.Directory)
+                .OrderBy(static i => i.Address, StringComparer.Ordinal),
+        ];
+
+    /// <summary>Gets the clusters that any instance knows, the newest first.</summary>
+    public ClusterSighting[] Clusters =>
+        [
+            .. Instances
+                .OrderBy(static i => i.Card.Member is null)
+                .Select(static i => i.Card.Sighting)
+                .Concat(Instances.Select(static i => i.Card.Member?.Rival))
+                .OfType<ClusterSighting>()
+                .GroupBy(static sighting => sighting.Cluster)
+                .Select(static same => same.Aggregate(static (merged, other) => merged.MergedWith(other)))
+                .OrderByDescending(static cluster => (cluster.HasLog, cluster.CreatedMillis)),
+        ];
+
+    /// <summary>Gets the members with data, the newest copy first.</summary>
+    public SurveyedInstance[] Copies =>
+        [
+            .. Instances
+                .Where(static i => i.Reply.Copy is not null)
+                .OrderByDescending(static i => (i.Reply.Copy!.Term, i.Reply.Copy.Position)),
+        ];
+
+    /// <summary>Gets the backups, the newest first, each with an instance that can read it.</summary>
+    public (StoredBackup File, SurveyedInstance Holder)[] Backups =>
+        [
+            .. Instances
+                .SelectMany(static i => (i.Reply.Backups ?? []).Select(file => (file, i)))
+                .DistinctBy(static b => b.file)
+                .OrderByDescending(static b => b.file.Time),
+        ];
+
+    /// <summary>Gets the resolved addresses at which an unknown instance may run.</summary>
+    public IEnumerable<string> Unreachable =>
+        _failures.Where(f => _listed.Contains(f.Key) && f.Value.Kind != CloseKind.Refused).Select(static f => f.Key);
+
+    /// <summary>Gets the addresses at which a process runs that does not answer the command.</summary>
+    public IEnumerable<string> Unusable =>
+        _failures.Where(static f => Contact.StateAfter(f.Value.Kind, f.Key) == ContactState.Unusable).Select(static f => f.Key);
+
+    /// <exception cref="CommandException">A name cannot be resolved, an instance refuses, or none answers.</exception>
+    public static async Task<InstanceSurvey> TakeAsync(RecoveryClient client, QuorateOptions options)
+    {
+        var discovery = await new InstanceDiscovery(options, own: default).RunAsync(mayForm: false);
+        if (discovery.Failure.Length > 0)
+            throw new CommandException($"cannot find all instances: {discovery.Failure}. Correct --join, or remove that name from it", 1);
+        var survey = new InstanceSurvey();
+        survey._listed.UnionWith(discovery.Addresses.Where(static a => a.Source != AddressSource.Mentioned).Select(static a => a.Address));
+        var known = discovery.Addresses.Select(static a => a.Address);
+        while (known.Where(survey._asked.Add).ToArray() is { Length: > 0 } next)
+        {
+            var outcomes = await Task.WhenAll(next.Select(address => client.TryCallAsync(address, new(RecoveryStep.Survey))));
+            foreach (var (address, (reply, failure)) in next.Zip(outcomes))
+                survey.Add(address, reply, failure, options.ClusterName);
+            known = survey.MentionedAddresses();
+        }
+        return survey._answers.Count > 0
+            ? survey
+            : throw new CommandException(
+                $"no instance of {options.ClusterName} answers: {string.Join("; ", survey._asked.Select(survey.Describe))}. The command "
+                    + "needs their peer port, their cluster name, and their secret (QUORATE_SECRET) or member certificate",
+                1
+            );
+    }
+
+    public SurveyedInstance[] MembersOf(ClusterSighting cluster) =>
+        Array.FindAll(Instances, i => i.Card.Member?.Cluster == cluster.Cluster);
+
+    public ConfiguredMember[] SilentVotersOf(ClusterSighting cluster) =>
+        Array.FindAll(cluster.Voters, voter => !Array.Exists(MembersOf(cluster), i => i.Card.Directory == voter.Directory));
+
+    public bool HasQuorum(ClusterSighting cluster)
+    {
+        var members = MembersOf(cluster);
+        int votes = members.Count(i =>
+            i.Reply.Copy?.CanVote != false && cluster.Members.Configuration.IsVoter(i.Card.Member!.Id, i.Card.Directory)
+        );
+        return 2 * votes > cluster.Voters.Length || Array.Exists(members, static i => i.Card.Member!.IsServing);
+    }
+
+    /// <summary>Describes an address at which the expected instance has not answered.</summary>
+    public string Describe(string address) =>
+        $"{address} ({(_failures.TryGetValue(address, out var failure) ? failure.Summary : "another instance answers there")})";
+
+    private void Add(string address, RecoveryReply? reply, CloseReason failure, string clusterName)
+    {
+        if (reply?.Error is { } error)
+            throw new CommandException($"{address}: {error}", 1);
+        if (InstanceCard.Decode(reply?.Card) is not { } card)
+            _failures.Add(address, failure);
+        else if (card.ClusterName == clusterName)
+            _answers.Add(new(address, card, reply!));
+    }
+
+    private IEnumerable<string> MentionedAddresses() =>
+        _answers
+            .SelectMany(static i => i.Card.Acquaintances.Append(i.Card.Address))
+            .Concat(Clusters.SelectMany(static cluster => cluster.Members.Configuration.Members).Select(static m => m.Address))
+            .Where(static address => address.Length > 0);
+}

@@ -1,0 +1,208 @@
+using Quorate.Shell;
+
+namespace Quorate.Cli.Tests.Restore;
+
+/// <summary>Tests <c>quorate recover --join</c> against running instances that have no HTTP port (joining.md §8).</summary>
+[Trait("Tier", "Slow")]
+public sealed class RunningRecoveryTests : IAsyncLifetime
+{
+    private const long Floor = 1L << 55;
+
+    private readonly EmbeddedCluster _cluster = new();
+    private readonly string[] _peers = [.. Ports.Free(5).Select(static port => $"127.0.0.1:{port}")];
+    private string _secret = "the secret of the tests";
+
+    public Task InitializeAsync() => Task.CompletedTask;
+
+    public Task DisposeAsync() => _cluster.DisposeAsync().AsTask();
+
+    [Fact]
+    public async Task Two_survivors_keep_the_partitions_that_only_one_of_them_has()
+    {
+        string audit = _cluster.PathOf("audit");
+        var voter = await StartReadyAsync(0);
+        QuorateMember[] survivors =
+        [
+            await StartReadyAsync(1, o => (o.Labels, o.AuditLog) = ("side=a", audit)),
+            await StartReadyAsync(2, static o => o.Labels = "side=b"),
+        ];
+        foreach (string side in new[] { "a", "b" })
+            TestedCommand
+                .Run(
+                    "groups",
+                    "create",
+                    side,
+                    "--partitions",
+                    "1",
+                    "--replicas",
+                    "1",
+                    "--label",
+                    $"side={side}",
+                    "--servers",
+                    voter.ZooKeeper
+                )
+                .AssertSuccess();
+        long token = Math.Max(await WriteAsync(voter, "a"), await WriteAsync(voter, "b"));
+        Assert.Contains("a quorum of the voters answers", Recover("--use", "empty", "--yes").Error);
+        await voter.StopAsync();
+        await _cluster.WaitUntilAsync(() => !survivors.Any(static member => member.IsServing));
+
+        Assert.Matches($@"(?s)(copy .* ago.*){{2}}silent voter.*--use copies --gone {_peers[0]}", Recover().AssertSuccess());
+        Assert.Contains($"add --gone {_peers[0]}", Recover("--use", "copies", "--yes").Error);
+        Assert.Contains("pass --yes", Recover("--use", "copies", "--gone", "1").Error);
+        Recover("--use", "copies", "--gone", _peers[0], "--yes").AssertSuccess();
+
+        await _cluster.WaitUntilReadyAsync(survivors);
+        await AssertDataAsync(survivors[0], 1, token, "a");
+        await AssertDataAsync(survivors[1], 1, token, "b");
+        Assert.All(survivors, AssertSetAside);
+        await survivors[0].DisposeAsync();
+        Assert.Contains("\"what\":\"recover suspend\"", await File.ReadAllTextAsync(audit));
+    }
+
+    [
+        Theory,
+        InlineData("raft", "listed"),
+        InlineData("raft", "empty"),
+        FullData("zab", "sent"),
+        FullData("zab", "empty"),
+        FullData("multi-paxos", "empty")
+    ]
+    public async Task A_backup_keeps_new_instances_waiting_until_an_operator_chooses(string protocol, string choice)
+    {
+        string backup = Path.Join(Directory.CreateDirectory(_cluster.PathOf("backups")).FullName, "night.qbak");
+        var lost = await StartReadyAsync(0, o => o.Protocol = protocol);
+        await WriteAsync(lost);
+        TestedCommand.Run("backup", backup, "--servers", lost.ZooKeeper).AssertSuccess();
+        await lost.StopAsync();
+        QuorateMember[] waiting =
+        [
+            Start(1, o => (o.Protocol, o.BackupDirectory) = (protocol, _cluster.PathOf("backups"))),
+            Start(2, o => o.Protocol = protocol),
+        ];
+        await _cluster.WaitUntilAsync(async () => await waiting[1].StatusAsync() is { Level: "error" } s && s.Summary.Contains(backup));
+        string[] flags = choice switch
+        {
+            "listed" => ["--use", "backup"],
+            "sent" => ["--use", "backup", "--backup", backup],
+            _ => ["--use", "empty"],
+        };
+
+        Recover([.. flags, "--above", $"{Floor}", "--max-lease", "3", "--yes"]).AssertSuccess();
+
+        await _cluster.WaitUntilReadyAsync(waiting);
+        await AssertDataAsync(waiting[1], choice == "empty" ? 0 : 1, Floor);
+        TestedCommand.Run("groups", "create", "later", "--partitions", "1", "--servers", waiting[0].ZooKeeper).AssertSuccess();
+        await AssertDataAsync(waiting[1], 0, Floor, "later");
+    }
+
+    [Fact]
+    public async Task A_failed_recovery_changes_nothing()
+    {
+        var voter = await StartReadyAsync(0);
+        var survivor = await StartReadyAsync(1);
+        long token = await WriteAsync(voter);
+        string directory = (await survivor.StatusAsync()).Directory;
+        await voter.StopAsync();
+        await _cluster.WaitUntilAsync(() => !survivor.IsServing);
+        await File.WriteAllTextAsync(_cluster.PathOf("notes"), "This file is no backup.");
+
+        var failed = Recover("--use", "backup", "--backup", _cluster.PathOf("notes"), "--gone", _peers[0], "--yes");
+
+        Assert.Equal(1, failed.Code);
+        Assert.Contains(_peers[1], failed.Error);
+        await _cluster.WaitUntilReadyAsync(Start(0), survivor);
+        await AssertDataAsync(survivor, 1, token);
+        Assert.Equal(directory, (await survivor.StatusAsync()).Directory);
+        Assert.Empty(Directory.GetDirectories(survivor.Options.Data, "recovery.*"));
+    }
+
+    [Fact]
+    public async Task The_later_of_two_clusters_stops_and_is_retired_with_the_operator_key()
+    {
+        _secret = "";
+        var first = await StartReadyAsync(0, o => o.Join = _peers[0]);
+        long token = await WriteAsync(first);
+        var later = await StartReadyAsync(1, o => (o.Join, o.TokensAbove) = (_peers[1], Floor));
+        string id = (await later.StatusAsync()).Cluster;
+        var witness = Start(2);
+        await _cluster.WaitUntilAsync(async () => await later.StatusAsync() is { Level: "error" } s && s.Summary.Contains("--retire"));
+
+        Assert.Contains("--accept-lower-tokens", Recover("--retire", id, "--yes").Error);
+        Recover("--retire", id, "--accept-lower-tokens", "--yes").AssertSuccess();
+
+        await _cluster.WaitUntilReadyAsync(first, later, witness);
+        await AssertDataAsync(later, 1, token);
+        AssertSetAside(later);
+    }
+
+    [Fact]
+    public async Task The_command_needs_the_secret()
+    {
+        await StartReadyAsync(0);
+
+        foreach (string wrong in new[] { _secret + "!", "" })
+        {
+            _secret = wrong;
+            Assert.Contains("no instance of shop answers", Recover().Error);
+        }
+    }
+
+    [Fact]
+    public async Task Without_a_secret_the_command_needs_the_operator_key()
+    {
+        _secret = "";
+        string key = Path.Join((await StartReadyAsync(0)).Options.Data, "operator.key");
+        File.Delete(key);
+        Directory.CreateDirectory(key); // unreadable even for root
+
+        Assert.Contains("needs the operator's key", Recover().Error);
+    }
+
+    private static void AssertSetAside(QuorateMember member)
+    {
+        string root = Path.Join(member.Options.Data, "disk");
+        string former = Assert.Single(Directory.GetFiles(root, "identity.*"), Path.HasExtension);
+        Assert.NotEmpty(Directory.GetFiles(Path.Join(root, Path.GetExtension(former)[1..]), "*.segment"));
+    }
+
+    private ProcessResult Recover(params string[] flags) =>
+        ChildProcess.Run(
+            [TestedCommand.Path, "recover", "--join", string.Join(',', _peers), "--cluster-name", "shop", .. flags],
+            options: new() { Environment = [("QUORATE_CLUSTER_SECRET", _secret)] }
+        );
+
+    private QuorateMember Start(int index, Action<QuorateOptions>? configure = null)
+    {
+        var options = _cluster.Options($"{index}");
+        (options.Join, options.Peer) = (string.Join(',', _peers), _peers[index]);
+        (options.ClusterName, options.ClusterSecret, options.Voters, options.MaxSessionTimeout) = ("shop", _secret, 1, 4000);
+        options.ElectionTimeoutMs = EmbeddedCluster.ElectionTimeoutMs;
+        configure?.Invoke(options);
+        return _cluster.Start(options);
+    }
+
+    private async Task<QuorateMember> StartReadyAsync(int index, Action<QuorateOptions>? configure = null)
+    {
+        var member = Start(index, configure);
+        await _cluster.WaitUntilReadyAsync(member);
+        return member;
+    }
+
+    /// <summary>Increments a counter, and returns a fencing token.</summary>
+    private async Task<long> WriteAsync(QuorateMember member, string group = "default")
+    {
+        await using var client = await _cluster.ConnectAsync(member);
+        await using var grant = await client.GetGroup(group).GetLock("night").AcquireAsync();
+        await client.GetGroup(group).GetCounter("sold").IncrementAsync();
+        return grant.Fence.Token;
+    }
+
+    private async Task AssertDataAsync(QuorateMember member, long count, long above, string group = "default")
+    {
+        await using var client = await _cluster.ConnectAsync(member);
+        await using var grant = await client.GetGroup(group).GetLock("night").AcquireAsync();
+        Assert.InRange(grant.Fence.Token, above + 1, long.MaxValue);
+        Assert.Equal(count + 1, await client.GetGroup(group).GetCounter("sold").IncrementAsync());
+    }
+}
