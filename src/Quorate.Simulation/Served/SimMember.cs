@@ -14,7 +14,6 @@ using Quorate.Simulation.Network;
 using Quorate.Simulation.Time;
 using Quorate.Storage;
 using Quorate.Typed;
-using Quorate.Typed.Backup;
 using Quorate.Typed.Gossip;
 using Quorate.Wire;
 using Quorate.ZooKeeper;
@@ -194,14 +193,7 @@ internal class SimMember : SimMachine, IFrontendFactory, IApplyObserver
         var typed = new TypedFrontend(both.Store, sessions, frontend.Shares, new ClusterView(member, this));
         both.Store.Watcher = new RowWitness(typed, _world, 0);
         _shares = frontend.Shares;
-        return new ClientPort(
-            frontend,
-            sessions,
-            (TypedFrames.Magic.ToArray(), typed),
-            (TypedFrames.PartitionMagic.ToArray(), new PartitionPort(member)),
-            (BackupWire.Magic.ToArray(), new BackupFrontend(member, typed.Gate, frontend.Shares)),
-            (GossipWire.Magic.ToArray(), new GossipFrontend(member, typed.Gate, frontend.Shares))
-        );
+        return new ClientProtocols(member, typed).CreatePort(frontend, sessions);
     }
 
     /// <summary>Checks that all members have the same entry and the same state at each index.</summary>

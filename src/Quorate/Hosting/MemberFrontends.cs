@@ -9,7 +9,6 @@ using Quorate.Storage;
 using Quorate.Typed;
 using Quorate.Typed.Backup;
 using Quorate.Typed.Gossip;
-using Quorate.Wire;
 using Quorate.ZooKeeper;
 
 namespace Quorate.Hosting;
@@ -81,17 +80,9 @@ internal sealed class MemberFrontends(
             Gate = _gate,
             Metrics = _typed,
         };
-        Backups = new BackupFrontend(member, _gate, Frontend.Shares);
-        return new ClientPort(
-            Frontend,
-            sessions,
-            (TypedFrames.Magic.ToArray(), typed),
-            (HttpAddressPort.Magic.ToArray(), new HttpAddressPort(member)),
-            (TypedFrames.PartitionMagic.ToArray(), new PartitionPort(member)),
-            (BackupWire.Magic.ToArray(), Backups),
-            (GossipWire.Magic.ToArray(), new GossipFrontend(member, _gate, Frontend.Shares)),
-            (TypedFrames.MultiplexMagic.ToArray(), new MultiplexPort(member, typed, Frontend.Shares))
-        );
+        var protocols = new ClientProtocols(member, typed);
+        Backups = protocols.Backups;
+        return protocols.CreatePort(Frontend, sessions);
     }
 
     /// <summary>

@@ -242,19 +242,13 @@ internal sealed class FuzzedMember : INetwork, IEventLog, IRandomSource, IFronte
         var both = (PartitionStateMachine)machine;
         var frontend = new ZooKeeperFrontend(both.Tree, sessions, _settings.Frontend, this);
         var typed = new TypedFrontend(both.Store, sessions, _shares = frontend.Shares, new ClusterView(member, this));
-        List<(byte[], IFrontend)> others =
-        [
-            (TypedFrames.Magic.ToArray(), typed),
-            (TypedFrames.PartitionMagic.ToArray(), new PartitionPort(member)),
-            (BackupWire.Magic.ToArray(), Backups = new BackupFrontend(member, typed.Gate, frontend.Shares)),
-            (GossipWire.Magic.ToArray(), new GossipFrontend(member, typed.Gate, frontend.Shares)),
-        ];
-        if (!_settings.OldMembers.Contains(member.Options.Self.Value))
+        var protocols = new ClientProtocols(member, typed)
         {
-            var port = new MultiplexPort(member, typed, _shares) { WindowBytes = _settings.WindowBytes };
-            others.Add(([.. TypedFrames.MultiplexMagic], port));
-        }
-        return new ClientPort(frontend, sessions, [.. others]);
+            Multiplexes = !_settings.OldMembers.Contains(member.Options.Self.Value),
+            ChannelWindowBytes = _settings.WindowBytes,
+        };
+        Backups = protocols.Backups;
+        return protocols.CreatePort(frontend, sessions);
     }
 
     private sealed class TurnStart(FuzzedMember member) : ITurnHandler

@@ -16,12 +16,14 @@ internal sealed record ReceivedFrame(MemberFrame Kind, byte[] Fields)
 internal sealed class RawClient : IConnectionOwner
 {
     private readonly InMemoryNetwork _network;
+    private readonly byte _member;
     private readonly Connection _connection;
     private readonly ByteWriter _unread = new();
 
     internal RawClient(InMemoryNetwork network, NetworkEndpoint endpoint, TypedMember at)
     {
         _network = network;
+        _member = at.Member.Options.Self.Value;
         Endpoint = endpoint;
         _connection = endpoint.Connect(at.Address, this);
         network.Until(() => IsConnected || Ended is not null);
@@ -122,7 +124,7 @@ internal sealed class RawClient : IConnectionOwner
         Addresses = r.Text();
         Assert.NotEqual(0UL, ClusterIds.Read(ref r));
         Assert.Equal(
-            (0, TypedFeatures.FollowOrigins | TypedFeatures.Pacing | TypedFeatures.Processes),
+            (_member, TypedFeatures.FollowOrigins | TypedFeatures.Pacing | TypedFeatures.Processes),
             (r.Byte(), (TypedFeatures)r.Byte())
         );
         IdlePauseMillis = r.Int32();

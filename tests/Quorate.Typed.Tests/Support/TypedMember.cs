@@ -8,7 +8,6 @@ using Quorate.Runtime.Membership;
 using Quorate.Runtime.Sessions;
 using Quorate.Simulation;
 using Quorate.Storage;
-using Quorate.Typed.Backup;
 using Quorate.Typed.Gossip;
 using Quorate.Wire;
 using Quorate.ZooKeeper;
@@ -161,14 +160,7 @@ internal sealed class TypedMember : ITurnHandler, INetwork, IEventLog, IRandomSo
             this
         );
         Frontend = new TypedFrontend(Machine.Store, sessions, ZooKeeper.Shares, new ClusterView(member, this)) { Gate = _gate };
-        return new ClientPort(
-            ZooKeeper,
-            sessions,
-            (TypedFrames.Magic.ToArray(), Frontend),
-            (TypedFrames.PartitionMagic.ToArray(), new PartitionPort(member)),
-            (BackupWire.Magic.ToArray(), new BackupFrontend(member, _gate, ZooKeeper.Shares)),
-            (GossipWire.Magic.ToArray(), new GossipFrontend(member, _gate, ZooKeeper.Shares))
-        );
+        return new ClientProtocols(member, Frontend).CreatePort(ZooKeeper, sessions);
     }
 
     private sealed class TurnStart(TypedMember member) : ITurnHandler
