@@ -850,6 +850,10 @@ enum Mutant
     HeldLogForcesSnapshots,
     CatchUpEndsEarly,
 
+    // Shared connections (partitions.md)
+    FrameToOtherChannel,
+    ChannelOutlivesSocket,
+
     // Messages between clients (src/Quorate.Runtime/Messages/README.md)
     MessageToStranger,
     MessageBegunUntold,

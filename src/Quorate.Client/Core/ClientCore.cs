@@ -59,6 +59,7 @@ internal sealed class ClientCore : IConnectionOwner, ISessionOwner
     /// <summary>Gets the number of connections on which a member has served this client.</summary>
     public int Connections { get; private set; }
 
+    public Connection? Connection => _channel.Connection;
     public bool IsServed => _channel.IsServed;
     public bool IsOutputFull => IsServed && !_channel.HasCapacity;
     public bool IsClosed => _channel.IsClosed;

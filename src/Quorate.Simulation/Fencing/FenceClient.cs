@@ -29,9 +29,13 @@ internal sealed class FenceClient(SimFabric fabric, IReadOnlyList<string> server
         IEventLog
 {
     private const int SessionTimeoutMillis = 4_000;
-    private readonly SortedDictionary<int, ClientCore> _cores = [];
     private readonly Queue<Action> _posted = new();
     private Prng _seeds = new(seed);
+    private ClientSessions? _sessions;
+
+    public bool SharesConnections { get; init; }
+
+    private ClientSessions Sessions => _sessions ??= new(this, "fences", SharesConnections, this);
 
     public Grant Acquire(SimLock wanted, int partition)
     {
@@ -77,20 +81,13 @@ internal sealed class FenceClient(SimFabric fabric, IReadOnlyList<string> server
             Fabric.Trace.Line(Micros, "client " + Network.Number, text);
     }
 
-    protected override void Begin(Instant now)
-    {
-        foreach (var core in _cores.Values)
-            core.BeginTurn(now);
-    }
+    protected override void Begin(Instant now) => Sessions.BeginTurn(now);
 
     protected override long Poll(Instant now)
     {
         while (_posted.TryDequeue(out var work))
             work();
-        long wake = Instant.Never;
-        foreach (var core in _cores.Values)
-            wake = Math.Min(wake, core.Poll(now));
-        return wake;
+        return Sessions.Poll(now);
     }
 
     private void Post(int partition, Action<ClientCore> work)
@@ -99,22 +96,8 @@ internal sealed class FenceClient(SimFabric fabric, IReadOnlyList<string> server
         WakeSoon();
     }
 
-    private ClientCore CoreOf(int partition)
-    {
-        if (_cores.TryGetValue(partition, out var core))
-            return core;
-        var settings = new ClientSettings
-        {
-            Servers = servers,
-            Name = "fences",
-            SessionTimeoutMillis = SessionTimeoutMillis,
-            Partition = partition,
-            Seed = _seeds.Next(),
-        };
-        _cores.Add(partition, core = new ClientCore(Network, settings, this));
-        core.BeginTurn(Now);
-        return core;
-    }
+    private ClientCore CoreOf(int partition) =>
+        Sessions.Find(partition) ?? Sessions.Open(partition, servers, SessionTimeoutMillis, _seeds.Next());
 
     private static byte[] ArgumentsOf(FenceUse use, in FenceMark fence)
     {

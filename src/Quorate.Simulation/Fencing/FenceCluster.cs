@@ -80,7 +80,9 @@ internal sealed class FenceCluster : IMemberWorld
             ? 0
             : Group!.Partitions[GroupRow.PartitionOf(GroupRow.SlotOf(Encoding.UTF8.GetBytes(wanted.Name)), Group.Partitions.Count)].Number;
 
-    public FenceClient NewClient() => new(Fabric, Servers, NewClock(), _seeds.Next());
+    public bool SharesConnections { get; init; }
+
+    public FenceClient NewClient() => new(Fabric, Servers, NewClock(), _seeds.Next()) { SharesConnections = SharesConnections };
 
     public void Run(long micros) => Schedule.RunFor(micros);
 

@@ -27,7 +27,10 @@ internal sealed class FenceSimulation
         locks.AddRange([new(PrimitiveKind.ReaderWriterLock, group, "night"), new(PrimitiveKind.Lock, group, "day")]);
         if (hasGroup)
             locks.AddRange([new(PrimitiveKind.Lock, group, "night"), new(PrimitiveKind.Election, group, "billing")]);
-        _cluster = new FenceCluster(4, (int)_prng.Between(2, hasGroup ? 9 : 4), hasGroup ? "raft" : protocol, seed, line);
+        _cluster = new FenceCluster(4, (int)_prng.Between(2, hasGroup ? 9 : 4), hasGroup ? "raft" : protocol, seed, line)
+        {
+            SharesConnections = Served.ClientSessions.AreSharedIn(seed),
+        };
         if (hasGroup)
             _cluster.CreateGroup(protocol, partitions: 3, replicas: 3);
         List<FenceClient.Grant> issued = [];

@@ -16,6 +16,7 @@ internal sealed class BankUser : ClientTurns, IEventLog
 
     private readonly ServedWorld _world;
     private readonly Bank _bank;
+    private readonly ClientSessions _sessions;
     private readonly ClientCore[] _cores;
     private readonly (long Value, long Count, long Version)[] _seen;
     private readonly string _name;
@@ -33,21 +34,8 @@ internal sealed class BankUser : ClientTurns, IEventLog
         : base(world.Fabric, clock)
     {
         (_world, _bank, _name, _random) = (world, bank, "bank" + number, new Prng(seed));
-        _cores =
-        [
-            .. partitions.Select(p => new ClientCore(
-                Network,
-                new ClientSettings
-                {
-                    Servers = world.ClientAddresses,
-                    Name = _name,
-                    SessionTimeoutMillis = TimeoutMillis,
-                    Partition = p,
-                    Seed = _random.Next(),
-                },
-                this
-            )),
-        ];
+        _sessions = new ClientSessions(this, _name, world.SharesConnections, this);
+        _cores = [.. partitions.Select(p => _sessions.Open(p, world.ClientAddresses, TimeoutMillis, _random.Next()))];
         _seen = new (long, long, long)[partitions.Count];
         WakeSoon();
     }
@@ -59,8 +47,7 @@ internal sealed class BankUser : ClientTurns, IEventLog
 
     public void Leave()
     {
-        foreach (var core in _cores)
-            core.Close();
+        _sessions.Close();
         WakeSoon();
     }
 
@@ -342,18 +329,12 @@ internal sealed class BankUser : ClientTurns, IEventLog
                 }
             );
 
-    protected override void Begin(Instant now)
-    {
-        foreach (var core in _cores)
-            core.BeginTurn(now);
-    }
+    protected override void Begin(Instant now) => _sessions.BeginTurn(now);
 
     protected override long Poll(Instant now)
     {
         Act(now);
         long wake = _isBusy || IsStopped ? Instant.Never : _nextAt;
-        foreach (var core in _cores)
-            wake = Math.Min(wake, core.Poll(now));
-        return wake;
+        return Math.Min(wake, _sessions.Poll(now));
     }
 }

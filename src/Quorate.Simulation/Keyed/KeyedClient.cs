@@ -29,6 +29,7 @@ internal sealed class KeyedClient : IServedClient
         _caller = new ScriptedCaller(world.Fabric, world.ClientAddresses, clock, "c" + number, seed)
         {
             SessionMillis = world.Plan.SessionMillis,
+            SharesConnections = world.SharesConnections,
         };
         var router = new KeyRouter(_caller, KeyedGroups.Durable);
         var (writer, lister) = (new KeyWriter(world, groups, router, number), new KeyLister(world, groups, router, number));

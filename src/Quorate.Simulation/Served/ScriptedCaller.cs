@@ -46,11 +46,13 @@ internal sealed class ScriptedCaller(SimFabric fabric, IReadOnlyList<string> ser
     : ClientTurns(fabric, clock),
         IEventLog
 {
-    private readonly SortedDictionary<int, ClientCore> _cores = [];
+    private ClientSessions? _sessions;
     private IEnumerator<Step>? _script;
     private Step? _step;
 
     public int SessionMillis { get; init; } = 3_000;
+
+    public bool SharesConnections { get; init; }
 
     /// <summary>Gets the source of the addresses for a partition, or <see langword="null"/> if all partitions use the same.</summary>
     public Func<int, IReadOnlyList<string>>? ServersOf { get; init; }
@@ -68,18 +70,17 @@ internal sealed class ScriptedCaller(SimFabric fabric, IReadOnlyList<string> ser
     /// <summary>Ends all its sessions.</summary>
     public void Close()
     {
-        foreach (var core in _cores.Values)
-            core.Close();
+        Sessions.Close();
         Run([]);
     }
 
     /// <summary>Ends the session in one partition. A later request opens a new one.</summary>
     public IEnumerable<Step> Leave(int partition)
     {
-        var core = _cores[partition];
+        var core = CoreOf(partition);
         core.Close();
         yield return () => core.IsClosed;
-        _cores.Remove(partition);
+        Sessions.Forget(partition);
     }
 
     public Step Pause(long micros)
@@ -145,22 +146,9 @@ internal sealed class ScriptedCaller(SimFabric fabric, IReadOnlyList<string> ser
     public CallResult Unlock(int partition, byte[] held, CallResult grant) =>
         Do(partition, PrimitiveKind.Lock, held, (byte)WaitQueueOperation.Leave, w => w.Int64(grant.Number));
 
-    public ClientCore CoreOf(int partition)
-    {
-        if (_cores.TryGetValue(partition, out var core))
-            return core;
-        var settings = new ClientSettings
-        {
-            Servers = ServersOf?.Invoke(partition) ?? servers,
-            Name = name,
-            SessionTimeoutMillis = SessionMillis,
-            Partition = partition,
-            Seed = seed + (ulong)partition,
-        };
-        _cores.Add(partition, core = new ClientCore(Network, settings, this));
-        core.BeginTurn(Now);
-        return core;
-    }
+    public ClientCore CoreOf(int partition) =>
+        Sessions.Find(partition)
+        ?? Sessions.Open(partition, ServersOf?.Invoke(partition) ?? servers, SessionMillis, seed + (ulong)partition);
 
     public void Log(LogEvent kind, int level, string text)
     {
@@ -168,11 +156,7 @@ internal sealed class ScriptedCaller(SimFabric fabric, IReadOnlyList<string> ser
             Fabric.Trace.Line(Micros, name, text);
     }
 
-    protected override void Begin(Instant now)
-    {
-        foreach (var core in _cores.Values)
-            core.BeginTurn(now);
-    }
+    protected override void Begin(Instant now) => Sessions.BeginTurn(now);
 
     protected override long Poll(Instant now)
     {
@@ -186,12 +170,12 @@ internal sealed class ScriptedCaller(SimFabric fabric, IReadOnlyList<string> ser
                 else
                     _script = null;
             }
-            wake = Instant.Never;
-            foreach (var core in _cores.Values)
-                wake = Math.Min(wake, core.Poll(now));
+            wake = Sessions.Poll(now);
         } while (CanContinue); // a core that loses its session completes requests while it is polled
         return wake;
     }
+
+    private ClientSessions Sessions => _sessions ??= new(this, name, SharesConnections, this);
 
     private bool CanContinue => _script is not null && (_step is null || _step());
 

@@ -52,6 +52,7 @@ internal sealed class ServedWorld : IMemberWorld
         _prng = new Prng(seed ^ 0x5E12_7ED0);
         _seeds = new Prng(seed ^ 0x5EED);
         Plan = new ServedPlan(ref _prng);
+        SharesConnections = ClientSessions.AreSharedIn(seed);
         Limits = IsTyped ? DrawnLimits.Of(options.World, seed) : null;
         Fabric = new SimFabric(Schedule, NextSeed() ^ (options.Script?.Salt ?? 0), Trace)
         {
@@ -78,6 +79,9 @@ internal sealed class ServedWorld : IMemberWorld
     }
 
     public ServedPlan Plan { get; }
+
+    /// <summary>Gets whether a client with several sessions has only one connection per member.</summary>
+    public bool SharesConnections { get; }
 
     /// <summary>Gets the small limits of this seed, or <see langword="null"/> if it keeps those of the product.</summary>
     public DrawnLimits? Limits { get; }

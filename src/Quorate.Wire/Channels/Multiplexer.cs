@@ -195,6 +195,7 @@ internal abstract class Multiplexer(bool isMember, SpareBuffers spare) : IConnec
     {
         IsClosed = true;
         Socket.Abort();
+        Mutants.Run(Mutant.ChannelOutlivesSocket, () => Remove(_channels.Last!.Value), when: _channels.Count > 1);
         while (_channels.First is { Value: var channel })
             channel.Fail(reason);
     }
@@ -269,6 +270,7 @@ internal abstract class Multiplexer(bool isMember, SpareBuffers spare) : IConnec
                 if (isMember && value > Window - (channel?.Uncredited ?? 0))
                     return false;
                 _receiving = channel;
+                Mutants.Swap(Mutant.FrameToOtherChannel, ref _receiving, _channels.First?.Value);
                 _missing = value;
                 return true;
             case ChannelFrame.Credit when !isMember:
