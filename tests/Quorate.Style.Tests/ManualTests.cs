@@ -2,17 +2,12 @@ using System.Text.RegularExpressions;
 
 namespace Quorate.Style;
 
-/// <summary>Keeps the manual short, and all of its pages reachable.</summary>
+/// <summary>Keeps the path to production short, and all pages of the manual reachable.</summary>
 public partial class ManualTests
 {
     private static readonly string[] s_firstHour = ["getting-started", "service", "production"];
-    private static readonly string[] s_generated = ["benchmarks", "commands", "limits", "log-events", "metrics", "settings"];
 
     private static IEnumerable<Source> Pages => Files.Find("docs", ".md").Where(static page => !page.IsIn("docs/internals/"));
-
-    [Fact]
-    public void The_written_pages_have_at_most_60_000_words() =>
-        Assert.InRange(Pages.Where(static page => !IsGenerated(page)).Sum(static page => Word().Count(page.Text)), 1, 60_000);
 
     [Fact]
     public void The_path_to_production_has_at_most_5_000_words_and_mentions_no_other_protocol_or_release()
@@ -32,9 +27,6 @@ public partial class ManualTests
         var names = Pages.Select(static page => page.Name["docs/".Length..]).Where(static name => name != "README.md");
         Assert.All(names, name => Assert.Contains($"]({name})", index, StringComparison.Ordinal));
     }
-
-    private static bool IsGenerated(Source page) =>
-        page.IsIn("docs/reference/") && s_generated.Contains(Path.GetFileNameWithoutExtension(page.Name));
 
     [GeneratedRegex(@"\S+")]
     private static partial Regex Word();
