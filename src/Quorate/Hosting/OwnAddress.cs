@@ -57,39 +57,27 @@ internal static class OwnAddress
     }
 
     /// <summary>
-    /// Returns the local address that leads to a seed. It is loopback only if all seeds are, because many systems give their own name such
-    /// an address. A seed may list no instance yet, and the host's own name is then the last resort.
+    /// Returns the local address that leads to a seed, if possible to one on another machine: a machine's own name often has a loopback
+    /// address, and .NET adds those of all interfaces. A seed may list no instance yet, so the host's own name comes last.
     /// </summary>
     private static string FindOwnHost(Address[] seeds, bool isIPv4Only = false)
     {
-        IPAddress? loopback = null;
-        Address? unreachable = null;
-        foreach (var seed in seeds)
-        {
-            var own = BestRouteTo(seed, isIPv4Only);
-            if (own is null)
-                unreachable ??= seed.IsLoopback ? null : seed;
-            else if (IPAddress.IsLoopback(own))
-                loopback ??= own;
-            else
-                return own.ToString();
-        }
-        if (unreachable is null && loopback is not null)
-            return loopback.ToString();
-        return BestRouteTo(seeds[0] with { Host = Dns.GetHostName() }, isIPv4Only) is { } named && !IPAddress.IsLoopback(named)
-            ? named.ToString()
-            : throw new QuorateConfigurationException(
-                $"join: no {(isIPv4Only ? "IPv4 " : "")}network leads to {unreachable ?? seeds[0]}, so this instance cannot choose its own "
-                    + "address. Check the name, or set 'peer'"
+        IEnumerable<IPAddress> RoutesTo(IEnumerable<IPEndPoint> targets) =>
+            targets
+                .Where(at => !isIPv4Only || at.AddressFamily == AddressFamily.InterNetwork)
+                .OrderBy(static at => (IsLocal(at), at.Address.IsIPv6LinkLocal, IPAddress.IsLoopback(at.Address), at.AddressFamily))
+                .Select(RouteTo)
+                .OfType<IPAddress>();
+        var found = Array.ConvertAll(Task.WhenAll(seeds.Select(ResolveAsync)).GetAwaiter().GetResult(), static result => result.Found);
+        Address[] unreachable = [.. seeds.Where((seed, i) => !seed.IsLoopback && !RoutesTo(found[i]).Any())];
+        var own = RoutesTo(found.SelectMany(static all => all)).FirstOrDefault(at => unreachable.Length == 0 || !IPAddress.IsLoopback(at))
+            ?? RoutesTo(Resolve(seeds[0] with { Host = Dns.GetHostName() })).FirstOrDefault(static at => !IPAddress.IsLoopback(at));
+        return own?.ToString()
+            ?? throw new QuorateConfigurationException(
+                $"join: no {(isIPv4Only ? "IPv4 " : "")}network leads to {unreachable.FirstOrDefault(seeds[0])}, so this instance cannot "
+                    + "choose its own address. Check the name, or set 'peer'"
             );
     }
-
-    private static IPAddress? BestRouteTo(Address target, bool isIPv4Only) =>
-        Resolve(target)
-            .Where(at => !isIPv4Only || at.AddressFamily == AddressFamily.InterNetwork)
-            .Select(RouteTo)
-            .OfType<IPAddress>()
-            .MinBy(static own => (own.IsIPv6LinkLocal, IPAddress.IsLoopback(own), own.AddressFamily));
 
     /// <summary>Connecting a datagram socket sends nothing, and only looks up the route.</summary>
     private static IPAddress? RouteTo(IPEndPoint target)

@@ -40,6 +40,9 @@ public sealed class DrainTests
         var successor = await apps.StartAsync();
 
         await apps.Cluster.WaitUntilAsync(() => apps.Cluster.Log.Contains("this member has left the cluster"));
+        await apps.Cluster.WaitUntilAsync(() => last.Member.Options.Id == 0);
+        Assert.Equal(1, await last.Client.GetCounter("visits").GetAsync());
+        Assert.Equal(2, await last.Client.GetGossip("carts").GetCounter("items").GetAsync());
         await last.StopAsync();
         Assert.Null(await last.Member.Ended);
         Assert.Equal(1, await successor.Client.GetCounter("visits").GetAsync());

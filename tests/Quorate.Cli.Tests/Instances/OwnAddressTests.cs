@@ -7,11 +7,12 @@ namespace Quorate.Cli.Tests.Instances;
 [Trait("Tier", "Slow")]
 public sealed class OwnAddressTests : IDisposable
 {
-    /// <summary>Runs a command on a machine whose name has a loopback address, as on Debian. Its neighbor does not answer.</summary>
+    /// <summary>Runs a command on a machine with two networks, whose name has a loopback address, as on Debian.</summary>
     private const string Machine = """
         set -e
         ip link set lo up
         ip link add own type veth peer name other
+        ip address add 10.9.0.1/24 dev own
         ip address add 10.0.0.1/24 dev own
         ip link set own up
         hostname host1
