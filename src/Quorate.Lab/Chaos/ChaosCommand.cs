@@ -49,6 +49,7 @@ internal static class ChaosCommand
             "FILE",
             "With --deploy: the quorate executable that the instances run; default: this one"
         );
+        var slow = Flag.Switch("--slow-requests", "With --deploy: keep HTTP requests open at each instance that is stopped");
         var keep = Flag.Switch("--keep", "Keep the data and logs even if the run passes");
         var protocol = Flag.WithDefault("--protocol", string.Join('|', GroupProtocol.Names), "raft", "Consensus protocol");
         var command = new Command(
@@ -66,6 +67,7 @@ internal static class ChaosCommand
             against,
             deploy,
             server,
+            slow,
             directory,
             keep,
         };
@@ -96,6 +98,8 @@ internal static class ChaosCommand
                 );
             if (parsed.GetValue(server) is { } file && (parsed.GetValue(deploy) is null || !File.Exists(file)))
                 throw new CommandException(File.Exists(file) ? "--command: needs --deploy" : $"--command: {file} does not exist");
+            if (parsed.GetValue(slow) && parsed.GetValue(deploy) is null)
+                throw new CommandException("--slow-requests: needs --deploy");
             string place = parsed.GetValue(directory) is { } given
                 ? Path.GetFullPath(given)
                 : Directory.CreateTempSubdirectory("quorate-chaos-").FullName;
@@ -113,7 +117,9 @@ internal static class ChaosCommand
             };
             IReadOnlyList<string> program = parsed.GetValue(server) is { } build ? [Path.GetFullPath(build)] : CommandProcess.Self;
             if (parsed.GetValue(deploy) is { } total)
-                return Interrupt.Run(cancelled => OnOneThread(() => Deploy(options, program, total, parsed.GetValue(keep), cancelled)));
+                return Interrupt.Run(cancelled =>
+                    OnOneThread(() => Deploy(options, program, total, parsed.GetValue(slow), parsed.GetValue(keep), cancelled))
+                );
             bool compare = parsed.GetValue(against) is not null;
             return Interrupt.Run(cancelled => OnOneThread(() => Run(options, compare, parsed.GetValue(keep), cancelled)), s_checkTime);
         });
@@ -130,10 +136,17 @@ internal static class ChaosCommand
     }
 
     /// <summary>A violation is an exception, so the logs are then kept.</summary>
-    private static int Deploy(ChaosOptions options, IReadOnlyList<string> program, int replacements, bool keep, CancellationToken cancelled)
+    private static int Deploy(
+        ChaosOptions options,
+        IReadOnlyList<string> program,
+        int replacements,
+        bool slow,
+        bool keep,
+        CancellationToken cancelled
+    )
     {
         Console.WriteLine($"data and logs are in {options.Directory}");
-        using (var fleet = new InstanceFleet(options, program, cancelled))
+        using (var fleet = new InstanceFleet(options, program, cancelled) { HasSlowRequests = slow })
             new DeploymentRun(fleet, cancelled).Run(replacements);
         if (!keep)
             Directory.Delete(options.Directory, recursive: true);

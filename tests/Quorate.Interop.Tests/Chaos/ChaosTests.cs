@@ -31,6 +31,7 @@ public sealed partial class ChaosTests(ITestOutputHelper output)
             [
                 TestedCommand.Managed,
                 "chaos",
+                "--slow-requests",
                 "--deploy",
                 $"{replacements}",
                 "--protocol",

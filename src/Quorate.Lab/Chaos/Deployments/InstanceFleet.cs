@@ -23,6 +23,9 @@ internal sealed class InstanceFleet(ChaosOptions options, IReadOnlyList<string> 
     private readonly List<FleetInstance> _running = [];
     private int _started;
 
+    /// <summary>Gets a value indicating whether each instance has <see cref="SlowRequests"/> open when it is stopped.</summary>
+    public bool HasSlowRequests { get; init; }
+
     public FleetInstance[] Running => [.. _running];
 
     public string ConnectionString => string.Join(',', _running.Select(instance => $"{instance.Host}:{_ports.Client}"));
@@ -40,6 +43,21 @@ internal sealed class InstanceFleet(ChaosOptions options, IReadOnlyList<string> 
 
     /// <summary>Sends SIGTERM to all of these instances at once, and waits until they have exited.</summary>
     public void Stop(params FleetInstance[] instances)
+    {
+        var requests = HasSlowRequests ? Array.ConvertAll(instances, instance => new SlowRequests(instance.Host, _ports.Http)) : [];
+        try
+        {
+            Array.ForEach(requests, static slow => slow.Open());
+            Terminate(instances);
+            Array.ForEach(requests, static slow => slow.CheckEnded());
+        }
+        finally
+        {
+            Array.ForEach(requests, static slow => slow.Dispose());
+        }
+    }
+
+    private void Terminate(FleetInstance[] instances)
     {
         _running.RemoveAll(instances.Contains);
         Array.ForEach(instances, static instance => instance.Process.Terminate());
