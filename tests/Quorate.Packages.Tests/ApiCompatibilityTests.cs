@@ -4,8 +4,6 @@ namespace Quorate.Packages.Tests;
 [Collection(nameof(PackageFeed))]
 public class ApiCompatibilityTests(PackageFeed feed)
 {
-    private const int Libraries = 4;
-
     [Theory, NewestRelease]
     public void The_packages_contain_the_whole_api_of_the_newest_release(string release) => AssertCompatible(release);
 
@@ -22,7 +20,7 @@ public class ApiCompatibilityTests(PackageFeed feed)
 
     private void AssertCompatible(string release) =>
         Assert.Equal(
-            Libraries,
+            Directory.GetFiles(EarlierRelease.Named(release).Packages, "*.nupkg").Length,
             Validate(release).AssertSuccess().Split('\n').Count(static line => line.Contains("APICompat ran successfully"))
         );
 

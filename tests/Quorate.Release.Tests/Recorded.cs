@@ -28,6 +28,15 @@ internal static class Recorded
         return files;
     }
 
+    /// <summary>Keeps only the files of the newest release, except in <c>./test --full</c>.</summary>
+    public static TheoryData<string, string> InThisTier(this TheoryData<string, string> files)
+    {
+        var kept = new TheoryData<string, string>();
+        foreach (object[] file in files.Where(static file => Amounts.Full || file[0].Equals(EarlierRelease.Newest.Name)))
+            kept.Add((string)file[0], (string)file[1]);
+        return kept;
+    }
+
     public static T ReadJson<T>(string release, string file) =>
         JsonSerializer.Deserialize<T>(File.ReadAllText(PathOf(release, file)), JsonSerializerOptions.Web)!;
 

@@ -2,10 +2,10 @@ using Xunit.Abstractions;
 
 namespace Quorate.Upgrade.Tests;
 
-/// <summary>Uses map history and the listing of processes with members and clients of the newest release.</summary>
+/// <summary>Uses map history and the listing of processes with members and clients of a release that lacks them.</summary>
 public sealed class MapHistoryUpgradeTests(ITestOutputHelper output)
 {
-    [Theory, NewestRelease]
+    [Theory, NamedRelease("0.2.0"), Trait("Tier", "Full")]
     public async Task A_history_waits_for_the_last_member_and_then_records_older_clients(string release)
     {
         var old = EarlierRelease.Named(release);

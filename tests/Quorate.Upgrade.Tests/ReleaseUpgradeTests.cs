@@ -10,7 +10,7 @@ namespace Quorate.Upgrade.Tests;
 public sealed class ReleaseUpgradeTests(ITestOutputHelper output)
 {
     /// <summary>The format that a data directory gets after the upgrade.</summary>
-    private const int CurrentFormat = 14;
+    private const int CurrentFormat = 15;
 
     /// <summary>The format of the first release whose clients support groups that are partitioned by key.</summary>
     private const int KeyedGroupsFormat = 6;
@@ -47,11 +47,9 @@ public sealed class ReleaseUpgradeTests(ITestOutputHelper output)
         AssertOldClientFindsItsData(old, cluster, "default", "p", "z", "b");
 
         cluster.Run("groups", "create", "r", "--partitions", "4").AssertSuccess();
-        AssertOldClientCanUseGroup(old, cluster, "r");
         cluster.Run("groups", "create", "k", "--partitions", "2", "--partition-by", "key").AssertSuccess();
-        if (old.Format >= KeyedGroupsFormat)
-            AssertOldClientCanUseGroup(old, cluster, "k");
-        else
+        AssertOldClientCanUseGroups(old, cluster, old.Format >= KeyedGroupsFormat ? ["r", "k"] : ["r"]);
+        if (old.Format < KeyedGroupsFormat)
             AssertOldClientIsRefusedByKeyedGroup(old, cluster, "k");
         AssertRollbackDependsOnFormat(old, cluster[0]);
     }
@@ -126,17 +124,20 @@ public sealed class ReleaseUpgradeTests(ITestOutputHelper output)
             Assert.InRange(receipts.GetValueOrDefault(payments.Key), payments.Max(), payments.Max() + 1);
     }
 
-    private static void AssertOldClientCanUseGroup(EarlierRelease old, ProcessCluster cluster, string group)
+    private static void AssertOldClientCanUseGroups(EarlierRelease old, ProcessCluster cluster, string[] groups)
     {
-        RunOldClient(old, cluster, "fill", group);
-        AssertOldClientFindsItsData(old, cluster, group);
+        RunOldClient(old, cluster, "fill", groups);
+        Assert.Equal(RecordedCluster.LinesWithoutVersions(old.Name, groups).Where(IsOfGroup), Show(old, cluster, groups).Where(IsOfGroup));
+
+        // The data outside the groups has now been filled twice.
+        bool IsOfGroup(string line) => groups.Contains(line.Split(' ')[0]);
     }
 
-    private static void AssertOldClientFindsItsData(EarlierRelease old, ProcessCluster cluster, params string[] groups)
-    {
-        string[] printed = RunOldClient(old, cluster, "show", groups).TrimEnd('\n').Split('\n');
-        Assert.Equal(RecordedCluster.LinesWithoutVersions(old.Name, groups), printed.Select(RecordedCluster.WithoutVersion));
-    }
+    private static void AssertOldClientFindsItsData(EarlierRelease old, ProcessCluster cluster, params string[] groups) =>
+        Assert.Equal(RecordedCluster.LinesWithoutVersions(old.Name, groups), Show(old, cluster, groups));
+
+    private static IEnumerable<string> Show(EarlierRelease old, ProcessCluster cluster, string[] groups) =>
+        RunOldClient(old, cluster, "show", groups).TrimEnd('\n').Split('\n').Select(RecordedCluster.WithoutVersion);
 
     private static void AssertOldClientIsRefusedByKeyedGroup(EarlierRelease old, ProcessCluster cluster, string group)
     {
@@ -162,7 +163,9 @@ public sealed class ReleaseUpgradeTests(ITestOutputHelper output)
     private static string StateDigestOf(ClusterMember member) => member.FourLetterWord("mntr").Split("zk_state_digest\t")[1].Split('\n')[0];
 
     private static string RunOldClient(EarlierRelease old, ProcessCluster cluster, string verb, params string[] groups) =>
-        ChildProcess.Run([old.StoredProgram, verb, cluster.Servers, .. groups], 180, OldProcesses.Options).AssertSuccess();
+        ChildProcess
+            .Run([old.StoredProgram, verb, EarlierRelease.ServersForStoredProgram(cluster.Servers), .. groups], 180, OldProcesses.Options)
+            .AssertSuccess();
 
     private static ProcessResult RunOldCommand(EarlierRelease old, ProcessCluster cluster, params string[] arguments) =>
         ChildProcess.Run([old.Command, .. arguments, "--servers", cluster.Servers], 180, OldProcesses.Options);

@@ -5,8 +5,8 @@ namespace Quorate.Upgrade.Tests;
 /// <summary>Watches with a client and members of different releases (docs/build/primitives/watches.md).</summary>
 public sealed class WatchTests(ITestOutputHelper output)
 {
-    [Theory, NewestRelease]
-    public void A_position_resumes_at_a_member_of_the_newest_release_or_has_a_gap(string release)
+    [Theory, NamedRelease("0.2.0"), Trait("Tier", "Full")]
+    public void A_position_resumes_at_an_older_member_or_has_a_gap(string release)
     {
         using var cluster = ProcessCluster.Start(
             1,
@@ -19,7 +19,7 @@ public sealed class WatchTests(ITestOutputHelper output)
         Watch(cluster, position, "\tgap\thistoryUnavailable");
     }
 
-    [Theory, NewestRelease]
+    [Theory, NamedRelease("0.2.0"), Trait("Tier", "Full")]
     public void A_watch_that_began_during_an_upgrade_has_no_gap_at_a_later_failover(string release)
     {
         using var cluster = ProcessCluster.Start(

@@ -12,7 +12,7 @@ public sealed class PartialRestoreTests
     public Task The_new_member_waits_until_the_old_ones_are_emptied(string command) => CheckAsync(command, TestedCommand.Path);
 
     /// <summary>Older releases name their cluster only in the text of a refusal.</summary>
-    [Theory, NewestRelease, Trait("Tier", "Full")]
+    [Theory, NamedRelease("0.2.0"), NewestRelease, Trait("Tier", "Full")]
     public Task Members_of_an_earlier_release_are_recognized(string release) =>
         CheckAsync("restore", EarlierRelease.Named(release).Command);
 

@@ -124,7 +124,7 @@ public sealed class SlowLinkTests : IDisposable
     }
 
     /// <summary>An older member cannot send a Pong ahead of a value, and this one takes longer than the session timeout.</summary>
-    [Theory, NewestRelease, Trait("Tier", "Full")]
+    [Theory, NamedRelease("0.2.0"), Trait("Tier", "Full")]
     public async Task A_call_that_stalls_each_connection_to_an_older_member_fails_and_keeps_the_locks(string release)
     {
         _cluster = await ProcessCluster.StartAsync(1, new ClusterOptions { Program = EarlierRelease.Named(release).Command });

@@ -68,6 +68,7 @@ internal static class HttpLines
         await probe.WaitForAsync("/api/overview", ".members[].memoryBudget is a number"); // The first measured load can lack it.
         lines.AddRange(await probe.DescribeAsync(Requests.Management));
         GC.KeepAlive(held); // A collected grant releases its lock.
+        lines.AddRange(await probe.DescribeAsync(Requests.Services));
         lines.AddRange(await probe.DescribeOpenApiAsync());
         return lines;
     }

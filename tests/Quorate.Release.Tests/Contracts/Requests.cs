@@ -128,6 +128,43 @@ internal static class Requests
         new("POST", "/api/members/keep?id=1"),
     ];
 
+    /// <summary>The requests for histories, workers, elections, topics, jobs and the autopilot.</summary>
+    public static readonly Request[] Services =
+    [
+        new("PUT", "/api/history/h?changes=10&age=30d"),
+        new("PUT", "/api/maps/h/a", "1"),
+        new("PUT", "/api/maps/h/a", "2"),
+        new("GET", "/api/history/h?limit=1"),
+        new("GET", "/api/history/h/a"),
+        new("POST", "/api/history/h/a"),
+        new("POST", "/api/history/h/none"),
+        new("DELETE", "/api/history/h/a"),
+        new("DELETE", "/api/history/h"),
+        new("DELETE", "/api/primitives/map-history/h"),
+        new("POST", "/api/queues/mails/take"),
+        new("POST", "/api/queues/mails/items", "1"),
+        new("POST", "/api/queues/mails/items", "2"),
+        new("POST", "/api/queues/mails/take?lease=5m"),
+        new("PUT", "/api/queues/mails/items/{id}?token={token}&lease=5m"),
+        new("DELETE", "/api/queues/mails/items/{id}?token={token}"),
+        new("POST", "/api/queues/mails/take?lease=5m&maxAttempts=2"),
+        new("POST", "/api/queues/mails/items/{id}/retry?token={token}&error=failed"),
+        new("POST", "/api/elections/e?candidate=ada&lease=5m"),
+        new("POST", "/api/elections/e?candidate=bob"),
+        new("GET", "/api/elections/e"),
+        new("PUT", "/api/elections/e?fence={fence}&lease=5m"),
+        new("DELETE", "/api/elections/e?fence={fence}"),
+        new("POST", "/api/topics/t", "1"),
+        new("POST", "/api/topics/t?kind=quick", "1"),
+        new("GET", "/api/jobs"),
+        new("POST", "/api/jobs/none/run"),
+        new("POST", "/api/jobs/none/pause"),
+        new("POST", "/api/jobs/none/resume"),
+        new("DELETE", "/api/jobs/none"),
+        new("POST", "/api/autopilot/pause"),
+        new("POST", "/api/autopilot/resume"),
+    ];
+
     /// <summary>The requests that sign in and out.</summary>
     public static readonly Request[] Login =
     [

@@ -4,9 +4,9 @@ namespace Quorate.Release.Tests.Data;
 [Trait("Tier", "Slow")]
 public class BackupDataTests
 {
-    public static TheoryData<string, string> Backups => Recorded.Files("typed", ".qbak");
+    public static TheoryData<string, string> Backups => Recorded.Files("typed", ".qbak").InThisTier();
 
-    public static TheoryData<string, string> Exports => Recorded.Files("typed", ".jsonl");
+    public static TheoryData<string, string> Exports => Recorded.Files("typed", ".jsonl").InThisTier();
 
     [Theory, MemberData(nameof(Backups))]
     public async Task A_backup_of_an_earlier_release_is_restored(string release, string name)
@@ -37,17 +37,18 @@ public class BackupDataTests
     [Theory, MemberData(nameof(Exports))]
     public async Task An_export_of_an_earlier_release_is_loaded(string release, string name)
     {
+        const string reader = "0.2.0"; // Later Stored programs also read a map's history, which an export omits.
         await using var cluster = await EmbeddedCluster.StartAsync();
         string[] servers = ["--servers", cluster.ConnectionString];
         TestedCommand.Run(["groups", "create", "copy", "--partitions", "3", "--partition-by", "key", .. servers]).AssertSuccess();
-        await StoredProgram.RunAsync(release, "fill", cluster, []); // Writes only the cache entry and the keys, which are not part of a group's export.
+        await StoredProgram.RunAsync(reader, "fill", cluster, []); // Writes only the cache entry and the keys, which are not part of a group's export.
 
         string export = Recorded.PathOf(release, $"typed/{name}.jsonl");
         TestedCommand.Run(["load", export, "--group", "copy", "--multimap-key", "multi=string", .. servers]).AssertSuccess();
 
         // A load does not preserve versions, and the fencing tokens of different groups are not comparable.
-        var expected = RecordedCluster.LinesWithoutVersions(release, "copy");
-        var printed = (await StoredProgram.RunAsync(release, "show", cluster, ["copy"])).Select(RecordedCluster.WithoutVersion);
+        var expected = RecordedCluster.LinesWithoutVersions(reader, "copy");
+        var printed = (await StoredProgram.RunAsync(reader, "show", cluster, ["copy"])).Select(RecordedCluster.WithoutVersion);
         Assert.Equal(expected.Where(IsComparable), printed.Where(IsComparable));
 
         static bool IsComparable(string line) => !line.StartsWith("copy tokens go on:", StringComparison.Ordinal);

@@ -13,19 +13,24 @@ internal static class OldDirectories
         ChildProcess.Run(["tar", "-x", "-J", "-f", archive, "-C", cluster.PathOf("")]).AssertSuccess();
         int[] ids = [.. Enumerable.Range(1, count)];
         string keys = File.Exists(cluster.PathOf("group.keys")) ? cluster.PathOf("group.keys") : "";
-        string members = count > 1 && keys == "" ? EmbeddedCluster.MemberList(ids) : "";
+        bool joins = arguments.Contains("--cluster-name");
+        string[] peers = joins ? [.. Ports.Free(count).Select(static port => $"127.0.0.1:{port}")] : [];
+        string members = count > 1 && keys == "" && !joins ? EmbeddedCluster.MemberList(ids) : "";
         return [.. ids.Select(OptionsOf)];
 
         QuorateOptions OptionsOf(int id)
         {
             var options = new QuorateOptions
             {
-                Id = id,
                 Data = cluster.PathOf($"d{id}"),
                 ZooKeeper = "127.0.0.1:0",
                 Members = members,
                 Keys = keys,
             };
+            if (joins)
+                (options.Join, options.Peer) = (string.Join(',', peers), peers[id - 1]);
+            else
+                options.Id = id;
             Apply(arguments, options);
             if (count > 1 && options.Protocol is "raft" or "multi-paxos" or "zab")
                 options.ElectionTimeoutMs = ElectionTimeoutMs;

@@ -7,7 +7,12 @@ internal static class StoredProgram
     public static async Task<string[]> RunAsync(string release, string verb, EmbeddedCluster cluster, string[] groups)
     {
         string program = Path.Join(AppContext.BaseDirectory, "stored", EarlierRelease.Named(release).Build);
-        using var process = ChildProcess.Start([program, verb, cluster.ConnectionString, .. groups]);
+        using var process = ChildProcess.Start([
+            program,
+            verb,
+            EarlierRelease.ServersForStoredProgram(cluster.ConnectionString),
+            .. groups,
+        ]);
         await Wait.UntilAsync(() => process.HasExited, seconds: 180, details: process.Tail);
         Assert.True(process.ExitCode == 0, process.Tail());
         return process.Output.TrimEnd('\n').Split('\n');

@@ -10,7 +10,8 @@ namespace Quorate.Release.Tests.Data;
 [Trait("Tier", "Slow")]
 public class TypedDataTests
 {
-    public static TheoryData<string, string> Clusters => Recorded.Files("typed", ".tar.xz", static name => !name.EndsWith("totem"));
+    public static TheoryData<string, string> Clusters =>
+        Recorded.Files("typed", ".tar.xz", static name => !name.EndsWith("totem")).InThisTier();
 
     public static TheoryData<string, string> TotemClusters => Recorded.Files("typed", ".tar.xz", static name => name.EndsWith("totem"));
 

@@ -42,7 +42,7 @@ internal sealed class Template(string[] tokens, Dictionary<string, byte[]> varia
             {
                 '.' or '?' => true,
                 '(' => Matches(rest, field[sizeof(int)..], bound),
-                '$' when !variables.ContainsKey(token) && bound.TryAdd(token, field.ToArray()) => true,
+                '$' or '%' when !variables.ContainsKey(token) && bound.TryAdd(token, field.ToArray()) => true,
                 _ => field.SequenceEqual(BytesOf(token, bound)),
             };
             if (!matches)
@@ -58,13 +58,14 @@ internal sealed class Template(string[] tokens, Dictionary<string, byte[]> varia
             '?' => int.Parse(token[1..]),
             '(' => BinaryPrimitives.TryReadInt32LittleEndian(bytes, out int length) && length >= 0 ? sizeof(int) + length : -1,
             '$' or '~' => VariableBytes,
+            '%' => sizeof(uint),
             _ => token.Length / 2,
         };
 
     private byte[] BytesOf(string token, Dictionary<string, byte[]> bound) =>
         token[0] switch
         {
-            '$' => bound.GetValueOrDefault(token) ?? variables[token],
+            '$' or '%' => bound.GetValueOrDefault(token) ?? variables[token],
             '~' => [.. Enumerable.Reverse(BytesOf('$' + token[1..], bound))],
             _ => Convert.FromHexString(token),
         };

@@ -30,6 +30,8 @@ public class WireTests
     [InlineData("( 07 ) 09", "02000000070809", false)]
     [InlineData("$a $a", "01020304050607080102030405060708", true)]
     [InlineData("$a $a", "01020304050607080102030405060709", false)]
+    [InlineData("%a %a", "0102030401020304", true)]
+    [InlineData("%a %a", "0102030401020305", false)]
     [InlineData("$a ~a", "01020304050607080807060504030201", true)]
     public void A_template_accepts_only_the_differences_that_it_names(string template, string frame, bool matches) =>
         Assert.Equal(matches, new Template(template.Split(' '), []).Matches(Convert.FromHexString(frame)));

@@ -16,10 +16,13 @@ def http_address(member):
 
 
 def start(command, folder, member, count, flags):
-    arguments = ['serve', '--id', str(member), '--data', 'd%d' % member, '--zookeeper', client_address(member)]
+    arguments = ['serve', '--data', 'd%d' % member, '--zookeeper', client_address(member)]
     arguments += ['--http', http_address(member)]
-    if count > 1:
-        arguments += ['--members', ','.join('%d=127.0.0.1:%d' % (i, FIRST_PORT + 20 + i) for i in range(1, count + 1))]
+    peers = {i: '127.0.0.1:%d' % (FIRST_PORT + 20 + i) for i in range(1, count + 1)}
+    if '--cluster-name' in flags:
+        arguments += ['--join', ','.join(peers.values()), '--peer', peers[member]]
+    elif count > 1:
+        arguments += ['--id', str(member), '--members', ','.join('%d=%s' % peer for peer in peers.items())]
     with open('%s/log%d' % (folder, member), 'w') as log:
         return subprocess.Popen([command] + arguments + list(flags), cwd=folder, stdout=log, stderr=subprocess.STDOUT)
 

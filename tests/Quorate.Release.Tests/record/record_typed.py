@@ -17,12 +17,14 @@ import members
 
 SMALL_SEGMENTS = ['--set', 'segmentBytes=33554432']
 EARLY_SNAPSHOTS = ['--set', 'snapshotDueBytes=1048576']
+JOINED = ['--cluster-name', 'stored', '--set', 'clusterSecret=the secret of the stored test cluster']
 GROUPS = {'r': '--partitions 4', 'k': '--partitions 8 --partition-by key', 'z': '--partitions 2 --protocol zab --partition-by key'}
 # name: members, groups, whether the partitions have snapshots, whether the members are killed
 CLUSTERS = {
     'keyed-alone-killed': (1, ['k'], True, True),
     'keyed-groups': (3, list(GROUPS), True, False),
     'keyed-groups-killed': (3, list(GROUPS), False, True),
+    'joined-killed': (3, list(GROUPS), True, True),
 }
 
 
@@ -38,7 +40,7 @@ def force_snapshots(groups):
 
 def record(quorate, stored, out, name):
     count, created, snapshots, kill = CLUSTERS[name]
-    flags = SMALL_SEGMENTS + (EARLY_SNAPSHOTS if snapshots else [])
+    flags = SMALL_SEGMENTS + (EARLY_SNAPSHOTS if snapshots else []) + (JOINED if name.startswith('joined') else [])
     groups = ['default'] + created
     with tempfile.TemporaryDirectory() as folder:
         with members.running(quorate, folder, count, flags, kill) as servers:

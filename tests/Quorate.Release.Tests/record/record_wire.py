@@ -98,8 +98,10 @@ def run_kazoo(address):
 
 
 def run_stored(program, address):
+    # Stored3 reads a port up to the first comma.
+    servers = '%s,%s;sessionTimeout=00:00:%d' % (address, address, SESSION_SECONDS)
     for verb in 'fill', 'show':
-        subprocess.check_output([program, verb, '%s;sessionTimeout=00:00:%d' % (address, SESSION_SECONDS), 'default', 'g'])
+        subprocess.check_output([program, verb, servers, 'default', 'g'])
 
 
 def exchange(address, opening, requests, order):
@@ -144,6 +146,17 @@ def capture(quorate, run_client, group=()):
     return proxy.events
 
 
+def without_frameworks(events):
+    """Ends each run of the program where it starts Orleans and its job, because the responses then depend on the time of day."""
+    silos = {connection for connection, event, data in events if event == '>' and b'orleans:' in data}
+    last_omitted = 0
+    for connection, event, data in events:
+        if connection in silos:
+            last_omitted = connection
+        if connection > last_omitted:
+            yield connection, event, data
+
+
 def write(path, transcript, *header):
     with open(path, 'w') as file:
         file.writelines(line + '\n' for line in ['# Written by record/record_wire.py.', *header, *transcript.lines])
@@ -156,7 +169,7 @@ def main(quorate, out, stored=None, *group_flags):
     if stored:
         group = ['g', '--partitions', str(PARTITIONS), *group_flags]
         events = capture(quorate, lambda address: run_stored(stored, address), group)
-        write(out + '/typed.wire', TypedTranscript(events), '# group: ' + ' '.join(group))
+        write(out + '/typed.wire', TypedTranscript(without_frameworks(events)), '# group: ' + ' '.join(group))
 
 
 if __name__ == '__main__':

@@ -7,7 +7,7 @@ ROOT = 0
 EVERYWHERE = None
 CHANNEL_OPEN, CHANNEL_DATA = 1, 2
 ASK = 3
-WELCOME, ANSWER, REPLY, CHANGE, FOLLOWING, MULTIPLEXED = 1, 2, 3, 4, 8, 10
+WELCOME, ANSWER, REPLY, CHANGE, FOLLOWING, MULTIPLEXED, BRANCH, URGENT_REPLY = 1, 2, 3, 4, 8, 10, 12, 20
 CATALOG, PEERS = 20, 250
 
 
@@ -130,6 +130,7 @@ class TypedTranscript(Transcript):
         self.partitions = {}
         self.asked_kinds = {}
         self.multiplexed = set()
+        self.branches = {}
         for number, event, data in events:
             if event == '>':
                 self.request(str(number), data)
@@ -137,6 +138,13 @@ class TypedTranscript(Transcript):
                 self.response(str(number), data)
             elif str(number) in self.partitions:
                 self.add(number, 'close')
+
+    def tokens(self, scope, data, is_response):
+        for branch, variable in self.branches.items():
+            before, found, after = data.partition(branch)
+            if found:
+                return self.tokens(scope, before, is_response) + [variable] + self.tokens(scope, after, is_response)
+        return super().tokens(scope, data, is_response)
 
     def request(self, connection, data):
         if connection not in self.partitions:
@@ -183,10 +191,12 @@ class TypedTranscript(Transcript):
             return [frame[:5].hex(), '( ?16 )', frame[25:].hex()]
         if frame[0] == WELCOME:
             return self.welcome(partition, frame)
-        if frame[0] not in (ANSWER, REPLY, CHANGE, FOLLOWING):
+        if frame[0] == BRANCH:
+            self.branches.setdefault(frame[1:], '%%%d' % (len(self.branches) + 1))
+        if frame[0] not in (ANSWER, REPLY, URGENT_REPLY, CHANGE, FOLLOWING):
             return self.tokens(partition, frame, True)
         header = [frame[:9].hex(), self.define(frame[9:17])]
-        kind = self.asked_kinds.get((stream, frame[1:9])) if frame[0] == REPLY else None
+        kind = self.asked_kinds.get((stream, frame[1:9])) if frame[0] in (REPLY, URGENT_REPLY) else None
         if kind == CATALOG:
             return header + self.groups(frame[17:])
         if kind == PEERS and len(frame) > 18:
@@ -194,13 +204,13 @@ class TypedTranscript(Transcript):
         return header + self.tokens(partition, frame[17:], True)
 
     def welcome(self, partition, frame):
-        """Accepts any password, addresses and cluster ID, and further fields at the end, which all clients ignore."""
+        """Accepts any password, addresses and cluster ID, and any bytes after the member ID, where later releases announce features."""
         assert frame[:6] == bytes([WELCOME, 0, 0, 0, 0, 0]), 'the member refused a session'
         assert int32(frame, 50) == 0, 'the Welcome repeats answers'
         tokens = [frame[:6].hex(), self.define(frame[6:14], partition), self.define(frame[14:22]), self.define(frame[22:30])]
         tokens += [frame[30:34].hex(), self.define(frame[34:42]), frame[42:54].hex(), '( ... )']
         rest = frame[58 + int32(frame, 54):]
-        return tokens + (['( ?16 )', rest[20:].hex()] if rest else []) + ['...']
+        return tokens + (['( ?16 )', rest[20:21].hex()] if rest else []) + ['...']
 
     def groups(self, answer):
         """Accepts any configuration of a partition, which has directory IDs, and further fields at the end of the group."""

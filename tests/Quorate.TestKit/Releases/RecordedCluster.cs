@@ -19,17 +19,18 @@ public sealed partial record RecordedCluster(int Members, string[] Arguments, st
             .Lines.Select(WithoutVersion)
             .ToList();
         var ofOneGroup = lines.Where(static line => line.StartsWith(prefix)).Select(static line => line[prefix.Length..]);
-        return groups.SelectMany(group => ofOneGroup.Select(line => $"{group} {line}")).Append(lines[^1]); // The last line is the cookie.
+        var ofFrameworks = lines.SkipWhile(static line => !line.StartsWith("cookie:"));
+        return groups.SelectMany(group => ofOneGroup.Select(line => $"{group} {line}")).Concat(ofFrameworks);
     }
 
-    /// <summary>Removes the version of an entry, which depends on the log, from a printed line.</summary>
-    public static string WithoutVersion(string line) => Version().Replace(line, "]");
+    /// <summary>Removes the version of an entry or the time of a change, which differ between runs, from a printed line.</summary>
+    public static string WithoutVersion(string line) => Version().Replace(line, "");
 
     private static string FolderOf(string release) => Checkout.PathOf($"tests/Quorate.Release.Tests/Released/{release}/typed");
 
     private static RecordedCluster ReadFile(string path) =>
         JsonSerializer.Deserialize<RecordedCluster>(File.ReadAllText(path), s_camelCase)!;
 
-    [GeneratedRegex(@"\]@\d+")]
+    [GeneratedRegex(@"(?<=\])@\d+|(?<= history) \S+(?=: )")]
     private static partial Regex Version();
 }

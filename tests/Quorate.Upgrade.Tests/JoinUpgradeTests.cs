@@ -1,0 +1,119 @@
+using Xunit.Abstractions;
+
+namespace Quorate.Upgrade.Tests;
+
+/// <summary>
+/// Upgrades three voters and a standby that have formed a cluster with <c>--join</c> and a cluster secret. Like an orchestrator, the tests
+/// use only SIGTERM and <c>/health/ready</c>. A client keeps writing, and holds a lock.
+/// </summary>
+public sealed class JoinUpgradeTests(ITestOutputHelper output) : IDisposable
+{
+    private const int Count = 4;
+
+    private readonly JoiningInstance[] _instances = [.. Enumerable.Range(0, 2 * Count).Select(_ => new JoiningInstance(output.WriteLine))];
+
+    private readonly List<string> _settings =
+    [
+        "clusterName=shop",
+        "clusterSecret=the secret of the upgrade tests",
+        "maxMembers=3",
+        "formingDelayMs=500",
+        "electionTimeoutMs=1000",
+        "minSessionTimeout=15s",
+        "maxSessionTimeout=15s",
+        ClusterOptions.SmallSegments,
+    ];
+
+    private JoiningInstance[] Originals => _instances[..Count];
+
+    private JoiningInstance[] Successors => _instances[Count..];
+
+    public void Dispose() => Array.ForEach(_instances, static instance => instance.Dispose());
+
+    [Theory, NewestRelease]
+    public Task Instances_with_persistent_disks_are_restarted_in_turn(string release) => UpgradeAsync(release, RestartAsync, Originals);
+
+    [Theory, NewestRelease, Trait("Tier", "Full")]
+    public Task Disposable_instances_are_replaced_by_empty_ones_at_new_addresses(string release)
+    {
+        _settings.Add("disposable=true");
+        return UpgradeAsync(release, ReplaceAsync, Successors);
+    }
+
+    private async Task UpgradeAsync(string release, Func<Task> rollOut, JoiningInstance[] upgraded)
+    {
+        await Task.WhenAll(Originals.Select(instance => StartAsync(instance, EarlierRelease.Named(release).Command)));
+        await WaitForRolesAsync(Originals);
+        await using var client = QuorateClient.Create(
+            string.Join(',', _instances.Select(static i => i.Address)) + ";operationTimeout=1min"
+        );
+        await client.Groups.CreateAsync("orders", new QuorateGroupOptions { Partitions = 2 });
+        await using var grant = await client.GetLock("held").AcquireAsync();
+        long count = 0;
+        await CountAsync();
+
+        var rollout = Task.Run(rollOut);
+        while (await Task.WhenAny(rollout, Task.Delay(100)) != rollout)
+            await CountAsync();
+        await rollout;
+
+        // The upgraded cluster must return to its full size, and then tolerate a failure.
+        var leader = await WaitForRolesAsync(upgraded);
+        await CountAsync();
+        await leader.WaitForHealthAsync("safe-to-stop");
+        leader.Process.Kill();
+        await CountAsync();
+        Assert.True(grant.IsHeld);
+
+        async Task CountAsync()
+        {
+            count++;
+            Assert.Equal(count, await client.GetCounter("writes").IncrementAsync());
+            Assert.Equal(count, await client.GetGroup("orders").GetCounter("writes").IncrementAsync());
+        }
+    }
+
+    private async Task RestartAsync()
+    {
+        foreach (var instance in Originals)
+        {
+            instance.Process.Signal(ChildProcess.SigTerm);
+            Assert.Equal(0, instance.Process.WaitForExitCode());
+            await StartAsync(instance, TestedCommand.Path);
+        }
+    }
+
+    /// <summary>Starts the next successor while the previous instance is still departing, as a Kubernetes Deployment does.</summary>
+    private async Task ReplaceAsync()
+    {
+        foreach (var (original, successor) in Originals.Zip(Successors))
+        {
+            await StartAsync(successor, TestedCommand.Path);
+            original.Process.Signal(ChildProcess.SigTerm);
+        }
+        Assert.All(Originals, static original => Assert.Equal(0, original.Process.WaitForExitCode()));
+    }
+
+    private Task StartAsync(JoiningInstance instance, string program)
+    {
+        string seeds = string.Join(',', _instances.Select(static i => i.Peer));
+        instance.Start(program, ["--join", seeds, .. _settings.SelectMany(static setting => new[] { "--set", setting })]);
+        return instance.WaitForHealthAsync("ready");
+    }
+
+    /// <summary>Waits until there are three voters and a standby, and returns the leader.</summary>
+    private static async Task<JoiningInstance> WaitForRolesAsync(JoiningInstance[] instances)
+    {
+        string?[] roles = [];
+        await Wait.UntilAsync(
+            async () =>
+            {
+                roles = await Task.WhenAll(instances.Select(static instance => instance.RoleAsync()));
+                return roles.Order().SequenceEqual(["follower", "follower", "leader", "standby"]);
+            },
+            "there are three voters and a standby",
+            details: () => string.Join(", ", roles)
+        );
+        return instances[Array.IndexOf(roles, "leader")];
+    }
+}
