@@ -3,7 +3,8 @@ FROM --platform=$BUILDPLATFORM mcr.microsoft.com/dotnet/sdk:10.0 AS build
 ARG TARGETARCH
 WORKDIR /source
 COPY . .
-RUN deploy/build-release "linux-$(echo "$TARGETARCH" | sed s/amd64/x64/)" \
+# Some builders set TARGETARCH only with --platform.
+RUN deploy/build-release "linux-$(echo "${TARGETARCH:-$(uname -m)}" | sed -E 's/amd64|x86_64/x64/; s/aarch64/arm64/')" \
     && mkdir app \
     && tar -xzf artifacts/quorate-*.tar.gz --strip-components=1 -C app
 
@@ -18,8 +19,9 @@ WORKDIR /var/lib/quorate
 VOLUME /var/lib/quorate /data /datalog
 ENV QUORATE_IN_CONTAINER=true
 ENV QUORATE_DATA=/var/lib/quorate/data
-ENV QUORATE_ZOOKEEPER=0.0.0.0:2181
-ENV QUORATE_HTTP=0.0.0.0:8080
+# [::] includes IPv4, and also works where IPv6 is switched off.
+ENV QUORATE_ZOOKEEPER=[::]:2181
+ENV QUORATE_HTTP=[::]:8080
 ENV QUORATE_HTTPCHANGES=operator
 EXPOSE 2181 7101 8080
 ENTRYPOINT ["/opt/quorate/quorate"]

@@ -21,7 +21,7 @@ x-member: &member
 
 x-environment: &environment
   QUORATE_MEMBERS: 1=quorate-1:7101,2=quorate-2:7101,3=quorate-3:7101
-  QUORATE_PEER: 0.0.0.0:7101
+  QUORATE_PEER: "[::]:7101"
 
 services:
   quorate-1:
@@ -29,8 +29,8 @@ services:
     environment:
       <<: *environment
       QUORATE_ID: "1"
-      QUORATE_ZOOKEEPER: 0.0.0.0:2181
-      QUORATE_HTTP: 0.0.0.0:8080
+      QUORATE_ZOOKEEPER: "[::]:2181"
+      QUORATE_HTTP: "[::]:8080"
       QUORATE_SERVERS: 127.0.0.1:2181
     ports: ["127.0.0.1:2181:2181", "127.0.0.1:8080:8080"]
     volumes: ["data-1:/var/lib/quorate"]
@@ -39,8 +39,8 @@ services:
     environment:
       <<: *environment
       QUORATE_ID: "2"
-      QUORATE_ZOOKEEPER: 0.0.0.0:2182
-      QUORATE_HTTP: 0.0.0.0:8081
+      QUORATE_ZOOKEEPER: "[::]:2182"
+      QUORATE_HTTP: "[::]:8081"
       QUORATE_SERVERS: 127.0.0.1:2182
     ports: ["127.0.0.1:2182:2182", "127.0.0.1:8081:8081"]
     volumes: ["data-2:/var/lib/quorate"]
@@ -49,8 +49,8 @@ services:
     environment:
       <<: *environment
       QUORATE_ID: "3"
-      QUORATE_ZOOKEEPER: 0.0.0.0:2183
-      QUORATE_HTTP: 0.0.0.0:8082
+      QUORATE_ZOOKEEPER: "[::]:2183"
+      QUORATE_HTTP: "[::]:8082"
       QUORATE_SERVERS: 127.0.0.1:2183
     ports: ["127.0.0.1:2183:2183", "127.0.0.1:8082:8082"]
     volumes: ["data-3:/var/lib/quorate"]

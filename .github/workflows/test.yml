@@ -62,6 +62,11 @@ jobs:
           apt-get install -q -y --no-install-recommends python3-pip
           pip install --no-deps --target /opt/systems pyspark==4.1.2 apache-flink-libraries==2.1.0
           echo QUORATE_INTEROP_SYSTEMS=/opt/systems >>"$GITHUB_ENV"
+      - name: Install micromamba, with which ./test installs the Kubernetes API server
+        if: env.TIER == 'full'
+        uses: mamba-org/setup-micromamba@v2
+        with:
+          init-shell: none
       - name: Cache the builds of earlier releases
         uses: actions/cache@v4
         with:
@@ -78,6 +83,15 @@ jobs:
           name: logs-${{ matrix.part }}
           path: .build/test/**/*.log
           include-hidden-files: true
+
+  # ./test builds the image only with stand-ins for the base images and the compiler.
+  image:
+    runs-on: ubuntu-latest
+    timeout-minutes: 30
+    steps:
+      - uses: actions/checkout@v4
+      - name: Build the image, and start three members
+        run: docker compose -f deploy/compose.yaml up --wait
 
   # The quick tests that need no Linux system call, signal or other project's program.
   portable:

@@ -10,6 +10,7 @@ install_packages() {
         packages+=(chromium-headless-shell prometheus docker-compose systemd iproute2 curl gcc libc6-dev wine wine64 zip zsh)
         command -v npm >/dev/null || packages+=(npm)
     fi
+    [ "$tier" != full ] || packages+=(buildah)
     for package in "${packages[@]}"; do
         dpkg -s "$package" 2>/dev/null | grep -q '^Status: install ok installed' || missing+=("$package")
     done
@@ -29,13 +30,17 @@ install_programs() {
         ! is_selected Net8 || tests/find-dotnet8 >"$found/dotnet8"
         ! is_selected Interop || tests/find-program helm kubernetes-helm >"$found/helm"
         ! is_selected Style || tests/find-program actionlint actionlint >"$found/actionlint"
-        ! is_selected Interop || [ "$tier" != full ] || tests/find-spark-and-flink >"$found/spark-and-flink"
+        if is_selected Interop && [ "$tier" = full ]; then
+            tests/find-program etcd etcd >"$found/etcd"
+            tests/find-program kube-apiserver kubernetes-server >"$found/kube-apiserver"
+            tests/find-spark-and-flink >"$found/spark-and-flink"
+        fi
     } 2>"$results/programs.log"
 } 8>&-
 
 find_programs() {
     local found=$results/programs program
-    for program in helm actionlint; do
+    for program in helm actionlint etcd kube-apiserver; do
         [ ! -s "$found/$program" ] || PATH=$PATH:$(<"$found/$program")
     done
     [ ! -s "$found/spark-and-flink" ] || export QUORATE_INTEROP_SYSTEMS=$(<"$found/spark-and-flink")

@@ -30,8 +30,8 @@ internal sealed class ImageVariables(Dictionary<string, string> environment)
     public static readonly string[] OwnDefaults =
     [
         "QUORATE_DATA=/var/lib/quorate/data",
-        "QUORATE_ZOOKEEPER=0.0.0.0:2181",
-        "QUORATE_HTTP=0.0.0.0:8080",
+        "QUORATE_ZOOKEEPER=[::]:2181",
+        "QUORATE_HTTP=[::]:8080",
     ];
 
     /// <summary>Bitnami's security switches, with the test of whether the member provides that protection.</summary>

@@ -85,7 +85,7 @@ public class ZooCfgEnvironmentTests : ZooCfgFixture
             Variables[pair[0]] = pair[1];
         Assert.All(ImageVariables.OwnDefaults, line => Assert.Contains("ENV " + line, image));
         (Variables["ZOO_CONF_DIR"], Variables["ZOO_LOG_DIR"]) = ("~", "/logs");
-        AssertSettings("data=/var/lib/quorate/data http=0.0.0.0:8080", LoadFile(null).Valid());
+        AssertSettings("data=/var/lib/quorate/data http=[::]:8080", LoadFile(null).Valid());
         Variables["ZOO_MY_ID"] = "1";
         AssertSettings("data=/datalog/quorate zookeeper=0.0.0.0:2181 http=127.0.0.1:0 tickTime=2000 members=", LoadFile(null).Valid());
         (Variables["ZOO_MY_ID"], Variables["ZOO_DATA_DIR"], Variables["ZOO_CFG_EXTRA"]) = ("2", "~/d", "skipACL=yes tickTime=700");

@@ -18,6 +18,15 @@ internal sealed class Chart(params string[] options)
 
     private YamlNode ContainerSpec => PodSpec["containers"][0];
 
+    /// <summary>Writes the files of a Secret with a certificate that is valid for all pods.</summary>
+    public static void CreateTlsSecret(string volume)
+    {
+        using var authority = new Authority();
+        string certificate = authority.Issue("quorate", "*.quorate-members.prod.svc.cluster.local");
+        foreach (var (key, file) in new[] { ("tls.crt", certificate), ("tls.key", certificate), ("ca.crt", authority.File) })
+            File.Copy(file, Path.Combine(volume, key));
+    }
+
     public string ProbeUrl(Container pod, string probe)
     {
         var get = ContainerSpec[probe]["httpGet"];

@@ -18,7 +18,7 @@ public sealed class ChartJoinTests
     [InlineData($"{WithSecret},join.voters=null,join.leaveSeconds=null", "terminationGracePeriodSeconds: 630")]
     public void Values_are_checked(string values, string expected)
     {
-        var (_, output, error) = ChildProcess.Run(["helm", "template", Chart.Folder, "--set", $"{Join},{values}"]);
+        var (_, output, error) = ChildProcess.Run(["helm", "template", Chart.Folder, "--kube-version=1.34.0", "--set", $"{Join},{values}"]);
         Assert.Contains(expected, output + error, StringComparison.Ordinal);
     }
 
@@ -54,10 +54,7 @@ public sealed class ChartJoinTests
     {
         var (listed, joining) = (Pods(before), Pods($"{Join},{after},existingCluster=true,replicas=4"));
         using var containers = new Containers(joining);
-        using var authority = new Authority();
-        string certificate = authority.Issue("quorate", "*.quorate-members.prod.svc.cluster.local");
-        foreach (var (key, file) in new[] { ("tls.crt", certificate), ("tls.key", certificate), ("ca.crt", authority.File) })
-            File.Copy(file, Path.Combine(containers.Volume("certificates"), key));
+        Chart.CreateTlsSecret(containers.Volume("certificates"));
         containers.Start(listed);
         containers.Exec(listed[0], "quorate", "map", "put", "colors", "sky", "blue");
 

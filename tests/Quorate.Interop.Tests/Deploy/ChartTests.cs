@@ -28,6 +28,9 @@ public sealed class ChartTests
     [InlineData(@"--set=podAnnotations.prometheus\.io/scrape=false", true, "prometheus.io/scrape: \"false\"")]
     [InlineData("--set-json=nodeSelector.rack=20261229", true, "\"rack\":\"20261229\"")]
     [InlineData("--set=replicas=3", true, "minReadySeconds: 35")]
+    [InlineData("--name-template=shop.v2", true, "serviceName: shop-v2-quorate-members")]
+    [InlineData("--name-template=1shop", true, "serviceName: q-1shop-quorate-members")]
+    [InlineData("--namespace=1234 --set=join.enabled=true,join.secretName=s", true, "namespace: \"1234\"")]
     [InlineData("--set=replicas=9", true, "replicas: 9")]
     [InlineData("--set=replicas=10", false, "at most 9")]
     [InlineData("--set=replicas=10 --is-upgrade", true, "replicas: 10")]
@@ -37,6 +40,16 @@ public sealed class ChartTests
         var (code, output, error) = Run(["helm", "template", Chart.Folder, .. options.Split(' ')]);
         Assert.True(code == 0 == isValid, error);
         Assert.Contains(expected, output + error, StringComparison.Ordinal);
+    }
+
+    [NeedsTheory(Needs.Helm)]
+    [InlineData("1.28.0", "sleep 35", "65"), InlineData("1.33.4-eks-1", "sleep 35", "65"), InlineData("1.34.0-gke.1", "", "30")]
+    public void A_pod_delays_its_stop_where_the_controller_ignores_minReadySeconds(string version, string hook, string graceSeconds)
+    {
+        var pod = new Chart("--kube-version", version).PodSpec;
+        bool hasHook = pod["containers"][0].Fields().TryGetValue("lifecycle", out var lifecycle);
+        Assert.Equal(hook, hasHook ? string.Join(' ', lifecycle!["preStop"]["exec"]["command"].Strings()) : "");
+        Assert.Equal(graceSeconds, pod["terminationGracePeriodSeconds"].ToString());
     }
 
     [NeedsFact(Needs.Helm)]
@@ -80,10 +93,7 @@ public sealed class ChartTests
         var chart = new Chart("--set", $"{Secure},{StableLeader}");
         var pods = chart.Pods;
         using var containers = new Containers(pods);
-        using var authority = new Authority();
-        string certificate = authority.Issue("quorate", "*.quorate-members.prod.svc.cluster.local");
-        foreach (var (key, file) in new[] { ("tls.crt", certificate), ("tls.key", certificate), ("ca.crt", authority.File) })
-            File.Copy(file, Path.Combine(containers.Volume("certificates"), key));
+        Chart.CreateTlsSecret(containers.Volume("certificates"));
         containers.Exec(pods[0], "quorate", "user", "add", "quorate", "--file=/run/quorate/users/users", "--certificate", "--write", "a");
         containers.Start(pods);
 

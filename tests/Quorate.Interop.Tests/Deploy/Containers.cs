@@ -23,10 +23,18 @@ internal sealed class Containers : IDisposable
         set -e
         mount -t tmpfs none /run
         ip link add bridge0 up type bridge
-        for i in $(seq "$0"); do
+        for addresses; do
+            i=$((i + 1))
             ip netns add host$i
             ip link add veth$i up master bridge0 type veth peer name eth0 netns host$i
-            ip -n host$i address add 10.0.0.$i/24 dev eth0
+            ipv6=/proc/sys/net/ipv6/conf/all/disable_ipv6
+            [[ $addresses == *:* || ! -e $ipv6 ]] || ip netns exec host$i sh -c "echo 1 >$ipv6"
+            for address in $addresses; do
+                case $address in
+                    *:*) ip -n host$i address add $address/64 dev eth0 nodad ;;
+                    *) ip -n host$i address add $address/24 dev eth0 ;;
+                esac
+            done
             ip -n host$i link set eth0 up
             ip -n host$i link set lo up
         done
@@ -39,13 +47,17 @@ internal sealed class Containers : IDisposable
     private readonly Dictionary<string, ChildProcess> _running = [];
     private readonly List<string> _hosts;
     private readonly ChildProcess _network;
+    private readonly IPVersions _versions;
 
-    public Containers(IEnumerable<Container> containers)
+    public Containers(IEnumerable<Container> containers, IPVersions versions = IPVersions.V4)
     {
+        _versions = versions;
         Container[] all = [.. containers, Outsider];
         _hosts = [.. all.Select(static c => c.Host)];
-        _network = ChildProcess.Start(["unshare", "--net", "--mount", "bash", "-c", Network, $"{_hosts.Count}"]);
-        File.WriteAllLines(HostsFile, ["127.0.0.1 localhost", .. all.Select(static (c, i) => $"10.0.0.{i + 1} {c.Host} {c.Service}")]);
+        var addresses = all.Select(c => string.Join(' ', AddressesOf(c)));
+        var names = all.SelectMany(AddressesOf, static (c, address) => $"{address} {c.Host} {c.Service}");
+        _network = ChildProcess.Start(["unshare", "--net", "--mount", "bash", "-c", Network, "network", .. addresses]);
+        File.WriteAllLines(HostsFile, ["127.0.0.1 localhost", .. names]);
         WaitUntilReady(_network);
     }
 
@@ -53,6 +65,15 @@ internal sealed class Containers : IDisposable
     public static string User => Instructions("USER").Single();
 
     private string HostsFile => Path.Combine(_directory, "hosts");
+
+    public IEnumerable<string> AddressesOf(Container container)
+    {
+        int number = _hosts.IndexOf(container.Host) + 1;
+        if (_versions.HasFlag(IPVersions.V4))
+            yield return $"10.0.0.{number}";
+        if (_versions.HasFlag(IPVersions.V6))
+            yield return $"fd00::{number}";
+    }
 
     public string Volume(string name) => Directory.CreateDirectory(Path.Combine(_directory, "volumes", name)).FullName;
 

@@ -40,6 +40,10 @@ public enum Needs
     Wine = 1 << 21,
     Python = 1 << 22,
     Zsh = 1 << 23,
+    Buildah = (1 << 24) | Namespaces,
+
+    /// <summary>The Kubernetes API server, etcd and their clients.</summary>
+    Kubernetes = (1 << 25) | Helm,
 }
 
 /// <summary>A fact that is skipped if a prerequisite is missing. With CI=true, it runs and fails instead.</summary>

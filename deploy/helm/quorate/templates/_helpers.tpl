@@ -1,6 +1,33 @@
-{{/* The name of a StatefulSet can have 52 characters, because Kubernetes appends a hash to it in a label. */}}
+{{/*
+The name of a StatefulSet can have 52 characters, because Kubernetes appends a hash to it in a label. That of a Service has no dots, and
+begins with a letter. If a cluster has accepted a leading digit, the name stays, because the volumes belong to it.
+*/}}
 {{- define "quorate.name" -}}
-{{- ternary .Release.Name (printf "%s-quorate" .Release.Name) (contains "quorate" .Release.Name) | trunc 52 | trimSuffix "-" -}}
+{{- $name := ternary .Release.Name (printf "%s-quorate" .Release.Name) (contains "quorate" .Release.Name) -}}
+{{- $name = $name | replace "." "-" | trunc 52 | trimAll "-" -}}
+{{- if regexMatch "^[0-9]" $name -}}
+{{- if not (lookup "v1" "Service" .Release.Namespace $name) }}{{ $name = print "q-" $name | trunc 52 | trimAll "-" }}{{ end -}}
+{{- end -}}
+{{ $name }}
+{{- end }}
+
+{{/*
+The number of pods. With join, the result of `kubectl scale` lasts until the value replicas changes. Earlier charts did not record that
+value, so an upgrade from them never lowers the number.
+*/}}
+{{- define "quorate.replicas" -}}
+{{- $count := int .Values.replicas -}}
+{{- if (include "quorate.join" . | fromJson).enabled -}}
+{{- with lookup "apps/v1" "StatefulSet" .Release.Namespace (include "quorate.name" .) -}}
+{{- $recorded := dig "annotations" "quorate/replicas" "" .metadata -}}
+{{- if not $recorded -}}
+{{- $count = max $count .spec.replicas -}}
+{{- else if eq (int $recorded) $count -}}
+{{- $count = .spec.replicas -}}
+{{- end -}}
+{{- end -}}
+{{- end -}}
+{{ $count }}
 {{- end }}
 
 {{- define "quorate.selector" -}}
@@ -88,11 +115,11 @@ app.kubernetes.io/managed-by: {{ .Release.Service }}
       fieldPath: metadata.labels['apps.kubernetes.io/pod-index']
 - { name: QUORATE_MEMBERS, value: {{ include "quorate.members" . | quote }} }
 {{- end }}
-- { name: QUORATE_PEER, value: "0.0.0.0:7101" }
+- { name: QUORATE_PEER, value: "[::]:7101" }
 {{- if .Values.tls.secretName }}
 - { name: QUORATE_ZOOKEEPER, value: "127.0.0.1:2181" }
-- { name: QUORATE_SECURECLIENTPORT, value: "0.0.0.0:2281" }
-- { name: QUORATE_HTTP, value: "https://0.0.0.0:8080" }
+- { name: QUORATE_SECURECLIENTPORT, value: "[::]:2281" }
+- { name: QUORATE_HTTP, value: "https://[::]:8080" }
 - { name: QUORATE_TLSCERTIFICATE, value: /run/quorate/tls/tls.crt }
 - { name: QUORATE_TLSKEY, value: /run/quorate/tls/tls.key }
 - { name: QUORATE_TLSAUTHORITY, value: /run/quorate/tls/ca.crt }

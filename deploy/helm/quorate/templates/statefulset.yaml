@@ -13,20 +13,24 @@
 {{- end -}}
 {{- $scheme := include "quorate.scheme" . -}}
 {{- $secrets := dict "tls" .Values.tls.secretName "users" .Values.users.secretName -}}
+{{- $dnsSeconds := 35 -}}
+{{- $delaysStop := and (semverCompare "<1.34.0-0" .Capabilities.KubeVersion.Version) (not .Values.maintenance) -}}
 apiVersion: apps/v1
 kind: StatefulSet
 metadata:
   name: {{ include "quorate.name" . }}
   labels: {{- include "quorate.labels" . | nindent 4 }}
+  annotations:
+    quorate/replicas: {{ quote .Values.replicas }}
 spec:
   serviceName: {{ include "quorate.name" . }}-members
-  replicas: {{ .Values.replicas }}
+  replicas: {{ include "quorate.replicas" . }}
   ordinals:
     start: 1
   # The default policy would deadlock: the first member needs the others to become ready.
   podManagementPolicy: Parallel
   # A replaced pod has a new address, and DNS caches keep the old one for 30 s.
-  minReadySeconds: 35
+  minReadySeconds: {{ $dnsSeconds }}
   selector:
     matchLabels: {{- include "quorate.selector" . | nindent 6 }}
   template:
@@ -39,8 +43,8 @@ spec:
       automountServiceAccountToken: {{ $join.enabled }}
       {{- if $join.enabled }}
       serviceAccountName: {{ include "quorate.name" . }}
-      terminationGracePeriodSeconds: {{ add $join.leaveSeconds 30 }}
       {{- end }}
+      terminationGracePeriodSeconds: {{ add 30 (ternary $join.leaveSeconds 0 $join.enabled) (ternary $dnsSeconds 0 $delaysStop) }}
       enableServiceLinks: false
       imagePullSecrets: {{ toJson .Values.imagePullSecrets }}
       nodeSelector: {{ include "quorate.texts" .Values.nodeSelector }}
@@ -92,6 +96,13 @@ spec:
             periodSeconds: 10
             timeoutSeconds: 5
             failureThreshold: 6
+          {{- end }}
+          {{- if $delaysStop }}
+          # Before 1.34, Kubernetes ignores minReadySeconds with the policy Parallel, so the next pod keeps serving for that time.
+          # A delay of readiness would instead prolong the outage after a restart of all pods, until the sessions have expired.
+          lifecycle:
+            preStop:
+              exec: { command: [sleep, "{{ $dnsSeconds }}"] }
           {{- end }}
           readinessProbe:
             httpGet: { path: /health/ready, port: http, scheme: {{ upper $scheme }} }
