@@ -52,7 +52,12 @@ internal sealed class InstanceStop(Instance instance)
     }
 
     /// <summary>Describes a stopping candidate. It has a kind of its own, so that no leader of any release admits it.</summary>
-    public static InstanceCard Describe(InstanceCard card) => card with { IsDeparting = true, Kind = "stopping" };
+    public static InstanceCard Describe(InstanceCard card)
+    {
+        string kind = "stopping";
+        Mutants.Swap(Mutant.StoppingCandidateAdmitted, ref kind, card.Kind);
+        return card with { IsDeparting = true, Kind = kind };
+    }
 
     /// <summary>A stopping candidate sends its new card to every address once, and then in turn.</summary>
     public Urgency UrgencyOf(Contact contact) => _notified.Add(contact.Address) ? Urgency.Urgent : Urgency.Background;

@@ -58,9 +58,9 @@ internal sealed class LastMember(Instance instance, Member member, StoppingPeers
             _servedAt = now;
         if (Stop.Stage == StopStage.Closed && !_hasStartedFinal && !awaitsClosing)
             WriteFinalBackup();
-        return (Stop.Stage == StopStage.Finished && !awaitsClosing && !peers.IsAnyIn(StopStage.Closed, StopStage.Closed))
-            || now - _servedAt >= OutageMicros
-            || timeouts >= Departure.MaxTimeouts;
+        bool isNeeded = awaitsClosing || peers.IsAnyIn(StopStage.Closed, StopStage.Closed);
+        Mutants.Swap(Mutant.FinalBackupLosesQuorum, ref isNeeded, false);
+        return (Stop.Stage == StopStage.Finished && !isNeeded) || now - _servedAt >= OutageMicros || timeouts >= Departure.MaxTimeouts;
     }
 
     private void WriteFinalBackup()
@@ -75,6 +75,10 @@ internal sealed class LastMember(Instance instance, Member member, StoppingPeers
 
     private void RefuseClients()
     {
+#if MUTANTS
+        if (Mutants.On(Mutant.FinalBackupBesideClients))
+            return;
+#endif
         member.Sessions.RefuseClients();
         foreach (var partition in member.Groups?.All ?? [])
             partition.Sessions.RefuseClients();

@@ -4,8 +4,17 @@ namespace Quorate.Runtime.Joining;
 internal sealed class StoppingPeers(InstanceView view, Member member, KnownDepartures departures)
 {
     /// <summary>Gets a value indicating whether another application drains. A stopping candidate runs only for that long.</summary>
-    public bool IsAnyDraining =>
-        IsAnyIn(StopStage.Draining, StopStage.Draining) || view.Answers.Any(static card => card is { Member: null, IsDeparting: true });
+    public bool IsAnyDraining
+    {
+        get
+        {
+            bool isDraining =
+                IsAnyIn(StopStage.Draining, StopStage.Draining)
+                || view.Answers.Any(static card => card is { Member: null, IsDeparting: true });
+            Mutants.Swap(Mutant.DrainingApplicationIgnored, ref isDraining, false);
+            return isDraining;
+        }
+    }
 
     public bool HasLinkedSuccessor => Linked.Any(m => !departures.Contains(m));
 
