@@ -62,7 +62,7 @@ static void AddMember(IServiceCollection services, string number, string directo
     {
         o.Join = string.Join(',', Enumerable.Range(1, Instances).Select(static n => $"127.0.0.{n}:{Port}"));
         o.ClusterName = "guest";
-        o.ClusterSecret = "a secret for one measurement";
+        o.Secret = "a secret for one measurement of the memory";
         o.Data = Path.Combine(directory, number);
         o.Peer = $"127.0.0.{number}:{Port}";
         o.ZooKeeper = $"127.0.0.{number}:{Port + 1}";

@@ -11,7 +11,8 @@ var builder = WebApplication.CreateBuilder(args);
 int instance = builder.Configuration.GetValue("instance", 1);
 int count = builder.Configuration.GetValue("instances", 3);
 
-// On one machine, each instance needs ports of its own. On separate machines or in containers, all would have the same settings.
+// On one machine, each instance needs ports of its own. On separate machines or in containers, all would have the same settings,
+// and the same secret in the variable QUORATE_SECRET.
 int firstPort = builder.Configuration.GetValue("firstPort", 5000);
 int Port(int kind, int of) => firstPort + 10 * kind + of;
 string All(int kind) => string.Join(',', Enumerable.Range(1, count).Select(of => $"127.0.0.1:{Port(kind, of)}"));

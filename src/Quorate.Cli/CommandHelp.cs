@@ -40,6 +40,7 @@ internal static class CommandHelp
                 "sessions",
                 "break",
                 "transfer-leadership",
+                "client-key",
                 "user",
                 "keys",
                 "backup",

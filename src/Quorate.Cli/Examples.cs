@@ -97,6 +97,7 @@ internal static class Examples
             "quorate gossip remove" => ["quorate gossip remove rooms kitchen --group presence"],
             "quorate gossip list" => ["quorate gossip list rooms --group presence"],
             "quorate gossip watch" => ["quorate gossip watch rooms --group presence"],
+            "quorate client-key" => ["quorate client-key"],
             "quorate user remove" => ["quorate user remove billing --file users"],
             "quorate bench groups" => ["quorate bench groups"],
             "quorate bench scale" => ["quorate bench scale", "quorate bench scale --only sets,list --entries 100000 --json"],

@@ -91,6 +91,7 @@ internal static class Program
             Import.ImportCommand.Create(),
             RingCommand.Create(),
             KeysCommand.Create(),
+            ClientKeyCommand.Create(),
             UserCommand.Create(),
             SettingsCommand.Create(),
             TransferCommand.Create(),

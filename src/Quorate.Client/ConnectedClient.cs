@@ -13,6 +13,7 @@ internal sealed partial class ConnectedClient : QuorateClient
     public ConnectedClient(QuorateClientOptions options)
     {
         _options = options;
+        Identity.RequiredName = options.ClusterName;
         Values = new ValueFormat(options);
         Log = new ClientLog(options.LoggerFactory);
         Losses = new LossNotifier(Log);

@@ -33,6 +33,7 @@ internal static partial class ConnectionString
         if (copy.OperationTimeout is { } timeout && !DataRows.IsTimeout(timeout))
             throw new QuorateConfigurationException($"The operation timeout is {copy.OperationTimeout}. It must be from 1 ms to 1 day.");
         copy.ClientName ??= "";
+        copy.ClusterName ??= "";
         if (Encoding.UTF8.GetByteCount(copy.ClientName) > MaxNameBytes)
             throw new QuorateConfigurationException($"The client name is longer than {MaxNameBytes} bytes.");
         return copy;
@@ -93,7 +94,7 @@ internal static partial class ConnectionString
         bool isName = !followsSecret && part.Contains('=', StringComparison.Ordinal) && name.All(char.IsAsciiLetter);
         return new QuorateConfigurationException(
             (isName ? $"The connection string option \"{name}\" is unknown" : $"Option {position} of the connection string is unknown")
-                + ". The options are clientName, sessionTimeout, operationTimeout, user, password, "
+                + ". The options are clientName, sessionTimeout, operationTimeout, user, password, clusterName, clientKey, "
                 + $"{TlsOptions.Names}. Write each as ;NAME=VALUE, and put a value that contains a semicolon in double quotes."
         );
     }
@@ -108,10 +109,14 @@ internal static partial class ConnectionString
         // Messages and the log show other values, so a password must not end up in one.
         if (!Secret().IsMatch(name) && MisplacedPassword().IsMatch(value))
             throw new QuorateConfigurationException("The connection string needs a semicolon before its password option.");
+        if (!Secret().IsMatch(name) && MisplacedKey().IsMatch(value))
+            throw new QuorateConfigurationException("The connection string needs a semicolon before its clientKey option.");
         if (tls.TrySet(name, value))
             return true;
         if (name.Equals(nameof(options.ClientName), StringComparison.OrdinalIgnoreCase))
             options.ClientName = value;
+        else if (name.Equals(nameof(options.ClusterName), StringComparison.OrdinalIgnoreCase))
+            options.ClusterName = value;
         else if (name.Equals(nameof(options.User), StringComparison.OrdinalIgnoreCase))
             options.User = value;
         else if (name.Equals(nameof(options.Password), StringComparison.OrdinalIgnoreCase))
@@ -155,4 +160,7 @@ internal static partial class ConnectionString
 
     [GeneratedRegex(@"[,&\s](tls)?password\s*=", RegexOptions.IgnoreCase)]
     private static partial Regex MisplacedPassword();
+
+    [GeneratedRegex(@"[,&\s]clientKey\s*=", RegexOptions.IgnoreCase)]
+    private static partial Regex MisplacedKey();
 }

@@ -45,6 +45,20 @@ public sealed class QuorateClientOptions
     /// </summary>
     public ReadConsistency Reads { get; set; } = ReadConsistency.Linearizable;
 
+    /// <summary>Gets or sets the name of the cluster. The client refuses a member that states another name.</summary>
+    /// <remarks>
+    /// Members without the setting <c>join</c>, and those of release 0.3.0 or earlier, state no name and are not refused. The default is
+    /// an empty string, which accepts any name.
+    /// </remarks>
+    public string ClusterName { get; set; } = "";
+
+    /// <summary>Gets or sets the key for a cluster with a secret, as <c>quorate client-key</c> prints it.</summary>
+    /// <remarks>
+    /// The key authenticates the client and the members to each other, and encrypts their connections. Separate several keys with commas.
+    /// The property is not used if <see cref="Tls"/> is set, or if the connection string has TLS options.
+    /// </remarks>
+    public string ClientKey { get; set; } = "";
+
     /// <summary>Gets or sets the user name for authentication.</summary>
     /// <remarks>
     /// If the name is empty, the client's certificate identifies the user. A client with neither a user name nor a certificate is
@@ -88,6 +102,9 @@ public sealed class QuorateClientOptions
 
     /// <summary>Gets or sets a wrapper around the client's network, with which tests cut links.</summary>
     internal Func<INetwork, Action<Action>, INetwork>? WrapNetwork { get; set; }
+
+    /// <summary>Gets or sets whether a client with a key also uses members that do not have the secret yet (secret.md §6).</summary>
+    internal bool AllowsPlaintext { get; set; }
 
     /// <summary>Gets or sets whether the client is left out of membership listings, as internal clients are.</summary>
     internal bool IsHidden { get; set; }

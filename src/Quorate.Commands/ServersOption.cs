@@ -31,7 +31,9 @@ internal sealed class ServersOption : Option<string>
     {
         try
         {
-            var options = ConnectionString.Apply(new QuorateClientOptions { ConnectionString = Of(parsed), Tls = tls?.Of(parsed) });
+            var options = ConnectionString.Apply(
+                CommandSecret.AddTo(new QuorateClientOptions { ConnectionString = Of(parsed), Tls = tls?.Of(parsed) })
+            );
             var servers = options
                 .ConnectionString.Split(',')
                 .Select(text => Address.Parse(text, out string reason) ?? throw Invalid(parsed, $"'{text}': {reason}"));

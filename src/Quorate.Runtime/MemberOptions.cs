@@ -34,6 +34,12 @@ internal sealed class MemberOptions
     /// <summary>Gets the network that adds TLS to the port at <see cref="ClientAddress"/>, or <see langword="null"/> for none.</summary>
     public INetwork? ClientPortTls { get; init; }
 
+    /// <summary>Gets the network that admits clients with a key at <see cref="ClientAddress"/>, or null (secret.md §4).</summary>
+    public INetwork? ClientPortKeys { get; init; }
+
+    /// <summary>Gets what this member states about its cluster to clients, or <see langword="null"/> for nothing.</summary>
+    public Wire.ClusterLabel? Label { get; init; }
+
     /// <summary>Gets the network for encrypted peer links, or <see langword="null"/> to use the default network.</summary>
     public INetwork? Peers { get; init; }
 

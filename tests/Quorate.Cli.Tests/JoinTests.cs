@@ -293,7 +293,7 @@ public sealed class JoinTests : IAsyncLifetime
             Start(0, static o => (o.ClusterSecret, o.Peer) = ("", "0.0.0.0:7101"))
         );
 
-        Assert.Contains("could become a member. Set clusterSecret", refused.Message);
+        Assert.Contains("could become a member. Set secret (QUORATE_SECRET)", refused.Message);
     }
 
     private QuorateMember Start(int index, Action<QuorateOptions> configure)

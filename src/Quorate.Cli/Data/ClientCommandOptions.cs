@@ -100,7 +100,7 @@ internal sealed class ClientCommandOptions
             options.LoggerFactory = new StandardErrorLog();
             options.User = parsed.GetValue(_user) ?? "";
             options.Password = parsed.GetValue(_password) ?? Environment.GetEnvironmentVariable(EnvironmentSettings.Password) ?? "";
-            await using var client = QuorateClient.Create(options);
+            await using var client = QuorateClient.Create(CommandSecret.AddTo(options));
             return await work(client);
         }
         catch (QuorateConfigurationException wrong)

@@ -53,7 +53,7 @@ internal sealed class HttpDiscovery(HttpTargets settings, SslClientAuthenticatio
                 : throw new CommandException(
                     "no HTTP address was reported: the port requires "
                         + $"{(tls is null ? "TLS" : "a trusted client certificate")}, is not a client port, or belongs to an older release "
-                        + "(see --tls-authority and --http)"
+                        + "(see QUORATE_SECRET, --tls-authority and --http)"
                 );
         }
         if (HttpEndpoint.Parse(http, out _) is not { } bound)
@@ -100,14 +100,10 @@ internal sealed class HttpDiscovery(HttpTargets settings, SslClientAuthenticatio
     private async Task<(string Response, IPAddress Remote)> QueryAsync(Address server)
     {
         using var timeout = new CancellationTokenSource(s_timeout);
-        using var socket = new Socket(SocketType.Stream, ProtocolType.Tcp);
         try
         {
-            await socket.ConnectAsync(server.Host, server.Port, timeout.Token);
-            var remote = ((IPEndPoint)socket.RemoteEndPoint!).Address;
-            await using Stream stream = tls is null
-                ? new NetworkStream(socket)
-                : await TlsHandshake.ConnectAsync(socket, server.Host, tls, timeout.Token);
+            var (connected, remote) = await ClientStreams.ConnectAsync(server.Host, server.Port, tls, timeout.Token);
+            await using var stream = connected;
             await stream.WriteAsync(HttpAddressPort.Magic.ToArray(), timeout.Token);
             byte[] response = new byte[MaxResponseBytes];
             int length = await stream.ReadAtLeastAsync(response, response.Length, throwOnEndOfStream: false, timeout.Token);
@@ -115,7 +111,9 @@ internal sealed class HttpDiscovery(HttpTargets settings, SslClientAuthenticatio
         }
         catch (TlsException failure)
         {
-            throw new CommandException($"{failure.Message} (see --tls-authority)");
+            throw new CommandException(
+                tls is TlsFileOptions { IsClientKey: true } ? failure.Message : $"{failure.Message} (see --tls-authority)"
+            );
         }
         catch (IOException)
         {

@@ -2,6 +2,7 @@ using System.CommandLine;
 using System.Net.Security;
 using Quorate.Commands;
 using Quorate.Http;
+using Quorate.Wire.Tls;
 
 namespace Quorate.Cli.Operate;
 
@@ -75,7 +76,7 @@ internal sealed class HttpCommandOptions
         if (http is not null)
             return settings with { Addresses = MemberHttpClient.Parse(http) };
         var cluster = shell?.Cluster ?? _servers.Parse(parsed, _tls);
-        settings = settings with { Tls = tls ?? cluster.Tls ?? new() };
+        settings = settings with { Tls = tls ?? (cluster.Tls is TlsFileOptions { IsClientKey: true } ? null : cluster.Tls) ?? new() };
         var discovery = new HttpDiscovery(settings, cluster.Tls, shell is null ? null : DefaultPort);
         return discovery.FindAsync(cluster.Servers).GetAwaiter().GetResult();
     }

@@ -143,23 +143,9 @@ internal static class MemberHttpClient
 
     /// <summary>Returns the operator's key if the response asks for it and this process can read it; otherwise null.</summary>
     public static string? RequiredOperatorKey(HttpStatusCode code, string body) =>
-        code == HttpStatusCode.Forbidden && Read(body, ApiJson.Default.ApiError)?.KeyFile is { } file ? ReadKeyFile(file) : null;
-
-    /// <summary>Reads the operator key. The server chooses the path, so both the file name and the content are validated.</summary>
-    private static string? ReadKeyFile(string file)
-    {
-        try
-        {
-            if (Path.GetFileName(file) != OperatorKey.FileName || !File.Exists(file))
-                return null;
-            string text = File.ReadAllText(file).Trim();
-            return OperatorKey.IsKey(text) ? text : null;
-        }
-        catch (Exception unreadable) when (unreadable is IOException or UnauthorizedAccessException)
-        {
-            return null; // the member's response explains what is required
-        }
-    }
+        code == HttpStatusCode.Forbidden && Read(body, ApiJson.Default.ApiError)?.KeyFile is { } file
+            ? OperatorKey.ReadRequested(file)
+            : null;
 
     private static async Task<(HttpStatusCode Code, string Body)> SendAsync(
         HttpTargets targets,
@@ -178,13 +164,19 @@ internal static class MemberHttpClient
             SslOptions = targets.Tls,
         };
         using var client = new HttpClient(handler) { Timeout = TimeSpan.FromSeconds(15) };
-        using var request = new HttpRequestMessage(method, place.UriOf(path));
-        targets.AddHeaders(request);
-        if (key is not null)
-            request.Headers.Add(OperatorKey.Header, key);
+        async Task<HttpResponseMessage> RequestAsync(string header, string? credential)
+        {
+            using var request = new HttpRequestMessage(method, place.UriOf(path));
+            targets.AddHeaders(request);
+            if (credential is not null)
+                request.Headers.Add(header, credential);
+            return await client.SendAsync(request);
+        }
         try
         {
-            using var response = await client.SendAsync(request);
+            // A proof uses the same connection, because a load balancer could pass a new one to another member.
+            using var first = await RequestAsync(OperatorKey.Header, key);
+            using var response = ProofFor(first, path) is { } proof ? await RequestAsync(SecretChallenges.ProofHeader, proof) : first;
             if (response.Headers.Location is { } elsewhere && (int)response.StatusCode is >= 300 and < 400)
                 throw new CommandException($"{place}: the request was redirected to {elsewhere}: use that address, or see --header", 1);
             return (response.StatusCode, await response.Content.ReadAsStringAsync());
@@ -204,6 +196,14 @@ internal static class MemberHttpClient
             throw new CommandException($"{place}: the request timed out", 1);
         }
     }
+
+    /// <summary>Answers the challenge of a refusal. Returns null if there is none, or this process has no secret.</summary>
+    private static string? ProofFor(HttpResponseMessage response, string path) =>
+        response.StatusCode == HttpStatusCode.Forbidden
+        && response.Headers.TryGetValues(SecretChallenges.ChallengeHeader, out var challenges)
+        && CommandSecret.Read() is { Secret.Length: > 0 } secrets
+            ? SecretChallenges.Prove(secrets, challenges.First(), path.Split('?')[0] + response.RequestMessage!.RequestUri!.Query)
+            : null;
 
     private static string ErrorOf(string body) =>
         Read(body, ApiJson.Default.ApiError) is { Error: { Length: > 0 } text } ? text : body.Trim();

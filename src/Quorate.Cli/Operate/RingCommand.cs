@@ -36,7 +36,7 @@ internal static class RingCommand
                     var failed = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
                     try
                     {
-                        using var response = await client.GetAsync(where, HttpCompletionOption.ResponseHeadersRead, cancelled);
+                        using var response = await OpenAsync(client, where, key: null, cancelled);
                         if (!response.IsSuccessStatusCode)
                             throw new CommandException(
                                 $"{member}: the member does not run a standalone ring (serve --protocol totem --storage memory --totem agreed)",
@@ -56,6 +56,25 @@ internal static class RingCommand
                 .GetResult()
         );
         return command;
+    }
+
+    /// <summary>Opens the stream of deliveries. A member with a secret requires the operator's key for it.</summary>
+    private static async Task<HttpResponseMessage> OpenAsync(HttpClient client, Uri where, string? key, CancellationToken cancelled)
+    {
+        using var request = new HttpRequestMessage(HttpMethod.Get, where);
+        if (key is not null)
+            request.Headers.Add(OperatorKey.Header, key);
+        var response = await client.SendAsync(request, HttpCompletionOption.ResponseHeadersRead, cancelled);
+        if (response.StatusCode != HttpStatusCode.Forbidden)
+            return response;
+        using var refusal = response;
+        string body = await refusal.Content.ReadAsStringAsync(cancelled);
+        return key is null && MemberHttpClient.RequiredOperatorKey(refusal.StatusCode, body) is { } found
+            ? await OpenAsync(client, where, found, cancelled)
+            : throw new CommandException(
+                $"{where.Authority}: reading this ring needs the operator's key: run the command on the member's machine",
+                1
+            );
     }
 
     private static async Task ShowAsync(HttpResponseMessage response, bool json, CancellationToken cancelled)

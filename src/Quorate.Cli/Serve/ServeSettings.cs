@@ -59,7 +59,7 @@ internal static class ServeSettings
                 reader.Add("id: ignored, because 'join' assigns the IDs");
             zoo?.Conclude(reader);
             // Otherwise the HTTP port would bypass the permissions of the client port.
-            bool isProtected = options.Users.Length > 0 || !Hosting.AuthenticationSettings.IsHttpOpen(options);
+            bool isProtected = options.Users.Length + options.Secret.Length > 0 || !Hosting.AuthenticationSettings.IsHttpOpen(options);
             if (isProtected && !reader.IsGiven("httpChanges"))
                 options.HttpChanges = Hosting.AuthenticationSettings.DefaultHttpChanges(options);
             if (RestoreDirectory.MemberIn(options.Data) is var (id, protocol))

@@ -19,7 +19,6 @@ internal sealed class BackupLink(string address) : IAsyncDisposable
     private const int ConnectMillis = 5_000;
     private const int ResponseMillis = 2 * BackupWire.SyncMillis;
 
-    private readonly Socket _socket = new(SocketType.Stream, ProtocolType.Tcp) { NoDelay = true };
     private readonly SemaphoreSlim _oneRequest = new(1);
     private readonly SemaphoreSlim _oneWrite = new(1);
     private readonly CancellationTokenSource _closing = new();
@@ -67,6 +66,8 @@ internal sealed class BackupLink(string address) : IAsyncDisposable
                 cancellationToken
             )
             .ConfigureAwait(false);
+        if (ClusterLabel.Mismatch(ClusterName, options.ClusterName) is { } otherName)
+            throw Unavailable(otherName);
         _pinging = PingAsync();
     }
 
@@ -100,7 +101,6 @@ internal sealed class BackupLink(string address) : IAsyncDisposable
         await _closing.CancelAsync().ConfigureAwait(false);
         await _pinging.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing); // a failed ping has also failed any later request
         await _stream.DisposeAsync().ConfigureAwait(false);
-        _socket.Dispose();
         _closing.Dispose();
         _oneRequest.Dispose();
         _oneWrite.Dispose();
@@ -112,10 +112,7 @@ internal sealed class BackupLink(string address) : IAsyncDisposable
         string host = address[..Math.Max(0, colon)].Trim('[', ']');
         if (!ushort.TryParse(address.AsSpan(colon + 1), NumberStyles.None, CultureInfo.InvariantCulture, out ushort port))
             throw new InvalidDataException("the address is not in the form HOST:PORT");
-        await _socket.ConnectAsync(host, port, cancellationToken).ConfigureAwait(false);
-        _stream = new NetworkStream(_socket);
-        if (options.Tls is { } tls)
-            _stream = await TlsHandshake.ConnectAsync(_stream, host, tls, cancellationToken).ConfigureAwait(false);
+        (_stream, _) = await ClientStreams.ConnectAsync(host, port, options.Tls, cancellationToken).ConfigureAwait(false);
     }
 
     /// <summary>Sends the request and reads its response. The timeout starts again whenever a part of the response arrives.</summary>

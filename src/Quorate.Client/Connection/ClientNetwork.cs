@@ -115,6 +115,7 @@ internal sealed class ClientConnection : Connection
     private readonly uint _attempt;
     private IPEndPoint[] _candidates = [];
     private int _candidate;
+    private int? _plaintextCandidate;
     private CloseReason? _closeReason;
 
     /// <summary>If a name has several addresses, as a headless service does, each attempt starts with the next one.</summary>
@@ -128,7 +129,12 @@ internal sealed class ClientConnection : Connection
     public Socket? Socket { get; private set; }
 
     /// <summary>Gets the TLS of the connection, if any. It has the socket during its handshake.</summary>
-    public ClientTlsConnection? Tls { get; init; }
+    public ClientTlsConnection? Tls
+    {
+        get => _candidate == _plaintextCandidate ? null : field;
+        init;
+    }
+
     public bool IsConnecting { get; private set; }
     public bool IsClosed { get; private set; }
 
@@ -236,6 +242,8 @@ internal sealed class ClientConnection : Connection
             return;
         }
         Drop();
+        if (Tls!.FallsBack)
+            _plaintextCandidate = _candidate--;
         TryNextAddress();
     }
 

@@ -25,6 +25,9 @@ internal sealed class ClientTlsConnection(SslClientAuthenticationOptions options
     private string? _failure;
     private bool _hasReceived;
 
+    /// <summary>Gets whether the last handshake has failed, and the same address should be tried in plaintext.</summary>
+    public bool FallsBack { get; private set; }
+
     public bool HasUnsent => _transport is { HasUnsent: true };
 
     /// <summary>Gets why there is nothing more to read.</summary>
@@ -105,6 +108,7 @@ internal sealed class ClientTlsConnection(SslClientAuthenticationOptions options
         var transport = new TlsTransport(socket);
         SslStream? stream = null;
         string? failure = null;
+        bool fallsBack = false;
         try
         {
             stream = TlsHandshake.ConnectAsync(transport, host, options, CancellationToken.None).GetAwaiter().GetResult();
@@ -113,6 +117,7 @@ internal sealed class ClientTlsConnection(SslClientAuthenticationOptions options
         catch (Exception refused)
         {
             failure = "TLS: " + refused.Message;
+            fallsBack = ClientStreams.FallsBack(options, refused);
         }
         post(() =>
         {
@@ -125,6 +130,7 @@ internal sealed class ClientTlsConnection(SslClientAuthenticationOptions options
             _transport = transport;
             _stream = stream;
             _hasReceived = false;
+            FallsBack = fallsBack;
             onEnded(socket, failure);
         });
     }

@@ -3,11 +3,12 @@ using Quorate.Wire.Tls;
 
 namespace Quorate.Client;
 
-/// <summary>The TLS options of a connection string. Specifying an authority or certificate file enables TLS.</summary>
+/// <summary>The TLS options of a connection string. Specifying an authority, a certificate or a client key enables TLS.</summary>
 internal sealed class TlsOptions
 {
     public const string Names = "tls, tlsAuthority, tlsCertificate, tlsKey and tlsPassword";
     private bool? _wanted;
+    private string? _clientKey;
     private string _authority = "";
     private string _certificate = "";
     private string _key = "";
@@ -35,13 +36,50 @@ internal sealed class TlsOptions
             case "TLSPASSWORD":
                 _password = value;
                 return true;
+            case "CLIENTKEY":
+                _clientKey = value;
+                return true;
             default:
                 return false;
         }
     }
 
-    /// <summary>Throws <see cref="QuorateConfigurationException"/> when a file cannot be used.</summary>
+    /// <summary>Throws <see cref="QuorateConfigurationException"/> when a file or a key cannot be used.</summary>
     public void Apply(QuorateClientOptions options)
+    {
+        try
+        {
+            if (_clientKey is not null && (_wanted == false || _authority.Length + _certificate.Length + _key.Length > 0))
+                throw new QuorateConfigurationException(
+                    "The option clientKey cannot be combined with tls=false or with certificates. Remove one of them."
+                );
+            if (_clientKey is not null)
+                options.Tls = OfKeys(_clientKey, allowsPlaintext: false);
+            else
+                ApplyFiles(options);
+            if (_wanted == false)
+                options.ClientKey = "";
+            if (options is { Tls: null, ClientKey.Length: > 0 })
+                options.Tls = OfKeys(options.ClientKey, options.AllowsPlaintext);
+        }
+        catch (TlsException error)
+        {
+            throw new QuorateConfigurationException("TLS: " + error.Message, error);
+        }
+    }
+
+    private static TlsFileOptions OfKeys(string text, bool allowsPlaintext)
+    {
+        var keys = Array.ConvertAll(text.Split(',', StringSplitOptions.TrimEntries), static key =>
+            ClientKey.Parse(key)
+            ?? throw new QuorateConfigurationException(
+                "The clientKey is not valid. Use the whole output of `quorate client-key`, and not the secret itself."
+            )
+        );
+        return new TlsFileOptions(new Certificates(ClientKey.IdentityOf(keys))) { AllowsPlaintext = allowsPlaintext };
+    }
+
+    private void ApplyFiles(QuorateClientOptions options)
     {
         bool hasFiles = _authority.Length + _certificate.Length > 0;
         if (_wanted == false)
@@ -60,18 +98,11 @@ internal sealed class TlsOptions
             options.Tls ??= new SslClientAuthenticationOptions();
             return;
         }
-        try
-        {
-            var log = new ClientLog(options.LoggerFactory);
-            options.Tls = new TlsFileOptions(
-                new Certificates(new TlsFiles(_certificate, _key, _password, _authority, _password), (level, text) =>
-                    log.Log(LogEvent.Certificate, Math.Clamp(level, 1, 2), text)
-                )
-            );
-        }
-        catch (TlsException error)
-        {
-            throw new QuorateConfigurationException("TLS: " + error.Message, error);
-        }
+        var log = new ClientLog(options.LoggerFactory);
+        options.Tls = new TlsFileOptions(
+            new Certificates(new TlsFiles(_certificate, _key, _password, _authority, _password), (level, text) =>
+                log.Log(LogEvent.Certificate, Math.Clamp(level, 1, 2), text)
+            )
+        );
     }
 }

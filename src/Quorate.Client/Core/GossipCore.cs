@@ -305,12 +305,14 @@ internal sealed class GossipCore(INetwork network, ClientSettings settings, stri
         var refusal = r;
         string reason = r.Text();
         ulong cluster = ClusterIds.Read(ref r);
-        _clock = r.Remaining >= sizeof(long) ? (r.Int64(), _now) : null;
-        _memberLevel = r.AtEnd ? RulesLevel.Initial : (RulesLevel)r.Byte();
+        _clock = code == AnswerCode.Done && r.Remaining >= sizeof(long) ? (r.Int64(), _now) : null;
+        _memberLevel = code != AnswerCode.Done || r.AtEnd ? RulesLevel.Initial : (RulesLevel)r.Byte();
         var identity = settings.Identity;
 
         // Without a quorum the root cannot learn the cluster. The first member that serves this group then decides.
-        if (identity.IsOther(cluster))
+        if (ClusterLabel.Mismatch(ClusterLabel.Read(ref r)?.Name, identity.RequiredName) is { } otherName)
+            Disconnect(otherName);
+        else if (identity.IsOther(cluster))
             Disconnect(identity.Describe(cluster));
         else if (identity.Id == 0 && _cluster != 0 && cluster != 0 && cluster != _cluster)
             Disconnect("the member is in another cluster");

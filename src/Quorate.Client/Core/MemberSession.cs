@@ -15,9 +15,6 @@ internal sealed class MemberSession(
     IEventLog log
 )
 {
-    /// <summary>A recovered cluster continues far more than this above every version of its predecessor.</summary>
-    private const long RecoveryJump = 1L << 44;
-
     private readonly ClusterIdentity _identity = settings.Identity;
 
     /// <summary>The generation of the cluster in which this object was created. Only the root's client outlasts it.</summary>
@@ -30,6 +27,9 @@ internal sealed class MemberSession(
     private bool _isEndConfirmed;
     private bool _isPingPending;
     private bool _hasLeftPlain;
+
+    /// <summary>Whether the client has refused an older state of its own cluster, whose versions may catch up later.</summary>
+    private bool _hasSeenOlderState;
 
     /// <summary>The time at which the last answered ping or Hello was sent. The leader heard of the session after that.</summary>
     private long _confirmedAt;
@@ -246,7 +246,8 @@ internal sealed class MemberSession(
         {
             ulong refusing = ClusterIds.Read(ref r);
             string replicas = r.AtEnd ? "" : r.Text();
-            if (r.Failed || TryLeaveOtherCluster(refusing, result))
+            var label = ClusterLabel.Read(ref r);
+            if (r.Failed || TryLeaveOtherName(label, result) || TryLeaveOtherCluster(refusing, label, result))
                 return r.Ok;
             if (!IsRoot)
                 dialer.OnRefused(replicas);
@@ -260,12 +261,18 @@ internal sealed class MemberSession(
     /// <summary>Continues or begins the session. Returns false if the Welcome is malformed or names another session.</summary>
     private bool Attach(in WelcomeFields welcome)
     {
-        if (TryLeaveOtherCluster(welcome.Cluster, HandshakeResult.Welcome, welcome.Zxid, welcome.Addresses))
+        if (
+            TryLeaveOtherName(welcome.Label, HandshakeResult.Welcome)
+            || TryLeaveOtherCluster(welcome.Cluster, welcome.Label, HandshakeResult.Welcome, welcome.Zxid, welcome.Addresses)
+            || TryLeaveOlderState(welcome)
+        )
             return true;
         if (Id != 0 && welcome.Session != Id)
             return false;
-        if (welcome.Zxid < channel.Zxid)
+        if (welcome.Zxid < channel.Zxid || _hasSeenOlderState)
             OnStateWentBack(welcome.Cluster);
+        if (IsRoot)
+            _identity.OnServed(welcome.Label);
         Id = welcome.Session;
         (_passwordLow, _passwordHigh) = welcome.Password;
         _timeoutMicros = welcome.TimeoutMicros;
@@ -496,11 +503,43 @@ internal sealed class MemberSession(
         Id = 0;
     }
 
+    /// <summary>Disconnects if the member states another name than the client requires.</summary>
+    private bool TryLeaveOtherName(ClusterLabel? label, HandshakeResult result)
+    {
+        if (ClusterLabel.Mismatch(label?.Name, _identity.RequiredName) is not { } reason)
+            return false;
+        if (result == HandshakeResult.Welcome)
+            CloseOtherSession();
+        LogMismatchIf(_identity.Report(dialer.Server, reason + ". Check the name and the addresses in the connection string"));
+        Disconnect(reason);
+        return true;
+    }
+
+    /// <summary>Disconnects from a named cluster that has kept its id and lost data, as after a start from copied directories.</summary>
+    private bool TryLeaveOlderState(in WelcomeFields welcome)
+    {
+        if (!IsRoot || welcome.Zxid >= channel.Zxid || _identity.AcceptsLowerTokens(welcome.Label))
+            return false;
+        const string Reason = "the cluster's state is older than what this client has seen";
+        _hasSeenOlderState = true;
+        CloseOtherSession();
+        LogMismatchIf(_identity.ReportLowerTokens(dialer.Server, welcome.Cluster));
+        Lose(Reason);
+        Disconnect(Reason);
+        return true;
+    }
+
+    private void LogMismatchIf(bool isNew)
+    {
+        if (isNew)
+            log.Log(LogEvent.ClientOtherCluster, 3, _identity.Mismatch);
+    }
+
     /// <summary>
     /// Disconnects if the member belongs to another cluster, whose handshake result says nothing about this session. The cluster id is 0 if
     /// the member reported none. The version and the addresses come from its Welcome.
     /// </summary>
-    private bool TryLeaveOtherCluster(ulong cluster, HandshakeResult result, long zxid = 0, string addresses = "")
+    private bool TryLeaveOtherCluster(ulong cluster, ClusterLabel? label, HandshakeResult result, long zxid = 0, string addresses = "")
     {
         bool hasSession = LostAt != Instant.Never;
         if (!_identity.IsOther(cluster) && !IsOtherWithoutId(cluster, result, addresses, hasSession))
@@ -512,17 +551,14 @@ internal sealed class MemberSession(
         string reason = _identity.Describe(cluster);
         if (result == HandshakeResult.Welcome)
             CloseOtherSession();
-        if (IsRoot && _identity.OnOtherAnswered(dialer.Server, cluster))
-            log.Log(LogEvent.ClientOtherCluster, 3, _identity.Mismatch);
-        bool isCandidate = IsRoot && result != HandshakeResult.NotServing && _identity.MayBeReplacedAt(dialer.Server, dialer.Servers.Count);
-        bool isReplaced =
-            isCandidate
-            && (
-                _identity.HasMostAddressesReplaced
-                || (!hasSession && (zxid - channel.Zxid >= RecoveryJump || _identity.AreAllOther(settings.Servers)))
-            );
+        LogMismatchIf(IsRoot && _identity.OnOtherAnswered(dialer.Server, cluster));
+        int servers = dialer.Servers.Count;
+        bool isCandidate = IsRoot && result != HandshakeResult.NotServing && _identity.MayBeReplacedAt(dialer.Server, label, servers);
+        bool isReplaced = isCandidate && _identity.IsReplacedBy(label, zxid - channel.Zxid, hasSession, settings.Servers, servers);
         if (isReplaced)
             Replace(cluster, $"{ClusterIdentity.NameOf(_identity.Id)} was replaced by {ClusterIdentity.NameOf(cluster)}");
+        else if (isCandidate && result == HandshakeResult.Welcome && !_identity.AcceptsLowerTokens(label))
+            LogMismatchIf(_identity.ReportLowerTokens(dialer.Server, cluster));
 
         // Only a Welcome shows whether the other cluster was recovered, and only a Hello without a session gets one.
         bool startsOver = isReplaced || (isCandidate && !hasSession && Id != 0);
@@ -574,6 +610,7 @@ internal sealed class MemberSession(
         );
         Lose("the cluster was replaced");
         _identity.Replace(cluster);
+        _hasSeenOlderState = false;
         channel.ResetHistory();
         settings.OnReplaced?.Invoke();
     }

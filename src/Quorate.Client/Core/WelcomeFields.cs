@@ -24,6 +24,7 @@ internal readonly ref struct WelcomeFields
         CanMultiplex = !r.AtEnd && r.Byte() != 0;
         Features = r.AtEnd ? default : (TypedFeatures)r.Byte();
         IdlePauseMicros = r.AtEnd ? 0 : Math.Max(0, r.Int32()) * Instant.MicrosPerMilli;
+        Label = ClusterLabel.Read(ref r);
     }
 
     public long Session { get; }
@@ -42,4 +43,5 @@ internal readonly ref struct WelcomeFields
     public bool CanMultiplex { get; }
     public TypedFeatures Features { get; }
     public long IdlePauseMicros { get; }
+    public ClusterLabel? Label { get; }
 }

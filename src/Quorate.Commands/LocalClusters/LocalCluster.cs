@@ -21,6 +21,7 @@ internal sealed class LocalCluster(int count, string directory, int zookeeperPor
         "pidFile",
         "record",
         "recordKey",
+        .. SecretSettings.All.Select(static setting => setting.Name), // they are exported for commands to another cluster
     ];
 
     public int Count => count;

@@ -13,7 +13,8 @@ internal sealed class ClientBench(
     int clients,
     int callers,
     double seconds,
-    Action<string> report
+    Action<string> report,
+    System.Net.Security.SslClientAuthenticationOptions? tls = null
 )
 {
     public const int WarmSeconds = 1;
@@ -33,7 +34,7 @@ internal sealed class ClientBench(
         }
 
         Add("writes through the ZooKeeper protocol, 100 bytes", await ZooKeeperAsync(cancelled), "/s");
-        await using var all = new BenchClients(clients, _ => _connection);
+        await using var all = new BenchClients(clients, _ => _connection, tls);
         var maps = all.Select((client, i) => MapOf(client, i)).ToList();
         Add("map set, 100 bytes", await ManyAsync(maps, (map, key) => map.SetAsync(key, _value, cancelled), cancelled), "/s");
         if (writesOnly)
@@ -64,7 +65,7 @@ internal sealed class ClientBench(
     /// <summary>Measures only the rate of map writes.</summary>
     public async Task<double> SetsAsync(CancellationToken cancelled)
     {
-        await using var all = new BenchClients(clients, _ => _connection);
+        await using var all = new BenchClients(clients, _ => _connection, tls);
         var maps = all.Select((client, i) => MapOf(client, i)).ToList();
         return await ManyAsync(maps, (map, key) => map.SetAsync(key, _value, cancelled), cancelled);
     }
@@ -75,6 +76,7 @@ internal sealed class ClientBench(
             new LoadOptions
             {
                 Servers = servers,
+                Tls = tls,
                 Connections = clients,
                 Pipeline = callers,
                 Size = Bytes,

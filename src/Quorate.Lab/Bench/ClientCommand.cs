@@ -44,12 +44,12 @@ internal static class ClientCommand
                 await using var members = parsed.GetValue(dev) ? new LocalBenchCluster("raft") : null;
                 try
                 {
-                    var at = members?.Servers ?? servers.Parse(parsed).Servers;
+                    var (at, tls) = members is null ? servers.Parse(parsed) : new ClusterAddresses([.. members.Servers], null);
                     if (members is not null)
                         await Failover.WaitUntilAllServeAsync(at, 0, cancelled);
                     bool asJson = parsed.GetValue(json);
                     Action<string> report = asJson ? _ => { } : what => Console.Error.WriteLine("measured: " + what);
-                    var bench = new ClientBench(at, parsed.GetValue(group)!, count, each, length, report);
+                    var bench = new ClientBench(at, parsed.GetValue(group)!, count, each, length, report, tls);
                     var metrics = await bench.RunAsync(parsed.GetValue(writesOnly), cancelled);
                     if (asJson)
                         Console.WriteLine(JsonSerializer.Serialize(metrics.ToDictionary(f => f.What, f => Math.Round(f.Value, 1))));

@@ -60,7 +60,7 @@ internal sealed class ClientResources(ServingLimits limits, IEventLog eventLog)
             );
             return false;
         }
-        if (!Memory.TryAddConnection(client.IsSecure && !client.IsChannel, ClientAddress.IsLocal(client.Address)))
+        if (!Memory.TryAddConnection(HasTlsBuffers(client), ClientAddress.IsLocal(client.Address)))
         {
             Rejected++;
             Disconnects.Add(2, ClientMemory.ConnectionsFull, client.Address, 0, "");
@@ -76,7 +76,7 @@ internal sealed class ClientResources(ServingLimits limits, IEventLog eventLog)
     {
         if (client is PacedConnection { Awaiting: >= 0 } paced)
             StopAwaiting(paced);
-        Memory.RemoveConnection(client.IsSecure && !client.IsChannel);
+        Memory.RemoveConnection(HasTlsBuffers(client));
         if (!IsCounted(client))
             return;
         _byAddress.TryGetValue(client.Address, out int left);
@@ -150,4 +150,6 @@ internal sealed class ClientResources(ServingLimits limits, IEventLog eventLog)
         _awaitingWindow.RemoveAt(_awaitingWindow.Count - 1);
         client.Awaiting = -1;
     }
+
+    private bool HasTlsBuffers(IAdmittedClient client) => (client.IsSecure || Memory.ChargesAllForTls) && !client.IsChannel;
 }

@@ -106,6 +106,9 @@ internal sealed class ClientMemory(MemoryLimits limits)
         return true;
     }
 
+    /// <inheritdoc cref="MemoryLimits.ChargesAllForTls"/>
+    public bool ChargesAllForTls => limits.ChargesAllForTls;
+
     public void RemoveConnection(bool isSecure) => Connections -= CostOf(isSecure);
 
     private static int CostOf(bool isSecure) => isSecure ? SecureConnectionBytes : ConnectionBytes;

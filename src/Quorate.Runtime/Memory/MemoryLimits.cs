@@ -11,6 +11,9 @@ internal sealed record MemoryLimits(long Data, long Clients)
     public const long MinData = Mebibyte;
     public const long MinClients = 8 * Mebibyte;
 
+    /// <summary>Gets whether the ordinary client port has TLS, as with a secret, so that all connections are charged for it.</summary>
+    public bool ChargesAllForTls { get; init; }
+
     /// <summary>The largest budget. It leaves room for sums and percentages in 64 bits.</summary>
     public const long Max = 1L << 50;
 

@@ -144,6 +144,7 @@ internal sealed class SessionMember(IFrontendFactory frontends) : IMemberKind
             throw new StorageRefusal(tooMany);
         if (Options.ClientAddress is { } clients)
             ClientAddress = _member!.Network.Listen(clients, Partition.Frontend.Accept);
+        Options.ClientPortKeys?.Listen(ClientAddress, Partition.Frontend.Accept);
         if (Options.ClientPortTls is { } shared)
             SecureClientAddress = shared.Listen(ClientAddress, AcceptSecure);
         if (Options.SecureClients is { } secure)

@@ -179,7 +179,7 @@ internal sealed unsafe class EpollNetwork : SocketNetwork
                 RemoteAddress = Endpoints.Text(listener.Shape.Create(from)),
             };
             connection.Watched();
-            connection.BeginTls = listener.BeginTls;
+            connection.Listener = listener;
             Accepted(connection, listener.Accept);
         }
     }

@@ -116,7 +116,7 @@ internal sealed class ManagedNetwork(IEventLog eventLog) : SocketNetwork(eventLo
             var connection = new ManagedConnection(this, socket) { Number = NextNumber(), RemoteAddress = remote };
             Remember(connection);
             Own(socket, connection);
-            connection.BeginTls = listener.BeginTls;
+            connection.Listener = listener;
             Accepted(connection, listener.Accept);
         }
     }

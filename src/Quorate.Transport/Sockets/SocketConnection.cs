@@ -127,25 +127,25 @@ internal abstract class SocketConnection(SocketNetwork network) : Connection
             return;
         TurnParts.Enter(Urgent ? TurnPart.Members : TurnPart.Clients);
         _active = true;
-        if (BeginTls is { } begin && !IsPlaintext(begin, buffer))
+        if (Listener is { BeginTls: not null } shared && !IsPlaintext(shared, buffer))
             return;
         for (int left = Urgent ? SocketNetwork.MemberReads : 1; left > 0 && ReadOnce(buffer); left--) { }
     }
 
-    /// <summary>Gets or sets <see cref="SocketListener.BeginTls"/>, until the first byte has arrived.</summary>
-    public Action<Socket, string>? BeginTls { get; set; }
+    /// <summary>Gets or sets the listener that has accepted the connection. If it has TLS, the first byte clears it.</summary>
+    public SocketListener? Listener { get; set; }
 
     /// <summary>Looks at the first byte. For TLS it hands the socket over, and the owner sees a connection that closed unused.</summary>
-    private bool IsPlaintext(Action<Socket, string> beginTls, byte[] buffer)
+    private bool IsPlaintext(SocketListener listener, byte[] buffer)
     {
         var plain = (IDetachable)this;
         int count = plain.Peek(buffer.AsSpan(0, 1));
         if (count == WouldBlock)
             return false;
-        BeginTls = null;
-        if (count <= 0 || buffer[0] != TlsHandshake.HandshakeRecordType)
+        Listener = null;
+        if (!listener.RequiresTls && (count <= 0 || buffer[0] != TlsHandshake.HandshakeRecordType))
             return true;
-        beginTls(plain.Detach(), RemoteAddress);
+        listener.BeginTls!(plain.Detach(), RemoteAddress);
         Break(CloseReason.None);
         NotifyBroken();
         return false;

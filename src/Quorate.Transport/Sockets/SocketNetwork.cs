@@ -381,6 +381,9 @@ internal sealed class SocketListener(Socket socket, Func<Connection, IConnection
 
     /// <summary>Receives the socket and remote address of each connection that begins with TLS; null if the port has no TLS.</summary>
     public Action<Socket, string>? BeginTls;
+
+    /// <summary>Whether <see cref="BeginTls"/> also receives the other connections, so that their owners never read plaintext.</summary>
+    public bool RequiresTls;
     public readonly IPEndPoint Shape = (IPEndPoint)socket.LocalEndPoint!;
 
     // Used only with epoll.

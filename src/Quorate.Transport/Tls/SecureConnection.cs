@@ -1,4 +1,3 @@
-using System.Net.Security;
 using Quorate.Wire.Tls;
 
 namespace Quorate.Transport.Sockets;
@@ -20,7 +19,7 @@ internal sealed class SecureConnection(SocketNetwork network, TlsPollSet side, H
     private bool IsReady => _stream is { } stream && !Closed && ((Reading && !Closing && !stream.IsDrained) || stream.IsBroken);
 
     /// <summary>Attaches the stream after the handshake.</summary>
-    public void Opened(SslStream stream)
+    public void Opened(Stream stream)
     {
         _stream = new SecureStream(stream, Mark);
         _stream.Begin();

@@ -1,5 +1,4 @@
 using System.Net;
-using System.Net.Security;
 using System.Net.Sockets;
 using System.Security.Cryptography.X509Certificates;
 using Quorate.Wire.Tls;
@@ -10,13 +9,15 @@ namespace Quorate.Transport.Sockets;
 /// An <see cref="INetwork"/> that adds TLS. Accepting, dialing and handshakes run on tasks, and the event loop receives only established
 /// connections, so failed handshakes cost it nothing.
 /// </summary>
-internal sealed class TlsNetwork(SocketNetwork network, Certificates certificates, ClientCertificatePolicy asked, HandshakeFailureLog notes)
-    : INetwork
+internal sealed class TlsNetwork(SocketNetwork network, PortHandshakes handshakes, HandshakeFailureLog notes) : INetwork
 {
     /// <summary>The maximum number of concurrent handshakes. Each takes a few milliseconds of processor time.</summary>
     internal const int MaxPendingHandshakes = 256;
     private const int HandshakeTimeoutMillis = 5_000;
     private const int PauseMillis = 100;
+
+    public TlsNetwork(SocketNetwork network, Certificates certificates, ClientCertificatePolicy asked, HandshakeFailureLog notes)
+        : this(network, new PortHandshakes(certificates, asked), notes) { }
 
     /// <summary>Gets whether listening at the bound address of a plaintext listener adds TLS to that port.</summary>
     public bool SharesPorts { get; init; }
@@ -56,6 +57,7 @@ internal sealed class TlsNetwork(SocketNetwork network, Certificates certificate
         network.Tap?.Listening(accept);
         var side = network.Secure;
         var places = new SemaphoreSlim(MaxPendingHandshakes);
+        plain.RequiresTls = handshakes.PlaintextRefusal is not null;
         plain.BeginTls = (socket, from) =>
         {
             if (places.Wait(0))
@@ -105,11 +107,9 @@ internal sealed class TlsNetwork(SocketNetwork network, Certificates certificate
             socket.NoDelay = true;
             using var timeout = CancellationTokenSource.CreateLinkedTokenSource(side.End);
             timeout.CancelAfter(HandshakeTimeoutMillis);
-            var stream = await TlsHandshake.AcceptAsync(socket, certificates, asked, timeout.Token).ConfigureAwait(false);
-            if (certificates.Current.Rules is { ChecksClientName: true } rules)
-                await HostVerifier.VerifyAsync(stream, peer.Address, null, rules, timeout.Token).ConfigureAwait(false);
-            string shown = (stream.RemoteCertificate as X509Certificate2)?.GetNameInfo(X509NameType.SimpleName, forIssuer: false) ?? "";
-            string subject = stream.RemoteCertificate is X509Certificate2 remote ? SubjectName.Format(remote.SubjectName.RawData) : "";
+            var (stream, caller) = await handshakes.AcceptAsync(socket, peer.Address, timeout.Token).ConfigureAwait(false);
+            string shown = caller?.GetNameInfo(X509NameType.SimpleName, forIssuer: false) ?? "";
+            string subject = caller is null ? "" : SubjectName.Format(caller.SubjectName.RawData);
             network.Post(() =>
             {
                 var connection = side.NewConnection(notes, from, shown);
@@ -162,18 +162,11 @@ internal sealed class TlsNetwork(SocketNetwork network, Certificates certificate
         network.Post(() => connection.Break(failures.Reason));
     }
 
-    private async Task<(SslStream? Stream, CloseReason Why)> TryAsync(string host, IPEndPoint endPoint, CancellationToken timeout)
+    private async Task<(Stream? Stream, CloseReason Why)> TryAsync(string host, IPEndPoint endPoint, CancellationToken timeout)
     {
-        Socket? socket = null;
         try
         {
-            socket = new Socket(endPoint.AddressFamily, SocketType.Stream, ProtocolType.Tcp) { NoDelay = true };
-            await socket.ConnectAsync(endPoint, timeout).ConfigureAwait(false);
-            var stream = await TlsHandshake.ConnectAsync(socket, host, certificates.Current, timeout).ConfigureAwait(false);
-            string? name = IPAddress.TryParse(host, out _) ? null : host;
-            if (certificates.Current.Rules is { ServerName: ServerNameCheck.HostOrAddress } rules)
-                await HostVerifier.VerifyAsync(stream, endPoint.Address, name, rules, timeout).ConfigureAwait(false);
-            return (stream, CloseReason.None);
+            return (await handshakes.ConnectAsync(host, endPoint, timeout).ConfigureAwait(false), CloseReason.None);
         }
         catch (TlsException refused)
         {
@@ -181,12 +174,11 @@ internal sealed class TlsNetwork(SocketNetwork network, Certificates certificate
         }
         catch (Exception failed) when (failed is SocketException or OperationCanceledException)
         {
-            socket?.Dispose();
             return (null, failed is SocketException error ? SocketErrors.Of(error) : CloseReason.NoAnswer);
         }
     }
 
-    private static void Conclude(SecureConnection connection, SslStream stream)
+    private static void Conclude(SecureConnection connection, Stream stream)
     {
         if (connection.Closed)
         {

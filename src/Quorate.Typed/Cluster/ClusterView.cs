@@ -21,6 +21,8 @@ internal sealed class ClusterView(Member member, IEventLog eventLog) : ICluster
 
     public ulong Id => member.ClusterId;
 
+    public ClusterLabel? Label => member.Options.Label;
+
     public string ClientAddresses(bool secure) => ClientEndpoints.Of(member, member.Sessions.Configuration.Members, secure);
 
     public long AddressesVersion => member.Sessions.ConfigurationIndex + member.Facts.Changes;

@@ -11,6 +11,9 @@ internal interface ICluster
     /// <summary>Gets the id of the cluster, or 0 before bootstrap.</summary>
     ulong Id { get; }
 
+    /// <summary>Gets the label of the cluster, if it has a name. Only the root states it, because partitions are checked by id.</summary>
+    ClusterLabel? Label => null;
+
     /// <summary>Returns the comma-separated client addresses of all members, with TLS if <paramref name="secure"/> is set.</summary>
     string ClientAddresses(bool secure);
 

@@ -300,6 +300,7 @@ internal sealed class TypedConnection(TypedFrontend frontend, Connection connect
         Out.Byte((byte)result);
         Out.Text(reason + detail);
         ClusterIds.Write(Out, Frontend.Cluster.Id);
+        Frontend.Cluster.Label?.WriteInRefusal(Out);
         EndFrame(start);
         Refuse(level, reason, detail);
     }
@@ -360,6 +361,7 @@ internal sealed class TypedConnection(TypedFrontend frontend, Connection connect
         Out.Byte(_shares.Multiplexing?.Identity.Member ?? 0);
         Out.Byte((byte)(TypedFeatures.FollowOrigins | TypedFeatures.Pacing | TypedFeatures.Processes));
         Out.Int32(Frontend.IdlePauseMillis);
+        Frontend.Cluster.Label?.Write(Out);
         EndFrame(start);
         Flush();
         if (_hold != Hold.None)

@@ -330,6 +330,7 @@ internal sealed class GossipConnection(Member member, ClientResources shares, Go
             own.Output.Int64(member.Now.Micros);
             own.Output.Byte((byte)RulesLevel.Latest);
         }
+        member.Options.Label?.Write(own.Output);
         TypedFrames.End(own.Output, start);
         own.Flush();
     }

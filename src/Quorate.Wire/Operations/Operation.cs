@@ -120,6 +120,9 @@ internal enum OperationTraits : ushort
 
     /// <summary>It keeps locks, reservations or a decision. These are bounded for a user that may not write its parts.</summary>
     Holds = 256,
+
+    /// <summary>An HTTP route that serves stored data to any caller, unless the member has a secret (secret.md §4).</summary>
+    PublicData = 512,
 }
 
 /// <summary>

@@ -367,9 +367,9 @@ internal static class OperationTable
             Http("/api/znodes", Permission.Write, ServesData, HttpVerb.Post, HttpVerb.Put, HttpVerb.Delete);
             Http("/api/znodes/acl", Permission.Write, ServesData, HttpVerb.Put);
             Http("/api/znodes/subtree", Permission.Write, ServesData, HttpVerb.Delete);
-            Http("/registers/{**key}", Permission.None, None, HttpVerb.Get, HttpVerb.Head);
+            Http("/registers/{**key}", Permission.None, PublicData, HttpVerb.Get, HttpVerb.Head);
             Http("/registers/{**key}", Permission.Write, None, HttpVerb.Put, HttpVerb.Delete);
-            Http("/ring", Permission.None, None, HttpVerb.Get);
+            Http("/ring", Permission.None, PublicData, HttpVerb.Get);
             Http("/ring", Permission.Write, None, HttpVerb.Post);
         }
 

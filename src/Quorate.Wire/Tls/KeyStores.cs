@@ -1,4 +1,5 @@
 using System.Formats.Asn1;
+using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
 
 namespace Quorate.Wire.Tls;
@@ -15,7 +16,33 @@ internal static class KeyStores
     /// keys, and Windows refuses to export those.
     /// </summary>
     public static X509Certificate2 WithStoredKey(X509Certificate2 certificate) =>
-        OperatingSystem.IsWindows() ? X509CertificateLoader.LoadPkcs12(certificate.Export(X509ContentType.Pkcs12), null) : certificate;
+        OperatingSystem.IsWindows()
+            ? Store(flags => X509CertificateLoader.LoadPkcs12(certificate.Export(X509ContentType.Pkcs12), null, flags))
+            : certificate;
+
+    /// <summary>Imports a key into the user's key store, or into the machine's if the account has no loaded profile.</summary>
+    public static T Store<T>(Func<X509KeyStorageFlags, T> import)
+    {
+        try
+        {
+            return import(X509KeyStorageFlags.DefaultKeySet);
+        }
+        catch (CryptographicException inProfile)
+        {
+            try
+            {
+                return import(X509KeyStorageFlags.MachineKeySet);
+            }
+            catch (CryptographicException inMachine)
+            {
+                throw new TlsException(
+                    $"Windows cannot store the TLS key for this account ({inProfile.Message}) or for the machine ({inMachine.Message}). "
+                        + "Enable 'Load User Profile' for the IIS application pool, or set WEBSITE_LOAD_USER_PROFILE=1 in App Service",
+                    inMachine
+                );
+            }
+        }
+    }
 
     /// <summary>Returns the trusted certificates of a trust store, and adds the CAs that it leaves out to a collection.</summary>
     public static X509Certificate2Collection ReadTrusted(TlsFiles files, byte[] bytes, X509Certificate2Collection ignored)

@@ -21,7 +21,7 @@ internal sealed class SecureStream
     private static readonly TimeSpan s_sendTimeout = TimeSpan.FromSeconds(10);
     private static readonly TimeSpan s_drainTimeout = TimeSpan.FromSeconds(1);
 
-    private readonly SslStream _stream;
+    private readonly Stream _stream;
     private readonly Action _ready;
 
     // The output pipe has no limit of its own; _waiting counts its bytes.
@@ -35,7 +35,7 @@ internal sealed class SecureStream
     private volatile MessageBoundaries? _boundaries;
 
     /// <summary>Takes ownership of an authenticated stream. The callback runs on any thread when I/O may be possible.</summary>
-    public SecureStream(SslStream stream, Action ready)
+    public SecureStream(Stream stream, Action ready)
     {
         _stream = stream;
         _ready = ready;
@@ -171,7 +171,10 @@ internal sealed class SecureStream
                 if (filled.IsCompleted)
                     break;
             }
-            await _stream.ShutdownAsync().ConfigureAwait(false);
+            if (_stream is NetworkStream plain) // a peer that does not have the secret yet (secret.md §6)
+                plain.Socket.Shutdown(SocketShutdown.Send);
+            else
+                await ((SslStream)_stream).ShutdownAsync().ConfigureAwait(false);
         }
         catch (Exception broken) when (IsTransportError(broken))
         {

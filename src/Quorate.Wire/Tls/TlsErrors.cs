@@ -9,8 +9,11 @@ namespace Quorate.Wire.Tls;
 internal static class TlsErrors
 {
     public const string Plaintext = "the peer connected without TLS, but this port requires TLS";
+    public const string NoSecret = "the peer connected without the secret or its client key; only the setting openPorts admits it";
     public const string ClosedBeforeHandshake = "the peer disconnected before the handshake";
     public const string ClosedAfterHandshake = "the peer disconnected right after the handshake: it may not trust the local certificate";
+    public const string PeerWithoutSecret =
+        "if the peer has no secret, a client needs tls=false instead of clientKey or QUORATE_SECRET, and a member needs openPorts";
     public const string HandshakeTimeout = "the peer did not finish the handshake in time";
 
     private const string NotTrusted = "the peer refuses the local certificate: it may not trust the issuing CA";

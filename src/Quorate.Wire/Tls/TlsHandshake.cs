@@ -21,64 +21,62 @@ internal static class TlsHandshake
     /// <summary>The first byte that a TLS client sends.</summary>
     public const byte HandshakeRecordType = 0x16;
 
-    /// <summary>Performs the server handshake. The socket is closed on failure.</summary>
-    public static async Task<SslStream> AcceptAsync(
-        Socket socket,
-        Certificates certificates,
-        ClientCertificatePolicy policy,
-        CancellationToken timeout
-    )
+    /// <summary>Waits for the first bytes of a caller, and returns some without consuming them. The socket is closed on failure.</summary>
+    public static async Task<byte[]> PeekAsync(Socket socket, int maxBytes, CancellationToken timeout)
     {
         try
         {
-            byte[] first = new byte[1];
+            byte[] first = new byte[maxBytes];
             int count = await socket.ReceiveAsync(first, SocketFlags.Peek, timeout).ConfigureAwait(false);
-            if (count == 0)
-                throw new TlsException(TlsErrors.ClosedBeforeHandshake) { Kind = CloseKind.Closed };
-            if (first[0] != HandshakeRecordType)
-                throw new TlsException(TlsErrors.Plaintext);
+            return count > 0 ? first[..count] : throw new TlsException(TlsErrors.ClosedBeforeHandshake) { Kind = CloseKind.Closed };
         }
         catch (Exception failed)
         {
             socket.Dispose();
             throw ToTlsException(failed, null);
         }
-        return await AcceptAsync(new NetworkStream(socket, ownsSocket: true), certificates, policy, timeout).ConfigureAwait(false);
     }
 
-    /// <summary>Performs the server handshake over any stream. The stream is closed on failure.</summary>
-    public static async Task<SslStream> AcceptAsync(
+    /// <summary>Performs the server handshake. The stream is closed on failure.</summary>
+    public static Task<SslStream> AcceptAsync(
         Stream wire,
         Certificates certificates,
+        ClientCertificatePolicy policy,
+        CancellationToken timeout
+    ) => AcceptAsync(wire, _ => certificates.Current, policy, timeout);
+
+    /// <summary>Performs the server handshake with the identity for the server name that the caller sends.</summary>
+    public static async Task<SslStream> AcceptAsync(
+        Stream wire,
+        Func<string, TlsIdentity> identityFor,
         ClientCertificatePolicy policy,
         CancellationToken timeout
     )
     {
         var stream = new SslStream(wire);
         string? refused = null;
+        SslServerAuthenticationOptions OptionsOf(TlsIdentity identity) =>
+            new()
+            {
+                ServerCertificateContext = identity.Context,
+                CertificateChainPolicy = identity.Policy(),
+                EnabledSslProtocols = identity.Versions,
+                CipherSuitesPolicy = identity.CipherSuites,
+                AllowTlsResume = identity.Endorsers.Count == 0,
+                ClientCertificateRequired = policy != ClientCertificatePolicy.None,
+                CertificateRevocationCheckMode = X509RevocationMode.NoCheck,
+                RemoteCertificateValidationCallback = (_, shown, chain, errors) =>
+                {
+                    if (shown is null && policy != ClientCertificatePolicy.Need)
+                        return true;
+                    refused = TlsTrust.Validate(errors, shown, chain, "", identity);
+                    return refused is null;
+                },
+            };
         try
         {
-            var identity = certificates.Current;
             await stream
-                .AuthenticateAsServerAsync(
-                    new SslServerAuthenticationOptions
-                    {
-                        ServerCertificateContext = identity.Context,
-                        CertificateChainPolicy = identity.Policy(),
-                        EnabledSslProtocols = identity.Versions,
-                        CipherSuitesPolicy = identity.CipherSuites,
-                        ClientCertificateRequired = policy != ClientCertificatePolicy.None,
-                        CertificateRevocationCheckMode = X509RevocationMode.NoCheck,
-                        RemoteCertificateValidationCallback = (_, shown, chain, errors) =>
-                        {
-                            if (shown is null && policy != ClientCertificatePolicy.Need)
-                                return true;
-                            refused = TlsTrust.Validate(errors, shown, chain, "", identity);
-                            return refused is null;
-                        },
-                    },
-                    timeout
-                )
+                .AuthenticateAsServerAsync((_, hello, _, _) => new(OptionsOf(identityFor(hello.ServerName))), null, timeout)
                 .ConfigureAwait(false);
             return stream;
         }
@@ -120,6 +118,7 @@ internal static class TlsHandshake
             host,
             new SslClientAuthenticationOptions
             {
+                TargetHost = identity.Endorsers.Count > 0 ? Endorsements.ServerName : null,
                 ClientCertificateContext = identity.ClientContext,
                 CertificateChainPolicy = identity.Policy(),
                 EnabledSslProtocols = identity.Versions,
@@ -148,6 +147,7 @@ internal static class TlsHandshake
                     new SslClientAuthenticationOptions
                     {
                         TargetHost = named,
+                        AllowTlsResume = local is not { Endorsers.Count: > 0 }, // all members have the same server name
                         EnabledSslProtocols =
                             options.EnabledSslProtocols == SslProtocols.None ? TlsRules.DefaultVersions : options.EnabledSslProtocols,
                         ClientCertificates = options.ClientCertificates,
@@ -174,7 +174,14 @@ internal static class TlsHandshake
         catch (Exception failed)
         {
             await stream.DisposeAsync().ConfigureAwait(false);
-            throw ToTlsException(failed, refused);
+            var failure = ToTlsException(failed, refused);
+            if (local is { Endorsers.Count: > 0 } && failure.MayBePlaintextPort)
+                throw new TlsException($"{failure.Message} ({TlsErrors.PeerWithoutSecret})", failed)
+                {
+                    Kind = failure.Kind,
+                    MayBePlaintextPort = true,
+                };
+            throw failure;
         }
     }
 
@@ -187,7 +194,8 @@ internal static class TlsHandshake
             _ when TlsErrors.ReasonOf(failed) is { Kind: CloseKind.Reset } reset => new TlsException(reset.Text, failed)
             {
                 Kind = reset.Kind,
+                MayBePlaintextPort = true,
             },
-            _ => new TlsException(TlsErrors.Of(failed), failed),
+            _ => new TlsException(TlsErrors.Of(failed), failed) { MayBePlaintextPort = true },
         };
 }

@@ -33,14 +33,17 @@ internal sealed class TlsIdentity
     }
 
     /// <summary>Creates an identity that is in no file. It trusts every certificate of one authority, whatever its name.</summary>
-    public TlsIdentity(X509Certificate2 certificate, X509Certificate2 authority)
+    public TlsIdentity(X509Certificate2 certificate, X509Certificate2? authority)
     {
         Rules = new TlsRules { ServerName = ServerNameCheck.None };
         (Versions, CipherSuites) = Rules.Resolve();
         Certificate = KeyStores.WithStoredKey(certificate);
         Context = ClientContext = ContextOf(Certificate, []);
-        Authorities = [authority];
+        Authorities = authority is null ? [] : [authority];
     }
+
+    /// <summary>Gets the fingerprints of the signers whose endorsement makes a certificate trusted (secret.md §2).</summary>
+    public IReadOnlyList<byte[]> Endorsers { get; init; } = [];
 
     public TlsRules Rules { get; }
 

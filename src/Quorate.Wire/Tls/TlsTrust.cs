@@ -18,6 +18,16 @@ internal static class TlsTrust
     /// </summary>
     public static string? Validate(SslPolicyErrors errors, X509Certificate? shown, X509Chain? chain, string host, TlsIdentity? local)
     {
+        if (local is not { Endorsers.Count: > 0 })
+            return ValidateChain(errors, shown, chain, host, local);
+        bool isTrusted =
+            Endorsements.IsEndorsed(shown, local.Endorsers)
+            || (local.Authorities is { Count: > 0 } && ValidateChain(errors, shown, chain, host, local) is null);
+        return isTrusted ? null : Endorsements.Mismatch;
+    }
+
+    private static string? ValidateChain(SslPolicyErrors errors, X509Certificate? shown, X509Chain? chain, string host, TlsIdentity? local)
+    {
         if (local is { Rules.TrustsItself: true } && local.IsOwn(shown))
             return null;
         var authorities = local?.Authorities;

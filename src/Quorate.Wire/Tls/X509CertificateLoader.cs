@@ -9,7 +9,8 @@ internal static class X509CertificateLoader
 {
     public static X509Certificate2 LoadCertificate(ReadOnlySpan<byte> data) => new(data);
 
-    public static X509Certificate2 LoadPkcs12(byte[] data, string? password) => new(data, password);
+    public static X509Certificate2 LoadPkcs12(byte[] data, string? password, X509KeyStorageFlags flags = default) =>
+        new(data, password, flags);
 
     public static X509Certificate2Collection LoadPkcs12Collection(byte[] data, string? password)
     {

@@ -21,11 +21,23 @@ internal sealed record AuthenticationRules
     /// <summary>Gets the schemes of which a client needs one. If it is empty, every client is admitted.</summary>
     public string[] RequiredSchemes { get; init; } = [];
 
+    /// <summary>Gets whether a client with only a key is refused, because it would bypass the users file (secret.md §4).</summary>
+    public bool KeyNeedsLogin { get; init; }
+
     /// <summary>Gets the error for a failed SASL login. The connection stays open only if it is 0.</summary>
     public int SaslFailure =>
         RequiredSchemes.Contains("sasl") ? ErrorCode.AuthRequired
         : AllowsFailedSasl ? ErrorCode.Ok
         : ErrorCode.AuthFailed;
+
+    /// <summary>Determines whether a connection is admitted. Keys are not used at the secure client port.</summary>
+    public bool Admits(byte[] identities, bool isAtSecurePort) =>
+        Admits(identities)
+        && (
+            !KeyNeedsLogin
+            || isAtSecurePort
+            || (Identities.Find(identities, "super"u8) ?? Identities.Find(identities, "sasl"u8)) is not null
+        );
 
     public bool Admits(byte[] identities)
     {

@@ -124,6 +124,6 @@ internal sealed class ConnectionIdentities
     {
         Encoded = identities;
         Count = Identities.CountOf(identities);
-        IsAdmitted = Rules.Admits(identities);
+        IsAdmitted = Rules.Admits(identities, _client.IsSecure);
     }
 }

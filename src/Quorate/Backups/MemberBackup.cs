@@ -48,7 +48,8 @@ internal sealed class MemberBackup(QuorateMember member)
         CancellationToken cancellationToken
     )
     {
-        var options = new QuorateClientOptions { Tls = tls };
+        var options = SecretKeys.AddTo(new QuorateClientOptions { Tls = tls, ClusterName = member.Options.ClusterName }, member.Options);
+        new TlsOptions().Apply(options);
         if (member.InternalPassword is { } password)
         {
             options.User = UsersFile.Member;

@@ -7,7 +7,6 @@ namespace Quorate;
 /// <summary>Lists and validates the settings of an instance that joins by itself (docs/run/joining.md).</summary>
 internal static class InstanceSettings
 {
-    private const int MinSecretLength = 16;
     private const int MaxVoters = Limits.MaxVoters - 2; // a replacement votes before its predecessor stops voting
 
     public static string[] Protocols { get; } = [BootstrapRecord.Raft, "zab", "multi-paxos"];
@@ -31,7 +30,7 @@ internal static class InstanceSettings
         Text(
             "clusterSecret",
             "SECRET",
-            "with 'join': authenticates and encrypts the connections between instances",
+            "with 'join': protects only the connections between instances; prefer 'secret'",
             (o, v) => o.ClusterSecret = v,
             o => o.ClusterSecret
         ) with
@@ -147,8 +146,8 @@ internal static class InstanceSettings
             return $"advertise: '{options.Advertise}' is not the HOST:PORT at which other instances can reach this one";
         if (options.ClusterName.Length is 0 or > 64 || options.ClusterName.Any(char.IsControl))
             return "clusterName: 'join' needs a name of 1 to 64 characters, which keeps instances from joining another cluster by mistake";
-        if (options.ClusterSecret.Length is > 0 and < MinSecretLength)
-            return $"clusterSecret: the secret must have at least {MinSecretLength} characters; create one with `openssl rand -hex 24`";
+        if (SecretSettings.CheckText("clusterSecret", options.ClusterSecret) is { } weak)
+            return weak;
         if (options.StatefulSetPod.Length > 0 && Hosting.StatefulSetPod.Parse(options.StatefulSetPod) is null)
             return $"statefulSetPod: '{options.StatefulSetPod}' is not the name of a StatefulSet's pod, such as quorate-2";
         return null;

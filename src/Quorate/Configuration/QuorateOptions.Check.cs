@@ -35,6 +35,7 @@ public sealed partial class QuorateOptions
         ?? CheckLog()
         ?? CheckBackups()
         ?? PortSettings.Check(this)
+        ?? SecretSettings.Check(this)
         ?? Hosting.AuthenticationSettings.Check(this);
 
     private string? CheckAddresses()

@@ -37,7 +37,7 @@ public sealed partial class QuorateOptions
 
     /// <summary>
     /// Gets or sets the secret, of at least 16 characters, with which the instances authenticate each other and encrypt their connections.
-    /// Outside loopback, <see cref="Join"/> requires either the secret or member certificates.
+    /// It leaves the client port open, so prefer <see cref="Secret"/>.
     /// </summary>
     [AllowNull]
     public string ClusterSecret

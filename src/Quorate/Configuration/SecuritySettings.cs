@@ -15,6 +15,7 @@ internal static class SecuritySettings
                 or "httpChanges"
                 or "keys"
                 or "clusterSecret"
+                or "secret"
                 or "4lw.commands.whitelist";
 
     /// <summary>Returns which protection is off while the setting is empty, or null if none is.</summary>

@@ -60,6 +60,7 @@ public static class Settings
             (o, v) => o.Peer = v,
             o => o.Peer
         ),
+        .. SecretSettings.All,
         .. InstanceSettings.All,
         Text("data", "DIR", "the directory for the log, snapshots and member identity", (o, v) => o.Data = v, o => o.Data) with
         {

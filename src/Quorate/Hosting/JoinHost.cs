@@ -2,7 +2,6 @@ using Quorate.Runtime.Bootstrap;
 using Quorate.Runtime.Joining;
 using Quorate.Storage;
 using Quorate.Transport.Sockets;
-using Quorate.Wire.Tls;
 
 namespace Quorate.Hosting;
 
@@ -12,7 +11,6 @@ internal sealed class JoinHost
     private static readonly TimeSpan s_resolveInterval = TimeSpan.FromSeconds(1);
 
     private readonly QuorateOptions _options;
-    private readonly Certificates? _secret;
 
     /// <summary>Chooses the addresses, and completes the options with those that depend on them. It waits for DNS.</summary>
     /// <exception cref="QuorateConfigurationException">There is no address, or connections would not be authenticated.</exception>
@@ -21,16 +19,19 @@ internal sealed class JoinHost
         _options = options;
         var seeds = Array.ConvertAll(InstanceSettings.Seeds(options), static seed => Address.Parse(seed, out _)!.Value);
         var (listen, advertised) = OwnAddress.Choose(options, seeds);
-        if (!listen.IsLoopback && options.ClusterSecret.Length == 0 && !OpenPorts.ChecksPeers(options))
+        if (!listen.IsLoopback && !SecretSettings.AuthenticatesMembers(options))
             throw new QuorateConfigurationException(
-                $"join: any machine that reaches {listen} could become a member. Set clusterSecret (QUORATE_CLUSTER_SECRET) to the same "
-                    + "random text at every instance, or use member certificates"
+                $"join: any machine that reaches {listen} could become a member. "
+                    + (
+                        SecretSettings.OpensPeerPort(options)
+                            ? "Remove 'peer' from openPorts"
+                            : $"Set secret ({SecretSettings.Variable}) to the same random text everywhere, or use member certificates"
+                    )
             );
         Settings = CreateSettings(options, listen.ToString(), advertised);
-        if (options.GivenZooKeeper is null && options.SecureClientPort.Length == 0) // with a TLS port, the plain one stays on loopback
+        // Beside a TLS port, a client port that needs no key stays on loopback.
+        if (options.GivenZooKeeper is null && (options.SecureClientPort.Length == 0 || SecretSettings.AuthenticatesClients(options)))
             options.ZooKeeper = new Address(listen.Host, Address.Parse(options.ZooKeeper, out _)!.Value.Port).ToString();
-        if (options.ClusterSecret.Length > 0)
-            _secret = new Certificates(SecretIdentity.Derive(options.ClusterSecret, options.ClusterName));
     }
 
     public JoinSettings Settings { get; }
@@ -38,12 +39,10 @@ internal sealed class JoinHost
     public bool IsOnLoopback => Address.Parse(Settings.ListenAddress, out _)!.Value.IsLoopback;
 
     /// <summary>Opens the data directory and the peer port.</summary>
-    /// <param name="peers">The network with the member certificates, or <see langword="null"/> if there are none.</param>
+    /// <param name="peers">The network with the members' TLS, or <see langword="null"/> if they have none.</param>
     public Instance Open(SocketNetwork network, INetwork? peers, IDisk disk, IEventLog eventLog)
     {
         var storage = new StorageOptions { DataDirectory = Path.GetFullPath(_options.Data), Self = ReplicaId.None };
-        if (_secret is not null)
-            peers = new TlsNetwork(network, _secret, ClientCertificatePolicy.Need, new HandshakeFailureLog(eventLog, areMembers: true));
         new Recovery.RecoveryDirectory(_options.Data, eventLog).Complete(disk);
         var directory = JoinDirectory.Open(disk, storage, new SystemSeed());
         try

@@ -133,6 +133,7 @@ internal sealed class MemberRunner : IAsyncDisposable
     public SocketNetwork Network => _network!;
     public FileDisk Disk => _disk!;
     public MemberTls? Tls { get; private set; }
+    public Advice? OpenPortsAdvice { get; private set; }
 
     /// <summary>Null before the start.</summary>
     public Member? Member => _turn?.Member;
@@ -181,14 +182,13 @@ internal sealed class MemberRunner : IAsyncDisposable
     public void Start(int members, string? peer, bool hasClientPort)
     {
         Tls = MemberTls.Open(Options, EventLog);
+        OpenPortsAdvice = OpenPorts.Report(Options, peer, hasClientPort, EventLog);
         var directory = new NewDirectory(Options.Data, Options.Storage);
         if (directory.Validate(Options.SegmentBytes) is { } small)
             throw new QuorateConfigurationException(small);
         _began = BootClock.Micros();
         _logTask = Task.Run(() => _log.DrainAsync(EventLog)); // started early, so that a long recovery logs its progress
         Lifecycle.Begin(members);
-        if (OpenPorts.Warning(Options, peer, hasClientPort) is { } open)
-            EventLog.Log(LogEvent.OpenPort, 2, open);
         try
         {
             Open();

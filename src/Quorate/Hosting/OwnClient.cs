@@ -3,21 +3,29 @@ using Microsoft.Extensions.Options;
 using Quorate.Client;
 using Quorate.Http.Data;
 using Quorate.Shell;
+using Quorate.Wire.Tls;
 
 namespace Quorate.Hosting;
 
-/// <summary>Points the application's default client at the embedded member's cluster, unless its connection string has addresses.</summary>
+/// <summary>Gives the application's default client the embedded member's key, and its cluster unless it has addresses.</summary>
 internal sealed class OwnClient(IServiceProvider services) : IPostConfigureOptions<QuorateClientOptions>
 {
     public void PostConfigure(string? name, QuorateClientOptions options)
     {
         string given = options.ConnectionString?.Trim() ?? "";
-        if (name != QuorateClientServiceCollectionExtensions.DefaultName || given is not ("" or [';', ..]))
+        if (name != QuorateClientServiceCollectionExtensions.DefaultName)
             return;
         var member = services.GetRequiredService<QuorateMember>();
-        member.StartOnce(); // the start chooses the addresses
-        options.ConnectionString = "localhost" + given; // only in order to read its options
-        options.ConnectionString = string.Join(',', AddressesOf(member, isSecure: ConnectionString.Apply(options).Tls is not null)) + given;
+        if (given is "" or [';', ..])
+        {
+            member.StartOnce(); // the start chooses the addresses
+            options.ConnectionString = "localhost" + given; // only in order to read its options
+            bool isSecure = ConnectionString.Apply(options).Tls is not (null or TlsFileOptions { IsClientKey: true });
+            options.ConnectionString = string.Join(',', AddressesOf(member, isSecure)) + given;
+            if (string.IsNullOrEmpty(options.ClusterName))
+                options.ClusterName = member.Options.ClusterName;
+        }
+        SecretKeys.AddTo(options, member.Options);
     }
 
     /// <summary>A standby serves no clients, so they also get the addresses of the other instances, which use the same port.</summary>
@@ -37,7 +45,8 @@ internal sealed class OwnClient(IServiceProvider services) : IPostConfigureOptio
         if (Address.Parse(own!, out _)!.Value.IsLoopback && MemberRunner.Of(member).Join is { IsOnLoopback: false })
             throw new QuorateConfigurationException(
                 $"The client port {own} is on loopback, so the client of a standby instance could reach no member. Give the client TLS "
-                    + "options in order to use 'secureClientPort', or set 'zookeeper' to an address that other instances can reach."
+                    + "options in order to use 'secureClientPort', or set 'zookeeper' to an address that other instances can reach. "
+                    + "The setting 'secret' protects that port."
             );
         return seeds.Select(seed => seed with { Port = address.Port }).Prepend(address).Select(static at => at.ToString()).Distinct();
     }

@@ -210,7 +210,7 @@ public sealed partial class QuorateMember : IRunnable
             SecurePort = Options.SecureAddress()?.Port ?? -1,
             ClientAddress = Options.ZooKeeper,
             DataDirectory = Path.GetFullPath(Options.Data),
-            Memory = Memory,
+            Memory = Memory with { ChargesAllForTls = Options.Secret.Length > 0 },
             AllowReconfig = Options.Compatibility.AllowReconfig,
             SecureAddress = PortSettings.WidestTlsAddress(Options)?.ToString() ?? "",
         };
@@ -257,6 +257,9 @@ public sealed partial class QuorateMember : IRunnable
         var peers = _runner.Instance?.Peers ?? _runner.Tls?.ForMembers(_runner.Network);
         if (secure is not null)
             _recording?.Name("secure clients", secure);
+        var keyed = _runner.Tls?.ForClientKeys(_runner.Network);
+        if (keyed is not null)
+            _recording?.Name("clients with keys", keyed);
         if (peers is not null)
             _recording?.Name("secure members", peers);
         // sessions.md §6.2: long enough for an election, but always less than half of the minimum session timeout.
@@ -274,6 +277,8 @@ public sealed partial class QuorateMember : IRunnable
             HttpAddress = Http,
             FormWithQuorum = Options.FormWithQuorum,
             ClientPortTls = Options.Compatibility.TlsOnClientPort ? secure : null,
+            ClientPortKeys = keyed,
+            Label = Options.Label,
             SecureClients = Options.SecureAddress() is { } at && secure is not null ? (at.ToString(), secure) : null,
             Group = _keyedIdentity?.Group,
             Signatures = _signatures,

@@ -20,7 +20,7 @@ public static class QuorateServices
     /// <returns>The service collection.</returns>
     public static IServiceCollection AddQuorate(this IServiceCollection services, Action<QuorateOptions> configure)
     {
-        services.AddOptions<QuorateOptions>().Configure(configure).ValidateOnStart();
+        services.AddOptions<QuorateOptions>().Configure(configure).PostConfigure(SecretSettings.ReadEnvironment).ValidateOnStart();
         services.TryAddEnumerable(ServiceDescriptor.Singleton<IValidateOptions<QuorateOptions>, QuorateOptionsCheck>());
         services.TryAddSingleton(provider => new QuorateMember(
             provider.GetRequiredService<IOptions<QuorateOptions>>().Value,

@@ -37,6 +37,9 @@ internal sealed class HttpAccess(bool anyone, OperatorKey key, IReadOnlyCollecti
     /// <summary>Returns whether the users are still to be read, so that a valid token cannot be told from a revoked one.</summary>
     private Func<bool> AwaitsUsers { get; init; } = static () => false;
 
+    /// <summary>Gets the challenges with which commands prove the secret, or null if the member has none.</summary>
+    private SecretChallenges? Challenges { get; init; }
+
     public static HttpAccess Of(IServed member, QuorateOptions options)
     {
         string[] addresses = [options.Peer, options.ZooKeeper, .. options.ParseMembers().Select(static m => m.Address)];
@@ -48,6 +51,7 @@ internal sealed class HttpAccess(bool anyone, OperatorKey key, IReadOnlyCollecti
         return new(AuthenticationSettings.IsHttpOpen(options), key, hosts, () => hosted?.Audit)
         {
             Tokens = s_tokens.GetValue(member, _ => new SignInTokens(key, FindUser, TimeProvider.System)),
+            Challenges = options.Secret.Length == 0 ? null : new SecretChallenges(options, TimeProvider.System),
             AwaitsUsers = () => allowsUsers && hosted?.Users is null,
         };
     }
@@ -64,7 +68,7 @@ internal sealed class HttpAccess(bool anyone, OperatorKey key, IReadOnlyCollecti
             return Reply.ErrorAsync(context, 503, Starting);
         if (hasToken)
             context.Response.Headers.CacheControl = "no-store"; // a shared cache does not know that the header is a credential
-        var caller = Authenticate(context);
+        var caller = ProvesSecret(row, context) ? HttpCaller.Operator : Authenticate(context);
         context.Features.Set(caller);
         var refusal = CheckOrigin(row, caller, context) ?? Authorize(row, caller, context) ?? CheckHost(row, caller, context);
         var log = AccessGate.IsAudited(new ClientRequest(row), isRefused: refusal is not null) ? audit() : null;
@@ -79,6 +83,23 @@ internal sealed class HttpAccess(bool anyone, OperatorKey key, IReadOnlyCollecti
         return hasToken && caller.Kind is CallerKind.User or CallerKind.Operator && row.Has(OperationTraits.ServesData)
             ? AbortIfRevokedAsync(context, TokenOf(context), handler)
             : handler(context);
+    }
+
+    /// <summary>Checks the proof of an administrative request. Without a valid one, it receives a challenge (secret.md §5).</summary>
+    private bool ProvesSecret(Operation row, HttpContext context)
+    {
+        var request = context.Request;
+        if (
+            Challenges is null
+            || row.Permission != Permission.Manage
+            || row.Has(OperationTraits.ServesData)
+            || !HttpMethods.IsPost(request.Method)
+        )
+            return false;
+        if (Challenges.TryRedeem(request.Headers[SecretChallenges.ProofHeader].ToString(), row.Route + request.QueryString.Value))
+            return true;
+        context.Response.Headers[SecretChallenges.ChallengeHeader] = Challenges.Issue();
+        return false;
     }
 
     private HttpCaller Authenticate(HttpContext context)
@@ -114,7 +135,8 @@ internal sealed class HttpAccess(bool anyone, OperatorKey key, IReadOnlyCollecti
     {
         if (caller.Kind == CallerKind.User)
             return AccessGate.AuthorizeRoute(caller.User, row) is { } no ? new(no.Reason, 0) : null;
-        return AccessGate.Authorize(caller.User, new ClientRequest(row)) is null ? null
+        bool isClosedBySecret = Challenges is not null && caller.Kind == CallerKind.None && row.Has(OperationTraits.PublicData);
+        return !isClosedBySecret && AccessGate.Authorize(caller.User, new ClientRequest(row)) is null ? null
             : TokenOf(context).Length == 0 ? OperatorRequiredError(context)
             : new ApiError("the sign-in has expired, was revoked, or belongs to another member: sign in again", 0);
     }

@@ -61,7 +61,7 @@ internal sealed class RecoveryCall(MemberRunner runner, Instance instance, Suspe
     private RecoveryReply? Authenticate(RecoveryRequest request)
     {
         var key = new OperatorKey(Options.Data);
-        return Options.ClusterSecret.Length > 0 || OpenPorts.ChecksPeers(Options) || key.Matches(request.Key ?? "")
+        return SecretSettings.AuthenticatesMembers(Options) || key.Matches(request.Key ?? "")
             ? null
             : new(
                 Error: $"its peer port requires no secret, so the command needs the operator's key. Run it as a user who can read {key.File}",

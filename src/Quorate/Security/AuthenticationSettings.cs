@@ -48,11 +48,13 @@ internal static class AuthenticationSettings
         options.HttpChanges == "anyone" && AnonymousAccessOf(options) == AnonymousAccess.Unrestricted;
 
     /// <summary>
-    /// Returns the default of httpChanges for a protected member of <c>quorate serve</c>. If clients need a certificate, a password alone
-    /// must not be enough over HTTP, which never asks for one.
+    /// Returns the default of httpChanges for a protected member of <c>quorate serve</c>. If clients need a certificate or a key, a
+    /// password alone must not be enough over HTTP, which never asks for one.
     /// </summary>
     public static string DefaultHttpChanges(QuorateOptions options) =>
-        options.Users.Length == 0 || (RequiresTls(options) && options.ClientCertificateMode == Wire.Tls.ClientCertificatePolicy.Need)
+        options.Users.Length == 0
+        || SecretSettings.AuthenticatesClients(options)
+        || (RequiresTls(options) && options.ClientCertificateMode == Wire.Tls.ClientCertificatePolicy.Need)
             ? "operator"
             : "users";
 
@@ -66,9 +68,10 @@ internal static class AuthenticationSettings
             _ => false,
         };
 
-    /// <summary>Returns whether clients on other machines can reach only the TLS client port.</summary>
+    /// <summary>Returns whether clients on other machines can connect only with TLS.</summary>
     public static bool RequiresTls(QuorateOptions options) =>
-        options.SecureClientPort.Length > 0 && Address.Parse(options.ZooKeeper, out _) is not { IsLoopback: false };
+        SecretSettings.AuthenticatesClients(options)
+        || (options.SecureClientPort.Length > 0 && Address.Parse(options.ZooKeeper, out _) is not { IsLoopback: false });
 
     /// <summary>Returns whether every client must prove an identity. Any client can satisfy the schemes ip and digest.</summary>
     public static bool RequiresProof(CompatibilityOptions given) =>
@@ -100,6 +103,7 @@ internal static class AuthenticationSettings
             Sasl = users is null ? null : credentials,
             X509 = given.X509 ? credentials : null,
             RequiredSchemes = required,
+            KeyNeedsLogin = options.Users.Length > 0 && SecretSettings.AuthenticatesClients(options),
             SaslSuperUsers = ListOf(given.SaslSuperUsers),
             X509SuperUser = given.X509SuperUser,
             AllowsFailedSasl = given.SaslAllowFailed,

@@ -10,11 +10,15 @@ internal sealed class MemberTls
     private readonly IEventLog _eventLog;
     private readonly Certificates? _certificates;
     private readonly Certificates? _peerCertificates;
+    private readonly Certificates? _secretForPeers;
+    private readonly Certificates? _secretForClients;
 
     private MemberTls(QuorateOptions options, IEventLog eventLog)
     {
         _options = options;
         _eventLog = eventLog;
+        _secretForPeers = SecretIdentity.ForPeers(options);
+        _secretForClients = SecretIdentity.ForClients(options);
         if (options.TlsFiles is { } forClients)
             _certificates = Load(forClients, Log);
         if (options.PeerTlsFiles is not { } files)
@@ -44,12 +48,12 @@ internal sealed class MemberTls
         }
     }
 
-    /// <summary>Returns null if no certificate is configured. Throws if the certificate files cannot be used.</summary>
+    /// <summary>Returns null if no secret or certificate is configured. Throws if the certificate files cannot be used.</summary>
     public static MemberTls? Open(QuorateOptions options, IEventLog eventLog)
     {
-        foreach (string warning in SecuritySettings.TlsWarnings(options))
+        foreach (string warning in SecuritySettings.TlsWarnings(options).Concat(SecretSettings.Warnings(options)))
             eventLog.Log(LogEvent.Setting, 2, warning);
-        if (options.TlsFiles is null && options.PeerTlsFiles is null)
+        if (options.TlsFiles is null && options.PeerTlsFiles is null && options.Secret.Length + options.ClusterSecret.Length == 0)
             return null;
         try
         {
@@ -135,10 +139,30 @@ internal sealed class MemberTls
     }
 
     /// <summary>Returns null if connections between members are not encrypted.</summary>
-    public TlsNetwork? ForMembers(SocketNetwork network) =>
-        _peerCertificates is null
-            ? null
-            : new TlsNetwork(network, _peerCertificates, PeerMode, new HandshakeFailureLog(_eventLog, areMembers: true));
+    public TlsNetwork? ForMembers(SocketNetwork network)
+    {
+        var failures = new HandshakeFailureLog(_eventLog, areMembers: true);
+        if (_secretForPeers is null)
+            return _peerCertificates is null ? null : new TlsNetwork(network, _peerCertificates, PeerMode, failures);
+        var handshakes = new PortHandshakes(_secretForPeers, ClientCertificatePolicy.Need)
+        {
+            Former = _peerCertificates,
+            AllowsPlaintext = SecretSettings.OpensPeerPort(_options),
+        };
+        return new TlsNetwork(network, handshakes, failures);
+    }
+
+    /// <summary>Returns the layer that admits clients with the secret's key at the client port, or null if there is none.</summary>
+    public TlsNetwork? ForClientKeys(SocketNetwork network)
+    {
+        if (_secretForClients is null || PortSettings.PlainAddress(_options) is null)
+            return null;
+        var handshakes = new PortHandshakes(_secretForClients, ClientCertificatePolicy.Need)
+        {
+            PlaintextRefusal = SecretSettings.OpensClientPort(_options) ? null : prefix => KeyRefusal.For(prefix, _options.Label),
+        };
+        return new TlsNetwork(network, handshakes, new HandshakeFailureLog(_eventLog, areMembers: false)) { SharesPorts = true };
+    }
 
     private ClientCertificatePolicy PeerMode => PortSettings.PeerCertificateMode(_options.Compatibility);
 

@@ -5,37 +5,42 @@ using Quorate.Wire.Tls;
 
 namespace Quorate.Hosting;
 
-/// <summary>
-/// Turns the cluster's secret into mutual TLS (joining.md §2). Every instance derives the key of the same authority, and issues itself a
-/// certificate for a random key.
-/// </summary>
+/// <summary>Turns the secrets in a member's settings into its TLS identities (secret.md §2).</summary>
 internal static class SecretIdentity
 {
-    /// <summary>Any caller sees a certificate, and can test guesses of the secret against it offline.</summary>
-    private const int Iterations = 100_000;
+    /// <summary>Members of release 0.3.0 derive the same authority, so this number cannot change.</summary>
+    private const int ClusterSecretIterations = 100_000;
 
-    private static readonly DateTimeOffset s_notBefore = new(2000, 1, 1, 0, 0, 0, TimeSpan.Zero);
-    private static readonly DateTimeOffset s_notAfter = s_notBefore.AddYears(500);
+    /// <summary>Returns the identity for the peer port, or null if neither secret nor clusterSecret is set.</summary>
+    public static Certificates? ForPeers(QuorateOptions options)
+    {
+        var keys = SecretKeys.Of(options);
+        using var authority = options.ClusterSecret.Length == 0 ? null : AuthorityOf(options.ClusterSecret, options.ClusterName);
+        return keys is [] && authority is null ? null : Create(keys, authority, static key => key.Members);
+    }
 
-    public static TlsIdentity Derive(string secret, string clusterName)
+    /// <summary>Returns the identity for the client port, or null if there is no secret.</summary>
+    public static Certificates? ForClients(QuorateOptions options) =>
+        SecretKeys.Of(options) is [_, ..] keys ? Create(keys, null, static key => Endorsements.FingerprintOf(key.Signer)) : null;
+
+    private static Certificates Create(SecretKeys[] secrets, X509Certificate2? authority, Func<ClientKey, byte[]> endorserOfCallers)
+    {
+        var own = Endorsements.CreateCertificate([.. secrets.Select(static keys => keys.MemberSigner)], authority);
+        var trusted = authority is null
+            ? null
+            : System.Security.Cryptography.X509Certificates.X509CertificateLoader.LoadCertificate(authority.RawData);
+        return new(new TlsIdentity(own, trusted) { Endorsers = [.. secrets.Select(keys => endorserOfCallers(keys.Client))] });
+    }
+
+    /// <summary>Derives the certificate authority of a clusterSecret, from which each instance issues itself a certificate.</summary>
+    private static X509Certificate2 AuthorityOf(string secret, string clusterName)
     {
         byte[] salt = Encoding.UTF8.GetBytes("quorate cluster " + clusterName);
-        byte[] scalar = Rfc2898DeriveBytes.Pbkdf2(secret, salt, Iterations, HashAlgorithmName.SHA256, 32);
-        scalar[0] &= 0x7F; // below the order of the curve
-        using var authorityKey = ECDsa.Create(new ECParameters { Curve = ECCurve.NamedCurves.nistP256, D = scalar });
-        var authorityRequest = new CertificateRequest("CN=Quorate cluster secret", authorityKey, HashAlgorithmName.SHA256);
-        authorityRequest.CertificateExtensions.Add(X509BasicConstraintsExtension.CreateForCertificateAuthority());
-        using var authority = authorityRequest.CreateSelfSigned(s_notBefore, s_notAfter);
-        using var key = ECDsa.Create(ECCurve.NamedCurves.nistP256);
-        using var issued = new CertificateRequest("CN=Quorate instance", key, HashAlgorithmName.SHA256).Create(
-            authority,
-            s_notBefore,
-            s_notAfter,
-            RandomNumberGenerator.GetBytes(16)
+        using var key = Endorsements.KeyOf(
+            Rfc2898DeriveBytes.Pbkdf2(secret, salt, ClusterSecretIterations, HashAlgorithmName.SHA256, Endorsements.SeedBytes)
         );
-        return new TlsIdentity(
-            issued.CopyWithPrivateKey(key),
-            System.Security.Cryptography.X509Certificates.X509CertificateLoader.LoadCertificate(authority.RawData)
-        );
+        var request = new CertificateRequest("CN=Quorate cluster secret", key, HashAlgorithmName.SHA256);
+        request.CertificateExtensions.Add(X509BasicConstraintsExtension.CreateForCertificateAuthority());
+        return request.CreateSelfSigned(Endorsements.NotBefore, Endorsements.NotAfter);
     }
 }

@@ -109,7 +109,9 @@ public sealed class TlsTrustTests : IDisposable
         using var dialing = new Socket(AddressFamily.InterNetwork, SocketType.Stream, ProtocolType.Tcp);
         await dialing.ConnectAsync(listener.LocalEndpoint, timeout.Token);
         using var accepted = await listener.AcceptSocketAsync(timeout.Token);
-        var accepting = FailureOfAsync(TlsHandshake.AcceptAsync(accepted, Of(server), ClientCertificatePolicy.Need, timeout.Token));
+        var accepting = FailureOfAsync(
+            TlsHandshake.AcceptAsync(new NetworkStream(accepted, ownsSocket: true), Of(server), ClientCertificatePolicy.Need, timeout.Token)
+        );
         var connecting = FailureOfAsync(TlsHandshake.ConnectAsync(dialing, "127.0.0.1", new TlsFileOptions(Of(client)), timeout.Token));
         return (await accepting, await connecting);
     }

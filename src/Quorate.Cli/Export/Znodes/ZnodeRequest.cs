@@ -151,6 +151,7 @@ internal sealed class ZnodeRequest
             ErrorCode.InvalidAcl => "the cluster does not accept its ACL",
             ErrorCode.SystemError => "the members have no disk space or memory for it",
             ErrorCode.Unimplemented => "TTL nodes require extendedTypesEnabled",
+            ErrorCode.AuthRequired => "the member requires a ZooKeeper login. With a secret and users, pass the super user with --auth",
             -125 => "a quota is exceeded",
             _ => $"ZooKeeper error {error}",
         };

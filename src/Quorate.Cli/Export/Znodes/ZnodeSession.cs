@@ -112,19 +112,8 @@ internal sealed class ZnodeSession(QuorateClientOptions options, IEnumerable<str
         using var timeout = new CancellationTokenSource(options.SessionTimeout);
         int colon = address.LastIndexOf(':');
         string host = address[..colon].Trim('[', ']');
-        var socket = new Socket(SocketType.Stream, ProtocolType.Tcp) { NoDelay = true };
-        try
-        {
-            await socket.ConnectAsync(host, int.Parse(address[(colon + 1)..], CultureInfo.InvariantCulture), timeout.Token);
-            _output = new NetworkStream(socket, ownsSocket: true);
-        }
-        finally
-        {
-            if (_output is null)
-                socket.Dispose();
-        }
-        if (options.Tls is { } tls)
-            _output = await TlsHandshake.ConnectAsync(_output, host, tls, timeout.Token);
+        int port = int.Parse(address[(colon + 1)..], CultureInfo.InvariantCulture);
+        (_output, _) = await ClientStreams.ConnectAsync(host, port, options.Tls, timeout.Token);
         _input = new BufferedStream(_output, 64 * 1024);
         await ShakeHandsAsync(timeout.Token);
         ZnodeRequest[] setup = [.. _credentials.Select(ZnodeRequest.Authenticate), ZnodeRequest.Sync()];

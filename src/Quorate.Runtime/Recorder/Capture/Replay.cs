@@ -89,6 +89,7 @@ internal sealed class Replay
         externals.Add("disk", _disk);
         externals.Add("network", _network);
         externals.Add("secure clients", _network);
+        externals.Add("clients with keys", _network);
         externals.Add("secure members", _network);
         externals.Add("seed", new ReplaySeed(record));
         foreach (var (name, outside) in options.Named)

@@ -62,6 +62,7 @@ internal sealed class CallerClients(QuorateMember member, ClientRoute route) : I
             ClientName = "HTTP of " + own,
             Application = "HTTP API on " + Environment.MachineName,
             IsHidden = true,
+            ClusterName = member.Options.ClusterName,
             LoggerFactory = new MemberClientLog(member.Logger),
             Tls = Route.IsSecure ? runner.Tls!.AsClient() : null,
         };
@@ -70,6 +71,6 @@ internal sealed class CallerClients(QuorateMember member, ClientRoute route) : I
             options.User = user;
             options.Password = password;
         }
-        return new ConnectedClient(ConnectionString.Apply(options)) { Identity = { IsPermanent = true } };
+        return new ConnectedClient(ConnectionString.Apply(SecretKeys.AddTo(options, member.Options))) { Identity = { IsPermanent = true } };
     }
 }

@@ -1,4 +1,3 @@
-using Quorate.Hosting;
 using Quorate.Runtime.Joining;
 using Quorate.Shell;
 
@@ -18,7 +17,7 @@ internal readonly record struct ClientRoute(string Addresses, bool IsSecure, ulo
     public static ClientRoute ToMembers(QuorateMember member, InstanceCard card)
     {
         var (_, plain, secure) = card.Clients is { Plain: "", Secure: "" } ? AssumeOwnPorts(member.Options, card.Member!) : card.Clients;
-        bool isSecure = plain.Length == 0 && MemberRunner.Of(member).Tls is not null;
+        bool isSecure = plain.Length == 0 && member.Options.TlsFiles is not null;
         return new(isSecure ? secure : plain, isSecure, card.Member!.Cluster);
     }
 

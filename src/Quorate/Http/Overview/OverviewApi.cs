@@ -62,7 +62,7 @@ internal sealed class OverviewApi(IServed member)
                 snapshot.Status.ClusterMayFail ?? spare,
                 spare is null ? null : spare >= 0,
                 snapshot.Members,
-                advice,
+                MemberRunner.Of(member).OpenPortsAdvice is { } open ? [.. advice, open] : advice,
                 samples.Items,
                 events.Items,
                 snapshot.BackupMillis > 0 ? snapshot.BackupMillis : null,
