@@ -156,6 +156,46 @@ tests:
           - labels: '{alertname="QuorateClusterConflict",job="quorate-a"}'
             value: 1
 
+  - name: QuorateClusterReplaced
+    interval: 1m
+    input_series:
+      - series: 'quorate_cluster_id{job="quorate-a",id="1"}'
+        values: 77x5 stale
+      - series: 'quorate_cluster_id{job="quorate-a",id="2"}'
+        values: _x15 55x25
+      - series: 'quorate_cluster_id{job="quorate-b",id="1"}'
+        values: 0x3 66x5 stale
+      - series: 'quorate_cluster_id{job="quorate-b",id="2"}'
+        values: _x15 66x25
+    promql_expr_test:
+      - expr: group by (alertname, job, namespace, cluster) (ALERTS{alertstate="firing"})
+        eval_time: 20m
+        exp_samples:
+          - labels: '{alertname="QuorateClusterReplaced",job="quorate-a"}'
+            value: 1
+
+  - name: QuorateTooFewVoters
+    interval: 1m
+    input_series:
+      - series: 'quorate_cluster_voter_target{job="quorate-a",id="1"}'
+        values: 3x40
+      - series: 'quorate_members_voting{job="quorate-a",id="1"}'
+        values: 2x40
+      - series: 'quorate_replica_serving{job="quorate-a",id="1"}'
+        values: 1x40
+      - series: 'quorate_cluster_voter_target{job="quorate-b",id="1"}'
+        values: 3x40
+      - series: 'quorate_members_voting{job="quorate-b",id="1"}'
+        values: 3x16 2x3 3x20
+      - series: 'quorate_replica_serving{job="quorate-b",id="1"}'
+        values: 1x40
+    promql_expr_test:
+      - expr: group by (alertname, job, namespace, cluster) (ALERTS{alertstate="firing"})
+        eval_time: 20m
+        exp_samples:
+          - labels: '{alertname="QuorateTooFewVoters",job="quorate-a"}'
+            value: 1
+
   - name: QuorateMemberNotServing
     interval: 1m
     input_series:

@@ -55,6 +55,26 @@ groups:
           summary: 'Members of two clusters answer in one member list, and both clusters may grant the same lock.'
           runbook: docs/run/monitoring.md#quorateclusterconflict
 
+      # The ids are compared across members, because a new cluster often consists of new targets.
+      - alert: QuorateClusterReplaced
+        expr: |
+          max by (job, namespace, cluster) (max_over_time((quorate_cluster_id > 0)[6h:1m]))
+          != min by (job, namespace, cluster) (min_over_time((quorate_cluster_id > 0)[6h:1m]))
+        labels:
+          severity: critical
+        annotations:
+          summary: 'The cluster id has changed within six hours, so data may have been lost.'
+          runbook: docs/run/monitoring.md#quorateclusterreplaced
+
+      - alert: QuorateTooFewVoters
+        expr: max by (job, namespace, cluster) (quorate_cluster_voter_target - quorate_members_voting and quorate_replica_serving == 1) > 0
+        for: 5m
+        labels:
+          severity: warning
+        annotations:
+          summary: 'The cluster has {{ $value }} voter(s) fewer than its target.'
+          runbook: docs/run/monitoring.md#quoratetoofewvoters
+
       - alert: QuorateMemberNotServing
         expr: quorate_status_level == 2
         for: 2m

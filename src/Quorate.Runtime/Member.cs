@@ -112,11 +112,18 @@ internal sealed partial class Member : IBootstrapStore, IDisposable
     public bool RunsOnOlderCopy(ReplicaId id) =>
         id == _options.Self ? HasOlderCopy : Mesh.IsUp(id) && (PeerDirectories.IsOlder(id) || Facts.Of(id) is { Directory.IsOlder: true });
 
-    /// <summary>Describes members that wait to be added, older copies, refused processes and missing links.</summary>
+    /// <summary>Describes members that wait to be added, older copies, refused processes, missing links and missing voters.</summary>
     public IEnumerable<string> MembershipWarnings() =>
         _bootstrap?.NotAdmitted is { } waiting ? [waiting]
         : _bootstrap is not null && Formed
-            ? [.. OlderCopyText.Warnings(this), .. _duplicates!.Warnings(), .. _joiners!.Warnings(), .. Links.Warnings()]
+            ?
+            [
+                .. OlderCopyText.Warnings(this),
+                .. _duplicates!.Warnings(),
+                .. _joiners!.Warnings(),
+                .. Links.Warnings(),
+                .. Managed?.Autopilot.Target.Warnings() ?? [],
+            ]
         : [];
 
     /// <summary>Gets the root's replica, or <see langword="null"/> before bootstrap.</summary>

@@ -163,7 +163,7 @@ internal static class Server
 
     /// <summary>The handover and the final backup each have the limit of a departure.</summary>
     private static TimeSpan DepartureTime(QuorateOptions options) =>
-        options.Disposable || options.StatefulSetPod.Length > 0
+        options.Join.Length > 0
             ? TimeSpan.FromMilliseconds(Math.Min(int.MaxValue, 2L * Runtime.Joining.Departure.MaxTimeouts * options.LeaveTimeoutMs))
             : TimeSpan.Zero;
 

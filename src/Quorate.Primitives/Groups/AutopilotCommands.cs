@@ -5,7 +5,32 @@ namespace Quorate.Primitives.Groups;
 /// <summary>The catalog's commands for a cluster that maintains its members by itself (joining.md §5).</summary>
 internal static class AutopilotCommands
 {
-    public static AnswerCode Pause(ref ByteReader r, Rows rows)
+    /// <summary>Runs a command, or returns <see langword="null"/> if the rules in force have no such command.</summary>
+    public static AnswerCode? Run(GroupOperation operation, ref ByteReader arguments, Rows rows) =>
+        operation switch
+        {
+            GroupOperation.Pause when rows.Level >= Since.Autopilot => Pause(ref arguments, rows),
+            GroupOperation.Prune when rows.Level >= Since.Autopilot => Prune(ref arguments, rows),
+            GroupOperation.SetVoterTarget when rows.Level >= Since.VoterTarget => SetVoterTarget(ref arguments, rows),
+            _ => null,
+        };
+
+    /// <summary>Records the target. An operator's command names no expected row, and keeps a setting that is already recorded.</summary>
+    private static AnswerCode SetVoterTarget(ref ByteReader r, Rows rows)
+    {
+        var present = CatalogRows.VoterTarget(rows);
+        var wanted = VoterTargetRow.Read(ref r);
+        bool isFromOperator = r.AtEnd;
+        var expected = isFromOperator ? present : VoterTargetRow.Read(ref r);
+        if (r.Failed)
+            return AnswerCode.Invalid; // the caller reports it
+        if (expected != present)
+            return AnswerCode.No;
+        CatalogRows.Put(rows, isFromOperator && present.Setting > 0 ? present with { Voters = wanted.Voters } : wanted);
+        return AnswerCode.Done;
+    }
+
+    private static AnswerCode Pause(ref ByteReader r, Rows rows)
     {
         bool isPaused = r.Bool();
         if (r.Failed)
@@ -15,7 +40,7 @@ internal static class AutopilotCommands
         return AnswerCode.Done;
     }
 
-    public static AnswerCode Prune(ref ByteReader r, Rows rows)
+    private static AnswerCode Prune(ref ByteReader r, Rows rows)
     {
         string name = r.Text();
         long version = r.Int64();

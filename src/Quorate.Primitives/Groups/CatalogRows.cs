@@ -13,6 +13,7 @@ namespace Quorate.Primitives.Groups;
 /// 3, first number of an offer (big-endian): the group's name; once one of its partitions was renewed, there is a row for each of them
 /// 4, number of a primary-backup partition (big-endian): its view (the primary and the in-sync replicas)
 /// 5: no value; it exists while the autopilot is paused
+/// 6: VoterTargetRow
 /// </code>
 /// </summary>
 internal static class CatalogRows
@@ -24,6 +25,7 @@ internal static class CatalogRows
     private const byte Numbers = 3;
     private const byte Views = 4;
     private const byte Pause = 5;
+    private const byte Target = 6;
 
     public static CatalogHead Head(Rows rows) => rows.TryGet(default, out var head) ? CatalogHead.Read(head.Value) : new CatalogHead();
 
@@ -103,6 +105,20 @@ internal static class CatalogRows
             rows.Put([Pause], []);
         else
             rows.Delete([Pause]);
+    }
+
+    public static VoterTargetRow VoterTarget(Rows rows)
+    {
+        if (!rows.TryGet([Target], out var row))
+            return default;
+        var r = new ByteReader(row.Value);
+        return VoterTargetRow.Read(ref r);
+    }
+
+    public static void Put(Rows rows, VoterTargetRow target)
+    {
+        Put(rows, Head(rows)); // its version signals the change
+        rows.Put([Target], target.Encode());
     }
 
     /// <summary>Returns the highest epoch that a group of this name can have used, even in a lost cluster, or 0 for none.</summary>

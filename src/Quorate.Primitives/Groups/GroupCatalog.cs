@@ -39,9 +39,8 @@ internal sealed partial class GroupCatalog(IViewRules? views = null) : IPrimitiv
             GroupOperation.BeginAnew => Recover(ref arguments, rows, answer),
             GroupOperation.Abandon => Abandon(ref arguments, rows),
             GroupOperation.SetReplicas => SetReplicas(ref arguments, rows),
-            GroupOperation.Pause when rows.Level >= Since.Autopilot => AutopilotCommands.Pause(ref arguments, rows),
-            GroupOperation.Prune when rows.Level >= Since.Autopilot => AutopilotCommands.Prune(ref arguments, rows),
-            _ => throw new FunctionException("the leader's release knows no such change of groups"),
+            var other => AutopilotCommands.Run(other, ref arguments, rows)
+                ?? throw new FunctionException("the leader's release knows no such change of groups"),
         };
     }
 
@@ -107,7 +106,9 @@ internal sealed partial class GroupCatalog(IViewRules? views = null) : IPrimitiv
         if (rows.GroupChecks!.Validate(GroupOperation.Create, arguments, others) is { } full)
             throw new FunctionException(full);
         byte[] drained = [.. others.SelectMany(static g => g.Drained).Distinct()];
-        CatalogRows.Put(rows, wanted with { Epoch = highest + 1, Drained = drained });
+        wanted = wanted with { Epoch = highest + 1, Drained = drained };
+        int replicas = rows.GroupChecks.ReplicasOf(wanted);
+        CatalogRows.Put(rows, wanted with { Replicas = replicas });
         answer.Int64(rows.Version);
         return AnswerCode.Done;
     }

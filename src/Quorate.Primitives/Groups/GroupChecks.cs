@@ -14,6 +14,9 @@ internal sealed class GroupChecks
     /// <summary>Gets or sets the check of a command against the groups as all earlier commands leave them.</summary>
     public Admission Validate { get; set; } = static (_, _, _) => null;
 
+    /// <summary>Gets or sets the choice of <see cref="GroupRow.Replicas"/> for a new group.</summary>
+    public Func<GroupRow, int> ReplicasOf { get; set; } = static wanted => wanted.Replicas;
+
     /// <summary>Gets or sets the source of all groups, each with everything that this member knows to be wrong with it.</summary>
     public Func<IReadOnlyList<GroupRow>> WithHealth { get; set; } = static () => [];
 }

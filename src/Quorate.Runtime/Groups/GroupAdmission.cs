@@ -26,6 +26,18 @@ internal sealed class GroupAdmission(Member member, ICatalog catalog, GroupPlann
             _ => null,
         };
 
+    /// <summary>Chooses the replica count of a new group. A target of voters above the default raises it (joining.md §5.1).</summary>
+    public int ReplicasOf(GroupRow wanted)
+    {
+        if (wanted.Replicas > 0 || member.Managed is not { } managed)
+            return wanted.Replicas;
+        var sites = Members.Sites!;
+        int eligible = planner.Undrained(wanted).Members.Count(m => m.Directory != 0 && sites.Suits(wanted, m.Id));
+        int replicas = Math.Min(managed.Autopilot.Target.Voters, eligible);
+        Mutants.Swap(Mutant.ReplicasIgnoreTarget, ref replicas, 0);
+        return replicas > GroupRow.DefaultReplicas ? replicas : 0;
+    }
+
     /// <summary>Checks that every replica of a member can move away, or may go without a successor.</summary>
     /// <param name="starting">The members whose drains are not in the catalog yet.</param>
     /// <returns>The reason why one cannot, or <see langword="null"/>.</returns>
@@ -76,6 +88,7 @@ internal sealed class GroupAdmission(Member member, ICatalog catalog, GroupPlann
         if (wanted.IsByKey && member.Rules.Validate(Since.GroupsByKey) is { } outdated)
             return $"cannot partition group \"{wanted.Name}\" by key: {outdated}";
         wanted = wanted with { Drained = [.. groups.SelectMany(static g => g.Drained)] };
+        wanted = wanted with { Replicas = ReplicasOf(wanted) };
         var staying = WithPlans(groups.Where(static g => g.State != GroupState.Leaving));
         if (CatalogSize.Validate(wanted, staying, member.Sessions.Configuration) is { } full)
             return $"cannot create group \"{wanted.Name}\": {full}";

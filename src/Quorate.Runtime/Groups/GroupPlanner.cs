@@ -50,6 +50,8 @@ internal sealed class GroupPlanner(
 
     public required StuckDeletions StuckDeletions { get; init; }
 
+    public AutopilotRows AutopilotRows { get; } = new(member, catalog, client);
+
     /// <summary>Gets or sets how long a member may be unreachable before its replicas move to other members.</summary>
     public long ReplaceAfterMicros { get; set; } = 600_000_000;
 
@@ -89,6 +91,8 @@ internal sealed class GroupPlanner(
             if (IsReachable(m.Id) || _seenAt[m.Id.Value] == 0)
                 _seenAt[m.Id.Value] = now.Micros;
         NoteLostPartitions(now);
+        if (!_isAutomated)
+            AutopilotRows.FollowManualPromotions();
         if (client.IsBusy || _configured.Poll(now, ValidateSupport))
             return;
         foreach (var group in catalog.Groups)
@@ -140,21 +144,6 @@ internal sealed class GroupPlanner(
 
     public void Rebalance() => client.Enqueue(GroupOperation.Balance, static w => w.Bool(true));
 
-    /// <summary>Pauses or resumes the autopilot. The answer is an error message, or <see langword="null"/> on success.</summary>
-    public void Pause(bool isPaused, Action<string?> answer)
-    {
-        const string unknown = "the leader changed: repeat this command" + ChangeOutcome.MayHappen;
-        if (member.Rules.Validate(Since.Autopilot) is { } refusal)
-            answer(refusal);
-        else
-            client.Enqueue(
-                GroupOperation.Pause,
-                w => w.Bool(isPaused),
-                code => answer(code == AnswerCode.Done ? null : unknown),
-                () => answer(unknown)
-            );
-    }
-
     /// <summary>Describes the members for <see cref="MovePlanner"/>.</summary>
     public MemberAvailability Members(Func<ReplicaId, long> awayFor) =>
         new(member.Sessions.Configuration, awayFor)
@@ -162,6 +151,7 @@ internal sealed class GroupPlanner(
             ReplaceAfter = _isAutomated && catalog.IsPaused ? long.MaxValue : ReplaceAfterMicros,
             CancelAfter = CancelAfterMicros,
             ShrinksToDrain = _isAutomated,
+            SkipsStalled = _isAutomated,
             IsHurried = IsHurried,
             For = stores.MembersFor,
             Sites = new Sites(LabelsOf),
@@ -172,7 +162,15 @@ internal sealed class GroupPlanner(
     public ClusterConfiguration Undrained(GroupRow group) =>
         new(stores.MembersFor(group).Members.Where(m => !group.Drained.Contains(m.Id.Value)));
 
-    private long AwayFor(Instant now, ReplicaId id) => IsReachable(id) ? 0 : Math.Max(1, now.Micros - _seenAt[id.Value]);
+    /// <summary>Returns how long a member has been unreachable. One that the autopilot has declared lost is overdue at once.</summary>
+    private long AwayFor(Instant now, ReplicaId id)
+    {
+        if (IsReachable(id))
+            return 0;
+        bool isLost = member.Managed?.Autopilot.IsLost(id) == true;
+        Mutants.Swap(Mutant.LostReplicasWait, ref isLost, false);
+        return Math.Max(isLost ? ReplaceAfterMicros : 1, now.Micros - _seenAt[id.Value]);
+    }
 
     private void PlanMoves(Instant now)
     {

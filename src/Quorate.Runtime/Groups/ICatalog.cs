@@ -7,7 +7,7 @@ namespace Quorate.Runtime.Groups;
 /// </summary>
 internal interface ICatalog
 {
-    /// <summary>Gets a version that changes with every modification. It is 0 if no group has ever existed.</summary>
+    /// <summary>Gets a version that changes with every modification. It is 0 if the catalog was never written.</summary>
     long Version { get; }
 
     /// <summary>Gets the groups, ordered by name.</summary>
@@ -18,6 +18,9 @@ internal interface ICatalog
 
     /// <summary>Gets a value indicating whether an operator has paused the autopilot (joining.md §5).</summary>
     bool IsPaused { get; }
+
+    /// <summary>Gets the recorded target number of voters (joining.md §5.1).</summary>
+    VoterTargetRow VoterTarget { get; }
 
     /// <summary>
     /// Gets the encoded view of a primary-backup partition, or <see langword="null"/> if it has not changed since its creation. The same

@@ -27,6 +27,9 @@ internal readonly record struct MemberAvailability(ClusterConfiguration Root, Fu
     /// <summary>Gets a value indicating whether a partition shrinks if no member can take the replica of a drained one.</summary>
     public bool ShrinksToDrain { get; init; }
 
+    /// <summary>Gets a value indicating whether partitions without a reachable quorum are left out, so that they delay no move.</summary>
+    public bool SkipsStalled { get; init; }
+
     /// <summary>Gets a value indicating whether a member is departing, and may be killed if that takes long.</summary>
     public bool IsHurried { get; init; }
 
@@ -67,7 +70,8 @@ internal sealed class MovePlanner
         _groups = groups;
         _members = members;
         _sites = members.Sites ?? new Sites();
-        foreach (var p in groups.SelectMany(static g => g.Partitions))
+        foreach (var group in groups)
+        foreach (var p in group.Partitions)
         {
             foreach (var m in p.Wanted.Members)
                 _load[m.Id.Value]++;
@@ -75,7 +79,7 @@ internal sealed class MovePlanner
                 _held[m.Id.Value]++;
             if (p.Incoming is { } coming)
                 _held[coming.Id.Value]++;
-            if (p.IsMoving)
+            if (p.IsMoving && !IsSkipped(group, p))
                 _moving++;
         }
     }
@@ -91,6 +95,14 @@ internal sealed class MovePlanner
 
     /// <summary>Gets whether no move is in progress, and none would improve the balance.</summary>
     public bool IsEven => _moving == 0 && NextRebalance() is null;
+
+    /// <summary>Determines whether a partition lacks a replica or names an unreachable member, and a move can change that.</summary>
+    public bool IsRepairable(GroupRow group, GroupPartition p)
+    {
+        bool isIncomplete = IsShort(group, p) || PartitionLossDetector.MembersOf(p).Any(id => _members.AwayFor(id) > 0);
+        bool isMoving = p.IsMoving && (p.Incoming is null || _members.AwayFor(p.Incoming.Id) == 0);
+        return isIncomplete && (isMoving || ChooseTarget(group, p, ReplicaId.None) is not null);
+    }
 
     /// <summary>Describes why a drain or a move is blocked, or returns an empty string. The text is replicated in the catalog.</summary>
     public string TroubleOf(GroupRow group)
@@ -171,6 +183,11 @@ internal sealed class MovePlanner
         return null;
     }
 
+    private bool IsSkipped(GroupRow group, GroupPartition p) =>
+        _members.SkipsStalled
+        && p.Present.Members.Count(m => _members.AwayFor(m.Id) == 0)
+            <= (group.Protocol == GroupRow.PrimaryBackup ? 0 : p.Present.VoterCount / 2);
+
     private bool IsLate(GroupRow group, ReplicaId coming) =>
         _members.AwayFor(coming) >= _members.CancelAfter || group.Drained.Contains(coming.Value);
 
@@ -182,7 +199,7 @@ internal sealed class MovePlanner
 #endif
         foreach (var (group, p) in Serving)
         foreach (var m in p.Present.Members)
-            if (!p.IsMoving && MustVacate(group, m.Id) && ChooseTarget(group, p, m.Id) is { } coming)
+            if (!p.IsMoving && MustVacate(group, m.Id) && !IsSkipped(group, p) && ChooseTarget(group, p, m.Id) is { } coming)
                 return new Move(p, coming, m.Id);
         return null;
     }

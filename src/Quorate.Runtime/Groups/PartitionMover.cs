@@ -49,7 +49,7 @@ internal sealed class PartitionMover(Member member, InternalClient client)
                 Propose(partition, present);
                 break;
             case MoveStep.Promote:
-                partition.Membership.Change(MembershipChange.Promote, who!.Id, "", static _ => { });
+                Promote(partition, who!.Id);
                 break;
             case MoveStep.Remove:
                 partition.Membership.Change(MembershipChange.Remove, who!.Id, "", static _ => { });
@@ -79,6 +79,22 @@ internal sealed class PartitionMover(Member member, InternalClient client)
             return;
         if (row.Incoming is null || sessions.Configuration.IsVoter(row.Incoming.Id, row.Incoming.Directory))
             HandOver(now, partition, LeaderOf(partition));
+    }
+
+    /// <summary>
+    /// Promotes a new replica. If the quorum would then depend on it, a managed member first suspends the vote of an unreachable replica,
+    /// which regains it when it returns (joining.md §5).
+    /// </summary>
+    private void Promote(Partition partition, ReplicaId id)
+    {
+        var present = partition.Sessions.Configuration;
+        var absent = Array.FindAll(present.Members, m => m.Voter && member.DirectoryOf(m.Id) == 0);
+        bool isSafe = member.Managed is null || Joining.Autopilot.IsPromotionSafe(present.VoterCount - absent.Length, present.VoterCount);
+        Mutants.Swap(Mutant.ReplicaPromotionNeedsNewVoter, ref isSafe, true);
+        if (isSafe)
+            partition.Membership.Change(MembershipChange.Promote, id, "", static _ => { });
+        else if (2 * absent.Length < present.VoterCount && partition.Membership.Validate(MembershipChange.Promote, id, "") is null)
+            Propose(partition, present.With(absent[0] with { Voter = false, Returning = true }));
     }
 
     private static void HandOver(Instant now, Partition partition, Leader leader)

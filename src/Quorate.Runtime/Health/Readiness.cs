@@ -62,6 +62,8 @@ internal sealed class Readiness(Member member)
         Mutants.Swap(Mutant.ReadyWithoutRootVote, ref isReturning, false);
         if (isReturning)
             yield return "this member's vote in the cluster";
+        if (member.Managed?.Autopilot.Readiness.Evaluate() is { } repair)
+            yield return repair;
         bool awaitsLinks = now.Micros - _servingSince < AllLinksMicros;
         Mutants.Swap(Mutant.ReadyWithoutLinks, ref awaitsLinks, false);
         if (awaitsLinks && root.Members.Select(static m => m.Id).Where(LacksLink).ToArray() is { Length: > 0 } running)

@@ -9,6 +9,12 @@ internal sealed class Admissions(Instance instance, Member member)
     private long _openSince = Instant.Never;
     private int _memberCount;
 
+    /// <summary>Gets the number of staying members beyond which candidates stand by.</summary>
+    public int MaxMembers => Math.Max(instance.Settings.MaxMembers, instance.Managed!.Autopilot.Target.Voters);
+
+    /// <summary>Gets a value indicating whether the cluster would admit a candidate.</summary>
+    public bool HasPlace => _openSince != Instant.Never;
+
     private ClusterConfiguration Present => member.Sessions.Configuration;
 
     /// <summary>Gets an id that a recovery or a restore has left without a directory. Its successor receives its replicas at once.</summary>
@@ -67,7 +73,7 @@ internal sealed class Admissions(Instance instance, Member member)
             );
     }
 
-    private bool IsFull(ObservedMember[] observed) => observed.Count(static m => m.IsStaying) >= instance.Settings.MaxMembers;
+    private bool IsFull(ObservedMember[] observed) => observed.Count(static m => m.IsStaying) >= MaxMembers;
 
     private bool IsTaken(ReplicaId id) => member.Mesh.AdvertisedBy(id) is not null || member.Groups?.Drains.IsNamed(id) == true;
 

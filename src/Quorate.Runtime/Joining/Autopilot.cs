@@ -10,7 +10,10 @@ internal enum MemberCondition : byte
     Behind,
     Absent,
 
-    /// <summary>It has been absent for so long that it is replaced.</summary>
+    /// <summary>It has been absent for so long that a spare takes its vote.</summary>
+    Away,
+
+    /// <summary>It is absent, and is replaced altogether.</summary>
     Lost,
 }
 
@@ -20,6 +23,9 @@ internal sealed record ObservedMember(ReplicaId Id, bool Votes, MemberCondition 
     public bool IsLeader { get; init; }
 
     public bool IsDeparting { get; init; }
+
+    /// <summary>Gets a value indicating whether its process is about to stop, so that it must not get a vote.</summary>
+    public bool IsStopping { get; init; }
 
     public string Zone { get; init; } = "";
 
@@ -32,6 +38,9 @@ internal sealed record ObservedMember(ReplicaId Id, bool Votes, MemberCondition 
     public bool IsHealthy => Condition == MemberCondition.Healthy;
 
     public bool IsStaying => !IsDeparting && Condition != MemberCondition.Lost;
+
+    /// <summary>Gets a value indicating whether it keeps a vote even if a spare could take it.</summary>
+    public bool KeepsVote => !IsDeparting && Condition < MemberCondition.Away;
 }
 
 /// <summary>Whether a candidate is about to join.</summary>
@@ -67,8 +76,13 @@ internal sealed class Autopilot(ObservedMember[] members, int target)
 {
     public const string Paused = "an operator has paused all automatic changes. Run `quorate autopilot resume` to continue";
 
+    /// <summary>How long a departure waits for any member that is still joining.</summary>
+    private const long SuccessorMicros = 5_000_000;
+
     private readonly ObservedMember[] _voters = Array.FindAll(members, static m => m.Votes);
-    private readonly ObservedMember[] _spares = Array.FindAll(members, static m => m is { Votes: false, IsStaying: true, IsHealthy: true });
+    private readonly ObservedMember[] _spares = Array.FindAll(members, static m =>
+        m is { Votes: false, IsStaying: true, IsHealthy: true, IsStopping: false }
+    );
 
     public Admission Admission { get; init; }
 
@@ -78,12 +92,52 @@ internal sealed class Autopilot(ObservedMember[] members, int target)
     /// <summary>Gets a value indicating whether an operator has paused the changes. That has no effect while a member departs.</summary>
     public bool IsPaused { get; init; }
 
-    /// <summary>Gets a value indicating whether departures have waited long enough for members that are still joining.</summary>
-    public bool IsOverdue { get; init; }
+    /// <summary>Gets how long members have been departing.</summary>
+    public long DepartureMicros { get; init; }
 
+    public long LeaveTimeoutMicros { get; init; }
+
+    /// <summary>Gets a value indicating whether a spare is due a vote, or a voter that it has replaced still votes.</summary>
+    public bool HasVotesToMove => LacksVoters || (_voters.Length > target && KeptVotes < _voters.Length);
+
+    private int KeptVotes => _voters.Count(static m => m.KeepsVote);
+
+    private bool LacksVoters
+    {
+        get
+        {
+            int goal = Math.Min(target, KeptVotes + _spares.Length);
+            if (goal % 2 == 0 && goal < target && goal > _voters.Count(static m => !m.IsDeparting))
+                goal--; // two voters tolerate no failure, and either of them stops the cluster
+            return KeptVotes < goal;
+        }
+    }
+
+    /// <summary>Gets the voter that is demoted first, or <see langword="null"/> if only the leader votes.</summary>
+    private ObservedMember? LeastUsefulVoter =>
+        _voters
+            .Where(static m => !m.IsLeader)
+            .MaxBy(m =>
+                (
+                    m.Condition == MemberCondition.Lost,
+                    m.Condition == MemberCondition.Away,
+                    m.IsDeparting,
+                    !m.IsHealthy,
+                    VotersIn(m.Zone),
+                    m.Id
+                )
+            );
+
+    /// <summary>Gets a value indicating whether departures wait. They wait longer for a linked learner that is needed as a voter.</summary>
     private bool AwaitsSuccessor =>
-        !IsOverdue
-        && (Admission != Admission.None || Array.Exists(members, static m => m is { Votes: false, IsStaying: true, IsHealthy: false }));
+        DepartureMicros < SuccessorMicros
+            ? Admission != Admission.None || Array.Exists(members, static m => m is { Votes: false, IsStaying: true, IsHealthy: false })
+            : DepartureMicros < LeaveTimeoutMicros * 3 / 5
+                && KeptVotes < target
+                && Array.Exists(members, static m => m is { Votes: false, IsStaying: true, Condition: MemberCondition.Behind });
+
+    /// <summary>Determines whether the healthy voters remain a quorum if a new voter fails. A sole voter has no safer way to grow.</summary>
+    public static bool IsPromotionSafe(int healthy, int voters) => voters == 1 || 2 * healthy > voters + 1;
 
     public AutopilotStep Next() =>
         Pause()
@@ -91,6 +145,7 @@ internal sealed class Autopilot(ObservedMember[] members, int target)
         ?? Transfer()
         ?? DemoteSurplus()
         ?? Promote()
+        ?? DemoteToOdd()
         ?? HandOverVote()
         ?? Vacate()
         ?? new(AutopilotAction.None, default, DescribeWait());
@@ -109,40 +164,48 @@ internal sealed class Autopilot(ObservedMember[] members, int target)
 
     private AutopilotStep? Transfer() =>
         Array.Exists(_voters, static m => m is { IsLeader: true, IsDeparting: true })
-        && Array.Find(_voters, static m => m is { IsStaying: true, IsHealthy: true }) is { } successor
+        && _voters.Where(static m => m is { IsStaying: true, IsHealthy: true }).MinBy(static m => m.IsStopping) is { } successor
             ? new(AutopilotAction.Transfer, successor.Id, "the leader is departing")
             : null;
 
-    /// <summary>A lost voter also gives way if that makes the number odd, which tolerates as many failures with a smaller quorum.</summary>
-    private AutopilotStep? DemoteSurplus()
+    private AutopilotStep? DemoteSurplus() =>
+        _voters.Length <= target || LeastUsefulVoter is not { } chosen ? null
+        : chosen.IsDeparting ? Demote(chosen, "it is departing")
+        : Demote(chosen, chosen.KeepsVote ? $"the cluster needs only {target} voters" : "it is absent, and has been replaced");
+
+    /// <summary>Demotes a lost voter if that makes the number odd, which tolerates as many failures with a smaller quorum.</summary>
+    private AutopilotStep? DemoteToOdd()
     {
-        var chosen = _voters
-            .Where(static m => !m.IsLeader)
-            .MaxBy(m => (m.Condition == MemberCondition.Lost, m.IsDeparting, !m.IsHealthy, VotersIn(m.Zone), m.Id));
-        bool isSurplus =
-            _voters.Length > target || (_voters.Length % 2 == 0 && _voters.Length < target && chosen?.Condition == MemberCondition.Lost);
-        Mutants.Swap(Mutant.LostVoterDemotedWithoutSpare, ref isSurplus, isSurplus || chosen?.Condition == MemberCondition.Lost);
-        return chosen is null || !isSurplus ? null
-            : chosen.IsDeparting ? Demote(chosen, "it is departing")
-            : Demote(chosen, chosen.IsStaying ? $"the cluster needs only {target} voters" : "it is lost, and has been replaced");
+        bool isEven = _voters.Length % 2 == 0 && _voters.Length < target;
+        Mutants.Swap(Mutant.LostVoterDemotedWithoutSpare, ref isEven, true);
+        return isEven && LeastUsefulVoter is { Condition: MemberCondition.Lost } lost ? Demote(lost, "it is lost") : null;
     }
 
     private AutopilotStep? Promote()
     {
         if (_voters.Length > target || _spares.MinBy(m => (VotersIn(m.Zone), m.Id)) is not { } spare)
             return null;
-        int staying = _voters.Count(static m => m.IsStaying);
-        int goal = Math.Min(target, staying + _spares.Length);
-        if (goal % 2 == 0 && goal < target && goal > _voters.Count(static m => !m.IsDeparting))
-            goal--; // two voters tolerate no failure, and either of them stops the cluster
-        if (staying < goal)
-            return new(AutopilotAction.Promote, spare.Id, $"the cluster has {staying} of {target} voters that stay");
+        if (LacksVoters)
+            return Promote(spare, $"the cluster has {KeptVotes} of {target} voters that stay");
         bool spreads =
             spare.Zone.Length > 0
             && _voters.Length == target
             && Array.TrueForAll(_voters, static m => m is { IsStaying: true, IsHealthy: true })
             && Array.Exists(_voters, m => VotersIn(m.Zone) > VotersIn(spare.Zone) + 1);
-        return spreads ? new(AutopilotAction.Promote, spare.Id, $"zone {spare.Zone} has too few voters") : null;
+        return spreads ? Promote(spare, $"zone {spare.Zone} has too few voters") : null;
+    }
+
+    /// <summary>Promotes a spare. If the quorum would then depend on it, or there would be too many voters, a voter goes first.</summary>
+    private AutopilotStep Promote(ObservedMember spare, string reason)
+    {
+        int healthy = _voters.Count(static m => m.IsHealthy);
+        bool isSafe = IsPromotionSafe(healthy, _voters.Length);
+        Mutants.Swap(Mutant.PromotionNeedsNewVoter, ref isSafe, true);
+        if (isSafe && _voters.Length < Limits.MaxVoters)
+            return new(AutopilotAction.Promote, spare.Id, reason);
+        return 2 * healthy > _voters.Length
+            ? Demote(isSafe ? LeastUsefulVoter! : _voters.MaxBy(static m => m.Condition)!, $"member {spare.Id.Value} takes its vote")
+            : new(AutopilotAction.None, default, $"member {spare.Id.Value} gets a vote when most voters have caught up");
     }
 
     /// <summary>Takes the vote of a departing member that no spare replaces. All votes move before any data, which may take long.</summary>
@@ -199,10 +262,10 @@ internal sealed class Autopilot(ObservedMember[] members, int target)
         };
 
     private string DescribeAbsence() =>
-        Array.Find(members, static m => m.Condition == MemberCondition.Absent) is { } absent
+        Array.Find(members, static m => m.Condition >= MemberCondition.Absent) is { } absent
             ? $"member {absent.Id.Value} is not connected, and is replaced if that lasts for {ReplaceAfterSeconds} s (replaceAfterMs)"
             : "";
 
     /// <summary>Counts the staying voters of a zone. Members without the label have no zone in common.</summary>
-    private int VotersIn(string zone) => zone.Length == 0 ? 0 : _voters.Count(m => m.IsStaying && m.Zone == zone);
+    private int VotersIn(string zone) => zone.Length == 0 ? 0 : _voters.Count(m => m.KeepsVote && m.Zone == zone);
 }

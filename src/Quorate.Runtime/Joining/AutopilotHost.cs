@@ -6,9 +6,6 @@ namespace Quorate.Runtime.Joining;
 /// <summary>Carries out the steps of the <see cref="Autopilot"/> while this member leads the root (joining.md §5).</summary>
 internal sealed class AutopilotHost(Instance instance, Member member)
 {
-    /// <summary>How long a departure waits for a member that is still joining.</summary>
-    private const long SuccessorMicros = 5_000_000;
-
     /// <summary>How long a transfer may take before the next step.</summary>
     private const long TransferMicros = 2 * InstanceView.AskMicros;
 
@@ -17,12 +14,26 @@ internal sealed class AutopilotHost(Instance instance, Member member)
 
     private readonly MemberObserver _observer = new(instance, member);
     private readonly JoinSnapshots _snapshots = new(member);
+    private bool? _isSettled; // kept until the next poll, because every card shows it
     private long _notBefore;
     private long _departuresSince = Instant.Never;
     private long _balanceAt = Instant.Never;
     private long _knownIndex = -1;
 
     public Admissions Admissions { get; } = new(instance, member);
+
+    public VoterTarget Target { get; } = new(instance, member);
+
+    public SuccessorReadiness Readiness { get; } = new(instance, member);
+
+    public PersistentStop Stop { get; } = new(instance, member);
+
+    /// <summary>Gets what this member announces.</summary>
+    public ManagedFact Fact =>
+        new(instance.Settings.Voters, member.Sessions.Leading ? Target.Voters : 0, Readiness.AwaitsReplicas || Stop.HandsOver);
+
+    /// <summary>Gets a value indicating whether this member leads, and no member must be replaced before another stops (joining.md §5.2).</summary>
+    public bool IsSettled => member.Sessions.Leading && (_isSettled ??= !Admissions.HasPlace && NeedsNoRepair());
 
     /// <summary>Gets the last step or what the autopilot is waiting for, or an empty string.</summary>
     public string Activity { get; private set; } = "";
@@ -32,14 +43,38 @@ internal sealed class AutopilotHost(Instance instance, Member member)
 
     private ClusterConfiguration Present => member.Sessions.Configuration;
 
+    /// <inheritdoc cref="MemberObserver.IsLost"/>
+    public bool IsLost(ReplicaId id) => _observer.IsLost(id);
+
     public void Poll(long now)
     {
+        _isSettled = null;
         _snapshots.Poll();
-        if (!member.Sessions.Leading)
-        {
+        Target.Poll();
+        Stop.Poll(now);
+        member.Facts.Announce(Fact);
+        if (member.HasCaughtUp)
+            instance.Directory.MarkReady();
+        if (member.Sessions.Leading)
+            Lead(now);
+        else
             Reset();
-            return;
-        }
+    }
+
+    private bool NeedsNoRepair()
+    {
+        var repairs = new PendingRepairs(member);
+        return !Array.Exists(Present.Members, m => (repairs.Leaving.Contains(m.Id) || _observer.IsSilent(m)) && MustBeReplaced(m))
+            && !repairs.HasVotesToMove(Target.Voters)
+            && repairs.FindReplicasToMove().Length == 0
+            && repairs.FindEndangeredGroup() is null;
+    }
+
+    private bool MustBeReplaced(ConfiguredMember leaving) =>
+        !IsLost(leaving.Id) && (leaving.Voter || member.Groups!.Drains.HoldsData(leaving.Id));
+
+    private void Lead(long now)
+    {
         if (now < _notBefore || member.Membership.ValidateLeadership() is not null || RecordMove())
             return;
         var requests = Admissions.Requests(now);
@@ -47,10 +82,11 @@ internal sealed class AutopilotHost(Instance instance, Member member)
         requests = Admissions.Eligible(observed, requests);
         bool hasDeparture = Array.Exists(observed, static m => m.IsDeparting);
         _departuresSince = hasDeparture ? Math.Min(_departuresSince, now) : Instant.Never;
-        var autopilot = new Autopilot(observed, instance.Settings.Voters)
+        var autopilot = new Autopilot(observed, Target.Voters)
         {
             Admission = Admissions.Update(observed, requests, now),
-            IsOverdue = now - _departuresSince >= SuccessorMicros,
+            DepartureMicros = hasDeparture ? now - _departuresSince : 0,
+            LeaveTimeoutMicros = instance.Settings.LeaveTimeoutMicros,
             IsPaused = instance.Managed!.IsPaused,
             ReplaceAfterSeconds = instance.Settings.ReplaceAfterMicros / 1_000_000,
         };

@@ -51,14 +51,19 @@ internal sealed class Departure(Instance instance, Member member, KnownDeparture
 
     public void OnStage(StopStage stage)
     {
-        if (_deadline == Instant.Never)
-            _deadline = member.Now.Micros + instance.Settings.LeaveTimeoutMicros;
         member.Facts.Announce(stage);
+        if (_deadline != Instant.Never)
+            return;
+        _deadline = member.Now.Micros + instance.Settings.LeaveTimeoutMicros;
+        instance.Managed!.Autopilot.Stop.Begin();
     }
 
     /// <summary>Determines whether a released member may close, be it departing or not.</summary>
     public bool MayStop() =>
-        HasBegun ? HasEnded : !Stop.HasApplication || _peers.KeepQuorum || !WaitsForApplications(member.Now.Micros, _deadline);
+        HasBegun
+            ? HasEnded
+            : !instance.Managed!.Autopilot.Stop.IsUndecided
+                && (!Stop.HasApplication || _peers.KeepQuorum || !WaitsForApplications(member.Now.Micros, _deadline));
 
     public void Poll(long now, ClusterConfiguration configuration)
     {
@@ -87,7 +92,10 @@ internal sealed class Departure(Instance instance, Member member, KnownDeparture
         _last!.BackUpProvisionally(now);
         if (Stop.Stage == StopStage.Draining)
             return;
-        if (_isLast && !WaitsForApplications(now, _lastDeadline))
+        bool mayClose = _isLast && !WaitsForApplications(now, _lastDeadline);
+        if (mayClose && instance.Managed!.Autopilot.Stop.HandsOver)
+            End("the data stays on this member's persistent disk");
+        else if (mayClose)
             _last.Close(now, hasData: _hasServed);
         else if (now >= _deadline && _aloneSince == Instant.Never)
         {

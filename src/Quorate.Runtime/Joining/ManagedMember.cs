@@ -116,7 +116,7 @@ internal sealed class ManagedMember
                 HasLog = HasLog,
                 IsPaused = IsPaused,
                 HasQuorum = VoterReachability.HasQuorum(_member),
-                IsSettled = true,
+                IsSettled = Autopilot.IsSettled,
                 Rival = _instance.Clusters.Rival,
             },
         };

@@ -5,19 +5,43 @@ namespace Quorate.Runtime.Joining;
 /// <summary>Describes the members for the <see cref="Autopilot"/> while this one leads the root (joining.md §5).</summary>
 internal sealed class MemberObserver(Instance instance, Member member)
 {
+    /// <summary>How long a member must be absent before it is away.</summary>
+    private const long AwayMicros = 3_000_000;
+
+    /// <summary>How old the last report of a running member may be.</summary>
+    private const long SilentMicros = 500_000;
+
     private readonly Dictionary<ulong, long> _seenAt = [];
+    private readonly List<(ReplicaId Id, ulong Directory)> _lost = [];
 
     private ClusterConfiguration Present => member.Sessions.Configuration;
 
-    public void Reset() => _seenAt.Clear();
+    public void Reset()
+    {
+        _seenAt.Clear();
+        _lost.Clear();
+    }
+
+    /// <summary>Determines whether a member was lost at the last observation.</summary>
+    public bool IsLost(ReplicaId id) => _lost.Count > 0 && Present.Find(id) is { } m && _lost.Contains((id, m.Directory));
 
     public void Forget(ConfiguredMember removed) => _seenAt.Remove(removed.Directory);
 
     public bool IsLinked(ConfiguredMember m) =>
         member.DirectoryOf(m.Id) == m.Directory && (m.Id == member.Options.Self || member.Mesh.IsUpBothWays(m.Id));
 
+    /// <summary>Determines whether a member has stopped reporting. That shows the loss of a machine before its links time out.</summary>
+    public bool IsSilent(ConfiguredMember m) =>
+        m.Id != member.Options.Self && member.Sessions.ReportOf(m.Id) is var (_, heardAt) && member.Now.Micros - heardAt >= SilentMicros;
+
     /// <param name="requests">The candidates that have asked to join.</param>
-    public ObservedMember[] Observe(List<Contact> requests, long now) => Array.ConvertAll(Present.Members, m => Observe(m, requests, now));
+    public ObservedMember[] Observe(List<Contact> requests, long now)
+    {
+        _lost.RemoveAll(lost =>
+            instance.Managed!.IsPaused || Present.Find(lost.Id) is not { } m || m.Directory != lost.Directory || IsLinked(m)
+        );
+        return Array.ConvertAll(Present.Members, m => Observe(m, requests, now));
+    }
 
     private ObservedMember Observe(ConfiguredMember m, List<Contact> requests, long now)
     {
@@ -26,6 +50,7 @@ internal sealed class MemberObserver(Instance instance, Member member)
         var observed = new ObservedMember(m.Id, m.Voter, ConditionOf(m, requests, now))
         {
             IsLeader = isSelf,
+            IsStopping = ManagedFact.IsStopping(member, m.Id),
             IsDeparting = instance.Managed!.Departures.Contains(m),
             Zone = Labels.ValueOf(labels, Labels.Zone),
         };
@@ -38,20 +63,44 @@ internal sealed class MemberObserver(Instance instance, Member member)
             };
     }
 
-    /// <summary>An absent member is lost at once if another directory has taken its address. During a pause, no member is lost.</summary>
+    /// <summary>Determines the condition of a member. During a pause, no member is away or lost.</summary>
     private MemberCondition ConditionOf(ConfiguredMember m, List<Contact> requests, long now)
     {
-        bool isPaused = instance.Managed!.IsPaused;
         if (IsLinked(m) || !_seenAt.TryGetValue(m.Directory, out long seenAt))
             _seenAt[m.Directory] = seenAt = now;
         if (IsLinked(m))
             return m.Id == member.Options.Self || member.Membership.CaughtUp(m.Id, member.Now)
                 ? MemberCondition.Healthy
                 : MemberCondition.Behind;
-        bool isDisplaced =
-            requests.Exists(c => c.Card!.Address == m.Address)
-            || Array.Exists(Present.Members, other => other.Address == m.Address && IsLinked(other));
-        bool isLost = isDisplaced || now - seenAt >= instance.Settings.ReplaceAfterMicros;
-        return isLost && !isPaused ? MemberCondition.Lost : MemberCondition.Absent;
+        if (instance.Managed!.IsPaused)
+            return MemberCondition.Absent;
+        bool isAway = now - seenAt >= AwayMicros;
+        if (
+            !IsLost(m.Id)
+            && (now - seenAt >= instance.Settings.ReplaceAfterMicros || IsDisplaced(m, requests) || (isAway && IsAwaited(m, requests)))
+        )
+            _lost.Add((m.Id, m.Directory));
+        Mutants.Swap(Mutant.AwayVoterKeepsVote, ref isAway, false);
+        return IsLost(m.Id) ? MemberCondition.Lost
+            : isAway ? MemberCondition.Away
+            : MemberCondition.Absent;
+    }
+
+    private bool IsDisplaced(ConfiguredMember m, List<Contact> requests) =>
+        requests.Exists(c => c.Card!.Address == m.Address)
+        || Array.Exists(Present.Members, other => other.Address == m.Address && IsLinked(other));
+
+    /// <summary>Determines whether a new instance cannot become ready until an absent member is replaced (joining.md §5.2).</summary>
+    private bool IsAwaited(ConfiguredMember absent, List<Contact> requests)
+    {
+        bool isFull = Present.Members.Length - _lost.Count >= instance.Managed!.Autopilot.Admissions.MaxMembers;
+        bool isAwaited =
+            (isFull && requests.Exists(static c => c.Card!.IsWaiting))
+            || (
+                Array.Exists(Present.Members, m => ManagedFact.Of(member, m.Id).IsWaiting)
+                && (absent.Voter || member.Groups!.Drains.HoldsData(absent.Id))
+            );
+        Mutants.Swap(Mutant.AwaitedMemberNotLost, ref isAwaited, false);
+        return isAwaited;
     }
 }

@@ -77,6 +77,8 @@ internal readonly record struct PeerFact(
     /// <summary>Gets what the member's autopilot is doing or waiting for. It is empty unless the member leads.</summary>
     public string Autopilot { get; init; } = "";
 
+    public Joining.ManagedFact Managed { get; init; }
+
     /// <summary>Gets its labels. They are empty if its release has no labels.</summary>
     public IReadOnlyList<Label> Labels { get; init; } = [];
 }
@@ -173,6 +175,7 @@ internal sealed class PeerFacts(Mesh mesh, PeerFact own)
         /// <summary>Repeated for each group: its name.</summary>
         FullGroup = 47,
         IsBehind = 48,
+        Managed = 49,
         StopStage = 56,
     }
 
@@ -225,6 +228,12 @@ internal sealed class PeerFacts(Mesh mesh, PeerFact own)
     public void AnnounceBehind(bool isBehind) => Update(_own with { IsBehind = isBehind });
 
     public void AnnounceAutopilot(string activity) => Update(_own with { Autopilot = activity });
+
+    public void Announce(Joining.ManagedFact managed)
+    {
+        if (managed != _own.Managed)
+            Update(_own with { Managed = managed });
+    }
 
     public void AnnounceDuplicate(bool isDuplicate)
     {
@@ -322,6 +331,11 @@ internal sealed class PeerFacts(Mesh mesh, PeerFact own)
             Write(w, Tag.IsBehind, 1);
         if (_own.Autopilot.Length > 0)
             Write(w, Tag.Autopilot, _own.Autopilot);
+        if (_own.Managed != default)
+        {
+            w.Byte((byte)Tag.Managed);
+            _own.Managed.Write(w);
+        }
     }
 
     /// <summary>Reads a fact about the member's condition or its data directory.</summary>
@@ -335,6 +349,7 @@ internal sealed class PeerFacts(Mesh mesh, PeerFact own)
             Tag.StopStage => fact with { StopStage = (Joining.StopStage)Math.Min(r.UInt64(), (ulong)Joining.StopStage.Finished) },
             Tag.IsBehind => fact with { IsBehind = r.UInt64() != 0 },
             Tag.Autopilot => fact with { Autopilot = Text(ref r) },
+            Tag.Managed => fact with { Managed = Joining.ManagedFact.Read(ref r) },
             Tag.Need => fact with { Need = Text(ref r) },
             _ => ReadDirectory(fact, tag, ref r),
         };

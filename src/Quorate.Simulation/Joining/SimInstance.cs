@@ -74,7 +74,9 @@ internal sealed class SimInstance(Fleet fleet, int number, SimClock clock, SimDi
     {
         if (IsStopping && Settings.IsDisposable)
             Instance!.Managed!.Depart();
-        if (IsStopping && Instance!.Managed is not { IsDeparting: true, HasDeparted: false })
+        if (IsStopping)
+            Instance!.Stop.Advance(StopStage.Released);
+        if (IsStopping && Instance!.Managed!.Departure.MayStop())
             Retire();
         base.Turn();
     }

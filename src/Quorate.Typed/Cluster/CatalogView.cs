@@ -48,6 +48,8 @@ internal sealed class CatalogView(RowStore space) : ICatalog
 
     public bool IsPaused => CatalogRows.IsPaused(space.RowsOf(PrimitiveKind.Groups, GroupRow.CatalogKey));
 
+    public VoterTargetRow VoterTarget => CatalogRows.VoterTarget(space.RowsOf(PrimitiveKind.Groups, GroupRow.CatalogKey));
+
     public byte[]? ViewOf(int partition)
     {
         Refresh();

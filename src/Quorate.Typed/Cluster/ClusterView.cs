@@ -59,6 +59,8 @@ internal sealed class ClusterView(Member member, IEventLog eventLog) : ICluster
     public string? ValidateGroupCommand(GroupOperation operation, ByteReader arguments, IReadOnlyList<GroupRow>? groups = null) =>
         member.Groups?.Admission.Validate(operation, arguments, groups);
 
+    public int ReplicasOf(GroupRow wanted) => member.Groups?.Admission.ReplicasOf(wanted) ?? wanted.Replicas;
+
     public IReadOnlyList<GroupRow> ListWithHealth() =>
         [.. ClusterHealth.Of(member).Groups.Select(static g => g.Row with { Trouble = g.Trouble })];
 

@@ -54,6 +54,9 @@ internal interface ICluster
     /// <param name="groups">The groups including the leader's pending changes, or null for those that this member knows.</param>
     string? ValidateGroupCommand(GroupOperation operation, ByteReader arguments, IReadOnlyList<GroupRow>? groups = null) => null;
 
+    /// <summary>Chooses <see cref="GroupRow.Replicas"/> for a new group.</summary>
+    int ReplicasOf(GroupRow wanted) => wanted.Replicas;
+
     /// <summary>Lists the groups, each with everything that this member knows to be wrong with it.</summary>
     IReadOnlyList<GroupRow> ListWithHealth() => [];
 

@@ -36,6 +36,7 @@ internal sealed class TypedFrontend : IFrontend, IRowWatcher
         space.Fences.BareNames.OwnGroup = () => cluster.Fences?.GroupOf(sessions);
         space.Fences.AnnouncedLevel = () => cluster.Rules.Level;
         space.GroupChecks.Validate = cluster.ValidateGroupCommand;
+        space.GroupChecks.ReplicasOf = cluster.ReplicasOf;
         space.GroupChecks.WithHealth = cluster.ListWithHealth;
         space.MemoryRefusal = () => sessions.RefuseForMemory(Wire.CapacityNeed.Data);
         space.LargeAnswers.BytesElsewhere = () => sessions.ExpandedBytesElsewhere;

@@ -85,6 +85,12 @@ internal sealed record MemberMetrics : LoopMetrics
     public int ClusterMayFail { get; init; } = -1;
     public bool SafeToStop { get; init; }
 
+    /// <summary>Gets the number of voters that the autopilot maintains, or 0 if there is none.</summary>
+    public int VoterTarget { get; init; }
+
+    /// <summary>Gets the cluster id, or 0 before the cluster has formed.</summary>
+    public ulong ClusterId { get; init; }
+
     /// <summary>Gets whether members of another cluster answer in the member list.</summary>
     public bool HasClusterConflict { get; init; }
     public long EmptiedPartitions { get; init; }

@@ -86,6 +86,8 @@ internal sealed class MemberMetricsSource(Member member, MemberFrontends fronten
                 DataBytes = tree.DataBytes,
                 Frames = member.Mesh.FramesSent,
                 Refusals = member.Mesh.Refusals,
+                VoterTarget = member.Managed?.Autopilot.Target.Voters ?? 0,
+                ClusterId = member.ClusterId,
                 HasClusterConflict = member.ClusterConflict.Length > 0,
                 PeerBytes = member.Peers?.SentBytes ?? 0,
                 Messages = member.Messages?.Passed ?? 0,

@@ -170,6 +170,9 @@ public sealed record MemberStatus
     /// <summary>Gets whether an operator has paused the autopilot, or <see langword="null"/> if this is no member with one.</summary>
     public bool? AutopilotPaused { get; init; }
 
+    /// <summary>Gets the number of voters that the autopilot maintains, or <see langword="null"/> if this is no member with one.</summary>
+    public int? VoterTarget { get; init; }
+
     /// <summary>Gets a value indicating whether the member is in a quorum, is caught up and serves clients.</summary>
     public required bool Serving { get; init; }
 

@@ -98,6 +98,10 @@ public sealed class QuorateMetrics : IDisposable
             false,
             f => f.ClusterMayFail
         ),
+        new("quorate.cluster.id", "", "the upper 32 bits of the cluster id, 0 for none", false, f => f.ClusterId >> 32),
+        new("quorate.cluster.voter_target", "{member}", "the number of voters that the cluster maintains, 0 without --join", false, f =>
+            f.VoterTarget
+        ),
         new("quorate.cluster.conflict", "", "1 while members of another cluster answer in the member list", false, f =>
             f.HasClusterConflict ? 1 : 0
         ),

@@ -261,6 +261,21 @@ public sealed partial class QuorateMember : IServed
     /// <inheritdoc cref="PauseAutopilotAsync" path="/param|/exception"/>
     public Task ResumeAutopilotAsync(CancellationToken cancellationToken = default) => SetPauseAsync(isPaused: false, cancellationToken);
 
+    /// <summary>Sets the number of voters that a cluster with <see cref="QuorateOptions.Join"/> maintains.</summary>
+    /// <remarks>It applies until the next call, or until all members have a new value of <see cref="QuorateOptions.Voters"/>.</remarks>
+    /// <param name="voters">The number of voters, from 1 to 7.</param>
+    /// <param name="cancellationToken">Cancels the wait, but not the change.</param>
+    /// <exception cref="QuorateException">
+    /// The number is out of range, the member has no autopilot, a member runs an older release, there is no leader, or the change timed out.
+    /// </exception>
+    public Task SetVoterTargetAsync(int voters, CancellationToken cancellationToken = default) =>
+        ChangeAutopilotAsync(
+            "voters",
+            voters.ToString(CultureInfo.InvariantCulture),
+            (member, answer) => member.Managed!.Autopilot.Target.Set(voters, answer),
+            cancellationToken
+        );
+
     /// <summary>Approves a membership change of a PBFT cluster.</summary>
     /// <remarks>
     /// The change takes effect when f + 1 members have approved it, where f is the number of faulty members that the cluster tolerates.
@@ -360,13 +375,26 @@ public sealed partial class QuorateMember : IServed
     }
 
     private Task SetPauseAsync(bool isPaused, CancellationToken cancellationToken) =>
+        ChangeAutopilotAsync(
+            isPaused ? "pause" : "resume",
+            "",
+            (member, answer) => member.Groups!.Planner.AutopilotRows.Pause(isPaused, answer),
+            cancellationToken
+        );
+
+    private Task ChangeAutopilotAsync(
+        string what,
+        string argument,
+        Action<Member, Action<string?>> change,
+        CancellationToken cancellationToken
+    ) =>
         AuditLog.RecordAsync(
             _audit,
-            isPaused ? "autopilot pause" : "autopilot resume",
-            "",
+            "autopilot " + what,
+            argument,
             Options.Join.Length == 0
                 ? Task.FromException(AdminErrors.Create("this member has no autopilot, because it was started without --join"))
-                : ExecuteAsync(WithLeader((member, answer) => member.Groups!.Planner.Pause(isPaused, answer)), cancellationToken)
+                : ExecuteAsync(WithLeader(change), cancellationToken)
         );
 
     private Task ChangeAsync(ChangeRequest request, CancellationToken cancellationToken) =>
@@ -474,6 +502,7 @@ public sealed partial class QuorateMember : IServed
             Autopilot = member.Options.Instance?.Activity ?? "",
             Origin = member.Options.Instance?.Clusters.Sighting is { Origin: not 0 and var origin } ? Wire.ClusterIds.Format(origin) : null,
             AutopilotPaused = member.Managed?.IsPaused,
+            VoterTarget = member.Managed?.Autopilot.Target.Voters,
             WithoutVote = [.. health.WithoutVote.Select(static id => (int)id.Value)],
         };
     }

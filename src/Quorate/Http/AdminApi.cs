@@ -2,13 +2,14 @@ using System.Globalization;
 using System.Text.Json;
 using Microsoft.AspNetCore.Http;
 using Quorate.Hosting;
+using Quorate.Runtime.Joining;
 using Quorate.Shell;
 
 namespace Quorate.Http;
 
 /// <summary>
 /// The administration routes of a <see cref="QuorateMember"/>: GET /api/members; POST /api/members/ add, remove, keep, promote, voters,
-/// approve, keys and accept-loss; POST /api/transfer; and POST /api/autopilot/ pause and resume.
+/// approve, keys and accept-loss; POST /api/transfer; and POST /api/autopilot/ pause, resume and voters.
 /// </summary>
 internal sealed class AdminApi(QuorateMember member)
 {
@@ -24,6 +25,7 @@ internal sealed class AdminApi(QuorateMember member)
             LeaderRoute("/api/transfer", (query, stop) => member.TransferAsync(query.ContainsKey("to") ? Id(query, "to") : (byte)0, stop)),
             LeaderRoute("/api/autopilot/pause", (_, stop) => member.PauseAutopilotAsync(stop)),
             LeaderRoute("/api/autopilot/resume", (_, stop) => member.ResumeAutopilotAsync(stop)),
+            LeaderRoute("/api/autopilot/voters", (query, stop) => member.SetVoterTargetAsync(VoterCount(query["count"].ToString()), stop)),
             LocalRoute("accept-loss", async context =>
             {
                 var accepting = member.AcceptLossAsync(Indexes(context.Request.Query), context.RequestAborted);
@@ -94,6 +96,11 @@ internal sealed class AdminApi(QuorateMember member)
             return new ApiError(reason, member.Leader); // the member has stopped, as the first error reports
         }
     }
+
+    private static int VoterCount(string text) =>
+        int.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out int count) && count is > 0 and <= VoterTarget.Max
+            ? count
+            : throw new FormatException($"count: '{text}' is not allowed; it must be a number from 1 to {VoterTarget.Max}");
 
     private static byte[] Ids(IQueryCollection query) => [.. query["ids"].ToString().Split(',').Select(text => Id("ids", text))];
 

@@ -159,22 +159,6 @@ public class DeploymentTests
         Assert.InRange(exchanges.Count - before, 0, 30);
     }
 
-    [Fact]
-    public void A_standby_reports_that_the_leader_is_gone_and_that_an_empty_cluster_will_form()
-    {
-        var fleet = Formed("raft", 4, maxMembers: 4);
-        var members = fleet.Members;
-        var standby = fleet.AddReady(1)[0];
-
-        Array.ForEach(fleet.Voters, static voter => voter.Kill());
-        fleet.Run(8 * Second);
-        Assert.EndsWith("to have a leader", standby.Instance!.Activity);
-
-        members.Single(static member => member.Alive).Kill();
-        fleet.Run(8 * Second);
-        Assert.EndsWith("form a new, EMPTY cluster", standby.Instance.Activity);
-    }
-
     /// <summary>An exchange takes at least 150 ms here, so the pause is 1.2 s instead of 250 ms.</summary>
     [Fact]
     public void A_candidate_asks_less_often_when_its_exchanges_are_slow()
@@ -462,10 +446,12 @@ public class DeploymentTests
             fleet.Add();
     }
 
-    private static void Pause(Fleet fleet, bool isPaused)
+    internal static void Pause(Fleet fleet, bool isPaused)
     {
         string? error = "there is no answer";
-        fleet.Members.First(member => member != fleet.Leader).Member.Groups!.Planner.Pause(isPaused, answer => error = answer);
+        fleet
+            .Members.First(member => member != fleet.Leader)
+            .Member.Groups!.Planner.AutopilotRows.Pause(isPaused, answer => error = answer);
         fleet.Run(Second);
         Assert.Null(error);
     }
@@ -497,7 +483,7 @@ public class DeploymentTests
         return (fleet, old);
     }
 
-    private static PartitionWriter[] Writers(Fleet fleet)
+    internal static PartitionWriter[] Writers(Fleet fleet)
     {
         var root = fleet.NewWriter(0, null);
         PartitionWriter[] writers = [root, .. fleet.Group!.Partitions.Select(p => fleet.NewWriter(p.Number, root))];
@@ -507,7 +493,7 @@ public class DeploymentTests
     }
 
     /// <summary>The digests show that no replica has lost a write, so it remains to check that writes continue.</summary>
-    private static void AssertWritten(Fleet fleet, PartitionWriter[] writers, long longestMicros = Second)
+    internal static void AssertWritten(Fleet fleet, PartitionWriter[] writers, long longestMicros = Second)
     {
         long[] before = Array.ConvertAll(writers, static writer => writer.Written);
         fleet.Until(() => writers.Select((writer, i) => writer.Written > before[i]).All(static more => more), "all clients write");

@@ -1,0 +1,91 @@
+using Quorate.Runtime.Health;
+
+namespace Quorate.Runtime.Joining;
+
+/// <summary>
+/// Turns the stop of a member with a persistent disk into a departure, if a quorum needs the member and a successor has just started
+/// (joining.md §5.3).
+/// </summary>
+internal sealed class PersistentStop(Instance instance, Member member)
+{
+    /// <summary>How long a new instance counts as a successor.</summary>
+    public const long SuccessorMicros = 600_000_000;
+
+    /// <summary>How long the member listens for others that stop at the same time.</summary>
+    private const long ListenMicros = 250_000;
+
+    /// <summary>Until when each known directory counts as a successor.</summary>
+    private readonly SortedDictionary<ulong, long> _successorUntil = [];
+    private long _decideAt = Instant.Never;
+
+    /// <summary>Gets a value indicating whether the member must keep running, because it may still have to depart.</summary>
+    public bool IsUndecided => _decideAt != Instant.Never;
+
+    /// <summary>Gets a value indicating whether the stop has become a departure.</summary>
+    public bool HandsOver { get; private set; }
+
+    private ClusterConfiguration Present => member.Sessions.Configuration;
+
+    /// <summary>Gets the other members, and the candidates that answer. A candidate has no id.</summary>
+    private IEnumerable<(ulong Directory, ReplicaId Id)> Others =>
+        Present
+            .Members.Where(m => m.Id != member.Options.Self)
+            .Select(static m => (m.Directory, m.Id))
+            .Concat(
+                instance
+                    .View.Answers.Where(card => card.Member is null && card.Kind == instance.Kind)
+                    .Select(static card => (card.Directory, ReplicaId.None))
+            )
+            .DistinctBy(static other => other.Directory);
+
+    /// <summary>Begins the decision, when the stop has been announced. Without a successor, the member may stop at once.</summary>
+    public void Begin()
+    {
+        NoteInstances(member.Now.Micros);
+        if (FindSuccessors(member.Now.Micros).Any() && !instance.Managed!.IsPaused)
+            _decideAt = member.Now.Micros + ListenMicros;
+    }
+
+    public void Poll(long now)
+    {
+        NoteInstances(now);
+        if (now < _decideAt)
+            return;
+        _decideAt = Instant.Never;
+        bool mustHandOver = !instance.Managed!.IsDeparting && MustHandOver(now);
+        Mutants.Swap(Mutant.StopIgnoresRepairs, ref mustHandOver, false);
+        if (!mustHandOver)
+            return;
+        HandsOver = true;
+        member.Notes.Log(LogEvent.Configuration, 1, "this stop would cost a quorum, and a new instance can take this member's place");
+        instance.Managed.Depart();
+    }
+
+    private void NoteInstances(long now)
+    {
+        var others = Others.ToList();
+        foreach (var (directory, id) in others)
+            if (!_successorUntil.ContainsKey(directory) || ManagedFact.Of(member, id).IsWaiting)
+                _successorUntil[directory] = member.HasCaughtUp ? now + SuccessorMicros : now;
+        foreach (var (directory, _) in _successorUntil.Where(known => known.Value + SuccessorMicros < now).ToArray())
+            if (!others.Exists(other => other.Directory == directory))
+                _successorUntil.Remove(directory);
+    }
+
+    private IEnumerable<ReplicaId> FindSuccessors(long now) =>
+        Others.Where(other => now < _successorUntil[other.Directory]).Select(static other => other.Id);
+
+    private bool MustHandOver(long now)
+    {
+        var repairs = new PendingRepairs(member);
+        var survey = member.Health.Survey;
+        var root = survey.OfRoot();
+        ReplicaId[] successors = [.. FindSuccessors(now).Except(repairs.Leaving)];
+        return root.CanElect && repairs.Partitions.Select(of => survey.Of(of.Group, of.Partition)).Prepend(root).Any(NeedsSuccessor);
+
+        bool NeedsSuccessor(PartitionHealth health) =>
+            health.CanElect
+            && !health.HasQuorumWithout(member.Options.Self, repairs.Leaving)
+            && Array.Exists(successors, id => health.ConditionOf(id) is null);
+    }
+}

@@ -1,0 +1,53 @@
+using Quorate.Runtime.Health;
+
+namespace Quorate.Runtime.Joining;
+
+/// <summary>Keeps a starting member unready until the members that leave have been replaced (joining.md §5.2).</summary>
+internal sealed class SuccessorReadiness(Instance instance, Member member)
+{
+    /// <summary>Gets a value indicating whether the member waited for replicas at the last evaluation.</summary>
+    public bool AwaitsReplicas { get; private set; }
+
+    private ManagedFact Leader => ManagedFact.Of(member, member.Status.Leader);
+
+    /// <summary>Gets a value indicating whether the leader replaces absent members within seconds, unlike one of release 0.3.0.</summary>
+    private bool IsLeaderPrompt => Leader.Setting > 0;
+
+    /// <summary>Describes what the serving member waits for, or returns <see langword="null"/>.</summary>
+    public string? Evaluate()
+    {
+        bool isNew = instance.Directory.IsNew;
+        if (isNew && member.Sessions.ConfigurationIndex < instance.Directory.AdmittedAt)
+            return "the log up to this member's admission";
+        var repairs = new PendingRepairs(member);
+        int[] partitions = isNew ? repairs.FindReplicasToMove() : [];
+        Mutants.Swap(Mutant.ReadyBeforeReplicasMove, ref partitions, []);
+        AwaitsReplicas = partitions.Length > 0;
+        if (AwaitsReplicas)
+            return $"new replicas of {ListFormat.Partitions(partitions)}{Explain(repairs)}";
+        if (AwaitsVotes(repairs, isNew))
+            return $"the promotion of a new voter{Explain(repairs)}";
+        return isNew && repairs.FindEndangeredGroup() is { Name: var group }
+            ? $"a quorum in group {group}, whose last copies a further replacement would delete. Start "
+                + $"{ListFormat.Members(repairs.Absent)}, recover the cluster, or run `quorate groups delete {group} --force`"
+            : null;
+    }
+
+    private bool AwaitsVotes(PendingRepairs repairs, bool isNew)
+    {
+        var managed = instance.Managed!;
+        bool applies = isNew || (IsLeaderPrompt && !managed.IsPaused);
+        Mutants.Swap(Mutant.ReadyBeforeVotesMove, ref applies, false);
+        return applies
+            && repairs.HasVotesToMove(IsLeaderPrompt ? managed.Autopilot.Target.Voters : member.Sessions.Configuration.VoterCount);
+    }
+
+    private string Explain(PendingRepairs repairs) =>
+        (repairs.Leaving.Length == 0 ? "" : $" in place of {ListFormat.Members(repairs.Leaving)}")
+        + (
+            instance.Managed!.IsPaused ? $", but {Autopilot.Paused}"
+            : !IsLeaderPrompt && repairs.Absent is [var absent, ..]
+                ? $". If member {absent.Value} does not return, run `quorate members remove {absent.Value}`"
+            : ""
+        );
+}
