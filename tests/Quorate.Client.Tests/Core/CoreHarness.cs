@@ -36,6 +36,9 @@ internal sealed class CoreHarness : IEventLog
     /// <summary>Gets or sets the cluster id that the member reports. Members of 0.1.1 report none.</summary>
     public ulong Cluster { get; set; }
 
+    /// <summary>Gets or sets the label that the member states.</summary>
+    public ClusterLabel? Label { get; set; }
+
     /// <summary>Gets or sets the version in the member's welcome.</summary>
     public long? MemberZxid { get; set; }
 
@@ -112,10 +115,11 @@ internal sealed class CoreHarness : IEventLog
             w.Text(others);
             if (Cluster != 0)
                 ClusterIds.Write(w, Cluster);
-            if (IdlePauseMillis is not { } pause)
+            if (IdlePauseMillis is null && Label is null)
                 return;
             w.UInt16(0); // no multiplexing and no features
-            w.Int32(pause);
+            w.Int32(IdlePauseMillis ?? 0);
+            Label?.Write(w);
         });
 
     public void Refuse(HandshakeResult verdict, string reason = "") => Send(MemberFrame.Welcome, w =>
@@ -124,6 +128,7 @@ internal sealed class CoreHarness : IEventLog
             w.Text(reason);
             if (Cluster != 0)
                 ClusterIds.Write(w, Cluster);
+            Label?.WriteInRefusal(w);
         });
 
     /// <summary>Encodes the response to a Join. A token of 0 means that the request waits.</summary>

@@ -11,6 +11,8 @@ public sealed class IdentityTests
     private const long Wiped = 5,
         Recovered = 131_072L << 32;
 
+    private static readonly ClusterLabel s_shop = new("shop", AllowsLowerTokens: false);
+
     [Theory]
     [InlineData(Members, "c:3", Wiped, false)]
     [InlineData(Members, "c:3", Recovered, true)]
@@ -64,9 +66,73 @@ public sealed class IdentityTests
         Assert.False(RunUntilServed(harness, "b:2,c:3"));
     }
 
-    private static CoreHarness ServedBy(string given)
+    [Theory, InlineData("shop", true), InlineData("Shop", false), InlineData("billing", false), InlineData(null, true)]
+    public void A_client_with_a_name_refuses_only_a_member_that_states_another(string? stated, bool isUsed)
     {
-        var harness = new CoreHarness(given.Split(',')) { Cluster = 1 };
+        var harness = new CoreHarness
+        {
+            Cluster = 1,
+            Label = stated is null ? null : new(stated, false),
+            Identity = { RequiredName = "shop" },
+        };
+        harness.Poll();
+
+        Assert.Equal(isUsed, RunUntilServed(harness, Members));
+        Assert.Equal(isUsed, harness.Identity.Id == 1);
+        Assert.Equal(isUsed ? 0 : 1, harness.LogLines.Count(note => note.Contains($"cluster \"{stated}\"", StringComparison.Ordinal)));
+    }
+
+    [Theory]
+    [InlineData(Wiped, false, false), InlineData(Wiped, true, true), InlineData(Recovered, false, true)]
+    [InlineData(99 + (1L << 44), false, false), InlineData(100 + (1L << 44), false, true)]
+    public void A_named_successor_is_judged_by_its_tokens_wherever_it_answers(long zxid, bool allowsLowerTokens, bool isFollowed)
+    {
+        foreach (string answering in (string[])["x:9", "c:3", Members + ",x:9"])
+        {
+            var harness = ServedBy(Members + ",x:9", s_shop);
+            (harness.Cluster, harness.MemberZxid, harness.Label) = (2, zxid, new("shop", allowsLowerTokens));
+
+            Assert.Equal(isFollowed, RunUntilServed(harness, answering));
+            Assert.Equal(!isFollowed, harness.Identity.Mismatch.Contains("lower tokens", StringComparison.Ordinal));
+            Assert.Equal(isFollowed ? 0 : 1, harness.LogLines.Count(note => note.Contains("lower tokens", StringComparison.Ordinal)));
+        }
+    }
+
+    [Theory, InlineData("billing", Recovered), InlineData(null, Wiped)]
+    public void A_named_cluster_is_not_replaced_by_a_stranger_at_all_of_its_addresses(string? stated, long zxid)
+    {
+        var harness = ServedBy(Members, s_shop);
+        (harness.Cluster, harness.MemberZxid, harness.Label) = (2, zxid, stated is null ? null : new(stated, true));
+
+        Assert.False(RunUntilServed(harness, Members));
+    }
+
+    [Theory, InlineData(Recovered, true), InlineData(Wiped, false)]
+    public void An_old_member_without_a_quorum_keeps_the_client_only_from_lower_tokens(long zxid, bool isFollowed)
+    {
+        var harness = ServedBy(Members, s_shop);
+        (harness.Cluster, harness.MemberZxid, harness.Label) = (2, zxid, new("shop", true));
+
+        Assert.Equal(isFollowed, RunUntilServed(harness, Members, survivor: "a:1"));
+    }
+
+    [Fact]
+    public void An_older_copy_of_a_named_cluster_is_refused_until_its_versions_have_caught_up()
+    {
+        var harness = ServedBy(Members, s_shop);
+        harness.MemberZxid = 99;
+        Assert.False(RunUntilServed(harness, Members));
+        Assert.Contains("lower tokens", harness.Identity.Mismatch);
+
+        harness.MemberZxid = 101;
+
+        Assert.True(RunUntilServed(harness, Members));
+        Assert.Equal((2, ""), (harness.Identity.Generation, harness.Identity.Mismatch));
+    }
+
+    private static CoreHarness ServedBy(string given, ClusterLabel? label = null)
+    {
+        var harness = new CoreHarness(given.Split(',')) { Cluster = 1, Label = label };
         harness.Poll();
         while (harness.Network.Last.Address == "x:9")
             harness.Run(CoreHarness.Second);
@@ -77,7 +143,7 @@ public sealed class IdentityTests
     }
 
     /// <summary>Simulates a cluster that knows no earlier session, at some of the addresses, for many session timeouts.</summary>
-    private static bool RunUntilServed(CoreHarness harness, string answering, string? listed = null)
+    private static bool RunUntilServed(CoreHarness harness, string answering, string? listed = null, string survivor = "")
     {
         var handled = harness.Network.Last;
         for (int step = 0; step < 2_000; step++)
@@ -88,7 +154,13 @@ public sealed class IdentityTests
             harness.Accept();
             var hello = harness.Expect(ClientFrame.Hello).Fields();
             hello.UInt16();
-            if (hello.Int64() != 0)
+            if (handled.Address == survivor)
+            {
+                (ulong successor, harness.Cluster) = (harness.Cluster, 1);
+                harness.Refuse(HandshakeResult.NotServing);
+                harness.Cluster = successor;
+            }
+            else if (hello.Int64() != 0)
                 harness.Refuse(HandshakeResult.UnknownSession);
             else
                 harness.Welcome(others: listed ?? answering);
