@@ -26,6 +26,7 @@ internal static class Examples
                 "quorate queue add mails --stdin --delay 5m < mail.json",
             ],
             "quorate help" => ["quorate help map put"],
+            "quorate autopilot voters" => ["quorate autopilot voters 5"],
             "quorate version" => ["quorate version"],
             "quorate completion" =>
             [

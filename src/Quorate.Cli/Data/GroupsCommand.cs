@@ -75,7 +75,11 @@ internal static class GroupsCommand
             GroupJson.NameOf(usual.PartitionBy),
             "Store each map in one partition (name), or spread its entries over all partitions (key)"
         );
-        var replicas = Flag.Optional<int?>("--replicas", "N", "Replicas per partition; default: 3, or all members if there are fewer");
+        var replicas = Flag.Optional<int?>(
+            "--replicas",
+            "N",
+            "Replicas per partition; default: 3, or a higher number of voters with --join, but at most one per member"
+        );
         var protocol = Flag.WithDefault(
             "--protocol",
             "PROTOCOL",

@@ -105,7 +105,7 @@ public sealed class QuorateGroupOptions
 
     /// <summary>
     /// Gets or sets the number of members that hold each partition. The default, 0, selects three replicas, or one per member while the
-    /// cluster has fewer than three members.
+    /// cluster has fewer than three members. If the cluster maintains more voters by itself, it selects that number instead of three.
     /// </summary>
     public int Replicas { get; set; }
 

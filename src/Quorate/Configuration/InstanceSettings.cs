@@ -7,8 +7,6 @@ namespace Quorate;
 /// <summary>Lists and validates the settings of an instance that joins by itself (docs/run/joining.md).</summary>
 internal static class InstanceSettings
 {
-    private const int MaxVoters = Limits.MaxVoters - 2; // a replacement votes before its predecessor stops voting
-
     public static string[] Protocols { get; } = [BootstrapRecord.Raft, "zab", "multi-paxos"];
 
     public static Setting[] All { get; } =
@@ -47,7 +45,7 @@ internal static class InstanceSettings
         Number(
             "voters",
             "N",
-            "with 'join': the number of voters that form the cluster, and that it maintains",
+            "with 'join': the number of voters that form the cluster; a new value applies once all members have it",
             (o, v) => o.Voters = v,
             o => o.Voters
         ),
@@ -172,7 +170,7 @@ internal static class InstanceSettings
         : null;
 
     private static string? CheckNumbers(QuorateOptions options) =>
-        Range("voters", options.Voters, 1, MaxVoters)
+        Range("voters", options.Voters, 1, Runtime.Joining.VoterTarget.Max)
         ?? Range("maxMembers", options.MaxMembers, options.Voters, Limits.MaxMembers / 2)
         ?? Range("formingDelayMs", options.FormingDelayMs, 0, int.MaxValue)
         ?? Range("replaceAfterMs", options.ReplaceAfterMs, 2_000, int.MaxValue)

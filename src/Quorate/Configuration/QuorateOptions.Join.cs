@@ -55,6 +55,7 @@ public sealed partial class QuorateOptions
     }
 
     /// <summary>Gets or sets the number of voters that form the cluster, and that it maintains. The default is 3.</summary>
+    /// <remarks>In an existing cluster, a new value applies once all members have it.</remarks>
     public int Voters { get; set; } = 3;
 
     /// <summary>
