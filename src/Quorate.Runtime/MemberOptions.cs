@@ -97,7 +97,10 @@ internal sealed class MemberOptions
     /// <summary>Gets the member's labels, such as its zone and rack, which groups use for placement.</summary>
     public IReadOnlyList<Wire.Label> Labels { get; init; } = [];
 
-    /// <summary>Gets the software version that the failure detector announces. An empty string disables the detector.</summary>
+    /// <summary>Gets whether the member runs the failure detector, and forwards messages between clients.</summary>
+    public bool WatchesPeers { get; init; }
+
+    /// <summary>Gets the software version that the failure detector announces.</summary>
     public string Release { get; init; } = "";
 
     /// <summary>Gets the groups to create if they are missing.</summary>

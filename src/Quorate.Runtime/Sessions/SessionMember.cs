@@ -110,7 +110,7 @@ internal sealed class SessionMember(IFrontendFactory frontends) : IMemberKind
         _notifier = new RemovalNotifier(sessions, member.Mesh, member.Notes) { AdmittedAt = Options.Instance?.Directory.AdmittedAt };
         _loads = new PeerLoads(member.Mesh, sessions, now);
         _ages = new AgeExchange(member, sessions);
-        if (Options.Release.Length == 0)
+        if (!Options.WatchesPeers)
             return;
         _peers = new FailureDetectorHost(member.Mesh, Options.Self, Options.CheckInvariants);
         _messages = new Messenger(now, new MeshRoutes(member.Mesh, _peers), Options.Self, (ulong)now.WallMillis, Options.CheckInvariants);

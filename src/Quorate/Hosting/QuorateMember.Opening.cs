@@ -288,6 +288,7 @@ public sealed partial class QuorateMember : IRunnable
             Groups = Options.WantedGroups(),
             Labels = Options.ParsedLabels(),
             Release = QuorateVersion.Text,
+            WatchesPeers = true,
             HttpLogin = _memberLogin?.Hash ?? "",
             MemorySeeds = _firstStart?.MemorySeeds ?? [],
             Import = _runner.Import,

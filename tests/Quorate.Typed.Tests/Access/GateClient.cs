@@ -11,10 +11,10 @@ internal sealed class GateCluster
         Admin = "admin";
     private int _port;
 
-    public GateCluster(ServingLimits? limits = null, string release = "")
+    public GateCluster(ServingLimits? limits = null, bool watchesPeers = false)
     {
         Users.With(Admin, Proof.Password, ("", Right.Read | Right.Write | Right.Hold | Right.Manage));
-        Cluster = new TypedCluster(limits: limits, gate: new AccessGate(Users, Audit), release: release);
+        Cluster = new TypedCluster(limits: limits, gate: new AccessGate(Users, Audit), watchesPeers: watchesPeers);
         var admin = Typed(Admin, host: "setup");
         Assert.Equal(
             AnswerCode.Done,

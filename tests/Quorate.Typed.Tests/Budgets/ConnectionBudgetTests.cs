@@ -191,7 +191,7 @@ public sealed class ConnectionBudgetTests
     [Fact]
     public void Subscriptions_stop_at_the_budget_for_watches_and_return_when_one_ends()
     {
-        var cluster = new GateCluster(new ServingLimits { Memory = new MemoryLimits(MemoryLimits.Max, 2 * Mebibyte) }, release: "test");
+        var cluster = new GateCluster(new ServingLimits { Memory = new MemoryLimits(MemoryLimits.Max, 2 * Mebibyte) }, watchesPeers: true);
         var (greedy, modest) = (cluster.Typed(GateCluster.Admin), cluster.Typed(GateCluster.Admin));
         const ulong Fitting = 384 * 1024 / ClientMemory.SubscriptionBytes;
         for (ulong number = 1; number <= Fitting; number++)

@@ -163,6 +163,7 @@ internal sealed class FuzzedMember : INetwork, IEventLog, IRandomSource, IFronte
                 PeerAddress = members == 1 ? null : $"m{id}:1",
                 ClientAddress = $"m{id}:2181",
                 Release = "fuzz",
+                WatchesPeers = true,
                 Agreement = agreement,
                 Storage = new StorageOptions
                 {

@@ -24,7 +24,7 @@ internal sealed class TypedCluster
         byte old = 0,
         int recentBytes = 64 * 1024,
         AccessGate? gate = null,
-        string release = "",
+        bool watchesPeers = false,
         long interestMillis = 70 * 60 * 1000
     )
     {
@@ -35,7 +35,7 @@ internal sealed class TypedCluster
             InterestMillis = interestMillis,
         };
         for (byte id = 1; id <= members; id++)
-            Members.Add(new TypedMember(Network, id, members, limits ?? new ServingLimits(), id != old, storeLimits, gate, release));
+            Members.Add(new TypedMember(Network, id, members, limits ?? new ServingLimits(), id != old, storeLimits, gate, watchesPeers));
         Network.Until(() => Members.TrueForAll(m => m.Member.Formed && m.Member.Sessions.Serving));
     }
 

@@ -30,7 +30,7 @@ internal sealed class TypedMember : ITurnHandler, INetwork, IEventLog, IRandomSo
     private readonly bool _hasRealPrimitives;
     private Prng _random;
 
-    // Only a member that names its release forwards messages.
+    // Only a member that watches its peers forwards messages.
     public TypedMember(
         InMemoryNetwork network,
         byte id,
@@ -39,7 +39,7 @@ internal sealed class TypedMember : ITurnHandler, INetwork, IEventLog, IRandomSo
         bool knowsTyped,
         RowStoreLimits storeLimits,
         AccessGate? gate,
-        string release = ""
+        bool watchesPeers = false
     )
     {
         _gate = gate ?? new AccessGate();
@@ -70,7 +70,8 @@ internal sealed class TypedMember : ITurnHandler, INetwork, IEventLog, IRandomSo
                     RecentBytes = 1024 * 1024,
                 },
                 Memory = limits.Memory,
-                Release = release,
+                Release = "test",
+                WatchesPeers = watchesPeers,
                 Protocol = GroupProtocol.Raft(new RaftOptions { MaxEntryBytes = EntryBytes }),
                 Sessions = new SessionOptions { MaxEntryBytes = EntryBytes, StreamWindowBytes = EntryBytes },
             },
