@@ -73,6 +73,7 @@ internal sealed class ScaleWorld
     private ScriptedCaller NewCaller(int number) =>
         new(Cluster.Fabric, [], Cluster.NewClock(), "writer" + number, _random.Next())
         {
+            SharesConnections = number % 2 == 0,
             ServersOf = partition =>
                 Cluster.Partitions.FirstOrDefault(p => p.Number == partition) is not { } row
                     ? Cluster.Servers
