@@ -12,7 +12,11 @@ namespace Quorate;
 public class QuorateException(string message, Exception? inner = null) : Exception(message, inner)
 {
     /// <summary>Gets whether the call is safe to retry and may succeed later.</summary>
-    public virtual bool IsTransient => false;
+    public virtual bool IsTransient =>
+        ChangeFailure is Quorate.ChangeFailure.Busy or Quorate.ChangeFailure.Draining or Quorate.ChangeFailure.NotLeader;
+
+    /// <summary>Gets why an administrative call of a member has not completed, or <see langword="null"/> for any other error.</summary>
+    public ChangeFailure? ChangeFailure { get; internal init; }
 }
 
 /// <summary>The exception that is thrown when a setting, an address or a data directory cannot be used. Nothing was changed.</summary>

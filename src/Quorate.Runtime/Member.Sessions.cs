@@ -95,7 +95,7 @@ internal sealed partial class Member
     /// Performs an operator's membership change. A member that holds group replicas is drained before it is removed, and the answer reports
     /// the progress.
     /// </summary>
-    public void Change(MembershipChange change, ReplicaId id, string address, Action<string?> answer)
+    public void Change(MembershipChange change, ReplicaId id, string address, Action<ChangeError?> answer)
     {
         if (change == MembershipChange.Remove && Groups?.Drains.DrainForRemoval(id) is { } moving)
             answer(moving);
@@ -107,14 +107,14 @@ internal sealed partial class Member
 
     /// <summary>
     /// Approves a change of voters in a keyed group (pbft.md §17 H7). The change adds or replaces <paramref name="with"/>, or removes
-    /// <paramref name="without"/>. The answer tells whether the approval counts, and describes the outcome.
+    /// <paramref name="without"/>. The answer has no failure if the approval counts, and describes the outcome.
     /// </summary>
-    public void Approve(ConfiguredMember? with, ReplicaId without, Action<bool, string> answer)
+    public void Approve(ConfiguredMember? with, ReplicaId without, Action<ChangeFailure?, string> answer)
     {
         if (Host is CertifiedHost host)
             host.Approve(with, without, answer);
         else
-            answer(false, "the members of this group believe each other: add, promote and remove change it at once");
+            answer(ChangeFailure.Refused, "the members of this group believe each other: add, promote and remove change it at once");
     }
 
     /// <summary>

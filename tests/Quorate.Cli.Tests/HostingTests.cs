@@ -49,6 +49,7 @@ public class HostingTests
 
         var error = await Assert.ThrowsAsync<QuorateException>(() => member.PromoteAsync(1));
 
+        Assert.Equal((ChangeFailure.Refused, false), (error.ChangeFailure, error.IsTransient));
         Assert.EndsWith("is already a voter", error.Message, StringComparison.Ordinal);
         Assert.EndsWith("votes already", Hosting.AdminErrors.AuditTextOf(error), StringComparison.Ordinal);
         await host.StopAsync();

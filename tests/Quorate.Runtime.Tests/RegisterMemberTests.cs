@@ -72,7 +72,7 @@ public class RegisterMemberTests
     private string? Change(int at, MembershipChange change, byte id)
     {
         string? answer = "none";
-        _all[at].Kind.Change(change, new ReplicaId(id), $"m{id}:1", a => answer = a);
+        _all[at].Kind.Change(change, new ReplicaId(id), $"m{id}:1", a => answer = a?.Text);
         _network.Until(() => answer != "none");
         return answer;
     }

@@ -6,6 +6,7 @@ using System.Text.Json.Serialization.Metadata;
 using Microsoft.AspNetCore.Builder;
 using Quorate.Commands;
 using Quorate.Http;
+using Quorate.Runtime.Membership;
 using Quorate.Wire.Tls;
 
 namespace Quorate.Cli.Operate;
@@ -36,8 +37,8 @@ internal static class MemberHttpClient
     {
         var asked = new HashSet<HttpEndpoint>();
         var toAsk = new LinkedList<HttpEndpoint>(targets.Addresses);
-        string last = "";
-        string? ofLeader = null;
+        var last = new CommandException("", 1);
+        CommandException? ofLeader = null;
         while (toAsk.First is { Value: var given })
         {
             toAsk.RemoveFirst();
@@ -51,7 +52,7 @@ internal static class MemberHttpClient
                 var (code, body) = await PostAsync(targets, place, path);
                 if (code == HttpStatusCode.OK)
                     return;
-                last = $"{place}: {ErrorOf(body)}";
+                last = new($"{place}: {ErrorOf(body)}", 1) { ChangeFailure = FailureOf(body) };
                 if (status is not null && status.Leader == status.Id)
                     ofLeader = last;
                 if (LeaderOf(body) is { } leader)
@@ -59,10 +60,10 @@ internal static class MemberHttpClient
             }
             catch (CommandException unreachable) when (toAsk.Count > 0 || ofLeader is not null)
             {
-                last = unreachable.Message; // try the next member
+                last = unreachable; // try the next member
             }
         }
-        throw new CommandException(ofLeader ?? last, 1);
+        throw ofLeader ?? last;
     }
 
     /// <summary>Returns the response of the first member that responds successfully.</summary>
@@ -207,6 +208,11 @@ internal static class MemberHttpClient
 
     private static string ErrorOf(string body) =>
         Read(body, ApiJson.Default.ApiError) is { Error: { Length: > 0 } text } ? text : body.Trim();
+
+    private static ChangeFailure FailureOf(string body) =>
+        Enum.TryParse(Read(body, ApiJson.Default.ApiError)?.ChangeFailure, out ChangeFailure kind)
+            ? kind
+            : ChangeError.OfOlderRelease(ErrorOf(body)).Kind;
 
     private static HttpEndpoint? LeaderOf(string body) =>
         Read(body, ApiJson.Default.ApiError) is { LeaderHttp: { Length: > 0 } where } ? HttpEndpoint.Parse(where, out _) : null;

@@ -3,7 +3,6 @@ using System.Globalization;
 using System.Text.Json;
 using Quorate.Commands;
 using Quorate.Http;
-using Quorate.Runtime.Groups;
 using Spectre.Console;
 
 namespace Quorate.Cli.Operate;
@@ -144,8 +143,7 @@ internal static class MembersCommand
                             Console.WriteLine("done");
                             return 0;
                         }
-                        catch (CommandException notYet)
-                            when (drains || notYet.Message.Contains(MemberDrains.InProgress, StringComparison.Ordinal))
+                        catch (CommandException notYet) when (drains || notYet.ChangeFailure == ChangeFailure.Draining)
                         {
                             // From now on, also retry during a leader change.
                             drains = true;

@@ -8,7 +8,7 @@ namespace Quorate.Runtime.Certified;
 // effect when f + 1 members have approved it. The answers are written to the audit log, so their wording is frozen.
 internal sealed partial class CertifiedHost
 {
-    private readonly List<(Approval Approval, Action<bool, string> Answer)> _approvals = [];
+    private readonly List<(Approval Approval, Action<ChangeFailure?, string> Answer)> _approvals = [];
 
     private string Scheduled => $"approved by enough members: effective after position {_state.Membership.Latest.Above}";
 
@@ -16,7 +16,7 @@ internal sealed partial class CertifiedHost
     /// Approves adding or replacing <paramref name="with"/>, or else removing <paramref name="without"/>. The answer reports the outcome
     /// once the approval is applied.
     /// </summary>
-    public void Approve(ConfiguredMember? with, ReplicaId without, Action<bool, string> answer)
+    public void Approve(ConfiguredMember? with, ReplicaId without, Action<ChangeFailure?, string> answer)
     {
         var latest = _state.Membership.Latest;
         var change = new KeyedChange(with, without);
@@ -24,7 +24,7 @@ internal sealed partial class CertifiedHost
         {
             bool isApproved =
                 _state.Membership.Electorates is [.., var former, _] && change.Leads(former.Configuration, latest.Configuration);
-            answer(isApproved, isApproved ? Scheduled : wrong);
+            answer(isApproved ? null : ChangeFailure.Refused, isApproved ? Scheduled : wrong);
             return;
         }
         var approval = new Approval(latest.Number, change.ApplyTo(latest.Configuration));
@@ -33,7 +33,7 @@ internal sealed partial class CertifiedHost
         Ask(ProposalKind.Configuration, approval.Wanted, default, (outcome, reason) =>
         {
             if (ChangeOutcome.ErrorOf(outcome, reason) is { } why && _approvals.Remove(asked))
-                answer(false, why);
+                answer(why.Kind, why.Text);
         });
     }
 
@@ -82,6 +82,6 @@ internal sealed partial class CertifiedHost
             ApprovalOutcome.Scheduled => Scheduled,
             _ => "another change is under way, or came first; look at the members and say it again",
         };
-        waiting.ForEach(a => a.Answer(outcome != ApprovalOutcome.Void, text));
+        waiting.ForEach(a => a.Answer(outcome == ApprovalOutcome.Void ? ChangeFailure.Busy : null, text));
     }
 }

@@ -4,7 +4,7 @@ using Quorate.Wire;
 namespace Quorate.Runtime.Groups;
 
 /// <summary>
-/// Writes the rows of the catalog that direct the autopilot (joining.md §5). The answer to an operator is an error message, or
+/// Writes the rows of the catalog that direct the autopilot (joining.md §5). The answer to an operator is an error, or
 /// <see langword="null"/> on success.
 /// </summary>
 internal sealed class AutopilotRows(Member member, ICatalog catalog, InternalClient client)
@@ -12,10 +12,11 @@ internal sealed class AutopilotRows(Member member, ICatalog catalog, InternalCli
     private long _update;
 
     /// <summary>Pauses or resumes the autopilot for an operator.</summary>
-    public void Pause(bool isPaused, Action<string?> answer) => Send(Since.Autopilot, GroupOperation.Pause, w => w.Bool(isPaused), answer);
+    public void Pause(bool isPaused, Action<ChangeError?> answer) =>
+        Send(Since.Autopilot, GroupOperation.Pause, w => w.Bool(isPaused), answer);
 
     /// <summary>Sets the target number of voters for an operator.</summary>
-    public void SetTarget(VoterTargetRow target, Action<string?> answer) =>
+    public void SetTarget(VoterTargetRow target, Action<ChangeError?> answer) =>
         Send(Since.VoterTarget, GroupOperation.SetVoterTarget, w => w.Bytes(target.Encode()), answer);
 
     /// <summary>Replaces the row that this member has applied, if the rules level allows. The caller repeats it until it succeeds.</summary>
@@ -43,11 +44,11 @@ internal sealed class AutopilotRows(Member member, ICatalog catalog, InternalCli
             UpdateTarget(new VoterTargetRow(voters, Setting: 0));
     }
 
-    private void Send(RulesLevel level, GroupOperation operation, Action<ByteWriter> arguments, Action<string?> answer)
+    private void Send(RulesLevel level, GroupOperation operation, Action<ByteWriter> arguments, Action<ChangeError?> answer)
     {
-        const string unknown = "the leader changed: repeat this command" + ChangeOutcome.MayHappen;
+        var unknown = ChangeError.Unknown("the leader changed: repeat this command");
         if (member.Rules.Validate(level) is { } refusal)
-            answer(refusal);
+            answer(ChangeError.Refused(refusal));
         else
             client.Enqueue(operation, arguments, code => answer(code == AnswerCode.Done ? null : unknown), () => answer(unknown));
     }

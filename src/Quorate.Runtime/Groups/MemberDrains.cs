@@ -10,15 +10,12 @@ namespace Quorate.Runtime.Groups;
 /// </summary>
 internal sealed class MemberDrains(Member member, ICatalog catalog, InternalClient client, GroupAdmission admission)
 {
-    /// <summary>Part of every answer that reports a drain in progress. `quorate members remove --timeout` waits on it.</summary>
-    public const string InProgress = "is being drained";
-
     /// <summary>The drains that were admitted, with the numbers of their commands, which may not be applied yet.</summary>
     private readonly List<(byte Id, long Command)> _starting = [];
 
     /// <summary>Starts to drain a member that an operator removes, unless that cannot succeed. A refusal changes nothing.</summary>
     /// <returns>The refusal or the progress, or <see langword="null"/> if the member holds nothing that the others need.</returns>
-    public string? DrainForRemoval(ReplicaId id)
+    public ChangeError? DrainForRemoval(ReplicaId id)
     {
         var holding = catalog.Groups.Where(g => g.Partitions.Any(p => p.Names(id))).ToList();
         string? unshared = holding.Count == 0 ? ValidateGossipHandover(id) : null;
@@ -27,20 +24,23 @@ internal sealed class MemberDrains(Member member, ICatalog catalog, InternalClie
         if (member.Membership.Validate(MembershipChange.Remove, id, "") is { } refusal)
             return refusal;
         if (unshared is not null)
-            return $"member {id.Value} {InProgress}: {unshared}. Repeat this command until it succeeds";
+            return ChangeError.Draining(id, $": {unshared}. Repeat this command until it succeeds");
         string? trouble = holding.Find(static g => g.Trouble.Length > 0)?.Trouble;
         if (!holding.TrueForAll(g => g.Drained.Contains(id.Value)))
         {
             Mutants.Run(Mutant.RefusedRemovalDrains, () => Drain(id, true));
             _starting.RemoveAll(drain => !client.IsPending(drain.Command));
             if (admission.ValidateDrain(id, _starting.ConvertAll(static drain => drain.Id)) is { } reason)
-                return $"member {id.Value} cannot be removed, and nothing was changed: {reason}";
+                return ChangeError.Refused($"member {id.Value} cannot be removed, and nothing was changed: {reason}");
             _starting.Add((id.Value, Drain(id, true)));
             trouble = null;
         }
-        return $"member {id.Value} {InProgress}, and still holds {holding.Sum(g => g.Partitions.Count(p => p.Names(id)))} replicas of "
-            + $"groups{(trouble is null ? "" : $" ({trouble})")}. Repeat this command until it succeeds, or cancel the drain with: "
-            + $"quorate members keep {id.Value}";
+        return ChangeError.Draining(
+            id,
+            $", and still holds {holding.Sum(g => g.Partitions.Count(p => p.Names(id)))} replicas of "
+                + $"groups{(trouble is null ? "" : $" ({trouble})")}. Repeat this command until it succeeds, or cancel the drain with: "
+                + $"quorate members keep {id.Value}"
+        );
     }
 
     /// <summary>Determines whether a partition names a member, or it has gossip data that no other member has.</summary>
@@ -108,9 +108,9 @@ internal sealed class MemberDrains(Member member, ICatalog catalog, InternalClie
     }
 
     /// <summary>Cancels the drain of a member. The answer is <see langword="null"/> when that is committed, or if there is none.</summary>
-    public void Keep(ReplicaId id, Action<string?> answer)
+    public void Keep(ReplicaId id, Action<ChangeError?> answer)
     {
-        const string unknown = "the leader changed before the drain was cancelled: repeat this command" + ChangeOutcome.MayHappen;
+        var unknown = ChangeError.Unknown("the leader changed before the drain was cancelled: repeat this command");
         if (member.Membership.Validate(MembershipChange.Keep, id, "") is { } refusal)
             answer(refusal);
         else if (catalog.Groups.Count == 0)

@@ -1,6 +1,7 @@
 using System.Globalization;
 using Quorate.Runtime.Frontends;
 using Quorate.Runtime.Groups;
+using Quorate.Runtime.Membership;
 using Quorate.Wire;
 
 namespace Quorate.Runtime.Joining;
@@ -28,11 +29,11 @@ internal sealed class VoterTarget(Instance instance, Member member)
 
     private ClusterConfiguration Present => member.Sessions.Configuration;
 
-    /// <summary>Sets the target for an operator. The answer is an error message, or <see langword="null"/> on success.</summary>
-    public void Set(int voters, Action<string?> answer)
+    /// <summary>Sets the target for an operator. The answer is an error, or <see langword="null"/> on success.</summary>
+    public void Set(int voters, Action<ChangeError?> answer)
     {
         if (voters is < 1 or > Max)
-            answer($"the number of voters must be from 1 to {Max}, but it is {voters}");
+            answer(ChangeError.Refused($"the number of voters must be from 1 to {Max}, but it is {voters}"));
         else
             Rows.SetTarget(new VoterTargetRow(voters, Setting), answer);
     }

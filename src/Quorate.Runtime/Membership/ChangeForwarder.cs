@@ -6,16 +6,16 @@ namespace Quorate.Runtime.Membership;
 internal sealed record ChangeRequest(MembershipChange Change, byte[] Ids, string Address = "");
 
 /// <summary>
-/// Performs an operator's membership change at the leader, whichever member has authorized it. An answer is an error message, or
+/// Performs an operator's membership change at the leader, whichever member has authorized it. An answer is an error, or
 /// <see langword="null"/> on success.
 /// </summary>
 internal sealed class ChangeForwarder(Member member)
 {
-    private readonly List<(ulong Number, ReplicaId Leader, Action<string?> Answer)> _sent = [];
+    private readonly List<(ulong Number, ReplicaId Leader, Action<ChangeError?> Answer)> _sent = [];
     private ulong _lastNumber = PeerFacts.NonceOf(member.Now); // an answer to an earlier process must match no request
 
     /// <summary>Sends the request to the leader. If that is impossible, this member refuses it.</summary>
-    public void Submit(ChangeRequest request, Action<string?> answer)
+    public void Submit(ChangeRequest request, Action<ChangeError?> answer)
     {
         var leader = member.Status.Leader;
         bool isFollower = !leader.IsNone && leader != member.Options.Self && !member.Status.OrdersRequests;
@@ -39,7 +39,7 @@ internal sealed class ChangeForwarder(Member member)
     public void OnLinkDown(ReplicaId peer)
     {
         foreach (var (number, _, _) in _sent.FindAll(sent => sent.Leader == peer))
-            Complete(number, "the link to the leader was lost" + ChangeOutcome.MayHappen);
+            Complete(number, ChangeError.Unknown("the link to the leader was lost"));
     }
 
     /// <summary>Handles a request or an answer. Returns false if the frame is malformed.</summary>
@@ -49,22 +49,22 @@ internal sealed class ChangeForwarder(Member member)
         ulong number = r.UInt64();
         if (r.Bool())
         {
-            string error = r.Text();
+            var error = ChangeError.Read(ref r);
             if (r.Ok)
-                Complete(number, error.Length > 0 ? error : null);
+                Complete(number, error);
             return r.Ok;
         }
         var request = new ChangeRequest((MembershipChange)r.Byte(), r.Sized().ToArray(), r.Text());
         if (!r.Ok || request is not ({ Change: MembershipChange.Voters } or { Change: < MembershipChange.Voters, Ids.Length: 1 }))
             return false;
         if (member.Sessions.Configuration.Find(from) is null)
-            Answer(from, number, "this member is not in the cluster, or not any more: ask another one");
+            Answer(from, number, ChangeError.NotInCluster);
         else
             Execute(request, error => Answer(from, number, error));
         return true;
     }
 
-    private void Execute(ChangeRequest request, Action<string?> answer)
+    private void Execute(ChangeRequest request, Action<ChangeError?> answer)
     {
         if (request.Change == MembershipChange.Voters)
             member.Membership.SetVoters(Array.ConvertAll(request.Ids, static id => new ReplicaId(id)), answer);
@@ -72,15 +72,15 @@ internal sealed class ChangeForwarder(Member member)
             member.Change(request.Change, new ReplicaId(request.Ids[0]), request.Address, answer);
     }
 
-    private void Answer(ReplicaId to, ulong number, string? error)
+    private void Answer(ReplicaId to, ulong number, ChangeError? error)
     {
         if (Begin(to, number, isAnswer: true) is not { } w)
             return;
-        w.Text(error ?? "");
+        ChangeError.Write(w, error);
         member.Mesh.End(to);
     }
 
-    private void Complete(ulong number, string? error)
+    private void Complete(ulong number, ChangeError? error)
     {
         if (_sent.FindIndex(sent => sent.Number == number) is not (>= 0 and var at))
             return;

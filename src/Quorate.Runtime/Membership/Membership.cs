@@ -22,9 +22,6 @@ internal enum MembershipChange : byte
 /// </summary>
 internal sealed class Membership(SessionHost sessions, IEventLog eventLog, WindowCapacity capacity, MemberStore store, string ownAddress)
 {
-    /// <summary>The refusal while an earlier change has not been applied. The same request can succeed a moment later.</summary>
-    public const string Busy = "another change is under way";
-
     private const long RetryMicros = 250_000;
 
     private readonly ulong[] _linked = new ulong[256];
@@ -143,8 +140,8 @@ internal sealed class Membership(SessionHost sessions, IEventLog eventLog, Windo
         Propose(step.Next, (_, _) => { });
     }
 
-    /// <summary>Performs an operator's change. The answer is an error message, or <see langword="null"/> on success.</summary>
-    public void Change(MembershipChange change, ReplicaId id, string address, Action<string?> answer)
+    /// <summary>Performs an operator's change. The answer is an error, or <see langword="null"/> on success.</summary>
+    public void Change(MembershipChange change, ReplicaId id, string address, Action<ChangeError?> answer)
     {
         var present = sessions.Configuration;
         if (Validate(change, id, address) is { } wrong)
@@ -166,17 +163,17 @@ internal sealed class Membership(SessionHost sessions, IEventLog eventLog, Windo
     }
 
     /// <summary>Explains why a change would be refused now, or returns <see langword="null"/>.</summary>
-    public string? Validate(MembershipChange change, ReplicaId id, string address) =>
+    public ChangeError? Validate(MembershipChange change, ReplicaId id, string address) =>
         ValidateLeadership() ?? ValidateChange(change, id, address, sessions.Configuration);
 
     /// <summary>
     /// Makes exactly these members voters, and the other voters learners. Only protocols that allow it in one record accept this (zab.md
     /// §4.2).
     /// </summary>
-    public void SetVoters(IReadOnlyCollection<ReplicaId> voters, Action<string?> answer)
+    public void SetVoters(IReadOnlyCollection<ReplicaId> voters, Action<ChangeError?> answer)
     {
         var next = sessions.Configuration;
-        string? wrong = ValidateLeadership();
+        var wrong = ValidateLeadership();
         foreach (var id in voters)
             if (next.Find(id) is not { Voter: true })
                 wrong ??= ValidateChange(MembershipChange.Promote, id, "", next);
@@ -189,15 +186,21 @@ internal sealed class Membership(SessionHost sessions, IEventLog eventLog, Windo
     }
 
     /// <summary>Explains why no change can be proposed now. If it returns null, the applied configuration is the latest.</summary>
-    public string? ValidateLeadership() =>
-        !sessions.Leading || Host is null ? "this member does not lead"
-        : _asked || sessions.ConfigurationIndex != Host.Status.ConfigurationIndex ? Busy
+    public ChangeError? ValidateLeadership() =>
+        !sessions.Leading || Host is null ? ChangeError.NotLeading
+        : _asked || sessions.ConfigurationIndex != Host.Status.ConfigurationIndex ? ChangeError.OtherChange
         : null;
 
-    private void ProposeAsked(ClusterConfiguration next, Action<string?> answer) =>
+    private void ProposeAsked(ClusterConfiguration next, Action<ChangeError?> answer) =>
         Propose(next, (outcome, reason) => answer(ChangeOutcome.ErrorOf(outcome, reason)));
 
-    private string? ValidateChange(MembershipChange change, ReplicaId id, string address, ClusterConfiguration present)
+    private ChangeError? ValidateChange(MembershipChange change, ReplicaId id, string address, ClusterConfiguration present) =>
+        FindRefusal(change, id, address, present) is { } refusal ? ChangeError.Refused(refusal)
+        : change == MembershipChange.Promote && (present.Find(id)!.Directory == 0 || !CaughtUp(id, sessions.Now))
+            ? new(ChangeFailure.Busy, $"member {id.Value} has not caught up yet")
+        : null;
+
+    private string? FindRefusal(MembershipChange change, ReplicaId id, string address, ClusterConfiguration present)
     {
         var member = present.Find(id);
         return change switch
@@ -215,9 +218,8 @@ internal sealed class Membership(SessionHost sessions, IEventLog eventLog, Windo
             MembershipChange.Promote when member is null => $"member {id.Value} is not in the configuration",
             MembershipChange.Promote when member!.Voter => $"member {id.Value} votes already",
             MembershipChange.Promote when present.VoterCount >= Limits.MaxVoters => $"there are {Limits.MaxVoters} voters already",
-            MembershipChange.Promote when member!.Directory == 0 =>
+            MembershipChange.Promote when member!.Directory == 0 && _linked[id.Value] == 0 =>
                 $"member {id.Value} was never heard: start it, with the members of this group and itself in --members",
-            MembershipChange.Promote when !CaughtUp(id, sessions.Now) => $"member {id.Value} has not caught up yet",
             _ => null,
         };
     }

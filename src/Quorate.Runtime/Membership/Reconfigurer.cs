@@ -1,4 +1,3 @@
-using Quorate.Runtime.Groups;
 using Quorate.Transport;
 
 namespace Quorate.Runtime.Membership;
@@ -89,7 +88,7 @@ internal sealed class Reconfigurer(Member member)
         var joiner = plan.Next.Find(plan.Changed) is { Returning: true } added && IsConnected(added) ? added.Id : ReplicaId.None;
         var done = new ReconfigResult(ReconfigOutcome.Done, "", plan.Next, joiner);
         if (member.Membership.ValidateLeadership() is { } busy)
-            answer(new(ReconfigOutcome.Busy, busy));
+            answer(new(ReconfigOutcome.Busy, busy.Text));
         else if ((plan.Refusal ?? Validate(plan) ?? Drain(plan)) is { } refusal)
             answer(refusal);
         else if (plan.Next == member.Sessions.Configuration)
@@ -113,7 +112,7 @@ internal sealed class Reconfigurer(Member member)
         var before = member.Sessions.Configuration.Find(plan.Changed);
         var after = plan.Next.Find(plan.Changed);
         if (before is null && after is not null && member.Membership.Validate(MembershipChange.Add, after.Id, after.Address) is { } error)
-            return new(ReconfigOutcome.Invalid, error);
+            return new(ReconfigOutcome.Invalid, error.Text);
         bool losesVote = before is { Voter: true };
         if (losesVote && Array.Find(plan.Next.Members, m => m.Returning && IsConnected(m)) is { } joiner)
             return new(ReconfigOutcome.Busy, $"server.{ServerLine.Of(joiner).Id} is still catching up");
@@ -136,8 +135,7 @@ internal sealed class Reconfigurer(Member member)
             return null;
         if (member.Groups?.Drains.DrainForRemoval(plan.Changed) is not { } reason)
             return null;
-        bool started = reason.Contains(MemberDrains.InProgress, StringComparison.Ordinal);
-        return new(started ? ReconfigOutcome.Draining : ReconfigOutcome.Invalid, reason);
+        return new(reason.Kind == ChangeFailure.Draining ? ReconfigOutcome.Draining : ReconfigOutcome.Invalid, reason.Text);
     }
 
     private bool IsConnected(ConfiguredMember m) =>

@@ -134,14 +134,14 @@ public sealed class RegisterMember : IMemberKind
     void IMemberKind.Stop() => Registers.Stop();
 
     /// <summary>
-    /// Changes the membership. The answer is an error message, or <see langword="null"/> on success. An added member gets its vote
+    /// Changes the membership. The answer is an error, or <see langword="null"/> on success. An added member gets its vote
     /// automatically after catching up.
     /// </summary>
-    internal void Change(MembershipChange change, ReplicaId id, string address, Action<string?> answer)
+    internal void Change(MembershipChange change, ReplicaId id, string address, Action<ChangeError?> answer)
     {
         if (Validate(change, id, address) is { } wrong)
         {
-            answer(wrong);
+            answer(new(Group is null ? ChangeFailure.Busy : ChangeFailure.Refused, wrong));
             return;
         }
         var next =

@@ -174,7 +174,7 @@ internal sealed class ScaleCluster : IMemberWorld
                 if (isDone(leader.Member.Sessions.Configuration.Find(IdOf(of))))
                     return true;
                 leader.Member.Change(change, IdOf(of), of.PeerAddress, answer =>
-                    OnLogged(leader, 1, $"{change} n{of.Number}: {answer ?? "done"}")
+                    OnLogged(leader, 1, $"{change} n{of.Number}: {answer?.Text ?? "done"}")
                 );
                 leader.WakeAfter(1);
                 return false;

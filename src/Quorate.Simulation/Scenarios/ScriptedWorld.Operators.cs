@@ -78,7 +78,7 @@ internal sealed partial class ScriptedWorld
         asked.Member.Membership.Change(change, new ReplicaId((byte)member.Number), member.PeerAddress, wrong =>
         {
             answered = true;
-            Print($"members {verb} {name}: {wrong ?? "done"}");
+            Print($"members {verb} {name}: {wrong?.Text ?? "done"}");
         });
         asked.WakeAt(Schedule.NowMicros + 1);
         if (tokens.Take("later"))

@@ -1,4 +1,5 @@
 using Quorate.Client;
+using Quorate.Runtime.Membership;
 
 namespace Quorate.Hosting;
 
@@ -7,7 +8,10 @@ internal static class AdminErrors
 {
     private const string OriginalKey = "Quorate.AuditText";
 
-    public static QuorateException Create(string reason) => new(RefusalTexts.RewordPhrases(reason)) { Data = { [OriginalKey] = reason } };
+    public static QuorateException Create(string reason) => Create(ChangeError.Refused(reason));
+
+    public static QuorateException Create(ChangeError error) =>
+        new(RefusalTexts.RewordPhrases(error.Text)) { ChangeFailure = error.Kind, Data = { [OriginalKey] = error.Text } };
 
     public static string AuditTextOf(QuorateException error) => error.Data[OriginalKey] as string ?? error.Message;
 }

@@ -336,7 +336,10 @@ internal sealed class MemberRunner : IAsyncDisposable
         {
             failed(
                 AdminErrors.Create(
-                    $"no cluster is formed yet, or this instance is no member of it: {Candidacy?.Activity ?? "it is not running"}"
+                    new ChangeError(
+                        ChangeFailure.NotLeader,
+                        $"no cluster is formed yet, or this instance is no member of it: {Candidacy?.Activity ?? "it is not running"}"
+                    )
                 )
             );
             return;
@@ -388,11 +391,11 @@ internal sealed class MemberRunner : IAsyncDisposable
         if (answered)
             return answer!;
         throw AdminErrors.Create(
-            (
+            ChangeError.Unknown(
                 _ended.Task.IsCompleted
                     ? "the member has stopped"
                     : string.Create(CultureInfo.InvariantCulture, $"no answer within {QueryTimeout.TotalSeconds} s")
-            ) + ChangeOutcome.MayHappen
+            )
         );
     }
 

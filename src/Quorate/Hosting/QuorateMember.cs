@@ -217,7 +217,7 @@ public sealed partial class QuorateMember : IServed
     /// <summary>Removes a member from the cluster.</summary>
     /// <remarks>
     /// If the member holds replicas of partition groups, the cluster first drains the member by moving those replicas to other members.
-    /// While the drain is in progress, the call throws an exception. Repeat the call until it succeeds.
+    /// While the drain is in progress, the call fails with <see cref="ChangeFailure.Draining"/>. Repeat it until it succeeds.
     /// </remarks>
     /// <param name="id">The ID of the member to remove.</param>
     /// <param name="cancellationToken">Cancels the wait, but not the change.</param>
@@ -293,13 +293,13 @@ public sealed partial class QuorateMember : IServed
         ConfiguredMember? with = null;
         if (line is not null && KeysFile.ReadLine(line, out with) is { } wrong)
             throw new QuorateException(wrong);
-        var (counts, said) = await _runner
-            .QueryAsync<(bool, string)>(
-                (member, answer) => member.Approve(with, new ReplicaId(without), (counts, said) => answer((counts, said))),
+        var (failure, said) = await _runner
+            .QueryAsync<(ChangeFailure?, string)>(
+                (member, answer) => member.Approve(with, new ReplicaId(without), (failure, said) => answer((failure, said))),
                 cancellationToken
             )
             .ConfigureAwait(false);
-        return counts ? said : throw AdminErrors.Create(said);
+        return failure is { } kind ? throw AdminErrors.Create(new ChangeError(kind, said)) : said;
     }
 
     /// <summary>Gets the current content of the keys file, which a new member needs in order to join this PBFT cluster.</summary>
@@ -318,11 +318,11 @@ public sealed partial class QuorateMember : IServed
             (member, answer) =>
             {
                 if (member.Status.OrdersRequests)
-                    answer($"nobody leads with the protocol {Options.Protocol}: there is nothing to hand over");
+                    answer(ChangeError.Refused($"nobody leads with the protocol {Options.Protocol}: there is nothing to hand over"));
                 else if (NoLeaderReason(member) is { } nobody)
-                    answer(nobody);
+                    answer(new(ChangeFailure.NotLeader, nobody));
                 else if (member.Host is null || member.Status.Role != Kernel.Role.Leader)
-                    answer("this member does not lead");
+                    answer(ChangeError.NotLeading);
                 else
                 {
                     _recording?.Ask(RecordAsk.Transfer, [to]);
@@ -344,7 +344,7 @@ public sealed partial class QuorateMember : IServed
             {
                 if (member.Host is null)
                 {
-                    answer("nothing is damaged at this member");
+                    answer(ChangeError.Refused("nothing is damaged at this member"));
                     return;
                 }
                 var now = BootClock.Now();
@@ -385,7 +385,7 @@ public sealed partial class QuorateMember : IServed
     private Task ChangeAutopilotAsync(
         string what,
         string argument,
-        Action<Member, Action<string?>> change,
+        Action<Member, Action<ChangeError?>> change,
         CancellationToken cancellationToken
     ) =>
         AuditLog.RecordAsync(
@@ -405,7 +405,7 @@ public sealed partial class QuorateMember : IServed
             SubmitAsync(request, cancellationToken)
         );
 
-    /// <summary>Waits up to five seconds for an earlier change, which may be one that the cluster has begun by itself.</summary>
+    /// <summary>Waits up to five seconds while the leader is busy, for example with a change that it has begun by itself.</summary>
     private async Task SubmitAsync(ChangeRequest request, CancellationToken cancellationToken)
     {
         if (_keyedIdentity is not null)
@@ -417,25 +417,28 @@ public sealed partial class QuorateMember : IServed
                 member.Changes.Submit(request, answer);
             }
         );
-        string? error;
+        ChangeError? error;
         int retries = 50;
-        while ((error = await _runner.QueryAsync(submit, cancellationToken).ConfigureAwait(false)) == Membership.Busy && retries-- > 0)
+        while (
+            (error = await _runner.QueryAsync(submit, cancellationToken).ConfigureAwait(false)) is { Kind: ChangeFailure.Busy }
+            && retries-- > 0
+        )
             await Task.Delay(100, cancellationToken).ConfigureAwait(false);
         if (error is not null)
-            throw AdminErrors.Create(error);
+            throw AdminErrors.Create(error.Value);
     }
 
-    private static Action<Member, Action<string?>> WithLeader(Action<Member, Action<string?>> operation) =>
+    private static Action<Member, Action<ChangeError?>> WithLeader(Action<Member, Action<ChangeError?>> operation) =>
         (member, answer) =>
         {
             if (NoLeaderReason(member) is { } reason)
-                answer(reason);
+                answer(new(ChangeFailure.NotLeader, reason));
             else
                 operation(member, answer);
         };
 
     /// <summary>Runs an operation on the event loop. It answers null on success, or an error, which is thrown.</summary>
-    private async Task ExecuteAsync(Action<Member, Action<string?>> ask, CancellationToken cancellationToken)
+    private async Task ExecuteAsync(Action<Member, Action<ChangeError?>> ask, CancellationToken cancellationToken)
     {
         if (await _runner.QueryAsync(ask, cancellationToken).ConfigureAwait(false) is { } wrong)
             throw AdminErrors.Create(wrong);
@@ -531,7 +534,7 @@ public sealed partial class QuorateMember : IServed
         var present = member.KnownConfiguration;
         var self = member.Options.Self;
         if (present.Find(self) is null)
-            return "this member is not in the cluster, or not any more: ask another one";
+            return ChangeError.NotInCluster.Text;
         string[] missing = [.. present.Members.Where(m => m.Id != self && !member.Mesh.IsUp(m.Id)).Select(m => member.Mesh.Describe(m.Id))];
         string away = missing.Length == 0 ? "" : $"; not there: {string.Join(", ", missing)}";
         return $"nobody leads: {VoterReachability.Of(present, self, member.Mesh)}{away}";

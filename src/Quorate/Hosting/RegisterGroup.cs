@@ -67,16 +67,18 @@ public sealed class RegisterGroup(QuorateOptions options, ILogger logger)
 
     private async Task ChangeGroupAsync(MembershipChange change, byte id, string address, CancellationToken cancellationToken)
     {
-        var (answered, wrong) = await QueryAsync<string?>(
+        var (answered, wrong) = await QueryAsync<ChangeError?>(
                 (member, answer) => member.Change(change, new ReplicaId(id), address, answer),
                 s_changeTimeout,
                 cancellationToken
             )
             .ConfigureAwait(false);
         if (!answered)
-            throw AdminErrors.Create("still under way: the group looks through its registers first, see status");
-        if (wrong is not null)
-            throw AdminErrors.Create(wrong);
+            throw AdminErrors.Create(
+                new ChangeError(ChangeFailure.Unknown, "still under way: the group looks through its registers first, see status")
+            );
+        if (wrong is { } error)
+            throw AdminErrors.Create(error);
     }
 
     private protected override GroupProtocol Protocol => GroupProtocol.CasPaxos(new CasPaxosOptions());

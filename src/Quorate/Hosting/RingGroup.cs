@@ -47,9 +47,9 @@ public sealed class RingGroup(QuorateOptions options, ILogger logger) : PumpedGr
             )
             .ConfigureAwait(false);
         if (!answered)
-            throw AdminErrors.Create("it is not known whether the message was sent" + ChangeOutcome.MayHappen);
+            throw AdminErrors.Create(ChangeError.Unknown("it is not known whether the message was sent"));
         if (!delivered)
-            throw AdminErrors.Create("too many messages wait for the ring: this one was not sent");
+            throw AdminErrors.Create(new ChangeError(ChangeFailure.Busy, "too many messages wait for the ring: this one was not sent"));
     }
 
     /// <summary>Returns the current ring configuration, and then everything that the ring delivers at this member, without gaps.</summary>

@@ -1,7 +1,6 @@
 using System.Globalization;
 using System.Text.Json;
 using Microsoft.AspNetCore.Http;
-using Quorate.Hosting;
 using Quorate.Runtime.Joining;
 using Quorate.Shell;
 
@@ -80,20 +79,20 @@ internal sealed class AdminApi(QuorateMember member)
 
     private async Task<ApiError> CreateErrorAsync(QuorateException error, CancellationToken stop)
     {
-        string reason = AdminErrors.AuditTextOf(error);
+        var refusal = ApiError.Of(error);
         try
         {
             var status = await member.StatusAsync(stop).ConfigureAwait(false);
             if (status.Leader == status.Id)
-                return new ApiError(reason, status.Leader);
+                return refusal with { Leader = status.Leader };
             string where = status.Members.FirstOrDefault(m => m.Id == status.Leader)?.Http ?? "";
             string unknown =
                 where.Length > 0 || status.Leader == 0 ? "" : $"; member {status.Leader} is the leader, but its HTTP address is unknown";
-            return new ApiError(reason + unknown, status.Leader, where);
+            return refusal with { Error = refusal.Error + unknown, Leader = status.Leader, LeaderHttp = where };
         }
         catch (QuorateException)
         {
-            return new ApiError(reason, member.Leader); // the member has stopped, as the first error reports
+            return refusal with { Leader = member.Leader }; // the member has stopped, as the first error reports
         }
     }
 

@@ -2,7 +2,6 @@ using System.Text;
 using System.Text.Json;
 using Microsoft.AspNetCore.Http;
 using Quorate.Client;
-using Quorate.Hosting;
 using Quorate.Http.Responses;
 
 namespace Quorate.Http;
@@ -64,7 +63,7 @@ internal static class Reply
         }
         catch (QuorateException error) when (!context.Response.HasStarted)
         {
-            await ErrorAsync(context, refused, AdminErrors.AuditTextOf(error)).ConfigureAwait(false);
+            await ErrorAsync(context, refused, ApiError.Of(error)).ConfigureAwait(false);
         }
         catch (QuorateException)
         {

@@ -4,8 +4,6 @@ using System.Text.Encodings.Web;
 using System.Text.Json;
 using System.Threading.Channels;
 using Quorate.Runtime.Frontends;
-using Quorate.Runtime.Groups;
-using Quorate.Runtime.Membership;
 using Quorate.Storage.FileSystem;
 
 namespace Quorate.Hosting;
@@ -75,12 +73,12 @@ internal sealed class AuditLog : IAudit
         catch (QuorateException error)
         {
             string reason = AuditWording.Of(AdminErrors.AuditTextOf(error));
-            outcome =
-                (
-                    reason.Contains(ChangeOutcome.MayHappen, StringComparison.Ordinal) ? "unknown: "
-                    : reason.Contains(MemberDrains.InProgress, StringComparison.Ordinal) ? "started: "
-                    : IAudit.Refused
-                ) + reason;
+            outcome = error.ChangeFailure switch
+            {
+                ChangeFailure.Unknown => "unknown: " + reason,
+                ChangeFailure.Draining => "started: " + reason,
+                _ => IAudit.Refused + reason,
+            };
             throw;
         }
         finally

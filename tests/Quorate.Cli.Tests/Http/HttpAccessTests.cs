@@ -177,17 +177,23 @@ public sealed class HttpAccessTests : IDisposable, IAudit
     }
 
     [Theory]
-    [InlineData(null, "done")]
-    [InlineData("this member does not lead", "refused: this member does not lead")]
-    [InlineData("leadership was lost" + ChangeOutcome.MayHappen, "unknown: leadership was lost; it may happen yet")]
+    [InlineData(null, null, "done")]
+    [InlineData(ChangeFailure.NotLeader, "this member does not lead", "refused: this member does not lead")]
+    [InlineData(ChangeFailure.Unknown, "leadership was lost; it may happen yet", "unknown: leadership was lost; it may happen yet")]
     [InlineData(
+        ChangeFailure.Refused,
         "index 3 is also damaged and would be lost with index 2: specify it as well",
         "refused: index 3 above 2 is damaged, too, and would be lost with it: name it as well"
     )]
-    [InlineData("member 3 is being drained", "started: member 3 is being drained")]
-    public async Task A_change_of_the_members_is_audited_with_its_own_outcome_whatever_the_response(string? failure, string outcome)
+    [InlineData(ChangeFailure.Refused, "member 4 is being drained", "refused: member 4 is being drained")]
+    [InlineData(ChangeFailure.Draining, "member 3 is being drained", "started: member 3 is being drained")]
+    public async Task A_change_of_the_members_is_audited_with_its_own_outcome_whatever_the_response(
+        ChangeFailure? kind,
+        string? failure,
+        string outcome
+    )
     {
-        var change = failure is null ? Task.CompletedTask : Task.FromException(AdminErrors.Create(failure));
+        var change = failure is null ? Task.CompletedTask : Task.FromException(AdminErrors.Create(new ChangeError(kind!.Value, failure)));
         var route = Audited("/api/members/remove", context => Reply.HandleAsync(context, 409, async () =>
             {
                 await HttpAudit.TrackAsync(context, change);

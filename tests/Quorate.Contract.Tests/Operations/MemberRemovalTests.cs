@@ -41,6 +41,9 @@ public sealed class MemberRemovalTests
         );
         Assert.True(answers.Count(answer => answer.Body.Contains("is being drained")) < 2, string.Join('\n', answers));
         Assert.All(answers, answer => Assert.Matches("is being drained|nothing was changed|is not the leader", answer.Body));
+        Assert.All(answers, answer =>
+            Assert.Matches("(?s)drained.*: \"Draining|was changed.*: \"Refused|leader.*: \"NotLeader", answer.Body)
+        );
     }
 
     [Fact]

@@ -66,11 +66,11 @@ internal sealed class MemberCluster
     public string? SetVoters(params byte[] ids) =>
         Ask((membership, answer) => membership.SetVoters([.. ids.Select(id => new ReplicaId(id))], answer));
 
-    private string? Ask(Action<Membership.Membership, Action<string?>> question)
+    private string? Ask(Action<Membership.Membership, Action<Membership.ChangeError?>> question)
     {
         string? answer = "none";
         Network.Until(() => HasLeader); // a change may end a leadership
-        question(Leader.Member.Membership, a => answer = a);
+        question(Leader.Member.Membership, a => answer = a?.Text);
         Network.Until(() => answer != "none");
         return answer;
     }

@@ -134,7 +134,7 @@ public class ResizeTests
     {
         var cluster = Formed(4, 2);
         var member = cluster.Members.First(static m => m.Member.Groups!.All.Count > 0);
-        Assert.Contains(MemberDrains.InProgress, cluster.ChangeMembership(MembershipChange.Remove, member), StringComparison.Ordinal);
+        Assert.Contains("is being drained", cluster.ChangeMembership(MembershipChange.Remove, member), StringComparison.Ordinal);
         cluster.Until(() => member.Member.Groups!.All.Count == 0, "the member is drained");
         Assert.Null(cluster.ChangeMembership(MembershipChange.Keep, member));
         Assert.Empty(cluster.Group!.Drained);

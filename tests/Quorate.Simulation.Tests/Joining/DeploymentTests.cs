@@ -451,7 +451,7 @@ public class DeploymentTests
         string? error = "there is no answer";
         fleet
             .Members.First(member => member != fleet.Leader)
-            .Member.Groups!.Planner.AutopilotRows.Pause(isPaused, answer => error = answer);
+            .Member.Groups!.Planner.AutopilotRows.Pause(isPaused, answer => error = answer?.Text);
         fleet.Run(Second);
         Assert.Null(error);
     }

@@ -118,7 +118,9 @@ public class VoterTargetTests
     private static string? SetTarget(Fleet fleet, int voters)
     {
         string? error = "there is no answer";
-        fleet.Members.First(member => member != fleet.Leader).Instance!.Managed!.Autopilot.Target.Set(voters, answer => error = answer);
+        fleet
+            .Members.First(member => member != fleet.Leader)
+            .Instance!.Managed!.Autopilot.Target.Set(voters, answer => error = answer?.Text);
         fleet.Run(Second);
         return error;
     }
