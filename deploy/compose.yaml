@@ -1,5 +1,5 @@
 # Three members on one machine: docker compose -f deploy/compose.yaml up --detach
-# The ports are published on loopback only, because the client ports have neither TLS nor users.
+# The ports are published on loopback only. Without QUORATE_SECRET, they admit every caller.
 # Each port has the same number inside and outside its container, so that `quorate status --servers` works from both sides.
 x-member: &member
   build:
@@ -22,6 +22,10 @@ x-member: &member
 x-environment: &environment
   QUORATE_MEMBERS: 1=quorate-1:7101,2=quorate-2:7101,3=quorate-3:7101
   QUORATE_PEER: "[::]:7101"
+  # These come from the shell, if they are set there (docs/run/security.md).
+  QUORATE_SECRET:
+  QUORATE_PREVIOUSSECRET:
+  QUORATE_OPENPORTS:
 
 services:
   quorate-1:

@@ -3,10 +3,19 @@ replicas: 3
 # States that the volumes already contain a cluster. With join, the pods then never form one. Without it, more than 9 can be installed.
 existingCluster: false
 
+secret:
+  # A Secret with the key "secret", which authenticates and encrypts the connections of members and clients (docs/run/security.md).
+  secretName: ""
+  # While you change the secret: the Secret that holds the former one.
+  previousSecretName: ""
+  # The ports that also admit callers without a credential: "client", "peer", "client,peer" or "none".
+  openPorts: ""
+
 join:
-  # The pods choose their ids and voters by themselves, so that changing replicas is enough to scale. It needs secretName or tls.secretName.
+  # The pods choose their ids and voters by themselves, so that changing replicas is enough to scale.
+  # It needs secret.secretName, tls.secretName or join.secretName.
   enabled: false
-  # A Secret with the key "secret", with which the pods authenticate each other if TLS is not used.
+  # A Secret with the key "secret", for the setting clusterSecret. It protects only the peer port, so prefer secret.secretName.
   secretName: ""
   # The number of pods that form the cluster, and that vote.
   voters: 3

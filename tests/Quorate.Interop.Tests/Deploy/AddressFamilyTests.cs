@@ -4,7 +4,7 @@ namespace Quorate.Interop.Tests.Deploy;
 public sealed class AddressFamilyTests
 {
     private const string Fast = "settings.electionTimeoutMs=500,settings.minSessionTimeout=4s";
-    private const string Join = "join.enabled=true,join.secretName=cluster,settings.formingDelayMs=500";
+    private const string Join = "join.enabled=true,secret.secretName=cluster,settings.formingDelayMs=500";
     private const string Tls = "tls.secretName=certificates";
 
     [NeedsTheory(Needs.Helm | Needs.Namespaces)]

@@ -17,6 +17,7 @@ public sealed class ChartInstallationTests : IClassFixture<ControlPlane>
     [NeedsTheory(Needs.Kubernetes)]
     [InlineData("defaults", "prod", "replicas=3")]
     [InlineData("secure", "prod", "join.enabled=true,tls.secretName=certificates,users.secretName=accounts")]
+    [InlineData("rotating", "prod", "secret.secretName=new,secret.previousSecretName=old,secret.openPorts=client")]
     [InlineData("idle", "prod", "replicas=1,maintenance=true,antiAffinity=preferred,networkPolicy.enabled=false")]
     [InlineData("numbers", "prod", "image.tag=7,nodeSelector.rack=7,podAnnotations.a=true,settings.tickTime=200")]
     [InlineData("quorate", "1234", Join), InlineData("true", "no", Join), InlineData("null", "null", Join)]

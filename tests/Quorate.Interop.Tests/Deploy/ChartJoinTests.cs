@@ -10,7 +10,11 @@ public sealed class ChartJoinTests
     private const string Departing = "departing: this member";
 
     [NeedsTheory(Needs.Helm)]
-    [InlineData("", "either join.secretName or tls.secretName")]
+    [InlineData("", "set secret.secretName or tls.secretName")]
+    [InlineData($"{WithSecret},secret=null", "QUORATE_CLUSTERSECRET")]
+    [InlineData($"{WithSecret},secret.secretName=s", "set secret.openPorts=client")]
+    [InlineData($"{WithSecret},secret.previousSecretName=s", "need secret.secretName")]
+    [InlineData("secret.secretName=s,secret.openPorts=peer", "open peer port")]
     [InlineData($"{WithSecret},{WithTls}", "either join.secretName or tls.secretName")]
     [InlineData($"{WithSecret},replicas=32", "kind: RoleBinding"), InlineData($"{WithSecret},replicas=33", "at most 32")]
     [InlineData($"{WithSecret},replicas=2", "needs join.voters pods")]
@@ -48,8 +52,9 @@ public sealed class ChartJoinTests
         Assert.All(containers.Terminate(pods[..2]), static log => Assert.DoesNotContain(Departing, log));
     }
 
-    /// <summary>Pods with certificates are replaced in turn. A new secret needs all to be replaced at once.</summary>
+    /// <summary>Pods that keep their credential are replaced in turn. A new cluster secret needs all to be replaced at once.</summary>
     [NeedsTheory(Needs.Helm | Needs.Namespaces), InlineData(WithTls, WithTls, 1), InlineData("", WithSecret, 3)]
+    [FullData("secret.secretName=shared", "secret.secretName=shared", 1)]
     public void A_release_with_listed_members_is_converted(string before, string after, int podsAtOnce)
     {
         var (listed, joining) = (Pods(before), Pods($"{Join},{after},existingCluster=true,replicas=4"));

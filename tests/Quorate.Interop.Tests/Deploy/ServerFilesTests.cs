@@ -3,15 +3,25 @@ namespace Quorate.Interop.Tests.Deploy;
 /// <summary>Checks the Compose file and the systemd unit with their own tools, and starts real members as they specify.</summary>
 public sealed class ServerFilesTests
 {
-    [NeedsFact(Needs.Compose | Needs.Namespaces)]
-    public void The_services_of_the_compose_file_form_a_cluster()
+    private const string Secret = "QUORATE_SECRET=the secret of the deployment tests";
+
+    [NeedsTheory(Needs.Compose | Needs.Namespaces), InlineData(true), FullData(false)]
+    public void The_services_of_the_compose_file_form_a_cluster(bool hasSecret)
     {
-        var services = Yaml.PrintedBy("docker-compose", "-f", PathOf("compose.yaml"), "config")[0]["services"].Fields();
+        string[] shell = hasSecret ? [Secret] : [];
+        var client = Containers.Outsider with { Environment = shell };
+        var services = Yaml.PrintedBy(["env", .. shell, "docker-compose", "-f", PathOf("compose.yaml"), "config"])[0]["services"].Fields();
         Container[] members =
         [
             .. services.Select(static service => new Container(
                 $"{service.Key}",
-                [.. service.Value["environment"].Fields().Select(static v => $"{v.Key}={v.Value}")],
+                [
+                    .. service
+                        .Value["environment"]
+                        .Fields()
+                        .Where(static v => $"{v.Value}" != "null")
+                        .Select(static v => $"{v.Key}={v.Value}"),
+                ],
                 [],
                 [($"{service.Key}", "/var/lib/quorate")]
             )),
@@ -22,8 +32,9 @@ public sealed class ServerFilesTests
         foreach (var member in members)
             containers.Exec(member, services[member.Host]["healthcheck"]["test"].Strings()[1..]);
         containers.Exec(members[1], "quorate", "map", "put", "colors", "sky", "blue");
-        Assert.Equal("blue", containers.Exec(Containers.Outsider, "quorate", "map", "get", "colors", "sky", "--servers", "quorate-3:2183"));
-        containers.Exec(Containers.Outsider, "quorate", "status", "--servers", "quorate-3:2183");
+        Assert.Equal("blue", containers.Exec(client, "quorate", "map", "get", "colors", "sky", "--servers", "quorate-3:2183"));
+        containers.Exec(client, "quorate", "status", "--servers", "quorate-3:2183");
+        Assert.Equal(hasSecret, containers.TryExec(Containers.Outsider, "quorate", "list", "--servers", "quorate-3:2183").Code != 0);
         Assert.Equal("403", containers.StatusCodeOf("http://quorate-1:8080/api/maps/colors/sky"));
     }
 
@@ -37,7 +48,7 @@ public sealed class ServerFilesTests
                 .Select(static id => new Container($"server{id}", [], [], [($"{id}", "/var/lib/quorate")])
                 {
                     // Unsets the image's variables, which a server does not have.
-                    Environment = ["env", "-i", "DOTNET_ROOT=/run/dotnet", Unit("Environment")],
+                    Environment = ["env", "-i", "HOME=/var/lib/quorate", "DOTNET_ROOT=/run/dotnet", Unit("Environment"), Secret],
                     Arguments = Unit("ExecStart").Replace("/etc/quorate", "/var/lib/quorate", StringComparison.Ordinal).Split(' ')[1..],
                 }),
         ];
@@ -60,7 +71,7 @@ public sealed class ServerFilesTests
         Assert.Equal("", containers.Exec(members[0], verify));
 
         containers.Start(members);
-        containers.Exec(Containers.Outsider, "quorate", "status", "--servers", "server1,server2,server3");
+        containers.Exec(Containers.Outsider with { Environment = [Secret] }, "quorate", "status", "--servers", "server1,server2,server3");
         Assert.Equal("403", containers.StatusCodeOf("http://server1:8080/api/maps/colors/sky"));
     }
 

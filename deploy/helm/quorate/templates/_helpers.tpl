@@ -102,6 +102,19 @@ app.kubernetes.io/managed-by: {{ .Release.Service }}
 {{- end }}
 {{- end }}
 
+{{/* These are variables, not flags, because commands in a pod need them too. The values of an earlier release have no "secret". */}}
+{{- define "quorate.secretEnv" -}}
+{{- with (.Values.secret).secretName }}
+- { name: QUORATE_SECRET, valueFrom: { secretKeyRef: { name: {{ quote . }}, key: secret } } }
+{{- end }}
+{{- with (.Values.secret).previousSecretName }}
+- { name: QUORATE_PREVIOUSSECRET, valueFrom: { secretKeyRef: { name: {{ quote . }}, key: secret } } }
+{{- end }}
+{{- with (.Values.secret).openPorts }}
+- { name: QUORATE_OPENPORTS, value: {{ quote . }} }
+{{- end }}
+{{- end }}
+
 {{- define "quorate.env" -}}
 {{- $joins := (include "quorate.join" . | fromJson).enabled -}}
 {{- $pod := $joins | ternary "$(POD)" (printf "%s-$(QUORATE_ID)" (include "quorate.name" .)) -}}
@@ -116,6 +129,7 @@ app.kubernetes.io/managed-by: {{ .Release.Service }}
 - { name: QUORATE_MEMBERS, value: {{ include "quorate.members" . | quote }} }
 {{- end }}
 - { name: QUORATE_PEER, value: "[::]:7101" }
+{{- include "quorate.secretEnv" . }}
 {{- if .Values.tls.secretName }}
 - { name: QUORATE_ZOOKEEPER, value: "127.0.0.1:2181" }
 - { name: QUORATE_SECURECLIENTPORT, value: "[::]:2281" }

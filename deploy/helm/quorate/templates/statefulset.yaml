@@ -1,8 +1,17 @@
 {{- $join := include "quorate.join" . | fromJson -}}
 {{- $forms := and .Release.IsInstall (not .Values.existingCluster) -}}
-{{- if $join.enabled -}}
-{{- if eq (empty $join.secretName) (empty .Values.tls.secretName) -}}
-{{ fail "join.enabled: set either join.secretName or tls.secretName, so that the pods can authenticate each other." }}
+{{- $shared := .Values.secret | default dict -}}
+{{- if and (or $shared.previousSecretName $shared.openPorts) (not $shared.secretName) -}}
+{{ fail "secret.previousSecretName and secret.openPorts need secret.secretName." }}
+{{- else if $join.enabled -}}
+{{- if not (or $shared.secretName $join.secretName .Values.tls.secretName) -}}
+{{ fail "join.enabled: set secret.secretName or tls.secretName, so that the pods can authenticate each other." }}
+{{- else if and $join.secretName .Values.tls.secretName -}}
+{{ fail "join.enabled: set either join.secretName or tls.secretName, not both." }}
+{{- else if and $shared.secretName $join.secretName (not $shared.openPorts) -}}
+{{ fail "secret.secretName: set secret.openPorts=client while you move from join.secretName, or clients without the key are refused (docs/run/deployment.md)." }}
+{{- else if contains "peer" ($shared.openPorts | default "") -}}
+{{ fail "secret.openPorts: with join.enabled, any caller of an open peer port could become a member. Finish adding the secret first." }}
 {{- else if gt (int .Values.replicas) 32 -}}
 {{ fail "replicas: at most 32 are possible with join.enabled." }}
 {{- else if and $forms (lt (int .Values.replicas) (int $join.voters)) -}}
