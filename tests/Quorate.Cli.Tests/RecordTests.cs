@@ -115,6 +115,7 @@ public sealed class RecordTests : IAsyncLifetime
             await WaitForRecordAsync(member);
             using (var client = BenchConnection.Open(Address.Parse(member.ZooKeeper, out _)!.Value))
                 client.Create("/run" + run, "x"u8);
+            await _cluster.WaitUntilAsync(async () => (await member.StatusAsync()).Connections == 0);
             await member.DisposeAsync();
         }
         var lines = new List<string>();
@@ -122,6 +123,7 @@ public sealed class RecordTests : IAsyncLifetime
         Assert.True(outcome.IsClean, outcome.Breach ?? outcome.Difference ?? outcome.Damage);
         Assert.Equal(1, outcome.Segments);
         Assert.Contains(lines, l => l.Contains("accepted c1 from 127.0.0.1:", StringComparison.Ordinal));
+        Assert.Contains(lines, l => l.Contains("the other end closed (Closed)", StringComparison.Ordinal));
         Assert.Contains(lines, l => l.Contains("asked: Retire", StringComparison.Ordinal));
     }
 

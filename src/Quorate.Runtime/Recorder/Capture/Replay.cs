@@ -312,7 +312,7 @@ internal sealed class Replay
     {
         long number = _record.Var();
         var reason = new CloseReason((CloseKind)_record.Var(), _record.Text());
-        Trace($"closed c{number}: {reason}");
+        Trace($"closed c{number}: {reason.Text} ({reason.Kind})");
         _network[number].Broke(reason);
     }
 
