@@ -44,6 +44,13 @@ internal sealed class Application(WebApplication app) : IAsyncDisposable
     /// <summary>Raises ApplicationStopping. The web server still accepts requests, as it does while another service delays the stop.</summary>
     public void AnnounceStop() => app.Lifetime.StopApplication();
 
+    /// <summary>Raises ApplicationStopping with a callback that blocks all earlier ones until <see cref="StopAsync"/>.</summary>
+    public void BlockInStoppingCallback()
+    {
+        app.Lifetime.ApplicationStopping.Register(() => _finished.Task.Wait());
+        _request = Task.Run(AnnounceStop);
+    }
+
     public Task StopAsync()
     {
         _finished.TrySetResult();

@@ -49,7 +49,7 @@ public sealed class DrainTests
         Assert.Equal(2, await successor.Client.GetGossip("carts").GetCounter("items").GetAsync());
     }
 
-    [Theory, InlineData(true, 2), InlineData(true, 1), InlineData(false, 2)]
+    [Theory, FullData(true, 2), InlineData(true, 1), InlineData(false, 2)]
     public async Task When_all_stop_the_voters_wait_for_the_slowest_application(bool isDisposable, int maxMembers)
     {
         void Configure(QuorateOptions o) => (o.Disposable, o.MaxMembers) = (isDisposable, maxMembers);

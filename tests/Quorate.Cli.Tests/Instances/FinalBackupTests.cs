@@ -48,9 +48,14 @@ public sealed class FinalBackupTests
     public async Task The_last_member_reports_that_it_discards_the_data(bool hasBrokenDirectory)
     {
         await using var apps = new Applications();
-        await File.WriteAllTextAsync(apps.BackupDirectory, "a file is in the way");
         var last = apps.Create(o => o.BackupDirectory = hasBrokenDirectory ? apps.BackupDirectory : "").Member;
         await last.Ready.WaitAsync(Wait.Timeout); // without its host, which would set the exit code of this process
+        if (hasBrokenDirectory)
+        {
+            await apps.Cluster.WaitUntilAsync(() => apps.Cluster.Log.Contains("wrote the scheduled backup"));
+            Directory.Delete(apps.BackupDirectory, recursive: true);
+            await File.WriteAllTextAsync(apps.BackupDirectory, "a file is in the way");
+        }
 
         await last.StopAsync();
 

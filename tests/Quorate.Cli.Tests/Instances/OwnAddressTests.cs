@@ -29,7 +29,7 @@ public sealed class OwnAddressTests : IDisposable
     [InlineData("--join host1:7101,host2:7101", "any machine that reaches 10.0.0.1:7101")]
     [InlineData("--join host1:7101,host2:7101 --peer host1:7101", "host2:7101 is on another machine")]
     [InlineData("--join host2:7101 --peer [::]:7101 --advertise localhost:7101", "host2:7101 is on another machine")]
-    [InlineData("--join host1:7101,host3:7101", "any machine that reaches 10.")]
+    [FullData("--join host1:7101,host3:7101", "any machine that reaches 10.")]
     public void An_instance_takes_no_loopback_address_beside_other_machines(string flags, string error)
     {
         string[] machine = ["unshare", "--net", "--mount", "--uts", "bash", "-c", Machine, _directory.PathOf("hosts")];

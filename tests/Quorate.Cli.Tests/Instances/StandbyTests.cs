@@ -2,6 +2,7 @@ using System.Net;
 using System.Net.Http.Json;
 using System.Text.Json;
 using Quorate.Hosting;
+using Quorate.Http;
 using Quorate.Http.SignIn;
 
 namespace Quorate.Cli.Tests.Instances;
@@ -25,6 +26,25 @@ public sealed class StandbyTests
     }
 
     [Fact]
+    public async Task A_standby_reaches_members_that_have_only_a_TLS_port()
+    {
+        using var authority = new Authority();
+        string certificate = authority.Issue("CN=shop");
+        await using var apps = new Applications();
+        void Configure(QuorateOptions o)
+        {
+            (o.MaxMembers, o.SecureClientPort, o.ZooKeeper) = (1, o.ZooKeeper, "none");
+            (o.TlsCertificate, o.TlsAuthority, o.HttpChanges) = (certificate, authority.File, "operator");
+        }
+        await apps.StartAsync(Configure);
+        var standby = await apps.StartAsync(Configure);
+        string key = await File.ReadAllTextAsync(new OperatorKey(standby.Member.Options.Data).File);
+        standby.Http.DefaultRequestHeaders.Add(OperatorKey.Header, key.Trim());
+
+        (await standby.Http.PostAsync("/api/counters/visits", null)).EnsureSuccessStatusCode();
+    }
+
+    [Fact]
     public async Task A_user_has_its_permissions_at_a_standby_that_joins_and_departs()
     {
         await using var apps = new Applications();
@@ -43,7 +63,7 @@ public sealed class StandbyTests
         Assert.Contains("\"who\":\"ann\"", await File.ReadAllTextAsync(first.Member.Options.AuditLog));
         await AssertCountsAsync(2);
         await apps.StartAsync(Configure);
-        app.AnnounceStop();
+        app.BlockInStoppingCallback();
         await apps.Cluster.WaitUntilAsync(() => app.Member.Options.Id == 0);
         await AssertCountsAsync(3);
 
