@@ -494,7 +494,6 @@ internal sealed class SessionHost : ISessions, IReplicaState
     /// <summary>Disconnects every client and stops serving.</summary>
     public void Stop() => _gate.Stop();
 
-    /// <inheritdoc cref="SessionClients.Refuse"/>
     public void RefuseClients() => _clients.Refuse();
 
     void IReplicaState.TakeProposals() => ProposeRequests();
