@@ -190,6 +190,7 @@ internal sealed class Fleet : IMemberWorld
 
     public void OnLogged(SimMember member, int level, string text)
     {
+        Fabric.Trace.Add(Schedule.NowMicros, 1, member.Number, level);
         Fabric.Trace.Line(Schedule.NowMicros, $"n{member.Number}", text);
         if (level > 0 && !text.Contains("snapshot") && !text.Contains("disconnected"))
             LogLines.Add($"{Schedule.NowMicros / 1_000} ms n{member.Number}({member.Instance?.Id.Value}) {text}");
