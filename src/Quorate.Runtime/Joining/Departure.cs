@@ -52,10 +52,10 @@ internal sealed class Departure(Instance instance, Member member, KnownDeparture
     public void OnStage(StopStage stage)
     {
         member.Facts.Announce(stage);
-        if (_deadline != Instant.Never)
-            return;
-        _deadline = member.Now.Micros + instance.Settings.LeaveTimeoutMicros;
-        instance.Managed!.Autopilot.Stop.Begin();
+        if (_deadline == Instant.Never)
+            _deadline = member.Now.Micros + instance.Settings.LeaveTimeoutMicros;
+        if (!HasBegun)
+            instance.Managed!.Autopilot.Stop.Begin(); // at each stage, because a successor may start while the application stops
     }
 
     /// <summary>Determines whether a released member may close, be it departing or not.</summary>

@@ -1,5 +1,6 @@
 using Quorate.Runtime.Health;
 using Quorate.Runtime.Joining;
+using Quorate.Simulation.Groups;
 using Quorate.Wire;
 using static Quorate.Simulation.Tests.Joining.DeploymentTests;
 
@@ -40,7 +41,7 @@ public class ReplacementTests
     public void Every_kind_of_deployment_keeps_all_quorums(Order order, bool isDisposable, int maxMembers, string root, string group) =>
         Deploy(Formed(3, isDisposable, maxMembers, root), order, group);
 
-    [Theory, InlineData(Order.SameAddress, 7), InlineData(Order.StopFirst, 7), InlineData(Order.StartFirst, 7)]
+    [Theory, InlineData(Order.SameAddress, 7), FullData(Order.StopFirst, 7), InlineData(Order.StartFirst, 7)]
     [InlineData(Order.StopFirst, 3)]
     public void Replacing_persistent_disks_keeps_all_quorums(Order order, int maxMembers) =>
         Deploy(Formed(3, maxMembers: maxMembers), order, "raft");
@@ -100,8 +101,8 @@ public class ReplacementTests
     {
         var fleet = Formed(3);
         fleet.CreateGroup("raft", partitions: 12, replicas: 1);
-        new Simulation.Groups.GroupOperator(fleet.Fabric, [fleet.Leader!.ClientAddress], fleet.Leader.Clock).Create("stock", "raft", 1);
-        fleet.Until(() => fleet.Leader.Member.Groups!.Catalog.Groups is [_, { State: GroupState.Listed }], "both groups are listed");
+        Operator(fleet).Create("stock", "raft", 1);
+        fleet.Until(() => fleet.Leader!.Member.Groups!.Catalog.Groups is [_, { State: GroupState.Listed }], "both groups are listed");
         fleet.Run(Second);
         Follower(fleet).Kill();
 
@@ -163,6 +164,57 @@ public class ReplacementTests
     [Theory, InlineData(1, 7), FullData(2, 7), FullData(1, 3)]
     public void A_member_hands_a_partition_that_needs_it_to_its_successor(int replicas, int maxMembers) =>
         Deploy(Formed(3, maxMembers: maxMembers), Order.StartFirst, "raft", replicas);
+
+    [Fact]
+    public void A_member_hands_over_to_a_successor_that_starts_while_its_application_stops()
+    {
+        var fleet = Formed(3);
+        fleet.CreateGroup("raft", partitions: 1, replicas: 1);
+        var writers = Writers(fleet);
+        var holder = fleet.Members.Single(static member => member.Member.Groups!.All.Count > 0);
+        holder.Instance!.Stop.Advance(StopStage.Draining);
+        var successor = fleet.Add();
+        fleet.Until(() => successor.Serves, "the successor serves");
+
+        fleet.Stop(holder);
+
+        AssertWritten(fleet, writers, longestMicros: 5 * Second);
+    }
+
+    /// <summary>A partition that has lost its data begins again under another number.</summary>
+    [Theory, InlineData(Order.SameAddress), InlineData(Order.StartFirst), Trait("Tier", "Full")]
+    public void A_group_in_memory_keeps_its_partitions(Order order)
+    {
+        var fleet = Formed(3);
+        Operator(fleet).Create("shop", "raft", partitions: 2, storage: GroupRow.Memory);
+        fleet.Until(() => fleet.Group is { State: GroupState.Listed }, "the group is listed");
+        var writers = Writers(fleet);
+
+        Array.ForEach(fleet.Running, old => Replace(fleet, old, order));
+
+        fleet.Until(() => fleet.Running.Length == 3, "the old instances have stopped");
+        AssertWritten(fleet, writers, longestMicros: 10 * Second);
+    }
+
+    [Theory, InlineData(false), InlineData(true), Trait("Tier", "Full")]
+    public void Five_voters_with_a_group_lose_two_machines_twice(bool isDisposable)
+    {
+        var fleet = new Fleet(isDisposable: isDisposable);
+        fleet.Settings = fleet.Settings with { Voters = 5, ReplaceAfterMicros = 600 * Second };
+        fleet.AddReady(5);
+        fleet.CreateGroup("raft", partitions: 3);
+        var writers = Writers(fleet);
+
+        for (int round = 0; round < 2; round++)
+        {
+            Array.ForEach(fleet.Running[..2], static instance => instance.LosePower());
+            fleet.AddReady(1);
+            fleet.AddReady(1);
+        }
+
+        Assert.Equal(2, ClusterHealth.Of(fleet.Running[^1].Member).MayFail);
+        AssertWritten(fleet, writers, longestMicros: 10 * Second);
+    }
 
     [Fact]
     public void Stopping_all_instances_after_a_scale_up_changes_no_membership()
@@ -266,6 +318,8 @@ public class ReplacementTests
         if (order == Order.StartFirst)
             old.Stop();
     }
+
+    private static GroupOperator Operator(Fleet fleet) => new(fleet.Fabric, [fleet.Leader!.ClientAddress], fleet.Leader.Clock);
 
     private static SimInstance Follower(Fleet fleet) => fleet.Voters.First(voter => voter != fleet.Leader);
 
