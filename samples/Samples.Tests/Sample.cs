@@ -12,13 +12,17 @@ internal sealed class Sample : IDisposable
         : this(name, [], connectionStrings) { }
 
     public Sample(string name, string[] arguments, params (string Name, string Value)[] connectionStrings)
+        : this(name, arguments, connectionStrings.ToDictionary(static pair => "ConnectionStrings__" + pair.Name, static pair => pair.Value))
+    { }
+
+    public Sample(string name, string[] arguments, Dictionary<string, string> variables)
     {
         string built = AppContext.BaseDirectory.Replace("Samples.Tests", name, StringComparison.Ordinal);
         var options = new ChildOptions
         {
             KeepInputOpen = true,
             WorkingDirectory = built,
-            Environment = [.. connectionStrings.Select(static pair => ("ConnectionStrings__" + pair.Name, pair.Value))],
+            Environment = [.. variables.Select(static pair => (pair.Key, pair.Value))],
         };
         _process = ChildProcess.Start(["dotnet", Path.Combine(built, name + ".dll"), .. arguments], options);
     }

@@ -9,19 +9,21 @@ public sealed class WebServiceTests : IDisposable
 {
     private readonly TemporaryDirectory _directory = new();
     private readonly int _peerPort = Ports.Free();
-    private readonly int _securePort = Ports.Free();
-    private readonly int[] _plainPorts = [Ports.Free(), Ports.Free(), Ports.Free()];
+    private readonly int _clientPort = Ports.Free();
 
     [Fact]
     public async Task Three_instances_share_settings_undo_a_typo_take_backups_and_outlast_the_loss_of_one()
     {
-        ChildProcess.Run(["bash", "-ec", BlockOf("sh")], options: new ChildOptions { WorkingDirectory = _directory.Path }).AssertSuccess();
-        using Sample one = Start(1),
-            two = Start(2),
-            three = Start(3);
+        string secret = ChildProcess.Run(["bash", "-ec", BlockOf("sh")]).AssertSuccess();
+        using Sample one = Start(1, secret),
+            two = Start(2, secret),
+            three = Start(3, secret);
         using HttpClient first = await ConnectAsync(one),
             second = await ConnectAsync(two);
-        await using var client = QuorateClient.Create($"127.0.0.1:{_plainPorts[0]}");
+        string key = ChildProcess
+            .Run([TestedCommand.Path, "client-key"], options: new() { Environment = [("QUORATE_SECRET", secret)] })
+            .AssertSuccess();
+        await using var client = QuorateClient.Create($"127.0.0.1:{_clientPort};clientKey={key}");
 
         var settings = client.GetMap<string, string>("settings");
         await settings.History.EnableAsync();
@@ -70,7 +72,7 @@ public sealed class WebServiceTests : IDisposable
     }
 
     /// <summary>Starts an instance. The arguments only separate what would be on different machines, and shorten waits.</summary>
-    private Sample Start(int number)
+    private Sample Start(int number, string secret)
     {
         string root = Directory.CreateDirectory(PathOf($"instance{number}")).FullName;
         File.WriteAllText(Path.Join(root, "appsettings.Production.json"), BlockOf("json"));
@@ -82,11 +84,11 @@ public sealed class WebServiceTests : IDisposable
                 "--urls=http://127.0.0.1:0",
                 $"--Quorate:Data={root}/data",
                 $"--Quorate:Peer=127.0.0.{number}:{_peerPort}",
-                $"--Quorate:Listen=127.0.0.1:{_plainPorts[number - 1]}",
-                $"--Quorate:SecureClientPort=127.0.0.{number}:{_securePort}",
+                $"--Quorate:Listen=127.0.0.{number}:{_clientPort}",
                 $"--Quorate:SegmentBytes={ClusterOptions.SmallSegmentBytes}",
                 "--Quorate:BackupIntervalMs=1s",
-            ]
+            ],
+            new Dictionary<string, string> { ["QUORATE_SECRET"] = secret }
         );
     }
 
@@ -96,8 +98,6 @@ public sealed class WebServiceTests : IDisposable
             .Groups[1]
             .Value.Replace("10.0.0.", "127.0.0.", StringComparison.Ordinal)
             .Replace(":7101", $":{_peerPort}", StringComparison.Ordinal)
-            .Replace(":2281", $":{_securePort}", StringComparison.Ordinal)
-            .Replace("/etc/orders", _directory.Path, StringComparison.Ordinal)
             .Replace("/var/backups/orders", PathOf("backups"), StringComparison.Ordinal);
 
     private string PathOf(string name) => Path.Join(_directory.Path, name);
