@@ -36,6 +36,18 @@ public sealed class OwnClientTests : IAsyncLifetime
         Assert.Equal(1, await client.GetCounter("visits").IncrementAsync());
     }
 
+    [Fact, Trait("Tier", "Full")]
+    public async Task An_export_of_znodes_checks_the_name_too()
+    {
+        var billing = Start(1, "billing", "");
+        await _cluster.WaitUntilReadyAsync(billing);
+        ProcessResult Export(string name) =>
+            TestedCommand.Run("export", "-", "--path", "/", "--servers", $"{billing.ZooKeeper};sessionTimeout=4s;clusterName={name}");
+
+        Export("billing").AssertSuccess();
+        Assert.Equal(1, Export("shop").Code);
+    }
+
     [Fact]
     public async Task Backups_and_gossip_groups_check_the_name_too()
     {

@@ -132,6 +132,21 @@ public sealed class SecretProcessTests(SecretProcessTests.Pair pair) : IClassFix
     }
 
     [Fact, Trait("Tier", "Full")]
+    public async Task A_ring_is_readable_only_with_the_operators_key()
+    {
+        await using var cluster = await StartAsync(
+            1,
+            new ClusterOptions { Protocol = "totem", Settings = ["totem=agreed", "storage=memory"] }
+        );
+        using var http = cluster[0].CreateHttpClient();
+        using var command = TestedCommand.Start("ring", "--http", cluster[0].HttpAddress);
+
+        Assert.Equal(HttpStatusCode.Forbidden, (await http.GetAsync("ring", HttpCompletionOption.ResponseHeadersRead)).StatusCode);
+        command.WriteLine("hello");
+        await command.WaitForOutputAsync("1: hello");
+    }
+
+    [Fact, Trait("Tier", "Full")]
     public async Task A_member_with_a_secret_is_replayed()
     {
         await using var cluster = await StartAsync(1, new ClusterOptions { Record = true });

@@ -107,8 +107,26 @@ internal sealed class ZnodeSession(QuorateClientOptions options, IEnumerable<str
         );
     }
 
+    /// <summary>ZooKeeper's handshake has no cluster name, so a typed client checks it at the same address.</summary>
+    private async Task CheckNameAsync(string address)
+    {
+        var single = options.Copy();
+        (single.ConnectionString, single.IsHidden) = (address, true);
+        await using var client = new ConnectedClient(single);
+        try
+        {
+            await client.ConnectAsync();
+        }
+        catch (QuorateUnavailableException unused)
+        {
+            throw new IOException(client.ConnectionError, unused);
+        }
+    }
+
     private async Task ConnectAsync(string address)
     {
+        if (options.ClusterName.Length > 0)
+            await CheckNameAsync(address);
         using var timeout = new CancellationTokenSource(options.SessionTimeout);
         int colon = address.LastIndexOf(':');
         string host = address[..colon].Trim('[', ']');
