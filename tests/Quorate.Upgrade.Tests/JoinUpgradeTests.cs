@@ -40,6 +40,34 @@ public sealed class JoinUpgradeTests(ITestOutputHelper output) : IDisposable
         return UpgradeAsync(release, ReplaceAsync, Successors);
     }
 
+    [Theory, NewestRelease, Trait("Tier", "Full")]
+    public async Task The_upgrade_can_introduce_the_secret_and_a_second_restart_closes_the_client_port(string release)
+    {
+        const string Secret = "the secret that protects every port in the upgrade tests";
+        string servers = string.Join(',', Originals.Select(static i => i.Address)) + ";operationTimeout=1min";
+        await Task.WhenAll(Originals.Select(instance => StartAsync(instance, EarlierRelease.Named(release).Command)));
+        await using var plain = QuorateClient.Create(servers);
+        await using var heldWithoutKey = await plain.GetLock("first").AcquireAsync();
+
+        _settings.AddRange([$"secret={Secret}", "openPorts=client"]);
+        await RestartAsync();
+
+        Assert.True(heldWithoutKey.IsHeld);
+        await heldWithoutKey.DisposeAsync();
+        string key = ChildProcess
+            .Run([TestedCommand.Path, "client-key"], options: new() { Environment = [("QUORATE_SECRET", Secret)] })
+            .AssertSuccess();
+        await using var keyed = QuorateClient.Create($"{servers};clusterName=shop;clientKey={key}");
+        await using var heldWithKey = await keyed.GetLock("second").AcquireAsync();
+
+        _settings.RemoveAll(static setting => setting.Split('=')[0] is "clusterSecret" or "openPorts");
+        await RestartAsync();
+
+        await Assert.ThrowsAsync<QuorateNotAllowedException>(async () => await plain.GetCounter("writes").IncrementAsync());
+        Assert.Equal(1, await keyed.GetCounter("writes").IncrementAsync());
+        Assert.True(heldWithKey.IsHeld);
+    }
+
     private async Task UpgradeAsync(string release, Func<Task> rollOut, JoiningInstance[] upgraded)
     {
         await Task.WhenAll(Originals.Select(instance => StartAsync(instance, EarlierRelease.Named(release).Command)));
