@@ -91,8 +91,8 @@ internal static class ClusterAdvice
         new(
             "two-clusters",
             s.Serving ? Warning : Error,
-            "Two clusters answer in one member list",
-            "run/backup.md#two-clusters-in-one-member-list",
+            s.AutopilotPaused is null ? "Two clusters answer in one member list" : "Two clusters answer at the instances' addresses",
+            s.AutopilotPaused is null ? "run/backup.md#two-clusters-in-one-member-list" : "run/recovery.md#two-clusters-of-one-name",
             [
                 new($"{Capitalize(s.ClusterConflict)}."),
                 new("Copy a data directory before you empty it. It may hold writes that the other cluster lacks."),
@@ -142,6 +142,12 @@ internal static class ClusterAdvice
             { Storage: "memory" } => new(
                 "The data is only in memory. If most members have lost it, stop all members and start them again. "
                     + "The cluster then starts empty.",
+                IsLastResort: true
+            ),
+            { AutopilotPaused: not null } => new(
+                "Only if the data of most members is permanently lost: keep the remaining instances running, and list what has survived. "
+                    + "A recovery can lose acknowledged writes.",
+                $"quorate recover --join {s.Members.FirstOrDefault(m => m.Id == s.Id)?.Address ?? s.Peer} --cluster-name NAME",
                 IsLastResort: true
             ),
             _ => new(
