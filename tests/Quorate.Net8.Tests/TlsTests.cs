@@ -4,6 +4,20 @@ namespace Quorate.Net8.Tests;
 [Collection(nameof(TlsTests)), CollectionDefinition(nameof(TlsTests), DisableParallelization = true)]
 public sealed class TlsTests
 {
+    [Fact]
+    public async Task A_client_key_is_enough_to_connect()
+    {
+        (string, string)[] variables = [("QUORATE_SECRET", "the secret of a test on an older runtime")];
+        await using var cluster = ProcessCluster.Create(1, new ClusterOptions { Environment = variables });
+        cluster[0].Start();
+        string key = ChildProcess.Run([TestedCommand.Path, "client-key"], options: new() { Environment = variables }).AssertSuccess();
+        await cluster[0].Process.WaitForOutputAsync("ready: ");
+
+        await using var client = QuorateClient.Create($"{cluster.Servers};clientKey={key}");
+
+        Assert.Equal(1, await client.GetCounter("visits").IncrementAsync());
+    }
+
     /// <summary>The member is a process of its own, because its side of TLS does use the thread pool.</summary>
     [Fact]
     public async Task A_connection_is_opened_and_used_without_the_thread_pool()
