@@ -4,7 +4,7 @@ namespace Quorate.Client.Core;
 
 /// <summary>
 /// The state machine of a session and its connection. It finds a member that serves, keeps one session across all members, and decides by
-/// the client's own clock when that session is lost (primitives.md §5). It also keeps the client on one cluster (primitives.md §13).
+/// the client's own clock when that session is lost (primitives.md §5).
 /// </summary>
 internal sealed class MemberSession(
     ISessionOwner owner,
@@ -27,9 +27,6 @@ internal sealed class MemberSession(
     private bool _isEndConfirmed;
     private bool _isPingPending;
     private bool _hasLeftPlain;
-
-    /// <summary>Whether the client has refused an older state of its own cluster, whose versions may catch up later.</summary>
-    private bool _hasSeenOlderState;
 
     /// <summary>The time at which the last answered ping or Hello was sent. The leader heard of the session after that.</summary>
     private long _confirmedAt;
@@ -78,6 +75,8 @@ internal sealed class MemberSession(
                     : Instant.Never
             )
         );
+
+    private ClusterGuard Guard => field ??= new(this, channel, dialer, settings, log);
 
     private bool IsRoot => settings.Partition == 0;
 
@@ -247,7 +246,7 @@ internal sealed class MemberSession(
             ulong refusing = ClusterIds.Read(ref r);
             string replicas = r.AtEnd ? "" : r.Text();
             var label = ClusterLabel.Read(ref r);
-            if (r.Failed || TryLeaveOtherName(label, result) || TryLeaveOtherCluster(refusing, label, result))
+            if (r.Failed || Guard.TryLeave(refusing, label, result))
                 return r.Ok;
             if (!IsRoot)
                 dialer.OnRefused(replicas);
@@ -261,18 +260,11 @@ internal sealed class MemberSession(
     /// <summary>Continues or begins the session. Returns false if the Welcome is malformed or names another session.</summary>
     private bool Attach(in WelcomeFields welcome)
     {
-        if (
-            TryLeaveOtherName(welcome.Label, HandshakeResult.Welcome)
-            || TryLeaveOtherCluster(welcome.Cluster, welcome.Label, HandshakeResult.Welcome, welcome.Zxid, welcome.Addresses)
-            || TryLeaveOlderState(welcome)
-        )
+        if (Guard.TryLeave(welcome))
             return true;
         if (Id != 0 && welcome.Session != Id)
             return false;
-        if (welcome.Zxid < channel.Zxid || _hasSeenOlderState)
-            OnStateWentBack(welcome.Cluster);
-        if (IsRoot)
-            _identity.OnServed(welcome.Label);
+        Guard.Accept(welcome);
         Id = welcome.Session;
         (_passwordLow, _passwordHigh) = welcome.Password;
         _timeoutMicros = welcome.TimeoutMicros;
@@ -475,7 +467,7 @@ internal sealed class MemberSession(
     }
 
     /// <summary>Discards a session that the members have ended or no longer know.</summary>
-    private void ClearSession()
+    public void ClearSession()
     {
         Id = 0;
         _passwordLow = _passwordHigh = 0;
@@ -501,117 +493,5 @@ internal sealed class MemberSession(
         channel.Phase = SessionPhase.Stopped;
         _responseDeadline = _pingAt = _closeDeadline = Instant.Never;
         Id = 0;
-    }
-
-    /// <summary>Disconnects if the member states another name than the client requires.</summary>
-    private bool TryLeaveOtherName(ClusterLabel? label, HandshakeResult result)
-    {
-        if (ClusterLabel.Mismatch(label?.Name, _identity.RequiredName) is not { } reason)
-            return false;
-        if (result == HandshakeResult.Welcome)
-            CloseOtherSession();
-        LogMismatchIf(_identity.Report(dialer.Server, reason + ". Check the name and the addresses in the connection string"));
-        Disconnect(reason);
-        return true;
-    }
-
-    /// <summary>Disconnects from a named cluster that has kept its id and lost data, as after a start from copied directories.</summary>
-    private bool TryLeaveOlderState(in WelcomeFields welcome)
-    {
-        if (!IsRoot || welcome.Zxid >= channel.Zxid || _identity.AcceptsLowerTokens(welcome.Label))
-            return false;
-        const string Reason = "the cluster's state is older than what this client has seen";
-        _hasSeenOlderState = true;
-        CloseOtherSession();
-        LogMismatchIf(_identity.ReportLowerTokens(dialer.Server, welcome.Cluster));
-        Lose(Reason);
-        Disconnect(Reason);
-        return true;
-    }
-
-    private void LogMismatchIf(bool isNew)
-    {
-        if (isNew)
-            log.Log(LogEvent.ClientOtherCluster, 3, _identity.Mismatch);
-    }
-
-    /// <summary>
-    /// Disconnects if the member belongs to another cluster, whose handshake result says nothing about this session. The cluster id is 0 if
-    /// the member reported none. The version and the addresses come from its Welcome.
-    /// </summary>
-    private bool TryLeaveOtherCluster(ulong cluster, ClusterLabel? label, HandshakeResult result, long zxid = 0, string addresses = "")
-    {
-        bool hasSession = LostAt != Instant.Never;
-        if (!_identity.IsOther(cluster) && !IsOtherWithoutId(cluster, result, addresses, hasSession))
-        {
-            if (IsRoot)
-                _identity.OnAnswered(dialer.Server);
-            return false;
-        }
-        string reason = _identity.Describe(cluster);
-        if (result == HandshakeResult.Welcome)
-            CloseOtherSession();
-        LogMismatchIf(IsRoot && _identity.OnOtherAnswered(dialer.Server, cluster));
-        int servers = dialer.Servers.Count;
-        bool isCandidate = IsRoot && result != HandshakeResult.NotServing && _identity.MayBeReplacedAt(dialer.Server, label, servers);
-        bool isReplaced = isCandidate && _identity.IsReplacedBy(label, zxid - channel.Zxid, hasSession, settings.Servers, servers);
-        if (isReplaced)
-            Replace(cluster, $"{ClusterIdentity.NameOf(_identity.Id)} was replaced by {ClusterIdentity.NameOf(cluster)}");
-        else if (isCandidate && result == HandshakeResult.Welcome && !_identity.AcceptsLowerTokens(label))
-            LogMismatchIf(_identity.ReportLowerTokens(dialer.Server, cluster));
-
-        // Only a Welcome shows whether the other cluster was recovered, and only a Hello without a session gets one.
-        bool startsOver = isReplaced || (isCandidate && !hasSession && Id != 0);
-        if (startsOver)
-            ClearSession();
-        Disconnect(reason);
-        if (startsOver)
-            dialer.RetryImmediately(channel.Now);
-        return true;
-    }
-
-    /// <summary>
-    /// Checks a member of an earlier release, which reports no id. Even at a known address, it belongs to the client's cluster only if it
-    /// resumes the session or lists mostly known members. Until then it cannot end a session that may still be valid.
-    /// </summary>
-    private bool IsOtherWithoutId(ulong cluster, HandshakeResult result, string addresses, bool hasSession) =>
-        cluster == 0
-        && _identity.Id != 0
-        && result switch
-        {
-            HandshakeResult.Welcome => Id == 0 && !_identity.AreMostKnown(addresses),
-            HandshakeResult.UnknownSession or HandshakeResult.WrongPassword or HandshakeResult.Deleted => hasSession,
-            _ => false,
-        };
-
-    private void CloseOtherSession()
-    {
-        channel.Send(channel.Begin(ClientFrame.Bye, out int frame), frame);
-        channel.Connection!.Close();
-        channel.Connection = null;
-    }
-
-    /// <summary>Handles a member that has accepted the client at a lower version than the client has seen.</summary>
-    private void OnStateWentBack(ulong cluster)
-    {
-        if (IsRoot)
-            Replace(cluster, "the cluster was wiped or restored: its state is older than what this client has seen");
-        else if (Id == 0)
-            channel.ResetHistory();
-    }
-
-    private void Replace(ulong cluster, string what)
-    {
-        log.Log(
-            LogEvent.ClientOtherCluster,
-            3,
-            $"{what} (detected at {dialer.Server}). The client now uses the new state: it loses its "
-                + "locks and other grants, and reloads the data that it follows. Previously acknowledged writes may have been lost"
-        );
-        Lose("the cluster was replaced");
-        _identity.Replace(cluster);
-        _hasSeenOlderState = false;
-        channel.ResetHistory();
-        settings.OnReplaced?.Invoke();
     }
 }
