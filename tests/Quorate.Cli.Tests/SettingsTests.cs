@@ -459,6 +459,7 @@ public class SettingsTests
             string before = setting.Get(options),
                 after = before is "true" ? "false"
                 : before is "false" ? "true"
+                : before is "wait" ? "empty"
                 : int.TryParse(before, out int number) ? (number + 4096).ToString(CultureInfo.InvariantCulture)
                 : before + "x";
             Assert.Null(setting.Put(options, after));

@@ -42,7 +42,7 @@ public sealed partial class QuorateOptions
     {
         if (Id is < 1 or > 254 && Join.Length == 0)
             return InvalidValue("id", Id, "a number from 1 to 254");
-        if (TryParseMembers(Members, out var members) is { } reason)
+        if (MemberListSetting.Parse(this, out var members) is { } reason)
             return $"members: {reason}";
         if (members[0].Address.Length > 0 && !members.Any(m => m.Id == Id))
             return string.Create(

@@ -1,7 +1,5 @@
-using System.Globalization;
 using Quorate.Protocols.Zab;
 using Quorate.Runtime;
-using Quorate.Runtime.Membership;
 using Quorate.Runtime.Registers;
 
 namespace Quorate;
@@ -303,7 +301,7 @@ public sealed partial class QuorateOptions
     /// The members in ID order. If the setting is empty, the list contains only this member, without an address. If the setting is invalid,
     /// the list is empty.
     /// </returns>
-    public IReadOnlyList<(byte Id, string Address)> ParseMembers() => TryParseMembers(Members, out var members) is null ? members : [];
+    public IReadOnlyList<(byte Id, string Address)> ParseMembers() => MemberListSetting.Parse(this, out var members) is null ? members : [];
 
     /// <summary>Returns the options for the protocol core.</summary>
     internal AgreementOptions Agreement() =>
@@ -314,47 +312,4 @@ public sealed partial class QuorateOptions
             ElectionTimeoutMicros = ElectionTimeoutMs * Instant.MicrosPerMilli,
             ElectionWaitMicros = ElectionWaitMs * Instant.MicrosPerMilli,
         };
-
-    private string? TryParseMembers(string text, out List<(byte Id, string Address)> members)
-    {
-        members = [];
-        string[] parts = SettingValues.SplitList(text);
-        if (parts.Length == 0)
-        {
-            members.Add(((byte)Id, ""));
-            return null;
-        }
-        foreach (string part in parts)
-        {
-            int equals = part.IndexOf('=', StringComparison.Ordinal);
-            if (
-                equals < 0
-                || !byte.TryParse(part.AsSpan(0, equals), NumberStyles.None, CultureInfo.InvariantCulture, out byte id)
-                || id is 0 or 255
-            )
-                return $"'{part}' is not ID=HOST:PORT with an id from 1 to 254";
-            string address = part[(equals + 1)..];
-            if (Address.Parse(address, out string reason) is not { } parsed)
-                return $"'{part}': {reason}";
-            if (parsed.Port == 0)
-                return $"'{part}': a member needs a fixed port, not 0";
-            foreach (var other in members)
-            {
-                if (other.Id == id)
-                    return $"id {id.ToString(CultureInfo.InvariantCulture)} appears twice in {text}";
-                if (other.Address == address)
-                    return $"the address {address} appears twice in {text}";
-            }
-            members.Add((id, address));
-        }
-        if (WindowCapacity.ValidateCount(members.Count) is { } tooMany)
-            return tooMany;
-        if (members.Count > Limits.MaxVoters && !WindowCapacity.ShrinksWith(Protocol))
-            return string.Create(
-                CultureInfo.InvariantCulture,
-                $"{members.Count} members are listed, but at most {Limits.MaxVoters} may vote"
-            );
-        members.Sort((a, b) => a.Id.CompareTo(b.Id));
-        return null;
-    }
 }
