@@ -178,7 +178,12 @@ internal static class Examples
             "pause" => ["quorate autopilot pause --http 10.0.0.1:8080"],
             "resume" => ["quorate autopilot resume --http 10.0.0.1:8080"],
             "transfer-leadership" => ["quorate transfer-leadership --to 2"],
-            "recover" => ["quorate recover --data /var/lib/quorate", "quorate recover --data /var/lib/quorate --group orders"],
+            "recover" =>
+            [
+                "quorate recover --data /var/lib/quorate",
+                "quorate recover --data /var/lib/quorate --group orders",
+                "quorate recover --join myapp:7101 --cluster-name shop",
+            ],
             "bench" =>
             [
                 "quorate bench set100 --servers 127.0.0.1:2181,127.0.0.1:2182,127.0.0.1:2183 --seconds 10",
