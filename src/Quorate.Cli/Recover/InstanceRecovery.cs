@@ -62,14 +62,24 @@ internal sealed class InstanceRecovery(InstanceSurvey survey, RecoveryChoice cho
     {
         if (File.Exists(given))
             return (survey.Instances[0], null);
+        ulong cluster = given is null ? ChooseClusterToRestore() : 0;
         foreach (var (file, holder) in survey.Backups)
-            if (given is null ? file.ClusterId != 0 : given == file.Path || given == Path.GetFileName(file.Path))
+            if (given is null ? cluster != 0 && file.ClusterId == cluster : given == file.Path || given == Path.GetFileName(file.Path))
                 return (holder, file.Path);
         throw Refuse(
             given is null
                 ? "no instance has a readable backup in its backupDirectory. Name a file on this machine with --backup FILE"
                 : $"--backup {given} is neither a file on this machine, nor a backup that an instance has listed"
         );
+    }
+
+    /// <summary>The newest file may belong to a retired or an unrelated cluster, so the command does not guess.</summary>
+    private ulong ChooseClusterToRestore()
+    {
+        ulong[] saved = [.. survey.Backups.Select(static backup => backup.File.ClusterId).Where(static id => id != 0).Distinct()];
+        return survey.Clusters is [var lost] && saved.Contains(lost.Cluster) ? lost.Cluster
+            : saved.Length <= 1 ? saved.FirstOrDefault()
+            : throw Refuse("the backups belong to different clusters. Choose one with --backup FILE");
     }
 
     private Func<RecoverySteps, Task> PlanRetirement(ulong id)
@@ -89,13 +99,19 @@ internal sealed class InstanceRecovery(InstanceSurvey survey, RecoveryChoice cho
         Console.WriteLine(
             $"The members of {name} will set their data aside, and join {ClusterText.NameOf(kept.Cluster)}. No data is merged."
         );
-        if (!survey.HasQuorum(kept))
+        if (!survey.HasRootQuorum(kept))
             Console.WriteLine("That cluster has NO QUORUM, so no client is served until its voters return, or it is recovered.");
         Confirm();
         return steps => steps.RetireAsync(retired, kept);
     }
 
-    private long FindFloor() => survey.Clusters.Select(static cluster => LastTokenOf(cluster.Epoch)).Append(choice.Order.Above).Max();
+    private long FindFloor() =>
+        survey
+            .Clusters.Select(static cluster => cluster.Epoch)
+            .Append(survey.BackupEpoch)
+            .Select(LastTokenOf)
+            .Append(choice.Order.Above)
+            .Max();
 
     private static long LastTokenOf(uint epoch) => (long)Math.Min(((ulong)epoch << 32) | uint.MaxValue, RecoveryEpochs.LargestToken);
 

@@ -62,6 +62,8 @@ internal sealed class InstanceRecoveryOptions
         var survey = InstanceSurvey.TakeAsync(client, options).GetAwaiter().GetResult();
         foreach (string line in SurveyText.Found(survey).Append(""))
             Console.WriteLine(line);
+        if (!Array.Exists(survey.Clusters, survey.HasQuorum))
+            survey.InspectBackupsAsync(client).GetAwaiter().GetResult();
         if (new InstanceRecovery(survey, choice).Plan() is not { } work)
             return 0;
         return Interrupt.Run(async interrupt =>

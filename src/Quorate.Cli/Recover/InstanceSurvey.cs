@@ -57,6 +57,9 @@ internal sealed class InstanceSurvey
                 .OrderByDescending(static b => b.file.Time),
         ];
 
+    /// <summary>Gets the highest epoch in the backups, once they have been inspected.</summary>
+    public uint BackupEpoch { get; private set; }
+
     /// <summary>Gets the resolved addresses at which an unknown instance may run.</summary>
     public IEnumerable<string> Unreachable =>
         _failures.Where(f => _listed.Contains(f.Key) && f.Value.Kind != CloseKind.Refused).Select(static f => f.Key);
@@ -93,10 +96,18 @@ internal sealed class InstanceSurvey
     public SurveyedInstance[] MembersOf(ClusterSighting cluster) =>
         Array.FindAll(Instances, i => i.Card.Member?.Cluster == cluster.Cluster);
 
-    public ConfiguredMember[] SilentVotersOf(ClusterSighting cluster) =>
-        Array.FindAll(cluster.Voters, voter => !Array.Exists(MembersOf(cluster), i => i.Card.Directory == voter.Directory));
+    /// <summary>Returns the silent voters of the root, and of the partitions that have no quorum.</summary>
+    public ConfiguredMember[] SilentVotersOf(ClusterSighting cluster)
+    {
+        var (members, stalled) = (MembersOf(cluster), VotersOfStalledPartitions(cluster));
+        return Array.FindAll(cluster.Members.Configuration.Members, m =>
+            (m.Voter || stalled.Contains(m.Id.Value)) && !Array.Exists(members, i => i.Card.Directory == m.Directory)
+        );
+    }
 
-    public bool HasQuorum(ClusterSighting cluster)
+    public bool HasQuorum(ClusterSighting cluster) => HasRootQuorum(cluster) && VotersOfStalledPartitions(cluster).Length == 0;
+
+    public bool HasRootQuorum(ClusterSighting cluster)
     {
         var members = MembersOf(cluster);
         int votes = members.Count(i =>
@@ -105,9 +116,32 @@ internal sealed class InstanceSurvey
         return 2 * votes > cluster.Voters.Length || Array.Exists(members, static i => i.Card.Member!.IsServing);
     }
 
+    /// <summary>Finds <see cref="BackupEpoch"/> in the newest readable backup of each cluster.</summary>
+    public async Task InspectBackupsAsync(RecoveryClient client)
+    {
+        HashSet<ulong> inspected = [];
+        foreach (var (file, holder) in Backups.Where(backup => !inspected.Contains(backup.File.ClusterId)))
+        {
+            var reply = await client.CallAsync(holder.Address, new(RecoveryStep.InspectBackup, File: new(file.Path, file.Bytes)));
+            BackupEpoch = Math.Max(BackupEpoch, reply.Epoch ?? 0);
+            if (reply.Warnings is [var warning, ..])
+                Console.Error.WriteLine($"warning: {warning}");
+            else
+                inspected.Add(file.ClusterId);
+        }
+    }
+
     /// <summary>Describes an address at which the expected instance has not answered.</summary>
     public string Describe(string address) =>
         $"{address} ({(_failures.TryGetValue(address, out var failure) ? failure.Summary : "another instance answers there")})";
+
+    private byte[] VotersOfStalledPartitions(ClusterSighting cluster)
+    {
+        var copies = Array.FindAll(Copies, i => i.Card.Member!.Cluster == cluster.Cluster);
+        bool Answers(byte id) => Array.Exists(copies, i => i.Card.Member!.Id.Value == id);
+        var partitions = copies.MaxBy(static i => i.Card.Member!.IsServing)?.Reply.Copy!.PartitionVoters ?? [];
+        return [.. partitions.Where(voters => 2 * voters.Count(Answers) <= voters.Length).SelectMany(static voters => voters)];
+    }
 
     private void Add(string address, RecoveryReply? reply, CloseReason failure, string clusterName)
     {

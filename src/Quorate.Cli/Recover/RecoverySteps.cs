@@ -9,9 +9,12 @@ internal sealed class RecoverySteps(RecoveryClient client, InstanceSurvey survey
 {
     private static readonly TimeSpan s_renewInterval = TimeSpan.FromSeconds(10);
 
+    private RecoveryStep SuspendStep =>
+        Array.Exists(survey.Clusters, survey.HasRootQuorum) ? RecoveryStep.SuspendServing : RecoveryStep.Suspend;
+
     /// <param name="localBackup">A backup on this machine that the target needs, or null.</param>
     public Task CreateAsync(SurveyedInstance target, RecoveryOrder order, string? localBackup) =>
-        WhileSuspendedAsync(survey.Instances, RecoveryStep.Suspend, async () =>
+        WhileSuspendedAsync(survey.Instances, SuspendStep, async () =>
         {
             foreach (var survivor in survey.Copies.Where(other => order.Source == RecoverySource.Copies && other != target))
                 await CopyStoreAsync(survivor, target);
@@ -30,7 +33,7 @@ internal sealed class RecoverySteps(RecoveryClient client, InstanceSurvey survey
     public async Task RetireAsync(ClusterSighting retired, ClusterSighting kept)
     {
         var members = survey.MembersOf(retired);
-        await WhileSuspendedAsync(members, RecoveryStep.SuspendToRetire, () =>
+        await WhileSuspendedAsync(members, RecoveryStep.SuspendServing, () =>
             CallAllAsync(members, new(RecoveryStep.Retire, Kept: kept.Encode()))
         );
         foreach (var instances in survey.Instances.GroupBy(static i => i.Card.Member is not null).OrderBy(static same => same.Key))

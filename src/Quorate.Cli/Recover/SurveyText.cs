@@ -63,7 +63,11 @@ internal static class SurveyText
 
     private static IEnumerable<string> Describe(InstanceSurvey survey, ClusterSighting cluster)
     {
-        yield return $"{ClusterText.Describe(cluster, NowMillis)}: {(survey.HasQuorum(cluster) ? "a quorum answers" : "no quorum")}";
+        string quorum =
+            survey.HasQuorum(cluster) ? "a quorum answers"
+            : survey.HasRootQuorum(cluster) ? "a group has no quorum"
+            : "no quorum";
+        yield return $"{ClusterText.Describe(cluster, NowMillis)}: {quorum}";
         foreach (var (address, card, reply) in survey.MembersOf(cluster))
             yield return $"  copy          member {card.Member!.Id.Value} at {address}: "
                 + (reply.Copy is { } copy ? $"position {copy.Position}, last applied write {Age(copy.LastWriteMillis)}" : "no data yet")

@@ -4,7 +4,6 @@ using Quorate.Simulation.Groups;
 using Quorate.Simulation.Network;
 using Quorate.Simulation.Served;
 using Quorate.Simulation.Time;
-using Quorate.Storage;
 using Quorate.Wire;
 
 namespace Quorate.Simulation.Joining;

@@ -1,4 +1,3 @@
-using System.Net.Sockets;
 using Quorate.Wire.Tls;
 
 namespace Quorate.Transport.Sockets;

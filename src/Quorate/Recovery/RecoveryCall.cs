@@ -1,14 +1,16 @@
 using Quorate.Hosting;
 using Quorate.Http;
 using Quorate.Runtime;
+using Quorate.Runtime.Bootstrap;
 using Quorate.Runtime.Frontends;
 using Quorate.Runtime.Joining;
 using Quorate.Transport.Sockets;
+using Quorate.Wire;
 
 namespace Quorate.Recovery;
 
 /// <summary>Authenticates and answers one request of the recovery command (joining.md §8). Files are accessed off the event loop.</summary>
-internal sealed class RecoveryCall(MemberRunner runner, Instance instance, Suspension suspension) : IConnectionOwner
+internal sealed class RecoveryCall(MemberRunner runner, Instance instance, Suspension suspension, BackupEpochs backups) : IConnectionOwner
 {
     private readonly SocketNetwork _network = runner.Network;
     private bool _hasRequest;
@@ -74,8 +76,9 @@ internal sealed class RecoveryCall(MemberRunner runner, Instance instance, Suspe
         {
             RecoveryStep.Survey => AddBackups(await OnLoopAsync(Survey).ConfigureAwait(false)),
             _ when request.ClusterName != Options.ClusterName => new(Error: $"it belongs to the cluster {Options.ClusterName}"),
-            RecoveryStep.Suspend or RecoveryStep.SuspendToRetire => await OnLoopAsync(() => Suspend(request)).ConfigureAwait(false),
+            RecoveryStep.Suspend or RecoveryStep.SuspendServing => await OnLoopAsync(() => Suspend(request)).ConfigureAwait(false),
             RecoveryStep.Forget => await OnLoopAsync(() => Forget(request)).ConfigureAwait(false),
+            RecoveryStep.InspectBackup when request.File is { } file => backups.Inspect(file.Name),
             RecoveryStep.Resume => suspension.End(request.Run),
             _ => suspension.Execute(request),
         };
@@ -101,7 +104,11 @@ internal sealed class RecoveryCall(MemberRunner runner, Instance instance, Suspe
     private static SurvivingCopy Describe(Member member)
     {
         var log = member.Store.Journal.Partition(0).Map;
-        return new(log.LastTerm, log.Last, member.Sessions.Table.LogTimeMillis, CanVote: !member.HasOlderCopy);
+        var voters = member
+            .Groups!.Catalog.Groups.Where(static g => g.State == GroupState.Listed && LostQuorum.Validate(g) is null)
+            .SelectMany(static g => g.Partitions.Where(static p => p.State == GroupState.Listed))
+            .Select(static p => p.Present.Members.Where(static m => m.Voter).Select(static m => m.Id.Value).ToArray());
+        return new(log.LastTerm, log.Last, member.Sessions.Table.LogTimeMillis, CanVote: !member.HasOlderCopy, [.. voters]);
     }
 
     private RecoveryReply AddBackups(RecoveryReply survey)
@@ -136,7 +143,7 @@ internal sealed class RecoveryCall(MemberRunner runner, Instance instance, Suspe
         bool isOrder =
             request.Step
             is RecoveryStep.Suspend
-                or RecoveryStep.SuspendToRetire
+                or RecoveryStep.SuspendServing
                 or RecoveryStep.Create
                 or RecoveryStep.Retire
                 or RecoveryStep.Forget;

@@ -14,8 +14,8 @@ internal enum RecoveryStep
     /// <summary>Suspends the instance, unless its member has a quorum.</summary>
     Suspend = 1,
 
-    /// <summary>Suspends the instance, because its cluster will be retired.</summary>
-    SuspendToRetire = 2,
+    /// <summary>Suspends the instance even if it serves, because its cluster will be retired, or a partition has no quorum.</summary>
+    SuspendServing = 2,
 
     /// <summary>Extends the suspension, and fails if it has ended.</summary>
     Renew = 3,
@@ -30,6 +30,7 @@ internal enum RecoveryStep
 
     /// <summary>Makes a running instance forget a retired cluster.</summary>
     Forget = 10,
+    InspectBackup = 11,
 }
 
 /// <summary>The data from which a new cluster is created.</summary>
@@ -93,13 +94,15 @@ internal sealed record RecoveryRequest(
 /// <summary>Describes the data of a running member.</summary>
 /// <param name="Position">The index of the root's last entry.</param>
 /// <param name="CanVote">Whether the copy could be part of a quorum.</param>
-internal sealed record SurvivingCopy(ulong Term, long Position, long LastWriteMillis, bool CanVote);
+/// <param name="PartitionVoters">The ids of the voters of each partition on disk that needs a majority.</param>
+internal sealed record SurvivingCopy(ulong Term, long Position, long LastWriteMillis, bool CanVote, byte[][] PartitionVoters);
 
 /// <summary>An instance's reply to the recovery command.</summary>
 /// <param name="IsPending">Whether the step is in progress, so that the command must repeat the request.</param>
 /// <param name="KeyFile">The path of the operator's key, if the request needs it.</param>
 /// <param name="Card">The instance's encoded card.</param>
 /// <param name="Created">The encoded sighting of the new cluster.</param>
+/// <param name="Epoch">The highest epoch in the inspected backup, if it is readable.</param>
 internal sealed record RecoveryReply(
     string? Error = null,
     bool IsPending = false,
@@ -109,7 +112,8 @@ internal sealed record RecoveryReply(
     SurvivingCopy? Copy = null,
     StoredBackup[]? Backups = null,
     FilePiece[]? Files = null,
-    byte[]? Created = null
+    byte[]? Created = null,
+    uint? Epoch = null
 );
 
 [JsonSourceGenerationOptions(

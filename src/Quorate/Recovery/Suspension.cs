@@ -34,7 +34,8 @@ internal sealed class Suspension(MemberRunner runner)
     /// <summary>Takes over a new instance, before its member starts.</summary>
     public void Attach(Instance instance)
     {
-        instance.AcceptRecovery(_ => new RecoveryCall(runner, instance, this));
+        var backups = new BackupEpochs(runner.Options);
+        instance.AcceptRecovery(_ => new RecoveryCall(runner, instance, this, backups));
         lock (_lock)
         {
             if (_run.HasValue)

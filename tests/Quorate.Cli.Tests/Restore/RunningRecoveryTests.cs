@@ -71,8 +71,9 @@ public sealed class RunningRecoveryTests : IAsyncLifetime
     public async Task A_backup_keeps_new_instances_waiting_until_an_operator_chooses(string protocol, string choice)
     {
         string backup = Path.Join(Directory.CreateDirectory(_cluster.PathOf("backups")).FullName, "night.qbak");
-        var lost = await StartReadyAsync(0, o => o.Protocol = protocol);
-        await WriteAsync(lost);
+        var lost = await StartReadyAsync(0, o => (o.Protocol, o.TokensAbove) = (protocol, Floor));
+        long token = await WriteAsync(lost);
+        long floor = choice == "listed" ? 2 * token : token;
         TestedCommand.Run("backup", backup, "--servers", lost.ZooKeeper).AssertSuccess();
         await lost.StopAsync();
         QuorateMember[] waiting =
@@ -83,17 +84,35 @@ public sealed class RunningRecoveryTests : IAsyncLifetime
         await _cluster.WaitUntilAsync(async () => await waiting[1].StatusAsync() is { Level: "error" } s && s.Summary.Contains(backup));
         string[] flags = choice switch
         {
-            "listed" => ["--use", "backup"],
+            "listed" => ["--use", "backup", "--above", $"{floor}"],
             "sent" => ["--use", "backup", "--backup", backup],
             _ => ["--use", "empty"],
         };
 
-        Recover([.. flags, "--above", $"{Floor}", "--max-lease", "3", "--yes"]).AssertSuccess();
+        Recover([.. flags, "--max-lease", "3", "--yes"]).AssertSuccess();
 
         await _cluster.WaitUntilReadyAsync(waiting);
-        await AssertDataAsync(waiting[1], choice == "empty" ? 0 : 1, Floor);
+        await AssertDataAsync(waiting[1], choice == "empty" ? 0 : 1, floor);
         TestedCommand.Run("groups", "create", "later", "--partitions", "1", "--servers", waiting[0].ZooKeeper).AssertSuccess();
-        await AssertDataAsync(waiting[1], 0, Floor, "later");
+        await AssertDataAsync(waiting[1], 0, floor, "later");
+    }
+
+    [Fact, Trait("Tier", "Full")]
+    public async Task A_group_without_a_quorum_is_recovered_although_the_root_serves()
+    {
+        var voter = await StartReadyAsync(0);
+        var lost = await StartReadyAsync(1);
+        TestedCommand
+            .Run("groups", "create", "orders", "--partitions", "1", "--replicas", "2", "--servers", voter.ZooKeeper)
+            .AssertSuccess();
+        long token = await WriteAsync(voter, "orders");
+        await lost.StopAsync();
+
+        Assert.Contains($"add --gone {_peers[1]}", Recover("--use", "copies", "--yes").Error);
+        Recover("--use", "copies", "--gone", _peers[1], "--yes").AssertSuccess();
+
+        await _cluster.WaitUntilReadyAsync(voter);
+        await AssertDataAsync(voter, 1, token, "orders");
     }
 
     [Fact]

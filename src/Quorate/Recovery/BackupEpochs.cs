@@ -1,0 +1,38 @@
+using System.Collections.Concurrent;
+using Quorate.Backups;
+using Quorate.Hosting;
+
+namespace Quorate.Recovery;
+
+/// <summary>Finds the highest epoch in a backup, for the token floor of a recovery (joining.md §8). Thread-safe.</summary>
+internal sealed class BackupEpochs(QuorateOptions options)
+{
+    private readonly ConcurrentDictionary<string, Task<uint>> _reading = [];
+
+    /// <summary>Starts reading a listed backup, which may take long, or returns the result.</summary>
+    public RecoveryReply Inspect(string path)
+    {
+        var reading = _reading.GetOrAdd(path, file => Task.Run(() => Read(file)));
+        if (!reading.IsCompleted)
+            return new(IsPending: true);
+        _reading.TryRemove(path, out _);
+        try
+        {
+            return new(Epoch: reading.GetAwaiter().GetResult());
+        }
+        catch (Exception failure) when (failure is IOException or UnauthorizedAccessException or InvalidDataException)
+        {
+            return new(Warnings: [$"the tokens in {path} are unknown: {failure.Message}"]);
+        }
+    }
+
+    /// <summary>The catalog in the root has an upper bound for every partition.</summary>
+    private uint Read(string path)
+    {
+        if (!Array.Exists(InstanceDiscovery.BackupsOf(options), backup => backup.Path == path))
+            throw new FileNotFoundException("it is not in backupDirectory");
+        using var file = File.OpenRead(path);
+        var loader = new BackupLoader(file);
+        return loader.Groups.SelectMany(static g => g.Partitions.Select(g.LastEpochOf)).Append(loader.Root.Sessions.Table.Epoch).Max();
+    }
+}
