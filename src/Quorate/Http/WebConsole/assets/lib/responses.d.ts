@@ -108,6 +108,7 @@ export interface Error {
   leader: number;
   leaderHttp: string;
   keyFile: string | null;
+  changeFailure: string | null;
 }
 
 export interface Group {
@@ -616,7 +617,10 @@ export interface Status {
   withoutVote: number[];
   role: string;
   autopilot: string;
+  blocked: boolean;
+  origin: string | null;
   autopilotPaused: boolean | null;
+  voterTarget: number | null;
   serving: boolean;
   term: number;
   leader: number;
