@@ -129,6 +129,22 @@ public sealed class JoinTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task A_backup_skips_the_address_of_an_absent_member_that_another_cluster_has_taken()
+    {
+        string reused = $"127.0.0.1:{Ports.Free()}";
+        var leader = Start(0, static o => o.Voters = 1);
+        await _cluster.WaitUntilReadyAsync(leader);
+        var absent = Start(1, o => (o.Voters, o.ZooKeeper) = (1, reused));
+        await _cluster.WaitUntilReadyAsync(absent);
+        await absent.StopAsync();
+        var other = _cluster.Options("other");
+        other.ZooKeeper = reused;
+        await _cluster.WaitUntilReadyAsync(_cluster.Start(other));
+
+        TestedCommand.Run("backup", _cluster.PathOf("backup"), "--servers", leader.ZooKeeper).AssertSuccess();
+    }
+
+    [Fact]
     public void A_restore_ignores_a_secret_that_is_exported_without_the_other_settings() =>
         ChildProcess
             .Run([TestedCommand.Path, "restore", Restore.SampleData.FirstFormat, "--data", _cluster.PathOf("1")], options: s_withSecret)

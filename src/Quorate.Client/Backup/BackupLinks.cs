@@ -25,8 +25,18 @@ internal sealed class BackupLinks(QuorateClientOptions options) : IAsyncDisposab
             throw _failures.Find(static failure => failure is QuorateNotAllowedException)
                 ?? new QuorateUnavailableException("no member can be reached" + Failures);
         }
+        ThrowIfMixed();
         var others = _links.SelectMany(static link => link.Members).Where(m => m.Address.Length > 0 && !Has(m.Id));
         await AddAsync(others.Select(static m => m.Address), cancellationToken).ConfigureAwait(false);
+        foreach (var stranger in _links.FindAll(link => link.ClusterId != _links[0].ClusterId))
+        {
+            _links.Remove(stranger); // the address of an absent member has passed to another cluster
+            await stranger.DisposeAsync().ConfigureAwait(false);
+        }
+    }
+
+    private void ThrowIfMixed()
+    {
         if (_links.Find(link => link.ClusterId != _links[0].ClusterId) is not { } foreign)
             return;
         throw new QuorateException(
