@@ -216,6 +216,7 @@ enum Mutant
     LaterNamesakeKeepsServing,
     DormantClusterServesBesideNamesake,
     NamesakeForgotten,
+    GoneClusterDisplacesRecovery,
     ServedBeforeDiscovery,
     NewDisposableClusterServesAtOnce,
     FormerOwnerOfIdAccepted,

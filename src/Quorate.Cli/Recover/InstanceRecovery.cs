@@ -16,12 +16,14 @@ internal sealed record RecoveryChoice(
     ulong? Retired,
     string[] Gone,
     bool AcceptsLowerTokens,
+    bool AcceptsLaterBackup,
     bool IsConfirmed
 );
 
 /// <summary>Checks an operator's choice against what the running instances know, and then has it carried out (joining.md §8).</summary>
 internal sealed class InstanceRecovery(InstanceSurvey survey, RecoveryChoice choice)
 {
+    private const long ClockSkewMillis = 1_000;
     private const string RetireAdvice = "Choose the cluster to give up, and repeat this command with --retire CLUSTER";
 
     /// <summary>Returns the work to do, or null if the operator has made no choice yet.</summary>
@@ -46,6 +48,7 @@ internal sealed class InstanceRecovery(InstanceSurvey survey, RecoveryChoice cho
     private Func<RecoverySteps, Task> PlanCreation(RecoveryOrder order)
     {
         RequireGone(survey.Clusters);
+        RefuseLaterBackup();
         var (target, stored) = order.Source switch
         {
             RecoverySource.Copies => (survey.Copies.FirstOrDefault() ?? throw Refuse("no running instance has a copy of the data"), null),
@@ -55,6 +58,20 @@ internal sealed class InstanceRecovery(InstanceSurvey survey, RecoveryChoice cho
         Console.WriteLine(SurveyText.Consequences(order, stored ?? order.Backup ?? ""));
         Confirm();
         return steps => steps.CreateAsync(target, order with { Backup = stored }, localBackup: stored is null ? order.Backup : null);
+    }
+
+    /// <summary>A backup needs a quorum, so one that is newer than all copies shows that the survivors were only cut off.</summary>
+    private void RefuseLaterBackup()
+    {
+        if (choice.AcceptsLaterBackup || survey.Copies is not [{ Card.Member.Cluster: var cluster }, ..] copies)
+            return;
+        long known = copies.Max(static i => Math.Max(i.Reply.Copy!.LastWriteMillis, i.Reply.Copy.ServedMillis));
+        foreach (var (file, _) in survey.Backups)
+            if (file.ClusterId == cluster && file.Time.ToUnixTimeMilliseconds() > known + ClockSkewMillis)
+                throw Refuse(
+                    $"the cluster wrote {file.Path} after the survivors last saw it serve, so it may still be running. Check the network. "
+                        + "If it has stopped since, pass --accept-later-backup, and prefer --use backup, which has the newer data"
+                );
     }
 
     /// <summary>Returns the instance that restores, and the path there. The path is null if the file is on this machine.</summary>
@@ -119,6 +136,7 @@ internal sealed class InstanceRecovery(InstanceSurvey survey, RecoveryChoice cho
     private IEnumerable<(string Name, string Alias)> Silent(ClusterSighting[] clusters) =>
         clusters
             .SelectMany(survey.SilentVotersOf)
+            .Where(voter => !Array.Exists(survey.Copies, i => i.Card.Address == voter.Address)) // it has joined the other cluster
             .Select(static voter => (voter.Address, Id: voter.Id.Value.ToString(CultureInfo.InvariantCulture)))
             .Select(static voter => (Name: voter.Address.Length > 0 ? voter.Address : voter.Id, Alias: voter.Id))
             .Concat(survey.Unreachable.Select(static address => (Name: address, Alias: address)))

@@ -40,12 +40,16 @@ internal sealed class InstanceRecoveryOptions
         "--accept-lower-tokens",
         "With --retire: continue even if the other cluster issues lower tokens"
     );
+    private readonly Option<bool> _later = Flag.Switch(
+        "--accept-later-backup",
+        "With --use: continue although a backup shows that the silent voters kept running without the survivors"
+    );
     private readonly ZooCfgOptions _sources;
 
     public InstanceRecoveryOptions(Command command)
     {
         int first = command.Options.Count;
-        foreach (var option in new Option[] { _join, _name, _use, _backup, _gone, _lease, _retire, _lower })
+        foreach (var option in new Option[] { _join, _name, _use, _backup, _gone, _lease, _later, _retire, _lower })
             command.Options.Add(option);
         _sources = new ZooCfgOptions(command);
         All = [.. command.Options.Skip(first)];
@@ -104,7 +108,15 @@ internal sealed class InstanceRecoveryOptions
         [
             .. (parsed.GetValue(_gone) ?? []).SelectMany(static list => list.Split([',', ' '], StringSplitOptions.RemoveEmptyEntries)),
         ];
-        return new(order, use is not null, retire is null ? null : ParseCluster(retire), gone, parsed.GetValue(_lower), isConfirmed);
+        return new(
+            order,
+            use is not null,
+            retire is null ? null : ParseCluster(retire),
+            gone,
+            parsed.GetValue(_lower),
+            parsed.GetValue(_later),
+            isConfirmed
+        );
     }
 
     private static ulong ParseCluster(string text) =>

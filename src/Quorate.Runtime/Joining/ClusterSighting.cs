@@ -27,6 +27,9 @@ internal sealed record ClusterSighting(ulong Cluster, ulong Origin, Configuratio
     /// <summary>Gets the size of the data at one member.</summary>
     public long DataBytes { get; init; }
 
+    /// <summary>Gets a value indicating whether its creator has confirmed that all earlier clusters are gone (joining.md §8).</summary>
+    public bool IsConfirmed { get; init; }
+
     public bool HasLog => Stage >= ClusterStage.HasLog;
 
     public bool HasServed => Stage >= ClusterStage.HasServed;
@@ -57,6 +60,7 @@ internal sealed record ClusterSighting(ulong Cluster, ulong Origin, Configuratio
             CreatedMillis = r.Int64(),
             Epoch = r.UInt32(),
             DataBytes = r.Int64(),
+            IsConfirmed = r.Bool(),
         };
         return r.Ok ? sighting : null;
     }
@@ -72,6 +76,7 @@ internal sealed record ClusterSighting(ulong Cluster, ulong Origin, Configuratio
         w.Int64(CreatedMillis);
         w.UInt32(Epoch);
         w.Int64(DataBytes);
+        w.Bool(IsConfirmed);
         return w.Written.ToArray();
     }
 
@@ -79,6 +84,14 @@ internal sealed record ClusterSighting(ulong Cluster, ulong Origin, Configuratio
     public bool Precedes(ClusterSighting other) =>
         other.Origin == Cluster
         || (Origin != other.Cluster && (CreatedMillis, Cluster).CompareTo((other.CreatedMillis, other.Cluster)) < 0);
+
+    /// <summary>Determines whether this cluster has issued higher tokens after an operator gave the other one up.</summary>
+    public bool Supersedes(ClusterSighting other)
+    {
+        bool supersedes = IsConfirmed && HasServed && other.Precedes(this);
+        Mutants.Swap(Mutant.GoneClusterDisplacesRecovery, ref supersedes, false);
+        return supersedes;
+    }
 
     /// <summary>Determines whether this cluster formed empty, although the other one already had data.</summary>
     public bool WasFormedBeside(ClusterSighting? other) =>
@@ -94,5 +107,6 @@ internal sealed record ClusterSighting(ulong Cluster, ulong Origin, Configuratio
                 Stage = other.Stage > Stage ? other.Stage : Stage,
                 CreatedMillis = Math.Max(CreatedMillis, other.CreatedMillis),
                 Epoch = Math.Max(Epoch, other.Epoch),
+                IsConfirmed = IsConfirmed || other.IsConfirmed,
             };
 }

@@ -29,6 +29,9 @@ internal sealed class NamesakeClusters(Instance instance, Member member)
     /// <summary>Gets a value indicating whether the member has started, and does not know yet whether a rival answers.</summary>
     public bool IsAsking { get; private set; } = true;
 
+    /// <summary>Gets the wall-clock time at which this process last saw its cluster serve, or 0.</summary>
+    public long ServedMillis => _servedAt == LongAgo ? 0 : member.Now.WallMillis - (member.Now.Micros - _servedAt) / Instant.MicrosPerMilli;
+
     public bool Yields => Rival is not null;
 
     /// <summary>Gets what the peers are told. Only rule 2 stops those that serve, because the others rest on one member's history.</summary>
@@ -97,7 +100,9 @@ internal sealed class NamesakeClusters(Instance instance, Member member)
     /// <summary>Applies rule 2.</summary>
     private bool StopsActiveCluster(InstanceCard rival)
     {
-        bool stops = rival.Member is { IsServing: true, Rival: null } && rival.Sighting!.Precedes(Own);
+        bool stops =
+            rival is { Member: { Rival: null } theirs, Sighting: { } other }
+            && (other.Supersedes(Own) || (theirs.IsServing && other.Precedes(Own) && !Own.Supersedes(other)));
         Mutants.Swap(Mutant.LaterNamesakeKeepsServing, ref stops, false);
         return stops;
     }

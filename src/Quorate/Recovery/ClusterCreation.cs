@@ -30,6 +30,7 @@ internal sealed class ClusterCreation(MemberRunner runner, RecoveryDirectory dir
         var created = ClusterSighting.Of(BootstrapRecord.Decode(directory.ReadIdentity()!.BootstrapState.Span)!) with
         {
             Stage = ClusterStage.HasLog,
+            IsConfirmed = true,
             CreatedMillis = BootClock.Now().WallMillis,
             Epoch = RecoveryEpochs.EpochOf(order.Above),
         };

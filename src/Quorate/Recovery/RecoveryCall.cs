@@ -108,7 +108,14 @@ internal sealed class RecoveryCall(MemberRunner runner, Instance instance, Suspe
             .Groups!.Catalog.Groups.Where(static g => g.State == GroupState.Listed && LostQuorum.Validate(g) is null)
             .SelectMany(static g => g.Partitions.Where(static p => p.State == GroupState.Listed))
             .Select(static p => p.Present.Members.Where(static m => m.Voter).Select(static m => m.Id.Value).ToArray());
-        return new(log.LastTerm, log.Last, member.Sessions.Table.LogTimeMillis, CanVote: !member.HasOlderCopy, [.. voters]);
+        return new(
+            log.LastTerm,
+            log.Last,
+            member.Sessions.Table.LogTimeMillis,
+            member.Managed!.Namesakes.ServedMillis,
+            CanVote: !member.HasOlderCopy,
+            [.. voters]
+        );
     }
 
     private RecoveryReply AddBackups(RecoveryReply survey)

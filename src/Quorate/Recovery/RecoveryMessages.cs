@@ -93,9 +93,17 @@ internal sealed record RecoveryRequest(
 
 /// <summary>Describes the data of a running member.</summary>
 /// <param name="Position">The index of the root's last entry.</param>
+/// <param name="ServedMillis">The time at which the member last saw its cluster serve, or 0.</param>
 /// <param name="CanVote">Whether the copy could be part of a quorum.</param>
 /// <param name="PartitionVoters">The ids of the voters of each partition on disk that needs a majority.</param>
-internal sealed record SurvivingCopy(ulong Term, long Position, long LastWriteMillis, bool CanVote, byte[][] PartitionVoters);
+internal sealed record SurvivingCopy(
+    ulong Term,
+    long Position,
+    long LastWriteMillis,
+    long ServedMillis,
+    bool CanVote,
+    byte[][] PartitionVoters
+);
 
 /// <summary>An instance's reply to the recovery command.</summary>
 /// <param name="IsPending">Whether the step is in progress, so that the command must repeat the request.</param>

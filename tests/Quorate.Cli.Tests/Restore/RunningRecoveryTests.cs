@@ -116,6 +116,23 @@ public sealed class RunningRecoveryTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task A_backup_that_is_newer_than_every_copy_stops_the_recovery()
+    {
+        string backups = Directory.CreateDirectory(_cluster.PathOf("backups")).FullName;
+        var voter = await StartReadyAsync(0);
+        await (await StartReadyAsync(1)).StopAsync();
+        var stoppedAt = DateTime.UtcNow;
+        await _cluster.WaitUntilAsync(() => DateTime.UtcNow > stoppedAt.AddSeconds(2)); // beyond the allowance for clock skew
+        TestedCommand.Run("backup", Path.Join(backups, "later.qbak"), "--servers", voter.ZooKeeper).AssertSuccess();
+        await voter.StopAsync();
+
+        Start(1, o => o.BackupDirectory = backups);
+
+        Assert.Contains("may still be running", Recover("--use", "copies", "--gone", "1", "--yes").Error);
+        Assert.Contains("pass --yes", Recover("--use", "copies", "--gone", "1", "--accept-later-backup").Error);
+    }
+
+    [Fact]
     public async Task A_failed_recovery_changes_nothing()
     {
         var voter = await StartReadyAsync(0);

@@ -61,6 +61,22 @@ public class NamesakeTests
     }
 
     [Fact]
+    public void A_cluster_that_was_confirmed_as_gone_stops_when_it_meets_its_successor()
+    {
+        var (fleet, old) = Single();
+        var recovered = fleet.Restore(old);
+        fleet.Separate([old], [recovered]);
+        recovered.Instance!.Clusters.Remember(recovered.Instance.Clusters.Sighting! with { IsConfirmed = true });
+        fleet.Until(() => recovered.Serves, "the recovered cluster serves");
+        fleet.Run(Second);
+
+        fleet.Fabric.Heal();
+
+        fleet.Run(5 * Second);
+        fleet.Keep(() => recovered.Serves && !old.Serves, "OneCluster", 2 * LockMicros);
+    }
+
+    [Fact]
     public void A_member_that_was_cut_off_beside_a_later_cluster_does_not_stop_its_own()
     {
         var fleet = new Fleet(isDisposable: false) { AllowsSecondCluster = true };

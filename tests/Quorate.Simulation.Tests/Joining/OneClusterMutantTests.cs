@@ -26,6 +26,7 @@ public class OneClusterMutantTests
         [Mutant.NamesakeForgotten] = s_namesakes.The_later_of_two_serving_clusters_stops_until_an_operator_chooses,
         [Mutant.DormantClusterServesBesideNamesake] =
             s_namesakes.A_cluster_that_returns_after_its_restore_never_serves_and_does_not_stop_its_successor,
+        [Mutant.GoneClusterDisplacesRecovery] = s_namesakes.A_cluster_that_was_confirmed_as_gone_stops_when_it_meets_its_successor,
         [Mutant.ServedBeforeDiscovery] = s_namesakes.A_cluster_that_returns_after_its_restore_never_serves_and_does_not_stop_its_successor,
     };
 
