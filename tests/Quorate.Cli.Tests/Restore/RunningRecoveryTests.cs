@@ -44,14 +44,15 @@ public sealed class RunningRecoveryTests : IAsyncLifetime
                 .AssertSuccess();
         long token = Math.Max(await WriteAsync(voter, "a"), await WriteAsync(voter, "b"));
         Assert.Contains("a quorum of the voters answers", Recover("--use", "empty", "--yes").Error);
-        await voter.StopAsync();
-        await _cluster.WaitUntilAsync(() => !survivors.Any(static member => member.IsServing));
+        await LoseAsync(voter, survivors);
 
         Assert.Matches($@"(?s)(copy .* ago.*){{2}}silent voter.*--use copies --gone {_peers[0]}", Recover().AssertSuccess());
         Assert.Contains($"add --gone {_peers[0]}", Recover("--use", "copies", "--yes").Error);
         Assert.Contains("pass --yes", Recover("--use", "copies", "--gone", "1").Error);
         Recover("--use", "copies", "--gone", _peers[0], "--yes").AssertSuccess();
 
+        await _cluster.WaitUntilAsync(() => survivors.Any(static member => member.IsServing));
+        await survivors.First(static member => member.IsServing).ResumeAutopilotAsync();
         await _cluster.WaitUntilReadyAsync(survivors);
         await AssertDataAsync(survivors[0], 1, token, "a");
         await AssertDataAsync(survivors[1], 1, token, "b");
@@ -139,8 +140,7 @@ public sealed class RunningRecoveryTests : IAsyncLifetime
         var survivor = await StartReadyAsync(1);
         long token = await WriteAsync(voter);
         string directory = (await survivor.StatusAsync()).Directory;
-        await voter.StopAsync();
-        await _cluster.WaitUntilAsync(() => !survivor.IsServing);
+        await LoseAsync(voter, survivor);
         await File.WriteAllTextAsync(_cluster.PathOf("notes"), "This file is no backup.");
 
         var failed = Recover("--use", "backup", "--backup", _cluster.PathOf("notes"), "--gone", _peers[0], "--yes");
@@ -223,6 +223,14 @@ public sealed class RunningRecoveryTests : IAsyncLifetime
         var member = Start(index, configure);
         await _cluster.WaitUntilReadyAsync(member);
         return member;
+    }
+
+    /// <summary>Stops the only voter. Without the pause, it would hand its vote over.</summary>
+    private async Task LoseAsync(QuorateMember voter, params QuorateMember[] survivors)
+    {
+        await voter.PauseAutopilotAsync();
+        await voter.StopAsync();
+        await _cluster.WaitUntilAsync(() => !survivors.Any(static member => member.IsServing));
     }
 
     /// <summary>Increments a counter, and returns a fencing token.</summary>
