@@ -53,7 +53,7 @@ internal readonly record struct CloseReason(CloseKind Kind, string Text)
 
     public static CloseReason Closed => new(CloseKind.Closed, "the other end closed");
 
-    /// <summary>Gets a text that is the same on every system for the common kinds. Its subject is the remote member.</summary>
+    /// <summary>Gets a message that is the same on every system for the common kinds. Its subject is the remote member.</summary>
     public string Summary =>
         Kind switch
         {

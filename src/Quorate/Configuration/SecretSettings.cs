@@ -79,7 +79,7 @@ internal static class SecretSettings
         ?? CheckPorts(options)
         ?? (options.Secret.Length == 0 ? CheckUnused(options) : CheckCombination(options));
 
-    /// <summary>Returns why a text cannot be a secret, or null if it can or is empty.</summary>
+    /// <summary>Returns why a string cannot be a secret, or null if it can or is empty.</summary>
     public static string? CheckText(string setting, string secret) =>
         secret.Length is > 0 and < MinLength ? $"{setting}: the secret must have at least {MinLength} characters; {HowToCreate}"
         : ClientKey.Parse(secret) is not null ? $"{setting}: this is a client key, which belongs in a connection string as ;clientKey=KEY"
