@@ -40,6 +40,7 @@ internal sealed class ClusterGuard(
     /// <summary>Disconnects if the member states another name than the client requires.</summary>
     private bool TryLeaveOtherName(ClusterLabel? label, HandshakeResult result)
     {
+        Mutants.Swap(Mutant.ClientIgnoresClusterName, ref label, null);
         if (ClusterLabel.Mismatch(label?.Name, _identity.RequiredName) is not { } reason)
             return false;
         if (result == HandshakeResult.Welcome)
@@ -52,7 +53,9 @@ internal sealed class ClusterGuard(
     /// <summary>Disconnects from a named cluster that has kept its id and lost data, as after a start from copied directories.</summary>
     private bool TryLeaveOlderState(in WelcomeFields welcome)
     {
-        if (!IsRoot || welcome.Zxid >= channel.Zxid || _identity.AcceptsLowerTokens(welcome.Label))
+        bool isOlder = IsRoot && welcome.Zxid < channel.Zxid;
+        Mutants.Swap(Mutant.ClientFollowsOlderState, ref isOlder, false);
+        if (!isOlder || _identity.AcceptsLowerTokens(welcome.Label))
             return false;
         const string Reason = "the cluster's state is older than what this client has seen";
         _hasSeenOlderState = true;

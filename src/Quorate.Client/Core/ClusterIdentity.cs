@@ -164,7 +164,9 @@ internal sealed class ClusterIdentity
         if (!hasSession && lead >= RecoveryJump)
             return true;
         bool isGone = HasMostAddressesReplaced || (!hasSession && (label is not null || AreAllOther(given)));
-        return isGone && _failedAttempts >= servers && AcceptsLowerTokens(label);
+        bool acceptsTokens = AcceptsLowerTokens(label);
+        Mutants.Swap(Mutant.ClientFollowsLowerTokens, ref acceptsTokens, true);
+        return isGone && _failedAttempts >= servers && acceptsTokens;
     }
 
     /// <summary>Begins a new generation. The id stays the same if the cluster was restored from a copy of its directories.</summary>

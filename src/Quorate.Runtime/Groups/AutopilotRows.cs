@@ -40,6 +40,7 @@ internal sealed class AutopilotRows(Member member, ICatalog catalog, InternalCli
     public void FollowManualPromotions()
     {
         int voters = member.Sessions.Configuration.VoterCount;
+        Mutants.Swap(Mutant.ManualVotersNotRecorded, ref voters, 0);
         if (catalog.VoterTarget is { Voters: > 0 } recorded && recorded.Voters < voters)
             UpdateTarget(new VoterTargetRow(voters, Setting: 0));
     }

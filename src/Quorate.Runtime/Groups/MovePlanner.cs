@@ -79,7 +79,9 @@ internal sealed class MovePlanner
                 _held[m.Id.Value]++;
             if (p.Incoming is { } coming)
                 _held[coming.Id.Value]++;
-            if (p.IsMoving && !IsSkipped(group, p))
+            bool counts = p.IsMoving && !IsSkipped(group, p);
+            Mutants.Swap(Mutant.StalledMovesCounted, ref counts, p.IsMoving);
+            if (counts)
                 _moving++;
         }
     }
@@ -215,7 +217,7 @@ internal sealed class MovePlanner
     private Move? NextGrowth()
     {
         foreach (var (group, p) in Serving.OrderBy(static of => of.Partition.Present.Members.Length)) // the fewest copies first
-            if (!p.IsMoving && IsShort(group, p) && ChooseTarget(group, p, ReplicaId.None) is { } coming)
+            if (!p.IsMoving && IsShort(group, p) && !IsSkipped(group, p) && ChooseTarget(group, p, ReplicaId.None) is { } coming)
                 return new Move(p, coming, default);
         return null;
     }

@@ -132,9 +132,19 @@ internal sealed class Autopilot(ObservedMember[] members, int target)
     private bool AwaitsSuccessor =>
         DepartureMicros < SuccessorMicros
             ? Admission != Admission.None || Array.Exists(members, static m => m is { Votes: false, IsStaying: true, IsHealthy: false })
-            : DepartureMicros < LeaveTimeoutMicros * 3 / 5
+            : DepartureMicros < SlowSuccessorMicros
                 && KeptVotes < target
                 && Array.Exists(members, static m => m is { Votes: false, IsStaying: true, Condition: MemberCondition.Behind });
+
+    private long SlowSuccessorMicros
+    {
+        get
+        {
+            long micros = LeaveTimeoutMicros * 3 / 5;
+            Mutants.Swap(Mutant.SlowSuccessorNotAwaited, ref micros, SuccessorMicros);
+            return micros;
+        }
+    }
 
     /// <summary>Determines whether the healthy voters remain a quorum if a new voter fails. A sole voter has no safer way to grow.</summary>
     public static bool IsPromotionSafe(int healthy, int voters) => voters == 1 || 2 * healthy > voters + 1;

@@ -116,7 +116,9 @@ internal sealed class Candidate(Instance instance, long startedAt)
     /// <summary>A seat at another address may belong to a clone that has already voted.</summary>
     private Candidacy TakeSeat(ConfiguredMember seat, MemberCard member)
     {
-        if (seat.Address != Settings.Address && member.HasLog)
+        bool mayBeTaken = seat.Address != Settings.Address && member.HasLog;
+        Mutants.Swap(Mutant.CloneTakesSeat, ref mayBeTaken, false);
+        if (mayBeTaken)
             _formation.RenewDirectory();
         else
             _formation.TakeSeat(seat.Id, member.Record, member.Applied.Index);

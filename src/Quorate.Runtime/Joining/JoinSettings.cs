@@ -45,11 +45,15 @@ internal sealed record JoinSettings
     public long LeaveTimeoutMicros { get; init; } = 25_000_000;
 
     /// <summary>Explains that only one of this instance and another has a loopback address, or returns <see langword="null"/>.</summary>
-    public string? DescribeLoopbackMix(string other) =>
-        other.Length == 0 || IsLoopback(other) == IsLoopback(Address)
-            ? null
-            : $"the instances advertise {Address} and {other}, but other machines cannot dial a loopback address. "
-                + "Set 'advertise' at the instance that has one";
+    public string? DescribeLoopbackMix(string other)
+    {
+        bool isMixed = other.Length > 0 && IsLoopback(other) != IsLoopback(Address);
+        Mutants.Swap(Mutant.LoopbackMixAccepted, ref isMixed, false);
+        return isMixed
+            ? $"the instances advertise {Address} and {other}, but other machines cannot dial a loopback address. "
+                + "Set 'advertise' at the instance that has one"
+            : null;
+    }
 
     private static bool IsLoopback(string address) =>
         address.StartsWith("127.", StringComparison.Ordinal)

@@ -27,7 +27,9 @@ internal sealed class SuccessorReadiness(Instance instance, Member member)
             return $"new replicas of {ListFormat.Partitions(partitions)}{Explain(repairs)}";
         if (AwaitsVotes(repairs, isNew))
             return $"the promotion of a new voter{Explain(repairs)}";
-        return isNew && repairs.FindEndangeredGroup() is { Name: var group }
+        var endangered = isNew ? repairs.FindEndangeredGroup() : null;
+        Mutants.Swap(Mutant.ReadyBesideLastCopy, ref endangered, null);
+        return endangered is { Name: var group }
             ? $"a quorum in group {group}, whose last copies a further replacement would delete. Start "
                 + $"{ListFormat.Members(repairs.Absent)}, recover the cluster, or run `quorate groups delete {group} --force`"
             : null;

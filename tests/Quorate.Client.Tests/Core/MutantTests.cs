@@ -23,6 +23,12 @@ public class MutantTests
             new AtMostOnceTests().An_unrepeatable_query_fails_with_its_connection_and_other_queries_are_sent_again(),
         [Mutant.CountdownKnownByNumber] = () => new Data.CountdownTrackerTests().A_zero_between_two_equal_counts_ends_the_wait(),
         [Mutant.FollowShowsOlderPage] = () => new FollowCoreTests().No_page_is_older_than_what_was_seen(),
+        [Mutant.ClientIgnoresClusterName] = () =>
+            new IdentityTests().A_client_with_a_name_refuses_only_a_member_that_states_another("billing", false),
+        [Mutant.ClientFollowsLowerTokens] = () =>
+            new IdentityTests().A_named_successor_is_judged_by_its_tokens_wherever_it_answers(5, false, false),
+        [Mutant.ClientFollowsOlderState] = () =>
+            new IdentityTests().An_older_copy_of_a_named_cluster_is_refused_until_its_versions_have_caught_up(),
     };
 
     public static TheoryData<Mutant> Planted => [.. s_tests.Keys];

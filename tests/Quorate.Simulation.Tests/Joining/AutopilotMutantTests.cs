@@ -27,6 +27,11 @@ public class AutopilotMutantTests
         [Mutant.FirstTargetFromSetting] = static () => s_target.An_upgrade_keeps_the_voters_before_and_after_the_level_is_on(5, false),
         [Mutant.SettingsUndoTargetCommand] = s_target.A_command_outlasts_restarts_with_the_old_settings_and_admits_standbys,
         [Mutant.ReplicasIgnoreTarget] = static () => s_target.A_new_group_follows_the_target_up_to_the_number_of_members(0, 0, 5),
+        [Mutant.ReadyBesideLastCopy] = s_replacement.A_successor_is_not_ready_while_a_partition_is_down_to_its_last_copy,
+        [Mutant.SlowSuccessorNotAwaited] = static () =>
+            new AutopilotStepTests().A_departure_waits_longer_for_a_successor_that_is_catching_up(true, 14_999, true),
+        [Mutant.StalledMovesCounted] = static () => new StalledPartitionTests().Only_moves_with_a_quorum_count_toward_the_limit(4, 2, true),
+        [Mutant.ManualVotersNotRecorded] = static () => s_target.A_manual_promotion_raises_a_recorded_target(1, 2),
     };
 
     public static TheoryData<Mutant> Planted => [.. s_tests.Keys];

@@ -23,6 +23,9 @@ public class MutantTests
         [Mutant.MemberRemovedWithData] = s_deployment.A_lost_member_with_the_only_copy_of_a_partition_is_never_removed,
         [Mutant.PauseBlocksDeparture] = s_deployment.A_member_departs_during_a_pause,
         [Mutant.DepartureSkipsHandover] = s_deployment.Standbys_take_over_when_all_members_depart,
+        [Mutant.LoopbackMixAccepted] = static () =>
+            new EvidenceTests().Loopback_addresses_do_not_mix_with_others("127.0.1.1:1", "10.0.0.1:1", true),
+        [Mutant.CloneTakesSeat] = new EvidenceTests().A_clone_does_not_take_the_seat_of_its_stopped_original,
     };
 
     public static TheoryData<Mutant> Planted => [.. s_tests.Keys];

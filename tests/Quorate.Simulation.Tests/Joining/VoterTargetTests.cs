@@ -1,4 +1,6 @@
 using Quorate.Runtime.Health;
+using Quorate.Runtime.Membership;
+using Quorate.Simulation.Tests.Health;
 
 namespace Quorate.Simulation.Tests.Joining;
 
@@ -89,6 +91,24 @@ public class VoterTargetTests
         Assert.Equal(voters == target, SetTarget(fleet, voters) is null);
 
         Assert.All(fleet.Members, m => Assert.Equal(target, m.Member.Groups!.Catalog.VoterTarget.Voters));
+    }
+
+    [Theory, InlineData(1, 2), InlineData(3, 3)]
+    public void A_manual_promotion_raises_a_recorded_target(int before, int after)
+    {
+        var cluster = new OperatedCluster(2);
+        cluster.List(1, 1);
+        cluster.StartReady(1);
+        var groups = cluster[1].Member.Groups!;
+        groups.Planner.AutopilotRows.SetTarget(new(before, before), static error => Assert.Null(error));
+        cluster.Until(() => groups.Catalog.VoterTarget.Voters == before, "the target is recorded");
+        cluster.Change(MembershipChange.Add, 2);
+        cluster.StartReady(2);
+
+        cluster.Change(MembershipChange.Promote, 2);
+
+        cluster.Run(2 * Second);
+        Assert.Equal(after, groups.Catalog.VoterTarget.Voters);
     }
 
     [Fact]
