@@ -1,3 +1,6 @@
+using System.Net;
+using System.Net.Http.Json;
+using System.Text.Json.Nodes;
 using Quorate.Shell;
 
 namespace Quorate.Cli.Tests.Instances;
@@ -39,6 +42,32 @@ public sealed class VoterCountTests : IAsyncLifetime
         Assert.Contains("only 1 of 7 voters", await client.GetStringAsync("api/status"));
         await serve.WaitForOutputAsync("this member has voters=1, but the cluster's target is 7");
         await _cluster.WaitUntilAsync(() => File.ReadAllText(audit).Contains("\"what\":\"autopilot voters\",\"name\":\"7\""));
+    }
+
+    [Fact]
+    public async Task Only_an_administrator_sets_the_target()
+    {
+        var (http, users, hash) = ($"127.0.0.1:{Ports.Free()}", _cluster.PathOf("users"), QuickSecret.Of("word"));
+        await File.WriteAllTextAsync(users, $"writer {hash} read=* write=*\nowner {hash} manage=orders\nadmin {hash} manage=*\n");
+        string[] command = [TestedCommand.Path, "serve", "--join", _peers[0], "--cluster-name", "shop", "--voters", "1", "--http", http];
+        using var serve = ChildProcess.Start([.. command, "--data", _cluster.PathOf("0"), "--zookeeper", "127.0.0.1:0", "--users", users]);
+        await serve.WaitForOutputAsync("ready: id=1 ");
+
+        foreach (string? user in new[] { null, "writer", "owner", "admin" })
+        {
+            using var client = new HttpClient { BaseAddress = new Uri($"http://{http}") };
+            if (user is not null)
+            {
+                using var login = await client.PostAsJsonAsync("api/login", new { user, password = "word" });
+                var session = await login.EnsureSuccessStatusCode().Content.ReadFromJsonAsync<JsonNode>();
+                client.DefaultRequestHeaders.Add("Quorate-Token", (string?)session!["token"]);
+            }
+
+            using var response = await client.PostAsync("api/autopilot/voters?count=3", null);
+
+            int target = (int)(await client.GetFromJsonAsync<JsonNode>("api/status"))!["voterTarget"]!;
+            Assert.Equal(user == "admin" ? (HttpStatusCode.OK, 3) : (HttpStatusCode.Forbidden, 1), (response.StatusCode, target));
+        }
     }
 
     [Theory, InlineData("restore"), FullData("recover")]

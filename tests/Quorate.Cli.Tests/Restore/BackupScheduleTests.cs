@@ -50,7 +50,7 @@ public sealed class BackupScheduleTests
         foreach (string path in kept.Concat(ages.Select(OfDeparted)).Append(PathOf(5, 9, 61) + ".1.partial"))
             File.WriteAllText(path, "");
 
-        new BackupFolder(directory.Path, 5, 1).PruneDeparted(now, keep: 2, TimeSpan.FromHours(1), members: [1, 2]);
+        new BackupFolder(directory.Path, 5, 1).PruneDeparted(now, keep: 2, TimeSpan.FromHours(1), members: [2]); // 1 has just departed
 
         Assert.Equal(kept.Concat(retained.Select(OfDeparted)).Order(), Directory.GetFiles(directory.Path).Order());
     }

@@ -54,6 +54,20 @@ public sealed class SecretSettingsTests
     [Fact]
     public void Listen_addresses_open_nothing() => Assert.Null(Report(Read(Image + Secret)));
 
+    [Theory, InlineData("none", "operator"), InlineData("client", "users")]
+    public void A_password_is_enough_over_HTTP_only_if_it_is_enough_at_the_client_port(string openPorts, string admitted) =>
+        Assert.Equal(
+            admitted,
+            AuthenticationSettings.DefaultHttpChanges(
+                new()
+                {
+                    Secret = Own,
+                    Users = "users",
+                    OpenPorts = openPorts,
+                }
+            )
+        );
+
     [Fact]
     public void A_blank_secret_does_not_leave_a_port_open()
     {
