@@ -95,8 +95,9 @@ internal sealed class InstanceRecovery(InstanceSurvey survey, RecoveryChoice cho
     {
         ulong[] saved = [.. survey.Backups.Select(static backup => backup.File.ClusterId).Where(static id => id != 0).Distinct()];
         return survey.Clusters is [var lost] && saved.Contains(lost.Cluster) ? lost.Cluster
-            : saved.Length <= 1 ? saved.FirstOrDefault()
-            : throw Refuse("the backups belong to different clusters. Choose one with --backup FILE");
+            : saved is [] ? 0
+            : saved is [var only] && !Array.Exists(survey.Clusters, known => known.HasLog && known.Cluster != only) ? only
+            : throw Refuse("the backups may belong to another cluster than the lost one. Choose one with --backup FILE");
     }
 
     private Func<RecoverySteps, Task> PlanRetirement(ulong id)

@@ -33,9 +33,11 @@ internal sealed class RecoverySteps(RecoveryClient client, InstanceSurvey survey
     public async Task RetireAsync(ClusterSighting retired, ClusterSighting kept)
     {
         var members = survey.MembersOf(retired);
-        await WhileSuspendedAsync(members, RecoveryStep.SuspendServing, () =>
-            CallAllAsync(members, new(RecoveryStep.Retire, Kept: kept.Encode()))
-        );
+        await WhileSuspendedAsync(members, RecoveryStep.SuspendServing, async () =>
+        {
+            await CallAllAsync(survey.MembersOf(kept), new(RecoveryStep.Survey)); // fails if another run retires that cluster
+            await CallAllAsync(members, new(RecoveryStep.Retire, Kept: kept.Encode()));
+        });
         foreach (var instances in survey.Instances.GroupBy(static i => i.Card.Member is not null).OrderBy(static same => same.Key))
             await CallAllAsync(instances, new(RecoveryStep.Forget, Retired: retired.Cluster, Kept: kept.Encode()));
     }
@@ -90,5 +92,7 @@ internal sealed class RecoverySteps(RecoveryClient client, InstanceSurvey survey
         client.CallAsync(to.Address, new(RecoveryStep.WriteFile, File: piece), interrupt);
 
     private Task<RecoveryReply[]> CallAllAsync(IEnumerable<SurveyedInstance> instances, RecoveryRequest request) =>
-        Task.WhenAll(instances.Select(instance => client.CallAsync(instance.Address, request)));
+        Task.WhenAll(
+            instances.Select(instance => client.CallAsync(instance.Address, request with { Directory = instance.Card.Directory }))
+        );
 }

@@ -69,7 +69,6 @@ internal sealed class MemberRunner : IAsyncDisposable
     private readonly TaskCompletionSource _serving = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private readonly TaskCompletionSource _ready = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private readonly TaskCompletionSource<Exception?> _ended = new(TaskCreationOptions.RunContinuationsAsynchronously);
-    private readonly Recovery.Suspension _suspension;
     private SocketNetwork? _network;
     private FileDisk? _disk;
     private volatile MemberTurn? _turn;
@@ -86,10 +85,12 @@ internal sealed class MemberRunner : IAsyncDisposable
         Options = options;
         _log = new EventLogWriter(logger, () => options.Id);
         Lifecycle = new LifecycleLog(options, EventLog);
-        _suspension = new(this);
+        Suspension = new(this);
         Stop = new StopRequest(options, EventLog);
         Http = options.Http == "none" ? "" : options.Http;
     }
+
+    public Recovery.Suspension Suspension { get; }
 
     /// <summary>The timeout for queries. It is shorter than the timeout of HTTP callers.</summary>
     public static TimeSpan QueryTimeout { get; } = TimeSpan.FromSeconds(10);
@@ -230,7 +231,7 @@ internal sealed class MemberRunner : IAsyncDisposable
         _kind.OpenCandidate();
         var instance = Join.Open(_network, Tls?.ForMembers(_network), _disk, EventLog);
         _kind.Prepare(instance);
-        _suspension.Attach(instance);
+        Suspension.Attach(instance);
         if (Stop.IsDraining && Instance?.Access.Entry is { } last)
             instance.Access.Continue(last, BootClock.Micros());
         Options.Id = 0;
@@ -265,7 +266,7 @@ internal sealed class MemberRunner : IAsyncDisposable
     private void Tick()
     {
         Tls?.ReloadIfChanged();
-        _suspension.Tick();
+        Suspension.Tick(BootClock.Micros());
         _kind.Tick();
     }
 
@@ -413,7 +414,7 @@ internal sealed class MemberRunner : IAsyncDisposable
         bool hasLeft = failure is null && Stop.IsDraining && Instance?.Managed is { HasDeparted: true };
         if (
             hasLeft
-            || (failure is null && _suspension.NeedsRestart)
+            || (failure is null && Suspension.NeedsRestart)
             || (Join is not null && failure is DiskException { Failure: DiskFailure.OlderCopy })
         )
         {

@@ -74,7 +74,7 @@ internal sealed class RecoveryCall(MemberRunner runner, Instance instance, Suspe
     private async Task<RecoveryReply> ExecuteAsync(RecoveryRequest request) =>
         request.Step switch
         {
-            RecoveryStep.Survey => AddBackups(await OnLoopAsync(Survey).ConfigureAwait(false)),
+            RecoveryStep.Survey => AddBackups(await OnLoopAsync(() => CheckDirectory(request) ?? Survey()).ConfigureAwait(false)),
             _ when request.ClusterName != Options.ClusterName => new(Error: $"it belongs to the cluster {Options.ClusterName}"),
             RecoveryStep.Suspend or RecoveryStep.SuspendServing => await OnLoopAsync(() => Suspend(request)).ConfigureAwait(false),
             RecoveryStep.Forget => await OnLoopAsync(() => Forget(request)).ConfigureAwait(false),
@@ -133,7 +133,13 @@ internal sealed class RecoveryCall(MemberRunner runner, Instance instance, Suspe
     private RecoveryReply Suspend(RecoveryRequest request) =>
         instance.Stop.HasBegun ? new(Error: "it is stopping. Run the command again when it has exited")
         : request.Step == RecoveryStep.Suspend && runner.Member is { Serving: true } ? new(Error: "its cluster has regained a quorum")
-        : suspension.Begin(request.Run);
+        : CheckDirectory(request) ?? suspension.Begin(request.Run);
+
+    /// <summary>The operator may have confirmed a choice long after the survey on which it rests.</summary>
+    private RecoveryReply? CheckDirectory(RecoveryRequest request) =>
+        request.Directory is { } surveyed && surveyed != instance.Directory.Directory
+            ? new(Error: "its data has been replaced since this command began, possibly by another recovery. Run the command again")
+            : null;
 
     private RecoveryReply Forget(RecoveryRequest request)
     {

@@ -80,6 +80,7 @@ internal sealed record FilePiece(string Name, long Length, long Offset = 0, byte
 /// <param name="Run">A random number that identifies this run of the command.</param>
 /// <param name="Key">The operator's key, if the instance has asked for it.</param>
 /// <param name="Kept">The encoded sighting of the cluster that takes the place of the retired one.</param>
+/// <param name="Directory">The directory id that the survey has found at the instance. Another recovery changes it.</param>
 internal sealed record RecoveryRequest(
     RecoveryStep Step,
     string ClusterName = "",
@@ -88,7 +89,8 @@ internal sealed record RecoveryRequest(
     FilePiece? File = null,
     RecoveryOrder? Order = null,
     ulong Retired = 0,
-    byte[]? Kept = null
+    byte[]? Kept = null,
+    ulong? Directory = null
 );
 
 /// <summary>Describes the data of a running member.</summary>

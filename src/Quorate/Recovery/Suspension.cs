@@ -66,10 +66,10 @@ internal sealed class Suspension(MemberRunner runner)
     }
 
     /// <summary>Ends a suspension whose command has been interrupted.</summary>
-    public void Tick()
+    public void Tick(long now)
     {
         lock (_lock)
-            if (_run is { } run && BootClock.Micros() >= _expiresAt)
+            if (_run is { } run && now >= _expiresAt)
                 End(run);
     }
 

@@ -4,17 +4,9 @@ namespace Quorate.Cli.Tests.Restore;
 
 /// <summary>Tests <c>quorate recover --join</c> against running instances that have no HTTP port (joining.md §8).</summary>
 [Trait("Tier", "Slow")]
-public sealed class RunningRecoveryTests : IAsyncLifetime
+public sealed class RunningRecoveryTests : RunningInstances
 {
     private const long Floor = 1L << 55;
-
-    private readonly EmbeddedCluster _cluster = new();
-    private readonly string[] _peers = [.. Ports.Free(5).Select(static port => $"127.0.0.1:{port}")];
-    private string _secret = "the secret of the tests";
-
-    public Task InitializeAsync() => Task.CompletedTask;
-
-    public Task DisposeAsync() => _cluster.DisposeAsync().AsTask();
 
     [Fact]
     public async Task Two_survivors_keep_the_partitions_that_only_one_of_them_has()
@@ -193,60 +185,5 @@ public sealed class RunningRecoveryTests : IAsyncLifetime
         Directory.CreateDirectory(key); // unreadable even for root
 
         Assert.Contains("needs the operator's key", Recover().Error);
-    }
-
-    private static void AssertSetAside(QuorateMember member)
-    {
-        string root = Path.Join(member.Options.Data, "disk");
-        string former = Assert.Single(Directory.GetFiles(root, "identity.*"), Path.HasExtension);
-        Assert.NotEmpty(Directory.GetFiles(Path.Join(root, Path.GetExtension(former)[1..]), "*.segment"));
-    }
-
-    private ProcessResult Recover(params string[] flags) =>
-        ChildProcess.Run(
-            [TestedCommand.Path, "recover", "--join", string.Join(',', _peers), "--cluster-name", "shop", .. flags],
-            options: new() { Environment = [("QUORATE_CLUSTER_SECRET", _secret)] }
-        );
-
-    private QuorateMember Start(int index, Action<QuorateOptions>? configure = null)
-    {
-        var options = _cluster.Options($"{index}");
-        (options.Join, options.Peer) = (string.Join(',', _peers), _peers[index]);
-        (options.ClusterName, options.ClusterSecret, options.Voters, options.MaxSessionTimeout) = ("shop", _secret, 1, 4000);
-        options.ElectionTimeoutMs = EmbeddedCluster.ElectionTimeoutMs;
-        configure?.Invoke(options);
-        return _cluster.Start(options);
-    }
-
-    private async Task<QuorateMember> StartReadyAsync(int index, Action<QuorateOptions>? configure = null)
-    {
-        var member = Start(index, configure);
-        await _cluster.WaitUntilReadyAsync(member);
-        return member;
-    }
-
-    /// <summary>Stops the only voter. Without the pause, it would hand its vote over.</summary>
-    private async Task LoseAsync(QuorateMember voter, params QuorateMember[] survivors)
-    {
-        await voter.PauseAutopilotAsync();
-        await voter.StopAsync();
-        await _cluster.WaitUntilAsync(() => !survivors.Any(static member => member.IsServing));
-    }
-
-    /// <summary>Increments a counter, and returns a fencing token.</summary>
-    private async Task<long> WriteAsync(QuorateMember member, string group = "default")
-    {
-        await using var client = await _cluster.ConnectAsync(member);
-        await using var grant = await client.GetGroup(group).GetLock("night").AcquireAsync();
-        await client.GetGroup(group).GetCounter("sold").IncrementAsync();
-        return grant.Fence.Token;
-    }
-
-    private async Task AssertDataAsync(QuorateMember member, long count, long above, string group = "default")
-    {
-        await using var client = await _cluster.ConnectAsync(member);
-        await using var grant = await client.GetGroup(group).GetLock("night").AcquireAsync();
-        Assert.InRange(grant.Fence.Token, above + 1, long.MaxValue);
-        Assert.Equal(count + 1, await client.GetGroup(group).GetCounter("sold").IncrementAsync());
     }
 }
