@@ -64,14 +64,11 @@ internal sealed class AutopilotHost(Instance instance, Member member)
     private bool NeedsNoRepair()
     {
         var repairs = new PendingRepairs(member);
-        return !Array.Exists(Present.Members, m => (repairs.Leaving.Contains(m.Id) || _observer.IsSilent(m)) && MustBeReplaced(m))
+        return !Array.Exists(Present.Members, m => (repairs.Leaving.Contains(m.Id) || _observer.IsSilent(m)) && _observer.MustBeReplaced(m))
             && !repairs.HasVotesToMove(Target.Voters)
             && repairs.FindReplicasToMove().Length == 0
             && repairs.FindEndangeredGroup() is null;
     }
-
-    private bool MustBeReplaced(ConfiguredMember leaving) =>
-        !IsLost(leaving.Id) && (leaving.Voter || member.Groups!.Drains.HoldsData(leaving.Id));
 
     private void Lead(long now)
     {

@@ -8,6 +8,9 @@ internal sealed class MemberObserver(Instance instance, Member member)
     /// <summary>How long a member must be absent before it is away.</summary>
     private const long AwayMicros = 3_000_000;
 
+    /// <summary>The same for a learner without data. It may still be starting on a busy machine, and a standby would be no faster.</summary>
+    private const long StartMicros = 15_000_000;
+
     /// <summary>How old the last report of a running member may be.</summary>
     private const long SilentMicros = 500_000;
 
@@ -33,6 +36,11 @@ internal sealed class MemberObserver(Instance instance, Member member)
     /// <summary>Determines whether a member has stopped reporting. That shows the loss of a machine before its links time out.</summary>
     public bool IsSilent(ConfiguredMember m) =>
         m.Id != member.Options.Self && member.Sessions.ReportOf(m.Id) is var (_, heardAt) && member.Now.Micros - heardAt >= SilentMicros;
+
+    /// <summary>Determines whether a standby waits for a leaving member. One without a vote or data may have been due to get them.</summary>
+    public bool MustBeReplaced(ConfiguredMember leaving) =>
+        !IsLost(leaving.Id)
+        && (HoldsVoteOrData(leaving) || _lost.Count > 0 || Present.VoterCount < instance.Managed!.Autopilot.Target.Voters);
 
     /// <param name="requests">The candidates that have asked to join.</param>
     public ObservedMember[] Observe(List<Contact> requests, long now)
@@ -74,7 +82,9 @@ internal sealed class MemberObserver(Instance instance, Member member)
                 : MemberCondition.Behind;
         if (instance.Managed!.IsPaused)
             return MemberCondition.Absent;
-        bool isAway = now - seenAt >= AwayMicros;
+        long awayMicros = HoldsVoteOrData(m) ? AwayMicros : StartMicros;
+        Mutants.Swap(Mutant.StartingLearnerEvicted, ref awayMicros, AwayMicros);
+        bool isAway = now - seenAt >= awayMicros;
         if (
             !IsLost(m.Id)
             && (now - seenAt >= instance.Settings.ReplaceAfterMicros || IsDisplaced(m, requests) || (isAway && IsAwaited(m, requests)))
@@ -86,6 +96,8 @@ internal sealed class MemberObserver(Instance instance, Member member)
             : MemberCondition.Absent;
     }
 
+    private bool HoldsVoteOrData(ConfiguredMember m) => m.Voter || member.Groups!.Drains.HoldsData(m.Id);
+
     private bool IsDisplaced(ConfiguredMember m, List<Contact> requests) =>
         requests.Exists(c => c.Card!.Address == m.Address)
         || Array.Exists(Present.Members, other => other.Address == m.Address && IsLinked(other));
@@ -96,10 +108,7 @@ internal sealed class MemberObserver(Instance instance, Member member)
         bool isFull = Present.Members.Length - _lost.Count >= instance.Managed!.Autopilot.Admissions.MaxMembers;
         bool isAwaited =
             (isFull && requests.Exists(static c => c.Card!.IsWaiting))
-            || (
-                Array.Exists(Present.Members, m => ManagedFact.Of(member, m.Id).IsWaiting)
-                && (absent.Voter || member.Groups!.Drains.HoldsData(absent.Id))
-            );
+            || (Array.Exists(Present.Members, m => ManagedFact.Of(member, m.Id).IsWaiting) && HoldsVoteOrData(absent));
         Mutants.Swap(Mutant.AwaitedMemberNotLost, ref isAwaited, false);
         return isAwaited;
     }

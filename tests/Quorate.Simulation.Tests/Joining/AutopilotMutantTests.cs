@@ -18,6 +18,8 @@ public class AutopilotMutantTests
         [Mutant.AwayVoterKeepsVote] = s_replacement.A_successor_is_ready_when_it_has_the_vote_of_an_absent_member,
         [Mutant.LostReplicasWait] = s_replacement.A_successor_that_restarts_still_waits_for_its_replicas,
         [Mutant.AwaitedMemberNotLost] = s_replacement.A_successor_that_restarts_still_waits_for_its_replicas,
+        [Mutant.StartingLearnerEvicted] =
+            s_replacement.A_standby_waits_for_a_successor_that_starts_slowly_and_takes_its_place_if_it_never_does,
         [Mutant.ReadyBeforeVotesMove] = s_replacement.A_successor_is_ready_when_it_has_the_vote_of_an_absent_member,
         [Mutant.ReadyBeforeReplicasMove] = s_replacement.A_successor_that_restarts_still_waits_for_its_replicas,
         [Mutant.ReadyBesideStoppingMember] = s_replacement.A_successor_waits_for_a_member_whose_application_is_still_stopping,

@@ -76,6 +76,23 @@ public class ReplacementTests
         Assert.Equal(1, ClusterHealth.Of(successor.Member).MayFail);
     }
 
+    [Fact]
+    public void A_standby_waits_for_a_successor_that_starts_slowly_and_takes_its_place_if_it_never_does()
+    {
+        var fleet = Formed(3, maxMembers: 3);
+        fleet.Stop(Follower(fleet));
+        var slow = fleet.Add();
+        fleet.OnAdmitted = static admitted => admitted.Kill();
+        fleet.Until(() => !slow.Alive, "the successor is admitted");
+        fleet.OnAdmitted = static _ => { };
+
+        var standby = fleet.Add();
+
+        fleet.Keep(() => !standby.IsReady && !standby.IsMember, "ReadyMeansReplaced", 13 * Second);
+        fleet.Until(() => standby.IsReady, "the standby is ready");
+        Assert.Contains(standby, fleet.Voters);
+    }
+
     [Theory, InlineData(7), FullData(4)]
     public void Restarts_beside_spares_and_standbys_move_no_data(int maxMembers)
     {
