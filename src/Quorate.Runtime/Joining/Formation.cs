@@ -199,11 +199,32 @@ internal sealed class Formation(Instance instance, long startedAt)
     {
         instance.Clusters.Remember(ClusterSighting.Of(record) with { CreatedMillis = instance.WallMillis });
         TakeSeat(record.Members[0].Id, record, admittedAt: 0);
+        WarnOfRefusals();
         if (record.Origin is { } lost)
             instance.EventLog.Log(
                 LogEvent.Formed,
                 2,
                 $"the new cluster is EMPTY, and replaces {ClusterText.NameOf(lost.Cluster)} (onLoss=empty)"
+            );
+    }
+
+    /// <summary>A firewall that rejects looks like an instance that has not started, and waiting for those would block a first start.</summary>
+    private void WarnOfRefusals()
+    {
+        string[] refusing =
+        [
+            .. View
+                .Contacts.Where(static c =>
+                    c is { State: ContactState.Vacant, FailureKind: CloseKind.Refused, Source: AddressSource.Listed }
+                )
+                .Select(static c => c.Address),
+        ];
+        if (refusing.Length >= Settings.Voters)
+            instance.EventLog.Log(
+                LogEvent.Formed,
+                2,
+                $"the new cluster has formed without {Health.ListFormat.JoinTruncated(refusing, ", ")}, where connections are refused. If instances are "
+                    + "running there, a firewall may hide another cluster from this one: open their peer port"
             );
     }
 

@@ -88,6 +88,18 @@ public class EvidenceTests
             AssertBlocked(fleet, three, fleet.All[0].PeerAddress, 40 * Second);
     }
 
+    [Theory, InlineData(2, false), InlineData(3, true)]
+    public void A_cluster_that_forms_beside_enough_refusing_addresses_warns(int refusing, bool warns)
+    {
+        var fleet = new Fleet(isDisposable: false);
+        fleet.Discovery = _ => [.. fleet.All.Select(static instance => instance.PeerAddress)];
+        Array.ForEach(fleet.AddMany(refusing), static instance => instance.Kill());
+
+        fleet.AddReady(3);
+
+        Assert.Equal(warns, fleet.LogLines.Exists(static line => line.Contains("a firewall may hide another cluster")));
+    }
+
     [Fact]
     public void An_instance_keeps_asking_a_load_balancer_that_has_led_to_itself()
     {
