@@ -131,7 +131,15 @@ internal sealed class TlsIdentity
     private static SslStreamCertificateContext ContextOf(X509Certificate2 own, X509Certificate2Collection all)
     {
         var others = new X509Certificate2Collection(all.Where(c => c != own).ToArray());
-        return SslStreamCertificateContext.Create(own, others, offline: true);
+        try
+        {
+            return SslStreamCertificateContext.Create(own, others, offline: true);
+        }
+        catch (InvalidOperationException failure)
+            when (OperatingSystem.IsLinux() && Environment.GetEnvironmentVariable("HOME") is null or "")
+        {
+            throw new TlsException(".NET cannot use certificates, because this user has no home directory. Set HOME to any path", failure);
+        }
     }
 
     private static X509Certificate2Collection ReadCertificates(TlsFiles files)
