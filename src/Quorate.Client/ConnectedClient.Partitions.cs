@@ -154,6 +154,7 @@ internal sealed partial class ConnectedClient
         new()
         {
             Servers = servers,
+            FindServers = _options.FindServers,
             WatchesAddresses = root is null,
             Root = root,
             Partition = partition,

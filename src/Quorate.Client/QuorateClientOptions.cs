@@ -106,6 +106,9 @@ public sealed class QuorateClientOptions
     /// <summary>Gets or sets whether a client with a key also uses members that do not have the secret yet (secret.md §6).</summary>
     internal bool AllowsPlaintext { get; set; }
 
+    /// <summary>Gets or sets the source of the addresses that an embedded instance has discovered.</summary>
+    internal Func<string[]>? FindServers { get; set; }
+
     /// <summary>Gets or sets whether the client is left out of membership listings, as internal clients are.</summary>
     internal bool IsHidden { get; set; }
 

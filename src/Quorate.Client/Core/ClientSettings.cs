@@ -6,6 +6,9 @@ internal sealed class ClientSettings
     /// <summary>Gets the initial addresses, as HOST:PORT. The client also tries the addresses that members report.</summary>
     public required IReadOnlyList<string> Servers { get; init; }
 
+    /// <summary>Gets the source of the addresses that an embedded instance has discovered, or null.</summary>
+    public Func<string[]>? FindServers { get; init; }
+
     /// <summary>Gets whether the client asks its member to report each change of the members' addresses.</summary>
     public bool WatchesAddresses { get; init; }
 

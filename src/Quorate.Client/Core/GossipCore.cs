@@ -189,7 +189,7 @@ internal sealed class GossipCore(INetwork network, ClientSettings settings, stri
     private void Dial()
     {
         if (_dialer.Failures > 0)
-            _dialer.AddRootAddresses();
+            _dialer.AddKnownAddresses();
         _handshakeDeadline = _now + ConnectMicros;
         _connection = _dialer.Dial(this);
     }

@@ -5,6 +5,7 @@ internal sealed class MemberDialer
 {
     private readonly INetwork _network;
     private readonly ServerList? _root;
+    private readonly Func<string[]>? _findServers;
     private readonly ClusterIdentity _identity;
     private readonly ReplicaRoute _replicas;
     private Prng _prng;
@@ -14,6 +15,7 @@ internal sealed class MemberDialer
     {
         _network = network;
         _root = settings.Root;
+        _findServers = settings.FindServers;
         _identity = settings.Identity;
         _prng = new Prng(settings.Seed);
         Servers = new ServerList(settings.Servers, (int)_prng.Below(settings.Servers.Count)) { RankSeed = settings.Seed };
@@ -40,11 +42,13 @@ internal sealed class MemberDialer
     /// <summary>Gets whether the next attempt waits only because the client is idle.</summary>
     public bool IsPausing { get; private set; }
 
-    /// <summary>Adds the addresses that the root partition's client has learned.</summary>
-    public void AddRootAddresses()
+    /// <summary>Adds the addresses that the root partition's client, or else an embedded instance, has learned.</summary>
+    public void AddKnownAddresses()
     {
         if (_root is not null)
             Servers.Add(_root.All, isComplete: true);
+        else if (_findServers is not null)
+            Servers.Add(_findServers());
     }
 
     /// <summary>Records a refused handshake, and the comma-separated replicas to which the member has referred the client.</summary>

@@ -22,11 +22,18 @@ internal sealed class OwnClient(IServiceProvider services) : IPostConfigureOptio
             options.ConnectionString = "localhost" + given; // only in order to read its options
             bool isSecure = ConnectionString.Apply(options).Tls is not (null or TlsFileOptions { IsClientKey: true });
             options.ConnectionString = string.Join(',', AddressesOf(member, isSecure)) + given;
+            options.FindServers = () => FindMembers(member, isSecure);
             if (string.IsNullOrEmpty(options.ClusterName))
                 options.ClusterName = member.Options.ClusterName;
         }
         SecretKeys.AddTo(options, member.Options);
     }
+
+    /// <summary>A standby knows the members even if DNS fails, or lists only other standbys.</summary>
+    private static string[] FindMembers(QuorateMember member, bool isSecure) =>
+        MemberRunner.Of(member) is { Candidacy: not null, Instance.Access.Entry.Clients: var ports }
+            ? (isSecure ? ports.Secure : ports.Plain).Split(',', StringSplitOptions.RemoveEmptyEntries)
+            : [];
 
     /// <summary>A standby serves no clients, so they also get the addresses of the other instances, which use the same port.</summary>
     private static IEnumerable<string> AddressesOf(QuorateMember member, bool isSecure)

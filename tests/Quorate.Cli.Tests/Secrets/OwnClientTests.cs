@@ -36,6 +36,22 @@ public sealed class OwnClientTests : IAsyncLifetime
         Assert.Equal(1, await client.GetCounter("visits").IncrementAsync());
     }
 
+    [Fact]
+    public async Task The_client_of_a_standby_reaches_members_that_its_settings_do_not_list()
+    {
+        await _cluster.WaitUntilReadyAsync(Start(1, "shop", Own));
+        var listed = _cluster.Start(Configure(new QuorateOptions(), 2, "shop", Own));
+        await _cluster.WaitUntilReadyAsync(listed);
+        var builder = Host.CreateApplicationBuilder(new HostApplicationBuilderSettings { DisableDefaults = true });
+        builder.AddQuorate(o => Configure(o, 3, "shop", Own).Join = listed.Options.Peer);
+        var host = builder.Build();
+        await using var disposal = (IAsyncDisposable)host;
+
+        await host.StartAsync();
+
+        Assert.Equal(1, await host.Services.GetRequiredService<QuorateClient>().GetCounter("visits").IncrementAsync());
+    }
+
     [Fact, Trait("Tier", "Full")]
     public async Task An_export_of_znodes_checks_the_name_too()
     {
