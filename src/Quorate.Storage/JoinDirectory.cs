@@ -64,6 +64,14 @@ internal sealed class JoinDirectory : IDisposable
         }
     }
 
+    /// <summary>Reads <see cref="KnownClusters"/> without locking or creating the directory.</summary>
+    public static byte[] ReadKnownClusters(IDisk disk, StorageOptions options, IRandomSource source)
+    {
+        using var directory = new JoinDirectory(disk, options, source);
+        directory.Load();
+        return directory.KnownClusters;
+    }
+
     public void SaveAgreement(byte[] agreement, long lastProposal)
     {
         (Agreement, LastProposal) = (agreement, lastProposal);

@@ -94,6 +94,9 @@ internal enum FrameKind : byte
 
     /// <summary>A request of the recovery command, or its reply (joining.md §8). No link carries it.</summary>
     Recovery = 48,
+
+    /// <summary>An HTTP request for znodes that a standby has received, or its response (joining.md §9). No link carries it.</summary>
+    Znodes = 49,
 }
 
 /// <summary>The result of parsing a frame.</summary>

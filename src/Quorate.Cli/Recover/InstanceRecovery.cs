@@ -60,16 +60,18 @@ internal sealed class InstanceRecovery(InstanceSurvey survey, RecoveryChoice cho
         return steps => steps.CreateAsync(target, order with { Backup = stored }, localBackup: stored is null ? order.Backup : null);
     }
 
-    /// <summary>A backup needs a quorum, so one that is newer than all copies shows that the survivors were only cut off.</summary>
+    /// <summary>A backup needs a quorum, so a later one shows that the running instances were only cut off.</summary>
     private void RefuseLaterBackup()
     {
-        if (choice.AcceptsLaterBackup || survey.Copies is not [{ Card.Member.Cluster: var cluster }, ..] copies)
+        if (choice.AcceptsLaterBackup || survey.FindLastContactMillis() is not { } known)
             return;
-        long known = copies.Max(static i => Math.Max(i.Reply.Copy!.LastWriteMillis, i.Reply.Copy.ServedMillis));
         foreach (var (file, _) in survey.Backups)
-            if (file.ClusterId == cluster && file.Time.ToUnixTimeMilliseconds() > known + ClockSkewMillis)
+            if (
+                (file.ClusterName.Length > 0 || Array.Exists(survey.Clusters, c => c.Cluster == file.ClusterId))
+                && file.Time.ToUnixTimeMilliseconds() > known + ClockSkewMillis
+            )
                 throw Refuse(
-                    $"the cluster wrote {file.Path} after the survivors last saw it serve, so it may still be running. Check the network. "
+                    $"the cluster wrote {file.Path} while these instances could not reach it, so it may still be running. Check the network. "
                         + "If it has stopped since, pass --accept-later-backup, and prefer --use backup, which has the newer data"
                 );
     }

@@ -34,6 +34,7 @@ internal sealed class InstanceSurvey
                 .OrderBy(static i => i.Card.Member is null)
                 .Select(static i => i.Card.Sighting)
                 .Concat(Instances.Select(static i => i.Card.Member?.Rival))
+                .Concat(Instances.Select(static i => ClusterSighting.Decode(i.Reply.Successor)))
                 .OfType<ClusterSighting>()
                 .GroupBy(static sighting => sighting.Cluster)
                 .Select(static same => same.Aggregate(static (merged, other) => merged.MergedWith(other)))
@@ -114,6 +115,15 @@ internal sealed class InstanceSurvey
             i.Reply.Copy?.CanVote != false && cluster.Members.Configuration.IsVoter(i.Card.Member!.Id, i.Card.Directory)
         );
         return 2 * votes > cluster.Voters.Length || Array.Exists(members, static i => i.Card.Member!.IsServing);
+    }
+
+    /// <summary>Returns when the copies, or else the candidates, last saw the cluster serve. If none has, it is their earliest start.</summary>
+    public long? FindLastContactMillis()
+    {
+        var waits = Array.ConvertAll(Instances, static i => i.Reply.Wait);
+        return Copies.Max(static i => (long?)Math.Max(i.Reply.Copy!.LastWriteMillis, i.Reply.Copy.ServedMillis))
+            ?? waits.Where(static wait => wait is { HasSeenServing: true }).Max(static wait => wait?.SinceMillis)
+            ?? waits.Min(static wait => wait?.SinceMillis);
     }
 
     /// <summary>Finds <see cref="BackupEpoch"/> in the newest readable backup of each cluster.</summary>

@@ -3,6 +3,7 @@ using System.Diagnostics;
 using Quorate.Commands;
 using Quorate.Hosting;
 using Quorate.Http;
+using Quorate.PeerCalls;
 using Quorate.Recovery;
 using Quorate.Transport.Sockets;
 
@@ -37,11 +38,16 @@ internal sealed class RecoveryClient : IPollable, IDisposable
     /// <summary>Sends a request once. Returns the reply, or null and the reason why there is none.</summary>
     public async Task<(RecoveryReply? Reply, CloseReason Failure)> TryCallAsync(string address, RecoveryRequest request)
     {
-        var call = new Call(request with { ClusterName = _clusterName, Run = _run, Key = _keys.GetValueOrDefault(address) });
-        _loop.Post(() => call.Connect(_network, address));
-        if (await Task.WhenAny(call.Outcome, Task.Delay(s_callTimeout)) != call.Outcome)
-            _loop.Post(call.TimeOut);
-        var outcome = await call.Outcome;
+        var call = new OutgoingCall<RecoveryRequest, RecoveryReply>(
+            RecoveryCall.Protocol,
+            request with
+            {
+                ClusterName = _clusterName,
+                Run = _run,
+                Key = _keys.GetValueOrDefault(address),
+            }
+        );
+        var outcome = await call.RunAsync(_loop.Post, () => _network, address, s_callTimeout);
         return outcome.Reply?.KeyFile is { } file && OperatorKey.ReadRequested(file) is { } key && _keys.TryAdd(address, key)
             ? await TryCallAsync(address, request)
             : outcome;
@@ -72,50 +78,4 @@ internal sealed class RecoveryClient : IPollable, IDisposable
     }
 
     long IPollable.Poll(Instant now) => Instant.Never;
-
-    private sealed class Call(RecoveryRequest request) : IConnectionOwner
-    {
-        private readonly TaskCompletionSource<(RecoveryReply?, CloseReason)> _outcome = new(
-            TaskCreationOptions.RunContinuationsAsynchronously
-        );
-        private Connection? _connection;
-        private bool _isConnected;
-
-        public Task<(RecoveryReply? Reply, CloseReason Failure)> Outcome => _outcome.Task;
-
-        public void Connect(INetwork network, string address)
-        {
-            try
-            {
-                _connection = network.Connect(address, this);
-            }
-            catch (NetworkException failure)
-            {
-                _outcome.SetResult((null, failure.Reason));
-            }
-        }
-
-        public void TimeOut()
-        {
-            if (_outcome.TrySetResult((null, _isConnected ? new(CloseKind.Unresponsive, "it does not respond") : CloseReason.NoAnswer)))
-                _connection!.Abort();
-        }
-
-        public void OnConnected(Connection connection)
-        {
-            (_connection, _isConnected) = (connection, true);
-            RecoveryFrames.Send(connection, request, RecoveryJson.Default.RecoveryRequest);
-        }
-
-        public int OnBytes(Connection connection, ReadOnlySpan<byte> bytes)
-        {
-            if (!RecoveryFrames.TryRead(bytes, RecoveryJson.Default.RecoveryReply, out var reply))
-                return 0;
-            _outcome.TrySetResult((reply, CloseReason.Other("it sent unrecognized data")));
-            connection.Close();
-            return bytes.Length;
-        }
-
-        public void OnClosed(Connection connection, CloseReason reason) => _outcome.TrySetResult((null, reason));
-    }
 }

@@ -25,6 +25,11 @@ internal sealed class Candidate(Instance instance, long startedAt)
 
     public Candidacy Candidacy { get; private set; } = Candidacy.Searching;
 
+    /// <summary>Gets how long the candidate has run without seeing a cluster serve.</summary>
+    public long UnservedMicros => Math.Max(0, _now - _servingSeenAt);
+
+    public bool HasSeenServing { get; private set; }
+
     private InstanceView View => instance.View;
 
     private JoinSettings Settings => instance.Settings;
@@ -93,7 +98,7 @@ internal sealed class Candidate(Instance instance, long startedAt)
         if (member.Rival is not null)
             return Refuse(members);
         if (member.IsServing)
-            _servingSeenAt = _now;
+            (_servingSeenAt, HasSeenServing) = (_now, true);
         bool staysReady = _standby.HasBeenReady && _now - _servingSeenAt < ElectionMicros;
         if (member.Applied.Configuration.Find(member.Leader) is not { } leader || (!member.IsServing && IsGone(leader.Address)))
             return staysReady ? Candidacy.Standby : AwaitLeader(member);

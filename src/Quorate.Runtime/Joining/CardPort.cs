@@ -35,8 +35,8 @@ internal sealed class CardPort(INetwork network, ICardHandler handler) : INetwor
     /// <summary>Gets the number of exchanges that this instance has started, and that have not ended.</summary>
     public int Dialed { get; private set; }
 
-    /// <summary>Gets or sets the owner of the recovery command's connections (joining.md §8).</summary>
-    public Func<Connection, IConnectionOwner?>? AcceptRecovery { get; set; }
+    /// <summary>Gets the owners of the connections that are no links, by the kind of their first frame (joining.md §8, §9).</summary>
+    public Dictionary<FrameKind, Func<Connection, IConnectionOwner?>> Calls { get; } = [];
 
     /// <summary>Gets or sets a value indicating whether callers get no card.</summary>
     public bool IsSuspended { get; set; }
@@ -94,7 +94,7 @@ internal sealed class CardPort(INetwork network, ICardHandler handler) : INetwor
             return 0;
         var first = (FrameKind)bytes[Frame.HeaderBytes];
         if (exchange.Address is null && first != FrameKind.Card)
-            return PassOn(exchange, bytes, first == FrameKind.Recovery ? AcceptRecovery : _acceptLink);
+            return PassOn(exchange, bytes, Calls.GetValueOrDefault(first) ?? _acceptLink);
         if (IsSuspended)
             return PassOn(exchange, bytes, accept: null);
         var result = Frame.Read(bytes, MaxCardBytes, out var kind, out var body, out _);

@@ -30,6 +30,12 @@ internal sealed record ClusterSighting(ulong Cluster, ulong Origin, Configuratio
     /// <summary>Gets a value indicating whether its creator has confirmed that all earlier clusters are gone (joining.md §8).</summary>
     public bool IsConfirmed { get; init; }
 
+    /// <summary>Gets the cluster whose voters its creator has named as gone, or 0. The instances of a restore drill know of none.</summary>
+    public ulong GivenUp { get; init; }
+
+    /// <summary>Gets a value indicating whether it has served in the place of an earlier cluster.</summary>
+    public bool IsSuccessor => HasServed && (Origin != 0 || IsConfirmed);
+
     public bool HasLog => Stage >= ClusterStage.HasLog;
 
     public bool HasServed => Stage >= ClusterStage.HasServed;
@@ -61,6 +67,7 @@ internal sealed record ClusterSighting(ulong Cluster, ulong Origin, Configuratio
             Epoch = r.UInt32(),
             DataBytes = r.Int64(),
             IsConfirmed = r.Bool(),
+            GivenUp = r.AtEnd ? 0 : r.UInt64(),
         };
         return r.Ok ? sighting : null;
     }
@@ -77,13 +84,13 @@ internal sealed record ClusterSighting(ulong Cluster, ulong Origin, Configuratio
         w.UInt32(Epoch);
         w.Int64(DataBytes);
         w.Bool(IsConfirmed);
+        w.UInt64(GivenUp);
         return w.Written.ToArray();
     }
 
     /// <summary>Orders two clusters by facts that never change, so that both compute the same order (joining.md §7).</summary>
     public bool Precedes(ClusterSighting other) =>
-        other.Origin == Cluster
-        || (Origin != other.Cluster && (CreatedMillis, Cluster).CompareTo((other.CreatedMillis, other.Cluster)) < 0);
+        other.Replaces(this) || (!Replaces(other) && (CreatedMillis, Cluster).CompareTo((other.CreatedMillis, other.Cluster)) < 0);
 
     /// <summary>Determines whether this cluster has issued higher tokens after an operator gave the other one up.</summary>
     public bool Supersedes(ClusterSighting other)
@@ -108,5 +115,8 @@ internal sealed record ClusterSighting(ulong Cluster, ulong Origin, Configuratio
                 CreatedMillis = Math.Max(CreatedMillis, other.CreatedMillis),
                 Epoch = Math.Max(Epoch, other.Epoch),
                 IsConfirmed = IsConfirmed || other.IsConfirmed,
+                GivenUp = Math.Max(GivenUp, other.GivenUp),
             };
+
+    private bool Replaces(ClusterSighting other) => Origin == other.Cluster || GivenUp == other.Cluster;
 }

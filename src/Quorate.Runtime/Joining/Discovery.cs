@@ -19,4 +19,8 @@ internal enum AddressSource : byte
 /// <summary>What the host of an instance has found in DNS and in the backup directory.</summary>
 /// <param name="Failure">Why some addresses may be missing, or an empty string.</param>
 /// <param name="Backup">Why the backup directory is evidence of a cluster, or an empty string.</param>
-internal sealed record Discovery(IReadOnlyList<(string Address, AddressSource Source)> Addresses, string Failure = "", string Backup = "");
+internal sealed record Discovery(IReadOnlyList<(string Address, AddressSource Source)> Addresses, string Failure = "", string Backup = "")
+{
+    /// <summary>Gets the clusters with a notice in the backup directory (§7.1), or <see langword="null"/> until it has been read.</summary>
+    public IReadOnlyList<ClusterSighting>? Notices { get; init; } = [];
+}

@@ -59,6 +59,9 @@ internal sealed class Instance : ICardHandler, IDisposable
         : Stop.HasBegun ? Candidacy.Stopping
         : _candidate?.Candidacy ?? Candidacy.Searching;
 
+    /// <summary>Gets the candidate's part, or <see langword="null"/> if the instance has an id.</summary>
+    public Candidate? Candidate => Id.IsNone ? _candidate : null;
+
     /// <summary>Gets the network for the member's links.</summary>
     public INetwork Peers => _port;
 
@@ -86,7 +89,7 @@ internal sealed class Instance : ICardHandler, IDisposable
         return Settings.ReplacesLostCluster || !cluster.WasFormedBeside(seen);
     }
 
-    public void AcceptRecovery(Func<Connection, IConnectionOwner?> accept) => _port.AcceptRecovery = accept;
+    public void AcceptCalls(Transport.FrameKind kind, Func<Connection, IConnectionOwner?> accept) => _port.Calls[kind] = accept;
 
     /// <summary>Suspends an instance that has not been polled, and unlocks its data directory for the recovery.</summary>
     public void Suspend()

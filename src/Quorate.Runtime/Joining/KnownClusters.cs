@@ -7,21 +7,27 @@ internal sealed class KnownClusters
 {
     private readonly JoinDirectory _directory;
     private readonly IEventLog _log;
+    private readonly List<ulong> _retired = [];
 
     public KnownClusters(JoinDirectory directory, IEventLog log)
     {
         (_directory, _log) = (directory, log);
         byte[] stored = directory.KnownClusters;
         Mutants.Swap(Mutant.SightingNotStored, ref stored, []);
-        var r = new ByteReader(stored);
-        (Sighting, Rival) = (ClusterSighting.Decode(r.Sized()), ClusterSighting.Decode(r.Sized()));
+        (Sighting, Rival) = Decode(stored);
     }
 
-    /// <summary>Gets the cluster to which the instance belongs, has belonged, or wants to belong.</summary>
+    /// <summary>Gets the cluster to which the instance belongs, has belonged, or wants to belong. Other threads may read it.</summary>
     public ClusterSighting? Sighting { get; private set; }
 
     /// <summary>Gets the cluster to which that one yields.</summary>
     public ClusterSighting? Rival { get; private set; }
+
+    public static (ClusterSighting? Sighting, ClusterSighting? Rival) Decode(byte[] stored)
+    {
+        var r = new ByteReader(stored);
+        return (ClusterSighting.Decode(r.Sized()), ClusterSighting.Decode(r.Sized()));
+    }
 
     /// <summary>Replaces or completes the sighting. A member's log has its members and epochs, so it does not sync a file for those.</summary>
     public void Remember(ClusterSighting sighting)
@@ -46,11 +52,20 @@ internal sealed class KnownClusters
     /// <summary>Forgets a cluster that an operator has retired in favor of another.</summary>
     public void Replace(ulong retired, ClusterSighting kept)
     {
+        _retired.Add(retired);
         if (Sighting?.Cluster == retired)
             Remember(kept);
         if (Rival?.Cluster == retired)
             SetRival(null);
     }
+
+    /// <summary>Returns the newest cluster that has replaced the sighted one. A discovery may still have the notice of a retired cluster.</summary>
+    public ClusterSighting? FindSuccessor(Discovery? discovery) =>
+        discovery
+            ?.Notices?.Where(notice =>
+                notice.Cluster != Sighting?.Cluster && Sighting?.Precedes(notice) == true && !_retired.Contains(notice.Cluster)
+            )
+            .MaxBy(notice => (notice.GivenUp == Sighting!.Cluster, notice.CreatedMillis));
 
     /// <summary>Stores both clusters. A full disk must not stop a member, so a failure is only logged.</summary>
     public void Save()

@@ -3,7 +3,7 @@ using Quorate.Runtime.Membership;
 namespace Quorate.Runtime.Joining;
 
 /// <summary>
-/// Decides from cards whether a member's cluster must yield to another one with its name (joining.md §7).
+/// Decides from cards and notices whether a member's cluster must yield to another one with its name (joining.md §7).
 /// <see cref="OtherClusters"/> enforces the result.
 /// </summary>
 internal sealed class NamesakeClusters(Instance instance, Member member)
@@ -47,6 +47,8 @@ internal sealed class NamesakeClusters(Instance instance, Member member)
 
     private ClusterSighting? Rival => instance.Clusters.Rival;
 
+    private ClusterSighting? Successor => instance.Clusters.FindSuccessor(View.Discovery);
+
     private InstanceView View => instance.View;
 
     public bool IsOfRival(InstanceCard card) => card.Sighting is { HasLog: true } other && other.Cluster != member.ClusterId;
@@ -59,7 +61,7 @@ internal sealed class NamesakeClusters(Instance instance, Member member)
             Reconsider(known, rivals);
         if (Rival is null)
             Judge(rivals, now);
-        Report(Rival ?? Array.Find(rivals, static card => card.Member is not null)?.Sighting);
+        Report(Rival ?? Array.Find(rivals, static card => card.Member is not null)?.Sighting ?? Successor);
     }
 
     private void ObserveOwnCluster(long now)
@@ -71,7 +73,9 @@ internal sealed class NamesakeClusters(Instance instance, Member member)
                 _servedAt = Math.Max(_servedAt, contact.HeardAt);
         if (View.Discovery is not null)
             _asksUntil = Math.Min(_asksUntil, now + AnswerMicros);
-        bool isAsking = IsAsking && now < _asksUntil && _servedAt == LongAgo && !View.HasAskedAll;
+        bool hasReadNotices = View.Discovery?.Notices is not null;
+        Mutants.Swap(Mutant.ServedBeforeNoticesRead, ref hasReadNotices, true);
+        bool isAsking = IsAsking && now < _asksUntil && _servedAt == LongAgo && !(View.HasAskedAll && hasReadNotices);
         Mutants.Swap(Mutant.ServedBeforeDiscovery, ref isAsking, false);
         IsAsking = isAsking;
     }
@@ -83,10 +87,21 @@ internal sealed class NamesakeClusters(Instance instance, Member member)
             isActive ? StopsActiveCluster
             : Own.HasServed ? StopsDormantCluster
             : StopsNewCluster;
-        if (Array.Find(rivals, stops) is not { } rival)
+        if ((Array.Find(rivals, stops)?.Sighting ?? FindStoppingNotice(isActive)) is not { } rival)
             return;
         (_stopsPeers, _yieldedAt) = (isActive, now);
-        instance.Clusters.SetRival(rival.Sighting);
+        instance.Clusters.SetRival(rival);
+    }
+
+    /// <summary>Applies §7.1.</summary>
+    private ClusterSighting? FindStoppingNotice(bool isActive)
+    {
+        var successor = Successor;
+        bool isDormant = !isActive && !IsAsking;
+        Mutants.Swap(Mutant.DormantClusterIgnoresNotice, ref isDormant, false);
+        bool wasGivenUp = successor?.GivenUp == Own.Cluster;
+        Mutants.Swap(Mutant.GivenUpClusterIgnoresNotice, ref wasGivenUp, false);
+        return isDormant || wasGivenUp ? successor : null;
     }
 
     /// <summary>Applies rule 1.</summary>
@@ -160,9 +175,9 @@ internal sealed class NamesakeClusters(Instance instance, Member member)
         long now = member.Now.WallMillis;
         string[] addresses = [.. View.Answers.Where(card => card.Member?.Cluster == rival.Cluster).Select(static card => card.Address)];
         string place =
-            addresses.Length == 0
-                ? "does not answer now"
-                : $"answers at {Health.ListFormat.JoinTruncated([.. addresses.Order(StringComparer.Ordinal)], ", ")}";
+            addresses.Length > 0 ? $"answers at {Health.ListFormat.JoinTruncated([.. addresses.Order(StringComparer.Ordinal)], ", ")}"
+            : rival.Cluster == Successor?.Cluster ? "has served in its place, as backupDirectory shows"
+            : "does not answer now";
         string effect = Yields
             ? "This cluster serves no clients, and keeps its data for as long as its disks exist"
             : "They are never merged";

@@ -77,6 +77,9 @@ internal sealed class OtherClusters(Member member, ClusterBootstrap bootstrap, S
 
     private Joining.NamesakeClusters? Namesakes => member.Managed?.Namesakes;
 
+    /// <summary>Gets a value indicating whether joining.md §7 keeps this member from serving, so that it need not stop a successor.</summary>
+    private bool DefersToCards => Namesakes is { IsAsking: true } or { Yields: true };
+
     private ClusterWait SavedWait => member.Store.Identity.Wait;
 
     /// <summary>Gets a value indicating whether the settings list a member that this cluster's configuration lacks.</summary>
@@ -111,8 +114,8 @@ internal sealed class OtherClusters(Member member, ClusterBootstrap bootstrap, S
             : claim with
             {
                 Origin = Origin?.Cluster ?? 0,
-                HasQuorum = VoterReachability.HasQuorum(member),
-                Defers = TrustsClaims && IsMinority && !HasServed,
+                HasQuorum = !DefersToCards && VoterReachability.HasQuorum(member),
+                Defers = DefersToCards || (TrustsClaims && IsMinority && !HasServed),
             };
 
     /// <summary>Records an answer. Any cluster can dial this address by mistake, so only calls of known clusters count.</summary>
@@ -248,7 +251,8 @@ internal sealed class OtherClusters(Member member, ClusterBootstrap bootstrap, S
     {
         if (_swap.Owner != 0)
             return ClusterConflictText.WrongDirectory(member.ClusterId, _swap.Owner);
-        if (!_answers.IsEmpty && !_isUnwanted)
+        bool isOnCards = DefersToCards || _onCards != ConflictFindings.None;
+        if (!isOnCards && !_answers.Claims.All(IsLeftToCards) && !_isUnwanted)
             return ClusterConflictText.Of(member.ClusterId, Origin?.Cluster ?? 0, _answers.All);
         if (_isUnwanted || IsFoundByMajority(ConflictFindings.IsExpected))
             return ClusterConflictText.Expected(_expected.Caller);
@@ -287,9 +291,11 @@ internal sealed class OtherClusters(Member member, ClusterBootstrap bootstrap, S
     {
         if (Origin is not { } origin)
             return false;
-        ClusterClaim[] claims = [.. _answers.Claims.Where(c => c.Cluster == origin.Cluster)];
+        ClusterClaim[] claims = [.. _answers.Claims.Where(c => c.Cluster == origin.Cluster && !IsLeftToCards(c))];
         return Array.Exists(claims, static c => c.HasQuorum) || origin.IsMajority(claims.Select(static c => c.Member));
     }
+
+    private bool IsLeftToCards(ClusterClaim claim) => Namesakes is not null && claim.Defers;
 
     private void Enforce(Instant now)
     {

@@ -71,6 +71,9 @@ internal sealed class Fleet : IMemberWorld
     /// <summary>Gets or sets a value indicating whether a test violates the assumption of joining.md §3.3 on purpose.</summary>
     public bool AllowsSecondCluster { get; set; }
 
+    /// <summary>Gets or sets the notices in the shared backup directory, or <see langword="null"/> while it does not respond.</summary>
+    public ClusterSighting[]? Notices { get; set; } = [];
+
     public List<string> LogLines { get; } = [];
 
     public IReadOnlyList<SimInstance> All => _all;

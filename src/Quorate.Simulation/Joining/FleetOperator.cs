@@ -21,6 +21,14 @@ internal static class FleetOperator
         return restored;
     }
 
+    /// <summary>Starts a new cluster from a member's disk, at the address that its former peers still dial.</summary>
+    public static void Recover(this Fleet fleet, SimInstance survivor)
+    {
+        survivor.Kill();
+        CreateCluster(fleet, survivor);
+        survivor.Start();
+    }
+
     /// <summary>Sets the data of a cluster's running members aside, and makes all running instances forget it.</summary>
     public static void Retire(this Fleet fleet, ulong cluster, ClusterSighting kept)
     {
@@ -31,6 +39,7 @@ internal static class FleetOperator
                 directory.Retire();
             member.Start();
         }
+        fleet.Notices = Array.FindAll(fleet.Notices!, notice => notice.Cluster != cluster);
         foreach (var instance in fleet.Running)
             instance.Instance!.Forget(cluster, kept);
     }

@@ -66,8 +66,14 @@ internal sealed class NamesakeEpisodes(Fleet fleet, FleetFaults faults)
         var restored = fleet.Restore(source);
         fleet.Until(() => restored.IsReady, "the restored cluster serves");
         fleet.Run(Second);
+        if (fleet.Below(2) == 0)
+        {
+            fleet.Notices = [restored.Instance!.Clusters.Sighting!];
+            faults.Drop(members, fleet.Running);
+        }
         Array.ForEach(members, static member => member.Start());
         KeepSilent(lost.Cluster, "OneCluster", 5 * Second);
+        faults.Heal();
         fleet.Retire(lost.Cluster, restored.Instance!.Clusters.Sighting!);
         fleet.Until(() => Array.TrueForAll(fleet.Running, static instance => instance.IsReady), "all instances are ready");
     }

@@ -62,7 +62,9 @@ internal sealed class SimInstance(Fleet fleet, int number, SimClock clock, SimDi
         if (Now.Micros >= _nextResolve)
         {
             _nextResolve = Now.Micros + ResolveMicros;
-            Instance.Discover(new([.. fleet.Discovery(this).Select(address => (address, fleet.Source))], Backup: Backup));
+            Instance.Discover(
+                new([.. fleet.Discovery(this).Select(address => (address, fleet.Source))], Backup: Backup) { Notices = fleet.Notices }
+            );
         }
         if (IsMember)
             MemberTurn();

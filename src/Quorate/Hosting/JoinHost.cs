@@ -1,6 +1,8 @@
+using System.Net;
 using Quorate.Runtime.Bootstrap;
 using Quorate.Runtime.Joining;
 using Quorate.Storage;
+using Quorate.Storage.FileSystem;
 using Quorate.Transport.Sockets;
 
 namespace Quorate.Hosting;
@@ -18,7 +20,7 @@ internal sealed class JoinHost
     {
         _options = options;
         var seeds = Array.ConvertAll(InstanceSettings.Seeds(options), static seed => Address.Parse(seed, out _)!.Value);
-        var (listen, advertised) = OwnAddress.Choose(options, seeds);
+        var (listen, advertised) = OwnAddress.Choose(options, seeds, ReadMembers());
         if (!listen.IsLoopback && !SecretSettings.AuthenticatesMembers(options))
             throw new QuorateConfigurationException(
                 $"join: any machine that reaches {listen} could become a member. "
@@ -38,13 +40,14 @@ internal sealed class JoinHost
 
     public bool IsOnLoopback => Address.Parse(Settings.ListenAddress, out _)!.Value.IsLoopback;
 
+    private StorageOptions Storage => new() { DataDirectory = Path.GetFullPath(_options.Data), Self = ReplicaId.None };
+
     /// <summary>Opens the data directory and the peer port.</summary>
     /// <param name="peers">The network with the members' TLS, or <see langword="null"/> if they have none.</param>
     public Instance Open(SocketNetwork network, INetwork? peers, IDisk disk, IEventLog eventLog)
     {
-        var storage = new StorageOptions { DataDirectory = Path.GetFullPath(_options.Data), Self = ReplicaId.None };
         new Recovery.RecoveryDirectory(_options.Data, eventLog).Complete(disk);
-        var directory = JoinDirectory.Open(disk, storage, new SystemSeed());
+        var directory = JoinDirectory.Open(disk, Storage, new SystemSeed());
         try
         {
             return new Instance(Settings, directory, peers ?? network, eventLog, BootClock.Now());
@@ -56,16 +59,42 @@ internal sealed class JoinHost
         }
     }
 
-    /// <summary>Reports a discovery every second until a task completes.</summary>
-    /// <param name="isCandidate">Returns whether the instance has no member.</param>
-    public async Task DiscoverAsync(Action<Discovery> report, Func<bool> isCandidate, Task until)
+    /// <summary>Reports a discovery to a runner's instance every second, until the runner has ended.</summary>
+    public async Task DiscoverAsync(MemberRunner runner)
     {
         var own = Address.Parse(Settings.Address, out _)!.Value with { Port = Address.Parse(Settings.ListenAddress, out _)!.Value.Port };
         var discovery = new InstanceDiscovery(_options, own);
-        while (!until.IsCompleted)
+        var notices = new Recovery.ClusterNotices(_options, runner.EventLog);
+        while (!runner.Ended.IsCompleted)
         {
-            report(await discovery.RunAsync(mayForm: isCandidate() && !Settings.ReplacesLostCluster).ConfigureAwait(false));
-            await Task.WhenAny(until, Task.Delay(s_resolveInterval)).ConfigureAwait(false);
+            var reading = notices.PollAsync(runner.IsServing ? runner.Instance!.Clusters.Sighting : null);
+            var found = await discovery
+                .RunAsync(mayForm: runner.Candidacy is not null && !Settings.ReplacesLostCluster)
+                .ConfigureAwait(false);
+            found = found with { Notices = await reading.ConfigureAwait(false) };
+            runner.Post(() => runner.Instance!.Discover(found));
+            await Task.WhenAny(runner.Ended, Task.Delay(s_resolveInterval)).ConfigureAwait(false);
+        }
+    }
+
+    /// <summary>Reads the stored addresses of the members when it is enumerated, which happens only if DNS fails.</summary>
+    private IEnumerable<IPEndPoint> ReadMembers()
+    {
+        foreach (var member in ReadSighting()?.Members.Configuration.Members ?? [])
+            if (IPEndPoint.TryParse(member.Address, out var address))
+                yield return address;
+    }
+
+    private ClusterSighting? ReadSighting()
+    {
+        try
+        {
+            using var disk = new FileDisk(static () => { });
+            return KnownClusters.Decode(JoinDirectory.ReadKnownClusters(disk, Storage, new SystemSeed())).Sighting;
+        }
+        catch (DiskException failure)
+        {
+            throw new QuorateConfigurationException(failure.Message, failure);
         }
     }
 

@@ -207,8 +207,7 @@ internal sealed class MemberRunner : IAsyncDisposable
         }
         Lifecycle.Opened(_disk!.BootId);
         _eventLoop!.Start();
-        _discovery = Join?.DiscoverAsync(found => Post(() => Instance!.Discover(found)), () => Candidacy is not null, _ended.Task)
-            ?? _discovery;
+        _discovery = Join?.DiscoverAsync(this) ?? _discovery;
         _tickTimer = new Timer(_ => Tick(), null, s_tickInterval, s_tickInterval);
     }
 

@@ -9,10 +9,12 @@ internal static class OwnAddress
 {
     private static readonly TimeSpan s_resolveTimeout = TimeSpan.FromSeconds(5);
 
+    /// <param name="members">The addresses of the members that the instance knew before its restart.</param>
     /// <exception cref="QuorateConfigurationException">There is no address that other instances could dial.</exception>
-    public static (Address Listen, string Advertised) Choose(QuorateOptions options, Address[] seeds)
+    public static (Address Listen, string Advertised) Choose(QuorateOptions options, Address[] seeds, IEnumerable<IPEndPoint> members)
     {
-        var listen = options.Peer.Length > 0 ? Address.Parse(options.Peer, out _)!.Value : new Address(FindOwnHost(seeds), seeds[0].Port);
+        var listen =
+            options.Peer.Length > 0 ? Address.Parse(options.Peer, out _)!.Value : new Address(FindOwnHost(seeds, members), seeds[0].Port);
         if (listen.Port == 0)
             throw new QuorateConfigurationException("peer: with 'join', the port must not be 0, because other instances have to find it");
         if (options.Advertise.Length > 0)
@@ -23,7 +25,7 @@ internal static class OwnAddress
             return (listen, options.Advertise);
         }
         if (listen.Host is "0.0.0.0" or "::")
-            return (listen, (listen with { Host = FindOwnHost(seeds, isIPv4Only: listen.Host != "::") }).ToString());
+            return (listen, (listen with { Host = FindOwnHost(seeds, members, isIPv4Only: listen.Host != "::") }).ToString());
         if (options.Peer.Length > 0 && Resolve(listen) is [var bound, ..] && IPAddress.IsLoopback(bound.Address))
             RefuseOtherMachines("peer", options.Peer, seeds);
         return (listen, listen.ToString());
@@ -58,9 +60,9 @@ internal static class OwnAddress
 
     /// <summary>
     /// Returns the local address that leads to a seed, if possible to one on another machine: a machine's own name often has a loopback
-    /// address, and .NET adds those of all interfaces. A seed may list no instance yet, so the host's own name comes last.
+    /// address, and .NET adds those of all interfaces. If no seed resolves, it tries the members, and then the host's own name.
     /// </summary>
-    private static string FindOwnHost(Address[] seeds, bool isIPv4Only = false)
+    private static string FindOwnHost(Address[] seeds, IEnumerable<IPEndPoint> members, bool isIPv4Only = false)
     {
         IEnumerable<IPAddress> RoutesTo(IEnumerable<IPEndPoint> targets) =>
             targets
@@ -71,6 +73,7 @@ internal static class OwnAddress
         var found = Array.ConvertAll(Task.WhenAll(seeds.Select(ResolveAsync)).GetAwaiter().GetResult(), static result => result.Found);
         Address[] unreachable = [.. seeds.Where((seed, i) => !seed.IsLoopback && !RoutesTo(found[i]).Any())];
         var own = RoutesTo(found.SelectMany(static all => all)).FirstOrDefault(at => unreachable.Length == 0 || !IPAddress.IsLoopback(at))
+            ?? RoutesTo(members).FirstOrDefault(static at => !IPAddress.IsLoopback(at))
             ?? RoutesTo(Resolve(seeds[0] with { Host = Dns.GetHostName() })).FirstOrDefault(static at => !IPAddress.IsLoopback(at));
         return own?.ToString()
             ?? throw new QuorateConfigurationException(

@@ -123,9 +123,13 @@ public sealed partial class QuorateMember : IRunnable
     /// <summary>A candidate opens these files too, so that it does not take a member id that it cannot use.</summary>
     void IRunnable.OpenCandidate() => OpenAccessFiles();
 
+    /// <summary>Gets the znode routes. The HTTP port and the requests of standbys share their limits.</summary>
+    internal Http.Znodes.ZnodeApi Znodes => LazyInitializer.EnsureInitialized(ref field, () => new(this));
+
     void IRunnable.Prepare(Runtime.Joining.Instance instance)
     {
         instance.Audit = _audit;
+        instance.AcceptCalls(Transport.FrameKind.Znodes, _ => Znodes.AcceptRelayed());
         instance.Access.Login = _memberLogin?.Hash ?? "";
         instance.Stop.Backups = _departureBackups ??= Options.BackupDirectory.Length > 0 ? new DepartureBackups(this) : null;
     }

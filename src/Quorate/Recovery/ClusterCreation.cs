@@ -31,6 +31,7 @@ internal sealed class ClusterCreation(MemberRunner runner, RecoveryDirectory dir
         {
             Stage = ClusterStage.HasLog,
             IsConfirmed = true,
+            GivenUp = ClusterSighting.Decode(order.Lost)?.Cluster ?? 0,
             CreatedMillis = BootClock.Now().WallMillis,
             Epoch = RecoveryEpochs.EpochOf(order.Above),
         };

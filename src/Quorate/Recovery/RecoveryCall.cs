@@ -1,5 +1,6 @@
 using Quorate.Hosting;
 using Quorate.Http;
+using Quorate.PeerCalls;
 using Quorate.Runtime;
 using Quorate.Runtime.Bootstrap;
 using Quorate.Runtime.Frontends;
@@ -10,36 +11,18 @@ using Quorate.Wire;
 namespace Quorate.Recovery;
 
 /// <summary>Authenticates and answers one request of the recovery command (joining.md §8). Files are accessed off the event loop.</summary>
-internal sealed class RecoveryCall(MemberRunner runner, Instance instance, Suspension suspension, BackupEpochs backups) : IConnectionOwner
+internal sealed class RecoveryCall(MemberRunner runner, Instance instance, Suspension suspension, BackupEpochs backups)
 {
     private readonly SocketNetwork _network = runner.Network;
-    private bool _hasRequest;
-    private bool _isClosed;
+
+    public static CallProtocol<RecoveryRequest, RecoveryReply> Protocol { get; } =
+        new(Transport.FrameKind.Recovery, 2 * FilePiece.MaxBytes, RecoveryJson.Default.RecoveryRequest, RecoveryJson.Default.RecoveryReply);
 
     private QuorateOptions Options => runner.Options;
 
-    public void OnConnected(Connection connection)
-    {
-        // The command opens the connection.
-    }
+    public IConnectionOwner Accept() => new IncomingCall<RecoveryRequest, RecoveryReply>(Protocol, _network, AnswerAsync);
 
-    public int OnBytes(Connection connection, ReadOnlySpan<byte> bytes)
-    {
-        if (_hasRequest)
-            return bytes.Length;
-        if (!RecoveryFrames.TryRead(bytes, RecoveryJson.Default.RecoveryRequest, out var request))
-            return 0;
-        _hasRequest = true;
-        if (request is null)
-            connection.Abort();
-        else
-            _ = Task.Run(() => ReplyAsync(connection, request));
-        return bytes.Length;
-    }
-
-    public void OnClosed(Connection connection, CloseReason reason) => _isClosed = true;
-
-    private async Task ReplyAsync(Connection connection, RecoveryRequest request)
+    private async Task<RecoveryReply> AnswerAsync(RecoveryRequest request, string caller)
     {
         RecoveryReply reply;
         try
@@ -50,14 +33,8 @@ internal sealed class RecoveryCall(MemberRunner runner, Instance instance, Suspe
         {
             reply = new(Error: failure.Message.ReplaceLineEndings(" ")); // no failure of a step may stop the instance
         }
-        Audit(connection, request, reply);
-        _network.Post(() =>
-        {
-            if (_isClosed)
-                return;
-            RecoveryFrames.Send(connection, reply, RecoveryJson.Default.RecoveryReply);
-            connection.Close();
-        });
+        Audit(caller, request, reply);
+        return reply;
     }
 
     private RecoveryReply? Authenticate(RecoveryRequest request)
@@ -77,7 +54,7 @@ internal sealed class RecoveryCall(MemberRunner runner, Instance instance, Suspe
             RecoveryStep.Survey => AddBackups(await OnLoopAsync(() => CheckDirectory(request) ?? Survey()).ConfigureAwait(false)),
             _ when request.ClusterName != Options.ClusterName => new(Error: $"it belongs to the cluster {Options.ClusterName}"),
             RecoveryStep.Suspend or RecoveryStep.SuspendServing => await OnLoopAsync(() => Suspend(request)).ConfigureAwait(false),
-            RecoveryStep.Forget => await OnLoopAsync(() => Forget(request)).ConfigureAwait(false),
+            RecoveryStep.Forget => await ForgetAsync(request).ConfigureAwait(false),
             RecoveryStep.InspectBackup when request.File is { } file => backups.Inspect(file.Name),
             RecoveryStep.Resume => suspension.End(request.Run),
             _ => suspension.Execute(request),
@@ -98,7 +75,14 @@ internal sealed class RecoveryCall(MemberRunner runner, Instance instance, Suspe
         var w = new ByteWriter(1024);
         var card = instance.CreateCard();
         card.Write(w);
-        return new(Card: w.Written.ToArray(), Copy: card.Member is { HasLog: true } ? Describe(runner.Member!) : null);
+        return new(
+            Card: w.Written.ToArray(),
+            Copy: card.Member is { HasLog: true } ? Describe(runner.Member!) : null,
+            Successor: instance.Clusters.FindSuccessor(instance.View.Discovery)?.Encode(),
+            Wait: instance.Candidate is { } candidate
+                ? new(instance.WallMillis - candidate.UnservedMicros / Instant.MicrosPerMilli, candidate.HasSeenServing)
+                : null
+        );
     }
 
     private static SurvivingCopy Describe(Member member)
@@ -141,6 +125,12 @@ internal sealed class RecoveryCall(MemberRunner runner, Instance instance, Suspe
             ? new(Error: "its data has been replaced since this command began, possibly by another recovery. Run the command again")
             : null;
 
+    private Task<RecoveryReply> ForgetAsync(RecoveryRequest request)
+    {
+        ClusterNotices.Delete(Options, request.Retired);
+        return OnLoopAsync(() => Forget(request));
+    }
+
     private RecoveryReply Forget(RecoveryRequest request)
     {
         if (instance.IsSuspended)
@@ -151,7 +141,7 @@ internal sealed class RecoveryCall(MemberRunner runner, Instance instance, Suspe
         return new();
     }
 
-    private void Audit(Connection connection, RecoveryRequest request, RecoveryReply reply)
+    private void Audit(string caller, RecoveryRequest request, RecoveryReply reply)
     {
         bool isOrder =
             request.Step
@@ -162,10 +152,10 @@ internal sealed class RecoveryCall(MemberRunner runner, Instance instance, Suspe
                 or RecoveryStep.Forget;
         if (!isOrder || reply.IsPending)
             return;
-        string who = reply.KeyFile is null ? IAudit.Operator : connection.RemoteAddress;
+        string who = reply.KeyFile is null ? IAudit.Operator : caller;
         string what = $"recover {request.Step} {request.Order?.Source}".TrimEnd().ToLowerInvariant();
         instance.Audit?.Changed(
-            new(who, connection.RemoteAddress, what, Options.ClusterName, reply.Error is { } error ? IAudit.Refused + error : IAudit.Done)
+            new(who, caller, what, Options.ClusterName, reply.Error is { } error ? IAudit.Refused + error : IAudit.Done)
         );
     }
 }

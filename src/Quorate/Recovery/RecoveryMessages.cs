@@ -1,8 +1,5 @@
-using System.Text.Json;
 using System.Text.Json.Serialization;
-using System.Text.Json.Serialization.Metadata;
 using Quorate.Backups;
-using Quorate.Transport;
 
 namespace Quorate.Recovery;
 
@@ -107,12 +104,17 @@ internal sealed record SurvivingCopy(
     byte[][] PartitionVoters
 );
 
+/// <summary>Describes since when a candidate has not seen a cluster serve.</summary>
+/// <param name="HasSeenServing">Whether it saw one at that time. Otherwise, that is the time of its start.</param>
+internal sealed record CandidateWait(long SinceMillis, bool HasSeenServing);
+
 /// <summary>An instance's reply to the recovery command.</summary>
 /// <param name="IsPending">Whether the step is in progress, so that the command must repeat the request.</param>
 /// <param name="KeyFile">The path of the operator's key, if the request needs it.</param>
 /// <param name="Card">The instance's encoded card.</param>
 /// <param name="Created">The encoded sighting of the new cluster.</param>
 /// <param name="Epoch">The highest epoch in the inspected backup, if it is readable.</param>
+/// <param name="Successor">The encoded sighting of a cluster whose notice says that it has replaced that of the card.</param>
 internal sealed record RecoveryReply(
     string? Error = null,
     bool IsPending = false,
@@ -123,7 +125,9 @@ internal sealed record RecoveryReply(
     StoredBackup[]? Backups = null,
     FilePiece[]? Files = null,
     byte[]? Created = null,
-    uint? Epoch = null
+    uint? Epoch = null,
+    byte[]? Successor = null,
+    CandidateWait? Wait = null
 );
 
 [JsonSourceGenerationOptions(
@@ -133,34 +137,3 @@ internal sealed record RecoveryReply(
 [JsonSerializable(typeof(RecoveryRequest))]
 [JsonSerializable(typeof(RecoveryReply))]
 internal sealed partial class RecoveryJson : JsonSerializerContext;
-
-/// <summary>Reads and writes the one frame that each side of a recovery connection sends.</summary>
-internal static class RecoveryFrames
-{
-    private const int MaxBytes = 2 * FilePiece.MaxBytes;
-
-    public static void Send<T>(Connection connection, T message, JsonTypeInfo<T> type)
-    {
-        int start = Frame.Begin(connection.Output, FrameKind.Recovery);
-        connection.Output.Sized(JsonSerializer.SerializeToUtf8Bytes(message, type));
-        Frame.End(connection.Output, start);
-        connection.Flush();
-    }
-
-    /// <summary>Returns false while the frame is incomplete. The message is null if the frame is malformed.</summary>
-    public static bool TryRead<T>(ReadOnlySpan<byte> bytes, JsonTypeInfo<T> type, out T? message)
-        where T : class
-    {
-        var result = Frame.Read(bytes, MaxBytes, out var kind, out var body, out _);
-        try
-        {
-            bool isValid = result == FrameReadResult.Complete && kind == FrameKind.Recovery;
-            message = isValid ? JsonSerializer.Deserialize(new ByteReader(body).Sized(), type) : null;
-        }
-        catch (JsonException)
-        {
-            message = null;
-        }
-        return result != FrameReadResult.Incomplete;
-    }
-}

@@ -35,7 +35,7 @@ internal sealed class Suspension(MemberRunner runner)
     public void Attach(Instance instance)
     {
         var backups = new BackupEpochs(runner.Options);
-        instance.AcceptRecovery(_ => new RecoveryCall(runner, instance, this, backups));
+        instance.AcceptCalls(Transport.FrameKind.Recovery, _ => new RecoveryCall(runner, instance, this, backups).Accept());
         lock (_lock)
         {
             if (_run.HasValue)

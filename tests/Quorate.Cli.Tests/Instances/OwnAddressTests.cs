@@ -1,5 +1,9 @@
 using System.Net.Http;
 using System.Net.Sockets;
+using Quorate.Hosting;
+using Quorate.Runtime.Joining;
+using Quorate.Storage;
+using Quorate.Storage.FileSystem;
 
 namespace Quorate.Cli.Tests.Instances;
 
@@ -38,6 +42,18 @@ public sealed class OwnAddressTests : IDisposable
 
         Assert.Equal(2, serve.WaitForExitCode());
         Assert.Contains(error, serve.Error);
+    }
+
+    [NeedsFact(Needs.Namespaces), Trait("Platform", "Linux")]
+    public void A_member_finds_its_network_while_DNS_fails()
+    {
+        var storage = new StorageOptions { DataDirectory = _directory.PathOf("data"), Self = ReplicaId.None };
+        var members = new ClusterConfiguration([new(new ReplicaId(2), 2, true, "10.0.0.2:7101")]);
+        using (var disk = new FileDisk(static () => { }))
+        using (var directory = JoinDirectory.Open(disk, storage, new SystemSeed()))
+            new KnownClusters(directory, new EventLogQueue()).Remember(new(1, 0, new(1, members)));
+
+        An_instance_takes_no_loopback_address_beside_other_machines("--join unknown:7101", "any machine that reaches 10.0.0.1:7101");
     }
 
     [Theory, InlineData("0"), InlineData("1")]

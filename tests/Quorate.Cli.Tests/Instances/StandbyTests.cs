@@ -4,6 +4,7 @@ using System.Text.Json;
 using Quorate.Hosting;
 using Quorate.Http;
 using Quorate.Http.SignIn;
+using Quorate.Http.Znodes;
 
 namespace Quorate.Cli.Tests.Instances;
 
@@ -45,6 +46,45 @@ public sealed class StandbyTests
     }
 
     [Fact]
+    public async Task A_standby_serves_znodes_with_the_identities_and_limits_of_a_member()
+    {
+        await using var apps = new Applications();
+        static void Configure(QuorateOptions o) => (o.MaxMembers, o.AuditLog) = (1, o.Data + ".audit");
+        var first = await apps.StartAsync(Configure);
+        var standby = (await apps.StartAsync(Configure)).Http;
+        standby.DefaultRequestHeaders.Add(ZnodeAccess.Header, "digest " + Convert.ToBase64String("ann:pw"u8));
+        int limit = first.Member.Options.JuteMaxBuffer;
+        Task<HttpResponseMessage> CreateAsync(int bytes) =>
+            standby.PostAsJsonAsync(
+                "/api/znodes?path=/big",
+                new
+                {
+                    base64 = new byte[bytes],
+                    acl = new[]
+                    {
+                        new
+                        {
+                            scheme = "auth",
+                            id = "",
+                            perms = 31,
+                        },
+                    },
+                }
+            );
+
+        Assert.Equal(HttpStatusCode.RequestEntityTooLarge, (await CreateAsync(limit)).StatusCode);
+        Assert.NotNull((await CreateAsync(limit - 200)).EnsureSuccessStatusCode().Headers.ETag);
+
+        var znode = await standby.GetFromJsonAsync<JsonElement>("/api/znodes?path=/big");
+        Assert.Equal(limit - 200, znode.GetProperty("base64").GetBytesFromBase64().Length);
+        Assert.Contains("\"big\"", await standby.GetStringAsync("/api/znodes/children?path=/"));
+        standby.DefaultRequestHeaders.Remove(ZnodeAccess.Header);
+        Assert.Equal(HttpStatusCode.Forbidden, (await standby.GetAsync("/api/znodes?path=/big")).StatusCode);
+        await first.StopAsync();
+        Assert.Contains(" as digest:ann", await File.ReadAllTextAsync(first.Member.Options.AuditLog));
+    }
+
+    [Fact]
     public async Task A_user_has_its_permissions_at_a_standby_that_joins_and_departs()
     {
         await using var apps = new Applications();
@@ -72,6 +112,7 @@ public sealed class StandbyTests
             using var allowed = await app.Http.PostAsync("/api/counters/visits", null);
             Assert.Equal($"{{\"value\":{expected}}}", (await allowed.Content.ReadAsStringAsync()).Trim());
             Assert.Equal(HttpStatusCode.Forbidden, (await app.Http.PostAsync("/api/counters/other", null)).StatusCode);
+            Assert.Equal(HttpStatusCode.Forbidden, (await app.Http.GetAsync("/api/znodes?path=/")).StatusCode);
         }
     }
 }

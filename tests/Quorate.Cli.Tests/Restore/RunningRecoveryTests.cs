@@ -126,6 +126,46 @@ public sealed class RunningRecoveryTests : RunningInstances
     }
 
     [Fact]
+    public async Task An_old_disk_does_not_serve_while_its_successor_is_stopped_until_an_operator_chooses_it()
+    {
+        string backups = _cluster.PathOf("backups");
+        void Share(QuorateOptions o) => o.BackupDirectory = backups;
+        var voter = await StartReadyAsync(0, Share);
+        var survivor = await StartReadyAsync(1, Share);
+        long token = await WriteAsync(voter);
+        await LoseAsync(voter, survivor);
+        Recover("--use", "empty", "--gone", _peers[0], "--yes").AssertSuccess();
+        await _cluster.WaitUntilReadyAsync(survivor);
+        await _cluster.WaitUntilAsync(() => Directory.Exists(backups) && Directory.GetFiles(backups, "*.cluster").Length == 1);
+        string successor = (await survivor.StatusAsync()).Cluster;
+        await survivor.StopAsync();
+        await File.WriteAllTextAsync(Path.Join(backups, "quorate-0.cluster"), "A damaged notice hides no other.");
+
+        var old = Start(0, Share);
+
+        await _cluster.WaitUntilAsync(async () => old.IsServing || (await old.StatusAsync()).Summary.Contains("as backupDirectory shows"));
+        Assert.False(old.IsServing);
+        Recover("--retire", successor, "--gone", _peers[1], "--accept-lower-tokens", "--yes").AssertSuccess();
+        await old.StopAsync();
+        await AssertDataAsync(await StartReadyAsync(0, Share), 1, token);
+    }
+
+    [Fact]
+    public async Task A_backup_from_after_the_start_of_a_waiting_instance_stops_the_recovery()
+    {
+        string backups = Directory.CreateDirectory(_cluster.PathOf("backups")).FullName;
+        Start(1, o => (o.BackupDirectory, o.AllowForming) = (backups, false));
+        var startedAt = DateTime.UtcNow;
+        var hidden = await StartReadyAsync(0, static o => o.Join = o.Peer = $"127.0.0.1:{Ports.Free(1)[0]}");
+        await _cluster.WaitUntilAsync(() => DateTime.UtcNow > startedAt.AddSeconds(2)); // beyond the allowance for clock skew
+        TestedCommand.Run("backup", Path.Join(backups, "later.qbak"), "--servers", hidden.ZooKeeper).AssertSuccess();
+
+        Start(2, static o => o.AllowForming = false);
+
+        Assert.Contains("may still be running", Recover("--use", "empty", "--yes").Error);
+    }
+
+    [Fact]
     public async Task A_failed_recovery_changes_nothing()
     {
         var voter = await StartReadyAsync(0);

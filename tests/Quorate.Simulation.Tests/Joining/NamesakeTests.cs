@@ -77,6 +77,68 @@ public class NamesakeTests
     }
 
     [Fact]
+    public void A_majority_that_returns_after_a_recovery_does_not_stop_the_recovered_cluster()
+    {
+        var fleet = new Fleet(isDisposable: false) { AllowsSecondCluster = true };
+        var all = fleet.AddReady(3);
+        var (survivor, lost) = (all[0], all[1..]);
+        fleet.Run(Second);
+        Array.ForEach(lost, static member => member.Kill());
+        fleet.Recover(survivor);
+        fleet.Until(() => survivor.Instance!.Clusters.Sighting!.IsSuccessor, "the recovered cluster serves");
+
+        Array.ForEach(lost, static member => member.Start());
+
+        fleet.Keep(() => survivor.Serves && !lost.Any(static member => member.Serves), "HealthyClusterServes", LockMicros);
+        survivor.Kill();
+        survivor.Start();
+        fleet.Until(() => survivor.Serves, "the recovered cluster serves again", 5 * Second);
+        Assert.DoesNotContain(fleet.LogLines, static line => line.Contains("member lists"));
+    }
+
+    [Fact]
+    public void A_replaced_cluster_does_not_serve_beside_the_notice_of_its_stopped_successor()
+    {
+        var (fleet, old) = Single();
+        old.Kill();
+        var restored = fleet.Restore(old);
+        fleet.Until(() => restored.Instance!.Clusters.Sighting!.IsSuccessor, "the restored cluster has served");
+        var notice = restored.Instance!.Clusters.Sighting!;
+        restored.Kill();
+        fleet.Notices = null;
+
+        old.Start();
+
+        fleet.Keep(() => !old.Serves, "OneCluster", Second * 9 / 10);
+        fleet.Notices = [notice];
+        fleet.Keep(() => !old.Serves, "OneCluster", 2 * LockMicros);
+        fleet.Retire(notice.Cluster, old.Instance!.Clusters.Sighting!);
+        fleet.Until(() => old.Serves, "the chosen cluster serves");
+    }
+
+    [Theory, InlineData(true), InlineData(false)]
+    public void A_notice_stops_a_serving_cluster_only_if_it_was_given_up(bool wasGivenUp)
+    {
+        var (fleet, old) = Single();
+        var restored = fleet.Restore(old);
+        fleet.Separate([old], [restored]);
+        fleet.Until(() => restored.Instance!.Clusters.Sighting!.IsSuccessor, "the restored cluster has served");
+
+        fleet.Notices =
+        [
+            restored.Instance!.Clusters.Sighting! with
+            {
+                IsConfirmed = true,
+                GivenUp = wasGivenUp ? old.Member.ClusterId : 0,
+            },
+        ];
+
+        fleet.Run(2 * Second);
+        fleet.Keep(() => restored.Serves && old.Serves != wasGivenUp, "OneCluster", LockMicros);
+        Assert.Contains("as backupDirectory shows", old.Member.ClusterConflict);
+    }
+
+    [Fact]
     public void A_member_that_was_cut_off_beside_a_later_cluster_does_not_stop_its_own()
     {
         var fleet = new Fleet(isDisposable: false) { AllowsSecondCluster = true };

@@ -2,7 +2,6 @@ using System.Globalization;
 using Microsoft.AspNetCore.Http;
 using Quorate.Client;
 using Quorate.Http.Responses;
-using Quorate.Http.Znodes;
 using Quorate.Shell;
 using Quorate.Wire;
 
@@ -70,7 +69,7 @@ internal sealed class DataApi
             .. new JobApi(member, answers).Routes,
             new("/api/groups", answers.Wrap(context => ListGroupsAsync(context, member))),
             .. new SessionApi(member, answers).Routes,
-            .. new ZnodeApi(served, uploads).Routes,
+            .. served.Znodes.CreateRoutes(uploads),
             .. new Coordination.CoordinationApi(member, answers).Routes,
             new(OpenApi.Path, OpenApi.HandleAsync),
         ];

@@ -12,7 +12,11 @@ using Quorate.ZooKeeper;
 
 namespace Quorate.Http.Znodes;
 
-/// <summary>An admitted caller of a znode route.</summary>
+/// <summary>An HTTP caller that may use the znode routes. Its ZooKeeper credentials have not been checked.</summary>
+/// <param name="Source">The user or the IP address, whose guesses are counted.</param>
+internal sealed record ZnodeSender(string Name, string From, string Source, bool MayWrite, string[] Credentials);
+
+/// <summary>An identified caller of a znode route.</summary>
 /// <param name="Name">The name in the audit log.</param>
 /// <param name="Identities">The encoded ZooKeeper identities, against which ACLs are checked.</param>
 internal sealed record ZnodeCaller(string Name, string From, byte[] Identities, bool MayWrite);
@@ -26,7 +30,8 @@ internal sealed class ZnodeAccess(QuorateMember member)
 
     private readonly GuessLimit _guesses = new();
 
-    public ZnodeCaller Admit(HttpContext context, bool writes)
+    /// <summary>Checks a request at the instance that has received it.</summary>
+    public ZnodeSender Admit(HttpContext context, bool writes)
     {
         context.Response.Headers.CacheControl = "no-store"; // a shared cache does not know that the header is a credential
         var http = HttpCaller.Of(context);
@@ -38,18 +43,23 @@ internal sealed class ZnodeAccess(QuorateMember member)
             throw Refusal($"the user {http.Name} may not change znodes, which needs --write '*'");
         if (PortRefusal(member.Options, HttpAccess.IsLocal(context)) is { } closed)
             throw Refusal(closed);
-        var rules = member.Frontends?.Frontend?.Options.Authentication ?? throw ZnodeErrors.NotServing();
-
-        string from = connection.RemoteIpAddress is { } address ? Endpoints.Text(new IPEndPoint(address, connection.RemotePort)) : "";
-        // The address may be a proxy's, so the ip identity is empty, and matches no entry.
-        var caller = new ZnodeCaller(http.Name.Length > 0 ? http.Name : from, from, Identities.OfAddress(""), mayWrite);
         string[] credentials = context.Request.Headers.GetCommaSeparatedValues(Header);
         if (credentials.Length > MaxCredentials)
             throw new FormatException($"at most {MaxCredentials} ZooKeeper identities are allowed");
-        string source = http.Name.Length > 0 ? http.Name : $"{connection.RemoteIpAddress}";
-        foreach (string credential in credentials)
+        string from = connection.RemoteIpAddress is { } address ? Endpoints.Text(new IPEndPoint(address, connection.RemotePort)) : "";
+        var (name, source) = http.Name.Length > 0 ? (http.Name, http.Name) : (from, $"{connection.RemoteIpAddress}");
+        return new(name, from, source, mayWrite, credentials);
+    }
+
+    /// <summary>Checks the ZooKeeper credentials at the member that has the tree.</summary>
+    public ZnodeCaller Identify(ZnodeSender sender)
+    {
+        var rules = member.Frontends?.Frontend?.Options.Authentication ?? throw ZnodeErrors.NotServing();
+        // The address may be a proxy's, so the ip identity is empty, and matches no entry.
+        var caller = new ZnodeCaller(sender.Name, sender.From, Identities.OfAddress(""), sender.MayWrite);
+        foreach (string credential in sender.Credentials)
         {
-            bool isNew = _guesses.Admit(source, credential, Environment.TickCount64);
+            bool isNew = _guesses.Admit(sender.Source, credential, Environment.TickCount64);
             caller = caller with { Identities = WithCredential(caller, credential, rules, isNew) };
         }
         if (rules.Admits(caller.Identities))

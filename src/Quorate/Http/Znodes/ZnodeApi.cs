@@ -22,51 +22,69 @@ internal sealed class ZnodeApi
     private readonly ZnodeAccess _access;
     private readonly TreeQueries _queries;
     private readonly ZnodeWriter _writer;
+    private readonly ZnodeRelay _relay;
+    private readonly Dictionary<string, Handlers> _routes;
     private readonly int _maxRequestBytes;
     private readonly int _maxBodyBytes;
 
-    public ZnodeApi(QuorateMember member, Uploads uploads)
+    public ZnodeApi(QuorateMember member)
     {
         _access = new ZnodeAccess(member);
         _queries = new TreeQueries(member);
         _writer = new ZnodeWriter(member, _queries);
         _maxRequestBytes = member.Options.JuteMaxBuffer;
         _maxBodyBytes = _maxRequestBytes / 2 * 3; // Base64 adds a third
-        RequestDelegate Read(Func<HttpContext, ZnodeCaller, Task> answer) =>
-            _reads.Wrap(context => answer(context, _access.Admit(context, writes: false)));
-        RequestDelegate Write(Func<HttpContext, ZnodeBody, byte[], ZnodeChange> parse) =>
-            uploads.WrapAllMethods(_writes.Wrap(context => ChangeAsync(context, parse)), _maxBodyBytes);
-        Routes =
-        [
-            new("/api/znodes", ByMethod(Read(GetAsync), Write(ParseChange))),
-            new("/api/znodes/children", Read(ListAsync)),
-            new("/api/znodes/acl", Write(ParseAclChange)),
-            new(
-                "/api/znodes/subtree",
-                ByMethod(
-                    Read(CountAsync),
-                    Write(
-                        static (context, _, identities) =>
-                            ZnodeChange
-                                .DeleteSubtree(PathOf(context), Condition(context, "zxid"), identities)
-                                .IfUnchanged(OptionalCondition(context, "mzxid"), OptionalCondition(context, "aversion"), identities)
-                    )
-                )
-            ),
-            new(
-                "/api/znodes/identities",
-                Read(
-                    static (context, caller) =>
-                        Reply.JsonAsync(context, new ZnodeIdentitiesJson(Identities.Find(caller.Identities, "super"u8) is not null))
-                )
-            ),
-        ];
+        _relay = new ZnodeRelay(member, _maxBodyBytes);
+        _routes = new()
+        {
+            ["/api/znodes"] = new(GetAsync, ParseChange),
+            ["/api/znodes/children"] = new(ListAsync, null),
+            ["/api/znodes/acl"] = new(null, ParseAclChange),
+            ["/api/znodes/subtree"] = new(CountAsync, ParseSubtreeChange),
+            ["/api/znodes/identities"] = new(DescribeIdentitiesAsync, null),
+        };
     }
 
-    public IReadOnlyList<HttpRoute> Routes { get; }
+    private sealed record Handlers(Func<HttpContext, ZnodeCaller, Task>? Read, Func<HttpContext, ZnodeBody, byte[], ZnodeChange>? Parse);
 
-    private static RequestDelegate ByMethod(RequestDelegate read, RequestDelegate write) =>
-        context => HttpMethods.IsGet(context.Request.Method) || HttpMethods.IsHead(context.Request.Method) ? read(context) : write(context);
+    public IEnumerable<HttpRoute> CreateRoutes(Uploads uploads) =>
+        _routes.Keys.Select(route =>
+        {
+            var read = _reads.Wrap(context => AdmitAsync(context, route));
+            var write = uploads.WrapAllMethods(_writes.Wrap(context => AdmitAsync(context, route)), _maxBodyBytes);
+            return new HttpRoute(route, context => Writes(context, route) ? write(context) : read(context));
+        });
+
+    /// <inheritdoc cref="ZnodeRelay.Accept"/>
+    public IConnectionOwner AcceptRelayed() =>
+        _relay.Accept(
+            (context, request) =>
+                (Writes(context, request.Route) ? _writes : _reads).RunAsync(context, _ =>
+                    ExecuteAsync(context, request.Route, request.Sender)
+                )
+        );
+
+    private bool Writes(HttpContext context, string route) =>
+        _routes[route] is { Parse: not null, Read: var read }
+        && (read is null || !(HttpMethods.IsGet(context.Request.Method) || HttpMethods.IsHead(context.Request.Method)));
+
+    private Task AdmitAsync(HttpContext context, string route)
+    {
+        bool writes = Writes(context, route);
+        var sender = _access.Admit(context, writes);
+        return _relay.Entry is { } entry
+            ? _relay.ForwardAsync(context, route, sender, writes, entry)
+            : ExecuteAsync(context, route, sender);
+    }
+
+    private Task ExecuteAsync(HttpContext context, string route, ZnodeSender sender)
+    {
+        var caller = _access.Identify(sender);
+        return Writes(context, route) ? ChangeAsync(context, caller, _routes[route].Parse!) : _routes[route].Read!(context, caller);
+    }
+
+    private static Task DescribeIdentitiesAsync(HttpContext context, ZnodeCaller caller) =>
+        Reply.JsonAsync(context, new ZnodeIdentitiesJson(Identities.Find(caller.Identities, "super"u8) is not null));
 
     private async Task GetAsync(HttpContext context, ZnodeCaller caller)
     {
@@ -116,9 +134,8 @@ internal sealed class ZnodeApi
             .ConfigureAwait(false);
     }
 
-    private async Task ChangeAsync(HttpContext context, Func<HttpContext, ZnodeBody, byte[], ZnodeChange> parse)
+    private async Task ChangeAsync(HttpContext context, ZnodeCaller caller, Func<HttpContext, ZnodeBody, byte[], ZnodeChange> parse)
     {
-        var caller = _access.Admit(context, writes: true);
         var body = ZnodeBody.Parse(await RequestBody.ReadAsync(context, _maxBodyBytes).ConfigureAwait(false), _access.DigestOf);
         var change = parse(context, body, caller.Identities);
         var (path, zxid) = await _writer.WriteAsync(caller, change, context.RequestAborted).ConfigureAwait(false);
@@ -137,6 +154,11 @@ internal sealed class ZnodeApi
             : body is { Data: { } data, Acl: null } ? ZnodeChange.SetData(path, data, mzxid, identities)
             : throw ZnodeBody.Malformed();
     }
+
+    private static ZnodeChange ParseSubtreeChange(HttpContext context, ZnodeBody body, byte[] identities) =>
+        ZnodeChange
+            .DeleteSubtree(PathOf(context), Condition(context, "zxid"), identities)
+            .IfUnchanged(OptionalCondition(context, "mzxid"), OptionalCondition(context, "aversion"), identities);
 
     private static ZnodeChange ParseAclChange(HttpContext context, ZnodeBody body, byte[] identities)
     {

@@ -9,10 +9,7 @@ internal static class ZnodeErrors
     public static BadHttpRequestException Unavailable(string reason) => new(reason + "; nothing was changed", 503);
 
     public static BadHttpRequestException NotServing() =>
-        new(
-            "this member cannot serve znodes, because it has no quorum, is catching up or is a standby; try again, or use another member",
-            503
-        );
+        new("this member cannot serve znodes, because it has no quorum or is catching up; try again, or use another member", 503);
 
     public static BadHttpRequestException Missing(string path) => new($"the znode {path} does not exist", 404);
 
