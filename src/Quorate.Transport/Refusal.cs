@@ -7,7 +7,7 @@ namespace Quorate.Transport;
 /// <param name="Cluster">The id of its cluster, or 0 if it has none or does not state it.</param>
 /// <param name="Origin">The cluster from which its cluster was restored or recovered, or 0.</param>
 /// <param name="HasQuorum">Whether it is linked to a quorum of its cluster's voters.</param>
-/// <param name="Defers">Whether it does not serve, and waits if it has a rival with a quorum (storage.md §6.6, joining.md §7).</param>
+/// <param name="Defers">Whether it has not served since its start, and waits if it has a rival with a quorum (storage.md §6.6).</param>
 /// <param name="ListsCaller">Whether it expects a member of its own cluster at the refused member's address.</param>
 /// <param name="HasTwin">Whether it is linked to another process with the refused member's id, at that member's address.</param>
 internal readonly record struct ClusterClaim(

@@ -41,6 +41,28 @@ public sealed class JoinUpgradeTests(ITestOutputHelper output) : IDisposable
     }
 
     [Theory, NewestRelease, Trait("Tier", "Full")]
+    public async Task A_successor_does_not_wait_until_the_earlier_leader_gives_up_a_persistent_disk(string release)
+    {
+        _settings.Remove("maxMembers=3");
+        var voters = Originals[..3];
+        await Task.WhenAll(voters.Select(instance => StartAsync(instance, EarlierRelease.Named(release).Command)));
+        await using var client = QuorateClient.Create(
+            string.Join(',', _instances.Select(static i => i.Address)) + ";operationTimeout=1min"
+        );
+        await client.Groups.CreateAsync("orders", new QuorateGroupOptions { Partitions = 2 });
+        var counter = client.GetGroup("orders").GetCounter("writes");
+        long count = await counter.IncrementAsync();
+
+        foreach (var (original, successor) in voters.Zip(Successors))
+        {
+            original.Process.Signal(ChildProcess.SigTerm);
+            Assert.Equal(0, original.Process.WaitForExitCode());
+            Assert.Equal(++count, await counter.IncrementAsync());
+            await StartAsync(successor, TestedCommand.Path);
+        }
+    }
+
+    [Theory, NewestRelease, Trait("Tier", "Full")]
     public async Task The_upgrade_can_introduce_the_secret_and_a_second_restart_closes_the_client_port(string release)
     {
         const string Secret = "the secret that protects every port in the upgrade tests";

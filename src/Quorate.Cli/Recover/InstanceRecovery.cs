@@ -111,7 +111,7 @@ internal sealed class InstanceRecovery(InstanceSurvey survey, RecoveryChoice cho
             .MaxBy(cluster => (survey.HasQuorum(cluster), survey.MembersOf(cluster).Length))
             ?? throw Refuse($"{name} is the only cluster. To replace it, choose the new data with --use");
         RequireGone([retired]);
-        if (retired.HasServed && retired.Epoch >= kept.Epoch && !choice.AcceptsLowerTokens)
+        if (MayLowerTokens(retired, kept) && !choice.AcceptsLowerTokens)
             throw Refuse(
                 $"{name} may have issued higher fencing tokens than {ClusterText.NameOf(kept.Cluster)} will, up to {LastTokenOf(retired.Epoch)}. "
                     + "A system that has stored one would refuse the new lock holders. To continue, pass --accept-lower-tokens"
@@ -119,11 +119,19 @@ internal sealed class InstanceRecovery(InstanceSurvey survey, RecoveryChoice cho
         Console.WriteLine(
             $"The members of {name} will set their data aside, and join {ClusterText.NameOf(kept.Cluster)}. No data is merged."
         );
+        if (MayLowerTokens(retired, kept))
+            Console.WriteLine($"Afterward, RESTART the applications that have used {name}, because their clients refuse lower tokens.");
         if (!survey.HasRootQuorum(kept))
             Console.WriteLine("That cluster has NO QUORUM, so no client is served until its voters return, or it is recovered.");
         Confirm();
         return steps => steps.RetireAsync(retired, kept);
     }
+
+    /// <summary>The epoch in a sighting is only an upper bound, so the copies of the kept cluster must show that it is ahead.</summary>
+    private bool MayLowerTokens(ClusterSighting retired, ClusterSighting kept) =>
+        retired.HasServed
+        && !(kept.GivenUp == retired.Cluster && kept.Epoch > retired.Epoch)
+        && !Array.Exists(survey.MembersOf(kept), i => i.Reply.Copy?.Epoch > retired.Epoch);
 
     private long FindFloor() =>
         survey

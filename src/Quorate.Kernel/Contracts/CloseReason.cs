@@ -39,6 +39,9 @@ internal enum CloseKind : byte
 /// <summary>Describes why a connection failed or closed. Code decides on the kind, because the system may translate the text.</summary>
 internal readonly record struct CloseReason(CloseKind Kind, string Text)
 {
+    /// <summary>Gets a value indicating whether the remote end has presented a certificate that is not trusted.</summary>
+    public bool IsUntrusted { get; init; }
+
     public static CloseReason None => Other("");
 
     public static CloseReason Refused => new(CloseKind.Refused, "connection refused");

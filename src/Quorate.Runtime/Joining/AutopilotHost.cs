@@ -52,6 +52,7 @@ internal sealed class AutopilotHost(Instance instance, Member member)
         _snapshots.Poll();
         Target.Poll();
         Stop.Poll(now);
+        Readiness.Poll(now);
         member.Facts.Announce(Fact);
         if (member.HasCaughtUp)
             instance.Directory.MarkReady();

@@ -9,6 +9,7 @@ internal sealed class ClusterEvidence(Instance instance)
     private const long ForgetMicros = 30_000_000;
 
     private long _memberSeenAt = Instant.Never;
+    private string? _untrusted;
 
     private InstanceView View => instance.View;
 
@@ -33,7 +34,7 @@ internal sealed class ClusterEvidence(Instance instance)
         if (Settings.ReplacesLostCluster)
             return _memberSeenAt == Instant.Never ? null : DescribeReplacement();
         AdoptSighting();
-        return (FindSighting() ?? FindBackup() ?? FindSilence(now)) is { } evidence
+        return (FindSighting() ?? FindUntrusted() ?? FindBackup() ?? FindSilence(now)) is { } evidence
             ? $"no cluster forms, because {evidence}. Otherwise, run `{Settings.RecoveryCommand}` to restore a backup or to begin empty"
             : null;
     }
@@ -77,6 +78,22 @@ internal sealed class ClusterEvidence(Instance instance)
         founder.Address == Settings.Address
         || founder.Directory == instance.Directory.Directory
         || View.Answers.Any(card => card.Address == founder.Address || card.Directory == founder.Directory);
+
+    /// <summary>Remembers instances with another secret if they could be a quorum. A single one is more likely a mistake.</summary>
+    private string? FindUntrusted()
+    {
+        Mutants.Swap(Mutant.OtherSecretForgotten, ref _untrusted, null);
+        Contact[] found =
+        [
+            .. View.Contacts.Where(static c => c is { IsUntrusted: true, Source: AddressSource.Fixed or AddressSource.Listed }),
+        ];
+        if (found.Length > Math.Max(1, Settings.Voters / 2))
+            _untrusted ??=
+                $"the instances at {ListFormat.JoinTruncated([.. found.Select(static c => c.Address)], ", ")} may have had one, but were not trusted "
+                + $"({found[0].Failure}). To join them, keep their secret in the settings until all have the new one. If they never had "
+                + "data, restart this instance";
+        return _untrusted;
+    }
 
     private string? FindBackup()
     {

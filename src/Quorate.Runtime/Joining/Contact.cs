@@ -63,6 +63,13 @@ internal sealed class Contact(string address)
 
     public CloseKind FailureKind { get; private set; }
 
+    /// <summary>Gets a value indicating whether the process there has another secret or certificate authority.</summary>
+    public bool IsUntrusted
+    {
+        get => field && State == ContactState.Unusable;
+        private set;
+    }
+
     public bool IsDiscovered { get; set; }
 
     /// <summary>Gets or sets how it was last discovered. That outlasts the discovery for a while, because DNS answers can be wrong.</summary>
@@ -118,7 +125,7 @@ internal sealed class Contact(string address)
 
     public void OnFailure(CloseReason reason, long now)
     {
-        (FailureKind, Failure) = (reason.Kind, reason.Summary);
+        (FailureKind, Failure, IsUntrusted) = (reason.Kind, reason.Summary, IsUntrusted || reason.IsUntrusted);
         _exchanges++;
         var state = StateAfter(reason.Kind, address);
         if (state == ContactState.Unusable)

@@ -148,6 +148,9 @@ internal sealed record MemberCard(ReplicaId Id, BootstrapRecord Record, Configur
     /// <summary>Gets whether it leads, and has no member to replace. It is <see langword="null"/> from release 0.3.0.</summary>
     public bool? IsSettled { get; init; }
 
+    /// <summary>Gets a value indicating whether the member runs release 0.3.0.</summary>
+    public bool IsOfEarlierRelease => IsSettled is null;
+
     /// <summary>Gets the cluster to which it yields (joining.md §7), or <see langword="null"/>.</summary>
     public ClusterSighting? Rival { get; init; }
 

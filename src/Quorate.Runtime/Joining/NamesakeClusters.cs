@@ -53,6 +53,16 @@ internal sealed class NamesakeClusters(Instance instance, Member member)
 
     public bool IsOfRival(InstanceCard card) => card.Sighting is { HasLog: true } other && other.Cluster != member.ClusterId;
 
+    /// <summary>Determines whether cards decide about a cluster that has appeared in a handshake. They may arrive a little later.</summary>
+    public bool Judges(ulong cluster, long appearedAt)
+    {
+        bool judges =
+            member.Now.Micros < appearedAt + AnswerMicros
+            || View.Answers.Any(card => card.Member is { IsOfEarlierRelease: false } theirs && theirs.Cluster == cluster);
+        Mutants.Swap(Mutant.YieldingVotersStopSuccessor, ref judges, false);
+        return judges;
+    }
+
     public void Poll(long now)
     {
         ObserveOwnCluster(now);
@@ -117,7 +127,9 @@ internal sealed class NamesakeClusters(Instance instance, Member member)
     {
         bool stops =
             rival is { Member: { Rival: null } theirs, Sighting: { } other }
-            && (other.Supersedes(Own) || (theirs.IsServing && other.Precedes(Own) && !Own.Supersedes(other)));
+            && (
+                other.Supersedes(Own) || (theirs.IsServing && other.Precedes(Own) && (theirs.IsOfEarlierRelease || !Own.Supersedes(other)))
+            );
         Mutants.Swap(Mutant.LaterNamesakeKeepsServing, ref stops, false);
         return stops;
     }

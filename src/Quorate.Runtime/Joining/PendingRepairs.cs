@@ -61,6 +61,13 @@ internal sealed class PendingRepairs
             )
             .Group;
 
+    /// <summary>Finds an absent member that has a vote or replicas, and without which all of its partitions can elect a leader.</summary>
+    public ReplicaId FindRemovable() => Array.Find(Absent, id =>
+        {
+            var held = Partitions.Where(of => of.Partition.Names(id)).ToList();
+            return (held.Count > 0 || _root.Find(id)!.Voter) && held.TrueForAll(of => CanMove(of.Group, of.Partition));
+        });
+
     private bool CanMove(GroupRow group, GroupPartition partition)
     {
         bool canMove = Survey.Of(group, partition).CanElect;

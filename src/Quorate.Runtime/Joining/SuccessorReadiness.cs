@@ -5,6 +5,8 @@ namespace Quorate.Runtime.Joining;
 /// <summary>Keeps a starting member unready until the members that leave have been replaced (joining.md §5.2).</summary>
 internal sealed class SuccessorReadiness(Instance instance, Member member)
 {
+    private readonly EarlierLeader _earlierLeader = new(instance, member);
+
     /// <summary>Gets a value indicating whether the member waited for replicas at the last evaluation.</summary>
     public bool AwaitsReplicas { get; private set; }
 
@@ -12,6 +14,13 @@ internal sealed class SuccessorReadiness(Instance instance, Member member)
 
     /// <summary>Gets a value indicating whether the leader replaces absent members within seconds, unlike one of release 0.3.0.</summary>
     private bool IsLeaderPrompt => Leader.Setting > 0;
+
+    public void Poll(long now)
+    {
+        bool needsRemoval =
+            instance.Directory.IsNew && member.Serving && !IsLeaderPrompt && !instance.Managed!.IsPaused && Evaluate() is not null;
+        _earlierLeader.Poll(needsRemoval ? new PendingRepairs(member).FindRemovable() : ReplicaId.None, now);
+    }
 
     /// <summary>Describes what the serving member waits for, or returns <see langword="null"/>.</summary>
     public string? Evaluate()
@@ -40,8 +49,7 @@ internal sealed class SuccessorReadiness(Instance instance, Member member)
         var managed = instance.Managed!;
         bool applies = isNew || (IsLeaderPrompt && !managed.IsPaused);
         Mutants.Swap(Mutant.ReadyBeforeVotesMove, ref applies, false);
-        return applies
-            && repairs.HasVotesToMove(IsLeaderPrompt ? managed.Autopilot.Target.Voters : member.Sessions.Configuration.VoterCount);
+        return applies && repairs.HasVotesToMove(IsLeaderPrompt ? managed.Autopilot.Target.Voters : _earlierLeader.Voters);
     }
 
     private string Explain(PendingRepairs repairs) =>

@@ -53,6 +53,7 @@ internal sealed class OtherClusters(Member member, ClusterBootstrap bootstrap, S
     private ConflictFindings _onCards;
     private long _begunAt = Instant.Never;
     private long _locksExpireAt;
+    private long _firstAnswerAt;
     private bool _hasChanged;
     private bool _hasServed;
     private bool _isAsking = true;
@@ -76,9 +77,6 @@ internal sealed class OtherClusters(Member member, ClusterBootstrap bootstrap, S
     private ClusterOrigin? Origin => bootstrap.Formed?.Origin;
 
     private Joining.NamesakeClusters? Namesakes => member.Managed?.Namesakes;
-
-    /// <summary>Gets a value indicating whether joining.md §7 keeps this member from serving, so that it need not stop a successor.</summary>
-    private bool DefersToCards => Namesakes is { IsAsking: true } or { Yields: true };
 
     private ClusterWait SavedWait => member.Store.Identity.Wait;
 
@@ -114,8 +112,8 @@ internal sealed class OtherClusters(Member member, ClusterBootstrap bootstrap, S
             : claim with
             {
                 Origin = Origin?.Cluster ?? 0,
-                HasQuorum = !DefersToCards && VoterReachability.HasQuorum(member),
-                Defers = DefersToCards || (TrustsClaims && IsMinority && !HasServed),
+                HasQuorum = VoterReachability.HasQuorum(member),
+                Defers = TrustsClaims && IsMinority && !HasServed,
             };
 
     /// <summary>Records an answer. Any cluster can dial this address by mistake, so only calls of known clusters count.</summary>
@@ -125,6 +123,8 @@ internal sealed class OtherClusters(Member member, ClusterBootstrap bootstrap, S
         _hasChanged |= !isOfOrigin && _swap.OnAnswer(dialed.IsNone, address, claim);
         if (dialed.IsNone && !isOfOrigin && !_answers.IsListed(claim.Cluster))
             return;
+        if (_answers.IsEmpty)
+            _firstAnswerAt = member.Now.Micros;
         _answers.Add(dialed, address, claim, member.Now);
         _hasChanged = true;
     }
@@ -218,7 +218,9 @@ internal sealed class OtherClusters(Member member, ClusterBootstrap bootstrap, S
         ClusterClaim[] rivals = [.. _answers.Claims.Where(IsRival)];
         _own = _answers.IsEmpty && _swap.Owner == 0 ? ConflictFindings.None : ConflictFindings.Answers;
         if (rivals.Length > 0)
-            _own |= MustYield(rivals) ? ConflictFindings.HasRival | ConflictFindings.Yields : ConflictFindings.HasRival;
+            _own |= MustYield(Array.FindAll(rivals, c => !IsLeftToCards(c)))
+                ? ConflictFindings.HasRival | ConflictFindings.Yields
+                : ConflictFindings.HasRival;
         _own |= _onCards;
         EvaluateCalls();
         _reported = TrustsClaims ? _reports.Values.Aggregate(ConflictFindings.None, static (all, one) => all | one) : default;
@@ -251,8 +253,7 @@ internal sealed class OtherClusters(Member member, ClusterBootstrap bootstrap, S
     {
         if (_swap.Owner != 0)
             return ClusterConflictText.WrongDirectory(member.ClusterId, _swap.Owner);
-        bool isOnCards = DefersToCards || _onCards != ConflictFindings.None;
-        if (!isOnCards && !_answers.Claims.All(IsLeftToCards) && !_isUnwanted)
+        if (!_answers.Claims.All(IsLeftToCards) && !_isUnwanted)
             return ClusterConflictText.Of(member.ClusterId, Origin?.Cluster ?? 0, _answers.All);
         if (_isUnwanted || IsFoundByMajority(ConflictFindings.IsExpected))
             return ClusterConflictText.Expected(_expected.Caller);
@@ -295,7 +296,7 @@ internal sealed class OtherClusters(Member member, ClusterBootstrap bootstrap, S
         return Array.Exists(claims, static c => c.HasQuorum) || origin.IsMajority(claims.Select(static c => c.Member));
     }
 
-    private bool IsLeftToCards(ClusterClaim claim) => Namesakes is not null && claim.Defers;
+    private bool IsLeftToCards(ClusterClaim claim) => Namesakes?.Judges(claim.Cluster, _firstAnswerAt) == true;
 
     private void Enforce(Instant now)
     {

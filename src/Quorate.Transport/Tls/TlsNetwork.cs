@@ -170,7 +170,7 @@ internal sealed class TlsNetwork(SocketNetwork network, PortHandshakes handshake
         }
         catch (TlsException refused)
         {
-            return (null, new(refused.Kind, "TLS: " + refused.Message));
+            return (null, new(refused.Kind, "TLS: " + refused.Message) { IsUntrusted = refused.IsUntrusted });
         }
         catch (Exception failed) when (failed is SocketException or OperationCanceledException)
         {

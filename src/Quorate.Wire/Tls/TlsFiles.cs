@@ -26,6 +26,9 @@ internal sealed class TlsException(string message, Exception? inner = null) : Ex
     /// <summary>Gets <see cref="CloseKind.Closed"/> if the peer sent nothing, or <see cref="CloseKind.Reset"/> after a reset.</summary>
     public CloseKind Kind { get; init; } = CloseKind.Tls;
 
+    /// <inheritdoc cref="CloseReason.IsUntrusted"/>
+    public bool IsUntrusted { get; init; }
+
     /// <summary>Gets whether the peer ended the handshake without a certificate that was refused, as a port without TLS does.</summary>
     public bool MayBePlaintextPort { get; init; }
 }

@@ -189,7 +189,7 @@ internal static class TlsHandshake
         failed switch
         {
             TlsException known => known,
-            _ when refused is not null => new TlsException(refused, failed),
+            _ when refused is not null => new TlsException(refused, failed) { IsUntrusted = true },
             OperationCanceledException => new TlsException(TlsErrors.HandshakeTimeout, failed),
             _ when TlsErrors.ReasonOf(failed) is { Kind: CloseKind.Reset } reset => new TlsException(reset.Text, failed)
             {

@@ -98,7 +98,8 @@ internal sealed class RecoveryCall(MemberRunner runner, Instance instance, Suspe
             member.Sessions.Table.LogTimeMillis,
             member.Managed!.Namesakes.ServedMillis,
             CanVote: !member.HasOlderCopy,
-            [.. voters]
+            [.. voters],
+            member.Sessions.Table.Epoch
         );
     }
 

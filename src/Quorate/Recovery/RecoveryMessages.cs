@@ -95,13 +95,15 @@ internal sealed record RecoveryRequest(
 /// <param name="ServedMillis">The time at which the member last saw its cluster serve, or 0.</param>
 /// <param name="CanVote">Whether the copy could be part of a quorum.</param>
 /// <param name="PartitionVoters">The ids of the voters of each partition on disk that needs a majority.</param>
+/// <param name="Epoch">The root's present epoch.</param>
 internal sealed record SurvivingCopy(
     ulong Term,
     long Position,
     long LastWriteMillis,
     long ServedMillis,
     bool CanVote,
-    byte[][] PartitionVoters
+    byte[][] PartitionVoters,
+    uint Epoch
 );
 
 /// <summary>Describes since when a candidate has not seen a cluster serve.</summary>

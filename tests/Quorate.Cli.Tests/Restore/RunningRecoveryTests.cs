@@ -191,7 +191,8 @@ public sealed class RunningRecoveryTests : RunningInstances
         _secret = "";
         var first = await StartReadyAsync(0, o => o.Join = _peers[0]);
         long token = await WriteAsync(first);
-        var later = await StartReadyAsync(1, o => (o.Join, o.TokensAbove) = (_peers[1], Floor));
+        TestedCommand.Run("groups", "create", "orders", "--partitions", "1", "--servers", first.ZooKeeper).AssertSuccess(); // reserves epochs
+        var later = await StartReadyAsync(1, o => o.Join = _peers[1]);
         string id = (await later.StatusAsync()).Cluster;
         var witness = Start(2);
         await _cluster.WaitUntilAsync(async () => await later.StatusAsync() is { Level: "error" } s && s.Summary.Contains("--retire"));
@@ -202,6 +203,20 @@ public sealed class RunningRecoveryTests : RunningInstances
         await _cluster.WaitUntilReadyAsync(first, later, witness);
         await AssertDataAsync(later, 1, token);
         AssertSetAside(later);
+    }
+
+    [Fact]
+    public async Task A_successor_with_another_secret_forms_no_cluster_when_the_members_have_stopped()
+    {
+        QuorateMember[] members = [await StartReadyAsync(0), await StartReadyAsync(1)];
+        var successor = Start(2, static o => (o.ClusterSecret, o.Secret) = ("", Secrets.TestSecrets.Own));
+        await _cluster.WaitUntilAsync(async () => await successor.StatusAsync() is { Level: "error" });
+
+        await Task.WhenAll(members.Select(static member => member.StopAsync()));
+
+        var later = Start(3, static o => (o.ClusterSecret, o.Secret) = ("", Secrets.TestSecrets.Own));
+        await _cluster.WaitUntilAsync(async () => later.IsServing || (await later.StatusAsync()).Summary.Contains("were not trusted"));
+        Assert.False(later.IsServing);
     }
 
     [Fact]

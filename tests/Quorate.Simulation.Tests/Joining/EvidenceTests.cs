@@ -88,6 +88,27 @@ public class EvidenceTests
             AssertBlocked(fleet, three, fleet.All[0].PeerAddress, 40 * Second);
     }
 
+    /// <summary>The simulated network has no TLS, so the test reports the failed handshakes.</summary>
+    [Theory, InlineData(1), InlineData(2)]
+    public void Instances_with_another_secret_remain_evidence_if_they_could_be_a_quorum(int count)
+    {
+        var fleet = new Fleet(isDisposable: false);
+        fleet.Discovery = _ => [.. fleet.All.Select(static instance => instance.PeerAddress)];
+        var others = fleet.AddMany(count);
+        Array.ForEach(others, static instance => instance.Kill());
+        var witness = fleet.Add();
+        fleet.Run(Second / 10);
+        foreach (var other in others)
+            witness.Instance!.View.OnFailure(other.PeerAddress, new(CloseKind.Tls, "TLS") { IsUntrusted = true }, witness.Now.Micros);
+
+        var later = fleet.AddMany(2);
+
+        if (count == 1)
+            fleet.UntilSettled(voters: 3);
+        else
+            AssertBlocked(fleet, [witness, .. later], "were not trusted", 10 * Second);
+    }
+
     [Theory, InlineData(2, false), InlineData(3, true)]
     public void A_cluster_that_forms_beside_enough_refusing_addresses_warns(int refusing, bool warns)
     {

@@ -14,6 +14,7 @@ public class OneClusterMutantTests
         [Mutant.SightingNotStored] = s_evidence.Standbys_behind_a_firewall_that_resets_form_no_cluster_even_after_a_restart,
         [Mutant.SightingNotPassedOn] = s_evidence.The_evidence_outlasts_the_instance_that_saw_the_cluster,
         [Mutant.DecidedProposalForgotten] = s_evidence.Candidates_that_lose_the_founders_right_after_the_decision_form_no_cluster,
+        [Mutant.OtherSecretForgotten] = static () => s_evidence.Instances_with_another_secret_remain_evidence_if_they_could_be_a_quorum(2),
         [Mutant.FormedBesideBackup] = s_evidence.A_backup_at_one_instance_stops_all_until_it_is_gone,
         [Mutant.FormedBesideSilentAddress] = static () => s_evidence.Silent_addresses_are_evidence(true, 1, false, false),
         [Mutant.BalancerTakenForSelf] = s_evidence.An_instance_keeps_asking_a_load_balancer_that_has_led_to_itself,
@@ -27,6 +28,7 @@ public class OneClusterMutantTests
         [Mutant.DormantClusterServesBesideNamesake] =
             s_namesakes.A_cluster_that_returns_after_its_restore_never_serves_and_does_not_stop_its_successor,
         [Mutant.GoneClusterDisplacesRecovery] = s_namesakes.A_cluster_that_was_confirmed_as_gone_stops_when_it_meets_its_successor,
+        [Mutant.YieldingVotersStopSuccessor] = s_namesakes.A_majority_that_returns_after_a_recovery_does_not_stop_the_recovered_cluster,
         [Mutant.DormantClusterIgnoresNotice] = s_namesakes.A_replaced_cluster_does_not_serve_beside_the_notice_of_its_stopped_successor,
         [Mutant.ServedBeforeNoticesRead] = s_namesakes.A_replaced_cluster_does_not_serve_beside_the_notice_of_its_stopped_successor,
         [Mutant.GivenUpClusterIgnoresNotice] = static () => s_namesakes.A_notice_stops_a_serving_cluster_only_if_it_was_given_up(true),

@@ -39,7 +39,7 @@ internal sealed class ZnodeRelay(QuorateMember member, int maxBodyBytes)
     /// <summary>Answers a request through the leader, which has applied every write that this instance has acknowledged.</summary>
     public async Task ForwardAsync(HttpContext context, string route, ZnodeSender sender, bool writes, InstanceCard entry)
     {
-        if (entry.Member is not { IsSettled: not null } card) // release 0.3.0 does not state it
+        if (entry.Member is not { IsOfEarlierRelease: false } card)
             throw ZnodeErrors.Unavailable("a standby serves znodes only after the members have been upgraded");
         string leader = card.Applied.Configuration.Find(card.Leader)?.Address ?? throw ZnodeErrors.NotServing();
         byte[] body = writes ? await RequestBody.ReadAsync(context, maxBodyBytes).ConfigureAwait(false) : [];
