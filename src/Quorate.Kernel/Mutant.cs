@@ -243,6 +243,7 @@ enum Mutant
     DepartureSkipsHandover,
     FinalBackupBesideClients,
     FinalBackupLosesQuorum,
+    TimeoutSkipsFinalBackup,
     DrainingApplicationIgnored,
     StoppingCandidateAdmitted,
     PauseBlocksDeparture,

@@ -98,12 +98,21 @@ internal sealed class Departure(Instance instance, Member member, KnownDeparture
         else if (mayClose)
             _last.Close(now, hasData: _hasServed);
         else if (now >= _deadline && _aloneSince == Instant.Never)
-        {
-            Failure =
-                "the departure did not finish within leaveTimeoutMs, so this member stops as if it had failed. Keep its data directory, "
-                + "and start it again if the cluster or a partition is unavailable";
+            TimeOut(now);
+    }
+
+    /// <summary>If no voter stays, the cluster ends with the departing members, although a successor was expected.</summary>
+    private void TimeOut(long now)
+    {
+        Failure =
+            "the departure did not finish within leaveTimeoutMs, so this member stops as if it had failed. Keep its data directory, "
+            + "and start it again if the cluster or a partition is unavailable";
+        bool needsBackup = Stop.Backups is not null && member.Serving && !_peers.HasStayingVoter;
+        Mutants.Swap(Mutant.TimeoutSkipsFinalBackup, ref needsBackup, false);
+        if (needsBackup)
+            _last!.Close(now, hasData: true);
+        else
             End(Failure, level: 2);
-        }
     }
 
     private void UpdateSuccessors(long now, ClusterConfiguration configuration)
@@ -134,7 +143,7 @@ internal sealed class Departure(Instance instance, Member member, KnownDeparture
     /// <summary>A loss is a failure if the operator expects a backup, and this process has served clients.</summary>
     private void EndCluster(string? loss)
     {
-        Failure = _hasServed && Stop.Backups is not null ? loss : null;
+        Failure ??= _hasServed && Stop.Backups is not null ? loss : null;
         End(loss ?? "the data of the cluster is in the final backup", level: loss is null ? 1 : 2);
     }
 

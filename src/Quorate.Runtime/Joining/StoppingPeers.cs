@@ -18,6 +18,8 @@ internal sealed class StoppingPeers(InstanceView view, Member member, KnownDepar
 
     public bool HasLinkedSuccessor => Linked.Any(m => !departures.Contains(m));
 
+    public bool HasStayingVoter => Linked.Any(m => m.Voter && !departures.Contains(m));
+
     /// <summary>Gets a value indicating whether the voters that are not stopping are a quorum.</summary>
     public bool KeepQuorum => 2 * Linked.Count(m => m.Voter && StageOf(m) == StopStage.None) > member.KnownConfiguration.VoterCount;
 

@@ -79,6 +79,21 @@ public class StoppingTests
     }
 
     [Fact]
+    public void Members_that_wait_in_vain_for_a_lost_one_write_a_final_backup()
+    {
+        var (fleet, backups) = Formed();
+        fleet.Running[0].Kill();
+
+        StopAll(fleet);
+
+        fleet.Run(fleet.Settings.LeaveTimeoutMicros + Second);
+        Assert.Equal(2, backups.Final.Count);
+        backups.Final.ForEach(static complete => complete(true));
+        fleet.Until(() => fleet.Running.Length == 0, "both have stopped");
+        Assert.Equal(2, fleet.LogLines.Count(static line => line.Contains("is in the final backup")));
+    }
+
+    [Fact]
     public void A_stopping_standby_is_not_admitted()
     {
         var (fleet, _) = Formed();
@@ -104,6 +119,7 @@ public class StoppingTests
             Mutant.DrainingApplicationIgnored,
             The_last_members_wait_ten_timeouts_for_an_application_and_then_report_missing_writes
         );
+        AssertFails(Mutant.TimeoutSkipsFinalBackup, Members_that_wait_in_vain_for_a_lost_one_write_a_final_backup);
         AssertFails(Mutant.StoppingCandidateAdmitted, A_stopping_standby_is_not_admitted);
     }
 #endif
