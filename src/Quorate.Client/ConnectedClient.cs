@@ -14,6 +14,7 @@ internal sealed partial class ConnectedClient : QuorateClient
     {
         _options = options;
         Identity.RequiredName = options.ClusterName;
+        Identity.IsRetired = options.IsRetired;
         Values = new ValueFormat(options);
         Log = new ClientLog(options.LoggerFactory);
         Losses = new LossNotifier(Log);

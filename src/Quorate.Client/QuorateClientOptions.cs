@@ -109,6 +109,9 @@ public sealed class QuorateClientOptions
     /// <summary>Gets or sets the source of the addresses that an embedded instance has discovered.</summary>
     internal Func<string[]>? FindServers { get; set; }
 
+    /// <summary>Gets or sets the test of whether an operator has retired a cluster at the embedded instance.</summary>
+    internal Predicate<ulong>? IsRetired { get; set; }
+
     /// <summary>Gets or sets whether the client is left out of membership listings, as internal clients are.</summary>
     internal bool IsHidden { get; set; }
 

@@ -119,8 +119,8 @@ internal sealed class InstanceRecovery(InstanceSurvey survey, RecoveryChoice cho
         Console.WriteLine(
             $"The members of {name} will set their data aside, and join {ClusterText.NameOf(kept.Cluster)}. No data is merged."
         );
-        if (MayLowerTokens(retired, kept))
-            Console.WriteLine($"Afterward, RESTART the applications that have used {name}, because their clients refuse lower tokens.");
+        if (retired.HasServed)
+            Console.WriteLine($"Clients of {name} outside the instances may refuse the other cluster until you RESTART them.");
         if (!survey.HasRootQuorum(kept))
             Console.WriteLine("That cluster has NO QUORUM, so no client is served until its voters return, or it is recovered.");
         Confirm();

@@ -89,7 +89,7 @@ internal sealed class InstanceSurvey
             ? survey
             : throw new CommandException(
                 $"no instance of {options.ClusterName} answers: {string.Join("; ", survey._asked.Select(survey.Describe))}. The command "
-                    + "needs their peer port, their cluster name, and their secret (QUORATE_SECRET) or member certificate",
+                    + "needs their peer port, their cluster name, and their secret (QUORATE_SECRET) or TLS settings (--config or --set)",
                 1
             );
     }

@@ -41,6 +41,9 @@ internal sealed class ClusterIdentity
     /// <summary>Gets or sets the name that a member must not contradict, or an empty string.</summary>
     public string RequiredName { get; set; } = "";
 
+    /// <summary>Gets or sets the test of whether an operator has retired a cluster, and so accepted the tokens of the other one.</summary>
+    public Predicate<ulong>? IsRetired { get; set; }
+
     /// <summary>Gets a number that begins at 1 and rises whenever the cluster is replaced.</summary>
     public int Generation { get; private set; } = 1;
 
@@ -143,7 +146,7 @@ internal sealed class ClusterIdentity
     }
 
     /// <summary>Determines whether the client may continue with lower tokens at a member with this label.</summary>
-    public bool AcceptsLowerTokens(ClusterLabel? label) => label?.AllowsLowerTokens ?? _label is null;
+    public bool AcceptsLowerTokens(ClusterLabel? label) => (label?.AllowsLowerTokens ?? _label is null) || IsRetired?.Invoke(Id) == true;
 
     /// <summary>
     /// Determines whether another cluster could be the successor, after a whole round of failed attempts. Instances change their

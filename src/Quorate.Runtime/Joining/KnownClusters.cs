@@ -7,7 +7,7 @@ internal sealed class KnownClusters
 {
     private readonly JoinDirectory _directory;
     private readonly IEventLog _log;
-    private readonly List<ulong> _retired = [];
+    private ulong[] _retired = [];
 
     public KnownClusters(JoinDirectory directory, IEventLog log)
     {
@@ -52,18 +52,21 @@ internal sealed class KnownClusters
     /// <summary>Forgets a cluster that an operator has retired in favor of another.</summary>
     public void Replace(ulong retired, ClusterSighting kept)
     {
-        _retired.Add(retired);
+        _retired = [.. _retired, retired];
         if (Sighting?.Cluster == retired)
             Remember(kept);
         if (Rival?.Cluster == retired)
             SetRival(null);
     }
 
+    /// <summary>Determines whether an operator has retired a cluster since the instance started. Other threads may call it.</summary>
+    public bool IsRetired(ulong cluster) => _retired.Contains(cluster);
+
     /// <summary>Returns the newest cluster that has replaced the sighted one. A discovery may still have the notice of a retired cluster.</summary>
     public ClusterSighting? FindSuccessor(Discovery? discovery) =>
         discovery
             ?.Notices?.Where(notice =>
-                notice.Cluster != Sighting?.Cluster && Sighting?.Precedes(notice) == true && !_retired.Contains(notice.Cluster)
+                notice.Cluster != Sighting?.Cluster && Sighting?.Precedes(notice) == true && !IsRetired(notice.Cluster)
             )
             .MaxBy(notice => (notice.GivenUp == Sighting!.Cluster, notice.CreatedMillis));
 

@@ -53,6 +53,30 @@ public sealed class OwnClientTests : IAsyncLifetime
     }
 
     [Fact, Trait("Tier", "Full")]
+    public async Task The_client_follows_its_instance_when_an_operator_retires_their_cluster()
+    {
+        var kept = Start(1, "shop", Own);
+        await _cluster.WaitUntilReadyAsync(kept);
+        var builder = Host.CreateApplicationBuilder(new HostApplicationBuilderSettings { DisableDefaults = true });
+        builder.AddQuorate(o => Configure(o, 2, "shop", Own).Join = o.Peer);
+        var host = builder.Build();
+        await using var disposal = (IAsyncDisposable)host;
+        await host.StartAsync();
+        var client = (ConnectedClient)host.Services.GetRequiredService<QuorateClient>();
+        await client.GetCounter("visits").IncrementAsync();
+        string peers = $"{kept.Options.Peer},127.0.0.2:{_port}";
+        var witness = Configure(new QuorateOptions(), 3, "shop", Own);
+        witness.Join = peers;
+        _cluster.Start(witness);
+
+        string[] retire = ["--retire", $"{client.Identity.Id:x}", "--accept-lower-tokens", "--yes", "--set", $"secret={Own}"];
+        TestedCommand.Run(["recover", "--join", peers, "--cluster-name", "shop", .. retire]).AssertSuccess();
+
+        await Wait.UntilAsync(() => client.Identity.Generation > 1);
+        Assert.Equal(1, await client.GetCounter("visits").IncrementAsync());
+    }
+
+    [Fact, Trait("Tier", "Full")]
     public async Task An_export_of_znodes_checks_the_name_too()
     {
         var billing = Start(1, "billing", "");

@@ -68,6 +68,8 @@ internal sealed class MemberClient(QuorateMember member) : IAsyncDisposable
     private CallerClients? FindRemote()
     {
         var runner = MemberRunner.Of(member);
+        if (_remote is not null && runner.IsServing && _remote.Route.Cluster != runner.Instance?.Clusters.Sighting?.Cluster)
+            Close(ref _remote); // they would dial their lost cluster forever
         if (runner.IsServing || runner.Instance?.Access.Entry is not { } card)
             return null;
         var route = ClientRoute.ToMembers(member, card);
