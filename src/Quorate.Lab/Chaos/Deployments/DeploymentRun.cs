@@ -94,9 +94,7 @@ internal sealed class DeploymentRun(InstanceFleet fleet, CancellationToken cance
     {
         fleet.Start(9);
         var survivor = Array.FindLast(fleet.Running, instance => fleet.StatusOf(instance) is { Serving: true })!;
-        var clock = Stopwatch.StartNew();
-        fleet.Stop([.. fleet.Running.Except([survivor])]);
-        var shrinking = clock.Elapsed;
+        var shrinking = fleet.Stop([.. fleet.Running.Except([survivor])]);
         fleet.Start(4);
         return $"; 11 departures in {Seconds(shrinking)}";
     }

@@ -41,15 +41,17 @@ internal sealed class InstanceFleet(ChaosOptions options, IReadOnlyList<string> 
             WaitUntil(() => Get(instance, "/health/ready") is not null, $"{instance.Host} is ready");
     }
 
-    /// <summary>Sends SIGTERM to all of these instances at once, and waits until they have exited.</summary>
-    public void Stop(params FleetInstance[] instances)
+    /// <summary>Sends SIGTERM to all of these instances at once, and returns the time until they have exited.</summary>
+    public TimeSpan Stop(params FleetInstance[] instances)
     {
         var requests = HasSlowRequests ? Array.ConvertAll(instances, instance => new SlowRequests(instance.Host, _ports.Http)) : [];
         try
         {
             Array.ForEach(requests, static slow => slow.Open());
+            var clock = Stopwatch.StartNew();
             Terminate(instances);
             Array.ForEach(requests, static slow => slow.CheckEnded());
+            return clock.Elapsed;
         }
         finally
         {
