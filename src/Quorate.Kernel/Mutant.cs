@@ -218,6 +218,7 @@ enum Mutant
     DormantClusterServesBesideNamesake,
     NamesakeForgotten,
     GoneClusterDisplacesRecovery,
+    DrillStopsProduction,
     YieldingVotersStopSuccessor,
     ServedBeforeDiscovery,
     DormantClusterIgnoresNotice,

@@ -40,7 +40,14 @@ internal sealed class InstanceRecovery(InstanceSurvey survey, RecoveryChoice cho
             throw Refuse("a quorum of the voters answers, so the cluster needs no recovery. If it does not serve, see `quorate status`");
         Console.WriteLine(SurveyText.Floor(above));
         if (choice.Creates)
-            return PlanCreation(choice.Order with { Above = above, Lost = clusters.FirstOrDefault()?.Encode() });
+            return PlanCreation(
+                choice.Order with
+                {
+                    Above = above,
+                    Lost = clusters.MaxBy(cluster => survey.MembersOf(cluster).Length > 0)?.Encode(),
+                    HasSilentAddresses = survey.Unreachable.Any(),
+                }
+            );
         Console.WriteLine(SurveyText.Choices(survey, Silent(clusters).Select(static silent => silent.Name)));
         return null;
     }
@@ -67,12 +74,13 @@ internal sealed class InstanceRecovery(InstanceSurvey survey, RecoveryChoice cho
             return;
         foreach (var (file, _) in survey.Backups)
             if (
-                (file.ClusterName.Length > 0 || Array.Exists(survey.Clusters, c => c.Cluster == file.ClusterId))
+                (survey.Clusters is [] ? file.ClusterName.Length > 0 : Array.Exists(survey.Clusters, c => c.Cluster == file.ClusterId))
                 && file.Time.ToUnixTimeMilliseconds() > known + ClockSkewMillis
             )
                 throw Refuse(
-                    $"the cluster wrote {file.Path} while these instances could not reach it, so it may still be running. Check the network. "
-                        + "If it has stopped since, pass --accept-later-backup, and prefer --use backup, which has the newer data"
+                    $"the cluster wrote {file.Path} after its last known contact with these instances, so it may still be running. "
+                        + "Check the network. If it has stopped since, pass --accept-later-backup. That backup has newer data than a copy "
+                        + "that was cut off, but not than one that failed together with the other members"
                 );
     }
 
@@ -136,6 +144,7 @@ internal sealed class InstanceRecovery(InstanceSurvey survey, RecoveryChoice cho
     private long FindFloor() =>
         survey
             .Clusters.Select(static cluster => cluster.Epoch)
+            .Concat(survey.Instances.Select(static i => i.Reply.Epoch ?? 0))
             .Append(survey.BackupEpoch)
             .Select(LastTokenOf)
             .Append(choice.Order.Above)

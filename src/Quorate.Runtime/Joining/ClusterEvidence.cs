@@ -9,7 +9,7 @@ internal sealed class ClusterEvidence(Instance instance)
     private const long ForgetMicros = 30_000_000;
 
     private long _memberSeenAt = Instant.Never;
-    private string? _untrusted;
+    private string? _tlsFailure;
 
     private InstanceView View => instance.View;
 
@@ -79,25 +79,47 @@ internal sealed class ClusterEvidence(Instance instance)
         || founder.Directory == instance.Directory.Directory
         || View.Answers.Any(card => card.Address == founder.Address || card.Directory == founder.Directory);
 
-    /// <summary>Remembers instances with another secret if they could be a quorum. A single one is more likely a mistake.</summary>
-    private string? FindUntrusted()
+    /// <summary>
+    /// Remembers instances with another secret if they could be a quorum. If all of them answer as candidates after a restart, an
+    /// operator has corrected the secrets of a first start.
+    /// </summary>
+    private void ObserveUntrusted()
     {
-        Mutants.Swap(Mutant.OtherSecretForgotten, ref _untrusted, null);
         Contact[] found =
         [
             .. View.Contacts.Where(static c => c is { IsUntrusted: true, Source: AddressSource.Fixed or AddressSource.Listed }),
         ];
         if (found.Length > Math.Max(1, Settings.Voters / 2))
-            _untrusted ??=
-                $"the instances at {ListFormat.JoinTruncated([.. found.Select(static c => c.Address)], ", ")} may have had one, but were not trusted "
-                + $"({found[0].Failure}). To join them, keep their secret in the settings until all have the new one. If they never had "
-                + "data, restart this instance";
-        return _untrusted;
+        {
+            _tlsFailure = found[0].Failure;
+            instance.Clusters.SetUntrusted(Array.ConvertAll(found, static c => c.Address));
+        }
+        else if (
+            instance.Clusters.Untrusted is [_, ..] stored
+            && Array.TrueForAll(stored, address => View.Find(address)?.Answer is not null)
+        )
+            instance.Clusters.SetUntrusted([]);
+    }
+
+    private string? FindUntrusted()
+    {
+        if (_tlsFailure is null)
+            ObserveUntrusted();
+        string[] untrusted = instance.Clusters.Untrusted;
+        Mutants.Swap(Mutant.OtherSecretForgotten, ref untrusted, []);
+        return untrusted.Length == 0
+            ? null
+            : $"the instances at {ListFormat.JoinTruncated(untrusted, ", ")} may have had one, but were not trusted "
+                + $"({_tlsFailure ?? "they had another secret or certificate authority"}). To join them, keep their secret in the settings "
+                + "until all have the new one. If this is a first start, correct the secrets, and then restart this instance";
     }
 
     private string? FindBackup()
     {
         string backup = View.Discovery?.Backup ?? "";
+        if (backup.Length == 0 && View.Discovery?.Notices is [var notice, ..])
+            backup =
+                $"backupDirectory has the .cluster file of {ClusterText.NameOf(notice.Cluster)}. Start its members, or move that file away";
         Mutants.Swap(Mutant.FormedBesideBackup, ref backup, "");
         return backup.Length == 0 ? null : backup;
     }

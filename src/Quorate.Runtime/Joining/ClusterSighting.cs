@@ -27,11 +27,14 @@ internal sealed record ClusterSighting(ulong Cluster, ulong Origin, Configuratio
     /// <summary>Gets the size of the data at one member.</summary>
     public long DataBytes { get; init; }
 
-    /// <summary>Gets a value indicating whether its creator has confirmed that all earlier clusters are gone (joining.md §8).</summary>
+    /// <summary>Gets a value indicating whether an operator has created it at running instances (joining.md §8).</summary>
     public bool IsConfirmed { get; init; }
 
     /// <summary>Gets the cluster whose voters its creator has named as gone, or 0. The instances of a restore drill know of none.</summary>
     public ulong GivenUp { get; init; }
+
+    /// <summary>Gets the wall-clock time before which it has served through the creation of every cluster with a notice (§7.1).</summary>
+    public long OutlivedMillis { get; init; }
 
     /// <summary>Gets a value indicating whether it has served in the place of an earlier cluster.</summary>
     public bool IsSuccessor => HasServed && (Origin != 0 || IsConfirmed);
@@ -68,6 +71,7 @@ internal sealed record ClusterSighting(ulong Cluster, ulong Origin, Configuratio
             DataBytes = r.Int64(),
             IsConfirmed = r.Bool(),
             GivenUp = r.AtEnd ? 0 : r.UInt64(),
+            OutlivedMillis = r.AtEnd ? 0 : r.Int64(),
         };
         return r.Ok ? sighting : null;
     }
@@ -85,6 +89,7 @@ internal sealed record ClusterSighting(ulong Cluster, ulong Origin, Configuratio
         w.Int64(DataBytes);
         w.Bool(IsConfirmed);
         w.UInt64(GivenUp);
+        w.Int64(OutlivedMillis);
         return w.Written.ToArray();
     }
 
@@ -95,9 +100,17 @@ internal sealed record ClusterSighting(ulong Cluster, ulong Origin, Configuratio
     /// <summary>Determines whether this cluster has issued higher tokens after an operator gave the other one up.</summary>
     public bool Supersedes(ClusterSighting other)
     {
-        bool supersedes = IsConfirmed && HasServed && other.Precedes(this);
+        bool supersedes = HasServed && GivenUp == other.Cluster;
         Mutants.Swap(Mutant.GoneClusterDisplacesRecovery, ref supersedes, false);
         return supersedes;
+    }
+
+    /// <summary>Determines whether the cluster of a notice may have taken the place of this one (joining.md §7.1).</summary>
+    public bool MayBeReplacedBy(ClusterSighting notice)
+    {
+        bool isOutlived = notice.CreatedMillis < OutlivedMillis;
+        Mutants.Swap(Mutant.DrillStopsProduction, ref isOutlived, false);
+        return notice.Supersedes(this) || (notice.Cluster != Cluster && Precedes(notice) && !isOutlived);
     }
 
     /// <summary>Determines whether this cluster formed empty, although the other one already had data.</summary>
@@ -116,6 +129,7 @@ internal sealed record ClusterSighting(ulong Cluster, ulong Origin, Configuratio
                 Epoch = Math.Max(Epoch, other.Epoch),
                 IsConfirmed = IsConfirmed || other.IsConfirmed,
                 GivenUp = Math.Max(GivenUp, other.GivenUp),
+                OutlivedMillis = Math.Max(OutlivedMillis, other.OutlivedMillis),
             };
 
     private bool Replaces(ClusterSighting other) => Origin == other.Cluster || GivenUp == other.Cluster;

@@ -14,7 +14,7 @@ internal sealed class KnownClusters
         (_directory, _log) = (directory, log);
         byte[] stored = directory.KnownClusters;
         Mutants.Swap(Mutant.SightingNotStored, ref stored, []);
-        (Sighting, Rival) = Decode(stored);
+        (Sighting, Rival, Untrusted) = Decode(stored);
     }
 
     /// <summary>Gets the cluster to which the instance belongs, has belonged, or wants to belong. Other threads may read it.</summary>
@@ -23,10 +23,17 @@ internal sealed class KnownClusters
     /// <summary>Gets the cluster to which that one yields.</summary>
     public ClusterSighting? Rival { get; private set; }
 
-    public static (ClusterSighting? Sighting, ClusterSighting? Rival) Decode(byte[] stored)
+    /// <summary>Gets the addresses of instances with another secret, which may have had a cluster.</summary>
+    public string[] Untrusted { get; private set; }
+
+    public static (ClusterSighting? Sighting, ClusterSighting? Rival, string[] Untrusted) Decode(byte[] stored)
     {
         var r = new ByteReader(stored);
-        return (ClusterSighting.Decode(r.Sized()), ClusterSighting.Decode(r.Sized()));
+        return (
+            ClusterSighting.Decode(r.Sized()),
+            ClusterSighting.Decode(r.Sized()),
+            r.Text().Split(',', StringSplitOptions.RemoveEmptyEntries)
+        );
     }
 
     /// <summary>Replaces or completes the sighting. A member's log has its members and epochs, so it does not sync a file for those.</summary>
@@ -37,7 +44,10 @@ internal sealed class KnownClusters
         if (former?.Cluster != sighting.Cluster)
             Rival = null;
         bool hasNewDetails = (former?.Epoch, former?.Members.Index) != (Sighting.Epoch, Sighting.Members.Index);
-        if ((former?.Cluster, former?.Stage) != (Sighting.Cluster, Sighting.Stage) || (hasNewDetails && _directory.Id.IsNone))
+        if (
+            (former?.Cluster, former?.Stage, former?.OutlivedMillis) != (Sighting.Cluster, Sighting.Stage, Sighting.OutlivedMillis)
+            || (hasNewDetails && _directory.Id.IsNone)
+        )
             Save();
     }
 
@@ -47,6 +57,12 @@ internal sealed class KnownClusters
         Rival = rival;
         if (hasChanged)
             Save();
+    }
+
+    public void SetUntrusted(string[] addresses)
+    {
+        Untrusted = addresses;
+        Save();
     }
 
     /// <summary>Forgets a cluster that an operator has retired in favor of another.</summary>
@@ -65,17 +81,16 @@ internal sealed class KnownClusters
     /// <summary>Returns the newest cluster that has replaced the sighted one. A discovery may still have the notice of a retired cluster.</summary>
     public ClusterSighting? FindSuccessor(Discovery? discovery) =>
         discovery
-            ?.Notices?.Where(notice =>
-                notice.Cluster != Sighting?.Cluster && Sighting?.Precedes(notice) == true && !IsRetired(notice.Cluster)
-            )
+            ?.Notices?.Where(notice => Sighting?.MayBeReplacedBy(notice) == true && !IsRetired(notice.Cluster))
             .MaxBy(notice => (notice.GivenUp == Sighting!.Cluster, notice.CreatedMillis));
 
-    /// <summary>Stores both clusters. A full disk must not stop a member, so a failure is only logged.</summary>
+    /// <summary>Stores what is known. A full disk must not stop a member, so a failure is only logged.</summary>
     public void Save()
     {
         var w = new ByteWriter(256);
         w.Sized(Sighting?.Encode() ?? []);
         w.Sized(Rival?.Encode() ?? []);
+        w.Text(string.Join(',', Untrusted));
         try
         {
             _directory.SaveKnownClusters(w.Written.ToArray());

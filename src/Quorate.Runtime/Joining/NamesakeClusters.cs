@@ -22,6 +22,7 @@ internal sealed class NamesakeClusters(Instance instance, Member member)
     private long _asksUntil = member.Now.Micros + DiscoveryMicros;
     private long _yieldedAt = member.Now.Micros;
     private long _servedAt = LongAgo;
+    private long _servingSinceMillis = long.MaxValue;
     private bool _stopsPeers;
     private (ulong Cluster, bool Yields) _logged;
     private ClusterSighting? _reported;
@@ -66,6 +67,7 @@ internal sealed class NamesakeClusters(Instance instance, Member member)
     public void Poll(long now)
     {
         ObserveOwnCluster(now);
+        DismissDrill();
         InstanceCard[] rivals = [.. View.Answers.Where(IsOfRival)];
         if (Rival is { } known)
             Reconsider(known, rivals);
@@ -76,8 +78,10 @@ internal sealed class NamesakeClusters(Instance instance, Member member)
 
     private void ObserveOwnCluster(long now)
     {
+        if (now - _servedAt >= DormantMicros)
+            _servingSinceMillis = long.MaxValue;
         if (member.Serving && !Yields)
-            _servedAt = now;
+            (_servedAt, _servingSinceMillis) = (now, Math.Min(_servingSinceMillis, member.Now.WallMillis));
         foreach (var contact in View.Contacts)
             if (contact.Answer?.Member is { IsServing: true } peer && peer.Cluster == Own.Cluster)
                 _servedAt = Math.Max(_servedAt, contact.HeardAt);
@@ -88,6 +92,20 @@ internal sealed class NamesakeClusters(Instance instance, Member member)
         bool isAsking = IsAsking && now < _asksUntil && _servedAt == LongAgo && !(View.HasAskedAll && hasReadNotices);
         Mutants.Swap(Mutant.ServedBeforeDiscovery, ref isAsking, false);
         IsAsking = isAsking;
+    }
+
+    /// <summary>A cluster that was restored while this one kept serving, and was not named as gone, has not replaced it.</summary>
+    private void DismissDrill()
+    {
+        if (!member.Serving || Successor is not { } drill || drill.Supersedes(Own) || drill.CreatedMillis < _servingSinceMillis)
+            return;
+        instance.Clusters.Remember(Own with { OutlivedMillis = drill.CreatedMillis + 1 });
+        member.Notes.Log(
+            LogEvent.ClusterConflict,
+            2,
+            $"{ClusterText.Describe(drill, member.Now.WallMillis)} has the name and the backupDirectory of this cluster, which keeps serving. "
+                + "If it is a restore drill, delete its files there afterward. Otherwise, stop one of the two clusters"
+        );
     }
 
     private void Judge(InstanceCard[] rivals, long now)
@@ -109,7 +127,7 @@ internal sealed class NamesakeClusters(Instance instance, Member member)
         var successor = Successor;
         bool isDormant = !isActive && !IsAsking;
         Mutants.Swap(Mutant.DormantClusterIgnoresNotice, ref isDormant, false);
-        bool wasGivenUp = successor?.GivenUp == Own.Cluster;
+        bool wasGivenUp = successor?.Supersedes(Own) == true;
         Mutants.Swap(Mutant.GivenUpClusterIgnoresNotice, ref wasGivenUp, false);
         return isDormant || wasGivenUp ? successor : null;
     }
@@ -139,7 +157,7 @@ internal sealed class NamesakeClusters(Instance instance, Member member)
     {
         bool stops =
             rival is { Member: { Rival: null } theirs, Sighting: { HasServed: true } other }
-            && (theirs.HasQuorum || theirs.IsServing || (other.Origin != 0 && Own.Precedes(other)));
+            && (theirs.HasQuorum || theirs.IsServing || (other.IsSuccessor && Own.Precedes(other)));
         Mutants.Swap(Mutant.DormantClusterServesBesideNamesake, ref stops, false);
         return stops;
     }

@@ -27,11 +27,12 @@ internal sealed class ClusterCreation(MemberRunner runner, RecoveryDirectory dir
             Recover(disk, wakeup);
         else
             Restore(disk);
-        var created = ClusterSighting.Of(BootstrapRecord.Decode(directory.ReadIdentity()!.BootstrapState.Span)!) with
+        var formed = ClusterSighting.Of(BootstrapRecord.Decode(directory.ReadIdentity()!.BootstrapState.Span)!);
+        var created = formed with
         {
             Stage = ClusterStage.HasLog,
             IsConfirmed = true,
-            GivenUp = ClusterSighting.Decode(order.Lost)?.Cluster ?? 0,
+            GivenUp = ClusterSighting.Decode(order.Lost)?.Cluster ?? (order.HasSilentAddresses ? formed.Origin : 0),
             CreatedMillis = BootClock.Now().WallMillis,
             Epoch = RecoveryEpochs.EpochOf(order.Above),
         };

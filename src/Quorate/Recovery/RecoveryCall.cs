@@ -78,6 +78,7 @@ internal sealed class RecoveryCall(MemberRunner runner, Instance instance, Suspe
         return new(
             Card: w.Written.ToArray(),
             Copy: card.Member is { HasLog: true } ? Describe(runner.Member!) : null,
+            Epoch: instance.View.Discovery?.Notices?.Max(static notice => (uint?)notice.Epoch),
             Successor: instance.Clusters.FindSuccessor(instance.View.Discovery)?.Encode(),
             Wait: instance.Candidate is { } candidate
                 ? new(instance.WallMillis - candidate.UnservedMicros / Instant.MicrosPerMilli, candidate.HasSeenServing)

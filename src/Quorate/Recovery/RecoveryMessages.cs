@@ -42,6 +42,7 @@ internal enum RecoverySource
 /// <param name="Above">A value that all new tokens exceed.</param>
 /// <param name="Backup">The path of a backup at the instance, or null if the command has sent the file.</param>
 /// <param name="Lost">The encoded sighting of the lost cluster, if there is one.</param>
+/// <param name="HasSilentAddresses">Whether the operator has had to confirm resolved addresses as gone, unlike in a restore drill.</param>
 internal sealed record RecoveryOrder(
     RecoverySource Source,
     long Above,
@@ -49,7 +50,8 @@ internal sealed record RecoveryOrder(
     bool AcceptsDamage,
     bool AcceptsMissingPartitions,
     string? Backup = null,
-    byte[]? Lost = null
+    byte[]? Lost = null,
+    bool HasSilentAddresses = false
 );
 
 /// <summary>A file, or a piece of it.</summary>
@@ -115,7 +117,7 @@ internal sealed record CandidateWait(long SinceMillis, bool HasSeenServing);
 /// <param name="KeyFile">The path of the operator's key, if the request needs it.</param>
 /// <param name="Card">The instance's encoded card.</param>
 /// <param name="Created">The encoded sighting of the new cluster.</param>
-/// <param name="Epoch">The highest epoch in the inspected backup, if it is readable.</param>
+/// <param name="Epoch">The highest epoch in the inspected backup, if it is readable. In a survey, it is that of the notices.</param>
 /// <param name="Successor">The encoded sighting of a cluster whose notice says that it has replaced that of the card.</param>
 internal sealed record RecoveryReply(
     string? Error = null,

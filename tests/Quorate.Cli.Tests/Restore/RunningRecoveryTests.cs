@@ -1,3 +1,6 @@
+using Quorate.Hosting;
+using Quorate.Recovery;
+using Quorate.Runtime.Joining;
 using Quorate.Shell;
 
 namespace Quorate.Cli.Tests.Restore;
@@ -163,6 +166,21 @@ public sealed class RunningRecoveryTests : RunningInstances
         Start(2, static o => o.AllowForming = false);
 
         Assert.Contains("may still be running", Recover("--use", "empty", "--yes").Error);
+    }
+
+    [Fact]
+    public async Task A_notice_without_a_backup_is_evidence_and_raises_the_token_floor()
+    {
+        var options = new QuorateOptions { ClusterName = "shop", BackupDirectory = _cluster.PathOf("backups") };
+        var members = new ClusterConfiguration([new(new ReplicaId(1), 1, true, _peers[1])]);
+        var successor = new ClusterSighting(2, Origin: 1, new(1, members)) { Stage = ClusterStage.HasServed, Epoch = 999_999 };
+        var notices = new ClusterNotices(options, new EventLogQueue());
+        await _cluster.WaitUntilAsync(async () => await notices.PollAsync(successor) is [_]);
+
+        var waiting = Start(0, o => o.BackupDirectory = options.BackupDirectory);
+
+        await _cluster.WaitUntilAsync(async () => waiting.IsServing || await waiting.StatusAsync() is { Level: "error" });
+        Assert.Contains($"far above {(1_000_000L << 32) - 1}", Recover().AssertSuccess());
     }
 
     [Fact]

@@ -101,12 +101,17 @@ public class EvidenceTests
         foreach (var other in others)
             witness.Instance!.View.OnFailure(other.PeerAddress, new(CloseKind.Tls, "TLS") { IsUntrusted = true }, witness.Now.Micros);
 
+        fleet.Run(Second);
+        witness.LosePower();
+        witness.Start();
         var later = fleet.AddMany(2);
 
-        if (count == 1)
-            fleet.UntilSettled(voters: 3);
-        else
+        if (count > 1)
+        {
             AssertBlocked(fleet, [witness, .. later], "were not trusted", 10 * Second);
+            Array.ForEach(others, static corrected => corrected.Start());
+        }
+        fleet.UntilSettled(voters: 3);
     }
 
     [Theory, InlineData(2, false), InlineData(3, true)]

@@ -60,20 +60,26 @@ public class NamesakeTests
         fleet.Keep(() => !old.Serves, "OneCluster", 2 * LockMicros);
     }
 
-    [Fact]
-    public void A_cluster_that_was_confirmed_as_gone_stops_when_it_meets_its_successor()
+    [Theory, InlineData(true), InlineData(false)]
+    public void A_cluster_that_was_confirmed_as_gone_stops_when_it_meets_its_successor(bool wasGivenUp)
     {
         var (fleet, old) = Single();
         var recovered = fleet.Restore(old);
         fleet.Separate([old], [recovered]);
-        recovered.Instance!.Clusters.Remember(recovered.Instance.Clusters.Sighting! with { IsConfirmed = true });
+        recovered.Instance!.Clusters.Remember(
+            recovered.Instance.Clusters.Sighting! with
+            {
+                IsConfirmed = true,
+                GivenUp = wasGivenUp ? old.Member.ClusterId : 0,
+            }
+        );
         fleet.Until(() => recovered.Serves, "the recovered cluster serves");
         fleet.Run(Second);
 
         fleet.Fabric.Heal();
 
         fleet.Run(5 * Second);
-        fleet.Keep(() => recovered.Serves && !old.Serves, "OneCluster", 2 * LockMicros);
+        fleet.Keep(() => recovered.Serves == wasGivenUp && old.Serves != wasGivenUp, "OneCluster", 2 * LockMicros);
     }
 
     [Fact]
@@ -135,7 +141,11 @@ public class NamesakeTests
 
         fleet.Run(2 * Second);
         fleet.Keep(() => restored.Serves && old.Serves != wasGivenUp, "OneCluster", LockMicros);
-        Assert.Contains("as backupDirectory shows", old.Member.ClusterConflict);
+        Assert.Contains(fleet.LogLines, static line => line.Contains("backupDirectory"));
+        old.LosePower();
+        old.Start();
+        fleet.Run(5 * Second);
+        fleet.Keep(() => old.Serves != wasGivenUp, "HealthyClusterServes", Second);
     }
 
     [Fact]

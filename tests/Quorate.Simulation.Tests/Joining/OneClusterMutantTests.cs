@@ -27,7 +27,9 @@ public class OneClusterMutantTests
         [Mutant.NamesakeForgotten] = s_namesakes.The_later_of_two_serving_clusters_stops_until_an_operator_chooses,
         [Mutant.DormantClusterServesBesideNamesake] =
             s_namesakes.A_cluster_that_returns_after_its_restore_never_serves_and_does_not_stop_its_successor,
-        [Mutant.GoneClusterDisplacesRecovery] = s_namesakes.A_cluster_that_was_confirmed_as_gone_stops_when_it_meets_its_successor,
+        [Mutant.GoneClusterDisplacesRecovery] = static () =>
+            s_namesakes.A_cluster_that_was_confirmed_as_gone_stops_when_it_meets_its_successor(true),
+        [Mutant.DrillStopsProduction] = static () => s_namesakes.A_notice_stops_a_serving_cluster_only_if_it_was_given_up(false),
         [Mutant.YieldingVotersStopSuccessor] = s_namesakes.A_majority_that_returns_after_a_recovery_does_not_stop_the_recovered_cluster,
         [Mutant.DormantClusterIgnoresNotice] = s_namesakes.A_replaced_cluster_does_not_serve_beside_the_notice_of_its_stopped_successor,
         [Mutant.ServedBeforeNoticesRead] = s_namesakes.A_replaced_cluster_does_not_serve_beside_the_notice_of_its_stopped_successor,
