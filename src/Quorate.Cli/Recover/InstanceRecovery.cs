@@ -45,7 +45,7 @@ internal sealed class InstanceRecovery(InstanceSurvey survey, RecoveryChoice cho
                 {
                     Above = above,
                     Lost = clusters.MaxBy(cluster => survey.MembersOf(cluster).Length > 0)?.Encode(),
-                    HasSilentAddresses = survey.Unreachable.Any(),
+                    NamesGoneInstances = choice.Gone.Length > 0,
                 }
             );
         Console.WriteLine(SurveyText.Choices(survey, Silent(clusters).Select(static silent => silent.Name)));
@@ -79,8 +79,7 @@ internal sealed class InstanceRecovery(InstanceSurvey survey, RecoveryChoice cho
             )
                 throw Refuse(
                     $"the cluster wrote {file.Path} after its last known contact with these instances, so it may still be running. "
-                        + "Check the network. If it has stopped since, pass --accept-later-backup. That backup has newer data than a copy "
-                        + "that was cut off, but not than one that failed together with the other members"
+                        + "Check the network. If it has stopped since, pass --accept-later-backup, and consider --use backup"
                 );
     }
 

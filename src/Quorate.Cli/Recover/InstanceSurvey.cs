@@ -15,6 +15,7 @@ internal sealed class InstanceSurvey
 {
     private readonly List<SurveyedInstance> _answers = [];
     private readonly Dictionary<string, CloseReason> _failures = [];
+    private readonly Dictionary<ulong, long?> _backupPositions = [];
     private readonly HashSet<string> _asked = [];
     private readonly HashSet<string> _listed = [];
 
@@ -121,7 +122,7 @@ internal sealed class InstanceSurvey
     public long? FindLastContactMillis()
     {
         var waits = Array.ConvertAll(Instances, static i => i.Reply.Wait);
-        return Copies.Max(static i => (long?)Math.Max(i.Reply.Copy!.LastWriteMillis, i.Reply.Copy.ServedMillis))
+        return Copies.Max(i => (long?)LastContactOf(i.Reply.Copy!, i.Card.Member!.Cluster))
             ?? waits.Where(static wait => wait is { HasSeenServing: true }).Max(static wait => wait?.SinceMillis)
             ?? waits.Min(static wait => wait?.SinceMillis);
     }
@@ -129,21 +130,26 @@ internal sealed class InstanceSurvey
     /// <summary>Finds <see cref="BackupEpoch"/> in the newest readable backup of each cluster.</summary>
     public async Task InspectBackupsAsync(RecoveryClient client)
     {
-        HashSet<ulong> inspected = [];
-        foreach (var (file, holder) in Backups.Where(backup => !inspected.Contains(backup.File.ClusterId)))
+        foreach (var (file, holder) in Backups.Where(backup => !_backupPositions.ContainsKey(backup.File.ClusterId)))
         {
             var reply = await client.CallAsync(holder.Address, new(RecoveryStep.InspectBackup, File: new(file.Path, file.Bytes)));
             BackupEpoch = Math.Max(BackupEpoch, reply.Epoch ?? 0);
             if (reply.Warnings is [var warning, ..])
                 Console.Error.WriteLine($"warning: {warning}");
             else
-                inspected.Add(file.ClusterId);
+                _backupPositions.Add(file.ClusterId, reply.Position);
         }
     }
 
     /// <summary>Describes an address at which the expected instance has not answered.</summary>
     public string Describe(string address) =>
         $"{address} ({(_failures.TryGetValue(address, out var failure) ? failure.Summary : "another instance answers there")})";
+
+    /// <summary>A restarted member does not know it. If it has every entry of the newest backup, it may have been in contact until then.</summary>
+    private long LastContactOf(SurvivingCopy copy, ulong cluster) =>
+        copy.ServedMillis == 0 && _backupPositions.GetValueOrDefault(cluster) <= copy.Position
+            ? copy.StartedMillis
+            : Math.Max(copy.LastWriteMillis, copy.ServedMillis);
 
     private byte[] VotersOfStalledPartitions(ClusterSighting cluster)
     {

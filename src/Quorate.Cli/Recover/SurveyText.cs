@@ -70,7 +70,7 @@ internal static class SurveyText
         yield return $"{ClusterText.Describe(cluster, NowMillis)}: {quorum}";
         foreach (var (address, card, reply) in survey.MembersOf(cluster))
             yield return $"  copy          member {card.Member!.Id.Value} at {address}: "
-                + (reply.Copy is { } copy ? $"position {copy.Position}, last applied write {Age(copy.LastWriteMillis)}" : "no data yet")
+                + (reply.Copy is { } copy ? $"position {copy.Position}, last write {Age(copy.LastWriteMillis)}" : "no data yet")
                 + (card.Member.IsServing ? ", serving" : "");
         foreach (var voter in survey.SilentVotersOf(cluster))
             yield return $"  silent voter  member {voter.Id.Value} at {survey.Describe(voter.Address)}";

@@ -24,6 +24,7 @@ internal sealed class ManagedMember
     public ManagedMember(Instance instance, Member member)
     {
         (_instance, _member, _lifeSeenAt) = (instance, member, member.Now.Micros);
+        StartedMillis = member.Now.WallMillis;
         _autopilot = new AutopilotHost(instance, member);
         Departures = new KnownDepartures(instance.View, member);
         _departure = new Departure(instance, member, Departures);
@@ -35,6 +36,9 @@ internal sealed class ManagedMember
 
     /// <summary>Gets the addresses at which members were last found. The list is replaced when it changes.</summary>
     public IReadOnlyList<(ReplicaId Id, string Address)> Addresses { get; private set; } = [];
+
+    /// <summary>Gets the wall-clock time of the member's start.</summary>
+    public long StartedMillis { get; }
 
     public NamesakeClusters Namesakes { get; }
 

@@ -32,7 +32,7 @@ internal sealed class ClusterCreation(MemberRunner runner, RecoveryDirectory dir
         {
             Stage = ClusterStage.HasLog,
             IsConfirmed = true,
-            GivenUp = ClusterSighting.Decode(order.Lost)?.Cluster ?? (order.HasSilentAddresses ? formed.Origin : 0),
+            GivenUp = ClusterSighting.Decode(order.Lost)?.Cluster ?? (order.NamesGoneInstances ? formed.Origin : 0),
             CreatedMillis = BootClock.Now().WallMillis,
             Epoch = RecoveryEpochs.EpochOf(order.Above),
         };

@@ -5,13 +5,14 @@ using Quorate.Runtime;
 using Quorate.Runtime.Bootstrap;
 using Quorate.Runtime.Frontends;
 using Quorate.Runtime.Joining;
+using Quorate.Runtime.Sessions;
 using Quorate.Transport.Sockets;
 using Quorate.Wire;
 
 namespace Quorate.Recovery;
 
 /// <summary>Authenticates and answers one request of the recovery command (joining.md §8). Files are accessed off the event loop.</summary>
-internal sealed class RecoveryCall(MemberRunner runner, Instance instance, Suspension suspension, BackupEpochs backups)
+internal sealed class RecoveryCall(MemberRunner runner, Instance instance, Suspension suspension, BackupInspector backups)
 {
     private readonly SocketNetwork _network = runner.Network;
 
@@ -96,12 +97,27 @@ internal sealed class RecoveryCall(MemberRunner runner, Instance instance, Suspe
         return new(
             log.LastTerm,
             log.Last,
-            member.Sessions.Table.LogTimeMillis,
+            FindLastWriteMillis(member, log),
             member.Managed!.Namesakes.ServedMillis,
             CanVote: !member.HasOlderCopy,
             [.. voters],
-            member.Sessions.Table.Epoch
+            member.Sessions.Table.Epoch,
+            member.Managed.StartedMillis
         );
+    }
+
+    /// <summary>After a restart without a quorum, the member has not applied its log. It serves no client, so it may wait for the disk.</summary>
+    private static long FindLastWriteMillis(Member member, LogMap log)
+    {
+        const int MaxReads = 32;
+        for (long index = log.Last; !member.Serving && index > Math.Max(member.Sessions.AppliedIndex, log.Last - MaxReads); index--)
+            if (
+                member.Store.TryReadNow(0, index, out var entry)
+                && entry.Kind == EntryKind.Command
+                && Command.TryRead(entry.Payload, out var command)
+            )
+                return command.Stamp;
+        return member.Sessions.Table.LogTimeMillis;
     }
 
     private RecoveryReply AddBackups(RecoveryReply survey)

@@ -42,7 +42,7 @@ internal enum RecoverySource
 /// <param name="Above">A value that all new tokens exceed.</param>
 /// <param name="Backup">The path of a backup at the instance, or null if the command has sent the file.</param>
 /// <param name="Lost">The encoded sighting of the lost cluster, if there is one.</param>
-/// <param name="HasSilentAddresses">Whether the operator has had to confirm resolved addresses as gone, unlike in a restore drill.</param>
+/// <param name="NamesGoneInstances">Whether the operator has confirmed any address as gone, unlike in a restore drill.</param>
 internal sealed record RecoveryOrder(
     RecoverySource Source,
     long Above,
@@ -51,7 +51,7 @@ internal sealed record RecoveryOrder(
     bool AcceptsMissingPartitions,
     string? Backup = null,
     byte[]? Lost = null,
-    bool HasSilentAddresses = false
+    bool NamesGoneInstances = false
 );
 
 /// <summary>A file, or a piece of it.</summary>
@@ -105,7 +105,8 @@ internal sealed record SurvivingCopy(
     long ServedMillis,
     bool CanVote,
     byte[][] PartitionVoters,
-    uint Epoch
+    uint Epoch,
+    long StartedMillis
 );
 
 /// <summary>Describes since when a candidate has not seen a cluster serve.</summary>
@@ -119,6 +120,7 @@ internal sealed record CandidateWait(long SinceMillis, bool HasSeenServing);
 /// <param name="Created">The encoded sighting of the new cluster.</param>
 /// <param name="Epoch">The highest epoch in the inspected backup, if it is readable. In a survey, it is that of the notices.</param>
 /// <param name="Successor">The encoded sighting of a cluster whose notice says that it has replaced that of the card.</param>
+/// <param name="Position">The index of the root's last entry in the inspected backup.</param>
 internal sealed record RecoveryReply(
     string? Error = null,
     bool IsPending = false,
@@ -131,7 +133,8 @@ internal sealed record RecoveryReply(
     byte[]? Created = null,
     uint? Epoch = null,
     byte[]? Successor = null,
-    CandidateWait? Wait = null
+    CandidateWait? Wait = null,
+    long? Position = null
 );
 
 [JsonSourceGenerationOptions(

@@ -34,7 +34,7 @@ internal sealed class Suspension(MemberRunner runner)
     /// <summary>Takes over a new instance, before its member starts.</summary>
     public void Attach(Instance instance)
     {
-        var backups = new BackupEpochs(runner.Options);
+        var backups = new BackupInspector(runner.Options);
         instance.AcceptCalls(Transport.FrameKind.Recovery, _ => new RecoveryCall(runner, instance, this, backups).Accept());
         lock (_lock)
         {

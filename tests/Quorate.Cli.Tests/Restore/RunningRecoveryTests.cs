@@ -118,6 +118,7 @@ public sealed class RunningRecoveryTests : RunningInstances
         var voter = await StartReadyAsync(0);
         await (await StartReadyAsync(1)).StopAsync();
         var stoppedAt = DateTime.UtcNow;
+        await WriteAsync(voter);
         await _cluster.WaitUntilAsync(() => DateTime.UtcNow > stoppedAt.AddSeconds(2)); // beyond the allowance for clock skew
         TestedCommand.Run("backup", Path.Join(backups, "later.qbak"), "--servers", voter.ZooKeeper).AssertSuccess();
         await voter.StopAsync();
@@ -181,6 +182,25 @@ public sealed class RunningRecoveryTests : RunningInstances
 
         await _cluster.WaitUntilAsync(async () => waiting.IsServing || await waiting.StatusAsync() is { Level: "error" });
         Assert.Contains($"far above {(1_000_000L << 32) - 1}", Recover().AssertSuccess());
+    }
+
+    [Fact, Trait("Tier", "Full")]
+    public async Task A_restarted_survivor_states_its_age_and_is_not_refused_for_a_backup_that_it_contains()
+    {
+        string backups = Directory.CreateDirectory(_cluster.PathOf("backups")).FullName;
+        var voter = await StartReadyAsync(0);
+        var survivor = await StartReadyAsync(1);
+        await voter.PauseAutopilotAsync();
+        var writtenAt = DateTime.UtcNow;
+        await _cluster.WaitUntilAsync(() => DateTime.UtcNow > writtenAt.AddSeconds(2)); // beyond the allowance for clock skew
+        TestedCommand.Run("backup", Path.Join(backups, "idle.qbak"), "--servers", survivor.ZooKeeper).AssertSuccess();
+        await voter.StopAsync();
+        await survivor.StopAsync();
+
+        Start(1, o => o.BackupDirectory = backups);
+
+        Assert.Matches("last write .* ago", Recover().AssertSuccess());
+        Assert.Contains("pass --yes", Recover("--use", "copies", "--gone", "1").Error);
     }
 
     [Fact]

@@ -4,10 +4,10 @@ using Quorate.Hosting;
 
 namespace Quorate.Recovery;
 
-/// <summary>Finds the highest epoch in a backup, for the token floor of a recovery (joining.md §8). Thread-safe.</summary>
-internal sealed class BackupEpochs(QuorateOptions options)
+/// <summary>Finds the highest epoch and the position of a backup, for a recovery (joining.md §8). Thread-safe.</summary>
+internal sealed class BackupInspector(QuorateOptions options)
 {
-    private readonly ConcurrentDictionary<string, Task<uint>> _reading = [];
+    private readonly ConcurrentDictionary<string, Task<RecoveryReply>> _reading = [];
 
     /// <summary>Starts reading a listed backup, which may take long, or returns the result.</summary>
     public RecoveryReply Inspect(string path)
@@ -18,7 +18,7 @@ internal sealed class BackupEpochs(QuorateOptions options)
         _reading.TryRemove(path, out _);
         try
         {
-            return new(Epoch: reading.GetAwaiter().GetResult());
+            return reading.GetAwaiter().GetResult();
         }
         catch (Exception failure) when (failure is IOException or UnauthorizedAccessException or InvalidDataException)
         {
@@ -27,12 +27,13 @@ internal sealed class BackupEpochs(QuorateOptions options)
     }
 
     /// <summary>The catalog in the root has an upper bound for every partition.</summary>
-    private uint Read(string path)
+    private RecoveryReply Read(string path)
     {
         if (!Array.Exists(InstanceDiscovery.BackupsOf(options), backup => backup.Path == path))
             throw new FileNotFoundException("it is not in backupDirectory");
         using var file = File.OpenRead(path);
         var loader = new BackupLoader(file);
-        return loader.Groups.SelectMany(static g => g.Partitions.Select(g.LastEpochOf)).Append(loader.Root.Sessions.Table.Epoch).Max();
+        uint epoch = loader.Groups.SelectMany(static g => g.Partitions.Select(g.LastEpochOf)).Append(loader.Root.Sessions.Table.Epoch).Max();
+        return new(Epoch: epoch, Position: loader.Root.Sessions.AppliedIndex);
     }
 }
