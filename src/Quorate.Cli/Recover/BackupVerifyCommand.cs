@@ -35,6 +35,7 @@ internal static class BackupVerifyCommand
     public static string Describe(BackupContents contents)
     {
         string name = contents.Header.ClusterName.Length > 0 ? $" ({contents.Header.ClusterName})" : "";
+        string missing = contents.Missing.Length > 0 ? $"\n  MISSING  {contents.Missing}" : "";
         int width = contents.Groups.Max(static g => g.Name.Length);
         var rows = contents.Groups.Select(g =>
             string.Create(
@@ -49,7 +50,7 @@ internal static class BackupVerifyCommand
                   taken    {RecoverText.Time(contents.Header.Time.ToUnixTimeMilliseconds())}
                   cluster  {ClusterIds.Format(contents.Header.ClusterId)}{name}, protocol {contents.Header.Protocol}
                   file     {contents.FileBytes:#,0} bytes
-                  znodes   {contents.Znodes:#,0} ({contents.ZnodeBytes:#,0} bytes)
+                  znodes   {contents.Znodes:#,0} ({contents.ZnodeBytes:#,0} bytes){missing}
 
                   {"group".PadRight(width)}  protocol        storage  partitions       entries           bytes
                 {string.Join('\n', rows)}
@@ -66,6 +67,8 @@ internal static class BackupVerifyCommand
         if (contents.Header.ClusterName.Length > 0)
             json.WriteString("clusterName", contents.Header.ClusterName);
         json.WriteString("protocol", contents.Header.Protocol);
+        if (contents.Missing.Length > 0)
+            json.WriteString("missing", contents.Missing);
         json.WriteNumber("fileBytes", contents.FileBytes);
         json.WriteNumber("znodes", contents.Znodes);
         json.WriteNumber("znodeBytes", contents.ZnodeBytes);

@@ -24,6 +24,7 @@ internal static class RestoreCommand
         var high = RecoverCommand.HighTokenOption();
         var lease = MaxLeaseOption();
         var raft = Flag.Switch("--as-raft", "Create a Raft cluster, whichever protocol the backup has; required for pbft");
+        var empty = Flag.Switch("--begin-empty", "If a final backup lacks a partition, restart that partition empty");
         var json = Flag.Switch("--json", "Print the result as JSON");
         var command = new Command(
             "restore",
@@ -39,6 +40,7 @@ internal static class RestoreCommand
             high,
             lease,
             raft,
+            empty,
             json,
         };
         var sources = new ZooCfgOptions(command);
@@ -56,6 +58,7 @@ internal static class RestoreCommand
                 Above = parsed.GetValue(above),
                 MaxLeaseMillis = MaxLeaseMillis(parsed, lease),
                 AsRaft = parsed.GetValue(raft),
+                AcceptsMissingPartitions = parsed.GetValue(empty),
             };
             var (contents, cluster) = Run(restore, parsed.GetValue(file)!);
             if (parsed.GetValue(json))

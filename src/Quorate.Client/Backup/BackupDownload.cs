@@ -22,6 +22,7 @@ internal sealed class BackupDownload(BackupLinks links, BackupPlan plan, BackupW
         var header = new BackupHeader(root.ClusterId, root.Protocol, started, plan.Partitions.Max(static partition => partition.Rules))
         {
             ClusterName = links.All.Select(static link => link.ClusterName).FirstOrDefault(static name => name.Length > 0, ""),
+            MissingPartitions = plan.Missing,
         };
         await writer.WriteHeaderAsync(header, cancellationToken).ConfigureAwait(false);
         foreach (var partition in plan.Partitions)

@@ -10,7 +10,7 @@ internal sealed record FrozenPartition(BackupLink Source, int Number, SnapshotId
 }
 
 /// <summary>Freezes one replica of every partition, at positions that split no transaction (backup.md §2).</summary>
-internal sealed class BackupPlan
+internal sealed class BackupPlan(int[] optional)
 {
     private readonly List<(int Number, string Group)> _listed = [];
 
@@ -24,11 +24,14 @@ internal sealed class BackupPlan
 
     public List<(string Name, uint Epoch)> GossipGroups { get; } = [];
 
-    public static async Task<BackupPlan> FreezeAsync(BackupLinks links, CancellationToken cancellationToken)
+    /// <summary>Gets the optional partitions that no member serves.</summary>
+    public List<int> Missing { get; } = [];
+
+    public static async Task<BackupPlan> FreezeAsync(BackupLinks links, int[] optional, CancellationToken cancellationToken)
     {
         foreach (int millis in HoldMillis)
         {
-            var plan = new BackupPlan();
+            var plan = new BackupPlan(optional);
             if (await plan.TryFreezeAsync(links, millis, cancellationToken).ConfigureAwait(false))
                 return plan;
             await Task.Delay(2 * millis, cancellationToken).ConfigureAwait(false); // lets the delayed transactions finish
@@ -60,7 +63,8 @@ internal sealed class BackupPlan
         );
         if (_listed.Count == 0)
             return true;
-        var shares = _listed.ToLookup(p => SourceOf(p.Number, p.Group), static p => p.Number);
+        Missing.AddRange(_listed.Select(static p => p.Number).Intersect(optional).Except(sources.Keys));
+        var shares = _listed.Where(p => !Missing.Contains(p.Number)).ToLookup(p => SourceOf(p.Number, p.Group), static p => p.Number);
         var frozen = await Task.WhenAll(shares.Select(s => FreezeAtAsync(s.Key, [.. s], cancellationToken))).ConfigureAwait(false);
         Partitions.AddRange(frozen.SelectMany(static all => all).OrderBy(static partition => partition.Number));
         return await root.RequestAsync(BackupFrame.Confirm, null, static (ref r) => r.Bool(), cancellationToken).ConfigureAwait(false);

@@ -19,6 +19,9 @@ internal sealed class BackupRun(QuorateClientOptions options, IEnumerable<string
     /// <summary>Gets the step that makes the output final, after which the backup is reported. Without it, nothing is reported.</summary>
     public Action? Commit { get; init; }
 
+    /// <summary>Gets the partitions that are left out if no member serves them.</summary>
+    public int[] OptionalPartitions { get; init; } = [];
+
     public async Task<QuorateBackupResult> RunAsync(IProgress<QuorateBackupProgress>? progress, CancellationToken cancellationToken)
     {
         var outage = Stopwatch.StartNew();
@@ -60,7 +63,7 @@ internal sealed class BackupRun(QuorateClientOptions options, IEnumerable<string
             _servers.UnionWith(links.All.Select(static link => link.Address)); // the only configured member may be the one that fails
             var started = DateTimeOffset.UtcNow;
             var clock = Stopwatch.StartNew();
-            var plan = await BackupPlan.FreezeAsync(links, cancellationToken).ConfigureAwait(false);
+            var plan = await BackupPlan.FreezeAsync(links, OptionalPartitions, cancellationToken).ConfigureAwait(false);
             // An earlier download may have failed because the data changed faster than it was read.
             var download = new BackupDownload(links, plan, writer, progress) { IsPaced = _rewinds == 0 };
             var result = await download.RunAsync(started, cancellationToken).ConfigureAwait(false);

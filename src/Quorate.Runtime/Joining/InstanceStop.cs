@@ -23,7 +23,8 @@ internal enum StopStage : byte
 internal interface IDepartureBackups
 {
     /// <summary>Starts a backup that supersedes the previous one. The callback learns on the event loop whether it was written.</summary>
-    void Write(bool isFinal, Action<bool> completed);
+    /// <param name="stalled">The partitions without a quorum, which must not prevent a backup of the others.</param>
+    void Write(bool isFinal, int[] stalled, Action<bool> completed);
 }
 
 /// <summary>Tracks the stop of an instance, from the signal to the end of its application (joining.md §6).</summary>

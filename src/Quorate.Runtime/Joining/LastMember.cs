@@ -16,10 +16,13 @@ internal sealed class LastMember(Instance instance, Member member, StoppingPeers
     private bool _hasStartedFinal;
     private bool _mayLackWrites;
     private bool _isSaved;
+    private int[] _stalled = [];
 
     /// <summary>Gets how the data was lost, or <see langword="null"/> if all of it is in the final backup.</summary>
     public string? Loss =>
-        _isSaved && !_mayLackWrites ? null
+        _isSaved && _stalled.Length > 0
+            ? $"the final backup may lack {Health.ListFormat.Partitions(_stalled)}, which had no quorum. Keep the data directories"
+        : _isSaved && !_mayLackWrites ? null
         : _isSaved ? "another member still served clients during the final backup, so the newest writes may be missing from it"
         : "this member stops without a successor and without a final backup, so the data of the cluster is DISCARDED with the disks of "
             + "its members. To keep it, start them again with their data directories"
@@ -35,7 +38,9 @@ internal sealed class LastMember(Instance instance, Member member, StoppingPeers
         if (now < _provisionalAt || !member.Serving || Stop.Backups is not { } backups)
             return;
         _isWritingProvisional = true;
-        backups.Write(isFinal: false, _ => (_isWritingProvisional, _provisionalAt) = (false, Instant.Never));
+        backups.Write(isFinal: false, new PendingRepairs(member).FindStalled(), _ =>
+            (_isWritingProvisional, _provisionalAt) = (false, Instant.Never)
+        );
     }
 
     /// <summary>Disconnects the clients for good, so that no write is acknowledged after the final backup has begun.</summary>
@@ -66,7 +71,8 @@ internal sealed class LastMember(Instance instance, Member member, StoppingPeers
     private void WriteFinalBackup()
     {
         (_hasStartedFinal, _mayLackWrites) = (true, peers.IsAnyIn(StopStage.None, StopStage.Released));
-        Stop.Backups!.Write(isFinal: true, isWritten =>
+        _stalled = new PendingRepairs(member).FindStalled();
+        Stop.Backups!.Write(isFinal: true, _stalled, isWritten =>
         {
             _isSaved = isWritten;
             Stop.Advance(StopStage.Finished);

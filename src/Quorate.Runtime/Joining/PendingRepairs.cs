@@ -61,6 +61,9 @@ internal sealed class PendingRepairs
             )
             .Group;
 
+    /// <summary>Returns the partitions that cannot elect a leader.</summary>
+    public int[] FindStalled() => [.. Partitions.Where(of => !CanMove(of.Group, of.Partition)).Select(static of => of.Partition.Number)];
+
     /// <summary>Finds an absent member that has a vote or replicas, and without which all of its partitions can elect a leader.</summary>
     public ReplicaId FindRemovable() => Array.Find(Absent, id =>
         {

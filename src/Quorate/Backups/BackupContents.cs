@@ -20,6 +20,9 @@ internal sealed record BackupContents(
     uint HighestEpoch
 )
 {
+    /// <summary>Gets the partitions that the backup lacks, with their groups, or an empty string.</summary>
+    public string Missing { get; private init; } = "";
+
     /// <summary>Reads a whole backup. Throws <see cref="InvalidDataException"/> if it cannot be restored.</summary>
     public static BackupContents Verify(Stream input)
     {
@@ -61,6 +64,18 @@ internal sealed record BackupContents(
             root.Tree.DataBytes,
             groups,
             highestEpoch
-        );
+        )
+        {
+            Missing = DescribeMissing(loader),
+        };
     }
+
+    private static string DescribeMissing(BackupLoader loader) =>
+        string.Join(
+            ", ",
+            from row in loader.Groups
+            let numbers = row.Partitions.Select(static p => p.Number).Intersect(loader.Header.MissingPartitions).ToArray()
+            where numbers.Length > 0
+            select $"{Runtime.Health.ListFormat.Partitions(numbers)} of group {row.Name}"
+        );
 }

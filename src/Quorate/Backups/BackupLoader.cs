@@ -33,7 +33,9 @@ internal sealed class BackupLoader
         }
         Groups = new CatalogView(MachineOf(Root).Store).Groups;
         foreach (var group in Groups)
-        foreach (var row in group.Partitions.Where(p => p.StateIn(group) == GroupState.Listed))
+        foreach (
+            var row in group.Partitions.Where(p => p.StateIn(group) == GroupState.Listed && !Header.MissingPartitions.Contains(p.Number))
+        )
             _missing.Add(row.Number, (group, row));
     }
 

@@ -26,6 +26,9 @@ internal sealed class ClusterRestore(QuorateOptions settings)
     /// <summary>Gets a value indicating whether the new cluster uses Raft instead of the backup's protocol.</summary>
     public bool AsRaft { get; init; }
 
+    /// <summary>Gets a value indicating whether the partitions that a backup lacks may begin empty.</summary>
+    public bool AcceptsMissingPartitions { get; init; }
+
     public string ProtocolFor(BackupContents contents) => AsRaft ? BootstrapRecord.Raft : contents.Header.Protocol;
 
     /// <summary>Checks the settings and the directory.</summary>
@@ -113,6 +116,10 @@ internal sealed class ClusterRestore(QuorateOptions settings)
             );
         if (settings.Protocol != BootstrapRecord.Raft && settings.Protocol != protocol)
             throw new StorageRefusal($"protocol: the restored cluster uses {protocol}, not {settings.Protocol}. Change the setting");
+        if (contents.Missing.Length > 0 && !AcceptsMissingPartitions)
+            throw new StorageRefusal(
+                $"the backup lacks {contents.Missing}, which had no quorum. Use an older backup, or pass --begin-empty to continue without that data"
+            );
         return contents;
     }
 }

@@ -9,13 +9,14 @@ internal sealed class DepartureBackups(QuorateMember member) : IDepartureBackups
 {
     private TaskCompletionSource _superseded = new();
     private string? _previous;
+    private int[] _previousStalled = [];
 
     /// <summary>Gets a task that completes when no file is open.</summary>
     public Task Completion { get; private set; } = Task.CompletedTask;
 
     private MemberRunner Runner => MemberRunner.Of(member);
 
-    public void Write(bool isFinal, Action<bool> completed)
+    public void Write(bool isFinal, int[] stalled, Action<bool> completed)
     {
         _superseded.SetResult();
         _superseded = new(TaskCreationOptions.RunContinuationsAsynchronously);
@@ -26,7 +27,7 @@ internal sealed class DepartureBackups(QuorateMember member) : IDepartureBackups
         {
             await earlier.ConfigureAwait(false);
             using var stop = new CancellationTokenSource();
-            var writing = TryWriteAsync(folder, isFinal ? "final" : "provisional", stop.Token);
+            var writing = TryWriteAsync(folder, isFinal ? "final" : "provisional", stalled, stop.Token);
             await Task.WhenAny(writing, unwanted).ConfigureAwait(false);
             await stop.CancelAsync().ConfigureAwait(false);
             bool isWritten = await writing.ConfigureAwait(false);
@@ -34,13 +35,14 @@ internal sealed class DepartureBackups(QuorateMember member) : IDepartureBackups
         });
     }
 
-    private async Task<bool> TryWriteAsync(BackupFolder folder, string kind, CancellationToken stop)
+    private async Task<bool> TryWriteAsync(BackupFolder folder, string kind, int[] stalled, CancellationToken stop)
     {
         string path = folder.PathOf(DateTimeOffset.UtcNow);
         try
         {
             folder.Prepare();
-            var result = await new MemberBackup(member).WriteAsync(path, stop).ConfigureAwait(false);
+            var backup = new MemberBackup(member) { OptionalPartitions = stalled };
+            var result = await backup.WriteAsync(path, stop).ConfigureAwait(false);
             member.Backups!.LogWritten(kind, path, result);
         }
         catch (Exception failure) when (failure is not OutOfMemoryException)
@@ -49,21 +51,22 @@ internal sealed class DepartureBackups(QuorateMember member) : IDepartureBackups
                 Runner.EventLog.Log(LogEvent.BackupFailed, 3, $"the {kind} backup failed: {failure.Message.ReplaceLineEndings(" ")}");
             return false;
         }
-        ReplacePrevious(path);
+        ReplacePrevious(path, stalled);
         return true;
     }
 
-    private void ReplacePrevious(string written)
+    /// <summary>Keeps a previous backup that has a partition which the new one may lack.</summary>
+    private void ReplacePrevious(string written, int[] stalled)
     {
         try
         {
-            if (_previous is not null && _previous != written)
+            if (_previous is not null && _previous != written && !stalled.Except(_previousStalled).Any())
                 File.Delete(_previous);
         }
         catch (Exception failure) when (failure is IOException or UnauthorizedAccessException)
         {
             Runner.EventLog.Log(LogEvent.BackupFailed, 2, $"the provisional backup cannot be deleted: {failure.Message}");
         }
-        _previous = written;
+        (_previous, _previousStalled) = (written, stalled);
     }
 }

@@ -11,6 +11,9 @@ namespace Quorate.Backups;
 /// <summary>Takes a backup from inside a member, as the member's built-in user. Unlike a client, it opens no session.</summary>
 internal sealed class MemberBackup(QuorateMember member)
 {
+    /// <inheritdoc cref="BackupRun.OptionalPartitions"/>
+    public int[] OptionalPartitions { get; init; } = [];
+
     /// <summary>Writes a backup file. It prefers TLS, because the plain ports of a secured cluster accept only local clients.</summary>
     public async Task<QuorateBackupResult> WriteAsync(string path, CancellationToken cancellationToken)
     {
@@ -56,7 +59,8 @@ internal sealed class MemberBackup(QuorateMember member)
             options.Password = password;
         }
         using var file = new AtomicFile(path, writeThrough: true);
-        var result = await new BackupRun(options, servers, file.Stream).RunAsync(null, cancellationToken).ConfigureAwait(false);
+        var run = new BackupRun(options, servers, file.Stream) { OptionalPartitions = OptionalPartitions };
+        var result = await run.RunAsync(null, cancellationToken).ConfigureAwait(false);
         file.Commit();
         return result;
     }

@@ -104,7 +104,12 @@ internal sealed class ClusterCreation(MemberRunner runner, RecoveryDirectory dir
             Protocol = Options.Protocol,
             SegmentBytes = Options.SegmentBytes,
         };
-        var restore = new ClusterRestore(settings) { Above = order.Above, MaxLeaseMillis = order.MaxLeaseMillis };
+        var restore = new ClusterRestore(settings)
+        {
+            Above = order.Above,
+            MaxLeaseMillis = order.MaxLeaseMillis,
+            AcceptsMissingPartitions = order.AcceptsMissingPartitions,
+        };
         if (order.Source == RecoverySource.Backup)
             restore.Run(OpenBackup);
         else

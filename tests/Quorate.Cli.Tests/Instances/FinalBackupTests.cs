@@ -31,6 +31,35 @@ public sealed class FinalBackupTests
             Assert.InRange(await reader.GetGroup(group).GetCounter("sold").GetAsync(), Math.Max(1, acknowledged), acknowledged + 1);
     }
 
+    [Fact, Trait("Tier", "Full")]
+    public async Task A_lost_partition_does_not_prevent_the_final_backup_of_the_others()
+    {
+        await using var apps = new Applications();
+        var last = apps.Create(o => (o.BackupDirectory, o.LeaveTimeoutMs) = (apps.BackupDirectory, 3_000)).Member;
+        await last.Ready.WaitAsync(Wait.Timeout); // without its host, which would set the exit code of this process
+        var lost = await apps.StartAsync(static o => (o.Disposable, o.Labels) = (false, "use=scratch"));
+        string[] placement = ["--partitions", "1", "--replicas", "1", "--label", "use=scratch"];
+        TestedCommand.Run(["groups", "create", "scratch", .. placement, "--servers", last.ZooKeeper]).AssertSuccess();
+        await using var client = await apps.Cluster.ConnectAsync(last);
+        var grant = await client.GetGroup("scratch").GetLock("night").AcquireAsync();
+        await grant.DisposeAsync();
+        await lost.StopAsync();
+        await client.GetCounter("sold").IncrementAsync();
+
+        await last.StopAsync();
+
+        string line = Assert.Single(apps.Cluster.Log.Messages(), static line => line.Contains("wrote the final backup"));
+        var restored = apps.Cluster.Options("restored");
+        (restored.MaxSessionTimeout, restored.Labels) = (4_000, "use=scratch");
+        string[] restore = ["restore", apps.Backups.Single(line.Contains), "--data", restored.Data];
+        Assert.Contains("lacks partition 1 of group scratch", TestedCommand.Run(restore).Error);
+        Assert.Contains("MISSING", TestedCommand.Run([.. restore, "--begin-empty"]).AssertSuccess());
+        await using var reader = await apps.Cluster.ConnectAsync(apps.Cluster.Start(restored));
+        Assert.Equal(1, await reader.GetCounter("sold").GetAsync());
+        await using var next = await reader.GetGroup("scratch").GetLock("night").AcquireAsync();
+        Assert.InRange(next.Fence.Token, grant.Fence.Token + 1, long.MaxValue);
+    }
+
     [Fact]
     public async Task A_backup_is_written_before_a_slow_application_can_be_killed()
     {

@@ -148,7 +148,7 @@ public class StoppingTests
 
         public int Provisional { get; private set; }
 
-        public void Write(bool isFinal, Action<bool> completed)
+        public void Write(bool isFinal, int[] stalled, Action<bool> completed)
         {
             if (isFinal)
             {

@@ -55,4 +55,7 @@ internal sealed record BackupHeader(ulong ClusterId, string Protocol, DateTimeOf
 {
     /// <summary>Gets the name of the cluster. It is empty without <c>--join</c>, and in the backups of release 0.3.0 and earlier.</summary>
     public string ClusterName { get; init; } = "";
+
+    /// <summary>Gets the partitions that the backup of a departing member lacks, because they had no quorum.</summary>
+    public IReadOnlyList<int> MissingPartitions { get; init; } = [];
 }

@@ -28,9 +28,16 @@ internal sealed class BackupReader
         long time = r.Int64();
         string protocol = r.Text();
         string name = r.AtEnd ? "" : r.Text();
+        int[] missing = new int[r.AtEnd ? 0 : r.Count(sizeof(int))];
+        for (int i = 0; i < missing.Length; i++)
+            missing[i] = r.Int32();
         if (r.Failed || time < 0 || time > DateTimeOffset.MaxValue.ToUnixTimeMilliseconds())
             throw Corrupted("the header is malformed");
-        Header = new BackupHeader(cluster, protocol, DateTimeOffset.FromUnixTimeMilliseconds(time), rules) { ClusterName = name };
+        Header = new BackupHeader(cluster, protocol, DateTimeOffset.FromUnixTimeMilliseconds(time), rules)
+        {
+            ClusterName = name,
+            MissingPartitions = missing,
+        };
     }
 
     public BackupHeader Header { get; }

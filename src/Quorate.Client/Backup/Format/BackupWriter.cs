@@ -32,8 +32,13 @@ internal sealed class BackupWriter(Stream output)
         _content.UInt64(header.ClusterId);
         _content.Int64(header.Time.ToUnixTimeMilliseconds());
         _content.Text(header.Protocol);
-        if (header.ClusterName.Length > 0)
+        if (header.ClusterName.Length > 0 || header.MissingPartitions.Count > 0)
+        {
             _content.Text(header.ClusterName);
+            _content.Int32(header.MissingPartitions.Count);
+            foreach (int number in header.MissingPartitions)
+                _content.Int32(number);
+        }
         return WriteAsync(BackupRecord.Header, _content.Written, cancellationToken);
     }
 
