@@ -74,6 +74,7 @@ internal sealed class InstanceRecoveryOptions
         {
             await work(new RecoverySteps(client, survey, interrupt));
             Console.WriteLine("Done. The instances become ready when the locks of the former cluster have timed out.");
+            Console.WriteLine("If automatic changes were paused in the chosen data, then run `quorate autopilot resume`.");
             return 0;
         });
     }

@@ -19,6 +19,9 @@ internal sealed class BackupRun(QuorateClientOptions options, IEnumerable<string
     /// <summary>Gets the step that makes the output final, after which the backup is reported. Without it, nothing is reported.</summary>
     public Action? Commit { get; init; }
 
+    /// <summary>Gets the id of the only cluster that may be read, or null for any.</summary>
+    public ulong? RequiredCluster { get; init; }
+
     /// <summary>Gets the partitions that are left out if no member serves them.</summary>
     public int[] OptionalPartitions { get; init; } = [];
 
@@ -59,6 +62,8 @@ internal sealed class BackupRun(QuorateClientOptions options, IEnumerable<string
         await using (links.ConfigureAwait(false))
         {
             await links.OpenAsync(_servers, cancellationToken).ConfigureAwait(false);
+            if (RequiredCluster is { } required && links.All[0].ClusterId != required)
+                throw new QuorateException($"{links.All[0].Address} no longer belongs to cluster {Wire.ClusterIds.Format(required)}.");
             _hasConnected = true;
             _servers.UnionWith(links.All.Select(static link => link.Address)); // the only configured member may be the one that fails
             var started = DateTimeOffset.UtcNow;

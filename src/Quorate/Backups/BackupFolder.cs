@@ -16,6 +16,8 @@ internal sealed class BackupFolder(string directory, ulong cluster, int member)
 
     private sealed record Entry(string Path, int Member, DateTimeOffset Time, bool IsComplete);
 
+    public ulong Cluster { get; } = cluster;
+
     public string PathOf(DateTimeOffset time) =>
         Path.Join(
             directory,

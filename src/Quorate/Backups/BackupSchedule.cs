@@ -124,7 +124,7 @@ internal sealed class BackupSchedule
         var time = DateTimeOffset.UtcNow;
         long began = Stopwatch.GetTimestamp();
         folder.Prepare();
-        var result = await new MemberBackup(_member).WriteAsync(folder.PathOf(time), stop).ConfigureAwait(false);
+        var result = await new MemberBackup(_member, folder.Cluster).WriteAsync(folder.PathOf(time), stop).ConfigureAwait(false);
         _outcomes = _outcomes with { Newest = time, Failure = null };
         LogWritten("scheduled", folder.PathOf(time), result);
         await PruneAsync(folder, time, stop).ConfigureAwait(false);

@@ -41,7 +41,7 @@ internal sealed class DepartureBackups(QuorateMember member) : IDepartureBackups
         try
         {
             folder.Prepare();
-            var backup = new MemberBackup(member) { OptionalPartitions = stalled };
+            var backup = new MemberBackup(member, folder.Cluster) { OptionalPartitions = stalled };
             var result = await backup.WriteAsync(path, stop).ConfigureAwait(false);
             member.Backups!.LogWritten(kind, path, result);
         }

@@ -9,7 +9,8 @@ using Quorate.Wire.Tls;
 namespace Quorate.Backups;
 
 /// <summary>Takes a backup from inside a member, as the member's built-in user. Unlike a client, it opens no session.</summary>
-internal sealed class MemberBackup(QuorateMember member)
+/// <param name="cluster">The cluster that the file is named for. A recovery may replace it while the backup waits for a quorum.</param>
+internal sealed class MemberBackup(QuorateMember member, ulong cluster)
 {
     /// <inheritdoc cref="BackupRun.OptionalPartitions"/>
     public int[] OptionalPartitions { get; init; } = [];
@@ -59,7 +60,7 @@ internal sealed class MemberBackup(QuorateMember member)
             options.Password = password;
         }
         using var file = new AtomicFile(path, writeThrough: true);
-        var run = new BackupRun(options, servers, file.Stream) { OptionalPartitions = OptionalPartitions };
+        var run = new BackupRun(options, servers, file.Stream) { RequiredCluster = cluster, OptionalPartitions = OptionalPartitions };
         var result = await run.RunAsync(null, cancellationToken).ConfigureAwait(false);
         file.Commit();
         return result;

@@ -93,6 +93,18 @@ public sealed class FinalBackupTests
     }
 
     [Fact]
+    public async Task A_new_cluster_is_not_stored_in_a_file_of_its_predecessor()
+    {
+        await using var apps = new Applications();
+        var successor = (await apps.StartAsync()).Member;
+        string path = apps.Cluster.PathOf("predecessor.qbak");
+
+        await Assert.ThrowsAsync<QuorateException>(() => new MemberBackup(successor, cluster: 1).WriteAsync(path, default));
+
+        Assert.False(File.Exists(path));
+    }
+
+    [Fact]
     public async Task A_successor_deletes_the_backups_of_a_departed_member()
     {
         await using var apps = new Applications();

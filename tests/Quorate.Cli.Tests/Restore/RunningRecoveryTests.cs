@@ -1,3 +1,4 @@
+using Quorate.Backups;
 using Quorate.Hosting;
 using Quorate.Recovery;
 using Quorate.Runtime.Joining;
@@ -193,7 +194,8 @@ public sealed class RunningRecoveryTests : RunningInstances
         await voter.PauseAutopilotAsync();
         var writtenAt = DateTime.UtcNow;
         await _cluster.WaitUntilAsync(() => DateTime.UtcNow > writtenAt.AddSeconds(2)); // beyond the allowance for clock skew
-        TestedCommand.Run("backup", Path.Join(backups, "idle.qbak"), "--servers", survivor.ZooKeeper).AssertSuccess();
+        var scheduled = new MemberBackup(survivor, MemberRunner.Of(survivor).Member!.ClusterId); // unlike the command, it writes no entry
+        await scheduled.WriteAsync(Path.Join(backups, "idle.qbak"), default);
         await voter.StopAsync();
         await survivor.StopAsync();
 
