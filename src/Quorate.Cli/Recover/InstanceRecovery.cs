@@ -137,7 +137,7 @@ internal sealed class InstanceRecovery(InstanceSurvey survey, RecoveryChoice cho
     /// <summary>The epoch in a sighting is only an upper bound, so the copies of the kept cluster must show that it is ahead.</summary>
     private bool MayLowerTokens(ClusterSighting retired, ClusterSighting kept) =>
         retired.HasServed
-        && !(kept.GivenUp == retired.Cluster && kept.Epoch > retired.Epoch)
+        && !(kept.GivenUp.Contains(retired.Cluster) && kept.Epoch > retired.Epoch)
         && !Array.Exists(survey.MembersOf(kept), i => i.Reply.Copy?.Epoch > retired.Epoch);
 
     private long FindFloor() =>

@@ -16,6 +16,7 @@ internal sealed class InstanceSurvey
     private readonly List<SurveyedInstance> _answers = [];
     private readonly Dictionary<string, CloseReason> _failures = [];
     private readonly Dictionary<ulong, long?> _backupPositions = [];
+    private readonly Dictionary<string, string> _otherNames = [];
     private readonly HashSet<string> _asked = [];
     private readonly HashSet<string> _listed = [];
 
@@ -143,7 +144,7 @@ internal sealed class InstanceSurvey
 
     /// <summary>Describes an address at which the expected instance has not answered.</summary>
     public string Describe(string address) =>
-        $"{address} ({(_failures.TryGetValue(address, out var failure) ? failure.Summary : "another instance answers there")})";
+        $"{address} ({(_failures.TryGetValue(address, out var failure) ? failure.Summary : _otherNames.GetValueOrDefault(address, "another instance answers there"))})";
 
     /// <summary>A restarted member does not know it. If it has every entry of the newest backup, it may have been in contact until then.</summary>
     private long LastContactOf(SurvivingCopy copy, ulong cluster) =>
@@ -167,6 +168,8 @@ internal sealed class InstanceSurvey
             _failures.Add(address, failure);
         else if (card.ClusterName == clusterName)
             _answers.Add(new(address, card, reply!));
+        else
+            _otherNames.Add(address, $"an instance of {card.ClusterName} answers there");
     }
 
     private IEnumerable<string> MentionedAddresses() =>

@@ -16,6 +16,8 @@ internal enum ClusterStage : byte
 /// <param name="Members">Its newest known configuration.</param>
 internal sealed record ClusterSighting(ulong Cluster, ulong Origin, ConfigurationAt Members)
 {
+    private const int MaxGivenUp = 16;
+
     public ClusterStage Stage { get; init; }
 
     /// <summary>Gets the wall-clock time of its creation, or 0 if it was not recorded.</summary>
@@ -30,8 +32,11 @@ internal sealed record ClusterSighting(ulong Cluster, ulong Origin, Configuratio
     /// <summary>Gets a value indicating whether an operator has created it at running instances (joining.md §8).</summary>
     public bool IsConfirmed { get; init; }
 
-    /// <summary>Gets the cluster whose voters its creator has named as gone, or 0. The instances of a restore drill know of none.</summary>
-    public ulong GivenUp { get; init; }
+    /// <summary>Gets the clusters that operators have named as gone, the newest first. The instances of a restore drill know of none.</summary>
+    public ulong[] GivenUp { get; init; } = [];
+
+    /// <summary>Gets the clusters that are given up together with this one.</summary>
+    public ulong[] Lineage => [Cluster, .. GivenUp.Take(MaxGivenUp - 1)];
 
     /// <summary>Gets the wall-clock time before which it has served through the creation of every cluster with a notice (§7.1).</summary>
     public long OutlivedMillis { get; init; }
@@ -70,7 +75,7 @@ internal sealed record ClusterSighting(ulong Cluster, ulong Origin, Configuratio
             Epoch = r.UInt32(),
             DataBytes = r.Int64(),
             IsConfirmed = r.Bool(),
-            GivenUp = r.AtEnd ? 0 : r.UInt64(),
+            GivenUp = ReadIds(ref r),
             OutlivedMillis = r.AtEnd ? 0 : r.Int64(),
         };
         return r.Ok ? sighting : null;
@@ -88,7 +93,8 @@ internal sealed record ClusterSighting(ulong Cluster, ulong Origin, Configuratio
         w.UInt32(Epoch);
         w.Int64(DataBytes);
         w.Bool(IsConfirmed);
-        w.UInt64(GivenUp);
+        w.Int32(GivenUp.Length);
+        Array.ForEach(GivenUp, w.UInt64);
         w.Int64(OutlivedMillis);
         return w.Written.ToArray();
     }
@@ -100,7 +106,7 @@ internal sealed record ClusterSighting(ulong Cluster, ulong Origin, Configuratio
     /// <summary>Determines whether this cluster has issued higher tokens after an operator gave the other one up.</summary>
     public bool Supersedes(ClusterSighting other)
     {
-        bool supersedes = HasServed && GivenUp == other.Cluster;
+        bool supersedes = HasServed && GivenUp.Contains(other.Cluster);
         Mutants.Swap(Mutant.GoneClusterDisplacesRecovery, ref supersedes, false);
         return supersedes;
     }
@@ -128,9 +134,17 @@ internal sealed record ClusterSighting(ulong Cluster, ulong Origin, Configuratio
                 CreatedMillis = Math.Max(CreatedMillis, other.CreatedMillis),
                 Epoch = Math.Max(Epoch, other.Epoch),
                 IsConfirmed = IsConfirmed || other.IsConfirmed,
-                GivenUp = Math.Max(GivenUp, other.GivenUp),
+                GivenUp = GivenUp.Length > 0 ? GivenUp : other.GivenUp,
                 OutlivedMillis = Math.Max(OutlivedMillis, other.OutlivedMillis),
             };
 
-    private bool Replaces(ClusterSighting other) => Origin == other.Cluster || GivenUp == other.Cluster;
+    private static ulong[] ReadIds(ref ByteReader r)
+    {
+        ulong[] ids = new ulong[r.AtEnd ? 0 : r.Count(sizeof(ulong))];
+        for (int i = 0; i < ids.Length; i++)
+            ids[i] = r.UInt64();
+        return ids;
+    }
+
+    private bool Replaces(ClusterSighting other) => Origin == other.Cluster || GivenUp.Contains(other.Cluster);
 }

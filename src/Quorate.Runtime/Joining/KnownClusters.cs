@@ -82,7 +82,7 @@ internal sealed class KnownClusters
     public ClusterSighting? FindSuccessor(Discovery? discovery) =>
         discovery
             ?.Notices?.Where(notice => Sighting?.MayBeReplacedBy(notice) == true && !IsRetired(notice.Cluster))
-            .MaxBy(notice => (notice.GivenUp == Sighting!.Cluster, notice.CreatedMillis));
+            .MaxBy(notice => (notice.Supersedes(Sighting!), notice.CreatedMillis));
 
     /// <summary>Stores what is known. A full disk must not stop a member, so a failure is only logged.</summary>
     public void Save()

@@ -32,7 +32,8 @@ internal sealed class ClusterCreation(MemberRunner runner, RecoveryDirectory dir
         {
             Stage = ClusterStage.HasLog,
             IsConfirmed = true,
-            GivenUp = ClusterSighting.Decode(order.Lost)?.Cluster ?? (order.NamesGoneInstances ? formed.Origin : 0),
+            GivenUp = ClusterSighting.Decode(order.Lost)?.Lineage
+                ?? (order.NamesGoneInstances && formed.Origin != 0 ? [formed.Origin] : []),
             CreatedMillis = BootClock.Now().WallMillis,
             Epoch = RecoveryEpochs.EpochOf(order.Above),
         };

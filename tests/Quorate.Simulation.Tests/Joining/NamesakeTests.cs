@@ -66,11 +66,12 @@ public class NamesakeTests
         var (fleet, old) = Single();
         var recovered = fleet.Restore(old);
         fleet.Separate([old], [recovered]);
+        var between = old.Instance!.Clusters.Sighting! with { Cluster = 1, GivenUp = [old.Member.ClusterId] }; // an earlier recovery
         recovered.Instance!.Clusters.Remember(
             recovered.Instance.Clusters.Sighting! with
             {
                 IsConfirmed = true,
-                GivenUp = wasGivenUp ? old.Member.ClusterId : 0,
+                GivenUp = wasGivenUp ? between.Lineage : [],
             }
         );
         fleet.Until(() => recovered.Serves, "the recovered cluster serves");
@@ -135,7 +136,7 @@ public class NamesakeTests
             restored.Instance!.Clusters.Sighting! with
             {
                 IsConfirmed = true,
-                GivenUp = wasGivenUp ? old.Member.ClusterId : 0,
+                GivenUp = wasGivenUp ? [old.Member.ClusterId] : [],
             },
         ];
 
