@@ -33,7 +33,10 @@ internal sealed class BackupInspector(QuorateOptions options)
             throw new FileNotFoundException("it is not in backupDirectory");
         using var file = File.OpenRead(path);
         var loader = new BackupLoader(file);
-        uint epoch = loader.Groups.SelectMany(static g => g.Partitions.Select(g.LastEpochOf)).Append(loader.Root.Sessions.Table.Epoch).Max();
+        uint epoch = loader
+            .Groups.SelectMany(static g => g.Partitions.Select(g.LastEpochOf))
+            .Append(loader.Root.Sessions.Table.Epoch)
+            .Max();
         return new(Epoch: epoch, Position: loader.Root.Sessions.AppliedIndex);
     }
 }
