@@ -11,6 +11,11 @@ internal sealed class FenceUser(
     ulong seed
 )
 {
+    /// <summary>
+    /// Leads to the next epoch, and past all of its versions. With the token of a lock in a group, a bare name would mean that lock.
+    /// </summary>
+    private const long FarAbove = (1L << 32) + (1 << 24);
+
     private Prng _prng = new(seed);
     private FenceClient.Grant? _grant;
     private int _requestsLeft,
@@ -58,7 +63,7 @@ internal sealed class FenceUser(
         if (_prng.Chance(0.7))
             Send(earlier.Lock, earlier.Token, earlier);
         else
-            Send(earlier.Lock, earlier.Token + (_prng.Chance(0.8) ? _prng.Between(1, 20) : 1L << 32), null);
+            Send(earlier.Lock, earlier.Token + (_prng.Chance(0.8) ? _prng.Between(1, 20) : FarAbove), null);
     }
 
     private void Send(SimLock fence, long token, FenceClient.Grant? grant)

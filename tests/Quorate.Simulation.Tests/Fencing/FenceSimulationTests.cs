@@ -8,7 +8,7 @@ public class FenceSimulationTests
 {
     [Theory]
     [InlineData("raft", 1), FullData("zab", 101), FullData("multi-paxos", 201), FullData("primary-backup", 301)]
-    [FullData("totem", 401), FullData("pbft", 501)]
+    [FullData("totem", 401), FullData("pbft", 501), FullData("raft", 1914)]
     public void Rightful_holders_pass_and_stale_holders_are_refused(string protocol, ulong firstSeed)
     {
         int passed = 0,
