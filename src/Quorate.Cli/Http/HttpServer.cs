@@ -28,6 +28,8 @@ internal sealed class HttpServer(KestrelServer server, ServiceProvider services)
     /// <summary>Fits the longest name and two of the longest keys (prefix and from), with every byte percent-encoded.</summary>
     private const int RequestLineBytes = 32 * 1024;
 
+    private readonly CancellationTokenSource _stopping = new();
+
     /// <summary>Gets the HOST:PORT that the server is bound to.</summary>
     public string Bound { get; private set; } = "";
 
@@ -70,7 +72,9 @@ internal sealed class HttpServer(KestrelServer server, ServiceProvider services)
         var http = new HttpServer(server, services);
         try
         {
-            await server.StartAsync(new Application(connections.Admit(answer)), CancellationToken.None).ConfigureAwait(false);
+            await server
+                .StartAsync(new Application(connections.Admit(answer), http._stopping.Token), CancellationToken.None)
+                .ConfigureAwait(false);
         }
         catch
         {
@@ -83,20 +87,34 @@ internal sealed class HttpServer(KestrelServer server, ServiceProvider services)
         return http;
     }
 
+    /// <summary>Stops the server. Responses get a second to finish, and requests that have not fully arrived are aborted.</summary>
     public async ValueTask DisposeAsync()
     {
+        await _stopping.CancelAsync().ConfigureAwait(false);
         using var soon = new CancellationTokenSource(TimeSpan.FromSeconds(1));
         await server.StopAsync(soon.Token).ConfigureAwait(false);
         server.Dispose();
+        _stopping.Dispose();
         await services.DisposeAsync().ConfigureAwait(false);
     }
 
-    private sealed class Application(RequestDelegate answer) : IHttpApplication<HttpContext>
+    private sealed class Application(RequestDelegate answer, CancellationToken stopping) : IHttpApplication<HttpContext>
     {
         public HttpContext CreateContext(IFeatureCollection contextFeatures) => new DefaultHttpContext(contextFeatures);
 
-        public Task ProcessRequestAsync(HttpContext context) => answer(context);
+        public async Task ProcessRequestAsync(HttpContext context)
+        {
+            using var stop = stopping.UnsafeRegister(static request => AbortUpload((HttpContext)request!), context);
+            await answer(context).ConfigureAwait(false);
+        }
 
         public void DisposeContext(HttpContext context, Exception? exception) { }
+
+        /// <summary>Kestrel reports trailers as available once the whole body has been read, even if there are none.</summary>
+        private static void AbortUpload(HttpContext context)
+        {
+            if (!context.Request.CheckTrailersAvailable())
+                context.Abort();
+        }
     }
 }
