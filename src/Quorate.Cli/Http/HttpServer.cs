@@ -113,7 +113,10 @@ internal sealed class HttpServer(KestrelServer server, ServiceProvider services)
         /// <summary>Kestrel reports trailers as available once the whole body has been read, even if there are none.</summary>
         private static void AbortUpload(HttpContext context)
         {
-            if (!context.Request.CheckTrailersAvailable())
+            if (
+                context.Features.Get<IHttpRequestBodyDetectionFeature>() is { CanHaveBody: true }
+                && !context.Request.CheckTrailersAvailable()
+            )
                 context.Abort();
         }
     }

@@ -9,8 +9,9 @@ namespace Quorate.Cli.Tests.Http;
 /// <summary>Tests how the HTTP port of the command stops.</summary>
 public class HttpServerTests
 {
-    [Fact]
-    public async Task A_stop_aborts_a_stalled_upload_first_and_lets_a_response_finish()
+    [Theory]
+    [InlineData(""), InlineData("complete")]
+    public async Task A_stop_aborts_a_stalled_upload_first_and_lets_a_response_finish(string content)
     {
         using var begun = new SemaphoreSlim(0);
         var aborted = new TaskCompletionSource();
@@ -29,7 +30,7 @@ public class HttpServerTests
         using var upload = new TcpClient(address.Host, address.Port);
         await upload.GetStream().WriteAsync("PUT / HTTP/1.1\r\nHost: member\r\nContent-Length: 1000\r\n\r\n"u8.ToArray());
         using var client = new HttpClient();
-        using var body = new StringContent("complete");
+        using var body = new StringContent(content);
         var read = client.GetStringAsync($"http://{address}/");
         var written = client.PostAsync($"http://{address}/", body);
         for (int i = 0; i < 3; i++)
