@@ -1,0 +1,25 @@
+using Microsoft.Extensions.Configuration;
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Hosting;
+using Microsoft.Extensions.Logging;
+using Quorate;
+using Quorate.TestKit.Application;
+
+var builder = Host.CreateEmptyApplicationBuilder(new() { Args = args });
+builder.Logging.AddProvider(new ErrorLogger());
+if (builder.Configuration.GetConnectionString("quorate") is not null)
+    builder.Services.AddQuorateClient();
+#if NET10_0_OR_GREATER
+else
+    builder.Services.AddQuorate(builder.Configuration.GetSection("Quorate"));
+#endif
+
+using var host = builder.Build();
+await host.StartAsync();
+var commands = new Commands(
+    host.Services.GetRequiredService<QuorateClient>(),
+    host.Services.GetRequiredService<IHostApplicationLifetime>().ApplicationStopping
+);
+new Thread(commands.ReadInput) { IsBackground = true }.Start();
+new Announcement("started").Print();
+await host.WaitForShutdownAsync();

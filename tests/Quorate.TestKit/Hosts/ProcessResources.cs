@@ -1,0 +1,134 @@
+using System.Runtime.InteropServices;
+using System.Text;
+
+namespace Quorate.TestKit;
+
+/// <summary>Takes resources away from the current process, and returns them.</summary>
+internal sealed partial class ProcessResources
+{
+    public const int SigProf = 27;
+
+    private const int FileLimitResource = 7;
+    private const int FileLimit = 256;
+
+    private readonly object _changed = new();
+    private readonly List<byte[]> _ballast = new(200_000);
+    private readonly ResourceLimit _files;
+    private volatile Misbehavior _current;
+
+    public ProcessResources()
+    {
+        // The process gets only descriptors above the limit, so closing one of them frees nothing.
+        _ = getrlimit(FileLimitResource, out _files);
+        TakeLowDescriptors();
+        signal(SigProf, NativeLibrary.GetExport(NativeLibrary.GetMainProgramHandle(), "getpid")); // a handler without effect
+        Console.SetError(new UnreliableWriter(this, Console.Error));
+        Apply(Misbehavior.None);
+    }
+
+    public void Apply(Misbehavior next)
+    {
+        var added = next & ~_current;
+        lock (_changed)
+        {
+            _current = next;
+            if (!Has(Misbehavior.LowMemory | Misbehavior.NoMemory))
+                _ballast.Clear();
+            _ = setrlimit(FileLimitResource, Has(Misbehavior.NoDescriptors & ~added) ? _files with { Soft = FileLimit } : _files);
+            Monitor.PulseAll(_changed);
+        }
+        if ((added & Misbehavior.BlockedPool) != 0)
+            BlockPool();
+        if (Has(Misbehavior.LowMemory | Misbehavior.NoMemory))
+            FillHeap();
+        if (!Has(Misbehavior.NoDescriptors))
+            return;
+        _ = setrlimit(FileLimitResource, _files with { Soft = FileLimit });
+        TakeLowDescriptors();
+    }
+
+    private static void TakeLowDescriptors()
+    {
+        for (int taken = 0; taken is >= 0 and < FileLimit; )
+            taken = dup(0);
+    }
+
+    private bool Has(Misbehavior any) => (_current & any) != 0;
+
+    private void WaitWhile(Misbehavior misbehavior)
+    {
+        lock (_changed)
+        {
+            while (Has(misbehavior))
+                Monitor.Wait(_changed);
+        }
+    }
+
+    private void BlockPool()
+    {
+        ThreadPool.GetMaxThreads(out int max, out int ports);
+        ThreadPool.GetMinThreads(out int workers, out _);
+        ThreadPool.SetMaxThreads(workers, ports);
+        int blocked = 0;
+        for (int i = 0; i < 1000; i++)
+            ThreadPool.QueueUserWorkItem(_ =>
+            {
+                Interlocked.Increment(ref blocked);
+                WaitWhile(Misbehavior.BlockedPool);
+                ThreadPool.SetMaxThreads(max, ports);
+            });
+        SpinWait.SpinUntil(() => Volatile.Read(ref blocked) >= workers);
+    }
+
+    private void FillHeap()
+    {
+        const int Large = 1024 * 1024;
+        Fill(Large);
+        if (!Has(Misbehavior.NoMemory))
+            _ballast.RemoveAt(_ballast.Count - 1);
+        for (int bytes = Large / 32; bytes > 0 && Has(Misbehavior.NoMemory); bytes /= 32)
+            Fill(bytes);
+    }
+
+    private void Fill(int bytes)
+    {
+        try
+        {
+            while (true)
+                _ballast.Add(GC.AllocateUninitializedArray<byte>(bytes));
+        }
+        catch (OutOfMemoryException)
+        {
+            return; // no further array of this size fits
+        }
+    }
+
+    [LibraryImport("libc")]
+    private static partial int getrlimit(int resource, out ResourceLimit limit);
+
+    [LibraryImport("libc")]
+    private static partial int setrlimit(int resource, in ResourceLimit limit);
+
+    [LibraryImport("libc")]
+    private static partial int dup(int descriptor);
+
+    [LibraryImport("libc")]
+    private static partial nint signal(int number, nint handler);
+
+    private readonly record struct ResourceLimit(long Soft, long Hard);
+
+    private sealed class UnreliableWriter(ProcessResources resources, TextWriter inner) : TextWriter
+    {
+        public override Encoding Encoding => inner.Encoding;
+
+        public override void Write(char value) => Write([value], 0, 1);
+
+        public override void Write(char[] buffer, int index, int count)
+        {
+            resources.WaitWhile(Misbehavior.BlockedLogger);
+            if (resources.Has(Misbehavior.ThrowingLogger))
+                throw new InvalidOperationException("The logger is broken.");
+            inner.Write(buffer, index, count);
+        }
+    }
+}
