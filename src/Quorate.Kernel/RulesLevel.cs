@@ -49,6 +49,9 @@ internal enum RulesLevel : byte
     /// <summary>The target number of voters in the catalog.</summary>
     V13 = 13,
 
+    /// <summary>Records that are bounded by the memory budget, displayed times apart from log time, and leases that have a user.</summary>
+    V14 = 14,
+
     /// <summary>The highest level that this release implements.</summary>
-    Latest = V13,
+    Latest = V14,
 }

@@ -155,4 +155,19 @@ internal static class Since
 
     /// <summary>The catalog records the number of voters that the autopilot maintains.</summary>
     public const RulesLevel VoterTarget = RulesLevel.V13;
+
+    /// <summary>Fence marks, interests and the records of maps with a size limit are removed to keep them within the budget.</summary>
+    public const RulesLevel BoundedRecords = RulesLevel.V14;
+
+    /// <summary>An entry that starts a time to live logs the running time, so that followers can continue the count.</summary>
+    public const RulesLevel ContinuedTime = RulesLevel.V14;
+
+    /// <summary>An entry shows its own timestamp if log time is far ahead of it.</summary>
+    public const RulesLevel DisplayedTimes = RulesLevel.V14;
+
+    /// <summary>Only the user that has taken a lease can renew or end it.</summary>
+    public const RulesLevel LeaseUsers = RulesLevel.V14;
+
+    /// <summary>Purging the history of a map also ends the changes that are kept for its watches.</summary>
+    public const RulesLevel PurgedChanges = RulesLevel.V14;
 }

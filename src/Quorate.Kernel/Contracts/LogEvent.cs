@@ -108,6 +108,12 @@ internal enum LogEvent
     /// <summary>The HTTP port has reached its connection limit.</summary>
     HttpCrowded = 1415,
 
+    /// <summary>A member's wall clock differs from the other clocks or from the timestamps in the log, or agrees with them again.</summary>
+    ClockSkew = 1418,
+
+    /// <summary>So many primitives were watched recently that the changes for finished watches are no longer kept.</summary>
+    WatchesDisplaced = 1419,
+
     /// <summary>Damaged data was found on disk.</summary>
     Damage = 1420,
 
