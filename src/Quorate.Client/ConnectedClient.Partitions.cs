@@ -1,4 +1,3 @@
-using System.Collections.Concurrent;
 using System.Security.Cryptography;
 using System.Text;
 using Quorate.Client.Core;
@@ -13,7 +12,7 @@ namespace Quorate.Client;
 internal sealed partial class ConnectedClient
 {
     /// <summary>Group names are case-insensitive, and transactions and grants identify a group by this object.</summary>
-    private readonly ConcurrentDictionary<string, ConnectedGroup> _groups = new(StringComparer.OrdinalIgnoreCase);
+    private readonly NamedObjects<ConnectedGroup> _groups;
 
     /// <summary>The number by which listings recognize the sessions of this client.</summary>
     private readonly ulong _number = BitConverter.ToUInt64(RandomNumberGenerator.GetBytes(sizeof(ulong)));
@@ -26,7 +25,7 @@ internal sealed partial class ConnectedClient
 
     private volatile bool _isClosed;
 
-    /// <summary>Gets whether the client was disposed or stopped by an internal error.</summary>
+    /// <summary>Gets whether the client was disposed.</summary>
     public bool HasEnded => _isClosed || Root.HasEnded;
 
     /// <summary>Gets the address and the reason of the last failed connection, or an empty string while the client is connected.</summary>
@@ -63,7 +62,7 @@ internal sealed partial class ConnectedClient
         int bytes = Encoding.UTF8.GetByteCount(name);
         if (bytes > GroupRow.MaxNameBytes)
             throw new ArgumentException($"The group name has {bytes} bytes in UTF-8. The limit is {GroupRow.MaxNameBytes}.", nameof(name));
-        return _groups.GetOrAdd(name, static (key, client) => new ConnectedGroup(client, key), this);
+        return _groups.Get(name);
     }
 
     public override QuorateGossip GetGossip(string name)
@@ -72,15 +71,18 @@ internal sealed partial class ConnectedClient
         return new ConnectedGossip(this, name.Trim());
     }
 
-    /// <summary>Gets the connection to a gossip group, which is created by its first call.</summary>
+    /// <summary>Gets the connection to a gossip group for one call. It is created when it is needed.</summary>
     public GossipClientConnection GetGossipConnection(string group)
     {
         lock (_gossipConnections)
         {
             if (_isClosed)
                 throw Closed();
-            if (_gossipConnections.TryGetValue(group, out var known))
+            if (_gossipConnections.TryGetValue(group, out var known) && known.TryUse())
                 return known;
+            foreach (var (name, connection) in _gossipConnections)
+                if (connection.HasEnded)
+                    _gossipConnections.Remove(name);
             var settings = SettingsOf(_options.ConnectionString.Split(','), partition: 0, root: Root.Core.Servers);
             return _gossipConnections[group] = new GossipClientConnection(this, _options, settings, group);
         }
@@ -114,6 +116,7 @@ internal sealed partial class ConnectedClient
             int[] over = [.. _partitions.Where(static p => p.Value.HasEnded).Select(static p => p.Key)]; // deleted groups
             foreach (int number in over)
                 _partitions.Remove(number);
+            _partitions.EnsureCapacity(_partitions.Count + 1); // a session that has begun must be listed
             return _partitions[partition] = Begin(Root.Core.Servers.All, partition);
         }
     }
@@ -136,7 +139,7 @@ internal sealed partial class ConnectedClient
     /// <summary>Forgets where groups are, and wakes the cores of their partitions, which end. Called on the root's thread.</summary>
     private void OnReplaced()
     {
-        foreach (var group in _groups.Values)
+        foreach (var group in _groups.All)
             group.Route!.Group = null;
         lock (_partitions)
         {

@@ -17,7 +17,9 @@ internal sealed partial class ConnectedClient : QuorateClient
         Identity.IsRetired = options.IsRetired;
         Values = new ValueFormat(options);
         Log = new ClientLog(options.LoggerFactory);
-        Losses = new LossNotifier(Log);
+        if (options.OutlastsShortages)
+            Preloading.PrepareClient();
+        _groups = new(StringComparer.OrdinalIgnoreCase, name => new ConnectedGroup(this, name), static group => group.HasSession);
         _driver = new SessionDriver(options.Tls, options.WrapNetwork);
         Root = Begin(options.ConnectionString.Split(','), partition: 0);
         DefaultGroup = new ConnectedGroup(this);
@@ -40,8 +42,6 @@ internal sealed partial class ConnectedClient : QuorateClient
     public ValueFormat Values { get; }
 
     public ClientLog Log { get; }
-
-    public LossNotifier Losses { get; }
 
     public ClusterIdentity Identity { get; } = new();
 
@@ -92,18 +92,11 @@ internal sealed partial class ConnectedClient : QuorateClient
         await base.DisposeAsync().ConfigureAwait(false);
     }
 
-    public static Exception InternalError(Exception failure) =>
-        new QuorateException(
-            failure is OutOfMemoryException
-                ? "The client stopped because the process is out of memory. Give it more memory, and create a new client."
-                : "The client stopped because of an internal error. Please report it, and create a new client.",
-            failure
-        );
+    /// <summary>Determines whether waits, follows and workers continue after this exception.</summary>
+    public bool Outlasts(Exception? failure) => _options.OutlastsShortages && Shortage.HasCaused(failure);
 
-    public Exception Closed() =>
-        Root.Failure is { } failure
-            ? InternalError(failure)
-            : new ObjectDisposedException(nameof(QuorateClient), "The client was disposed. Keep one client until the application stops.");
+    public static Exception Closed() =>
+        new ObjectDisposedException(nameof(QuorateClient), "The client was disposed. Keep one client until the application stops.");
 
     /// <summary>Creates the exception for a call that ended without an answer.</summary>
     public Exception Unavailable(string reason)

@@ -118,5 +118,8 @@ public sealed class QuorateClientOptions
     /// <summary>Gets or sets the name of the program, as listings of clients and the histories of maps show it.</summary>
     internal string Application { get; set; } = AppDomain.CurrentDomain.FriendlyName;
 
+    /// <summary>Gets or sets whether waits and follows continue after a lack of memory. Commands and HTTP requests fail instead.</summary>
+    internal bool OutlastsShortages { get; set; } = true;
+
     internal QuorateClientOptions Copy() => (QuorateClientOptions)MemberwiseClone();
 }

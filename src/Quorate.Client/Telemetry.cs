@@ -32,6 +32,11 @@ internal static class Telemetry
         "Grants that were lost before they were released."
     );
 
+    // These exist in advance, because counting a loss must not allocate.
+    private static readonly Action s_countHeld = static () => s_held.Add(1);
+    private static readonly Action s_countEnded = static () => s_held.Add(-1);
+    private static readonly Action s_countLost = static () => s_lost.Add(1);
+
     /// <summary>Gets whether there is a listener. Frequent calls need not prepare their names otherwise.</summary>
     public static bool HasListeners => s_duration.Enabled || s_source.HasListeners();
 
@@ -39,13 +44,13 @@ internal static class Telemetry
     public static void Held(int change)
     {
         if (s_held.Enabled)
-            s_listeners.TryPost(change > 0 ? static () => s_held.Add(1) : static () => s_held.Add(-1));
+            s_listeners.TryPost(change > 0 ? s_countHeld : s_countEnded);
     }
 
     public static void Lost()
     {
         if (s_lost.Enabled)
-            s_listeners.TryPost(static () => s_lost.Add(1));
+            s_listeners.TryPost(s_countLost);
     }
 
     /// <summary>Begins an operation. The span is named after the operation alone, because the names of primitives are often ids.</summary>

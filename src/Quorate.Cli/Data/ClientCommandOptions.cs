@@ -96,6 +96,7 @@ internal sealed class ClientCommandOptions
                 ClientName = name,
                 Application = $"quorate run by {Environment.UserName}",
                 Tls = _tls.Of(parsed),
+                OutlastsShortages = false,
             };
             options.LoggerFactory = new StandardErrorLog();
             options.User = parsed.GetValue(_user) ?? "";

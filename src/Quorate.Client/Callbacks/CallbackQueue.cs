@@ -1,39 +1,36 @@
 namespace Quorate.Client;
 
 /// <summary>
-/// Calls the application's loggers and listeners in order, on a thread of its own. A call that blocks delays only later calls, and one that
+/// Calls the application's loggers and listeners in order, apart from the client's loop. A call that blocks delays only later calls, and one that
 /// throws is lost. The first failure is written to standard error.
 /// </summary>
-internal sealed class CallbackQueue
+internal sealed class CallbackQueue : ReservedWork
 {
     private const int Capacity = 16 * 1024;
-    private const int IdleMillis = 1_000;
     private readonly Queue<Action> _calls = new();
     private readonly string _name;
     private readonly Action _writeFailure; // created early, because the failure may be a full heap
     private Exception? _failure;
     private bool _isRunning;
 
-    /// <param name="name">Names the thread, and what has failed.</param>
+    /// <param name="name">Names what has failed.</param>
     /// <param name="error">Replaces standard error.</param>
     public CallbackQueue(string name, TextWriter? error = null)
     {
+        ClientThreads.Start();
         _name = name;
         _writeFailure = () => (error ?? Console.Error).WriteLine(DescribeFailure());
     }
 
-    /// <summary>Queues a call. Returns false, and drops it, if the queue is full.</summary>
+    /// <summary>Queues a call. Returns false, and drops it, if the queue or the heap is full.</summary>
     public bool TryPost(Action call)
     {
         lock (_calls)
         {
-            if (_calls.Count == Capacity)
+            if (_calls.Count == Capacity || !TryEnqueue(call))
                 return false;
-            _calls.Enqueue(call);
-            if (_isRunning)
-                Monitor.Pulse(_calls);
-            else
-                new Thread(Run) { IsBackground = true, Name = "quorate-client-" + _name }.UnsafeStart();
+            if (!_isRunning)
+                ClientThreads.Listeners.Post(this);
             return _isRunning = true;
         }
     }
@@ -62,7 +59,7 @@ internal sealed class CallbackQueue
             ? $"Quorate: an event did not reach the application's {_name}, because the process is out of memory"
             : $"Quorate: the application's {_name} threw an exception, which is ignored: {_failure}";
 
-    private void Run()
+    public override void Run()
     {
         while (Take() is { } call)
         {
@@ -77,12 +74,23 @@ internal sealed class CallbackQueue
         }
     }
 
+    private bool TryEnqueue(Action call)
+    {
+        try
+        {
+            _calls.Enqueue(call);
+            return true;
+        }
+        catch (OutOfMemoryException)
+        {
+            return false;
+        }
+    }
+
     private Action? Take()
     {
         lock (_calls)
         {
-            if (_calls.Count == 0)
-                Monitor.Wait(_calls, IdleMillis);
             _isRunning = _calls.TryDequeue(out var call);
             return call;
         }

@@ -14,21 +14,33 @@ internal sealed class ClientLog(ILoggerFactory? factory) : IEventLog
     /// <summary>Sends later events to a logger that did not exist when the client was created, unless it has one.</summary>
     public void Adopt(ILoggerFactory later) => _logger ??= later.CreateLogger(QuorateClient.TelemetryName);
 
-    public void Log(LogEvent kind, int level, string text)
+    public void Log(LogEvent kind, int level, string text) => Log(kind, level, text, null);
+
+    /// <summary>Logs a text, followed by an exception. It never throws or blocks.</summary>
+    public void Log(LogEvent kind, int level, string text, Exception? cause)
     {
         if (_logger is null && level < (kind == LogEvent.ClientMissed ? Warning : Error))
             return;
-        if (!_queue.TryPost(() => Write(kind, level, text)))
+        try
+        {
+            if (!TryPost(kind, level, text, cause))
+                Interlocked.Increment(ref _dropped);
+        }
+        catch (OutOfMemoryException)
+        {
             Interlocked.Increment(ref _dropped);
+        }
     }
 
     /// <summary>Completes when the events so far are written, or after a second if the logger blocks.</summary>
     public Task FlushAsync() => _queue.FlushAsync(TimeSpan.FromSeconds(1));
 
+    private bool TryPost(LogEvent kind, int level, string text, Exception? cause) => _queue.TryPost(() => Write(kind, level, text + cause));
+
     private void Write(LogEvent kind, int level, string text)
     {
         if (Interlocked.Exchange(ref _dropped, 0) is > 0 and var dropped)
-            text += $" ({dropped} events were dropped: the logger is too slow)";
+            text += $" ({dropped} events were dropped: the logger is too slow, or the process was out of memory)";
         var severity = level switch
         {
             0 => LogLevel.Debug,

@@ -15,11 +15,12 @@ internal sealed class AnsweredCalls(ClientLoop loop)
     private readonly Stack<AnsweredTurn> _free = new();
     private AnsweredTurn? _turn;
     private bool _isBatch;
+    private long _retryAt;
 
     /// <summary>When <see cref="Dispatch"/> must be called at the latest.</summary>
     public long NextWake =>
-        _turn is not null ? 0
-        : _dispatched.TryPeek(out var oldest) ? oldest.DispatchedAt + MaxDelayMicros
+        _turn is not null ? _retryAt
+        : _dispatched.TryPeek(out var oldest) ? Math.Max(_retryAt, oldest.DispatchedAt + MaxDelayMicros)
         : Instant.Never;
 
     /// <summary>Resumes a caller in the thread pool once this turn's input has been read. Called only on the loop's thread.</summary>
@@ -33,35 +34,48 @@ internal sealed class AnsweredCalls(ClientLoop loop)
 
     public void Dispatch(long now)
     {
+        if (now < _retryAt)
+            return;
+        try
+        {
+            DispatchLate(now);
+            DispatchTurn(now);
+        }
+        catch (OutOfMemoryException failure)
+        {
+            ThreadPoolRepair.OnFailure(failure);
+            _retryAt = now + Shortage.RetryMicros; // the pool may have queued the item, so calls tolerate running twice
+        }
+    }
+
+    private void DispatchLate(long now)
+    {
         while (_dispatched.TryPeek(out var oldest) && (oldest.IsDone || now - oldest.DispatchedAt >= MaxDelayMicros))
         {
-            _dispatched.Dequeue();
-            if (oldest.IsDone)
-                Free(oldest);
-            else
+            bool isReusable = oldest.IsDone && !oldest.IsLate;
+            if (!isReusable)
                 oldest.DispatchIndividually();
+            _dispatched.Dequeue();
+            if (isReusable)
+                Free(oldest);
         }
+    }
+
+    private void DispatchTurn(long now)
+    {
         if (_turn is not { } turn)
             return;
-        _turn = null;
         turn.DispatchedAt = now;
         if (_isBatch)
         {
             _dispatched.Enqueue(turn);
+            _turn = null;
             ThreadPool.UnsafeQueueUserWorkItem(turn, preferLocal: false);
             return;
         }
         ThreadPool.UnsafeQueueUserWorkItem(turn.Calls[0], preferLocal: false);
+        _turn = null;
         Free(turn);
-    }
-
-    /// <summary>Dispatches all remaining calls when the client's thread exits.</summary>
-    public void End()
-    {
-        if (_turn is { } turn)
-            _dispatched.Enqueue(turn);
-        while (_dispatched.TryDequeue(out var remaining))
-            remaining.DispatchIndividually();
     }
 
     private void Free(AnsweredTurn turn)
@@ -81,16 +95,19 @@ internal sealed class AnsweredTurn(ClientLoop loop) : IThreadPoolWorkItem
     private static AnsweredTurn? t_current;
 
     private int _next;
+    private int? _nextLate;
     private bool _owesWakeup;
     private volatile bool _isLate;
     private volatile bool _isDone;
 
-    public List<IThreadPoolWorkItem> Calls { get; } = [];
+    public List<IThreadPoolWorkItem> Calls { get; } = new(1);
 
     /// <summary>Gets or sets when the batch was dispatched, in monotonic microseconds.</summary>
     public long DispatchedAt { get; set; }
 
     public bool IsDone => _isDone;
+
+    public bool IsLate => _isLate;
 
     /// <summary>Returns true if the current thread will wake this loop soon, so that the caller need not.</summary>
     public static bool WillWake(ClientLoop loop)
@@ -106,8 +123,8 @@ internal sealed class AnsweredTurn(ClientLoop loop) : IThreadPoolWorkItem
     public void DispatchIndividually()
     {
         _isLate = true;
-        for (int i = Interlocked.Exchange(ref _next, Calls.Count); i < Calls.Count; i++)
-            ThreadPool.UnsafeQueueUserWorkItem(Calls[i], preferLocal: false);
+        for (_nextLate ??= Interlocked.Exchange(ref _next, Calls.Count); _nextLate < Calls.Count; _nextLate++)
+            ThreadPool.UnsafeQueueUserWorkItem(Calls[_nextLate.Value], preferLocal: false);
     }
 
     public void Clear()

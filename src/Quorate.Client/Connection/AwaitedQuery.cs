@@ -5,7 +5,8 @@ namespace Quorate.Client;
 
 /// <summary>A query whose caller awaits the decoded reply.</summary>
 internal abstract class AwaitedQuery<T>(PartitionClient client, PrimitiveKind kind, byte[] name, byte operation)
-    : Query(kind, name, operation)
+    : Query(kind, name, operation),
+        IOpenCall
     where T : class
 {
     private readonly TaskCompletionSource<T> _answer = new(TaskCreationOptions.RunContinuationsAsynchronously);
@@ -46,8 +47,19 @@ internal abstract class AwaitedQuery<T>(PartitionClient client, PrimitiveKind ki
             _answer.TrySetException(client.Unavailable(_at, reason));
     }
 
+    bool IOpenCall.IsOpenAt(PartitionSession at) => _at == at && !_answer.Task.IsCompleted;
+
+    void IOpenCall.Restart(PartitionSession at)
+    {
+        if (client.Outlasts(at.Failure))
+            at.Core.Queries.Submit(this);
+        else
+            _answer.TrySetException(at.Interrupted());
+    }
+
     private void Submit(PartitionSession at)
     {
+        at.Track(this);
         _at = at;
         if (!_answer.Task.IsCompleted)
             at.Core.Queries.Submit(this);

@@ -9,34 +9,50 @@ namespace Quorate.Client;
 internal sealed class ClientLoop
 {
     private const int MaxClients = 32;
+    private const int RetryMillis = 10;
     private const long MaxWaitMicros = 60_000_000;
 
-    private static readonly Lock s_gate = new();
     private static readonly List<ClientLoop> s_loops = [];
+    private static readonly Predicate<ILoopClient> s_hasEnded = static client => client.HasEnded;
 
     private readonly ConcurrentQueue<ILoopClient> _joining = new();
-    private readonly List<ILoopClient> _clients = [];
+    private readonly List<ILoopClient> _clients = new(MaxClients);
     private readonly ClientWakeup _wakeup = new();
     private readonly PolledSockets _sockets = new();
     private readonly AnsweredCalls _answered;
     private int _slots;
+    private long _wakeAt = Instant.Never;
 
     private ClientLoop() => _answered = new AnsweredCalls(this);
 
     /// <summary>Reserves a slot in a loop. The loop runs until the client that takes the slot has joined and ended.</summary>
     public static ClientLoop Reserve()
     {
-        lock (s_gate)
+        lock (s_loops)
         {
             var loop = s_loops.Find(one => one._slots < MaxClients);
             if (loop is null)
             {
+                s_loops.EnsureCapacity(s_loops.Count + 1);
                 loop = new ClientLoop();
-                new Thread(loop.Run) { IsBackground = true, Name = "quorate-client" }.Start();
+                new Thread(loop.Run) { IsBackground = true, Name = "quorate-client" }.UnsafeStart();
                 s_loops.Add(loop);
+                Watchdog.CheckBy(0);
             }
             loop._slots++;
             return loop;
+        }
+    }
+
+    /// <summary>Wakes the loops whose wait should have ended, because each signal restarts its timeout. Returns whether any loop runs.</summary>
+    public static bool WakeOverdue(long now)
+    {
+        lock (s_loops)
+        {
+            foreach (var loop in s_loops)
+                if (Volatile.Read(ref loop._wakeAt) <= now)
+                    loop.Wake();
+            return s_loops.Count > 0;
         }
     }
 
@@ -61,16 +77,24 @@ internal sealed class ClientLoop
     private void Run()
     {
         while (!TryRetire())
-            Turn();
-        _answered.End();
+        {
+            try
+            {
+                Turn();
+            }
+            catch (Exception failure) when (failure is SocketException || Shortage.HasCaused(failure))
+            {
+                Thread.Sleep(RetryMillis); // the clients handle their own exceptions, and the rest of a turn can be repeated
+            }
+        }
         _wakeup.Dispose();
     }
 
     private bool TryRetire()
     {
-        if (_clients.Count > 0)
+        if (_clients.Count > 0 || _answered.NextWake != Instant.Never)
             return false;
-        lock (s_gate)
+        lock (s_loops)
             return _slots == 0 && s_loops.Remove(this);
     }
 
@@ -81,15 +105,47 @@ internal sealed class ClientLoop
             _clients.Add(client);
         var now = ClientClock.Now();
         foreach (var client in _clients)
-            client.Receive(now, _sockets);
+            Receive(client, now);
         _answered.Dispatch(now.Micros);
         foreach (var client in _clients)
-            client.Process(now);
-        int over = _clients.RemoveAll(static client => client.HasEnded);
+            Process(client, now);
+        int over = _clients.RemoveAll(s_hasEnded);
         if (over == 0)
             return;
-        lock (s_gate)
+        lock (s_loops)
             _slots -= over;
+    }
+
+    private void Receive(ILoopClient client, Instant now)
+    {
+        try
+        {
+            client.Receive(now, _sockets);
+        }
+        catch (Exception broken)
+        {
+            Fail(client, broken);
+        }
+    }
+
+    private static void Process(ILoopClient client, Instant now)
+    {
+        try
+        {
+            client.Process(now);
+        }
+        catch (Exception broken)
+        {
+            Fail(client, broken);
+        }
+    }
+
+    private static void Fail(ILoopClient client, Exception broken)
+    {
+        if (broken is OutOfMemoryException)
+            MemoryReserve.Release();
+        ThreadPoolRepair.OnFailure(broken);
+        client.Fail(broken);
     }
 
     /// <summary>Sleeps until input arrives, the wakeup is signaled, or a client's timer is due.</summary>
@@ -99,6 +155,7 @@ internal sealed class ClientLoop
         long wake = _answered.NextWake;
         foreach (var client in _clients)
             wake = Math.Min(wake, client.PrepareWait(_sockets));
+        Volatile.Write(ref _wakeAt, wake);
         long wait = Math.Clamp(wake - ClientClock.Micros(), 0, MaxWaitMicros);
         if (wait > 0)
             wait += 999; // round up to whole milliseconds, or the loop would spin for the remainder
@@ -120,6 +177,9 @@ internal interface ILoopClient
 
     /// <summary>Runs the second half: what callers have posted, and what is due.</summary>
     void Process(Instant now);
+
+    /// <summary>Handles an exception of either half, without allocating. Later turns continue as before.</summary>
+    void Fail(Exception broken);
 }
 
 /// <summary>The sockets that one thread waits for. Callers must query their sockets in the order in which they added them.</summary>

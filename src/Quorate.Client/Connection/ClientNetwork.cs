@@ -30,7 +30,7 @@ internal sealed class ClientNetwork(Action<Action> post, SslClientAuthentication
         else if (IPAddress.TryParse(host, out var ip))
             connection.Dial([ip], port);
         else
-            new Thread(() => Resolve(connection, host, port)) { IsBackground = true, Name = "quorate-client-dns" }.Start();
+            BackgroundStep.Start(() => Resolve(connection, host, port));
         return connection;
     }
 
@@ -93,6 +93,8 @@ internal sealed class ClientNetwork(Action<Action> post, SslClientAuthentication
 
     private void Resolve(ClientConnection connection, string host, int port)
     {
+        if (connection.IsClosed)
+            return;
         IPAddress[] found = [];
         CloseReason? failure = null;
         try
@@ -102,7 +104,10 @@ internal sealed class ClientNetwork(Action<Action> post, SslClientAuthentication
         catch (Exception unknown) when (unknown is SocketException or ArgumentException)
         {
             var kind = unknown is SocketException error ? SocketErrors.Of(error).Kind : CloseKind.Unknown;
-            failure = new(kind, $"the host name cannot be resolved: {unknown.Message}");
+            failure = new(
+                kind,
+                Shortage.LacksDescriptors() ? Shortage.NoDescriptors : $"the host name cannot be resolved: {unknown.Message}"
+            );
         }
         post(() => connection.Dial(found, port, failure));
     }
@@ -343,7 +348,10 @@ internal sealed class ClientConnection : Connection
             }
             catch (SocketException failed)
             {
-                _closeReason = SocketErrors.Of(failed);
+                _closeReason =
+                    failed.SocketErrorCode == SocketError.TooManyOpenSockets
+                        ? CloseReason.Other(Shortage.NoDescriptors)
+                        : SocketErrors.Of(failed);
                 Drop();
             }
         }

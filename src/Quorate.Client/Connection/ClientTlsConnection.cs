@@ -7,8 +7,8 @@ using Quorate.Wire.Tls;
 namespace Quorate.Client;
 
 /// <summary>
-/// TLS of one connection. It never uses the thread pool, whose threads may all be waiting for the client. The handshake has a thread of
-/// its own, because checking a certificate can block. The client's thread encrypts and decrypts everything after it.
+/// TLS of one connection. It never uses the thread pool, whose threads may all be waiting for the client. The handshake runs on another
+/// thread, because checking a certificate can block. The client's thread encrypts and decrypts everything after it.
 /// </summary>
 [SuppressMessage("Design", "CA1001", Justification = "Close disposes the streams.")]
 internal sealed class ClientTlsConnection(SslClientAuthenticationOptions options, Action<Action> post)
@@ -44,7 +44,7 @@ internal sealed class ClientTlsConnection(SslClientAuthenticationOptions options
     {
         _handshaking = socket;
         string host = address[..address.LastIndexOf(':')].Trim('[', ']');
-        new Thread(() => RunHandshake(socket, host, onEnded)) { IsBackground = true, Name = "quorate-client-tls" }.UnsafeStart();
+        BackgroundStep.Start(() => RunHandshake(socket, host, onEnded));
     }
 
     /// <summary>Decrypts what has arrived. After <see cref="WouldBlock"/>, the next call must pass the same buffer.</summary>

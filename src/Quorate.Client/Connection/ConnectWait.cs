@@ -3,7 +3,7 @@ using Quorate.Client.Core;
 namespace Quorate.Client;
 
 /// <summary>Waits until the client has a session with a member.</summary>
-internal sealed class ConnectWait(PartitionClient client) : ConnectCall
+internal sealed class ConnectWait(PartitionClient client) : ConnectCall, IOpenCall
 {
     private readonly TaskCompletionSource _served = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private PartitionSession? _at;
@@ -39,8 +39,13 @@ internal sealed class ConnectWait(PartitionClient client) : ConnectCall
             client.End(this, at => at.Core.Connects.Cancel(this));
     }
 
+    bool IOpenCall.IsOpenAt(PartitionSession at) => _at == at && !_served.Task.IsCompleted;
+
+    void IOpenCall.Restart(PartitionSession at) => at.Core.Connects.Add(this);
+
     private void Begin(PartitionSession at)
     {
+        at.Track(this);
         _at = at;
         at.Core.Connects.Add(this);
     }

@@ -9,7 +9,7 @@ namespace Quorate.Client;
 [SuppressMessage("Design", "CA2213", Justification = "The source has no timer and no wait handle, and may be canceled concurrently.")]
 internal sealed class Deadline : IDisposable
 {
-    private const long IdleMicros = 10_000_000;
+    private const long MaxWaitMicros = 10_000_000;
     private static readonly object s_gate = new();
     private static readonly SortedSet<Deadline> s_pending = new(
         Comparer<Deadline>.Create(static (a, b) => (a._at, a._order).CompareTo((b._at, b._order)))
@@ -17,27 +17,32 @@ internal sealed class Deadline : IDisposable
 
     private static long s_order;
     private static long s_wakeAt;
-    private static bool s_isRunning;
+    private static bool s_hasStarted;
     private readonly CancellationTokenSource _source = new();
     private readonly long _at;
     private readonly long _order;
 
     private Deadline(TimeSpan timeout)
     {
+        ClientThreads.Start();
         _at = ClientClock.Micros() + (long)timeout.TotalMicroseconds;
         lock (s_gate)
         {
             _order = ++s_order;
             s_pending.Add(this);
-            if (!s_isRunning)
-                new Thread(Run) { IsBackground = true, Name = "quorate-client-deadlines" }.UnsafeStart();
-            else if (_at < s_wakeAt)
+            if (_at < s_wakeAt)
                 Monitor.Pulse(s_gate);
-            s_isRunning = true;
         }
     }
 
     public CancellationToken Token => _source.Token;
+
+    public static void Start()
+    {
+        if (!s_hasStarted)
+            new Thread(Run) { IsBackground = true, Name = "quorate-client-deadlines" }.UnsafeStart(new NoInlining());
+        s_hasStarted = true;
+    }
 
     /// <summary>Starts a deadline, unless there is no timeout.</summary>
     [return: NotNullIfNotNull(nameof(timeout))]
@@ -72,32 +77,36 @@ internal sealed class Deadline : IDisposable
             s_pending.Remove(this);
     }
 
-    private static void Run()
+    private static void Run(object? context)
     {
-        SynchronizationContext.SetSynchronizationContext(new NoInlining());
-        while (TakeDue() is { } due)
-            due._source.Cancel();
+        SynchronizationContext.SetSynchronizationContext((NoInlining)context!);
+        while (true)
+        {
+            try
+            {
+                TakeDue()._source.Cancel();
+            }
+            catch (Exception failure) when (Shortage.HasCaused(failure))
+            {
+                ThreadPoolRepair.OnFailure(failure); // a call that could not time out ends with its answer
+            }
+        }
     }
 
-    /// <summary>Waits for the next deadline that has passed. Returns null, and so ends the thread, after a time without any.</summary>
-    private static Deadline? TakeDue()
+    /// <summary>Waits for the next deadline that has passed.</summary>
+    private static Deadline TakeDue()
     {
         lock (s_gate)
         {
-            for (bool wasIdle = false; ; )
+            while (true)
             {
                 long now = ClientClock.Micros();
                 var first = s_pending.Min;
                 if (first is not null && first._at <= now && s_pending.Remove(first))
                     return first;
-                if (first is null && wasIdle)
-                    break;
-                wasIdle = first is null;
-                s_wakeAt = Math.Min(first?._at ?? Instant.Never, now + IdleMicros);
+                s_wakeAt = Math.Min(first?._at ?? Instant.Never, now + MaxWaitMicros);
                 Monitor.Wait(s_gate, (int)((s_wakeAt - now) / 1000) + 1);
             }
-            s_isRunning = false;
-            return null;
         }
     }
 

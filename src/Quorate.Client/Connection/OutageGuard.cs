@@ -7,7 +7,7 @@ namespace Quorate.Client;
 /// Lets the adapters fail at once during an outage of one partition. An outage is known when no member has served the connection for an
 /// adapter's timeout, or when a call has timed out and a probe that was sent then has not been answered yet.
 /// </summary>
-internal sealed class OutageGuard(PartitionClient client)
+internal sealed class OutageGuard(PartitionClient client) : IOpenCall
 {
     private int _isProbing;
 
@@ -19,12 +19,19 @@ internal sealed class OutageGuard(PartitionClient client)
 
     public void OnTimeout(DataRows rows)
     {
-        if (Interlocked.Exchange(ref _isProbing, 1) != 0)
-            return;
         var probe = new Probe(this, rows) { WaitsIndefinitely = true };
-        if (!client.TryPost(probe, at => at.Core.Queries.Submit(probe)))
+        Action<PartitionSession> submit = at =>
+        {
+            at.Track(this);
+            at.Core.Queries.Submit(probe);
+        };
+        if (Interlocked.Exchange(ref _isProbing, 1) == 0 && !client.TryPost(probe, submit))
             OnProbeEnded();
     }
+
+    bool IOpenCall.IsOpenAt(PartitionSession at) => Volatile.Read(ref _isProbing) != 0;
+
+    void IOpenCall.Restart(PartitionSession at) => OnProbeEnded();
 
     private void OnProbeEnded() => Volatile.Write(ref _isProbing, 0);
 

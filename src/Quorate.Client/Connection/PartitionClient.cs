@@ -70,7 +70,7 @@ internal sealed class PartitionClient
 
     public ulong ClusterId => _client.Identity.Id;
 
-    public LossNotifier Losses => _client.Losses;
+    public ClientLog Log => _client.Log;
 
     /// <summary>Gets the connection that the next call depends on: that of its partition, or the root's while there is none.</summary>
     public PartitionSession Serving => _session is { HasEnded: false } session ? session : _client.Root;
@@ -130,8 +130,7 @@ internal sealed class PartitionClient
     {
         if (!Group.IsRouting)
             return at.TryPost(work);
-        CountRouting(1);
-        return _client.Root.TryPost(_ =>
+        return TryPostRouting(_ =>
         {
             at.Deliver(work);
             CountRouting(-1);
@@ -147,7 +146,7 @@ internal sealed class PartitionClient
     {
         if (RouterOf(call) is { } router)
             return router.TryRepost(at, call, work);
-        if (at is not { Core.IsDeleted: true, Failure: null } || !(_mayBeLost || at.Core.IsReplaced) || _client.HasEnded)
+        if (at is not { Core.IsDeleted: true } || !(_mayBeLost || at.Core.IsReplaced) || _client.HasEnded)
             return false;
         at.WhenEnded(() =>
         {
@@ -185,7 +184,7 @@ internal sealed class PartitionClient
         var core = Serving.Core;
         if (Serving is { IsByKey: true } at)
             subject += $" in partition {at.Partition} of the group \"{Group.Name}\"";
-        return _client.HasEnded ? _client.Closed()
+        return _client.HasEnded ? ConnectedClient.Closed()
             : core.LoginError is { Length: > 0 } denied ? _client.NotAllowed(denied)
             : core.IsTransferring ? StillTransferring(subject, timeout)
             : _client.NoAnswer(subject, timeout, core.LastError);
@@ -203,6 +202,11 @@ internal sealed class PartitionClient
     /// <summary>Logs that a long-running worker must wait, for example for disk space, and will retry.</summary>
     public void LogWorkDelayed(string what, QuorateUnavailableException reason) => LogWork(2, $"{what}, and will retry: {reason.Message}");
 
+    /// <inheritdoc cref="ConnectedClient.Outlasts"/>
+    public bool Outlasts(Exception? failure) => _client.Outlasts(failure);
+
+    public void LogShortage() => LogWork(2, "background work was interrupted, and will retry: the process is out of memory or threads");
+
     public void LogEntryLost(string text) => _client.Log.Log(LogEvent.ClientLost, 2, text);
 
     public void LogUndisposed(string text) => _client.Log.Log(LogEvent.ClientForgot, 2, text);
@@ -218,9 +222,9 @@ internal sealed class PartitionClient
     private Exception Closed(PartitionSession? at)
     {
         if (Group.Route is null || _client.HasEnded)
-            return _client.Closed();
-        return at?.Failure is { } failure ? ConnectedClient.InternalError(failure)
-            : at is { Core.IsReplaced: true } ? QuorateClusterReplacedException.Of($"the group \"{Group.Name}\"")
+            return ConnectedClient.Closed();
+        return at is { Core.IsReplaced: true }
+            ? QuorateClusterReplacedException.Of($"the group \"{Group.Name}\"")
             : new QuorateException(
                 $"The data of the group \"{Group.Name}\" was lost during this call. Either the group was deleted, "
                     + "or it is not stored on disk and its members restarted."
@@ -304,12 +308,18 @@ internal sealed class PartitionClient
     /// <summary>Routes a call on the root's thread. It is a separate method, so that only such calls allocate its closure.</summary>
     private bool TryPostThroughRoot(GroupRoute route, Call call, Action<PartitionSession> work)
     {
-        CountRouting(1);
-        return _client.Root.TryPost(root =>
+        var pending = new PendingRoute(this, call, work);
+        return TryPostRouting(root =>
         {
             RouteReturned(root);
-            Find(root, route, new PendingRoute(this, call, work));
+            Find(root, route, pending);
         });
+    }
+
+    private bool TryPostRouting(Action<PartitionSession> work)
+    {
+        CountRouting(1);
+        return _client.Root.TryPost(work);
     }
 
     /// <summary>Routes the calls that a lost partition has returned, so that no later call overtakes them. On the root's thread.</summary>

@@ -22,10 +22,15 @@ internal sealed class PartitionSession
     private readonly Lock _ending = new();
 
     private readonly Queue<Action> _whenEnded = new();
+    private readonly OpenCalls _calls;
+
+    /// <summary>The posted work that is running, until a restart no longer has to repeat it.</summary>
+    private Action<PartitionSession>? _unfinished;
+
     private Lease _lease = new(0);
     private long _session;
     private long _unservedSince = ClientClock.Micros();
-    private volatile Exception? _failure;
+    private Exception? _failure;
     private volatile bool _hasEnded;
     private bool _wasOutputFull;
 
@@ -34,6 +39,7 @@ internal sealed class PartitionSession
     {
         _log = log;
         _driver = driver;
+        _calls = new OpenCalls(this);
         Partition = settings.Partition;
         Core = new ClientCore(driver.Network, settings, log) { OnBroken = Fail };
         if (driver.TryAdd(this))
@@ -64,10 +70,29 @@ internal sealed class PartitionSession
     /// <summary>Gets the microseconds for which no member has served this connection, or 0 while one does. Any thread may ask.</summary>
     public long UnservedMicros => Volatile.Read(ref _unservedSince) is not Instant.Never and var since ? ClientClock.Micros() - since : 0;
 
-    /// <summary>Gets a task that completes when the client was disposed or has failed.</summary>
+    /// <summary>Gets a task that completes when the client was disposed, or the partition is gone.</summary>
     public Task Ended => _ended.Task;
 
+    /// <summary>Gets the exception that has interrupted the session, until it has restarted. Used only on the client's thread.</summary>
     public Exception? Failure => _failure;
+
+    /// <summary>Makes a call responsible for continuing after an exception. Posted work calls this before it changes anything.</summary>
+    public void Track(IOpenCall call)
+    {
+        if (!_hasEnded)
+            _calls.Add(call);
+        _unfinished = null;
+    }
+
+    /// <summary>Creates the exception for a call that a restart has ended without an effect.</summary>
+    public QuorateUnavailableException Interrupted() => Shortage.Interrupted(_failure!);
+
+    /// <summary>Gives up the session from any thread, without allocating. It replaces a cleanup for which there is no memory.</summary>
+    public void Abandon()
+    {
+        _lease.End();
+        LossSignal.FireEnded();
+    }
 
     /// <summary>Posts work for the next turn from any thread. Returns false if the session has ended.</summary>
     public bool TryPost(Action<PartitionSession> work)
@@ -133,33 +158,49 @@ internal sealed class PartitionSession
     /// <summary>Runs posted and due work. <paramref name="wereSocketsReady"/> means that a full connection may have capacity now.</summary>
     public void Process(Instant now, bool wereSocketsReady)
     {
+        if (_hasEnded)
+            return;
         if (NextWake <= now.Micros || !_posted.IsEmpty || (wereSocketsReady && _wasOutputFull) || _driver.Network.HasNewConnection)
             Try(now, static (session, at) => session.EndTurn(at));
+        if (_failure is not null)
+            Restart(now); // at once, because the output may end within a frame
     }
 
-    /// <summary>Ends the session if its core has stopped or failed. Returns whether it did.</summary>
+    /// <summary>Ends the session if its core has stopped. Returns whether it did.</summary>
     public bool TryEnd()
     {
-        if (!Core.IsStopped && _failure is null)
+        if (!Core.IsStopped)
             return false;
         End();
         return true;
     }
 
-    /// <summary>Handles any internal exception. Every grant counts as lost, and callers receive the reason.</summary>
+    /// <summary>Reports every grant as lost after an internal exception, without allocating. The core is unusable until the restart.</summary>
     public void Fail(Exception broken)
     {
-        if (_failure is not null)
-            return;
         _failure = broken;
-        string reason =
-            broken is OutOfMemoryException ? "the process is out of memory" : "of an internal error; please report it: " + broken;
-        _log.Log(LogEvent.ClientLost, 3, "the client stopped because " + reason);
-        NotifyAll();
+        if (broken is not OutOfMemoryException)
+            _unfinished = null; // it would throw again
+        Volatile.Write(ref _unservedSince, Math.Min(_unservedSince, ClientClock.Micros()));
+        Abandon();
+    }
+
+    /// <summary>Continues with a new session after <see cref="Fail"/>. If this method throws, it can be repeated.</summary>
+    public void Restart(Instant now)
+    {
+        if (!_hasEnded)
+        {
+            _log.Log(LogEvent.ClientLost, 3, "the client begins a new session because " + Shortage.Describe(_failure!));
+            Core.Reset(now, "the client was interrupted", now.Micros + Shortage.RetryMicros);
+            _calls.RestartAll();
+        }
+        _failure = null;
     }
 
     private void EndTurn(Instant now)
     {
+        _unfinished?.Invoke(this);
+        _unfinished = null;
         RunPosted();
         Core.Poll(now);
         if (!Renew())
@@ -167,6 +208,9 @@ internal sealed class PartitionSession
         _wasOutputFull = Core.IsOutputFull;
         Volatile.Write(ref _unservedSince, Core.IsServed ? Instant.Never : Math.Min(_unservedSince, now.Micros));
         NotifyLeft(now.Micros);
+        _calls.Sweep(now.Micros);
+        if (Core.IsServed)
+            MemoryReserve.Refill(now.Micros);
     }
 
     private void Try(Instant now, Action<PartitionSession, Instant> half)
@@ -177,7 +221,7 @@ internal sealed class PartitionSession
         {
             half(this, now);
         }
-        catch (Exception broken)
+        catch (Exception broken) when (broken is not OutOfMemoryException)
         {
             Fail(broken);
         }
@@ -185,36 +229,17 @@ internal sealed class PartitionSession
 
     private void End()
     {
-        try
-        {
-            Core.Stop(); // from here on other threads may use the core, so it must not hold a channel
-        }
-        catch (Exception broken)
-        {
-            Fail(broken);
-        }
+        Core.Stop(); // from here on other threads may use the core, so it must not hold a channel
         lock (_ending)
         {
             _hasEnded = true;
             Interlocked.MemoryBarrier(); // either Deliver sees the end, or its work is seen here
             _lease.End();
+            _calls.Clear();
             Drain();
             NotifyLeft(Instant.Never);
         }
         _ended.TrySetResult();
-    }
-
-    /// <summary>Notifies all holders and waiters after an internal error, as far as the core still can.</summary>
-    private void NotifyAll()
-    {
-        try
-        {
-            Core.Close();
-        }
-        catch (Exception again)
-        {
-            _log.Log(LogEvent.ClientLost, 3, "some callers could not be notified of the failure: " + again.Message);
-        }
     }
 
     /// <summary>Publishes the session's expiry to other threads. Returns false if one of them has already found it expired.</summary>
@@ -236,7 +261,11 @@ internal sealed class PartitionSession
     private void RunPosted()
     {
         while (_posted.TryDequeue(out var work))
+        {
+            _unfinished = work;
             work(this);
+            _unfinished = null;
+        }
     }
 
     private void NotifyLeft(long now)

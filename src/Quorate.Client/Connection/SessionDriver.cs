@@ -26,6 +26,9 @@ internal sealed class SessionDriver : ILoopClient
     private long _nextWake;
     private bool _hasInput;
 
+    /// <summary>The time of the next attempt to restart after an exception, or null while the driver runs.</summary>
+    private long? _restartAt;
+
     /// <summary>Creates the driver. <paramref name="through"/> may wrap the network of sockets.</summary>
     public SessionDriver(SslClientAuthenticationOptions? tls, Func<INetwork, Action<Action>, INetwork>? through)
     {
@@ -48,13 +51,13 @@ internal sealed class SessionDriver : ILoopClient
         {
             if (HasEnded)
                 return false;
-            _joining.Add(session);
-            _hasJoining = true;
             if (_loop is null)
             {
                 _loop = ClientLoop.Reserve();
                 _loop.Join(this);
             }
+            _joining.Add(session);
+            _hasJoining = true;
         }
         OnWorkPosted();
         return true;
@@ -70,31 +73,43 @@ internal sealed class SessionDriver : ILoopClient
     /// <inheritdoc cref="AnsweredCalls.Add"/>
     public void ResumeCaller(IThreadPoolWorkItem call, bool batchesRequests) => _loop!.ResumeCaller(call, batchesRequests);
 
-    public long PrepareWait(PolledSockets sockets) => _sockets.PrepareWait(sockets) ? _nextWake : 0;
+    public long PrepareWait(PolledSockets sockets) => _restartAt ?? (_sockets.PrepareWait(sockets) ? _nextWake : 0);
 
     public void Receive(Instant now, PolledSockets sockets)
     {
-        _hasInput = _sockets.IsReady(sockets);
+        _hasInput = _restartAt is null && _sockets.IsReady(sockets);
         if (!_hasInput)
             return;
         BeginTurn(now);
-        Try(static driver => driver._sockets.Read());
+        _sockets.Read();
+    }
+
+    /// <summary>Interrupts every session, because the state of the connections is unknown.</summary>
+    public void Fail(Exception broken)
+    {
+        _restartAt = ClientClock.Micros() + Shortage.RetryMicros;
+        foreach (var session in _sessions)
+            session.Fail(broken);
     }
 
     public void Process(Instant now)
     {
-        if (!_hasInput && _nextWake > now.Micros && Volatile.Read(ref _hasWork) == 0)
+        if (_restartAt <= now.Micros)
+            Restart(now);
+        if (_restartAt is not null || (!_hasInput && _nextWake > now.Micros && Volatile.Read(ref _hasWork) == 0))
             return;
         Interlocked.Exchange(ref _hasWork, 0); // work that is posted from here on requests another turn
         if (_hasJoining)
             TakeJoining(now);
         if (!_hasInput)
             BeginTurn(now);
-        Try(static driver => driver.RunPosted());
+        RunPosted();
         foreach (var session in _sessions)
             session.Process(now, _hasInput);
-        Try(static driver => driver.Send());
-        _sessions.RemoveAll(static session => session.TryEnd());
+        Send();
+        for (int i = 0; i < _sessions.Count; i++)
+            if (_sessions[i].TryEnd())
+                _sessions.RemoveAt(i--);
         _nextWake = Network.HasWork ? 0 : Instant.Never;
         foreach (var session in _sessions)
             _nextWake = Math.Min(_nextWake, session.NextWake);
@@ -143,18 +158,17 @@ internal sealed class SessionDriver : ILoopClient
         _sockets.Flush();
     }
 
-    /// <summary>Runs work on the connections. If it throws, their state is unknown, so every session fails.</summary>
-    private void Try(Action<SessionDriver> work)
+    private void Restart(Instant now)
     {
-        try
-        {
-            work(this);
-        }
-        catch (Exception broken)
-        {
-            foreach (var session in _sessions)
-                session.Fail(broken);
-        }
+        _restartAt = now.Micros + Shortage.RetryMicros;
+        if (ClientThreads.Losses.HasPending)
+            return; // ending the old sessions would release grants whose holders have not been notified
+        _sockets.Dispose();
+        Network.Abort();
+        foreach (var session in _sessions)
+            session.Restart(now);
+        _restartAt = null;
+        _nextWake = 0;
     }
 
     private void End()

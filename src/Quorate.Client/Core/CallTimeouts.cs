@@ -15,6 +15,8 @@ internal sealed class CallTimeouts(SessionChannel channel, long timeoutMicros)
             ? Math.Max(call.StartedAt, channel.UnservedSince) + timeoutMicros
             : Instant.Never;
 
+    public void Clear() => _calls.Clear();
+
     public void Start(Call call)
     {
         call.StartedAt = channel.Now;

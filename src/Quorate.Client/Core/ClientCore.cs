@@ -137,6 +137,32 @@ internal sealed class ClientCore : IConnectionOwner, ISessionOwner
         _session.Close();
     }
 
+    /// <summary>
+    /// Gives up the session after an exception, and forgets all calls without notifying them, except those that wait for a route. The next
+    /// connection begins at <paramref name="dialAt"/>. If this method throws, it can be repeated.
+    /// </summary>
+    public void Reset(Instant now, string reason, long dialAt)
+    {
+        _channel.Now = now.Micros;
+        _isBroken = _isInPiece = false;
+        NextWake = 0;
+        _timeouts.Clear();
+        _reads.Clear();
+        Commands.Clear();
+        Queries.Clear();
+        Waiters.Clear();
+        Follows.Clear();
+        Registrations.Clear();
+        Connects.Clear();
+        _addresses?.OnUnavailable(reason);
+        _session.Disconnect(reason, isPlanned: true);
+        _session.Lose(reason);
+        _dialer.RetryImmediately(dialAt);
+        Routes.QueryAgain();
+        if (IsClosed)
+            _session.Close();
+    }
+
     void IConnectionOwner.OnConnected(Connection connection)
     {
         NextWake = 0;
@@ -151,7 +177,7 @@ internal sealed class ClientCore : IConnectionOwner, ISessionOwner
         {
             return _isBroken ? bytes.Length : ReceiveFrames(connection, bytes);
         }
-        catch (Exception broken) when (OnBroken is not null)
+        catch (Exception broken) when (OnBroken is not null && broken is not OutOfMemoryException)
         {
             _isBroken = true;
             OnBroken(broken);
@@ -180,6 +206,7 @@ internal sealed class ClientCore : IConnectionOwner, ISessionOwner
             used += 4 + frame.Length;
             if (!Receive(frame))
                 _session.Disconnect(ClientLimits.UnreadableFrame);
+            Follows.EndUpdate();
         }
         return used;
     }

@@ -210,6 +210,15 @@ internal sealed class CommandWindow(SessionChannel channel, CallTimeouts timeout
         }
     }
 
+    /// <summary>Forgets all calls without notifying them.</summary>
+    public void Clear()
+    {
+        Array.Clear(_inFlight);
+        _unsent.Clear();
+        _uploading = null;
+        OnSessionEnded();
+    }
+
     public void Close()
     {
         RequeueUpload();
@@ -281,19 +290,9 @@ internal sealed class CommandWindow(SessionChannel channel, CallTimeouts timeout
         if (!command.IsWanted)
             return;
         if (channel.IsOutdated(command))
-        {
             Fail(command, "");
-            return;
-        }
-        try
-        {
+        else
             Transmit(command);
-        }
-        catch (OutOfMemoryException) when (command.Number == 0)
-        {
-            _unsent.Add(command); // the client stops, and fails only the commands that it knows
-            throw;
-        }
     }
 
     private void Transmit(Command command)

@@ -27,6 +27,9 @@ internal sealed class ConnectCalls(SessionChannel channel, CallTimeouts timeouts
             timeouts.Stop(call);
     }
 
+    /// <summary>Forgets all calls without notifying them.</summary>
+    public void Clear() => _calls.Clear();
+
     public void CompleteAll()
     {
         foreach (var call in _calls)

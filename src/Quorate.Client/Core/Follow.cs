@@ -46,6 +46,9 @@ internal abstract class Follow(PrimitiveKind kind, byte[] name, byte[] from, byt
     /// <summary>Gets whether the initial rows have been reported.</summary>
     public bool HasBegun { get; private set; }
 
+    /// <summary>Gets or sets whether an exception has interrupted an update. Resuming could then skip or repeat a change.</summary>
+    internal bool IsDamaged { get; set; }
+
     internal long Id { get; set; }
 
     /// <summary>Gets or sets the id of the pending page request, or 0.</summary>

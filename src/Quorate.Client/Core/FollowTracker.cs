@@ -28,6 +28,9 @@ internal sealed class FollowTracker(
     /// <summary>The last branch that the member has named on this connection, or 0.</summary>
     private uint _branch;
 
+    /// <summary>The follow whose state is being changed.</summary>
+    private Follow? _updating;
+
     /// <summary>
     /// Gets or sets the version of the newest reply on this connection. All changes up to that version were sent before the reply, so a
     /// follow of rows that rarely change can resume from a recent version, too.
@@ -115,7 +118,9 @@ internal sealed class FollowTracker(
 
     private void WriteFollow(Follow follow)
     {
+        _updating = follow;
         follow.EnterHistory(channel.History);
+        EndUpdate();
         long version = follow.CompleteVersion;
 #if MUTANTS
         if (Mutants.On(Mutant.FollowListsFirst))
@@ -170,6 +175,7 @@ internal sealed class FollowTracker(
         channel.Observe(version);
         if (!_follows.TryGetValue(id, out var follow))
             return true;
+        _updating = follow;
         Mutants.Swap(Mutant.FollowListsFirst, ref continues, true);
         if (isElsewhere && ++follow.MembersTried < dialer.Servers.Count)
             leaveMember("the member has loaded a snapshot without the changes that a watch needs"); // watches.md §4
@@ -259,6 +265,7 @@ internal sealed class FollowTracker(
         channel.Observe(version);
         if (!_follows.TryGetValue(id, out var follow))
             return true;
+        _updating = follow;
         follow.Receive(key, version, exists, value, isLast);
         Mutants.Swap(Mutant.FollowGoesOnFromPart, ref isLast, true);
         if (!isLast)
@@ -274,6 +281,7 @@ internal sealed class FollowTracker(
     {
         if (!_pages.Remove(id, out var follow))
             return true;
+        _updating = follow;
         follow.PageId = 0;
         if (code != AnswerCode.Done)
         {
@@ -321,6 +329,18 @@ internal sealed class FollowTracker(
         Pause(follow);
         follow.OnUnavailable(reason);
     }
+
+    /// <summary>Forgets all calls without notifying them.</summary>
+    public void Clear()
+    {
+        _updating?.IsDamaged = true;
+        EndUpdate();
+        _follows.Clear();
+        _pages.Clear();
+    }
+
+    /// <summary>Reports that the last frame was handled without an exception.</summary>
+    public void EndUpdate() => _updating = null;
 
     public void FailAll(string reason)
     {

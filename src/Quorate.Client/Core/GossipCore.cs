@@ -77,6 +77,9 @@ internal sealed class GossipCore(INetwork network, ClientSettings settings, stri
     public bool IsServed { get; private set; }
     public bool IsClosed { get; private set; }
 
+    /// <summary>Gets whether a new core could take over: this one has no connection, and the root knows its cluster, if it has one.</summary>
+    public bool IsReplaceable => _connection is null && (_cluster == 0 || settings.Identity.Id != 0);
+
     /// <summary>Gets why the last connection or attempt ended.</summary>
     public string LastError { get; private set; } = "no response";
 

@@ -37,12 +37,20 @@ internal sealed class GroupResolver(SessionChannel channel, QueryTracker queries
         }
         if (!call.Call.WaitsIndefinitely)
             call.Deadline = channel.Now + timeoutMicros;
-        route.Add(call);
-        if (_routes.Contains(route))
-            return;
-        route.PendingReason = null;
-        _routes.Add(route);
-        SendQuery(route);
+        if (!_routes.Contains(route))
+        {
+            route.PendingReason = null;
+            _routes.Add(route);
+            SendQuery(route);
+        }
+        route.Add(call); // last, so that this method can be repeated after an exception
+    }
+
+    /// <summary>Repeats the queries that the core has forgotten.</summary>
+    public void QueryAgain()
+    {
+        foreach (var route in _routes.ToArray())
+            SendQuery(route);
     }
 
     private void SendQuery(GroupRoute route, GroupOperation operation = GroupOperation.Describe)
@@ -69,10 +77,8 @@ internal sealed class GroupResolver(SessionChannel channel, QueryTracker queries
 
     public void FailAll(string reason)
     {
-        var routes = _routes.ToArray();
-        _routes.Clear();
-        foreach (var route in routes)
-            route.FailAll(RouteFailure.Unavailable, reason);
+        foreach (var route in _routes.ToArray())
+            Fail(route, RouteFailure.Unavailable, reason);
     }
 
     private void OnRouteReply(GroupRoute route, GroupOperation operation, AnswerCode code, ref ByteReader r)
@@ -113,8 +119,8 @@ internal sealed class GroupResolver(SessionChannel channel, QueryTracker queries
 
     private void Fail(GroupRoute route, RouteFailure end, string reason)
     {
-        _routes.Remove(route);
         route.FailAll(end, reason);
+        _routes.Remove(route);
     }
 
     /// <summary>Reads a group's row in the catalog.</summary>

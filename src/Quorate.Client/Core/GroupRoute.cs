@@ -37,20 +37,23 @@ internal abstract class RoutedCall(Call call)
     /// <summary>Gets or sets the deadline, in monotonic microseconds.</summary>
     internal long Deadline { get; set; } = Instant.Never;
 
-    internal bool IsDequeued { get; set; }
+    internal LinkedListNode<RoutedCall>? Node { get; set; }
+
+    internal bool IsDequeued => Node?.List is null;
 
     /// <summary>Determines whether the call must keep waiting because its partition is being created again.</summary>
     protected internal virtual bool MustWait(GroupRow group) => false;
 
     protected internal abstract void OnFound(GroupRow group);
 
-    /// <summary>Reports that the call will not be routed. If its caller still waits, the reason is reported afterward.</summary>
+    /// <summary>Reports that the call will not be routed.</summary>
     protected internal abstract void OnEnded();
 }
 
 /// <summary>
 /// Caches the partitions of a group (partitions.md §1) and holds the calls that wait for them. The root is queried when a call needs them,
-/// and repeatedly while the group is being created. Only the root partition's core uses this class.
+/// and repeatedly while the group is being created. Only the root partition's core uses this class. A call leaves the queue only after its
+/// callback has returned, so that an exception cannot lose it.
 /// </summary>
 internal sealed class GroupRoute(string name)
 {
@@ -85,7 +88,8 @@ internal sealed class GroupRoute(string name)
 
     internal void Add(RoutedCall call)
     {
-        _waiting.AddLast(call);
+        _byDeadline.EnsureCapacity(_byDeadline.Count + 1);
+        call.Node = _waiting.AddLast(call);
         if (call.Deadline != Instant.Never)
             _byDeadline.Enqueue(call);
     }
@@ -97,8 +101,7 @@ internal sealed class GroupRoute(string name)
         {
             if (node.Value.Call != call)
                 continue;
-            node.Value.IsDequeued = true;
-            _waiting.Remove(node);
+            Dequeue(node.Value);
             node.Value.OnEnded();
             return true;
         }
@@ -109,26 +112,20 @@ internal sealed class GroupRoute(string name)
     internal bool RouteCalls(GroupRow group)
     {
         Group = group;
-        for (int left = _waiting.Count; left > 0 && TryTake(out var call); left--)
+        foreach (var call in _waiting.ToArray())
         {
-            if (call.MustWait(group))
-                Requeue(call);
-            else
-                call.OnFound(group);
+            if (call.IsDequeued || call.MustWait(group))
+                continue;
+            call.OnFound(group);
+            Dequeue(call);
         }
         return _waiting.Count == 0;
-    }
-
-    private void Requeue(RoutedCall call)
-    {
-        call.IsDequeued = false;
-        _waiting.AddLast(call);
     }
 
     internal void FailAll(RouteFailure end, string reason)
     {
         LastFailure = end;
-        while (TryTake(out var call))
+        while (_waiting.First?.Value is { } call)
             Fail(call, reason);
     }
 
@@ -137,33 +134,28 @@ internal sealed class GroupRoute(string name)
     {
         while (NextDeadline <= now)
         {
-            var late = _byDeadline.Dequeue();
-            late.IsDequeued = true;
-            _waiting.Remove(late);
+            var late = _byDeadline.Peek();
             LastFailure = PendingReason is null || connectionError.Length > 0 ? RouteFailure.Unavailable : RouteFailure.Creating;
             Fail(late, LastFailure == RouteFailure.Creating ? PendingReason! : connectionError);
         }
     }
 
-    /// <summary>Fails a call that has left the queue.</summary>
     internal void Fail(RoutedCall call, RouteFailure end)
     {
         LastFailure = end;
         Fail(call, "");
     }
 
-    private static void Fail(RoutedCall call, string reason)
+    private void Fail(RoutedCall call, string reason)
     {
-        call.OnEnded();
         call.Call.OnUnavailable(reason);
+        call.OnEnded();
+        Dequeue(call);
     }
 
-    private bool TryTake(out RoutedCall call)
+    private void Dequeue(RoutedCall call)
     {
-        call = _waiting.First?.Value!;
-        if (call is null)
-            return false;
-        _waiting.RemoveFirst();
-        return call.IsDequeued = true;
+        if (!call.IsDequeued)
+            _waiting.Remove(call.Node!);
     }
 }

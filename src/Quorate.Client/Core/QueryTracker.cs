@@ -52,6 +52,13 @@ internal sealed class QueryTracker(SessionChannel channel, CallTimeouts timeouts
         timeouts.Stop(query);
     }
 
+    /// <summary>Forgets all calls without notifying them.</summary>
+    public void Clear()
+    {
+        _byId.Clear();
+        _inOrder.Clear();
+    }
+
     public void Requeue()
     {
         CarriesMessages = false;

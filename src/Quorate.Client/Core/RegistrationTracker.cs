@@ -130,6 +130,9 @@ internal sealed class RegistrationTracker(SessionChannel channel, CallTimeouts t
                 Fail(registration, reason);
     }
 
+    /// <summary>Forgets all calls without notifying them.</summary>
+    public void Clear() => _registrations.Clear();
+
     public void Close()
     {
         foreach (var registration in _registrations.ToArray())

@@ -31,8 +31,11 @@ internal readonly ref struct RowEvent
     /// <summary>Gets the index of the partition to which the cursor belongs.</summary>
     public int Partition { get; init; }
 
+    /// <summary>Appends the whole event, or nothing if there is no memory for it.</summary>
     public void Write(ByteWriter into)
     {
+        const int MaxOtherBytes = 128;
+        into.Ensure(Key.Length + Value.Length + MaxOtherBytes);
         into.Byte((byte)Kind);
         into.Bool(IsExisting);
         into.Int64(Version);

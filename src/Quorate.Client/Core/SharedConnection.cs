@@ -67,6 +67,8 @@ internal sealed class SharedConnection : Multiplexer
         Fail(CloseReason.None);
     }
 
+    public void AbortSocket() => Socket.Abort();
+
     public void Poll()
     {
         if (IsClosed)

@@ -67,6 +67,14 @@ internal sealed class SharedConnections(INetwork network, int pingSlot) : INetwo
             connection.Trim();
     }
 
+    /// <summary>Drops the connections without notifying the owners of their channels.</summary>
+    public void Abort()
+    {
+        foreach (var connection in _connections)
+            connection.AbortSocket();
+        _connections.Clear();
+    }
+
     public Connection Connect(string address, IConnectionOwner owner) => Connect(address, owner, dialsAgain: false);
 
     /// <summary>Opens a channel or a plain connection.</summary>

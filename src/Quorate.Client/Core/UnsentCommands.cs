@@ -44,6 +44,14 @@ internal sealed class UnsentCommands
         _ordinary.Enqueue((command, _lastPosition));
     }
 
+    /// <summary>Forgets all calls without notifying them.</summary>
+    public void Clear()
+    {
+        _ordinary.Clear();
+        _urgent.Clear();
+        _delayedLocks.Clear();
+    }
+
     public Command TakeFirst()
     {
         if (IsUrgentFirst)

@@ -245,6 +245,15 @@ internal sealed class WaiterTracker(
                 Fail(waiter, reason);
     }
 
+    /// <summary>Forgets all calls without notifying them.</summary>
+    public void Clear()
+    {
+        _waiters.Clear();
+        _waitDeadlines.Clear();
+        _holdDeadlines.Clear();
+        _watches.Clear();
+    }
+
     public void Close()
     {
         foreach (var waiter in _waiters.ToArray())

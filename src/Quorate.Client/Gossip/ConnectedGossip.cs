@@ -8,7 +8,30 @@ internal sealed class ConnectedGossip(ConnectedClient client, string name) : Quo
 {
     public override string Name => name;
 
-    public GossipClientConnection Connection => client.GetGossipConnection(name);
+    /// <summary>Gets how long a member may wait for a change: half of the time after which it counts as hanging.</summary>
+    public int WatchMillis => (int)client.SessionTimeout.TotalMilliseconds / 6;
+
+    /// <inheritdoc cref="GossipClientConnection.SendAsync"/>
+    public async Task<byte[]> SendAsync(GossipFrame kind, byte[] arguments, bool isWatching, CancellationToken cancellationToken)
+    {
+        while (true)
+        {
+            GossipClientConnection? connection = null;
+            try
+            {
+                connection = client.GetGossipConnection(name);
+                return await connection.SendAsync(kind, arguments, isWatching, cancellationToken).ConfigureAwait(false);
+            }
+            catch (Exception failure) when (isWatching && client.Outlasts(failure))
+            {
+                await Shortage.PauseAsync(cancellationToken).ConfigureAwait(false);
+            }
+            finally
+            {
+                connection?.EndUse();
+            }
+        }
+    }
 
     public ConnectedClient Client => client;
 

@@ -5,8 +5,11 @@ using Quorate.Wire;
 
 namespace Quorate.Client;
 
-/// <summary>Runs the <see cref="GossipCore"/> of one group on a client loop, and lets any thread send requests through it.</summary>
-[SuppressMessage("Design", "CA1001", Justification = "The loop's thread disposes the network when the line ends.")]
+/// <summary>
+/// Runs the <see cref="GossipCore"/> of one group on a client loop, and lets any thread send requests through it. It ends after an
+/// exception, or after a session timeout without a call or a socket. The next call then creates another.
+/// </summary>
+[SuppressMessage("Design", "CA1001", Justification = "The loop's thread disposes the network when the connection ends.")]
 internal sealed class GossipClientConnection : ILoopClient
 {
     private readonly ConnectedClient _client;
@@ -18,24 +21,30 @@ internal sealed class GossipClientConnection : ILoopClient
     private readonly GossipCore _core;
     private readonly ClientLoop _loop;
     private volatile bool _hasEnded;
-    private Exception? _failure;
+    private volatile Exception? _failure;
+
+    /// <summary>The number of calls, beginning with its creator's. It is negative once the connection accepts no more.</summary>
+    private int _uses = 1;
+
+    private long _endAt = Instant.Never;
     private bool _isReady;
 
     public GossipClientConnection(ConnectedClient client, QuorateClientOptions options, ClientSettings settings, string group)
     {
         _client = client;
         _group = group;
-        WatchMillis = settings.SessionTimeoutMillis / 6;
         _network = new ClientNetwork(Post, options.Tls);
         _core = new GossipCore(options.WrapNetwork?.Invoke(_network, Post) ?? _network, settings, group);
         _loop = ClientLoop.Reserve();
         _loop.Join(this);
     }
 
-    /// <summary>Gets how long a member may wait for a change: half of the time after which it counts as hanging.</summary>
-    public int WatchMillis { get; }
+    public bool HasEnded => _ended.Task.IsCompleted;
 
-    public bool HasEnded => _hasEnded;
+    /// <summary>Keeps the connection until <see cref="EndUse"/>. Returns false if it is ending.</summary>
+    public bool TryUse() => _failure is null && Interlocked.Increment(ref _uses) > 0;
+
+    public void EndUse() => Interlocked.Decrement(ref _uses);
 
     /// <summary>
     /// Sends a request and returns its response, or throws for any code but Done. A request that is part of a watch ignores the operation
@@ -55,6 +64,9 @@ internal sealed class GossipClientConnection : ILoopClient
         using var deadline = Deadline.After(timeout);
         using var expiring = deadline?.Token.UnsafeRegister(_ => Post(() => call.Expire(timeout!.Value)), null);
         using var canceling = cancellationToken.UnsafeRegister((_, token) => Post(() => call.Cancel(token)), null);
+        await Task.WhenAny(call.Answer, _ended.Task).ConfigureAwait(false);
+        if (_failure is { } failure)
+            call.Interrupt(failure);
         return await call.Answer.ConfigureAwait(false);
     }
 
@@ -64,27 +76,29 @@ internal sealed class GossipClientConnection : ILoopClient
         return _ended.Task;
     }
 
-    long ILoopClient.PrepareWait(PolledSockets sockets) => _network.PrepareWait(sockets) ? _core.NextWake : 0;
+    long ILoopClient.PrepareWait(PolledSockets sockets) =>
+        _network.PrepareWait(sockets) && _failure is null ? Math.Min(_core.NextWake, _endAt) : 0;
 
     void ILoopClient.Receive(Instant now, PolledSockets sockets) => _isReady = _network.IsReady(sockets);
 
+    void ILoopClient.Fail(Exception broken) => _failure = broken;
+
     void ILoopClient.Process(Instant now)
     {
-        if (!_isReady && _core.NextWake > now.Micros && _posted.IsEmpty)
-            return;
-        try
-        {
-            _core.BeginTurn(now);
-            _network.Read();
-            RunPosted();
-            _core.Poll(now);
-            _network.Flush();
-        }
-        catch (Exception broken)
-        {
-            _failure = broken; // every caller receives it
-            _core.Close();
-        }
+        if (_failure is not null || (_endAt <= now.Micros && Interlocked.CompareExchange(ref _uses, int.MinValue, 0) == 0))
+            End();
+        else if (_isReady || Math.Min(_core.NextWake, _endAt) <= now.Micros || !_posted.IsEmpty)
+            Turn(now);
+    }
+
+    private void Turn(Instant now)
+    {
+        _core.BeginTurn(now);
+        _network.Read();
+        RunPosted();
+        _core.Poll(now);
+        _network.Flush();
+        _endAt = _core.IsReplaceable ? now.Micros + _client.TimeoutMicros : Instant.Never;
         if (_core.IsClosed)
             End();
     }
@@ -102,7 +116,7 @@ internal sealed class GossipClientConnection : ILoopClient
 
     private void RunPosted()
     {
-        while (_posted.TryDequeue(out var work))
+        while (_failure is null && _posted.TryDequeue(out var work))
             work();
     }
 
@@ -119,9 +133,7 @@ internal sealed class GossipClientConnection : ILoopClient
     }
 
     private Exception Unavailable(string reason, TimeSpan waited) =>
-        _failure is { } failure ? ConnectedClient.InternalError(failure)
-        : _core.IsClosed ? _client.Closed()
-        : _client.NoAnswer($"the group \"{_group}\"", waited, reason);
+        _core.IsClosed ? ConnectedClient.Closed() : _client.NoAnswer($"the group \"{_group}\"", waited, reason);
 
     /// <summary>A gossip request and the task that its caller awaits.</summary>
     private sealed class Request(GossipClientConnection owner, GossipFrame kind, byte[] arguments) : GossipCall(kind, arguments)
@@ -134,6 +146,14 @@ internal sealed class GossipClientConnection : ILoopClient
         {
             owner._core.Cancel(this);
             _answer.TrySetCanceled(cancellationToken);
+        }
+
+        public void Interrupt(Exception failure)
+        {
+            if (MayRepeat)
+                _answer.TrySetException(Shortage.Interrupted(failure));
+            else
+                OnOutcomeUnknown("the client was interrupted because " + Shortage.Describe(failure));
         }
 
         public void Expire(TimeSpan timeout)

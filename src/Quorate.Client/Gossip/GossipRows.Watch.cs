@@ -72,7 +72,7 @@ internal sealed partial class GossipRows
             w =>
             {
                 w.Int64(position);
-                w.Int32(_group.Connection.WatchMillis);
+                w.Int32(_group.WatchMillis);
             },
             cancellationToken,
             isWatching: true

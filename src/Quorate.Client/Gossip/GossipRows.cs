@@ -36,7 +36,7 @@ internal sealed partial class GossipRows
         w.Sized(_name);
         w.Sized(key);
         rest?.Invoke(w);
-        return _group.Connection.SendAsync(frame, w.Written.ToArray(), isWatching, cancellationToken);
+        return _group.SendAsync(frame, w.Written.ToArray(), isWatching, cancellationToken);
     }
 
     /// <summary>Reads the siblings of one entry.</summary>

@@ -1,4 +1,3 @@
-using System.Collections.Concurrent;
 using System.Text;
 using Quorate.Client.Core;
 using Quorate.Wire;
@@ -9,13 +8,13 @@ namespace Quorate.Client;
 internal sealed partial class ConnectedGroup : QuorateGroup
 {
     private readonly ConnectedClient _client;
-    private readonly ConcurrentDictionary<string, ConnectedIdGenerator> _generators = [];
 
     /// <summary>The clients by slot (partitions.md §1). Names in one slot always share a partition.</summary>
     private readonly PartitionClient?[] _bySlot;
 
     private volatile KeyLayout? _layout;
     private volatile KeyLayout? _formerLayout;
+    private NamedObjects<ConnectedIdGenerator>? _generators;
     private int _routing;
 
     /// <summary>Creates the default group, whose names are all in the root partition.</summary>
@@ -47,6 +46,9 @@ internal sealed partial class ConnectedGroup : QuorateGroup
 
     /// <summary>Gets whether any call of the group is being routed through the root.</summary>
     public bool IsRouting => Volatile.Read(ref _routing) != 0;
+
+    /// <summary>Gets whether a partition of the group is in use, so that its calls must keep working without the root.</summary>
+    public bool HasSession => (Route?.Group?.Partitions ?? []).Any(partition => _client.Find(partition.Number) is { HasEnded: false });
 
     public void CountRouting(int change) => Interlocked.Add(ref _routing, change);
 
@@ -101,7 +103,10 @@ internal sealed partial class ConnectedGroup : QuorateGroup
 
     /// <summary>Returns one generator per name, because ids from two generators with separate blocks would not increase together.</summary>
     public override QuorateIdGenerator GetIdGenerator(string name) =>
-        _generators.GetOrAdd(ValidateName(name), static (key, group) => new(group.RowsOf(PrimitiveKind.IdGenerator, key)), this);
+        (_generators ?? LazyInitializer.EnsureInitialized(ref _generators, CreateGenerators)).Get(ValidateName(name));
+
+    private NamedObjects<ConnectedIdGenerator> CreateGenerators() =>
+        new(StringComparer.Ordinal, name => new(RowsOf(PrimitiveKind.IdGenerator, name)), static _ => false);
 
     public override QuorateList<T> GetList<T>(string name) => new ConnectedList<T>(RowsOf(PrimitiveKind.List, name));
 

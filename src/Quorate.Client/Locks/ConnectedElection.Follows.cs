@@ -14,9 +14,10 @@ internal sealed partial class ConnectedElection
     /// <summary>The keys of the wait queue's entries. Its other rows do not affect who leads.</summary>
     private static readonly KeyRange s_entries = new([1], [2], false);
 
-    public override async IAsyncEnumerable<Holder?> FollowLeaderAsync(
-        [EnumeratorCancellation] CancellationToken cancellationToken = default
-    )
+    public override IAsyncEnumerable<Holder?> FollowLeaderAsync(CancellationToken cancellationToken = default) =>
+        Shortage.FollowAsync(client, FollowHolderAsync, cancellationToken);
+
+    private async IAsyncEnumerable<Holder?> FollowHolderAsync([EnumeratorCancellation] CancellationToken cancellationToken)
     {
         using var follow = FollowedRows.Begin(
             new DataRows(client, PrimitiveKind.Election, Name),

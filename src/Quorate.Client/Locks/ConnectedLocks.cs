@@ -106,6 +106,11 @@ internal sealed partial class ConnectedElection(PartitionClient client, WaitQueu
     public override async Task RunAsync(Func<Leadership, CancellationToken, Task> lead, CancellationToken cancellationToken = default)
     {
         ArgumentNullException.ThrowIfNull(lead);
+        await Shortage.RunAsync(client, () => LeadAsync(lead, cancellationToken), cancellationToken).ConfigureAwait(false);
+    }
+
+    private async Task LeadAsync(Func<Leadership, CancellationToken, Task> lead, CancellationToken cancellationToken)
+    {
         for (int failures = 0; ; failures++)
         {
             // Back off, so that work that always fails does not rotate the leadership in a tight loop.

@@ -9,11 +9,10 @@ namespace Quorate.Client;
 /// A waiter in a wait queue, with the caller that awaits its grant. The grant refers to the waiter but not the reverse, so that the garbage
 /// collector can find a grant that was never disposed.
 /// </summary>
-[SuppressMessage("Design", "CA1001", Justification = "Lost may be read at any time, and its source has no timer and no wait handle.")]
-internal class GrantWaiter(PartitionClient client, PrimitiveKind kind, string name) : Waiter(kind, Encoding.UTF8.GetBytes(name))
+internal class GrantWaiter(PartitionClient client, PrimitiveKind kind, string name) : Waiter(kind, Encoding.UTF8.GetBytes(name)), IOpenCall
 {
     private readonly TaskCompletionSource _left = new(TaskCreationOptions.RunContinuationsAsynchronously);
-    private readonly CancellationTokenSource _lost = new();
+    private readonly LossSignal _lost = new(client.Log);
 
     /// <summary>The caller's wait. It is cleared on success, because its task would keep the grant reachable.</summary>
     private volatile TaskCompletionSource<Grant?>? _granted = new(TaskCreationOptions.RunContinuationsAsynchronously);
@@ -55,13 +54,16 @@ internal class GrantWaiter(PartitionClient client, PrimitiveKind kind, string na
 
     protected internal override bool HasFenceEnded => View is { IsFenceOver: true };
 
-    public bool IsHeld => Volatile.Read(ref _end) == 0 && _lease is { IsAlive: true } && ClientClock.Micros() < HeldUntil;
+    public bool IsHeld =>
+        Volatile.Read(ref _end) == 0 && !_lost.HasFired && _lease is { IsAlive: true } && ClientClock.Micros() < HeldUntil;
 
     /// <summary>Gets the time on the <see cref="ClientClock"/> at which the grant ends unless it is extended, or 0 if it has ended.</summary>
     public long EndsAt => IsHeld ? Math.Clamp(_lease!.Until, 0, HeldUntil) : 0;
 
     /// <summary>Gets whether it has ended without being released, even if <see cref="Lost"/> has not fired yet.</summary>
     public bool IsLost => !IsHeld && !_wasReleased;
+
+    private bool IsAwaited => _granted is { Task.IsCompleted: false };
 
     /// <summary>Waits for the grant, under this operation name in traces. Returns null if other callers still hold it.</summary>
     public async Task<Grant?> EnterAsync(string operation, CancellationToken cancellationToken)
@@ -91,7 +93,7 @@ internal class GrantWaiter(PartitionClient client, PrimitiveKind kind, string na
     /// <summary>Joins the wait queue, unless the wait was already canceled. Called on the partition's thread.</summary>
     protected virtual void Begin(PartitionSession at)
     {
-        if (_granted is { Task.IsCompleted: false })
+        if (IsAwaited)
             at.Core.Waiters.Enter(this);
     }
 
@@ -109,8 +111,28 @@ internal class GrantWaiter(PartitionClient client, PrimitiveKind kind, string na
 
     private void BeginAt(PartitionSession at)
     {
+        at.Track(this);
         _at = at;
         Begin(at);
+    }
+
+    bool IOpenCall.IsOpenAt(PartitionSession at) => _at == at && (State != WaiterState.Out || IsAwaited);
+
+    void IOpenCall.Restart(PartitionSession at)
+    {
+        State = WaiterState.Out;
+        CurrentCommand = null;
+        if (!IsAwaited)
+            OnLost();
+        else if (IsUnrepeatable)
+            EndWait(LostWhileWaiting("the client was interrupted"));
+        else if (!client.Outlasts(at.Failure))
+            EndWait(at.Interrupted());
+        else
+        {
+            HeldUntil = Instant.Never;
+            Begin(at);
+        }
     }
 
     /// <summary>Transfers the grant to another waiter of this client. Returns false if it is no longer held.</summary>
@@ -179,12 +201,24 @@ internal class GrantWaiter(PartitionClient client, PrimitiveKind kind, string na
 
     private void PostRelease()
     {
-        if (!client.TryPostAfterRouted(_at!, at => at.LeaveAndNotify(this, _left)))
-            _left.TrySetResult();
+        try
+        {
+            if (client.TryPostAfterRouted(_at!, at => at.LeaveAndNotify(this, _left)))
+                return;
+        }
+        catch (OutOfMemoryException)
+        {
+            _at!.Abandon(); // the grant would otherwise stay held for as long as the client runs
+        }
+        _left.TrySetResult();
     }
 
     /// <summary>Posts <see cref="WaiterTracker.Limit"/>.</summary>
-    public void Limit(long begun) => _at!.TryPost(at => at.Core.Waiters.Limit(this, begun));
+    public void Limit(long begun)
+    {
+        _lost.Limit(Math.Min(ClientClock.Micros() + MaxHoldMicros, begun + ReassignAfterMicros));
+        _at!.TryPost(at => at.Core.Waiters.Limit(this, begun));
+    }
 
     /// <summary>Forgets a grant that the members have already ended.</summary>
     public void Drop()
@@ -200,30 +234,33 @@ internal class GrantWaiter(PartitionClient client, PrimitiveKind kind, string na
     /// </summary>
     public void ReleaseUndisposed()
     {
-        if (!TryEnd())
+        if (Volatile.Read(ref _end) != 0)
             return;
-        client.LogUndisposed(
-            $"the {Kind} \"{NameText}\" was never disposed. The garbage collector found the grant, "
-                + "so it is released now; use \"await using\" or RunAsync"
-        );
-        var limit = Deadline.After(TimeSpan.FromSeconds(1));
-        limit.Token.UnsafeRegister(_ => Release(), null);
-        client.Losses.Fire(_lost, then: Release);
-
-        void Release()
+        try
         {
-            limit.Dispose();
-            _at!.TryPost(at => at.Core.Waiters.Leave(this));
+            client.LogUndisposed(
+                $"the {Kind} \"{NameText}\" was never disposed. The garbage collector found the grant, "
+                    + "so it is released now; use \"await using\" or RunAsync"
+            );
+            _lost.Fire(release: PostRelease);
+            TryEnd();
+            Deadline.After(TimeSpan.FromSeconds(1)).Token.UnsafeRegister(_ => PostRelease(), null);
+        }
+        catch (OutOfMemoryException)
+        {
+            _at!.Abandon(); // an exception in a finalizer would end the process
         }
     }
 
     [SuppressMessage("Usage", "CA1816", Justification = "No caller received this grant, so it will never be disposed.")]
     protected internal override void OnGranted()
     {
-        _lease = _at!.Lease;
+        var lease = _at!.Lease;
         Group = client.GroupName;
         GrantedIn = client.Generation;
         var grant = CreateGrant(this);
+        _lease = lease;
+        _lost.Arm(lease, HeldUntil);
         Telemetry.Held(1);
         bool isTaken = _granted!.TrySetResult(grant);
         _granted = null;
@@ -261,19 +298,17 @@ internal class GrantWaiter(PartitionClient client, PrimitiveKind kind, string na
 
     protected internal override void OnLost()
     {
+        Lose();
         _left.TrySetResult();
         _granted?.TrySetException(_at!.Core.IsClosed ? client.Closed() : LostWhileWaiting("")); // it was taking over another waiter's grant
-        Lose();
     }
 
     protected internal override void OnDisplaced() => Lose();
 
     private void Lose()
     {
-        if (!TryEnd())
-            return;
-        Telemetry.Lost();
-        client.Losses.Fire(_lost);
+        _lost.Fire();
+        TryEnd();
     }
 
     protected internal override void OnLeft() => _left.TrySetResult();
@@ -303,9 +338,17 @@ internal class GrantWaiter(PartitionClient client, PrimitiveKind kind, string na
     {
         if (Interlocked.Exchange(ref _end, 1) != 0)
             return false;
+        _lost.Disarm();
         if (_lease is not null)
             Telemetry.Held(-1);
-        Volatile.Read(ref _ended)?.Cancel();
+        try
+        {
+            Volatile.Read(ref _ended)?.Cancel();
+        }
+        catch (Exception failure) when (Shortage.HasCaused(failure))
+        {
+            ThreadPoolRepair.OnFailure(failure); // the members still refuse the fenced calls that could not be ended
+        }
         return true;
     }
 }

@@ -35,8 +35,11 @@ internal sealed partial class ConnectedMap<TKey, TValue>
         }
     }
 
-    public override async IAsyncEnumerable<IReadOnlyDictionary<TKey, TValue>> FollowAsync(
-        [EnumeratorCancellation] CancellationToken cancellationToken = default
+    public override IAsyncEnumerable<IReadOnlyDictionary<TKey, TValue>> FollowAsync(CancellationToken cancellationToken = default) =>
+        Shortage.FollowAsync(client, FollowEntriesAsync, cancellationToken);
+
+    private async IAsyncEnumerable<IReadOnlyDictionary<TKey, TValue>> FollowEntriesAsync(
+        [EnumeratorCancellation] CancellationToken cancellationToken
     )
     {
         using var follow = await rows.FollowAsync(range, cancellationToken).ConfigureAwait(false);
@@ -49,9 +52,12 @@ internal sealed partial class ConnectedMap<TKey, TValue>
         }
     }
 
-    public override async IAsyncEnumerable<Entry<TKey, TValue>?> FollowAsync(
+    public override IAsyncEnumerable<Entry<TKey, TValue>?> FollowAsync(TKey key, CancellationToken cancellationToken = default) =>
+        Shortage.FollowAsync(client, token => FollowEntryAsync(key, token), cancellationToken);
+
+    private async IAsyncEnumerable<Entry<TKey, TValue>?> FollowEntryAsync(
         TKey key,
-        [EnumeratorCancellation] CancellationToken cancellationToken = default
+        [EnumeratorCancellation] CancellationToken cancellationToken
     )
     {
         byte[] only = keys.BytesOf(key);

@@ -36,7 +36,7 @@ internal sealed class ConnectedMapCache<TKey, TValue> : QuorateMapCache<TKey, TV
         (_map, _keys, _range, _maxStaleness) = (map, keys, range, options.MaxStaleness);
         (_marks, _mapHash) = (map.Rows.Client.StartChangeMarks(), ChangeMarks.HashOf(map.Name));
         Reads = new(options.MaxBytes);
-        _watching = WatchAsync(_disposed.Token);
+        _watching = Shortage.RunAsync(map.Rows.Client, () => WatchAsync(_disposed.Token), CancellationToken.None);
     }
 
     public CachedReads<Entry<TKey, TValue>?> Reads { get; }

@@ -15,9 +15,10 @@ internal sealed partial class ConnectedSet<T>
         CancellationToken cancellationToken = default
     ) => RowWatchRun<SetChange<T>>.WatchAsync(rows, KeyRange.All, after, ChangeOf, cancellationToken);
 
-    public override async IAsyncEnumerable<IReadOnlySet<T>> FollowAsync(
-        [EnumeratorCancellation] CancellationToken cancellationToken = default
-    )
+    public override IAsyncEnumerable<IReadOnlySet<T>> FollowAsync(CancellationToken cancellationToken = default) =>
+        Shortage.FollowAsync(rows.Client, FollowItemsAsync, cancellationToken);
+
+    private async IAsyncEnumerable<IReadOnlySet<T>> FollowItemsAsync([EnumeratorCancellation] CancellationToken cancellationToken)
     {
         using var follow = await rows.FollowAsync(KeyRange.All, cancellationToken).ConfigureAwait(false);
         var items = new FollowedItems(new SameItem(this));

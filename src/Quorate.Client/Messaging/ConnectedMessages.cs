@@ -83,7 +83,18 @@ internal sealed class ConnectedMessages(ConnectedClient client) : QuorateMessage
     )
     {
         ArgumentNullException.ThrowIfNull(handler);
-        client.DefaultGroup.PartitionOf(topic);
+        var partition = client.DefaultGroup.PartitionOf(topic);
+        await Shortage
+            .RunAsync(partition, () => AnswerAllAsync(topic, handler, cancellationToken), cancellationToken)
+            .ConfigureAwait(false);
+    }
+
+    private async Task AnswerAllAsync<TRequest, TReply>(
+        string topic,
+        Func<TRequest, CancellationToken, Task<TReply>> handler,
+        CancellationToken cancellationToken
+    )
+    {
         using var subscription = new Subscription(client, topic, TopicRole.Answerer, max: 1);
         while (true)
         {

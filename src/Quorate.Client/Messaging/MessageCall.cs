@@ -6,7 +6,8 @@ namespace Quorate.Client;
 
 /// <summary>A messaging request and its response. It is never sent twice.</summary>
 internal class MessageCall(ConnectedClient client, string topic, MessageOperation operation, byte[] arguments)
-    : Query(MessageLimits.Kind, Encoding.UTF8.GetBytes(topic), (byte)operation)
+    : Query(MessageLimits.Kind, Encoding.UTF8.GetBytes(topic), (byte)operation),
+        IOpenCall
 {
     private readonly TaskCompletionSource<byte[]> _answer = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
@@ -47,7 +48,7 @@ internal class MessageCall(ConnectedClient client, string topic, MessageOperatio
         WaitsIndefinitely = cancellationToken.CanBeCanceled;
         Window = window;
         if (!client.Root.TryPost(Begin))
-            _answer.TrySetException(client.Closed());
+            _answer.TrySetException(ConnectedClient.Closed());
         using var canceling = cancellationToken.UnsafeRegister(static (call, token) => ((MessageCall)call!).Cancel(token), this);
         return await _answer.Task.ConfigureAwait(false);
     }
@@ -77,11 +78,7 @@ internal class MessageCall(ConnectedClient client, string topic, MessageOperatio
 
     protected internal override void OnConnectionLost(string reason)
     {
-        Fail(
-            new QuorateOutcomeUnknownException(
-                $"The connection broke before the member answered: {reason}. The message to \"{topic}\" may or may not be delivered."
-            )
-        );
+        Fail(Unanswered(reason));
         Window?.Ended(this);
     }
 
@@ -95,8 +92,22 @@ internal class MessageCall(ConnectedClient client, string topic, MessageOperatio
 
     private void Fail(Exception reason) => _answer.TrySetException(reason);
 
+    bool IOpenCall.IsOpenAt(PartitionSession at) => !IsCompleted;
+
+    void IOpenCall.Restart(PartitionSession at)
+    {
+        if (!IsUnrepeatable && client.Outlasts(at.Failure))
+            at.Core.Queries.Submit(this);
+        else
+            Fail(IsUnrepeatable && IsSent ? Unanswered("the client was interrupted") : at.Interrupted());
+    }
+
+    private QuorateOutcomeUnknownException Unanswered(string reason) =>
+        new($"The connection broke before the member answered: {reason}. The message to \"{topic}\" may or may not be delivered.");
+
     private void Begin(PartitionSession at)
     {
+        at.Track(this);
         if (operation is MessageOperation.Publish or MessageOperation.Send)
             Window = client.Messaging.FindWaiting(topic) ?? Window;
         if (Window is { } window)
@@ -118,7 +129,7 @@ internal class MessageCall(ConnectedClient client, string topic, MessageOperatio
 /// Limits the bytes and the number of messages that a client has in flight, so that they do not delay its other calls. A single larger
 /// message is still sent. Further messages wait here in order. Used only on the client's thread.
 /// </summary>
-internal sealed class MessageWindow(int maxBytes, int max)
+internal sealed class MessageWindow(int maxBytes, int max) : IOpenCall
 {
     private readonly Queue<MessageCall> _waiting = new();
     private readonly HashSet<MessageCall> _open = [];
@@ -130,6 +141,7 @@ internal sealed class MessageWindow(int maxBytes, int max)
 
     public void Add(PartitionSession at, MessageCall call)
     {
+        at.Track(this);
         _at = at;
         Enqueue(call);
         SendWaiting();
@@ -158,6 +170,17 @@ internal sealed class MessageWindow(int maxBytes, int max)
             else
                 other.OnUnavailable(reason);
         SendWaiting();
+    }
+
+    bool IOpenCall.IsOpenAt(PartitionSession at) => true;
+
+    /// <summary>Empties the window. Its calls end by themselves.</summary>
+    void IOpenCall.Restart(PartitionSession at)
+    {
+        _waiting.Clear();
+        _open.Clear();
+        _waitingByTopic.Clear();
+        _bytes = 0;
     }
 
     private void Enqueue(MessageCall call)

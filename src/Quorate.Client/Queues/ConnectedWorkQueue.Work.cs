@@ -119,13 +119,18 @@ internal sealed partial class ConnectedWorkQueue<T>
     {
         try
         {
-            while (true)
-                await WorkOnceAsync(work, stopping.Token).ConfigureAwait(false);
+            await Shortage.RunAsync(client, WorkOnAllAsync, stopping.Token).ConfigureAwait(false);
         }
         catch
         {
             await stopping.CancelAsync().ConfigureAwait(false); // stops the other workers too
             throw;
+        }
+
+        async Task WorkOnAllAsync()
+        {
+            while (true)
+                await WorkOnceAsync(work, stopping.Token).ConfigureAwait(false);
         }
     }
 

@@ -58,6 +58,7 @@ internal sealed class ItemWaiter(PartitionClient client, DataRows rows, TakeTerm
         var taken = TakenItem.ReadAfterToken(token, ref rest);
         Id = taken.Id;
         Attempt = taken.Attempt;
+        Value = null; // an interrupted attempt may have read another item
         if (!taken.HasValue)
             return;
         Value = new ByteWriter(taken.Value.Length);

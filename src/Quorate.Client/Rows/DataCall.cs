@@ -8,7 +8,7 @@ namespace Quorate.Client;
 /// Carries one data operation from the caller's thread to the client's thread and back. Calls are pooled, so an operation allocates only
 /// its task. A call that ended without an answer is not reused, because the core may still refer to it.
 /// </summary>
-internal sealed class DataCall : IValueTaskSource<bool>, IThreadPoolWorkItem
+internal sealed class DataCall : IValueTaskSource<bool>, IThreadPoolWorkItem, IOpenCall
 {
     private const int KeptBytes = 4 * 1024;
     private readonly PartitionClient _client;
@@ -35,6 +35,9 @@ internal sealed class DataCall : IValueTaskSource<bool>, IThreadPoolWorkItem
     private int? _changed;
 
     private int _isSettled;
+
+    /// <summary>Whether the result waits for the thread pool. The call can be queued twice if the pool has thrown an exception.</summary>
+    private int _isReady;
 
     public DataCall(PartitionClient client, DataRows rows)
     {
@@ -75,7 +78,6 @@ internal sealed class DataCall : IValueTaskSource<bool>, IThreadPoolWorkItem
     public void Begin(DataRows rows)
     {
         _rows = rows;
-        Session = null;
         Parts = null;
         _changed = null;
         Generation = rows.Generation;
@@ -129,6 +131,7 @@ internal sealed class DataCall : IValueTaskSource<bool>, IThreadPoolWorkItem
     public void Recycle()
     {
         _answer.Reset();
+        Session = null;
         Parts = null;
         Volatile.Write(ref _isSettled, 0);
         Arguments.Trim(KeptBytes);
@@ -159,12 +162,12 @@ internal sealed class DataCall : IValueTaskSource<bool>, IThreadPoolWorkItem
         if (!_isReading)
             _rows.MarkChanged(_changed);
         if (_measurement is not { } measurement)
-            return _answer.GetResult(token);
+            return GetAnswer(token);
         using (measurement)
         {
             try
             {
-                return _answer.GetResult(token);
+                return GetAnswer(token);
             }
             catch (Exception failed)
             {
@@ -174,7 +177,15 @@ internal sealed class DataCall : IValueTaskSource<bool>, IThreadPoolWorkItem
         }
     }
 
-    ValueTaskSourceStatus IValueTaskSource<bool>.GetStatus(short token) => _answer.GetStatus(token);
+    ValueTaskSourceStatus IValueTaskSource<bool>.GetStatus(short token) =>
+        _answer.GetStatus(token) == ValueTaskSourceStatus.Pending
+            ? ValueTaskSourceStatus.Pending
+            : _failure switch
+            {
+                null => ValueTaskSourceStatus.Succeeded,
+                OperationCanceledException => ValueTaskSourceStatus.Canceled,
+                _ => ValueTaskSourceStatus.Faulted,
+            };
 
     void IValueTaskSource<bool>.OnCompleted(
         Action<object?> continuation,
@@ -207,6 +218,7 @@ internal sealed class DataCall : IValueTaskSource<bool>, IThreadPoolWorkItem
 
     private void SendCommand(PartitionSession at)
     {
+        at.Track(this);
         Session = at;
         at.Core.Commands.Submit(_write);
         EndIfFenceLost(at);
@@ -214,10 +226,23 @@ internal sealed class DataCall : IValueTaskSource<bool>, IThreadPoolWorkItem
 
     private void SendQuery(PartitionSession at)
     {
+        at.Track(this);
         Session = at;
         if (Volatile.Read(ref _isSettled) == 0)
             at.Core.Queries.Submit(_read);
         EndIfFenceLost(at);
+    }
+
+    bool IOpenCall.IsOpenAt(PartitionSession at) =>
+        (Volatile.Read(ref _isSettled) == 0 || Volatile.Read(ref _isReady) != 0) && Session == at;
+
+    /// <summary>Ends the call, because its value may be the one that does not fit into memory.</summary>
+    void IOpenCall.Restart(PartitionSession at)
+    {
+        if (Volatile.Read(ref _isSettled) != 0)
+            at.ResumeCaller(this);
+        else if (Session == at) // otherwise it has been answered and reused meanwhile
+            Fail(_isReading || _write.Number == 0 ? at.Interrupted() : OutcomeUnknown($"the client was interrupted", at.Failure));
     }
 
     /// <summary>Ends a call that had no effect, unless it can wait for its lost partition to begin again.</summary>
@@ -265,23 +290,22 @@ internal sealed class DataCall : IValueTaskSource<bool>, IThreadPoolWorkItem
     {
         if (!TrySettle())
             return;
-        if (code is AnswerCode.Done or AnswerCode.No)
-            KeepAnswer(code, rest.Bytes(rest.Remaining));
-        else
-            _failure = (code == AnswerCode.Fenced ? FindLostFence() : null) ?? _rows.Refusal(code, rest.Text());
-        if (_isWaitedFor)
-            ResumeCaller();
-        else
-            Session!.ResumeCaller(this, IsDecision);
+        KeepAnswer(code, ref rest);
+        var (session, isDecision) = (Session!, IsDecision);
+        if (!TryResumeHere())
+            session.ResumeCaller(this, isDecision);
     }
 
-    private void KeepAnswer(AnswerCode code, ReadOnlySpan<byte> payload)
+    private void KeepAnswer(AnswerCode code, ref ByteReader rest)
     {
         try
         {
             Bytes.Clear();
-            Bytes.Bytes(payload);
             _isDone = code == AnswerCode.Done;
+            if (code is AnswerCode.Done or AnswerCode.No)
+                Bytes.Bytes(rest.Bytes(rest.Remaining));
+            else
+                _failure = (code == AnswerCode.Fenced ? FindLostFence() : null) ?? _rows.Refusal(code, rest.Text());
         }
         catch (OutOfMemoryException full)
         {
@@ -289,14 +313,30 @@ internal sealed class DataCall : IValueTaskSource<bool>, IThreadPoolWorkItem
         }
     }
 
-    void IThreadPoolWorkItem.Execute() => ResumeCaller();
-
-    private void ResumeCaller()
+    /// <summary>Resumes a caller that blocks. Returns false if the call must be queued to the thread pool instead.</summary>
+    private bool TryResumeHere()
     {
-        if (_failure is { } failure)
-            _answer.SetException(failure);
+        bool isWaitedFor = _isWaitedFor;
+        if (isWaitedFor)
+            ResumeCaller();
         else
-            _answer.SetResult(_isDone);
+            Volatile.Write(ref _isReady, 1);
+        return isWaitedFor;
+    }
+
+    void IThreadPoolWorkItem.Execute()
+    {
+        if (Interlocked.Exchange(ref _isReady, 0) != 0)
+            ResumeCaller();
+    }
+
+    /// <summary>Leaves a failure to <see cref="GetAnswer"/>, because SetException allocates.</summary>
+    private void ResumeCaller() => _answer.SetResult(_isDone);
+
+    private bool GetAnswer(short token)
+    {
+        bool isDone = _answer.GetResult(token);
+        return _failure is null ? isDone : throw _failure;
     }
 
     private void Fail(Exception failure)
@@ -314,6 +354,18 @@ internal sealed class DataCall : IValueTaskSource<bool>, IThreadPoolWorkItem
         var unanswered = _client.ClientOf(KeySlot).TimedOut(_rows.ToString(), timeout); // first, because settling ends an upload
         if (!TrySettle())
             return;
+        try
+        {
+            ReportTimeout(timeout, unanswered);
+        }
+        catch (OutOfMemoryException full) when (_failure is null)
+        {
+            Throw(full);
+        }
+    }
+
+    private void ReportTimeout(TimeSpan timeout, Exception unanswered)
+    {
         if (_rows.FailsFast)
             _client.ClientOf(KeySlot).Guard.OnTimeout(_rows);
         _client.End(_isReading ? _read : _write, at => at.Core.Queries.Cancel(_read));
@@ -323,30 +375,36 @@ internal sealed class DataCall : IValueTaskSource<bool>, IThreadPoolWorkItem
             session.Deliver(at =>
             {
                 at.Core.CheckConnection();
-                Throw(_isReading || _write.Number == 0 ? unanswered : OutcomeUnknown($"no response within {timeout.TotalSeconds:0.###} s"));
+                if (_failure is null) // posted work is repeated after an exception
+                    Throw(_isReading || _write.Number == 0 ? unanswered : OutcomeUnknown($"no response within {timeout.TotalSeconds:0.###} s"));
             });
     }
 
-    private QuorateOutcomeUnknownException OutcomeUnknown(FormattableString reason) =>
+    private QuorateOutcomeUnknownException OutcomeUnknown(FormattableString reason, Exception? cause = null) =>
         new(
             $"The outcome of a write to {_rows} is unknown: {FormattableString.Invariant(reason)}. "
-                + "It took effect once or not at all; check before you retry."
+                + "It took effect once or not at all; check before you retry.",
+            cause
         );
 
     private void Abandon(Exception reason)
     {
         if (!TrySettle())
             return;
-        _client.End(_isReading ? _read : _write, at => at.Core.Queries.Cancel(_read));
-        Throw(reason);
+        try
+        {
+            _client.End(_isReading ? _read : _write, at => at.Core.Queries.Cancel(_read));
+        }
+        finally
+        {
+            Throw(reason);
+        }
     }
 
     private void Throw(Exception failure)
     {
         _failure = failure;
-        if (_isWaitedFor)
-            ResumeCaller();
-        else
+        if (!TryResumeHere())
             ThreadPool.UnsafeQueueUserWorkItem(this, preferLocal: false);
     }
 

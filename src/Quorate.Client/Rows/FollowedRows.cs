@@ -19,7 +19,7 @@ internal readonly record struct FollowStart(int Partition, FollowCursor? Cursor)
 /// Buffers the changes of a follow between the client's thread and the reader. When a slow reader exceeds its byte credit, the follow
 /// pauses and later resumes without a gap, so memory is bounded and other calls are not delayed (primitives.md §6).
 /// </summary>
-internal sealed class FollowedRows : IRowFollow
+internal sealed class FollowedRows : IRowFollow, IOpenCall
 {
     public const int MinCredit = 4 * 1024;
     private const int TotalCredit = 1024 * 1024;
@@ -112,7 +112,7 @@ internal sealed class FollowedRows : IRowFollow
             {
                 _limited?.ThrowIfReplaced();
                 if (wasPaused)
-                    Post(at => at.Core.Follows.Resume(_receiver));
+                    Post(Resume);
                 if (_fenced is { } view)
                     await view.CheckFenceAsync(cancellationToken).ConfigureAwait(false);
                 return _read;
@@ -151,8 +151,30 @@ internal sealed class FollowedRows : IRowFollow
 
     private void Begin(PartitionSession at)
     {
+        at.Track(this);
         _at = at;
         if (!_isDisposed)
+            at.Core.Follows.Begin(_receiver);
+    }
+
+    private void Resume(PartitionSession at)
+    {
+        if (_end is null)
+            at.Core.Follows.Resume(_receiver);
+    }
+
+    bool IOpenCall.IsOpenAt(PartitionSession at) => _at == at && _end is null;
+
+    void IOpenCall.Restart(PartitionSession at)
+    {
+        _receiver.IsConfirmed = false;
+        if (_receiver.IsDamaged || !_client.Outlasts(at.Failure))
+            End(at.Interrupted());
+        else if (Backlog.IsPaused)
+            return;
+        else if (_receiver.HasBegun)
+            at.Core.Follows.Resume(_receiver);
+        else
             at.Core.Follows.Begin(_receiver);
     }
 

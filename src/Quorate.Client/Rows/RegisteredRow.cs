@@ -6,7 +6,8 @@ namespace Quorate.Client;
 /// <summary>An ephemeral entry, and the handle that its caller disposes to remove it.</summary>
 internal sealed class RegisteredRow(PartitionClient client, DataRows rows, KeyFamily family, byte[] key, byte[] value)
     : Registration(rows.Kind, rows.NameBytes),
-        IAsyncDisposable
+        IAsyncDisposable,
+        IOpenCall
 {
     private readonly TaskCompletionSource _created = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private readonly TaskCompletionSource _removed = new(TaskCreationOptions.RunContinuationsAsynchronously);
@@ -138,9 +139,22 @@ internal sealed class RegisteredRow(PartitionClient client, DataRows rows, KeyFa
 
     private void Begin(PartitionSession at)
     {
+        at.Track(this);
         _at = at;
         Interlocked.MemoryBarrier();
         if (IsWanted)
+            at.Core.Registrations.Register(this);
+    }
+
+    bool IOpenCall.IsOpenAt(PartitionSession at) => _at == at && (IsTracked || !_created.Task.IsCompleted);
+
+    void IOpenCall.Restart(PartitionSession at)
+    {
+        CurrentCommand = null;
+        IsCreated = false;
+        _created.TrySetException(WasSent ? OutcomeUnknown("the client was interrupted") : at.Interrupted());
+        IsTracked = IsWanted;
+        if (IsTracked)
             at.Core.Registrations.Register(this);
     }
 

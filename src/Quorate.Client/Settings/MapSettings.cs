@@ -23,7 +23,10 @@ internal class MapSettings(string map) : ConfigurationProvider, IConfigurationSo
 
     public override string ToString() => $"the Quorate map \"{map}\"";
 
-    public async Task FollowAsync(ConnectedClient client, CancellationToken over)
+    public Task FollowAsync(ConnectedClient client, CancellationToken over) =>
+        Shortage.RunAsync(client.DefaultGroup.PartitionOf(client.Name), () => ApplyAllAsync(client, over), CancellationToken.None);
+
+    private async Task ApplyAllAsync(ConnectedClient client, CancellationToken over)
     {
         while (!over.IsCancellationRequested)
         {

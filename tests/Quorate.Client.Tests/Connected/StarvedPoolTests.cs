@@ -21,6 +21,24 @@ public sealed class StarvedPoolTests
     }
 
     [Fact]
+    public async Task Losses_are_reported_while_the_loop_of_the_client_is_blocked()
+    {
+        await using var cluster = await EmbeddedCluster.StartAsync(1, MemberFixture.Configure);
+        await using var client = cluster.Connect(o => o.SessionTimeout = TimeSpan.FromSeconds(4));
+        var queue = client.GetWorkQueue<int>("brief", new WorkQueueOptions { MaxDuration = TimeSpan.FromMilliseconds(300) });
+        await queue.AddAsync(1);
+        await using var grant = await client.GetLock("a").AcquireAsync();
+        await using var item = await queue.TakeAsync();
+        var seen = new TaskCompletionSource<(bool, bool, bool)>(TaskCreationOptions.RunContinuationsAsynchronously);
+
+        ((ConnectedClient)client).Root.Deliver(_ =>
+            seen.SetResult((item.Lost.WaitHandle.WaitOne(Wait.Timeout), grant.IsHeld, grant.Lost.WaitHandle.WaitOne(Wait.Timeout)))
+        );
+
+        Assert.Equal((true, true, true), await seen.Task);
+    }
+
+    [Fact]
     public async Task Grants_are_lost_after_the_session_timeout_and_running_work_is_canceled()
     {
         await using var cluster = await EmbeddedCluster.StartAsync(1, MemberFixture.Configure);

@@ -23,11 +23,12 @@ public sealed partial class MisbehavingHost : IDisposable
         _signaler.Start();
     }
 
-    /// <summary>Gets the variables for one process. They also limit its heap to 256 MiB.</summary>
+    /// <summary>Gets the variables for one process. They also give it two processors and a heap of 256 MiB.</summary>
     public IReadOnlyList<(string Name, string Value)> Environment =>
         [
             ("DOTNET_STARTUP_HOOKS", typeof(StartupHook).Assembly.Location),
             ("DOTNET_GCHeapHardLimit", $"{HeapBytes:x}"),
+            ("DOTNET_PROCESSOR_COUNT", "2"),
             (StartupHook.PortVariable, $"{((IPEndPoint)_listener.LocalEndpoint).Port}"),
         ];
 

@@ -62,6 +62,7 @@ internal sealed class CallerClients(QuorateMember member, ClientRoute route) : I
             ClientName = "HTTP of " + own,
             Application = "HTTP API on " + Environment.MachineName,
             IsHidden = true,
+            OutlastsShortages = false,
             ClusterName = member.Options.ClusterName,
             LoggerFactory = new MemberClientLog(member.Logger),
             Tls = Route.IsSecure ? runner.Tls!.AsClient() : null,

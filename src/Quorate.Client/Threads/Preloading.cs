@@ -1,0 +1,80 @@
+using System.Diagnostics.CodeAnalysis;
+using System.Reflection;
+using System.Runtime.CompilerServices;
+
+namespace Quorate.Client;
+
+/// <summary>
+/// Does in advance what the runtime would do at a first use. An assembly that once fails to load for lack of a descriptor, and a type that
+/// once fails to initialize for lack of memory, stay unusable until the process exits.
+/// </summary>
+[UnconditionalSuppressMessage("Trimming", "IL2026", Justification = "What the trimmer has removed is never needed.")]
+[UnconditionalSuppressMessage("Trimming", "IL2059", Justification = "What the trimmer has removed is never needed.")]
+[UnconditionalSuppressMessage("Trimming", "IL2070", Justification = "What the trimmer has removed is never needed.")]
+internal static class Preloading
+{
+    /// <summary>The assemblies whose references are needed too, by the beginnings of their names.</summary>
+    private static readonly string[] s_followed = ["Quorate", "System.Net.", "System.Security.", "System.Text.Json"];
+
+    private static readonly HashSet<string> s_loaded = [];
+    private static int s_hasPreparedClient;
+
+    /// <summary>Loads the client's assemblies, and initializes its types in the background.</summary>
+    public static void PrepareClient()
+    {
+        if (!RuntimeFeature.IsDynamicCodeSupported || Interlocked.Exchange(ref s_hasPreparedClient, 1) != 0)
+            return;
+        LoadReferences(typeof(Preloading).Assembly);
+        BackgroundStep.Start(InitializeTypes);
+    }
+
+    /// <summary>Loads the assemblies that an assembly refers to. With Native AOT, there are none.</summary>
+    public static void LoadReferences(Assembly root)
+    {
+        if (!RuntimeFeature.IsDynamicCodeSupported)
+            return;
+        lock (s_loaded)
+        {
+            foreach (var reference in root.GetReferencedAssemblies())
+                if (s_loaded.Add(reference.Name!) && TryLoad(reference) is { } loaded && IsFollowed(reference.Name!))
+                    LoadReferences(loaded);
+        }
+    }
+
+    private static bool IsFollowed(string name) => Array.Exists(s_followed, prefix => name.StartsWith(prefix, StringComparison.Ordinal));
+
+    /// <summary>Returns null for an assembly that the application was deployed without.</summary>
+    private static Assembly? TryLoad(AssemblyName name)
+    {
+        try
+        {
+            return Assembly.Load(name);
+        }
+        catch (IOException)
+        {
+            return null;
+        }
+    }
+
+    private static void Initialize(Type type)
+    {
+        if (type.ContainsGenericParameters || type.TypeInitializer is null)
+            return;
+        GC.KeepAlive(new byte[4096]); // on a full heap, this fails instead of the initializer
+        RuntimeHelpers.RunClassConstructor(type.TypeHandle);
+    }
+
+    /// <summary>Most initializers are those that the compiler generates for lambdas.</summary>
+    private static void InitializeTypes()
+    {
+        try
+        {
+            foreach (var assembly in new[] { typeof(Preloading).Assembly, typeof(Wire.TypedFrames).Assembly, typeof(Instant).Assembly })
+                Array.ForEach(assembly.GetTypes(), Initialize);
+        }
+        catch (Exception unusable) when (unusable is ReflectionTypeLoadException or TypeInitializationException)
+        {
+            return; // the application gets this exception if it ever uses the type
+        }
+    }
+}

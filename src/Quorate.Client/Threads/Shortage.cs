@@ -1,0 +1,107 @@
+using System.Net.Sockets;
+using System.Runtime.CompilerServices;
+
+namespace Quorate.Client;
+
+/// <summary>Recognizes that the process is out of memory, threads or descriptors, and lets long-running work outlast that.</summary>
+internal static class Shortage
+{
+    public const long RetryMicros = 500_000;
+    public const string NoDescriptors = "the process has no free file descriptor; look for a leak, or raise the limit (ulimit -n)";
+
+    /// <summary>Determines whether a shortage has caused an exception. The runtime also reports a thread that cannot start in this way.</summary>
+    public static bool HasCaused(Exception? failure) =>
+        failure is OutOfMemoryException or ThreadStartException || (failure is not null && HasCaused(failure.InnerException));
+
+    /// <summary>Determines whether the process is unable to open a socket at the moment.</summary>
+    public static bool LacksDescriptors()
+    {
+        try
+        {
+            new Socket(AddressFamily.InterNetwork, SocketType.Dgram, ProtocolType.Udp).Dispose();
+            return false;
+        }
+        catch (SocketException failed)
+        {
+            return failed.SocketErrorCode == SocketError.TooManyOpenSockets;
+        }
+    }
+
+    /// <summary>Describes an exception of the client itself, to follow the word "because".</summary>
+    public static string Describe(Exception failure) =>
+        !HasCaused(failure) ? "of an internal error; please report it: " + failure
+        : LacksDescriptors() ? NoDescriptors
+        : "the process is out of memory, or cannot start a thread";
+
+    /// <summary>Creates the exception for a call that an exception of the client has ended without an effect.</summary>
+    public static QuorateUnavailableException Interrupted(Exception failure) =>
+        new($"The call was interrupted because {Describe(failure)}. The client reconnects by itself; try again.", failure);
+
+    /// <summary>Waits before the next attempt. It blocks if there is no memory or thread for a timer.</summary>
+    public static Task PauseAsync(CancellationToken cancellationToken)
+    {
+        var pause = TimeSpan.FromMicroseconds(RetryMicros);
+        try
+        {
+            return Task.Delay(pause, cancellationToken);
+        }
+        catch (OutOfMemoryException)
+        {
+            Thread.Sleep(pause);
+            return Task.CompletedTask;
+        }
+    }
+
+    /// <summary>Runs long-running work, and begins it again after a shortage, so that the shortage does not stop the application's host.</summary>
+    public static async Task RunAsync(PartitionClient client, Func<Task> work, CancellationToken cancellationToken)
+    {
+        while (true)
+        {
+            try
+            {
+                await work().ConfigureAwait(false);
+                return;
+            }
+            catch (Exception failure) when (client.Outlasts(failure))
+            {
+                client.LogShortage();
+                await PauseAsync(cancellationToken).ConfigureAwait(false);
+            }
+        }
+    }
+
+    /// <summary>Returns the states of a follow, and begins it again after a shortage. A stream of changes cannot, because it would skip some.</summary>
+    public static async IAsyncEnumerable<T> FollowAsync<T>(
+        PartitionClient client,
+        Func<CancellationToken, IAsyncEnumerable<T>> begin,
+        [EnumeratorCancellation] CancellationToken cancellationToken
+    )
+    {
+        IAsyncEnumerator<T>? states = null;
+        try
+        {
+            while (true)
+            {
+                try
+                {
+                    states ??= begin(cancellationToken).GetAsyncEnumerator(cancellationToken);
+                    if (!await states.MoveNextAsync().ConfigureAwait(false))
+                        yield break;
+                }
+                catch (Exception failure) when (client.Outlasts(failure))
+                {
+                    states = null; // an iterator that throws has disposed itself
+                    client.LogShortage();
+                    await PauseAsync(cancellationToken).ConfigureAwait(false);
+                    continue;
+                }
+                yield return states.Current;
+            }
+        }
+        finally
+        {
+            if (states is not null)
+                await states.DisposeAsync().ConfigureAwait(false);
+        }
+    }
+}
