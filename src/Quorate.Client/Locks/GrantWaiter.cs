@@ -27,6 +27,9 @@ internal class GrantWaiter(PartitionClient client, PrimitiveKind kind, string na
     private int _end;
     private volatile bool _wasReleased;
 
+    /// <summary>Whether a cancellation has released the grant before its caller received it.</summary>
+    private volatile bool _isTakenBack;
+
     public string NameText { get; } = name;
 
     /// <summary>Gets the name of the lock's group as the cluster spells it, so that all holders have the same fence name.</summary>
@@ -66,6 +69,7 @@ internal class GrantWaiter(PartitionClient client, PrimitiveKind kind, string na
     private bool IsAwaited => _granted is { Task.IsCompleted: false };
 
     /// <summary>Waits for the grant, under this operation name in traces. Returns null if other callers still hold it.</summary>
+    [SuppressMessage("Usage", "CA1816", Justification = "No caller receives a grant that was taken back.")]
     public async Task<Grant?> EnterAsync(string operation, CancellationToken cancellationToken)
     {
         cancellationToken.ThrowIfCancellationRequested();
@@ -79,6 +83,12 @@ internal class GrantWaiter(PartitionClient client, PrimitiveKind kind, string na
             using var fenced = (View?.FenceEnded ?? default).UnsafeRegister(static entered => ((GrantWaiter)entered!).OnFenceEnded(), this);
             Blocking.Wait(granted);
             var grant = await granted.ConfigureAwait(false);
+            canceling.Dispose(); // waits for a cancellation that is in progress
+            if (_isTakenBack)
+            {
+                GC.SuppressFinalize(grant!);
+                throw new OperationCanceledException(cancellationToken);
+            }
             if (grant is not null)
                 measurement.Granted(Token);
             return grant;
@@ -151,6 +161,11 @@ internal class GrantWaiter(PartitionClient client, PrimitiveKind kind, string na
     {
         if (_granted?.TrySetCanceled(cancellationToken) == true)
             client.End(this, at => at.Core.Waiters.Leave(this));
+        else if (_lease is not null && Kind is PrimitiveKind.Lock or PrimitiveKind.WorkQueue && WaitDeadline == Instant.Never)
+        {
+            _isTakenBack = true; // the caller may be waiting for a blocked thread pool, and must not keep others waiting too
+            _ = ReleaseAsync();
+        }
     }
 
     /// <summary>Ends the wait because the grant of its view's fence is over. Called on any thread.</summary>
