@@ -31,11 +31,11 @@ public sealed class InstanceDiscoveryTests : IDisposable
     {
         File.Copy(Restore.SampleData.FirstFormat, Path.Join(_backups.FullName, "old.qbak"));
         var discovery = Create("127.0.0.1:1", Path.Join(_backups.FullName, below));
-        Assert.EndsWith("has not been read yet", (await discovery.RunAsync(mayForm: true)).Failure);
+        Assert.EndsWith("has not been read yet", discovery.Run(mayForm: true).Failure);
 
-        await Wait.UntilAsync(async () => (await discovery.RunAsync(mayForm: true)).Failure.Length == 0);
+        await Wait.UntilAsync(() => discovery.Run(mayForm: true).Failure.Length == 0);
 
-        Assert.Matches(evidence, (await discovery.RunAsync(mayForm: true)).Backup);
+        Assert.Matches(evidence, discovery.Run(mayForm: true).Backup);
     }
 
     private static InstanceDiscovery Create(string join, string backups = "") =>

@@ -17,7 +17,7 @@ public sealed class ZnodeAgeTests
         long zxid = CreateTtlNode(new Uri("tcp://" + member.ZooKeeper).Port, "/t", 3_600_000);
         Task<long> AgeAsync() => member.QueryAsync(running => running.Sessions.Ages.AgeOf(zxid));
         await cluster.WaitUntilAsync(async () => await AgeAsync() > 500);
-        await member.ZnodeAges.SaveAsync();
+        member.ZnodeAges.Save();
         await member.DisposeAsync();
 
         member = cluster.Start(options);

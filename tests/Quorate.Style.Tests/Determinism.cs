@@ -135,6 +135,7 @@ public sealed class Determinism
         "Quorate.Wire/Tls/",
         "Quorate.Storage/FileSystem/",
         "Quorate.Transport/Sockets/",
+        "Quorate.Transport/Threads/",
         "Quorate.Transport/Tls/",
         "Quorate.Runtime/Recorder/Capture/",
         "Quorate.Runtime/Signatures/Cryptography/",

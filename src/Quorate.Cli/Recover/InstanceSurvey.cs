@@ -74,7 +74,7 @@ internal sealed class InstanceSurvey
     /// <exception cref="CommandException">A name cannot be resolved, an instance refuses, or none answers.</exception>
     public static async Task<InstanceSurvey> TakeAsync(RecoveryClient client, QuorateOptions options)
     {
-        var discovery = await new InstanceDiscovery(options, own: default).RunAsync(mayForm: false);
+        var discovery = await Task.Run(() => new InstanceDiscovery(options, own: default).Run(mayForm: false));
         if (discovery.Failure.Length > 0)
             throw new CommandException($"cannot find all instances: {discovery.Failure}. Correct --join, or remove that name from it", 1);
         var survey = new InstanceSurvey();

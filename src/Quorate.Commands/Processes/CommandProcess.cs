@@ -20,6 +20,7 @@ internal static class CommandProcess
         Signals.Restore(Signals.ChildExited); // otherwise, the runtime might never learn that a child has exited
         StandardStreams.Install();
         Signals.Ignore(Signals.FileTooLarge); // the write fails instead, and the command reports it and cleans up
+        Transport.Sockets.OutOfMemory.EndsProcess = true;
         var heap = new ExhaustedHeap();
         ExceptionHandling.SetUnhandledExceptionHandler(failure => ExitIfExpected(failure, heap)); // the AppDomain's event would allocate
         using var signals = new TerminationSignals(ExitUnlessHandled);

@@ -147,6 +147,9 @@ internal enum LogEvent
     /// <summary>The event loop stalled, or is spinning without work.</summary>
     SlowTurn = 1500,
 
+    /// <summary>The process starves its thread pool or has no free file descriptor, log lines were lost, or periodic work failed.</summary>
+    HostResources = 1510,
+
     /// <summary>The flight recorder reports its state.</summary>
     Recorder = 1600,
 

@@ -1,3 +1,5 @@
+using System.Runtime.ExceptionServices;
+
 namespace Quorate.Storage.FileSystem;
 
 /// <summary>
@@ -15,6 +17,8 @@ internal sealed class FileDisk : IDisk, IDisposable
         _reads;
     private readonly bool _linux;
     private WorkQueue? _unsynced;
+    private volatile Exception? _crash;
+    private volatile bool _isDisposed;
 
     /// <summary>Starts the disk threads.</summary>
     /// <param name="wakeup">Called on a disk thread when work has finished, to wake the event loop.</param>
@@ -24,12 +28,18 @@ internal sealed class FileDisk : IDisk, IDisposable
         _wakeup = wakeup;
         _linux = OperatingSystem.IsLinux() && Environment.Is64BitProcess && !portable; // the calls in Libc have 64-bit offsets
         BootId = BootIdentity.Read();
-        _journal = new WorkQueue("quorate-journal", this, Finished);
-        _background = new WorkQueue("quorate-disk", this, Finished);
-        _reads = new WorkQueue("quorate-read", this, Finished);
+        _journal = StartQueue("quorate-journal");
+        _background = StartQueue("quorate-disk");
+        _reads = StartQueue("quorate-read");
     }
 
     public string BootId { get; }
+
+    /// <summary>
+    /// Gets the function that decides whether the calling thread waits for a free file descriptor. The disk then seems slow to the member,
+    /// instead of full or broken.
+    /// </summary>
+    public Func<bool> MayWaitForDescriptor { get; init; } = static () => false;
 
     /// <summary>Gets the times that it took to write and sync the journal's batches.</summary>
     public LatencyHistogram Syncs => _journal.Durations;
@@ -41,15 +51,16 @@ internal sealed class FileDisk : IDisk, IDisposable
 
     public bool Throttle(int bytes) => Background.Pause(bytes);
 
-    public string[] List(string directory) => Names(directory, Directory.GetFiles);
+    public string[] List(string directory) => WithDescriptor(() => Names(directory, Directory.GetFiles));
 
-    public string[] ListDirectories(string directory) => Names(directory, Directory.GetDirectories);
+    public string[] ListDirectories(string directory) => WithDescriptor(() => Names(directory, Directory.GetDirectories));
 
     public void CreateDirectory(string directory) => PortableFile.Guarded(directory, () => PrivateFiles.CreateDirectory(directory));
 
     public bool Exists(string path) => File.Exists(path);
 
-    public IDiskFile Open(string path, bool create) => _linux ? new LinuxFile(path, create) : new PortableFile(path, create);
+    public IDiskFile Open(string path, bool create) =>
+        WithDescriptor<IDiskFile>(() => _linux ? new LinuxFile(path, create) : new PortableFile(path, create));
 
     public void Rename(string from, string to)
     {
@@ -67,7 +78,12 @@ internal sealed class FileDisk : IDisk, IDisposable
             throw Libc.LastError(path, "unlink");
     }
 
-    public void SyncDirectory(string directory) => DurableSync.Directory(directory);
+    public void SyncDirectory(string directory) =>
+        WithDescriptor(() =>
+        {
+            DurableSync.Directory(directory);
+            return true;
+        });
 
     public IDisposable Lock(string directory)
     {
@@ -108,7 +124,7 @@ internal sealed class FileDisk : IDisk, IDisposable
             queue switch
             {
                 DiskQueue.Journal => _journal,
-                DiskQueue.Unsynced => _unsynced ??= new WorkQueue("quorate-mapped", this, Finished),
+                DiskQueue.Unsynced => _unsynced ??= StartQueue("quorate-mapped"),
                 DiskQueue.Reads => _reads,
                 _ => _background,
             }
@@ -116,6 +132,8 @@ internal sealed class FileDisk : IDisk, IDisposable
 
     public bool TryComplete(out DiskWork work)
     {
+        if (_crash is { } crash)
+            ExceptionDispatchInfo.Throw(crash);
         lock (_gate)
             return _done.TryDequeue(out work!);
     }
@@ -123,10 +141,40 @@ internal sealed class FileDisk : IDisk, IDisposable
     /// <summary>Finishes the queued work, and stops the threads.</summary>
     public void Dispose()
     {
+        _isDisposed = true;
         _journal.Dispose();
         _unsynced?.Dispose();
         _reads.Dispose();
         _background.Dispose();
+    }
+
+    private WorkQueue StartQueue(string name)
+    {
+        FileDescriptors.WaitForOne(MayWaitForDescriptor); // the runtime needs one to start a thread
+        return new WorkQueue(name, this, Finished, Crashed);
+    }
+
+    private T WithDescriptor<T>(Func<T> open)
+    {
+        while (true)
+        {
+            try
+            {
+                return open();
+            }
+            catch (DiskException failure)
+                when (FileDescriptors.IsShortage(failure.GetBaseException().HResult) && !_isDisposed && MayWaitForDescriptor())
+            {
+                Thread.Sleep(FileDescriptors.RetryMillis);
+            }
+        }
+    }
+
+    /// <summary>Passes an exception of a disk thread to the event loop, so that it stops the member and not the process.</summary>
+    private void Crashed(Exception failure)
+    {
+        _crash = failure;
+        _wakeup();
     }
 
     private void Finished(DiskWork work)

@@ -84,7 +84,10 @@ internal static unsafe partial class Libc
                 _ => DiskFailure.Broken,
             },
             $"{path}: {call}: {Marshal.GetPInvokeErrorMessage(error)}"
-        );
+        )
+        {
+            HResult = error,
+        };
 
     public static DiskException LastError(string path, string call) => Error(path, call, Marshal.GetLastPInvokeError());
 }

@@ -18,11 +18,11 @@ internal sealed class WorkQueue : IDisposable
     private bool _running;
     private long _began;
 
-    public WorkQueue(string name, IDisk disk, Action<DiskWork> done)
+    public WorkQueue(string name, IDisk disk, Action<DiskWork> done, Action<Exception> crashed)
     {
         _disk = disk;
         _done = done;
-        _thread = new Thread(Loop) { Name = name, IsBackground = true };
+        _thread = new Thread(() => LoopUntilFailure(crashed)) { Name = name, IsBackground = true };
         _thread.Start();
     }
 
@@ -52,6 +52,18 @@ internal sealed class WorkQueue : IDisposable
         _wake.Set(); // it is not disposed, because work may still be added; its handle has a finalizer
         if (Thread.CurrentThread != _thread)
             _thread.Join();
+    }
+
+    private void LoopUntilFailure(Action<Exception> crashed)
+    {
+        try
+        {
+            Loop();
+        }
+        catch (Exception failure)
+        {
+            crashed(failure);
+        }
     }
 
     private void Loop()

@@ -40,25 +40,24 @@ internal static class Endpoints
         }
     }
 
-    /// <summary>Resolves a name asynchronously. Throws <see cref="NetworkException"/> if it has no address.</summary>
-    public static async Task<IPEndPoint[]> ResolveAsync(string host, int port, CancellationToken timeout)
+    /// <summary>Determines whether the Connect of a nonblocking socket has thrown only because the dial is in progress.</summary>
+    public static bool IsPending(SocketException dial) =>
+        dial.SocketErrorCode is SocketError.WouldBlock or SocketError.InProgress or SocketError.IOPending;
+
+    /// <summary>Closes a connection so that the peer reads the end of the stream, even if its own data is unread.</summary>
+    public static void Disconnect(Socket socket)
     {
         try
         {
-            return Array.ConvertAll(
-                await Dns.GetHostAddressesAsync(host, timeout).WaitAsync(timeout).ConfigureAwait(false),
-                found => new IPEndPoint(found, port)
-            );
+            socket.Shutdown(SocketShutdown.Both);
         }
-        catch (OperationCanceledException late)
+        catch (SocketException)
         {
-            throw new NetworkException("the name server does not answer", late);
+            return; // the peer has reset it
         }
-        catch (SocketException unknown)
+        finally
         {
-            throw SocketErrors.Of(unknown).Kind == CloseKind.NoHost
-                ? new NetworkException(CloseReason.NoHost.Text, unknown, CloseKind.NoHost)
-                : new NetworkException("the name server does not answer: " + unknown.Message, unknown);
+            socket.Dispose();
         }
     }
 

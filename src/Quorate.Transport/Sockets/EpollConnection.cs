@@ -17,6 +17,7 @@ internal sealed unsafe class EpollConnection(EpollNetwork network, Descriptor? d
     private int _error;
     private uint _interest;
     private HighDescriptor? _high;
+    private Socket? _adopted;
 
     public int Slot;
 
@@ -92,6 +93,18 @@ internal sealed unsafe class EpollConnection(EpollNetwork network, Descriptor? d
         return new Socket(handle);
     }
 
+    protected override void Adopt(Socket socket)
+    {
+        _adopted = socket;
+        Descriptor = new Descriptor((int)socket.SafeHandle.DangerousGetHandle(), ownsHandle: false);
+        if (Connecting)
+            LimitUnsent(Descriptor);
+        Watched();
+    }
+
+    /// <summary>Keeps unsent data out of the kernel, so that urgent frames take priority over bulk (LinkLimits.BulkBelowBytes).</summary>
+    private static void LimitUnsent(Descriptor link) => Libc.SetOption(link.Number, Libc.IPPROTO_TCP, Libc.TCP_NOTSENT_LOWAT, 128 * 1024);
+
     protected override int Receive(Span<byte> into)
     {
         KeepLinkAboveClients();
@@ -152,6 +165,7 @@ internal sealed unsafe class EpollConnection(EpollNetwork network, Descriptor? d
         if (Slot != 0)
             _network.Unwatch(this);
         _high?.Dispose();
+        _adopted?.Dispose();
         Descriptor!.Dispose();
         Descriptor = null;
     }
@@ -178,8 +192,7 @@ internal sealed unsafe class EpollConnection(EpollNetwork network, Descriptor? d
                 continue;
             }
             Libc.SetOption(descriptor.Number, Libc.IPPROTO_TCP, Libc.TCP_NODELAY, 1);
-            // Keep unsent data out of the kernel, so that urgent frames take priority over bulk (LinkLimits.BulkBelowBytes).
-            Libc.SetOption(descriptor.Number, Libc.IPPROTO_TCP, Libc.TCP_NOTSENT_LOWAT, 128 * 1024);
+            LimitUnsent(descriptor);
             var address = endPoint.Serialize();
             int result;
             fixed (byte* bytes = address.Buffer.Span)

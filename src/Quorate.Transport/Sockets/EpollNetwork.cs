@@ -90,7 +90,13 @@ internal sealed unsafe class EpollNetwork : SocketNetwork
                 each(connection);
     }
 
-    private protected override SocketConnection NewDial() => new EpollConnection(this, null) { Number = NextNumber() };
+    internal override SocketConnection NewConnection(string remote = "", string certificate = "") =>
+        new EpollConnection(this, null)
+        {
+            Number = NextNumber(),
+            RemoteAddress = remote,
+            Certificate = certificate,
+        };
 
     private protected override void Forget(SocketConnection connection)
     {

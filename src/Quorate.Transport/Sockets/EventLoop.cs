@@ -28,6 +28,7 @@ internal sealed class EventLoop : IDisposable
     private readonly IPollable _pollable;
     private readonly IEventLog _eventLog;
     private readonly Thread _thread;
+    private readonly Action[] _lastSteps;
     private volatile bool _stopping;
     private long _slowLoggedAt;
     private long _emptySince;
@@ -39,6 +40,7 @@ internal sealed class EventLoop : IDisposable
         _network = network;
         _pollable = pollable;
         _eventLog = eventLog;
+        _lastSteps = [CloseConnections, network.Dispose, ReportFailure, () => Ended?.Invoke(Failure)];
         _thread = new Thread(Run) { IsBackground = true, Name = name };
     }
 
@@ -56,6 +58,8 @@ internal sealed class EventLoop : IDisposable
 
     /// <summary>Gets or sets whether the member is still starting. Slow turns are then expected, and are not logged.</summary>
     public bool IsStarting { get; set; }
+
+    public bool IsCurrentThread => Thread.CurrentThread == _thread;
 
     public void Start() => _thread.Start();
 
@@ -76,7 +80,7 @@ internal sealed class EventLoop : IDisposable
         if (!_thread.IsAlive)
             return;
         Stop();
-        if (Thread.CurrentThread != _thread)
+        if (!IsCurrentThread)
             _thread.Join();
     }
 
@@ -86,18 +90,34 @@ internal sealed class EventLoop : IDisposable
         {
             TurnParts.WatchedBy(Watch);
             Turn();
-            _network.CloseAll();
+            _network.Flush();
         }
         catch (Exception broken)
         {
             // The only handler for exceptions on the event loop: the member stops, and its host is notified (DESIGN §9.6).
             Failure = broken;
-            _eventLog.Log(LogEvent.Stopped, 3, "the event loop stopped: " + broken);
         }
-        finally
+        foreach (var step in _lastSteps)
+            OutOfMemory.Retry(step);
+    }
+
+    private void ReportFailure()
+    {
+        if (Failure is not null)
+            _eventLog.Log(LogEvent.Stopped, 3, "the event loop stopped: " + Failure);
+        if (Failure?.GetBaseException() is OutOfMemoryException)
+            OutOfMemory.WaitForHeadroom();
+    }
+
+    private void CloseConnections()
+    {
+        try
         {
-            _network.Dispose();
-            Ended?.Invoke(Failure);
+            _network.AbortAll();
+        }
+        catch (Exception broken) when (broken is not OutOfMemoryException)
+        {
+            Failure ??= broken;
         }
     }
 
@@ -151,7 +171,7 @@ internal sealed class EventLoop : IDisposable
     }
 
     /// <summary>Returns the wait in milliseconds, rounded up, because an early wake-up would find nothing due.</summary>
-    private static int Timeout(long wake, long now)
+    internal static int Timeout(long wake, long now)
     {
         if (wake == Instant.Never)
             return -1;

@@ -109,8 +109,8 @@ internal static unsafe partial class Libc
 /// <summary>A file descriptor that is closed exactly once.</summary>
 internal sealed class Descriptor : SafeHandle
 {
-    public Descriptor(int number)
-        : base(-1, true) => SetHandle(number);
+    public Descriptor(int number, bool ownsHandle = true)
+        : base(-1, ownsHandle) => SetHandle(number);
 
     public override bool IsInvalid => handle < 0;
 

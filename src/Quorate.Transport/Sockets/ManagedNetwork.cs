@@ -8,13 +8,17 @@ namespace Quorate.Transport.Sockets;
 /// The portable network, based on the framework's sockets and Select, which checks every socket in every turn. It behaves like
 /// <see cref="EpollNetwork"/>, and passes the same tests.
 /// </summary>
-internal sealed class ManagedNetwork(IEventLog eventLog) : SocketNetwork(eventLog, new SocketWakeup())
+internal sealed class ManagedNetwork : SocketNetwork
 {
+    private readonly SocketSelector _selector;
     private readonly Dictionary<Socket, object> _owners = [];
     private readonly List<Socket> _reads = [];
     private readonly List<Socket> _writes = [];
     private readonly List<Socket> _errors = [];
     private readonly List<ManagedConnection> _connections = [];
+
+    public ManagedNetwork(IEventLog eventLog)
+        : base(eventLog, new SocketWakeup()) => _selector = new((SocketWakeup)Wakeup);
 
     private protected override void Register(SocketListener listener) => _owners.Add(listener.Socket, listener);
 
@@ -23,7 +27,6 @@ internal sealed class ManagedNetwork(IEventLog eventLog) : SocketNetwork(eventLo
         _reads.Clear();
         _writes.Clear();
         _errors.Clear();
-        _reads.Add(((SocketWakeup)Wakeup).Socket);
         foreach (var listener in Listeners)
             if (listener.ResumeAt == Instant.Never)
                 _reads.Add(listener.Socket);
@@ -38,7 +41,7 @@ internal sealed class ManagedNetwork(IEventLog eventLog) : SocketNetwork(eventLo
             if (connection.Connecting)
                 _errors.Add(socket);
         }
-        Socket.Select(_reads, _writes, _errors, timeoutMillis < 0 ? -1 : Math.Min(timeoutMillis, int.MaxValue / 1000) * 1000);
+        _selector.Select(_reads, _writes, _errors, timeoutMillis);
     }
 
     protected override void ReadReady()
@@ -80,9 +83,14 @@ internal sealed class ManagedNetwork(IEventLog eventLog) : SocketNetwork(eventLo
             each(_connections[i]);
     }
 
-    private protected override SocketConnection NewDial()
+    internal override SocketConnection NewConnection(string remote = "", string certificate = "")
     {
-        var connection = new ManagedConnection(this, null) { Number = NextNumber() };
+        var connection = new ManagedConnection(this, null)
+        {
+            Number = NextNumber(),
+            RemoteAddress = remote,
+            Certificate = certificate,
+        };
         Remember(connection);
         return connection;
     }
@@ -196,6 +204,8 @@ internal sealed class ManagedConnection(ManagedNetwork network, Socket? socket) 
         return detached;
     }
 
+    protected override void Adopt(Socket socket) => _network.Own(Socket = socket, this);
+
     protected override int Receive(Span<byte> into) => Receive(into, SocketFlags.None);
 
     private int Receive(Span<byte> into, SocketFlags flags)
@@ -259,8 +269,7 @@ internal sealed class ManagedConnection(ManagedNetwork network, Socket? socket) 
                 Socket.Connect(endPoint);
                 return;
             }
-            catch (SocketException pending)
-                when (pending.SocketErrorCode is SocketError.WouldBlock or SocketError.InProgress or SocketError.IOPending)
+            catch (SocketException pending) when (Endpoints.IsPending(pending))
             {
                 return;
             }

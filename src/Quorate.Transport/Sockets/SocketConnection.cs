@@ -1,3 +1,4 @@
+using System.Net.Sockets;
 using Quorate.Wire.Tls;
 
 namespace Quorate.Transport.Sockets;
@@ -9,8 +10,8 @@ namespace Quorate.Transport.Sockets;
 internal abstract class SocketConnection(SocketNetwork network) : Connection
 {
     // The results that Receive and Send can return instead of a byte count.
-    public const int WouldBlock = -1;
-    public const int Failed = -2;
+    public const int WouldBlock = TlsSession.WouldBlock;
+    public const int Failed = TlsSession.Failed;
 
     /// <summary>
     /// Unconsumed input up to this size is copied to the shared read buffer. Larger input is extended in its own buffer, so that a large
@@ -19,6 +20,10 @@ internal abstract class SocketConnection(SocketNetwork network) : Connection
     private const int CopiedBytes = 4096;
 
     private readonly SocketNetwork _network = network;
+    private TlsSession? _tls;
+
+    /// <summary>The log of the handshake, until the first read shows whether the peer has accepted it.</summary>
+    private HandshakeFailureLog? _handshakeLog;
     private ByteWriter? _held;
     private int _sent;
     private int _peak;
@@ -62,6 +67,7 @@ internal abstract class SocketConnection(SocketNetwork network) : Connection
             _reading = value;
             if (value && _held is { Length: > 0 })
                 Again();
+            ReadDecryptedLater();
             _network.MarkInterest(this);
         }
     }
@@ -80,6 +86,18 @@ internal abstract class SocketConnection(SocketNetwork network) : Connection
 
     /// <summary>Updates the events that the poll set waits for.</summary>
     public abstract void ApplyInterest();
+
+    /// <summary>Takes ownership of a connected socket, and adds it to the poll set.</summary>
+    protected abstract void Adopt(Socket socket);
+
+    /// <summary>Takes over a socket after its handshake, which may have left records in both directions.</summary>
+    public void Attach(EstablishedSocket established, HandshakeFailureLog log)
+    {
+        (_tls, _handshakeLog) = (established.Tls, log);
+        WantsWrite = _tls is { HasUnsent: true };
+        Adopt(established.Socket);
+        ReadDecryptedLater();
+    }
 
     public override void Flush()
     {
@@ -122,8 +140,39 @@ internal abstract class SocketConnection(SocketNetwork network) : Connection
     /// </summary>
     public void ReadReady(byte[] buffer)
     {
-        if (Closed || Closing || AgainAsked || !_reading || !_network.MayRead(this))
-            return;
+        if (!Closed && !Closing && !AgainAsked && _reading && _network.MayRead(this))
+            ReadAllowed(buffer);
+        ReadDecryptedLater();
+    }
+
+    /// <summary>Schedules a read of the input that TLS has already taken from the socket, which the poll set cannot report.</summary>
+    private void ReadDecryptedLater()
+    {
+        if (_tls is { HasUnread: true } && _reading && !Closing)
+            _network.MarkLate(this);
+    }
+
+    private int ReceivePlaintext(Memory<byte> into)
+    {
+        if (_tls is null)
+            return Receive(into.Span);
+        int count = _tls.Read(into);
+        if (count is 0 or Failed)
+            _handshakeLog?.LogUnused(RemoteAddress, _tls.Failure);
+        if (count != WouldBlock)
+            _handshakeLog = null;
+        return count;
+    }
+
+    private int SendPlaintext(ReadOnlyMemory<byte> bytes)
+    {
+        if (SeparatesMessages)
+            _tls?.SeparateMessages();
+        return _tls?.Write(bytes) ?? Send(bytes.Span);
+    }
+
+    private void ReadAllowed(byte[] buffer)
+    {
         TurnParts.Enter(Urgent ? TurnPart.Members : TurnPart.Clients);
         _active = true;
         if (Listener is { BeginTls: not null } shared && !IsPlaintext(shared, buffer))
@@ -159,7 +208,7 @@ internal abstract class SocketConnection(SocketNetwork network) : Connection
         if (kept <= CopiedBytes)
         {
             asked = buffer.Length - kept;
-            read = Receive(buffer.AsSpan(kept));
+            read = ReceivePlaintext(buffer.AsMemory(kept));
             if (read > 0)
             {
                 _network.WasRead(this, read);
@@ -177,7 +226,7 @@ internal abstract class SocketConnection(SocketNetwork network) : Connection
             var held = _held!;
             held.Ensure(SocketNetwork.ReadBytes / 4);
             asked = Math.Min(SocketNetwork.ReadBytes, held.Capacity - held.Length);
-            read = Receive(held.Array.AsSpan(held.Length, asked));
+            read = ReceivePlaintext(held.Array.AsMemory(held.Length, asked));
             if (read > 0)
             {
                 _network.WasRead(this, read);
@@ -189,7 +238,7 @@ internal abstract class SocketConnection(SocketNetwork network) : Connection
         if (read > 0)
             return read == asked && !Closed && !Closing && !AgainAsked && _reading;
         if (read != WouldBlock)
-            Break(read == 0 ? CloseReason.Closed : Failure);
+            Break(read == 0 ? CloseReason.Closed : _tls?.Failure ?? Failure);
         return false;
     }
 
@@ -266,19 +315,19 @@ internal abstract class SocketConnection(SocketNetwork network) : Connection
         if (Closed || Connecting || WantsWrite || Broken != null)
             return;
         int unsent = Output.Length - _sent;
-        if (unsent > 0)
+        if (unsent > 0 || _tls is { HasUnsent: true })
         {
             _active = true;
             _peak = Math.Max(_peak, Output.Length);
-            int sent = Send(Output.Written[_sent..]);
+            int sent = SendPlaintext(Output.Array.AsMemory(_sent, unsent));
             if (sent == Failed)
             {
-                Break(Failure);
+                Break(_tls?.Failure ?? Failure);
                 return;
             }
             if (sent > 0)
                 (_sent, ClosingSweeps) = (_sent + sent, 0);
-            if (_sent < Output.Length)
+            if (_sent < Output.Length || _tls is { HasUnsent: true })
             {
                 // Moving the rest to the front only when it is the smaller half keeps the cost of a long queue linear.
                 if (_sent > Output.Length / 2)
@@ -376,6 +425,10 @@ internal abstract class SocketConnection(SocketNetwork network) : Connection
         Output.Release();
         _sent = _tapped = 0;
         CountSpare();
+        if (orderly)
+            _tls?.Shutdown();
+        _tls?.Dispose();
+        _tls = null;
         CloseSocket(orderly);
         _network.Gone(this);
     }

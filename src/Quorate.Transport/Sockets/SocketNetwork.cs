@@ -32,6 +32,8 @@ internal abstract class SocketNetwork(IEventLog eventLog, Wakeup wakeup) : INetw
     private const long SweepMicros = 5_000_000;
 
     private readonly ConcurrentQueue<Action> _posted = new();
+    private readonly List<HandshakeThread> _handshakeThreads = [];
+    private readonly ResolvingDials _resolving = new(wakeup);
     private readonly List<SocketConnection> _dirty = [];
     private readonly List<SocketConnection> _urgent = [];
     private readonly List<SocketConnection> _interest = [];
@@ -45,7 +47,6 @@ internal abstract class SocketNetwork(IEventLog eventLog, Wakeup wakeup) : INetw
     private long _numbers;
     private long _sweepAt = Instant.Never;
     private long _loggedAt;
-    private TlsPollSet? _secure;
 
     private protected List<SocketListener> Listeners { get; } = [];
     internal byte[] ReadBuffer { get; } = GC.AllocateUninitializedArray<byte>(ReadBytes, pinned: true);
@@ -55,9 +56,6 @@ internal abstract class SocketNetwork(IEventLog eventLog, Wakeup wakeup) : INetw
 
     /// <summary>Gets or sets an observer of all traffic. Set it before any connection is opened.</summary>
     public NetworkTap? Tap { get; set; }
-
-    /// <summary>Gets the set of TLS connections (<see cref="TlsNetwork"/>).</summary>
-    internal TlsPollSet Secure => _secure ??= new TlsPollSet(this);
 
     /// <summary>Bytes of clients' buffers that no owner accounts for: unused capacity, and the output of closing connections.</summary>
     internal long SpareBytes { get; set; }
@@ -100,19 +98,16 @@ internal abstract class SocketNetwork(IEventLog eventLog, Wakeup wakeup) : INetw
     /// <summary>Adds a listener to the poll set.</summary>
     private protected abstract void Register(SocketListener listener);
 
-    /// <summary>The timeout of a name lookup.</summary>
-    private const int ResolveMillis = 1_500;
-
     /// <summary>Dials an address. A host name is resolved on another thread, and all its addresses are tried.</summary>
     public Connection Connect(string address, IConnectionOwner owner)
     {
         var (host, port) = Endpoints.Split(address);
-        var connection = NewDial();
+        var connection = NewConnection();
         BeginDial(connection, owner);
         if (IPAddress.TryParse(host, out var number))
             ((IDial)connection).Dial([new IPEndPoint(number, port)]);
         else
-            _ = Task.Run(() => ResolveAsync(host, port, connection));
+            _resolving.Add(connection, host, port);
         return connection;
     }
 
@@ -124,21 +119,11 @@ internal abstract class SocketNetwork(IEventLog eventLog, Wakeup wakeup) : INetw
         Tap?.Dialed(connection);
     }
 
-    /// <summary>
-    /// Resolves a name on another thread. The framework runs one lookup per name at a time, and the lookup times out before the dial does.
-    /// </summary>
-    private async Task ResolveAsync(string host, int port, SocketConnection connection)
+    /// <summary>Starts a thread that stops when the network is disposed.</summary>
+    internal HandshakeThread NewHandshakeThread()
     {
-        using var timeout = new CancellationTokenSource(ResolveMillis);
-        try
-        {
-            var found = await Endpoints.ResolveAsync(host, port, timeout.Token).ConfigureAwait(false);
-            Post(() => ((IDial)connection).Dial(found));
-        }
-        catch (NetworkException unknown)
-        {
-            Post(() => connection.Break(unknown.Reason));
-        }
+        _handshakeThreads.Add(new());
+        return _handshakeThreads[^1];
     }
 
     /// <summary>Sends the output of urgent connections.</summary>
@@ -148,20 +133,21 @@ internal abstract class SocketNetwork(IEventLog eventLog, Wakeup wakeup) : INetw
     {
         foreach (var listener in Listeners)
             Endpoints.StopListening(listener.Socket);
-        _secure?.Dispose();
+        foreach (var thread in _handshakeThreads)
+            thread.Dispose();
         Wakeup.Dispose();
         GC.SuppressFinalize(this);
     }
 
     /// <summary>Gets whether work is pending, so that the next wait must not sleep.</summary>
-    internal bool Busy => _again.Count > 0 || _late.Count > 0 || _broken.Count > 0 || !_posted.IsEmpty || _secure is { IsBusy: true };
+    internal bool Busy => _again.Count > 0 || _late.Count > 0 || _broken.Count > 0 || !_posted.IsEmpty;
 
     /// <summary>Gets the time at which a turn is needed even without input.</summary>
     internal long NextWake
     {
         get
         {
-            long wake = _sweepAt;
+            long wake = Math.Min(_sweepAt, _resolving.NextWake);
             foreach (var listener in Listeners)
                 wake = Math.Min(wake, listener.ResumeAt);
             return wake;
@@ -176,7 +162,8 @@ internal abstract class SocketNetwork(IEventLog eventLog, Wakeup wakeup) : INetw
 
     private protected abstract void ForEach(Action<SocketConnection> each);
 
-    private protected abstract SocketConnection NewDial();
+    /// <summary>Creates a connection that has no socket yet.</summary>
+    internal abstract SocketConnection NewConnection(string remote = "", string certificate = "");
 
     internal long NextNumber() => ++_numbers;
 
@@ -187,6 +174,7 @@ internal abstract class SocketNetwork(IEventLog eventLog, Wakeup wakeup) : INetw
         TurnParts.Enter(TurnPart.Queries);
         while (_posted.TryDequeue(out var query))
             query();
+        _resolving.Poll(now);
         (_againNow, _again) = (_again, _againNow);
         _turn++;
         _rest = TurnBytes;
@@ -221,13 +209,7 @@ internal abstract class SocketNetwork(IEventLog eventLog, Wakeup wakeup) : INetw
         return state.Connection is not null;
     }
 
-    /// <summary>Flushes once more, and then closes every connection.</summary>
-    internal void CloseAll()
-    {
-        Flush();
-        ForEach(connection => connection.Abort());
-        _secure?.ForEach(connection => connection.Abort());
-    }
+    internal void AbortAll() => ForEach(static connection => connection.Abort());
 
     internal void MarkDirty(SocketConnection connection)
     {
@@ -237,6 +219,14 @@ internal abstract class SocketNetwork(IEventLog eventLog, Wakeup wakeup) : INetw
     }
 
     internal void MarkAgain(SocketConnection connection) => _again.Add(connection);
+
+    /// <summary>Reads a connection at the start of the next turn, whether or not its socket is ready.</summary>
+    internal void MarkLate(SocketConnection connection)
+    {
+        if (!connection.IsLate)
+            _late.Add(connection);
+        connection.IsLate = true;
+    }
 
     internal void MarkBroken(SocketConnection connection) => _broken.Add(connection);
 
@@ -251,10 +241,7 @@ internal abstract class SocketNetwork(IEventLog eventLog, Wakeup wakeup) : INetw
     internal void Gone(SocketConnection connection)
     {
         Count--;
-        if (connection is SecureConnection secure)
-            _secure!.Remove(secure);
-        else
-            Forget(connection);
+        Forget(connection);
     }
 
     private protected abstract void Forget(SocketConnection connection);
@@ -284,7 +271,6 @@ internal abstract class SocketNetwork(IEventLog eventLog, Wakeup wakeup) : INetw
     private void ReadReadyAfterAgain()
     {
         ReadReady();
-        _secure?.Turn(ReadBuffer);
         foreach (var connection in _againNow)
         {
             connection.AgainAsked = false;
@@ -308,9 +294,7 @@ internal abstract class SocketNetwork(IEventLog eventLog, Wakeup wakeup) : INetw
             return false;
         if (_rest <= 0)
         {
-            if (!connection.IsLate)
-                _late.Add(connection);
-            connection.IsLate = true;
+            MarkLate(connection);
             return false;
         }
         connection.ReadIn = _turn;
@@ -365,7 +349,6 @@ internal abstract class SocketNetwork(IEventLog eventLog, Wakeup wakeup) : INetw
                 more |= connection.Sweep();
         };
         ForEach(sweep);
-        _secure?.ForEach(sweep);
         _sweepAt = more ? Now + SweepMicros : Instant.Never;
     }
 }

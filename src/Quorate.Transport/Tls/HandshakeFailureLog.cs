@@ -1,16 +1,26 @@
 using System.Globalization;
+using Quorate.Wire.Tls;
 
 namespace Quorate.Transport.Sockets;
 
 /// <summary>Logs failed TLS handshakes, once per reason in ten seconds, with the number of suppressed lines. It is thread-safe.</summary>
 internal sealed class HandshakeFailureLog(IEventLog eventLog, bool areMembers)
 {
-    /// <summary>Whether the remote ends are members rather than clients.</summary>
-    public bool AreMembers => areMembers;
-
     private const long QuietMicros = 10_000_000;
     private const int MaxEntries = 64;
     private readonly Dictionary<string, (long Until, int Skipped)> _logged = [];
+
+    /// <summary>
+    /// Logs a connection that has ended before its first byte. A peer that rejects the local certificate reports it only after the local
+    /// handshake has completed, or simply disconnects. So do members that dial each other simultaneously.
+    /// </summary>
+    public void LogUnused(string from, CloseReason? failure)
+    {
+        if (failure is { } reason)
+            Log(from, reason.Text, reason.Kind == CloseKind.Tls ? 2 : 1);
+        else
+            Log(from, TlsErrors.ClosedAfterHandshake, areMembers ? 0 : 1);
+    }
 
     /// <summary>Logs a failure unless its reason, which must not vary between occurrences, was logged recently.</summary>
     public void Log(string from, string reason, int level = 2)

@@ -1,6 +1,5 @@
 using System.Net;
 using System.Net.Security;
-using System.Net.Sockets;
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
 using Quorate.Wire.Tls;
@@ -17,11 +16,11 @@ internal static class HostVerifier
 
     /// <summary>Closes the stream and throws <see cref="TlsException"/> if the remote certificate is for another machine.</summary>
     /// <param name="host">The name that was dialed, or null if only the address is known.</param>
-    public static async Task VerifyAsync(SslStream stream, IPAddress address, string? host, TlsRules rules, CancellationToken timeout)
+    public static async Task VerifyAsync(SslStream stream, IPAddress address, string? host, TlsRules rules, HandshakeSteps steps)
     {
         if (stream.RemoteCertificate is not X509Certificate2 certificate)
             return; // the handshake has decided that none is needed
-        if (await FindMismatchAsync(certificate, address, host, rules, timeout).ConfigureAwait(false) is not { } mismatch)
+        if (await FindMismatchAsync(certificate, address, host, rules, steps.WaitAsync).ConfigureAwait(false) is not { } mismatch)
             return;
         await stream.DisposeAsync().ConfigureAwait(false);
         throw new TlsException(
@@ -36,7 +35,7 @@ internal static class HostVerifier
         IPAddress address,
         string? host,
         TlsRules rules,
-        CancellationToken timeout
+        Func<NameLookup, Task> wait
     )
     {
         string number = new IPAddress((address.IsIPv4MappedToIPv6 ? address.MapToIPv4() : address).GetAddressBytes()).ToString();
@@ -48,7 +47,10 @@ internal static class HostVerifier
             if (host is null && rules.UsesReverseDns)
             {
                 // The owner of an address chooses its reverse name, so the name counts only if it resolves back to the address.
-                var entry = await Dns.GetHostEntryAsync(number, timeout).WaitAsync(timeout).ConfigureAwait(false);
+                var lookup = NameLookup.StartReverse(IPAddress.Parse(number));
+                await wait(lookup).ConfigureAwait(false);
+                if (lookup.Entry is not { } entry)
+                    return $"is not for {number}: that address has no name in DNS";
                 if (entry.AddressList.Contains(IPAddress.Parse(number)))
                     host = entry.HostName;
             }
@@ -56,9 +58,9 @@ internal static class HostVerifier
                 return null;
             reason = "it names " + TlsErrors.Names(certificate);
         }
-        catch (Exception failed) when (failed is SocketException or OperationCanceledException or CryptographicException)
+        catch (CryptographicException)
         {
-            reason = failed is CryptographicException ? "its names are malformed" : "that address has no name in DNS";
+            reason = "its names are malformed";
         }
         return $"is not for {number}{(host is null ? "" : " or " + host)}: {reason}";
     }

@@ -19,53 +19,56 @@ internal sealed class PortHandshakes(Certificates certificates, ClientCertificat
     /// <summary>Gets the function that turns the first bytes of a refused plaintext caller into a response for it, or null.</summary>
     public Func<byte[], byte[]>? PlaintextRefusal { get; init; }
 
-    /// <summary>Returns the stream, and the caller's certificate if its names count. A failure closes the socket.</summary>
-    public async Task<(Stream Stream, X509Certificate2? Caller)> AcceptAsync(Socket socket, IPAddress from, CancellationToken timeout)
+    /// <summary>Also returns the caller's certificate if its names count. After a failure, the socket must be closed.</summary>
+    public async Task<(EstablishedSocket Socket, X509Certificate2? Caller)> AcceptAsync(Socket socket, IPAddress from, HandshakeSteps steps)
     {
-        byte[] first = await TlsHandshake.PeekAsync(socket, PrefixBytes, timeout).ConfigureAwait(false);
-        var plain = new NetworkStream(socket, ownsSocket: true);
+        byte[] first = await steps.PeekAsync(socket, PrefixBytes).ConfigureAwait(false);
         if (AllowsPlaintext && !BeginsTls(first))
-            return (plain, null);
+            return (new(socket, null), null);
         if (first[0] != TlsHandshake.HandshakeRecordType)
         {
-            await RefuseAsync(plain, first).ConfigureAwait(false);
+            Refuse(socket, first);
             throw new TlsException(certificates.Current.Endorsers.Count > 0 ? TlsErrors.NoSecret : TlsErrors.Plaintext);
         }
-        var stream = await TlsHandshake.AcceptAsync(plain, IdentityFor, asked, timeout).ConfigureAwait(false);
+        var (stream, session) = await steps
+            .AuthenticateAsync(socket, wire => TlsHandshake.AcceptAsync(wire, IdentityFor, asked, CancellationToken.None))
+            .ConfigureAwait(false);
         var identity = IdentityFor(stream.TargetHostName);
         if (identity.Rules.ChecksClientName)
-            await HostVerifier.VerifyAsync(stream, from, null, identity.Rules, timeout).ConfigureAwait(false);
-        return (stream, identity.Endorsers.Count > 0 ? null : stream.RemoteCertificate as X509Certificate2);
+            await HostVerifier.VerifyAsync(stream, from, null, identity.Rules, steps).ConfigureAwait(false);
+        return (new(socket, session), identity.Endorsers.Count > 0 ? null : stream.RemoteCertificate as X509Certificate2);
     }
 
     /// <summary>Connects to a peer. If it does not have the secret yet, a second connection uses what the settings still allow.</summary>
-    public async Task<Stream> ConnectAsync(string host, IPEndPoint endPoint, CancellationToken timeout)
+    public async Task<EstablishedSocket> ConnectAsync(string host, IPEndPoint endPoint, HandshakeSteps steps)
     {
         try
         {
-            return await ConnectAsync(host, endPoint, certificates.Current, timeout).ConfigureAwait(false);
+            return await ConnectAsync(host, endPoint, certificates.Current, steps).ConfigureAwait(false);
         }
-        catch (TlsException failure)
-            when (Former is null ? AllowsPlaintext && failure.MayBePlaintextPort : !timeout.IsCancellationRequested)
+        catch (TlsException failure) when (Former is null ? AllowsPlaintext && failure.MayBePlaintextPort : !steps.IsLate)
         {
-            return await ConnectAsync(host, endPoint, Former?.Current, timeout).ConfigureAwait(false);
+            return await ConnectAsync(host, endPoint, Former?.Current, steps).ConfigureAwait(false);
         }
     }
 
-    private static async Task<Stream> ConnectAsync(string host, IPEndPoint endPoint, TlsIdentity? identity, CancellationToken timeout)
+    private static async Task<EstablishedSocket> ConnectAsync(string host, IPEndPoint endPoint, TlsIdentity? identity, HandshakeSteps steps)
     {
         var socket = new Socket(endPoint.AddressFamily, SocketType.Stream, ProtocolType.Tcp);
         try
         {
+            socket.Blocking = false;
             socket.NoDelay = true;
-            await socket.ConnectAsync(endPoint, timeout).ConfigureAwait(false);
+            await steps.ConnectAsync(socket, endPoint).ConfigureAwait(false);
             if (identity is null)
-                return new NetworkStream(socket, ownsSocket: true);
-            var stream = await TlsHandshake.ConnectAsync(socket, host, identity, timeout).ConfigureAwait(false);
+                return new(socket, null);
+            var (stream, session) = await steps
+                .AuthenticateAsync(socket, wire => TlsHandshake.ConnectAsync(wire, host, identity, CancellationToken.None))
+                .ConfigureAwait(false);
             string? name = IPAddress.TryParse(host, out _) ? null : host;
             if (identity.Rules.ServerName == ServerNameCheck.HostOrAddress)
-                await HostVerifier.VerifyAsync(stream, endPoint.Address, name, identity.Rules, timeout).ConfigureAwait(false);
-            return stream;
+                await HostVerifier.VerifyAsync(stream, endPoint.Address, name, identity.Rules, steps).ConfigureAwait(false);
+            return new(socket, session);
         }
         catch
         {
@@ -81,12 +84,11 @@ internal sealed class PortHandshakes(Certificates certificates, ClientCertificat
         (serverName == Endorsements.ServerName ? certificates : Former ?? certificates).Current;
 
     /// <summary>Reads what has arrived, because closing with unread data resets the connection, which may discard the response.</summary>
-    private async Task RefuseAsync(NetworkStream plain, byte[] first)
+    private void Refuse(Socket plain, byte[] first)
     {
-        await using var closing = plain.ConfigureAwait(false);
         if (PlaintextRefusal is null)
             return;
-        _ = await plain.ReadAsync(new byte[4096]).ConfigureAwait(false);
-        await plain.WriteAsync(PlaintextRefusal(first)).ConfigureAwait(false);
+        plain.Receive(new byte[4096]);
+        plain.Send(PlaintextRefusal(first));
     }
 }

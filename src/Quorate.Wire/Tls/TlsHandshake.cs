@@ -21,22 +21,6 @@ internal static class TlsHandshake
     /// <summary>The first byte that a TLS client sends.</summary>
     public const byte HandshakeRecordType = 0x16;
 
-    /// <summary>Waits for the first bytes of a caller, and returns some without consuming them. The socket is closed on failure.</summary>
-    public static async Task<byte[]> PeekAsync(Socket socket, int maxBytes, CancellationToken timeout)
-    {
-        try
-        {
-            byte[] first = new byte[maxBytes];
-            int count = await socket.ReceiveAsync(first, SocketFlags.Peek, timeout).ConfigureAwait(false);
-            return count > 0 ? first[..count] : throw new TlsException(TlsErrors.ClosedBeforeHandshake) { Kind = CloseKind.Closed };
-        }
-        catch (Exception failed)
-        {
-            socket.Dispose();
-            throw ToTlsException(failed, null);
-        }
-    }
-
     /// <summary>Performs the server handshake. The stream is closed on failure.</summary>
     public static Task<SslStream> AcceptAsync(
         Stream wire,
@@ -109,10 +93,7 @@ internal static class TlsHandshake
     ) => ConnectAsync(new NetworkStream(socket, ownsSocket: true), host, options, timeout);
 
     /// <summary>Performs the client handshake with an identity that was loaded from files.</summary>
-    public static Task<SslStream> ConnectAsync(Socket socket, string host, TlsIdentity identity, CancellationToken timeout) =>
-        ConnectAsync(new NetworkStream(socket, ownsSocket: true), host, identity, timeout);
-
-    private static Task<SslStream> ConnectAsync(Stream wire, string host, TlsIdentity identity, CancellationToken timeout) =>
+    public static Task<SslStream> ConnectAsync(Stream wire, string host, TlsIdentity identity, CancellationToken timeout) =>
         ConnectAsync(
             wire,
             host,

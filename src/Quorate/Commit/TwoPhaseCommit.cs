@@ -27,18 +27,14 @@ public sealed class TwoPhaseCommit : IAsyncDisposable
     /// <summary>The limit on transactions that are begun but not committed. Beyond it, the oldest can no longer be committed.</summary>
     private const ulong MaxOpen = 65_536;
 
-    /// <summary>The interval at which the certificate files are checked for changes.</summary>
-    private static readonly TimeSpan s_certificateCheckInterval = TimeSpan.FromSeconds(1);
-
     private readonly TaskCompletionSource<Exception?> _ended = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private readonly EventLogQueue _eventLog = new();
-    private readonly Task _logTask;
+    private readonly EventLogWriter _log;
     private readonly SocketNetwork _network;
     private readonly FileDisk _disk;
     private readonly CommitTurn _turn;
     private readonly EventLoop _eventLoop;
     private readonly Certificates? _certificates;
-    private readonly Timer? _certificateTimer;
     private readonly HashSet<int> _resources;
     private readonly ConcurrentDictionary<ulong, bool> _begun = new();
     private ulong _transactions;
@@ -91,7 +87,8 @@ public sealed class TwoPhaseCommit : IAsyncDisposable
                 throw new QuorateConfigurationException(no.Message.ReplaceLineEndings(" "), no);
             throw;
         }
-        _logTask = Task.Run(() => new EventLogWriter(options.Logger, () => _turn.Self.Value).DrainAsync(_eventLog));
+        _log = new EventLogWriter(options.Logger, () => _turn.Self.Value);
+        _log.Start(_eventLog);
         _eventLoop = new EventLoop(_network, _turn, _eventLog, "quorate-commit")
         {
             Ended = OnEnded,
@@ -99,12 +96,7 @@ public sealed class TwoPhaseCommit : IAsyncDisposable
         };
         _turn.Closed = _eventLoop.Stop;
         if (_certificates is not null)
-            _certificateTimer = new Timer(
-                _ => _certificates.CheckForChanges(),
-                null,
-                s_certificateCheckInterval,
-                s_certificateCheckInterval
-            );
+            _ = Ticker.Start("quorate-files", _certificates.CheckForChanges, Ended, _eventLog);
     }
 
     /// <summary>Gets a task that completes when this instance has stopped.</summary>
@@ -186,7 +178,7 @@ public sealed class TwoPhaseCommit : IAsyncDisposable
         if (!_ended.Task.IsCompleted)
             _eventLoop.Post(_turn.BeginClose);
         await _ended.Task.ConfigureAwait(false);
-        await _logTask.ConfigureAwait(false);
+        await _log.FinishAsync().ConfigureAwait(false);
     }
 
     /// <summary>Runs on the event loop's thread as its last action.</summary>
@@ -196,8 +188,6 @@ public sealed class TwoPhaseCommit : IAsyncDisposable
     {
         try
         {
-            if (_certificateTimer is not null)
-                await _certificateTimer.DisposeAsync().ConfigureAwait(false);
             foreach (var resource in _turn.Resources)
                 await resource.StopAsync().ConfigureAwait(false);
             _turn.Dispose();

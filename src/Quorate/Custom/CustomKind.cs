@@ -48,7 +48,7 @@ internal sealed class CustomKind<TRequest, TAnswer>(string name, CustomPrimitive
             throw new FunctionException($"an earlier request to the primitive \"{Name}\" has not ended yet at the leader");
         var seen = new CustomRowsAdapter(rows);
         byte[] answer = [];
-        ExceptionDispatchInfo? failure = null;
+        Exception? failure = null;
         bool inTime = thread.TryRun(() =>
         {
             try
@@ -57,13 +57,14 @@ internal sealed class CustomKind<TRequest, TAnswer>(string name, CustomPrimitive
             }
             catch (Exception failed)
             {
-                failure = ExceptionDispatchInfo.Capture(failed); // rethrown on the event loop
+                failure = failed; // rethrown on the event loop
             }
         });
         seen.End();
         if (!inTime)
             throw new FunctionException($"the primitive \"{Name}\" takes longer than a tenth of a second: nothing changed");
-        failure?.Throw();
+        if (failure is not null)
+            ExceptionDispatchInfo.Throw(failure);
         return answer;
     }
 }

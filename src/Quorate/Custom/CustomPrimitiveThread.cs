@@ -1,4 +1,5 @@
-using System.Diagnostics.CodeAnalysis;
+using Quorate.Primitives;
+using Quorate.Transport.Sockets;
 
 namespace Quorate.Custom;
 
@@ -6,61 +7,28 @@ namespace Quorate.Custom;
 /// Runs a custom primitive while the event loop waits for up to 100 ms. A function that never returns therefore costs one thread, instead
 /// of blocking the leader and then each of its successors (primitives.md §11).
 /// </summary>
-[SuppressMessage("Design", "CA1001", Justification = "No wait handle is ever created, so there is nothing to dispose.")]
 internal sealed class CustomPrimitiveThread(string name)
 {
     // The wait is counted in slices, so that it stretches on a busy machine, where both threads are delayed.
     private const int WaitSlices = 10;
     private const int SliceMillis = 10;
-    private const int IdleMillis = 10_000;
 
-    private readonly Lock _gate = new();
-    private readonly SemaphoreSlim _workAvailable = new(0);
-    private readonly ManualResetEventSlim _done = new(initialState: true);
-    private Action _work = static () => { };
-    private Thread? _thread;
+    private readonly WorkerThreads _thread = new(name, maxThreads: 1);
+    private Task _running = Task.CompletedTask;
 
     /// <summary>Whether an earlier function that timed out is still running.</summary>
-    public bool IsBusy => !_done.IsSet;
+    public bool IsBusy => !_running.IsCompleted;
 
     /// <summary>Runs a function. Returns false if it times out, in which case it keeps running in the background.</summary>
     /// <param name="work">Must not throw.</param>
+    /// <exception cref="FunctionException">The thread cannot start.</exception>
     public bool TryRun(Action work)
     {
-        _done.Reset();
-        lock (_gate)
-        {
-            _work = work;
-            _workAvailable.Release();
-            if (_thread is null)
-            {
-                _thread = new Thread(Run) { IsBackground = true, Name = name };
-                _thread.Start();
-            }
-        }
+        _running = _thread.TryRun(work)
+            ?? throw new FunctionException($"the leader cannot start a thread for the {name}, because it lacks file descriptors or memory");
         for (int turn = 0; turn < WaitSlices; turn++)
-            if (_done.Wait(SliceMillis))
+            if (_running.Wait(SliceMillis))
                 return true;
         return false;
-    }
-
-    private void Run()
-    {
-        while (true)
-        {
-            if (_workAvailable.Wait(IdleMillis))
-            {
-                _work();
-                _done.Set();
-                continue;
-            }
-            lock (_gate)
-            {
-                if (_workAvailable.CurrentCount > 0)
-                    continue; // work has just arrived
-                _thread = null;
-                return;
-            }
-        }
     }
 }

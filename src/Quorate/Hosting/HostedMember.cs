@@ -1,6 +1,7 @@
 using Microsoft.Extensions.Hosting;
 using Quorate.Client;
 using Quorate.Shell;
+using Quorate.Transport.Sockets;
 
 namespace Quorate.Hosting;
 
@@ -16,55 +17,53 @@ internal sealed class HostedMember(
     HostedClients? clients = null
 ) : IHostedLifecycleService
 {
-    private Task _draining = Task.CompletedTask;
+    private readonly Lazy<Task> _draining = new(MemberRunner.Of(member).DrainAsync);
 
     public Task StartingAsync(CancellationToken cancellationToken)
     {
         member.StartOnce();
-        _draining = DrainWhenStoppingAsync();
-        member.Ended.ContinueWith(
-            ended => StopHost(ended.Result),
-            CancellationToken.None,
-            TaskContinuationOptions.ExecuteSynchronously,
-            TaskScheduler.Default
-        );
+        // The callbacks of the token run in turn, and applications often sleep in theirs.
+        WaitHandle[] events = [((IAsyncResult)member.Ended).AsyncWaitHandle, lifetime.ApplicationStopping.WaitHandle];
+        OutOfMemory.StartThread("quorate-host", () =>
+        {
+            WaitHandle.WaitAny(events);
+            _ = _draining.Value;
+            SetExitCode(member.Ended.Result);
+            StopHost();
+        });
         return Task.CompletedTask;
     }
 
-    /// <summary>Waits for the token's handle, because its callbacks run in turn, and applications often sleep in theirs.</summary>
-    private async Task DrainWhenStoppingAsync()
-    {
-        var stopping = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
-        var handle = lifetime.ApplicationStopping.WaitHandle;
-        var wait = ThreadPool.RegisterWaitForSingleObject(
-            handle,
-            (_, _) => stopping.SetResult(),
-            null,
-            Timeout.Infinite,
-            executeOnlyOnce: true
-        );
-        await Task.WhenAny(stopping.Task, member.Ended).ConfigureAwait(false);
-        wait.Unregister(null);
-        await MemberRunner.Of(member).DrainAsync().ConfigureAwait(false);
-    }
-
-    private void StopHost(Exception? failure)
+    private static void SetExitCode(Exception? failure)
     {
         if (failure is not null && Environment.ExitCode == 0)
             Environment.ExitCode = 1;
-        lifetime.StopApplication();
+    }
+
+    private void StopHost()
+    {
+        try
+        {
+            lifetime.StopApplication();
+        }
+        catch (Exception failure) when (failure is AggregateException or ObjectDisposedException)
+        {
+            return; // the host is stopping, and its logger has thrown, or it is already disposed
+        }
     }
 
     public async Task StoppedAsync(CancellationToken cancellationToken)
     {
         if (lifetime.ApplicationStopping.IsCancellationRequested)
-            await _draining.ConfigureAwait(false);
+            await _draining.Value.ConfigureAwait(false);
 
         // The container disposes clients later. Without another member their sessions would stay, and hold their locks after a restart.
         if (clients is not null && member.ClusterThatMayEnd is { } cluster)
             await clients.DisposeClientsOfAsync(cluster).ConfigureAwait(false);
         member.Lifecycle.Stopping("the application is shutting down");
+        MemberRunner.Of(member).ShutdownTimeout = cancellationToken;
         await member.StopAsync().ConfigureAwait(false);
+        SetExitCode(await member.Ended.ConfigureAwait(false)); // the process may exit before the other thread has run
         metrics.Dispose();
     }
 

@@ -1,6 +1,7 @@
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
 using Quorate.Client;
+using Quorate.Transport.Sockets;
 
 namespace Quorate.Hosting;
 
@@ -34,7 +35,7 @@ internal sealed class HostedSettings : IHostedService, IDisposable
     {
         var outcome = Task.WhenAny(_settings.Loaded, memberEnded, Task.Delay(startupTimeout, CancellationToken.None));
         for (var timeout = s_firstWarning; !outcome.Wait(timeout, stopping); timeout = s_warningInterval)
-            s_warn(_logger, _settings, "The application starts when they are.", null);
+            Warn("The application starts when they are.");
         if (!_settings.Loaded.IsCompleted && !memberEnded.IsCompleted)
             throw new OperationCanceledException(
                 $"Cannot load the settings in {_settings}: the cluster was not available within the host's StartupTimeout of {startupTimeout}."
@@ -46,7 +47,7 @@ internal sealed class HostedSettings : IHostedService, IDisposable
     public Task StartAsync(CancellationToken cancellationToken)
     {
         if (!_settings.Loaded.IsCompleted)
-            s_warn(_logger, _settings, "The application runs without them, and is not ready until they are.", null);
+            Warn("The application runs without them, and is not ready until they are.");
         return Task.CompletedTask;
     }
 
@@ -57,4 +58,11 @@ internal sealed class HostedSettings : IHostedService, IDisposable
     }
 
     public void Dispose() => _stopping.Cancel();
+
+    /// <summary>Logs on another thread, so that a logger that throws or blocks does not prevent the start.</summary>
+    private void Warn(string effect)
+    {
+        if (WorkerThreads.Shared.TryRun(() => s_warn(_logger, _settings, effect, null)) is { } logging)
+            Task.WaitAny([logging], s_firstWarning);
+    }
 }

@@ -15,9 +15,9 @@ internal sealed class InstanceDiscovery(QuorateOptions options, Address own)
     private string? _backup;
 
     /// <param name="mayForm">Whether the instance could form a cluster now, and so must know about backups.</param>
-    public async Task<Discovery> RunAsync(bool mayForm)
+    public Discovery Run(bool mayForm)
     {
-        var results = await Task.WhenAll(_seeds.Select(OwnAddress.ResolveAsync)).ConfigureAwait(false);
+        var results = OwnAddress.ResolveAll(_seeds);
         string failure = results.Max(static r => r.Failure)!;
         string? backup = mayForm && options.BackupDirectory.Length > 0 ? PollBackups() : "";
         return new Discovery(
@@ -62,9 +62,12 @@ internal sealed class InstanceDiscovery(QuorateOptions options, Address own)
     /// <summary>Returns the last result, or null before the first. A hanging network share must not delay the addresses.</summary>
     private string? PollBackups()
     {
-        if (_backupSearch is { IsCompleted: true })
-            (_backup, _backupSearch) = (_backupSearch.GetAwaiter().GetResult(), null);
-        _backupSearch ??= Task.Run(DescribeBackup);
+        if (_backupSearch is { IsCompleted: true } search)
+        {
+            _backupSearch = null;
+            _backup = search.GetAwaiter().GetResult();
+        }
+        _backupSearch ??= WorkerThreads.Shared.TryRun(DescribeBackup);
         return _backup;
     }
 

@@ -10,8 +10,6 @@ namespace Quorate.Hosting;
 /// <summary>Supplies what an <see cref="Instance"/> needs from its machine: its addresses, its certificate and DNS (joining.md §2).</summary>
 internal sealed class JoinHost
 {
-    private static readonly TimeSpan s_resolveInterval = TimeSpan.FromSeconds(1);
-
     private readonly QuorateOptions _options;
 
     /// <summary>Chooses the addresses, and completes the options with those that depend on them. It waits for DNS.</summary>
@@ -60,20 +58,21 @@ internal sealed class JoinHost
     }
 
     /// <summary>Reports a discovery to a runner's instance every second, until the runner has ended.</summary>
-    public async Task DiscoverAsync(MemberRunner runner)
+    public Task StartDiscovery(MemberRunner runner)
     {
         var own = Address.Parse(Settings.Address, out _)!.Value with { Port = Address.Parse(Settings.ListenAddress, out _)!.Value.Port };
         var discovery = new InstanceDiscovery(_options, own);
         var notices = new Recovery.ClusterNotices(_options, runner.EventLog);
-        while (!runner.Ended.IsCompleted)
+        return Ticker.Start("quorate-discovery", Discover, runner.Ended, runner.EventLog);
+
+        void Discover()
         {
-            var reading = notices.PollAsync(runner.IsServing ? runner.Instance!.Clusters.Sighting : null);
-            var found = await discovery
-                .RunAsync(mayForm: runner.Candidacy is not null && !Settings.ReplacesLostCluster)
-                .ConfigureAwait(false);
-            found = found with { Notices = await reading.ConfigureAwait(false) };
+            // Without descriptors, the instance could mistake its own address for another, and would see no notices.
+            if (FileDescriptors.AreExhausted())
+                return;
+            var found = discovery.Run(mayForm: runner.Candidacy is not null && !Settings.ReplacesLostCluster);
+            found = found with { Notices = notices.Poll(runner.IsServing ? runner.Instance!.Clusters.Sighting : null) };
             runner.Post(() => runner.Instance!.Discover(found));
-            await Task.WhenAny(runner.Ended, Task.Delay(s_resolveInterval)).ConfigureAwait(false);
         }
     }
 

@@ -40,8 +40,11 @@ internal interface IRunnable
         // Optional.
     }
 
-    /// <summary>Called once per second, off the event loop. It must post to the loop, so that an idle loop counts as live.</summary>
-    void Tick() => Runner.Post(static _ => { }, static _ => { });
+    /// <summary>Called once per second, on a thread that may wait for files.</summary>
+    void Tick()
+    {
+        // Optional.
+    }
 
     /// <summary>Called when the member stops, before it is disposed.</summary>
     void Ending(string reason)
@@ -63,9 +66,9 @@ internal interface IRunnable
 internal sealed class MemberRunner : IAsyncDisposable
 {
     private const long LiveMicros = 10_000_000;
-    private static readonly TimeSpan s_tickInterval = TimeSpan.FromSeconds(1);
     private readonly IRunnable _kind;
     private readonly EventLogWriter _log;
+    private readonly HostWatch _host;
     private readonly TaskCompletionSource _serving = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private readonly TaskCompletionSource _ready = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private readonly TaskCompletionSource<Exception?> _ended = new(TaskCreationOptions.RunContinuationsAsynchronously);
@@ -74,8 +77,8 @@ internal sealed class MemberRunner : IAsyncDisposable
     private volatile MemberTurn? _turn;
     private volatile InstanceTurn? _instance;
     private EventLoop? _eventLoop;
-    private Timer? _tickTimer;
-    private Task _logTask = Task.CompletedTask;
+    private bool _hasStarted;
+    private Task _files = Task.CompletedTask;
     private Task _discovery = Task.CompletedTask;
     private long _began;
 
@@ -86,6 +89,7 @@ internal sealed class MemberRunner : IAsyncDisposable
         _log = new EventLogWriter(logger, () => options.Id);
         Lifecycle = new LifecycleLog(options, EventLog);
         Suspension = new(this);
+        _host = new(EventLog);
         Stop = new StopRequest(options, EventLog);
         Http = options.Http == "none" ? "" : options.Http;
     }
@@ -101,6 +105,9 @@ internal sealed class MemberRunner : IAsyncDisposable
     public LifecycleLog Lifecycle { get; }
 
     public StopRequest Stop { get; }
+
+    /// <summary>Gets or sets the token of the host's shutdown timeout. It limits only the wait for the logger.</summary>
+    public CancellationToken ShutdownTimeout { get; set; }
 
     public MemberHistory History { get; } = new();
 
@@ -182,13 +189,14 @@ internal sealed class MemberRunner : IAsyncDisposable
     /// <param name="peer">The peer listen address, or null for none.</param>
     public void Start(int members, string? peer, bool hasClientPort)
     {
+        Client.Preloading.LoadReferences(typeof(MemberRunner).Assembly);
         Tls = MemberTls.Open(Options, EventLog);
         OpenPortsAdvice = OpenPorts.Report(Options, peer, hasClientPort, EventLog);
         var directory = new NewDirectory(Options.Data, Options.Storage);
         if (directory.Validate(Options.SegmentBytes) is { } small)
             throw new QuorateConfigurationException(small);
         _began = BootClock.Micros();
-        _logTask = Task.Run(() => _log.DrainAsync(EventLog)); // started early, so that a long recovery logs its progress
+        _log.Start(EventLog); // started early, so that a long recovery logs its progress
         Lifecycle.Begin(members);
         try
         {
@@ -206,10 +214,16 @@ internal sealed class MemberRunner : IAsyncDisposable
             throw;
         }
         Lifecycle.Opened(_disk!.BootId);
+        _hasStarted = true;
         _eventLoop!.Start();
-        _discovery = Join?.DiscoverAsync(this) ?? _discovery;
-        _tickTimer = new Timer(_ => Tick(), null, s_tickInterval, s_tickInterval);
+        _ = Ticker.Start("quorate-watch", Watch, Ended, EventLog);
+        _files = Ticker.Start("quorate-files", Tick, Ended, EventLog, waitsFirst: true);
+        _discovery = Join?.StartDiscovery(this) ?? _discovery;
     }
+
+    /// <summary>Without an application, only the event loop can free descriptors, by closing connections.</summary>
+    private bool MayWaitForDescriptor() =>
+        _hasStarted && !Stop.IsReleased && !(_kind is QuorateMember { OwnsProcess: true } && _eventLoop!.IsCurrentThread);
 
     private void Open()
     {
@@ -218,7 +232,7 @@ internal sealed class MemberRunner : IAsyncDisposable
         if (!Options.Compatibility.Import)
             UnfinishedMarker.OfImport(Options.Data).ThrowIfSet();
         _network = SocketNetwork.ForThisPlatform(EventLog);
-        _disk = new FileDisk(_network.Wakeup.Signal);
+        _disk = new FileDisk(_network.Wakeup.Signal) { MayWaitForDescriptor = MayWaitForDescriptor };
         Import = new ImportStart(_disk, Options, EventLog).Run(ImportCancellation);
         if (Join is null)
         {
@@ -246,6 +260,7 @@ internal sealed class MemberRunner : IAsyncDisposable
 
     private MemberTurn OpenMember()
     {
+        FileDescriptors.WaitForOne(MayWaitForDescriptor);
         Options.Id = Instance?.Id.Value ?? Options.Id;
         var turn = _kind.Open();
         turn.History = History;
@@ -260,6 +275,12 @@ internal sealed class MemberRunner : IAsyncDisposable
         turn.Member.Start(BootClock.Now());
         _kind.Started();
         return turn;
+    }
+
+    private void Watch()
+    {
+        Post(static () => { }); // an idle loop counts as live only if it runs
+        _host.Check();
     }
 
     private void Tick()
@@ -294,7 +315,8 @@ internal sealed class MemberRunner : IAsyncDisposable
         Stop.Release();
         RequestStop();
         await _ended.Task.ConfigureAwait(false);
-        await _logTask.ConfigureAwait(false);
+        await _files.ConfigureAwait(false);
+        await _log.FinishAsync(ShutdownTimeout).ConfigureAwait(false);
     }
 
     /// <summary>Stops the present instance without a departure, so that the next one opens suspended or resumed.</summary>
@@ -323,8 +345,6 @@ internal sealed class MemberRunner : IAsyncDisposable
     {
         await StopAsync().ConfigureAwait(false);
         await _discovery.ConfigureAwait(false);
-        if (_tickTimer is not null)
-            await _tickTimer.DisposeAsync().ConfigureAwait(false);
     }
 
     /// <summary>Runs a query on the event loop. A <see cref="QuorateException"/> goes to the callback and does not stop the loop.</summary>
@@ -399,10 +419,27 @@ internal sealed class MemberRunner : IAsyncDisposable
         );
     }
 
-    /// <summary>Runs on the event loop's thread as its last action.</summary>
+    /// <summary>Runs on the event loop's thread as its last action. It is repeated if it runs out of memory.</summary>
     private void OnEnded(Exception? failure)
     {
         failure = HeapLimit.Explain(failure);
+        try
+        {
+            if (CloseAndJoinAgain(ref failure))
+                return;
+        }
+        catch (Exception second) when (second is not OutOfMemoryException)
+        {
+            failure ??= second;
+        }
+        Lifecycle.Ended(failure);
+        EventLog.End();
+        _ended.TrySetResult(failure);
+    }
+
+    /// <summary>Releases the member. Returns true if a new instance has taken its place.</summary>
+    private bool CloseAndJoinAgain(ref Exception? failure)
+    {
         _kind.Ending(failure?.Message ?? "asked to");
         if (failure is not null)
             _turn?.Member.Dispose();
@@ -420,13 +457,11 @@ internal sealed class MemberRunner : IAsyncDisposable
             if (Stop.IsReleased)
                 failure = null;
             else if ((failure = JoinAgain()) is null)
-                return;
+                return true;
         }
         if (_turn?.Member.Managed?.DepartureFailure is { } unfinished)
             failure ??= new TimeoutException(unfinished);
-        Lifecycle.Ended(failure);
-        EventLog.End();
-        _ended.TrySetResult(failure);
+        return false;
     }
 
     /// <summary>Starts a new instance after the member has given up its identity. Returns the failure, if any.</summary>
@@ -434,15 +469,16 @@ internal sealed class MemberRunner : IAsyncDisposable
     {
         try
         {
+            FileDescriptors.WaitForOne(() => !Stop.IsReleased);
             Open();
+            _eventLoop!.Start();
         }
-        catch (Exception failure) when (failure is DiskException or StorageRefusal or NetworkException)
+        catch (Exception failure)
         {
             _disk!.Dispose();
             _network!.Dispose();
             return failure;
         }
-        _eventLoop!.Start();
         if (Stop.Begun.IsCompleted)
             RequestStop(); // the request may have reached the former event loop
         return null;
@@ -459,6 +495,6 @@ internal sealed class MemberRunner : IAsyncDisposable
         _network?.Dispose();
         (_eventLoop, _instance) = (null, null);
         EventLog.End();
-        _logTask.GetAwaiter().GetResult(); // flushes the log before the error is reported
+        _log.FinishAsync().GetAwaiter().GetResult(); // flushes the log before the error is reported
     }
 }

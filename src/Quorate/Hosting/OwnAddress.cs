@@ -31,23 +31,21 @@ internal static class OwnAddress
         return (listen, listen.ToString());
     }
 
-    public static async Task<(IPEndPoint[] Found, string Failure)> ResolveAsync(Address seed)
+    /// <summary>Resolves names concurrently, and blocks for up to five seconds.</summary>
+    public static (IPEndPoint[] Found, string Failure)[] ResolveAll(Address[] seeds)
     {
-        using var timeout = new CancellationTokenSource(s_resolveTimeout);
-        try
-        {
-            return (await Endpoints.ResolveAsync(seed.Host, seed.Port, timeout.Token).ConfigureAwait(false), "");
-        }
-        catch (NetworkException failure)
-        {
-            return ([], $"{seed.Host}: {failure.Message}");
-        }
+        var lookups = Array.ConvertAll(seeds, static seed => NameLookup.Start(seed.Host));
+        Task.WaitAll(Array.ConvertAll(lookups, static lookup => lookup.Completion), s_resolveTimeout);
+        return [.. seeds.Zip(lookups, ResultOf)];
+
+        static (IPEndPoint[], string) ResultOf(Address seed, NameLookup lookup) =>
+            lookup.Entry is null ? ([], $"{seed.Host}: {lookup.Failure.Text}") : (lookup.EndPoints(seed.Port), "");
     }
 
     /// <summary>Determines whether an address belongs to this machine.</summary>
     public static bool IsLocal(IPEndPoint at) => IPAddress.IsLoopback(at.Address) || at.Address.Equals(RouteTo(at));
 
-    private static IPEndPoint[] Resolve(Address target) => ResolveAsync(target).GetAwaiter().GetResult().Found;
+    private static IPEndPoint[] Resolve(Address target) => ResolveAll([target])[0].Found;
 
     private static void RefuseOtherMachines(string setting, string loopback, Address[] seeds)
     {
@@ -70,7 +68,7 @@ internal static class OwnAddress
                 .OrderBy(static at => (IsLocal(at), at.Address.IsIPv6LinkLocal, IPAddress.IsLoopback(at.Address), at.AddressFamily))
                 .Select(RouteTo)
                 .OfType<IPAddress>();
-        var found = Array.ConvertAll(Task.WhenAll(seeds.Select(ResolveAsync)).GetAwaiter().GetResult(), static result => result.Found);
+        var found = Array.ConvertAll(ResolveAll(seeds), static result => result.Found);
         Address[] unreachable = [.. seeds.Where((seed, i) => !seed.IsLoopback && !RoutesTo(found[i]).Any())];
         var own = RoutesTo(found.SelectMany(static all => all)).FirstOrDefault(at => unreachable.Length == 0 || !IPAddress.IsLoopback(at))
             ?? RoutesTo(members).FirstOrDefault(static at => !IPAddress.IsLoopback(at))

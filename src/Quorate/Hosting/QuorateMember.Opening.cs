@@ -157,31 +157,20 @@ public sealed partial class QuorateMember : IRunnable
         _users?.ReloadIfChanged();
         if (_runner.Candidacy is not null || _runner.Member is null)
             return;
-        if (!Monitor.TryEnter(_meter!)) // the previous measurement is blocked on a slow disk
-        {
-            _runner.Post(static () => { });
-            return;
-        }
-        try
-        {
-            var load = _meter!.Measure(Metrics, Http, Backups);
-            _runner.Post(
-                member =>
-                {
-                    _recording?.Ask(
-                        RecordAsk.Load,
-                        [load.FreeBytes, load.DiskBytes, load.RequestsPerSecond, load.BusyPercent, .. load.OptionalNumbers()],
-                        load.Http
-                    );
-                    member.Measured(load);
-                },
-                static _ => { }
-            );
-        }
-        finally
-        {
-            Monitor.Exit(_meter!);
-        }
+        var load = _meter!.Measure(Metrics, Http, Backups);
+        _runner.Post(
+            member =>
+            {
+                _recording?.Ask(
+                    RecordAsk.Load,
+                    [load.FreeBytes, load.DiskBytes, load.RequestsPerSecond, load.BusyPercent, .. load.OptionalNumbers()],
+                    load.Http
+                );
+                member.Measured(load);
+            },
+            static _ => { }
+        );
+        ZnodeAges.Tick();
     }
 
     void IRunnable.Ending(string reason) => _recording?.End(reason);

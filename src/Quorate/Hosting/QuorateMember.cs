@@ -22,7 +22,6 @@ public sealed partial class QuorateMember : IServed
     private readonly Lazy<Task> _starting;
     private List<CustomKind> _customKinds = [];
     private volatile bool _isStarted;
-    private Task _savingAges = Task.CompletedTask;
 
     /// <summary>Creates a member without starting it.</summary>
     /// <param name="options">The member's options, which <see cref="Start"/> validates.</param>
@@ -148,7 +147,6 @@ public sealed partial class QuorateMember : IServed
         {
             _runner.Start(members.Count, peer, hasClientPort: true);
             _isStarted = true;
-            _savingAges = ZnodeAges.RunAsync();
             if (Options.BackupDirectory.Length > 0)
                 Backups = new Backups.BackupSchedule(this);
         }
@@ -358,7 +356,6 @@ public sealed partial class QuorateMember : IServed
     public async Task StopAsync()
     {
         await _runner.StopAsync().ConfigureAwait(false);
-        await _savingAges.ConfigureAwait(false);
         if (Backups is not null)
             await Backups.Completion.ConfigureAwait(false);
         if (_departureBackups is not null)

@@ -12,7 +12,10 @@ internal sealed class ZnodeAgeFile(QuorateMember member)
 {
     public const string Name = "znode-ages";
 
-    private static readonly TimeSpan s_interval = TimeSpan.FromSeconds(5);
+    private const int TicksPerSave = 5;
+
+    private static readonly TimeSpan s_timeout = TimeSpan.FromSeconds(5);
+    private long _ticks;
     private bool _hasFailed;
 
     private string? FilePath => member.Options is { Storage: not "memory" } options ? Path.Join(options.Data, options.Storage, Name) : null;
@@ -31,23 +34,18 @@ internal sealed class ZnodeAgeFile(QuorateMember member)
         }
     }
 
-    /// <summary>Saves the ages periodically until the member has ended.</summary>
-    public async Task RunAsync()
+    /// <summary>Saves the ages at every fifth call.</summary>
+    public void Tick()
     {
-        while (FilePath is not null)
-        {
-            await ((Task)member.Ended).WaitAsync(s_interval).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-            if (member.Ended.IsCompleted)
-                return;
-            // An instance that joins by itself may have no member at the moment.
-            await SaveAsync().ConfigureAwait(member.Options.Join.Length > 0 ? ConfigureAwaitOptions.SuppressThrowing : default);
-        }
+        if (FilePath is not null && ++_ticks % TicksPerSave == 0)
+            Save();
     }
 
-    public async Task SaveAsync()
+    public void Save()
     {
-        var (_, ages) = await MemberRunner.Of(member).QueryAsync<byte[]?>(Encode, s_interval, default).ConfigureAwait(false);
-        if (ages is null || FilePath is not { } path)
+        var encoded = new TaskCompletionSource<byte[]?>();
+        MemberRunner.Of(member).Post(running => encoded.SetResult(Encode(running)), _ => encoded.SetResult(null));
+        if (Task.WaitAny([encoded.Task, member.Ended], s_timeout) != 0 || encoded.Task.Result is not { } ages || FilePath is not { } path)
             return;
         try
         {
@@ -66,7 +64,7 @@ internal sealed class ZnodeAgeFile(QuorateMember member)
         }
     }
 
-    private static void Encode(Member running, Action<byte[]?> answer) => answer(running.Formed ? running.Sessions.EncodeAges() : null);
+    private static byte[]? Encode(Member running) => running.Formed ? running.Sessions.EncodeAges() : null;
 
     private void Warn(Exception failure)
     {

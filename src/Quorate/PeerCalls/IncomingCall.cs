@@ -12,6 +12,8 @@ internal sealed class IncomingCall<TRequest, TReply>(
     where TRequest : class
     where TReply : class
 {
+    private static readonly WorkerThreads s_threads = new("quorate-calls", maxThreads: 8);
+
     private bool _hasRequest;
     private bool _isClosed;
 
@@ -27,10 +29,8 @@ internal sealed class IncomingCall<TRequest, TReply>(
         if (!protocol.Request.TryRead(bytes, out var request))
             return 0;
         _hasRequest = true;
-        if (request is null)
+        if (request is null || s_threads.TryRun(() => ReplyAsync(connection, request)) is null)
             connection.Abort();
-        else
-            _ = Task.Run(() => ReplyAsync(connection, request));
         return bytes.Length;
     }
 

@@ -1,24 +1,25 @@
 using System.Collections.Concurrent;
 using Quorate.Backups;
 using Quorate.Hosting;
+using Quorate.Transport.Sockets;
 
 namespace Quorate.Recovery;
 
 /// <summary>Finds the highest epoch and the position of a backup, for a recovery (joining.md §8). Thread-safe.</summary>
 internal sealed class BackupInspector(QuorateOptions options)
 {
-    private readonly ConcurrentDictionary<string, Task<RecoveryReply>> _reading = [];
+    private readonly ConcurrentDictionary<string, Task<RecoveryReply>?> _reading = [];
 
     /// <summary>Starts reading a listed backup, which may take long, or returns the result.</summary>
     public RecoveryReply Inspect(string path)
     {
-        var reading = _reading.GetOrAdd(path, file => Task.Run(() => Read(file)));
-        if (!reading.IsCompleted)
+        var reading = _reading.GetOrAdd(path, file => WorkerThreads.Shared.TryRun(() => Read(file)));
+        if (reading is { IsCompleted: false })
             return new(IsPending: true);
         _reading.TryRemove(path, out _);
         try
         {
-            return reading.GetAwaiter().GetResult();
+            return reading?.GetAwaiter().GetResult() ?? new(IsPending: true);
         }
         catch (Exception failure) when (failure is IOException or UnauthorizedAccessException or InvalidDataException)
         {

@@ -1,5 +1,6 @@
 using Quorate.Runtime.Joining;
 using Quorate.Storage.FileSystem;
+using Quorate.Transport.Sockets;
 using Quorate.Wire;
 
 namespace Quorate.Recovery;
@@ -35,17 +36,18 @@ internal sealed class ClusterNotices(QuorateOptions options, IEventLog log)
 
     /// <summary>Returns the notices with this cluster's name, or <see langword="null"/> if the directory has not been read yet.</summary>
     /// <param name="serving">The cluster for which this instance serves, or <see langword="null"/>. Its notice is written if it is due.</param>
-    public async Task<ClusterSighting[]?> PollAsync(ClusterSighting? serving)
+    public ClusterSighting[]? Poll(ClusterSighting? serving)
     {
         if (options.BackupDirectory.Length == 0 || options.OnLoss == ClusterLossAction.Empty)
             return [];
         _servingPolls = serving is { HasServed: true } ? _servingPolls % PollsPerRead + 1 : 0;
         if (_servingPolls > 1)
             return _notices;
-        _reading ??= Task.Run(() => Update(serving));
-        if (await Task.WhenAny(_reading, Task.Delay(s_wait)).ConfigureAwait(false) == _reading)
-            (_notices, _reading) = (await _reading.ConfigureAwait(false), null);
-        return _notices;
+        _reading ??= WorkerThreads.Shared.TryRun(() => Update(serving));
+        if (_reading is not { } reading || Task.WaitAny([reading], s_wait) < 0)
+            return _notices;
+        _reading = null;
+        return _notices = reading.GetAwaiter().GetResult();
     }
 
     private static string PathOf(QuorateOptions options, ulong cluster) =>

@@ -21,14 +21,15 @@ internal sealed class RecoveryCall(MemberRunner runner, Instance instance, Suspe
 
     private QuorateOptions Options => runner.Options;
 
-    public IConnectionOwner Accept() => new IncomingCall<RecoveryRequest, RecoveryReply>(Protocol, _network, AnswerAsync);
+    public IConnectionOwner Accept() =>
+        new IncomingCall<RecoveryRequest, RecoveryReply>(Protocol, _network, (request, caller) => Task.FromResult(Answer(request, caller)));
 
-    private async Task<RecoveryReply> AnswerAsync(RecoveryRequest request, string caller)
+    private RecoveryReply Answer(RecoveryRequest request, string caller)
     {
         RecoveryReply reply;
         try
         {
-            reply = Authenticate(request) ?? await ExecuteAsync(request).ConfigureAwait(false);
+            reply = Authenticate(request) ?? Execute(request);
         }
         catch (Exception failure)
         {
@@ -49,24 +50,24 @@ internal sealed class RecoveryCall(MemberRunner runner, Instance instance, Suspe
             );
     }
 
-    private async Task<RecoveryReply> ExecuteAsync(RecoveryRequest request) =>
+    private RecoveryReply Execute(RecoveryRequest request) =>
         request.Step switch
         {
-            RecoveryStep.Survey => AddBackups(await OnLoopAsync(() => CheckDirectory(request) ?? Survey()).ConfigureAwait(false)),
+            RecoveryStep.Survey => AddBackups(OnLoop(() => CheckDirectory(request) ?? Survey())),
             _ when request.ClusterName != Options.ClusterName => new(Error: $"it belongs to the cluster {Options.ClusterName}"),
-            RecoveryStep.Suspend or RecoveryStep.SuspendServing => await OnLoopAsync(() => Suspend(request)).ConfigureAwait(false),
-            RecoveryStep.Forget => await ForgetAsync(request).ConfigureAwait(false),
+            RecoveryStep.Suspend or RecoveryStep.SuspendServing => OnLoop(() => Suspend(request)),
+            RecoveryStep.Forget => Forget(request),
             RecoveryStep.InspectBackup when request.File is { } file => backups.Inspect(file.Name),
             RecoveryStep.Resume => suspension.End(request.Run),
             _ => suspension.Execute(request),
         };
 
     /// <summary>If the event loop ends first, it closes the connection, and the command repeats its request.</summary>
-    private Task<RecoveryReply> OnLoopAsync(Func<RecoveryReply> step)
+    private RecoveryReply OnLoop(Func<RecoveryReply> step)
     {
         var reply = new TaskCompletionSource<RecoveryReply>(TaskCreationOptions.RunContinuationsAsynchronously);
         _network.Post(() => reply.SetResult(step()));
-        return reply.Task;
+        return reply.Task.Wait(MemberRunner.QueryTimeout) ? reply.Task.Result : new(Error: "its event loop does not respond");
     }
 
     private RecoveryReply Survey()
@@ -143,13 +144,13 @@ internal sealed class RecoveryCall(MemberRunner runner, Instance instance, Suspe
             ? new(Error: "its data has been replaced since this command began, possibly by another recovery. Run the command again")
             : null;
 
-    private Task<RecoveryReply> ForgetAsync(RecoveryRequest request)
+    private RecoveryReply Forget(RecoveryRequest request)
     {
         ClusterNotices.Delete(Options, request.Retired);
-        return OnLoopAsync(() => Forget(request));
+        return OnLoop(() => ForgetOnLoop(request));
     }
 
-    private RecoveryReply Forget(RecoveryRequest request)
+    private RecoveryReply ForgetOnLoop(RecoveryRequest request)
     {
         if (instance.IsSuspended)
             return Suspension.Busy;

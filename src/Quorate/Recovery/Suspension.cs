@@ -93,8 +93,8 @@ internal sealed class Suspension(MemberRunner runner)
                     directory.Receive(file);
                     return new();
                 case { Step: RecoveryStep.Create, Order: { } order }:
-                    _creation ??= Task.Run(new ClusterCreation(runner, directory, order).Run);
-                    return _creation.IsCompleted ? _creation.GetAwaiter().GetResult() : new(IsPending: true);
+                    _creation ??= WorkerThreads.Shared.TryRun(new ClusterCreation(runner, directory, order).Run);
+                    return _creation is { IsCompleted: true } ? _creation.GetAwaiter().GetResult() : new(IsPending: true);
                 case { Step: RecoveryStep.Retire } when ClusterSighting.Decode(request.Kept) is { } kept:
                     directory.Adopt(kept);
                     return new();

@@ -2,14 +2,14 @@ using System.Buffers;
 using System.Globalization;
 using System.Text.Encodings.Web;
 using System.Text.Json;
-using System.Threading.Channels;
 using Quorate.Runtime.Frontends;
 using Quorate.Storage.FileSystem;
+using Quorate.Transport.Sockets;
 
 namespace Quorate.Hosting;
 
 /// <summary>
-/// Writes one JSON line per change on a background task, so the member never waits for it. Lines that cannot be written are counted, and
+/// Writes one JSON line per change on a thread of its own, so the member never waits for it. Lines that cannot be written are counted, and
 /// the start and end of such an outage are logged. The file is reopened for each batch, so it can be rotated by moving it.
 /// </summary>
 internal sealed class AuditLog : IAudit
@@ -21,9 +21,9 @@ internal sealed class AuditLog : IAudit
 
     private readonly string _path;
     private readonly IEventLog _eventLog;
-    private readonly Channel<(DateTimeOffset At, AuditedChange Change)> _changes;
+    private readonly DroppingQueue<(DateTimeOffset At, AuditedChange Change)> _changes = new(MaxQueuedChanges);
     private readonly ArrayBufferWriter<byte> _batch = new(4096);
-    private readonly Task _writing;
+    private readonly TaskCompletionSource _written = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private long _missing;
     private bool _isFailing;
 
@@ -35,11 +35,7 @@ internal sealed class AuditLog : IAudit
         _eventLog = eventLog;
         if (Append([]) is { } wrong)
             throw new QuorateConfigurationException("auditLog: " + wrong);
-        _changes = Channel.CreateBounded<(DateTimeOffset, AuditedChange)>(
-            new BoundedChannelOptions(MaxQueuedChanges) { FullMode = BoundedChannelFullMode.DropWrite, SingleReader = true },
-            _ => Interlocked.Increment(ref _missing)
-        );
-        _writing = Task.Run(WriteAsync);
+        OutOfMemory.StartThread("quorate-audit", WriteAll);
     }
 
     /// <summary>Gets or sets the member id of the next lines. It changes if an instance joins again.</summary>
@@ -53,7 +49,7 @@ internal sealed class AuditLog : IAudit
         options.AuditLog.Length > 0
         && Path.GetDirectoryName(Path.GetFullPath(options.AuditLog)) == Path.TrimEndingDirectorySeparator(Path.GetFullPath(options.Data));
 
-    public void Changed(in AuditedChange change) => _changes.Writer.TryWrite((DateTimeOffset.UtcNow, change));
+    public void Changed(in AuditedChange change) => _changes.Add((DateTimeOffset.UtcNow, change));
 
     /// <summary>Audits a change that an operator or the embedding application requested.</summary>
     public static Task RecordAsync(AuditLog? audit, string what, string name, Task change) =>
@@ -90,21 +86,24 @@ internal sealed class AuditLog : IAudit
     /// <summary>Writes the queued lines and stops.</summary>
     public Task EndAsync()
     {
-        _changes.Writer.TryComplete();
-        return _writing;
+        _changes.End();
+        return _written.Task;
     }
 
-    private async Task WriteAsync()
+    private void WriteAll()
     {
-        while (await _changes.Reader.WaitToReadAsync().ConfigureAwait(false))
+        while (_changes.WaitForItem())
         {
+            FileDescriptors.WaitForOne(() => !_changes.HasEnded);
             int lines = 0;
             _batch.ResetWrittenCount();
-            for (; _batch.WrittenCount < BatchBytes && _changes.Reader.TryRead(out var next); lines++)
+            for (; _batch.WrittenCount < BatchBytes && _changes.TryTake(out var next); lines++)
+            {
+                _missing++; // until the batch is written
                 WriteLine(next.At, next.Change);
+            }
             if (Append(_batch.WrittenSpan) is { } wrong)
             {
-                Interlocked.Add(ref _missing, lines);
                 if (!_isFailing)
                     _eventLog.Log(
                         LogEvent.Audit,
@@ -112,10 +111,10 @@ internal sealed class AuditLog : IAudit
                         $"the audit log cannot be written, so changes continue without being audited: {wrong}"
                     );
                 _isFailing = true;
-                if (!_changes.Reader.Completion.IsCompleted)
-                    await Task.Delay(s_pause).ConfigureAwait(false);
+                if (!_changes.HasEnded)
+                    Thread.Sleep(s_pause);
             }
-            else if (Interlocked.Exchange(ref _missing, 0) is > 0 and var missing)
+            else if (Interlocked.Exchange(ref _missing, 0) - lines + _changes.TakeDropped() is > 0 and var missing)
             {
                 _isFailing = false;
                 _eventLog.Log(
@@ -128,6 +127,7 @@ internal sealed class AuditLog : IAudit
                 );
             }
         }
+        _written.TrySetResult();
     }
 
     private void WriteLine(DateTimeOffset at, in AuditedChange change)

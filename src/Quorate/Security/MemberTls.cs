@@ -88,7 +88,9 @@ internal sealed class MemberTls
         {
             var mismatches = Array.ConvertAll(Endpoints.Resolve(own.Host, own.QuorumPort), at =>
                 HostVerifier
-                    .FindMismatchAsync(_peerCertificates!.Current.Certificate!, at.Address, host, files.Rules, CancellationToken.None)
+                    .FindMismatchAsync(_peerCertificates!.Current.Certificate!, at.Address, host, files.Rules, static lookup =>
+                        lookup.Completion
+                    )
                     .GetAwaiter()
                     .GetResult()
             );

@@ -1,5 +1,6 @@
 using System.Security.Cryptography;
 using System.Text;
+using Quorate.Transport.Sockets;
 using Quorate.Typed;
 
 namespace Quorate.Hosting;
@@ -47,10 +48,11 @@ internal sealed class PasswordVerifier(Action<Action> post, Func<string, string,
         {
             if (_waiting.Count == MaxWaiting)
                 return false;
-            _waiting.Add(check);
-            if (!_isRunning)
-                _ = Task.Run(Run);
-            return _isRunning = true;
+            Action run = Run;
+            _isRunning = _isRunning || WorkerThreads.Shared.TryRun(() => OutOfMemory.Retry(run)) is not null;
+            if (_isRunning)
+                _waiting.Add(check);
+            return _isRunning;
         }
     }
 

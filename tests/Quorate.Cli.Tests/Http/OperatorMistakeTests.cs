@@ -132,7 +132,9 @@ public sealed class OperatorMistakeTests
         Assert.True(events.FlushAsync().IsCompleted);
         Assert.False(flushed.IsCompleted);
         events.End();
-        await new Hosting.EventLogWriter(logger, static () => 1).DrainAsync(events);
+        var writer = new Hosting.EventLogWriter(logger, static () => 1);
+        writer.Start(events);
+        await writer.FinishAsync();
 
         Assert.True(flushed.IsCompleted);
         Assert.Equal(Hosting.EventLogQueue.Capacity - 1, logger.Collector.Count);

@@ -177,7 +177,7 @@ public sealed class RunningRecoveryTests : RunningInstances
         var members = new ClusterConfiguration([new(new ReplicaId(1), 1, true, _peers[1])]);
         var successor = new ClusterSighting(2, Origin: 1, new(1, members)) { Stage = ClusterStage.HasServed, Epoch = 999_999 };
         var notices = new ClusterNotices(options, new EventLogQueue());
-        await _cluster.WaitUntilAsync(async () => await notices.PollAsync(successor) is [_]);
+        await _cluster.WaitUntilAsync(() => notices.Poll(successor) is [_]);
 
         var waiting = Start(0, o => o.BackupDirectory = options.BackupDirectory);
 

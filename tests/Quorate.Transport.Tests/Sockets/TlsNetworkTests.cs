@@ -135,6 +135,43 @@ public sealed class TlsNetworkTests : IDisposable
     }
 
     [Fact]
+    public void Silent_and_unfinished_handshakes_delay_no_other()
+    {
+        using var host = new TestHost("epoll");
+        host.Loop.Start();
+        var tls = CreateTlsNetwork(host, new TlsFiles(_authority.Issue("server")));
+        string address = host.Invoke(() => tls.Listen("127.0.0.1:0", _ => DelegateOwner.Echo()));
+        var stalled = Enumerable.Range(0, 300).Select(_ => TestHost.Connect(address)).ToList();
+        foreach (var socket in stalled.Take(20))
+            socket.Send([TlsHandshake.HandshakeRecordType]);
+
+        using var stream = Connect(address, _authority.File);
+
+        Assert.True(Echoes(stream, [1]));
+        Assert.Empty(host.EventLog.LinesExceptStalls); // none has timed out yet
+        host.Loop.Dispose();
+        Assert.All(stalled, socket => Assert.True(IsDisconnected(socket)));
+        stalled.ForEach(socket => socket.Dispose());
+    }
+
+    [Fact, Trait("Tier", "Full")]
+    public void A_caller_beyond_the_limit_of_handshakes_is_accepted_when_one_has_timed_out()
+    {
+        using var host = new TestHost("epoll");
+        host.Loop.Start();
+        var tls = CreateTlsNetwork(host, new TlsFiles(_authority.Issue("server")));
+        string address = host.Invoke(() => tls.Listen("127.0.0.1:0", _ => DelegateOwner.Echo()));
+        var stalled = Enumerable.Range(0, HandshakeThread.MaxWaiting).Select(_ => TestHost.Connect(address)).ToList();
+        stalled[0].Send([TlsHandshake.HandshakeRecordType]);
+
+        using var stream = Connect(address, _authority.File);
+
+        Assert.EndsWith(TlsErrors.HandshakeTimeout, Assert.Single(host.EventLog.LinesExceptStalls));
+        Assert.All(stalled, socket => Assert.True(IsDisconnected(socket)));
+        stalled.ForEach(socket => socket.Dispose());
+    }
+
+    [Fact]
     public void Bytes_sent_before_a_close_arrive()
     {
         using var host = new TestHost("managed");

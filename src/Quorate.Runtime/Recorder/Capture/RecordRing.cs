@@ -68,7 +68,7 @@ internal sealed class RecordRing : IDisposable
         }
         _segments.Sort();
         _number = _segments.Count > 0 ? _segments[^1].Number : 0;
-        _thread = new Thread(Loop) { Name = "quorate-record", IsBackground = true };
+        _thread = new Thread(Run) { Name = "quorate-record", IsBackground = true };
         _thread.Start();
     }
 
@@ -146,6 +146,25 @@ internal sealed class RecordRing : IDisposable
         }
     }
 
+    /// <summary>A failed allocation may have lost a piece, so it ends the recording.</summary>
+    private void Run()
+    {
+        bool hasBegun = false;
+        Transport.Sockets.OutOfMemory.Retry(() =>
+        {
+            if (hasBegun && !_failed)
+                Fail("the process is out of memory");
+            hasBegun = true;
+            Loop();
+        });
+    }
+
+    private void Fail(string reason)
+    {
+        _log(2, $"cannot write the flight record: {reason}. Recording has stopped, but the member keeps running");
+        _failed = true;
+    }
+
     private void Loop()
     {
         Niceness.LowerPriority();
@@ -166,8 +185,7 @@ internal sealed class RecordRing : IDisposable
         }
         catch (Exception no) when (no is IOException or UnauthorizedAccessException or CryptographicException)
         {
-            _failed = true;
-            _log(2, $"cannot write the flight record: {no.Message}. Recording has stopped, but the member keeps running");
+            Fail(no.Message);
         }
     }
 

@@ -14,7 +14,7 @@ internal sealed class OrderedWorkerPool<TWork, TTool> : IDisposable
         private bool _done;
 
         public TWork Work { get; } = work;
-        public ExceptionDispatchInfo? Failure { get; set; }
+        public Exception? Failure { get; set; }
         public bool IsDone => Volatile.Read(ref _done);
 
         public void Finish() => Volatile.Write(ref _done, true);
@@ -80,7 +80,8 @@ internal sealed class OrderedWorkerPool<TWork, TTool> : IDisposable
             return false;
         }
         _order.Dequeue();
-        first.Failure?.Throw();
+        if (first.Failure is { } failure)
+            ExceptionDispatchInfo.Throw(failure);
         work = first.Work;
         return true;
     }
@@ -118,7 +119,7 @@ internal sealed class OrderedWorkerPool<TWork, TTool> : IDisposable
         catch (Exception broken)
 #pragma warning restore CA1031
         {
-            workItem.Failure = ExceptionDispatchInfo.Capture(broken);
+            workItem.Failure = broken;
         }
         workItem.Finish();
     }

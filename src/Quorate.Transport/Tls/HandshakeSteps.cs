@@ -1,0 +1,58 @@
+using System.Net;
+using System.Net.Security;
+using System.Net.Sockets;
+using Quorate.Wire.Tls;
+
+namespace Quorate.Transport.Sockets;
+
+/// <summary>Performs the steps of one handshake that wait for the network, on a <see cref="HandshakeThread"/> and with one deadline.</summary>
+internal sealed class HandshakeSteps(HandshakeThread thread)
+{
+    private const long TimeoutMicros = 5_000_000;
+
+    private readonly long _deadline = BootClock.Micros() + TimeoutMicros;
+
+    public bool IsLate => thread.IsStopping || BootClock.Micros() >= _deadline;
+
+    public Task WaitAsync(NameLookup lookup) => thread.WaitAsync(lookup, _deadline);
+
+    /// <exception cref="SocketException">The connection was not established.</exception>
+    public async Task ConnectAsync(Socket socket, IPEndPoint endPoint)
+    {
+        try
+        {
+            socket.Connect(endPoint);
+        }
+        catch (SocketException pending) when (Endpoints.IsPending(pending))
+        {
+            var error = await thread.WaitAsync(socket, SelectMode.SelectWrite, _deadline).ConfigureAwait(false)
+                ? (SocketError)(int)socket.GetSocketOption(SocketOptionLevel.Socket, SocketOptionName.Error)!
+                : SocketError.TimedOut;
+            if (error != SocketError.Success)
+                throw new SocketException((int)error);
+        }
+    }
+
+    /// <summary>Waits for the first bytes of a caller, and returns some without consuming them.</summary>
+    public async Task<byte[]> PeekAsync(Socket socket, int maxBytes)
+    {
+        if (!await thread.WaitAsync(socket, SelectMode.SelectRead, _deadline).ConfigureAwait(false))
+            throw new TlsException(TlsErrors.HandshakeTimeout);
+        byte[] first = new byte[maxBytes];
+        int count = socket.Receive(first, SocketFlags.Peek);
+        return count > 0 ? first[..count] : throw new TlsException(TlsErrors.ClosedBeforeHandshake) { Kind = CloseKind.Closed };
+    }
+
+    /// <summary>Exchanges the records of one of the methods of <see cref="TlsHandshake"/>.</summary>
+    public async Task<(SslStream Stream, TlsSession Session)> AuthenticateAsync(Socket socket, Func<Stream, Task<SslStream>> begin)
+    {
+        var transport = new TlsTransport(socket);
+        var handshake = begin(transport);
+        while (!handshake.IsCompleted && await thread.WaitAsync(socket, transport.Awaited, _deadline).ConfigureAwait(false))
+            transport.ContinueHandshake();
+        if (!handshake.IsCompleted)
+            transport.Fail(new OperationCanceledException());
+        var stream = await handshake.ConfigureAwait(false);
+        return (stream, new TlsSession(stream, transport));
+    }
+}
