@@ -6,8 +6,8 @@ public interface IQuorateJob
     /// <summary>Runs one occurrence. If the method throws, or its process exits, the occurrence is retried.</summary>
     /// <param name="context">The occurrence.</param>
     /// <param name="cancellationToken">
-    /// A token that is canceled when the host stops, the attempt times out, or this instance can no longer be sure that it is the only one
-    /// that runs the occurrence.
+    /// A token that is canceled when a stopping host can wait no longer, the attempt times out, or this instance can no longer be sure that
+    /// it is the only one that runs the occurrence.
     /// </param>
     Task RunAsync(QuorateJobContext context, CancellationToken cancellationToken);
 }

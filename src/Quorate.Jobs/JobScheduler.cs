@@ -1,110 +1,150 @@
-using System.Threading.Channels;
+using System.Diagnostics;
 using Microsoft.Extensions.Logging;
+using Quorate.Integrations;
 
 namespace Quorate.Jobs;
 
 /// <summary>
 /// Enqueues the occurrences of one job. Every instance tries. One transaction both enqueues an occurrence and advances the stored time past
-/// it, so exactly one succeeds, whatever the clocks show and whichever responses are lost.
+/// it, so exactly one succeeds, whichever responses are lost.
 /// </summary>
-internal sealed class JobScheduler(JobDefinition job, QuorateJobs jobs, DateTimeOffset startedAt, ILogger logger)
+/// <param name="move">Continues the job's unscoped state, or is null.</param>
+internal sealed class JobScheduler(JobDefinition job, JobInstance instance, JobClock clock, ScopeMove? move, DateTimeOffset startedAt)
 {
     /// <summary>Timers do not follow changes of the clock, and the record may have been removed.</summary>
     private static readonly TimeSpan s_maxSleep = TimeSpan.FromSeconds(30);
 
-    private readonly Channel<bool> _wakeups = Channel.CreateBounded<bool>(
-        new BoundedChannelOptions(1) { FullMode = BoundedChannelFullMode.DropWrite }
-    );
-    private volatile bool _isCurrent;
-    private bool _hasWarned;
+    /// <summary>An instance of release 0.3.0 with a fast clock enqueues its occurrences again after each rewind.</summary>
+    private static readonly TimeSpan s_rewindInterval = TimeSpan.FromSeconds(10);
+
+    private readonly Stopwatch _sinceRewind = new();
 
     /// <summary>The start of this instance, until it has seen the job's record.</summary>
     private DateTimeOffset? _firstSince = startedAt;
 
-    public JobDefinition Job => job;
-
-    /// <summary>Sets whether this instance's schedule is the one that applies.</summary>
-    public void SetCurrent(bool isCurrent)
-    {
-        if (_isCurrent == isCurrent)
-            return;
-        _isCurrent = isCurrent;
-        _wakeups.Writer.TryWrite(true);
-    }
-
     /// <summary>Enqueues what is due, and sleeps until the next occurrence.</summary>
     public async Task StepAsync(CancellationToken stopping)
     {
-        var until = jobs.Time.GetUtcNow() + s_maxSleep;
-        if (_isCurrent && await AdvanceAsync(stopping).ConfigureAwait(false) is { } next && next < until)
+        var changed = instance.Changed.Next;
+        var until = clock.Local.GetUtcNow() + s_maxSleep;
+        bool schedules = instance.IsCurrent(job) && (move is null || await move.IsReadyAsync(stopping).ConfigureAwait(false));
+        if (schedules && await AdvanceAsync(stopping).ConfigureAwait(false) - clock.Correction is { } next && next < until)
             until = next;
-        var sleep = TimeSpan.FromMilliseconds(Math.Ceiling((until - jobs.Time.GetUtcNow()).TotalMilliseconds));
+        instance.Problems.Recovered(this);
+        var sleep = TimeSpan.FromMilliseconds(Math.Ceiling((until - clock.Local.GetUtcNow()).TotalMilliseconds));
         if (sleep <= TimeSpan.Zero)
             return;
-        var timer = jobs.Time.CreateTimer(
-            _ => _wakeups.Writer.TryWrite(true),
-            null,
-            sleep < s_maxSleep ? sleep : s_maxSleep,
-            Timeout.InfiniteTimeSpan
-        );
-        await using var disposed = timer.ConfigureAwait(false);
-        if (jobs.Time.GetUtcNow() < until) // a test may have advanced its clock before the timer existed
-            await _wakeups.Reader.ReadAsync(stopping).ConfigureAwait(false);
+        var woken = TimeLimit.WaitAsync(changed, sleep < s_maxSleep ? sleep : s_maxSleep, stopping, clock.Local);
+        if (clock.Local.GetUtcNow() < until) // a test may have advanced its clock before the timer existed
+            await woken.ConfigureAwait(false);
     }
 
+    /// <returns>The time of the next step.</returns>
     private async Task<DateTimeOffset?> AdvanceAsync(CancellationToken stopping)
     {
-        using var deadline = CancellationTokenSource.CreateLinkedTokenSource(stopping);
-        deadline.CancelAfter(JobService.CallTimeout);
-        var record = await jobs.Store.Client.TransactAsync(AdvanceAsync, deadline.Token).ConfigureAwait(false);
+        using var deadline = new TimeLimit(JobStore.CallTimeout, stopping);
+        var step = await instance.Store.Client.TransactAsync(AdvanceAsync, deadline.Token).ConfigureAwait(false);
         _firstSince = null;
-        bool isAhead = record.HandledUntil > jobs.Time.GetUtcNow() + JobSchedule.MissedAfter;
-        if (isAhead && !_hasWarned)
-            logger.LogWarning(
-                "The job {Job} has been scheduled up to {Time:u}, so this clock is slow or another was fast. "
-                    + "To start over from now, correct the clock and run 'quorate jobs remove'.",
-                job.Name,
-                record.HandledUntil
-            );
-        _hasWarned = isAhead;
-        return record.NextRun;
+        Report(step);
+        if (step.IsMoved)
+            await move!.MoveOccurrencesAsync(stopping).ConfigureAwait(false);
+        return ClockRepair.IsAhead(step.Record, step.Now) ? job.Schedule.NextAfter(step.Now) : step.Record.NextRun;
     }
 
-    private async Task<ScheduleRecord> AdvanceAsync(QuorateTransaction transaction, CancellationToken cancellationToken)
+    private async Task<Step> AdvanceAsync(QuorateTransaction transaction, CancellationToken cancellationToken)
     {
-        var stored = await jobs.Store.ReadAsync(transaction, job.Name, cancellationToken).ConfigureAwait(false);
-        var now = jobs.Time.GetUtcNow();
-        var record = stored?.Schedule == job.Schedule.Text ? stored : Replace(stored, _firstSince ?? now);
-        if (job.Schedule.NextAfter(record.HandledUntil) <= now)
-        {
-            var (due, handled) = job.Schedule.Select(record.HandledUntil, now, job.Options.Missed);
-            if (!record.IsPaused)
-                await EnqueueAsync(transaction, due, cancellationToken).ConfigureAwait(false);
-            record = record with { HandledUntil = handled };
-        }
-        record = record with { NextRun = job.Schedule.NextAfter(record.HandledUntil) };
+        var entry = await transaction.GetAsync(instance.Store.Schedules, job.Name, cancellationToken).ConfigureAwait(false);
+        var stored = JobJson.TryRead<ScheduleRecord>(entry?.Value);
+        var unscoped = move is null ? null : await move.ReadAsync(transaction, cancellationToken).ConfigureAwait(false);
+        var previous = ScopeMove.Merge(stored, unscoped);
+        var time = await clock
+            .ReadAsync(previous is not null && ClockRepair.IsAhead(previous, clock.Now), cancellationToken)
+            .ConfigureAwait(false);
+
+        var adopted = ClockRepair.SkipFalsePast(Adopt(previous, time), job.Schedule, time);
+        var rewound =
+            _sinceRewind.IsRunning && _sinceRewind.Elapsed < s_rewindInterval ? adopted : ClockRepair.Rewind(adopted, job.Schedule, time);
+        var record = await EnqueueDueAsync(transaction, rewound, time.Now, cancellationToken).ConfigureAwait(false);
+        record = record with { NextRun = job.Schedule.NextAfter(record.HandledUntil), MovedTo = null };
         if (record != stored)
-            transaction.Set(jobs.Store.Schedules, job.Name, JobJson.Write(record));
-        return record;
+            transaction.Set(instance.Store.Schedules, job.Name, JobJson.Write(record = record with { Owner = instance.OwnerOf(job) }));
+        if (unscoped is not null)
+            move!.Write(transaction, unscoped, record);
+        return new(
+            record,
+            time.Now,
+            IsMoved: unscoped is not null,
+            IsRewound: rewound != adopted,
+            WasUnreadable: entry is not null && stored is null
+        );
     }
 
     /// <summary>
     /// A new schedule applies from its takeover, or from the first occurrence that the previous one missed, so that an occurrence of both is
     /// not lost between them. It never applies at a time that the previous one has handled.
     /// </summary>
-    private ScheduleRecord Replace(ScheduleRecord? previous, DateTimeOffset since)
+    private ScheduleRecord Adopt(ScheduleRecord? previous, ClockReading time)
     {
-        if (previous?.NextRun is { } missed && missed <= since)
-            since = missed.AddTicks(-1);
-        return new(job.Schedule.Text, previous?.HandledUntil > since ? previous.HandledUntil : since, null, previous?.IsPaused ?? false);
+        if (previous?.Schedule == job.Schedule.Text)
+            return previous;
+        var since = _firstSince < time.Now && clock.Correction == TimeSpan.Zero && move?.HasWaited != true ? _firstSince.Value : time.Now;
+        if (previous is null)
+            return new(job.Schedule.Text, since, null, false)
+            {
+                CreatedAt = time.ClusterTime > time.Now + JobClock.Tolerance ? time.ClusterTime : null,
+            };
+        if (previous.NextRun is { } missed && missed <= since)
+            since = missed > previous.HandledUntil ? missed.AddTicks(-1) : missed;
+        return previous.HandledAtLeast(since) with { Schedule = job.Schedule.Text };
     }
 
-    private async Task EnqueueAsync(QuorateTransaction transaction, IEnumerable<DateTimeOffset> due, CancellationToken cancellationToken)
+    private async Task<ScheduleRecord> EnqueueDueAsync(
+        QuorateTransaction transaction,
+        ScheduleRecord record,
+        DateTimeOffset now,
+        CancellationToken cancellationToken
+    )
     {
-        var queue = jobs.Store.QueueOf(job.Name);
-        if (job.Options.Overlap == JobOverlap.Skip)
-            due = due.TakeLast(await queue.CountAsync(cancellationToken).ConfigureAwait(false) == 0 ? 1 : 0);
-        foreach (var time in due)
+        if (job.Schedule.NextAfter(record.HandledUntil) is not { } next || next > now)
+            return record;
+        var (due, handled) = job.Schedule.Select(record.HandledUntil, now, job.Options.Missed);
+        var queue = instance.Store.QueueOf(job.Name);
+        int count =
+            record.IsPaused ? 0
+            : job.Options.Overlap != JobOverlap.Skip ? due.Count
+            : await queue.CountAsync(cancellationToken).ConfigureAwait(false) == 0 ? 1
+            : 0;
+        foreach (var time in due.TakeLast(count))
             transaction.Add(queue, JobJson.Write(new Occurrence(time, IsManual: false)));
+        var resumed = due.Count > 0 ? due[0] : handled;
+        return record with { HandledUntil = handled, LastGap = next < resumed ? new(record.HandledUntil, resumed) : record.LastGap };
     }
+
+    private void Report(Step step)
+    {
+        if (step.WasUnreadable)
+            instance.Logger.LogWarning(
+                "The entry {Job} of the map {Map} was unreadable, so the job's schedule starts over.",
+                job.Name,
+                instance.Store.Schedules.Name
+            );
+        if (step.IsRewound)
+        {
+            _sinceRewind.Restart();
+            instance.Logger.LogWarning(
+                "A fast clock had scheduled the job {Job} up to {Time:u}. The job continues from the present.",
+                job.Name,
+                step.Record.RewoundFrom
+            );
+        }
+        instance.Problems.Set(
+            this,
+            "ahead",
+            ClockRepair.IsAhead(step.Record, step.Now)
+                ? $"The job {job.Name} has been scheduled into the future, so this clock is slow or another was fast. Check the clocks."
+                : null
+        );
+    }
+
+    private sealed record Step(ScheduleRecord Record, DateTimeOffset Now, bool IsMoved, bool IsRewound, bool WasUnreadable);
 }

@@ -1,29 +1,48 @@
 namespace Quorate.Jobs;
 
-/// <summary>Names the primitives of all jobs. Their common prefix lets one permission cover them.</summary>
-internal sealed class JobStore(QuorateClient client)
+/// <summary>Names the primitives of one scope's jobs. Their common prefix lets one permission cover them, and no other scope.</summary>
+/// <param name="scope">The scope, or null for the unscoped jobs.</param>
+internal sealed class JobStore(QuorateClient client, string? scope)
 {
+    public const string ScopePrefix = "jobs.";
+
+    /// <summary>Limits each call that does not wait for other clients.</summary>
+    public static readonly TimeSpan CallTimeout = TimeSpan.FromSeconds(10);
+
+    private readonly string _prefix = scope is null ? "jobs:" : $"{ScopePrefix}{scope}:";
+
     public QuorateClient Client => client;
 
+    public string? Scope => scope;
+
     /// <summary>Gets the <see cref="ScheduleRecord"/> of each job.</summary>
-    public QuorateMap<string, byte[]> Schedules { get; } = client.GetMap<string, byte[]>("jobs:schedules");
+    public QuorateMap<string, byte[]> Schedules => field ??= client.GetMap<string, byte[]>(_prefix + "schedules");
 
     /// <summary>Gets the <see cref="RunRecord"/> of each job.</summary>
-    public QuorateMap<string, byte[]> Runs { get; } = client.GetMap<string, byte[]>("jobs:runs");
+    public QuorateMap<string, byte[]> Runs => field ??= client.GetMap<string, byte[]>(_prefix + "runs");
 
     /// <summary>Gets the <see cref="InstanceRecord"/> of each running instance, in the order in which they started.</summary>
-    public QuorateMap<long, byte[]> Instances { get; } = client.GetMap<long, byte[]>("jobs:instances");
+    public QuorateMap<long, byte[]> Instances => field ??= client.GetMap<long, byte[]>(_prefix + "instances");
 
-    /// <summary>Gets the counter that numbers the instances.</summary>
-    public QuorateCounter Starts { get; } = client.GetCounter("jobs:starts");
+    /// <summary>Gets the number of each instance's last failure in a job. The entries expire.</summary>
+    public QuorateMap<string, byte[]> Failures => field ??= client.GetMap<string, byte[]>(_prefix + "failures");
+
+    /// <summary>Gets the counter that numbers instances and failures.</summary>
+    public QuorateCounter Numbers => field ??= client.GetCounter(_prefix + "starts").WithTimeout(CallTimeout);
+
+    /// <summary>Returns the scope whose schedules are in this map, or null for any other map.</summary>
+    public static string? ScopeOf(string map) =>
+        map[ScopePrefix.Length..].Split(':') is [var name, "schedules"] && JobScope.IsName(name) ? name : null;
 
     public QuorateWorkQueue<byte[]> QueueOf(string job, WorkQueueOptions? options = null) =>
-        client.GetWorkQueue<byte[]>($"jobs:{job}", options);
+        client.GetWorkQueue<byte[]>(_prefix + job, options);
 
-    public QuorateLock LockOf(string job) => client.GetLock($"jobs:{job}");
+    public QuorateLock LockOf(string job) => client.GetLock(_prefix + job);
 
-    public async Task<ScheduleRecord?> ReadAsync(QuorateTransaction transaction, string job, CancellationToken cancellationToken) =>
-        await transaction.GetAsync(Schedules, job, cancellationToken).ConfigureAwait(false) is { } entry
-            ? JobJson.Read<ScheduleRecord>(entry.Value)
-            : null;
+    /// <summary>Names the topic on which an instance reports its time, and the lock with which it reads the cluster's.</summary>
+    public string ClockOf(long instance) => FormattableString.Invariant($"{_prefix}clock:{instance}");
+
+    /// <summary>Names an operator's action in the audit log, which lists the primitives of a transaction. It stores nothing.</summary>
+    public void Audit(QuorateTransaction transaction, string action, string job) =>
+        transaction.Remove(client.GetMap<string, byte[]>($"{_prefix}{action}:{job}"), job);
 }

@@ -1,22 +1,25 @@
-using Microsoft.Extensions.DependencyInjection;
+using System.Diagnostics.CodeAnalysis;
 using Microsoft.Extensions.Logging;
 
 namespace Quorate.Jobs;
 
-/// <summary>Runs the occurrences in one job's queue, and records the attempts. The queue retries those that fail.</summary>
-internal sealed class JobWorker(JobDefinition job, QuorateJobs jobs, IServiceScopeFactory scopes, ILogger logger)
+/// <summary>Takes the occurrences in one job's queue. A turn has one attempt, so the instances share the load and the retries.</summary>
+/// <param name="aborted">Interrupts a running attempt. The token of a step only ends the wait for one.</param>
+[SuppressMessage("Design", "CA1001", Justification = "The semaphore has no wait handle.")]
+internal sealed class JobWorker(
+    JobDefinition job,
+    JobInstance instance,
+    JobFailures failures,
+    JobRunner runner,
+    JobMonitor monitor,
+    ThreadPoolWatch pool,
+    CancellationToken aborted
+)
 {
     private const int MaxOverlapping = 8;
-    private const int MaxErrorLength = 1024;
-
-    /// <summary>The history is only informative, so it delays a job for no longer than this.</summary>
-    private static readonly TimeSpan s_recordTimeout = TimeSpan.FromSeconds(5);
-
-    /// <summary>How long a job may take to stop after its timeout.</summary>
-    private static readonly TimeSpan s_stopTimeout = TimeSpan.FromSeconds(5);
 
     // The end of a session returns an item, so an attempt may take as long as it needs.
-    private readonly QuorateWorkQueue<byte[]> _queue = jobs.Store.QueueOf(
+    private readonly QuorateWorkQueue<byte[]> _queue = instance.Store.QueueOf(
         job.Name,
         new WorkQueueOptions
         {
@@ -26,112 +29,111 @@ internal sealed class JobWorker(JobDefinition job, QuorateJobs jobs, IServiceSco
         }
     );
 
-    public JobDefinition Job => job;
+    /// <summary>Lets one step at a time wait for an item, so that this instance has only one place among the queue's workers.</summary>
+    private readonly SemaphoreSlim _taking = new(1);
 
-    public Task StepAsync(CancellationToken stopping) =>
-        job.Options.Overlap == JobOverlap.Allow
-            ? _queue.RunAsync(MaxOverlapping, RunAsync, stopping)
-            : jobs.Store.LockOf(job.Name).RunAsync((_, held) => TakeTurnAsync(held), stopping);
+    /// <summary>Gets the number of steps that should run at once.</summary>
+    public int Parallelism => job.Options.Overlap == JobOverlap.Allow ? MaxOverlapping : 1;
 
-    /// <summary>Works until one occurrence has succeeded. The next instance then gets the lock, so the instances share the load.</summary>
-    private async Task TakeTurnAsync(CancellationToken held)
+    public async Task StepAsync(CancellationToken stopping)
     {
-        using var turn = CancellationTokenSource.CreateLinkedTokenSource(held);
+        var turn = new Turn();
+        await _taking.WaitAsync(stopping).ConfigureAwait(false);
         try
         {
-            await _queue.RunAsync(1, RunAndEndTurnAsync, turn.Token).ConfigureAwait(false);
+            await failures.WaitForTurnAsync(job.Name, stopping).ConfigureAwait(false);
+            await instance.Problems.RecoverDuringAsync(this, TakeTurnAsync(turn, stopping)).ConfigureAwait(false);
         }
-        catch (OperationCanceledException) when (!held.IsCancellationRequested)
+        finally
         {
-            return;
+            if (turn.Attempt == 0)
+                _taking.Release();
         }
-
-        async Task RunAndEndTurnAsync(WorkItem<byte[]> item, CancellationToken cancellationToken)
+        if (turn.Failure is { } failure) // only now, so that a logger that blocks holds neither the lock nor the item
         {
-            await RunAsync(item, cancellationToken).ConfigureAwait(false);
-            await turn.CancelAsync().ConfigureAwait(false);
-        }
-    }
-
-    private async Task RunAsync(WorkItem<byte[]> item, CancellationToken cancellationToken)
-    {
-        var (scheduledAt, isManual) = JobJson.Read<Occurrence>(item.Value);
-        var context = new QuorateJobContext(job.Name, scheduledAt)
-        {
-            Id = item.Id,
-            Attempt = item.Attempt,
-            IsManual = isManual,
-        };
-        var run = new QuorateJobRun(scheduledAt, jobs.Time.GetUtcNow(), item.Attempt, Environment.MachineName);
-        await RecordAsync(run).ConfigureAwait(false);
-        try
-        {
-            await RunWithTimeoutAsync(context, cancellationToken).ConfigureAwait(false);
-        }
-        catch (Exception failure) when (failure is not OperationCanceledException || !cancellationToken.IsCancellationRequested)
-        {
-            await RecordAsync(run with { FinishedAt = jobs.Time.GetUtcNow(), Error = Describe(failure) }).ConfigureAwait(false);
-            throw;
-        }
-        await RecordAsync(run with { FinishedAt = jobs.Time.GetUtcNow() }).ConfigureAwait(false);
-        await item.CompleteAsync(CancellationToken.None).ConfigureAwait(false);
-    }
-
-    /// <summary>A job that ignores its timeout is left behind, so that it cannot block the later occurrences.</summary>
-    private async Task RunWithTimeoutAsync(QuorateJobContext context, CancellationToken cancellationToken)
-    {
-        using var timeout = new CancellationTokenSource(job.Options.Timeout, jobs.Time);
-        using var either = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken, timeout.Token);
-        using var patience = new CancellationTokenSource();
-        using var registration = timeout.Token.Register(() => patience.CancelAfter(s_stopTimeout));
-        var token = either.Token;
-        var attempt = Task.Run(() => RunInScopeAsync(context, token), CancellationToken.None);
-        try
-        {
-            await attempt.WaitAsync(patience.Token).ConfigureAwait(false);
-        }
-        catch (OperationCanceledException canceled) when (timeout.IsCancellationRequested)
-        {
-            string ignored = attempt.IsCompleted ? "" : " It ignores its cancellation token, and is still running.";
-            throw new TimeoutException(
-                $"The job {job.Name} did not finish within its timeout of {job.Options.Timeout}.{ignored}",
-                canceled
+            monitor.Refresh();
+            var level = turn.Attempt < job.Options.MaxAttempts ? LogLevel.Warning : LogLevel.Error;
+            instance.Logger.Log(
+                level,
+                failure,
+                "The job {Job} failed in attempt {Attempt} of {MaxAttempts}.",
+                job.Name,
+                turn.Attempt,
+                job.Options.MaxAttempts
             );
         }
+        if (turn.Attempt > 0)
+            await failures.RecordAsync(job, turn.Attempt, turn.Failure is not null, stopping).ConfigureAwait(false);
     }
 
-    /// <summary>A job that returns after its token was canceled may have stopped early, so it does not count as finished.</summary>
-    private async Task RunInScopeAsync(QuorateJobContext context, CancellationToken cancellationToken)
+    private async Task TakeTurnAsync(Turn turn, CancellationToken stopping)
     {
-        var scope = scopes.CreateAsyncScope();
-        await using var disposed = scope.ConfigureAwait(false);
-        cancellationToken.ThrowIfCancellationRequested();
-        await ((IQuorateJob)scope.ServiceProvider.GetRequiredService(job.Type)).RunAsync(context, cancellationToken).ConfigureAwait(false);
-        cancellationToken.ThrowIfCancellationRequested();
-    }
-
-    private async Task RecordAsync(QuorateJobRun run)
-    {
+        using var waiting = CancellationTokenSource.CreateLinkedTokenSource(stopping, pool.Stalled);
         try
         {
-            await jobs.Store.Runs.WithTimeout(s_recordTimeout).UpdateAsync(job.Name, Add).ConfigureAwait(false);
+            if (job.Options.Overlap == JobOverlap.Allow)
+            {
+                await TakeOneAsync(turn, null, waiting.Token).ConfigureAwait(false);
+                return;
+            }
+            var grant = await instance.Store.LockOf(job.Name).AcquireAsync(waiting.Token).ConfigureAwait(false);
+            await using var released = grant.ConfigureAwait(false);
+            await TakeOneAsync(turn, grant, waiting.Token).ConfigureAwait(false);
         }
-        catch (QuorateException failure)
+        catch (OperationCanceledException)
         {
-            logger.LogWarning("Cannot record the last run of the job {Job}. {Reason}", job.Name, failure.Message);
+            return; // every turn ends with a cancellation
         }
-
-        byte[] Add(Entry<string, byte[]>? stored) =>
-            JobJson.Write(
-                new RunRecord(
-                    run,
-                    run.Error is not null ? run
-                        : stored is null ? null
-                        : JobJson.Read<RunRecord>(stored.Value).LastFailure
-                )
-            );
     }
 
-    private static string Describe(Exception failure) =>
-        $"{failure.GetType()}: {failure.Message}" is var text && text.Length > MaxErrorLength ? text[..MaxErrorLength] : text;
+    /// <summary>Only linked sources lie between a Lost token and the job's token, so a loss reaches the job without the thread pool.</summary>
+    /// <param name="waiting">Gives up the turn unless its attempt has begun. That does not need the thread pool either.</param>
+    private async Task TakeOneAsync(Turn turn, Grant? grant, CancellationToken waiting)
+    {
+        using var ended = CancellationTokenSource.CreateLinkedTokenSource(grant?.Lost ?? default, aborted);
+        using var whileIdle = waiting.Register(GiveUp);
+        await _queue.RunAsync(1, RunAndEndTurnAsync, ended.Token).ConfigureAwait(false);
+
+        void GiveUp()
+        {
+            ended.Cancel();
+            _ = grant?.DisposeAsync().AsTask();
+        }
+
+        async Task RunAndEndTurnAsync(WorkItem<byte[]> item, CancellationToken held)
+        {
+            try
+            {
+                if (turn.Attempt == 0) // after a failed allocation, the queue may call again
+                    _taking.Release();
+                turn.Attempt = item.Attempt;
+                await whileIdle.DisposeAsync().ConfigureAwait(false);
+                waiting.ThrowIfCancellationRequested();
+                turn.Failure = await runner.RunAsync(item, held).ConfigureAwait(false);
+                await (
+                    turn.Failure is null ? item.CompleteAsync(CancellationToken.None) : FailAsync(item, turn.Failure, held)
+                ).ConfigureAwait(false);
+            }
+            finally
+            {
+                await ended.CancelAsync().ConfigureAwait(false);
+            }
+            if (turn.Failure is not null)
+                held.ThrowIfCancellationRequested(); // the queue would otherwise warn of an item that was left unfinished
+        }
+    }
+
+    private static async Task FailAsync(WorkItem<byte[]> item, Exception failure, CancellationToken held)
+    {
+        await using var failed = item.ConfigureAwait(false);
+        await item.ReportErrorAsync(JobRunner.Describe(failure), held).ConfigureAwait(false);
+    }
+
+    private sealed class Turn
+    {
+        /// <summary>Gets or sets the number of the attempt, which is 0 until an item is taken.</summary>
+        public int Attempt { get; set; }
+
+        public Exception? Failure { get; set; }
+    }
 }

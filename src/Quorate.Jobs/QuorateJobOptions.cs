@@ -4,7 +4,7 @@ namespace Quorate;
 public sealed class QuorateJobOptions
 {
     /// <summary>
-    /// Gets or sets the name that identifies the job in the cluster. The default is the name of the job's class. The name has 1 to 200
+    /// Gets or sets the name that identifies the job in its scope. The default is the name of the job's class. The name has 1 to 200
     /// bytes in UTF-8, and no control characters.
     /// </summary>
     public string Name { get; set; } = "";
@@ -32,7 +32,7 @@ public sealed class QuorateJobOptions
 /// <summary>Specifies what happens to occurrences that are more than a minute late, as after an outage.</summary>
 public enum MissedOccurrences
 {
-    /// <summary>Only the latest of them runs.</summary>
+    /// <summary>Only the latest of them runs, unless a newer occurrence is due.</summary>
     RunLatest,
 
     /// <summary>All of them run, oldest first.</summary>

@@ -1,11 +1,12 @@
 using System.Diagnostics.CodeAnalysis;
 using Microsoft.Extensions.DependencyInjection.Extensions;
+using Microsoft.Extensions.Diagnostics.HealthChecks;
 using Quorate;
 using Quorate.Jobs;
 
 namespace Microsoft.Extensions.DependencyInjection;
 
-/// <summary>Provides an extension method that registers scheduled jobs.</summary>
+/// <summary>Provides extension methods that register scheduled jobs.</summary>
 public static class QuorateJobServiceCollectionExtensions
 {
     /// <summary>
@@ -15,7 +16,10 @@ public static class QuorateJobServiceCollectionExtensions
     /// <remarks>The schedule follows the registered <see cref="TimeProvider"/>, if there is one.</remarks>
     /// <typeparam name="TJob">The job.</typeparam>
     /// <param name="services">The service collection.</param>
-    /// <param name="schedule">A cron expression with five fields, or with six if the first is the second, or a macro such as @daily.</param>
+    /// <param name="schedule">
+    /// A cron expression with five fields, or with six if the first is the second, or a macro such as @daily. With @never, the job runs only
+    /// on request.
+    /// </param>
     /// <param name="configure">A callback that configures the job.</param>
     /// <returns>The service collection.</returns>
     /// <exception cref="ArgumentException">The schedule or an option is invalid, or another job has the same name.</exception>
@@ -33,11 +37,44 @@ public static class QuorateJobServiceCollectionExtensions
         if (services.Any(other => !other.IsKeyedService && other.ImplementationInstance is JobDefinition known && known.Name == job.Name))
             throw new ArgumentException($"There is already a job named \"{job.Name}\". Set the option Name to distinguish them.");
         services.TryAddScoped<TJob>();
-        services.TryAddSingleton(static provider => new QuorateJobs(
-            provider.GetService<QuorateClient>()
-                ?? throw new InvalidOperationException("No QuorateClient is registered. Call AddQuorate or AddQuorateClient."),
-            provider.GetService<TimeProvider>()
-        ));
-        return services.AddSingleton(job).AddHostedService<JobService>();
+        services.TryAddSingleton(CreateJobs);
+        services.TryAddSingleton<JobProblems>();
+        return services.AddSingleton(job).AddHostedService<JobService>().PostConfigure<HealthCheckServiceOptions>(AddHealthCheck);
+    }
+
+    /// <summary>Puts all jobs of this application into a scope, which separates them from other applications' jobs of the same name.</summary>
+    /// <param name="services">The service collection.</param>
+    /// <param name="scope">The name of the scope, which has 1 to 64 ASCII letters, digits, dots, hyphens or underscores.</param>
+    /// <param name="continuesUnscopedJobs">
+    /// Whether unscoped jobs with the same names are this application's, so that the scope takes them over when their instances have stopped.
+    /// By default, they are if they name this application, or if they name none and have the same schedule.
+    /// </param>
+    /// <returns>The service collection.</returns>
+    /// <exception cref="ArgumentException">The name is invalid, or the application already has another scope.</exception>
+    public static IServiceCollection AddQuorateJobScope(this IServiceCollection services, string scope, bool? continuesUnscopedJobs = null)
+    {
+        ArgumentNullException.ThrowIfNull(services);
+        var added = new JobScope(JobScope.Check(scope), continuesUnscopedJobs);
+        if (services.Any(other => !other.IsKeyedService && other.ImplementationInstance is JobScope known && known != added))
+            throw new ArgumentException(
+                $"Cannot add the job scope \"{scope}\": the application already has a scope. Call AddQuorateJobScope once."
+            );
+        services.TryAddSingleton(CreateJobs);
+        return services.AddSingleton(added);
+    }
+
+    private static QuorateJobs CreateJobs(IServiceProvider provider)
+    {
+        var client = provider.GetService<QuorateClient>()
+            ?? throw new InvalidOperationException("No QuorateClient is registered. Call AddQuorate or AddQuorateClient.");
+        return new QuorateJobs(client, provider.GetService<TimeProvider>()).InScope(provider.GetService<JobScope>()?.Name);
+    }
+
+    private static void AddHealthCheck(HealthCheckServiceOptions checks)
+    {
+        if (!checks.Registrations.Any(static check => check.Name == JobProblems.CheckName))
+            checks.Registrations.Add(
+                new(JobProblems.CheckName, static provider => provider.GetRequiredService<JobProblems>(), HealthStatus.Degraded, tags: null)
+            );
     }
 }

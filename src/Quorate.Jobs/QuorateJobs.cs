@@ -2,23 +2,53 @@ using Quorate.Jobs;
 
 namespace Quorate;
 
-/// <summary>Lists and manages the scheduled jobs of a cluster. The caller need not have registered them.</summary>
+/// <summary>Lists and manages the scheduled jobs of one scope. The caller need not have registered them.</summary>
+/// <remarks>A new object manages the unscoped jobs. The one in the service provider manages those of the application's scope.</remarks>
 /// <param name="client">The client.</param>
 /// <param name="time">The clock that gives a manual run its time, or <see langword="null"/> for the system clock.</param>
 public sealed class QuorateJobs(QuorateClient client, TimeProvider? time = null)
 {
-    internal JobStore Store { get; } = new(client ?? throw new ArgumentNullException(nameof(client)));
+    /// <summary>The name of the jobs' <c>ActivitySource</c> and <c>Meter</c>, for OpenTelemetry's <c>AddSource</c> and <c>AddMeter</c>.</summary>
+    public const string TelemetryName = "Quorate.Jobs";
+
+    /// <summary>Gets the scope, or <see langword="null"/> for the unscoped jobs.</summary>
+    public string? Scope => Store.Scope;
+
+    internal JobStore Store { get; private init; } = new(client ?? throw new ArgumentNullException(nameof(client)), scope: null);
 
     internal TimeProvider Time { get; } = time ?? TimeProvider.System;
 
-    /// <summary>Lists the jobs, sorted by name.</summary>
+    /// <summary>Returns an object that manages the jobs of another scope.</summary>
+    /// <param name="scope">The scope, or <see langword="null"/> for the unscoped jobs.</param>
+    /// <exception cref="ArgumentException">The name is not valid for a scope.</exception>
+    public QuorateJobs InScope(string? scope) =>
+        new(Store.Client, Time) { Store = new(Store.Client, scope is null ? null : JobScope.Check(scope)) };
+
+    /// <summary>Lists the jobs of this scope, sorted by name.</summary>
     /// <param name="cancellationToken">A token that cancels the call.</param>
-    public async Task<IReadOnlyList<QuorateJobInfo>> ListAsync(CancellationToken cancellationToken = default)
+    public Task<IReadOnlyList<QuorateJobInfo>> ListAsync(CancellationToken cancellationToken = default) =>
+        JobListing.ReadAsync(Store, cancellationToken);
+
+    /// <summary>Lists all jobs that the user may read: first the unscoped ones, and then those of each scope.</summary>
+    /// <param name="cancellationToken">A token that cancels the call.</param>
+    public async Task<IReadOnlyList<QuorateJobInfo>> ListAllAsync(CancellationToken cancellationToken = default)
     {
-        var jobs = new List<Task<QuorateJobInfo>>();
-        await foreach (var entry in Store.Schedules.ReadAllAsync(cancellationToken).ConfigureAwait(false))
-            jobs.Add(DescribeAsync(entry, cancellationToken));
-        return await Task.WhenAll(jobs).ConfigureAwait(false);
+        var scoped = new List<QuorateJobInfo>();
+        await foreach (
+            var map in Store
+                .Client.ListPrimitivesAsync(JobStore.ScopePrefix, QuoratePrimitiveKind.Map, cancellationToken)
+                .ConfigureAwait(false)
+        )
+            if (JobStore.ScopeOf(map.Name) is { } scope)
+                scoped.AddRange(await InScope(scope).ListAsync(cancellationToken).ConfigureAwait(false));
+        try
+        {
+            return [.. await InScope(null).ListAsync(cancellationToken).ConfigureAwait(false), .. scoped];
+        }
+        catch (QuorateNotAllowedException) when (scoped.Count > 0)
+        {
+            return scoped;
+        }
     }
 
     /// <summary>Enqueues one run of a job, even if the job is paused.</summary>
@@ -27,8 +57,10 @@ public sealed class QuorateJobs(QuorateClient client, TimeProvider? time = null)
     /// <returns><see langword="false"/> if the job does not exist.</returns>
     public Task<bool> TriggerAsync(string name, CancellationToken cancellationToken = default) =>
         ChangeAsync(
+            "run",
             name,
-            (transaction, _) => transaction.Add(Store.QueueOf(name), JobJson.Write(new Occurrence(Time.GetUtcNow(), IsManual: true))),
+            (transaction, store, _) =>
+                transaction.Add(store.QueueOf(name), JobJson.Write(new Occurrence(Time.GetUtcNow(), IsManual: true))),
             cancellationToken
         );
 
@@ -57,45 +89,52 @@ public sealed class QuorateJobs(QuorateClient client, TimeProvider? time = null)
         await Store
             .Client.DeletePrimitiveAsync(QuoratePrimitiveKind.WorkQueue, Store.QueueOf(name).Name, cancellationToken)
             .ConfigureAwait(false);
-        await Store.Runs.RemoveAsync(name, cancellationToken).ConfigureAwait(false);
-        return await Store.Schedules.RemoveAsync(name, cancellationToken).ConfigureAwait(false);
+        return await Store.Client.TransactAsync(RemoveRecordsAsync, cancellationToken).ConfigureAwait(false);
+
+        async Task<bool> RemoveRecordsAsync(QuorateTransaction transaction, CancellationToken token)
+        {
+            bool exists = await transaction.GetAsync(Store.Schedules, name, token).ConfigureAwait(false) is not null;
+            transaction.Remove(Store.Schedules, name);
+            transaction.Remove(Store.Runs, name);
+            Store.Audit(transaction, "remove", name);
+            return exists;
+        }
     }
 
     private Task<bool> SetPausedAsync(string name, bool isPaused, CancellationToken cancellationToken) =>
         ChangeAsync(
+            isPaused ? "pause" : "resume",
             name,
-            (transaction, record) => transaction.Set(Store.Schedules, name, JobJson.Write(record with { IsPaused = isPaused })),
+            (transaction, store, record) => transaction.Set(store.Schedules, name, JobJson.Write(record with { IsPaused = isPaused })),
             cancellationToken
         );
 
-    private Task<bool> ChangeAsync(string name, Action<QuorateTransaction, ScheduleRecord> change, CancellationToken cancellationToken) =>
-        Store.Client.TransactAsync(
-            async (transaction, token) =>
-            {
-                if (!JobDefinition.IsName(name) || await Store.ReadAsync(transaction, name, token).ConfigureAwait(false) is not { } record)
-                    return false;
-                change(transaction, record);
-                return true;
-            },
-            cancellationToken
-        );
-
-    private async Task<QuorateJobInfo> DescribeAsync(Entry<string, byte[]> entry, CancellationToken cancellationToken)
+    private Task<bool> ChangeAsync(
+        string action,
+        string name,
+        Action<QuorateTransaction, JobStore, ScheduleRecord> change,
+        CancellationToken cancellationToken
+    )
     {
-        var record = JobJson.Read<ScheduleRecord>(entry.Value);
-        var queue = Store.QueueOf(entry.Key);
-        var history = await Store.Runs.GetAsync(entry.Key, cancellationToken).ConfigureAwait(false);
-        var runs = history is null ? null : JobJson.Read<RunRecord>(history.Value);
-        return new(entry.Key, record.Schedule.Expression, record.Schedule.TimeZone)
+        return Store.Client.TransactAsync((transaction, token) => ChangeInAsync(Store, transaction, token), cancellationToken);
+
+        async Task<bool> ChangeInAsync(JobStore store, QuorateTransaction transaction, CancellationToken token)
         {
-            IsPaused = record.IsPaused,
-            NextRun = record.IsPaused ? null : record.NextRun,
-            LastRun = runs?.Last,
-            LastFailure = runs?.LastFailure,
-            QueueName = queue.Name,
-            Pending = await queue.CountAsync(cancellationToken).ConfigureAwait(false),
-            DeadLetters = await queue.DeadLetters.CountAsync(cancellationToken).ConfigureAwait(false),
-        };
+            if (
+                !JobDefinition.IsName(name)
+                || await transaction.GetAsync(store.Schedules, name, token).ConfigureAwait(false) is not { } entry
+            )
+                return false;
+            var record = JobJson.TryRead<ScheduleRecord>(entry.Value)
+                ?? throw new QuorateException(
+                    $"Cannot {action} the job {name}: its entry in {store.Schedules.Name} is unreadable. Remove the job."
+                );
+            if (store.Scope is null && record.MovedTo is { } scope)
+                return await ChangeInAsync(InScope(scope).Store, transaction, token).ConfigureAwait(false);
+            change(transaction, store, record);
+            store.Audit(transaction, action, name);
+            return true;
+        }
     }
 }
 
@@ -105,6 +144,18 @@ public sealed class QuorateJobs(QuorateClient client, TimeProvider? time = null)
 /// <param name="TimeZone">The id of the schedule's time zone.</param>
 public sealed record QuorateJobInfo(string Name, string Schedule, string TimeZone)
 {
+    /// <summary>Gets the job's scope, or <see langword="null"/> if it has none.</summary>
+    public string? Scope { get; init; }
+
+    /// <summary>Gets the scope that continues this unscoped job. Running, pausing and resuming the job apply there.</summary>
+    public string? MovedTo { get; init; }
+
+    /// <summary>Gets the number of running instances that have the job. Without one, the job does not run.</summary>
+    public int Instances { get; init; }
+
+    /// <summary>Gets up to ten attempts, beginning with <see cref="LastRun"/>. The errors of the others are cut to 200 characters.</summary>
+    public IReadOnlyList<QuorateJobRun> RecentRuns { get; init; } = [];
+
     /// <summary>Gets a value indicating whether the job is paused.</summary>
     public bool IsPaused { get; init; }
 

@@ -12,6 +12,8 @@ if (builder.Configuration.GetConnectionString("quorate") is not null)
 #if NET10_0_OR_GREATER
 else
     builder.Services.AddQuorate(builder.Configuration.GetSection("Quorate"));
+if (builder.Configuration["job"] is { } schedule)
+    builder.Services.AddQuorateJob<Tick>(schedule);
 #endif
 
 using var host = builder.Build();

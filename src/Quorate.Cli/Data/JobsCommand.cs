@@ -9,21 +9,34 @@ internal static class JobsCommand
 {
     public static Command Create()
     {
+        var scope = new Option<string>("--scope")
+        {
+            Description = "Scope of the application's jobs",
+            HelpName = "SCOPE",
+            Recursive = true,
+        };
         var command = new Command("jobs", "List, run, pause or remove scheduled jobs.")
         {
-            Change("run", "Add one run of a job, even if the job is paused.", static (jobs, name, stop) => jobs.TriggerAsync(name, stop)),
-            Change("pause", "Skip a job's occurrences until it is resumed.", static (jobs, name, stop) => jobs.PauseAsync(name, stop)),
-            Change("resume", "Resume a paused job.", static (jobs, name, stop) => jobs.ResumeAsync(name, stop)),
+            Change("run", scope, "Add one run of a job, even if the job is paused.", RunAsync),
+            Change("pause", scope, "Skip a job's occurrences until it is resumed.", static (jobs, name, stop) =>
+                jobs.PauseAsync(name, stop)
+            ),
+            Change("resume", scope, "Resume a paused job.", static (jobs, name, stop) => jobs.ResumeAsync(name, stop)),
             Change(
                 "remove",
+                scope,
                 "Remove a job with its history and its queue. An instance that still has the job adds it again.",
                 static (jobs, name, stop) => jobs.RemoveAsync(name, stop)
             ),
         };
+        var runs = new Option<bool>("--runs") { Description = "Also show the last ten attempts of each job" };
+        command.Add(scope);
+        command.Add(runs);
         var options = new ClientCommandOptions(command);
         options.SetAction(command, new TimeoutOption(command), async (parsed, client, cancelled) =>
         {
-            var jobs = await new QuorateJobs(client).ListAsync(cancelled);
+            var selected = new QuorateJobs(client).InScope(parsed.GetValue(scope));
+            var jobs = await (selected.Scope is null ? selected.ListAllAsync(cancelled) : selected.ListAsync(cancelled));
             if (jobs.Count == 0 && !options.IsJson(parsed))
                 Console.WriteLine("there are no jobs");
             foreach (var job in jobs.Select(JobJson.Of))
@@ -31,18 +44,34 @@ internal static class JobsCommand
                 if (options.IsJson(parsed))
                     DataOutput.WriteLine(job);
                 else
-                    Print(job);
+                    Print(job, parsed.GetValue(runs));
             }
             return 0;
         });
         return command;
     }
 
-    private static void Print(JobJson job)
+    private static async Task<bool> RunAsync(QuorateJobs jobs, string name, CancellationToken cancelled)
+    {
+        var job = (await jobs.ListAsync(cancelled)).FirstOrDefault(job => job.Name == name);
+        if (job?.MovedTo is { } scope && jobs.Scope is null)
+            return await RunAsync(jobs.InScope(scope), name, cancelled);
+        bool isAdded = await jobs.TriggerAsync(name, cancelled);
+        if (isAdded && job is { Instances: 0 })
+            Console.Error.WriteLine($"warning: no running instance has the job {name}, so the run waits until one starts");
+        return isAdded;
+    }
+
+    private static void Print(JobJson job, bool showsRuns)
     {
         Console.WriteLine(DataOutput.Sanitize($"{job.Name}: {job.Schedule} ({job.TimeZone})"));
+        if (job.Scope is { } scope)
+            Print("scope", scope);
+        Print("instances", InstancesOf(job));
         Print("next run", job.Paused ? "paused" : job.NextRun ?? "none");
-        Print("last run", job.LastRun is { } run ? $"{run.Started} on {run.Machine}, {OutcomeOf(run)}" : "none");
+        Print("last run", job.LastRun is { } run ? Describe(run) : "none");
+        foreach (var earlier in showsRuns ? job.RecentRuns.Skip(1) : [])
+            Print("earlier", earlier.Error is null ? Describe(earlier) : $"{Describe(earlier)}: {earlier.Error}");
         if (job.LastFailure is { } failure)
             Print("last error", $"{failure.Finished} {failure.Error}");
         Print("queue", string.Create(CultureInfo.InvariantCulture, $"{job.Queue}: pending {job.Pending}, dead letters {job.DeadLetters}"));
@@ -50,21 +79,33 @@ internal static class JobsCommand
 
     private static void Print(string label, string text) => Console.WriteLine($"  {label, -12}{DataOutput.Sanitize(text)}");
 
+    private static string InstancesOf(JobJson job) =>
+        job.Instances > 0 ? job.Instances.ToString(CultureInfo.InvariantCulture)
+        : job.MovedTo is { } scope ? $"0, because the job has moved to the scope {scope}"
+        : "0, so the job does not run";
+
+    private static string Describe(JobRunJson run) => $"{run.Started} on {run.Machine}, {OutcomeOf(run)}";
+
     private static string OutcomeOf(JobRunJson run) =>
         run.Finished is null ? "not finished"
         : run.Error is null ? "succeeded"
         : "failed";
 
-    private static Command Change(string verb, string description, Func<QuorateJobs, string, CancellationToken, Task<bool>> change)
+    private static Command Change(
+        string verb,
+        Option<string> scope,
+        string description,
+        Func<QuorateJobs, string, CancellationToken, Task<bool>> change
+    )
     {
         var name = new Argument<string>("NAME") { Description = "Name of the job" };
         var command = new Command(verb, $"{description} Exits with 3 if the job does not exist.") { name };
         var options = new ClientCommandOptions(command, hasJson: false);
         options.SetAction(command, new TimeoutOption(command), async (parsed, client, cancelled) =>
-            await change(new QuorateJobs(client), parsed.GetValue(name)!, cancelled)
+            await change(new QuorateJobs(client).InScope(parsed.GetValue(scope)), parsed.GetValue(name)!, cancelled)
                 ? 0
                 : Program.Fail(
-                    $"the job {parsed.GetValue(name)} does not exist; `quorate jobs` lists the jobs",
+                    $"the job {parsed.GetValue(name)} does not exist; `quorate jobs` lists the jobs, and --scope selects a scope",
                     ClientCommandOptions.NotFound
                 )
         );

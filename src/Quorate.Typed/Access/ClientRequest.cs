@@ -48,7 +48,10 @@ internal readonly ref struct ClientRequest
     public ReadOnlySpan<byte> Arguments { get; }
 
     /// <summary>The operation's name in the audit log and in messages.</summary>
-    public string OperationName => Operation?.Name ?? $"{(Path == RequestPath.Gossip ? "gossip" : OperationTable.NameOf(Kind))} {_code}";
+    public string OperationName =>
+        DisablesHistory()
+            ? "map disablehistory"
+            : Operation?.Name ?? $"{(Path == RequestPath.Gossip ? "gossip" : OperationTable.NameOf(Kind))} {_code}";
 
     /// <summary>The fence that the request carries; the default if it has none.</summary>
     public FenceMark Fence
@@ -133,6 +136,15 @@ internal readonly ref struct ClientRequest
                 names.Add(name);
         }
         return string.Join(", ", names);
+    }
+
+    private bool DisablesHistory()
+    {
+        if (Path != RequestPath.Command || Kind != PrimitiveKind.Map || _code != (byte)HistoryOperation.PurgeHistory)
+            return false;
+        var r = new ByteReader(Arguments);
+        FenceMark.Read(ref r);
+        return (PurgeScope)r.Byte() == PurgeScope.Disable;
     }
 }
 

@@ -1,5 +1,7 @@
 using System.Collections.Concurrent;
+using System.Text.Json;
 using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Diagnostics.HealthChecks;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging.Testing;
 using Microsoft.Extensions.Time.Testing;
@@ -41,16 +43,49 @@ public abstract class JobHost : IAsyncLifetime
         string schedule,
         Action<QuorateJobOptions>? configure = null,
         TimeProvider? clock = null,
-        string? servers = null
+        string? servers = null,
+        Action<HostApplicationBuilder>? build = null
     )
     {
         var builder = Host.CreateEmptyApplicationBuilder(null);
         builder.Services.AddSingleton(clock ?? Clock).AddSingleton(this).AddSingleton(Log.CreateLoggerFactory());
         builder.Services.AddQuorateClient(o => o.ConnectionString = servers ?? _address).AddQuorateJob<Report>(schedule, configure);
-        _hosts.Add(builder.Build());
-        await _hosts[^1].StartAsync();
-        return _hosts[^1];
+        builder.Services.AddHealthChecks();
+        build?.Invoke(builder);
+        var host = builder.Build();
+        _hosts.Add(host);
+        await host.StartAsync();
+        return host;
     }
+
+    /// <summary>Gives one instance something to do before <see cref="Work"/>.</summary>
+    protected static Action<HostApplicationBuilder> OnRun(Action<QuorateJobContext> action) =>
+        builder => builder.Services.AddSingleton(action);
+
+    protected static async Task<HealthStatus> HealthOfAsync(IHost host) =>
+        (await host.Services.GetRequiredService<HealthCheckService>().CheckHealthAsync()).Status;
+
+    protected Task WaitForInstancesAsync(int count, string prefix = "jobs:") =>
+        Wait.UntilAsync(async () => await Client.GetMap<long, byte[]>(prefix + "instances").CountAsync() == count, "the instances");
+
+    /// <summary>Stores the job's schedule in the format of release 0.3.0.</summary>
+    protected Task StoreEarlierScheduleAsync(string schedule, DateTimeOffset handledUntil, bool isPaused = false) =>
+        Client
+            .GetMap<string, byte[]>("jobs:schedules")
+            .SetAsync(
+                "Report",
+                JsonSerializer.SerializeToUtf8Bytes(
+                    new
+                    {
+                        schedule = new { expression = schedule, timeZone = "UTC" },
+                        handledUntil,
+                        isPaused,
+                    }
+                )
+            );
+
+    protected Task EnqueueAsync(DateTimeOffset scheduledAt) =>
+        Client.GetWorkQueue<byte[]>("jobs:Report").AddAsync(JsonSerializer.SerializeToUtf8Bytes(new { scheduledAt, isManual = false }));
 
     protected async Task<QuorateJobInfo> WaitForAsync(Func<QuorateJobInfo, bool> condition)
     {
@@ -69,11 +104,12 @@ public abstract class JobHost : IAsyncLifetime
         return WaitForAsync(job => job.NextRun > time && job.Pending == 0);
     }
 
-    private sealed class Report(JobHost test) : IQuorateJob
+    private sealed class Report(JobHost test, Action<QuorateJobContext>? own = null) : IQuorateJob
     {
         public Task RunAsync(QuorateJobContext context, CancellationToken cancellationToken)
         {
             test._runs.Enqueue(context);
+            own?.Invoke(context);
             return test.Work(context, cancellationToken);
         }
     }

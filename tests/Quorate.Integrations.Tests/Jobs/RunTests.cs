@@ -1,4 +1,5 @@
 using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Hosting;
 
 namespace Quorate.Integrations.Tests.Jobs;
 
@@ -79,7 +80,11 @@ public sealed class RunTests : JobHost
     public async Task Another_instance_repeats_an_interrupted_run_and_a_graceful_stop_costs_no_attempt(bool losesSession, int attempt)
     {
         Work = static (_, token) => Task.Delay(Timeout.Infinite, token);
-        var first = await StartAsync(Hourly, static o => o.RetryDelay = TimeSpan.Zero);
+        var first = await StartAsync(
+            Hourly,
+            static o => o.RetryDelay = TimeSpan.Zero,
+            build: static b => b.Services.Configure<HostOptions>(static o => o.ShutdownTimeout = TimeSpan.FromSeconds(1))
+        );
         Clock.Advance(TimeSpan.FromHours(1));
         await Wait.UntilAsync(() => Runs.Length == 1);
         Work = static (_, _) => Task.CompletedTask;

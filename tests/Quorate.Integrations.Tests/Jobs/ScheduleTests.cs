@@ -26,7 +26,7 @@ public sealed class ScheduleTests : JobHost
     }
 
     [Theory]
-    [InlineData(MissedOccurrences.RunLatest, 0, "27 02:00", "27 03:00")]
+    [InlineData(MissedOccurrences.RunLatest, 0, "27 03:00")]
     [InlineData(MissedOccurrences.RunLatest, 31, "27 03:00")]
     [InlineData(MissedOccurrences.RunAll, 31, "27 01:00", "27 02:00", "27 03:00")]
     [InlineData(MissedOccurrences.Skip, 30, "27 03:00")]
@@ -178,9 +178,28 @@ public sealed class ScheduleTests : JobHost
     }
 
     [Theory]
+    [InlineData("0 0 9 ? * 2-6", "are Friday 2026-03-27 09:00:00, Saturday 2026-03-28 09:00:00, Tuesday")]
+    [InlineData("0 0 9 ? * 6L", "Quartz")]
+    [InlineData("0 9 1 * MON", "Unix cron")]
+    [InlineData("0 9 * * ? *", "EventBridge")]
+    [InlineData("0 0 31 2 *", "never occurs")]
+    [InlineData("0 0 9 ? * MON#2", null)]
+    [InlineData("0 9 * * 1-5", null)]
+    [InlineData("@never", null)]
+    public async Task Only_an_ambiguous_schedule_is_logged_and_its_job_can_be_run(string schedule, string? warning)
+    {
+        await StartAsync(schedule);
+
+        await Wait.UntilAsync(() => Jobs.TriggerAsync("Report"));
+        await Wait.UntilAsync(() => Runs.Length == 1);
+
+        Assert.Equal(warning is not null, Log.Contains(warning ?? "may not mean"));
+    }
+
+    [Theory]
     [InlineData("0 3 * *", "Report", "is not a cron expression")]
     [InlineData("0 25 * * *", "Report", "Hours")]
-    [InlineData("0 0 30 2 *", "Report", "never occurs")]
+    [InlineData("0 0 4 ? * * *", "Report", "a year is not supported")]
     [InlineData("H 3 * * *", "Report", "contains H")]
     [InlineData("@daily", "Taken", "already a job named")]
     [InlineData("@daily", " ", "Name must have")]

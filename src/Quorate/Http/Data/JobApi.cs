@@ -12,16 +12,19 @@ internal sealed class JobApi(MemberClient member, DataRequestRunner runner)
             new("/api/jobs/" + HttpRoute.CatchAll, runner.Wrap(ChangeAsync)) { DisplayPathOverride = "/api/jobs/NAME" },
         ];
 
+    private QuorateJobs Open(HttpContext context) => new QuorateJobs(member.Open(context)).InScope(context.Request.Query["scope"]);
+
     private async Task ListAsync(HttpContext context)
     {
-        var jobs = await new QuorateJobs(member.Open(context)).ListAsync().ConfigureAwait(false);
+        var selected = Open(context);
+        var jobs = await (selected.Scope is null ? selected.ListAllAsync() : selected.ListAsync()).ConfigureAwait(false);
         await Reply.JsonAsync(context, new JobsJson([.. jobs.Select(JobJson.Of)])).ConfigureAwait(false);
     }
 
     private Task ChangeAsync(HttpContext context)
     {
         var (name, action) = DataPath.Of(context);
-        var jobs = new QuorateJobs(member.Open(context));
+        var jobs = Open(context);
         var change = (context.Request.Method, action) switch
         {
             ("POST", "run") => jobs.TriggerAsync(name),

@@ -62,6 +62,9 @@ internal sealed record DigestJson(int Count, string Digest) : ResponseJson;
 /// <param name="NextRun">The next occurrence. A job that is paused or has no further occurrence has none.</param>
 /// <param name="Pending">The number of occurrences that are waiting or running.</param>
 /// <param name="Queue">The name of the job's work queue.</param>
+/// <param name="MovedTo">The scope that continues this unscoped job.</param>
+/// <param name="Instances">The number of running instances that have the job.</param>
+/// <param name="RecentRuns">Up to ten attempts, newest first.</param>
 internal sealed record JobJson(
     string Name,
     string Schedule,
@@ -72,7 +75,11 @@ internal sealed record JobJson(
     JobRunJson? LastFailure,
     long Pending,
     long DeadLetters,
-    string Queue
+    string Queue,
+    string? Scope,
+    string? MovedTo,
+    int Instances,
+    IReadOnlyList<JobRunJson> RecentRuns
 ) : ResponseJson
 {
     public static JobJson Of(QuorateJobInfo job) =>
@@ -86,7 +93,11 @@ internal sealed record JobJson(
             JobRunJson.Of(job.LastFailure),
             job.Pending,
             job.DeadLetters,
-            job.QueueName
+            job.QueueName,
+            job.Scope,
+            job.MovedTo,
+            job.Instances,
+            [.. job.RecentRuns.Select(static run => JobRunJson.Of(run)!)]
         );
 }
 

@@ -18,19 +18,20 @@ export function Jobs() {
   const { busy, error, run } = useAction();
 
   /** @type {(job: Job, key: string, text: string, done: string) => import('preact').ComponentChild} */
-  const action = ({ name }, key, text, done) => h(Button, {
-    disabled: busy, label: `${text}: ${name}`,
-    onClick: () => run(() => request('api/jobs/', { method: 'POST', query: { name, key } }).then(() => toast(done))),
+  const action = ({ name, scope }, key, text, done) => h(Button, {
+    disabled: busy, label: `${text}: ${name}${scope ? ` in ${scope}` : ''}`,
+    onClick: () => run(() => request('api/jobs/', { method: 'POST', query: { name, key, scope } }).then(() => toast(done))),
   }, text);
 
   return h(Fragment, null,
     h(PageHeader, { title: 'Jobs', description: 'The scheduled jobs of your applications. Times are in UTC.' }),
     h(ErrorNotice, { error }),
     h(Card, null, loaded(poll, ({ jobs }) => table({
-      label: 'Jobs', rows: jobs, key: job => job.name,
+      label: 'Jobs', rows: jobs, key: job => job.queue,
       empty: h(Empty, { title: 'No jobs' }, 'A job is listed when an application that calls AddQuorateJob has started.'),
       columns: [
-        { title: 'Name', cell: job => [h(Name, { text: job.name }), detail([h('code', null, job.schedule), ` ${job.timeZone}`])] },
+        { title: 'Name', cell: title },
+        { title: 'Instances', cell: instances },
         { title: 'Next run', cell: nextRun },
         { title: 'Last run', cell: lastRun },
         { title: 'Last error', cell: lastError },
@@ -45,6 +46,17 @@ export function Jobs() {
       ],
     }))));
 }
+
+/** @param {Job} job */
+const title = ({ name, scope, schedule, timeZone }) => [
+  h(Name, { text: name }),
+  scope && detail(['Scope ', h(Name, { text: scope })]),
+  detail([h('code', null, schedule), ` ${timeZone}`]),
+];
+
+/** @param {Job} job */
+const instances = ({ instances: running, movedTo }) =>
+  running > 0 ? number(running) : movedTo ? ['Moved to ', h(Name, { text: movedTo })] : h(Badge, { tone: 'warning' }, 'None');
 
 /** @param {Job} job */
 const nextRun = ({ paused, nextRun }) => paused ? h(Badge, { tone: 'warning' }, 'Paused') : nextRun ? dateTime(nextRun) : 'None';

@@ -1,0 +1,150 @@
+using System.Diagnostics;
+using System.Diagnostics.CodeAnalysis;
+using Quorate.Integrations;
+
+namespace Quorate.Jobs;
+
+/// <summary>The time by which an instance schedules.</summary>
+/// <param name="IsConfirmed">Whether several clocks show this time, and outnumber those that show any other.</param>
+/// <param name="ClusterTime">The time of the cluster, if it could be read.</param>
+internal readonly record struct ClockReading(DateTimeOffset Now, bool IsConfirmed, DateTimeOffset? ClusterTime);
+
+/// <summary>
+/// Compares this instance's clock with those of other instances and of the cluster, and follows the majority. The cluster only breaks
+/// ties, because its leader may be on an instance's machine, and because a test's fake clock must drive a single instance.
+/// </summary>
+[SuppressMessage("Design", "CA1001", Justification = "The semaphore has no wait handle.")]
+internal sealed class JobClock(JobInstance instance, TimeProvider time)
+{
+    /// <summary>Clocks agree if they differ by no more than this.</summary>
+    public static readonly TimeSpan Tolerance = TimeSpan.FromMinutes(1);
+
+    private const int MaxAsked = 4;
+    private const int InstanceVotes = 2;
+    private const int ClusterVotes = 1;
+
+    private static readonly TimeSpan s_answerTimeout = TimeSpan.FromSeconds(2);
+    private static readonly TimeSpan s_recheckInterval = TimeSpan.FromSeconds(5);
+
+    private readonly SemaphoreSlim _comparing = new(1);
+    private volatile Comparison? _last;
+
+    public TimeProvider Local => time;
+
+    /// <summary>Gets what is added to the local time. It is zero unless the local clock is outvoted.</summary>
+    public TimeSpan Correction => _last is { } last && !last.HasJumped(time.GetUtcNow()) ? last.Correction : TimeSpan.Zero;
+
+    public DateTimeOffset Now => time.GetUtcNow() + Correction;
+
+    /// <summary>Reads the time. A clock that was confirmed is compared again only if it jumps, or if stored times cast doubt on it.</summary>
+    public async Task<ClockReading> ReadAsync(bool isInDoubt, CancellationToken stopping)
+    {
+        await _comparing.WaitAsync(stopping).ConfigureAwait(false);
+        try
+        {
+            var local = time.GetUtcNow();
+            if (_last is not { } last || last.HasJumped(local) || last.IsStale(isInDoubt))
+            {
+                _last = last = await CompareAsync(stopping).ConfigureAwait(false);
+                local = last.Local;
+                instance.Problems.Set(this, "skew", Describe(last.Correction));
+            }
+            return new(local + last.Correction, last.IsConfirmed, local + last.ClusterOffset);
+        }
+        finally
+        {
+            _comparing.Release();
+        }
+    }
+
+    public async Task AnswerAsync(CancellationToken stopping)
+    {
+        string topic = instance.Store.ClockOf(await instance.Number.WaitAsync(stopping).ConfigureAwait(false));
+        var answering = instance.Store.Client.Messages.AnswerAsync<byte[], byte[]>(
+            topic,
+            (_, _) => Task.FromResult(Int64Bytes.Of(time.GetUtcNow().UtcTicks)),
+            stopping
+        );
+        await instance.Problems.RecoverDuringAsync(this, answering).ConfigureAwait(false);
+    }
+
+    private static string? Describe(TimeSpan correction) =>
+        correction == TimeSpan.Zero
+            ? null
+            : FormattableString.Invariant(
+                $"This instance's clock is {correction.Duration().TotalMinutes:N0} minutes {(correction < TimeSpan.Zero ? "ahead" : "behind")}, "
+            ) + "so its jobs follow the clocks of the other instances. Correct the clock.";
+
+    private async Task<Comparison> CompareAsync(CancellationToken stopping)
+    {
+        var own = new Comparison(time.GetUtcNow(), Stopwatch.GetTimestamp());
+        var answers = Task.WhenAll(
+            (instance.Others?.WithClocks ?? [])
+                .Take(MaxAsked)
+                .Select(other => OffsetOfAsync(token => AskAsync(other, token), own, stopping))
+        );
+        own = own with { ClusterOffset = await OffsetOfAsync(ReadClusterAsync, own, stopping).ConfigureAwait(false) };
+        TimeSpan[] offsets = [TimeSpan.Zero, .. (await answers.ConfigureAwait(false)).OfType<TimeSpan>()];
+        stopping.ThrowIfCancellationRequested();
+        var best = offsets.MaxBy(VotesFor);
+        bool hasWon = VotesFor(best) > InstanceVotes && offsets.All(other => Agree(other, best) || VotesFor(other) < VotesFor(best));
+        return hasWon && !own.HasJumped(time.GetUtcNow())
+            ? own with
+            {
+                IsConfirmed = true,
+                Correction = Agree(best, TimeSpan.Zero) ? TimeSpan.Zero : best,
+            }
+            : own;
+
+        int VotesFor(TimeSpan offset) =>
+            InstanceVotes * offsets.Count(other => Agree(other, offset)) + (Agree(own.ClusterOffset, offset) ? ClusterVotes : 0);
+
+        static bool Agree(TimeSpan? one, TimeSpan other) => (one - other)?.Duration() <= Tolerance;
+    }
+
+    /// <summary>Returns null for a clock that cannot be read now, which then has no vote.</summary>
+    private static async Task<TimeSpan?> OffsetOfAsync(
+        Func<CancellationToken, Task<DateTimeOffset?>> read,
+        Comparison own,
+        CancellationToken stopping
+    )
+    {
+        using var deadline = new TimeLimit(s_answerTimeout, stopping);
+        try
+        {
+            return await read(deadline.Token).ConfigureAwait(false) - (own.Local + own.Age);
+        }
+        catch (Exception unanswered) when (unanswered is QuorateException or OperationCanceledException)
+        {
+            return null;
+        }
+    }
+
+    private async Task<DateTimeOffset?> AskAsync(long other, CancellationToken deadline)
+    {
+        byte[] ticks = await instance
+            .Store.Client.Messages.AskAsync<byte[], byte[]>(instance.Store.ClockOf(other), [], null, s_answerTimeout, deadline)
+            .ConfigureAwait(false);
+        return new DateTimeOffset(Int64Bytes.Read(ticks), TimeSpan.Zero);
+    }
+
+    private async Task<DateTimeOffset?> ReadClusterAsync(CancellationToken deadline)
+    {
+        var probe = instance.Store.Client.GetLock(instance.Store.ClockOf(await instance.Number.WaitAsync(deadline).ConfigureAwait(false)));
+        return (await probe.RunAsync((_, held) => probe.GetHolderAsync(held), deadline).ConfigureAwait(false))?.Since;
+    }
+
+    /// <param name="Local">The local time at the start of the comparison.</param>
+    /// <param name="Timestamp">The same moment on the monotonic clock.</param>
+    private sealed record Comparison(DateTimeOffset Local, long Timestamp)
+    {
+        public bool IsConfirmed { get; init; }
+        public TimeSpan Correction { get; init; }
+        public TimeSpan? ClusterOffset { get; init; }
+        public TimeSpan Age => Stopwatch.GetElapsedTime(Timestamp);
+
+        public bool HasJumped(DateTimeOffset local) => (local - Local - Age).Duration() > Tolerance / 2;
+
+        public bool IsStale(bool isInDoubt) => (isInDoubt || !IsConfirmed || Correction != TimeSpan.Zero) && Age > s_recheckInterval;
+    }
+}

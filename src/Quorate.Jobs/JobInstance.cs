@@ -1,0 +1,74 @@
+using Microsoft.Extensions.Logging;
+
+namespace Quorate.Jobs;
+
+/// <summary>Registers this instance, follows the others of its scope, and reports those that use a job's name for another job.</summary>
+internal sealed class JobInstance(JobStore store, JobDefinition[] jobs, string application, JobProblems problems)
+{
+    private readonly Dictionary<string, JobOwner> _owners = jobs.ToDictionary(
+        static job => job.Name,
+        job => JobOwner.Of(application, job.Type)
+    );
+    private readonly TaskCompletionSource<long> _number = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    private volatile RunningInstances? _others;
+
+    public JobStore Store => store;
+
+    public JobProblems Problems => problems;
+
+    public ILogger Logger => problems.Logger;
+
+    /// <summary>Gets this instance's number. It survives failures, so that an old release does not become the newest.</summary>
+    public Task<long> Number => _number.Task;
+
+    /// <summary>Gets the other instances, or null until this one has registered.</summary>
+    public RunningInstances? Others => _others;
+
+    /// <summary>Gets the signal that an instance has started or stopped.</summary>
+    public ChangeSignal Changed { get; } = new();
+
+    public JobOwner OwnerOf(JobDefinition job) => _owners[job.Name];
+
+    /// <summary>Determines whether this instance's schedule applies, because the instance that started last has the same.</summary>
+    public bool IsCurrent(JobDefinition job) =>
+        _others?.With(job.Name).Take(1).All(newest => newest.Instance < Number.Result || newest.Schedule == job.Schedule.Text) == true;
+
+    public async Task RunAsync(CancellationToken stopping)
+    {
+        if (!Number.IsCompleted)
+            _number.SetResult(await store.Numbers.AddAsync(1, stopping).ConfigureAwait(false));
+        long number = await Number.ConfigureAwait(false);
+        var own = new InstanceRecord(jobs.ToDictionary(static job => job.Name, static job => job.Schedule.Text)) { Owners = _owners };
+        var instances = store.Instances.WithTimeout(JobStore.CallTimeout);
+        var registration = await instances.RegisterAsync(number, JobJson.Write(own), stopping).ConfigureAwait(false);
+        await using var registered = registration.ConfigureAwait(false);
+        await foreach (var entries in instances.FollowAsync(stopping).ConfigureAwait(false))
+        {
+            var others = new RunningInstances(entries.Where(entry => entry.Key != number));
+            others.LogUnreadable(_others, instances.Name, Logger);
+            foreach (var job in jobs)
+                problems.Set(this, job.Name, CollisionOf(job, others), LogLevel.Error);
+            problems.Recovered(this);
+            _others = others;
+            Changed.Raise();
+        }
+    }
+
+    /// <summary>Applications that have chosen one scope may share a job's class.</summary>
+    private string? CollisionOf(JobDefinition job, RunningInstances others)
+    {
+        var own = OwnerOf(job);
+        foreach (var (_, schedule, other) in others.With(job.Name))
+        {
+            if (
+                other is null
+                || own.IsSameApplication(other, schedule == job.Schedule.Text)
+                || (store.Scope is not null && own.IsSameClass(other))
+            )
+                continue;
+            return $"The job name \"{job.Name}\" is used by both {own} and {other}, so they run each other's occurrences. "
+                + "Give each application its own scope with AddQuorateJobScope.";
+        }
+        return null;
+    }
+}

@@ -1,0 +1,69 @@
+using Quorate.Integrations;
+
+namespace Quorate.Jobs;
+
+/// <summary>The state of a job's queue.</summary>
+/// <param name="Overdue">How long the oldest occurrence that has had no attempt has been due.</param>
+internal sealed record JobBacklog(long Pending, long DeadLetters, TimeSpan Overdue);
+
+/// <summary>Reads one job's queue periodically, so that neither metrics nor health checks wait for the cluster.</summary>
+internal sealed class JobMonitor(JobDefinition job, JobInstance instance, JobClock clock)
+{
+    private const int MaxOverdueMinutes = 5;
+    private const int MaxItemsRead = 100;
+
+    private static readonly TimeSpan s_interval = TimeSpan.FromSeconds(10);
+
+    private readonly QuorateWorkQueue<byte[]> _queue = instance.Store.QueueOf(job.Name);
+    private readonly ChangeSignal _refresh = new();
+
+    public JobDefinition Job => job;
+
+    /// <summary>Gets the last state that was read, or null before the first.</summary>
+    public JobBacklog? Backlog { get; private set; }
+
+    public void Refresh() => _refresh.Raise();
+
+    public async Task StepAsync(CancellationToken stopping)
+    {
+        var refresh = _refresh.Next;
+        var (_, dead, overdue) = Backlog = await ReadAsync(stopping).ConfigureAwait(false);
+        instance.Problems.Recovered(this);
+        instance.Problems.Set(
+            this,
+            "dead",
+            dead > 0
+                ? $"The job {job.Name} has dead letters in the queue {_queue.Name}. Retry or remove them with 'quorate queue dead'."
+                : null
+        );
+        instance.Problems.Set(
+            this,
+            "overdue",
+            overdue.TotalMinutes > MaxOverdueMinutes
+                ? $"An occurrence of the job {job.Name} is over {MaxOverdueMinutes} minutes late. An earlier one may be slow or stuck."
+                : null
+        );
+        await TimeLimit.WaitAsync(refresh, s_interval, stopping).ConfigureAwait(false);
+    }
+
+    private async Task<JobBacklog> ReadAsync(CancellationToken stopping)
+    {
+        using var deadline = new TimeLimit(JobStore.CallTimeout, stopping);
+        long pending = await _queue.CountAsync(deadline.Token).ConfigureAwait(false);
+        long dead = await _queue.DeadLetters.CountAsync(deadline.Token).ConfigureAwait(false);
+        return new(pending, dead, pending == 0 ? TimeSpan.Zero : await ReadOverdueAsync(deadline.Token).ConfigureAwait(false));
+    }
+
+    private async Task<TimeSpan> ReadOverdueAsync(CancellationToken deadline)
+    {
+        int read = 0;
+        await foreach (var item in _queue.ReadAllAsync(deadline).ConfigureAwait(false))
+        {
+            if (item.Attempts == 0 && clock.Now - JobJson.TryRead<Occurrence>(item.Value)?.ScheduledAt is { Ticks: > 0 } overdue)
+                return overdue;
+            if (++read == MaxItemsRead)
+                break;
+        }
+        return TimeSpan.Zero;
+    }
+}

@@ -1,0 +1,35 @@
+using Microsoft.Extensions.Logging;
+
+namespace Quorate.Jobs;
+
+/// <summary>A job as a running instance has it. An instance of release 0.3.0 stores no owner.</summary>
+internal readonly record struct RunningJob(long Instance, ScheduleText Schedule, JobOwner? Owner);
+
+/// <summary>A snapshot of the instances of one scope, without the entries that are unreadable.</summary>
+internal sealed class RunningInstances(IEnumerable<KeyValuePair<long, byte[]>> entries)
+{
+    private readonly (long Number, InstanceRecord? Record)[] _newestFirst =
+    [
+        .. entries.OrderByDescending(static one => one.Key).Select(static one => (one.Key, JobJson.TryRead<InstanceRecord>(one.Value))),
+    ];
+
+    /// <summary>Gets the instances whose release answers requests for its time.</summary>
+    public IEnumerable<long> WithClocks =>
+        _newestFirst.Where(static one => one.Record?.Owners is not null).Select(static one => one.Number);
+
+    private IEnumerable<long> Unreadable => _newestFirst.Where(static one => one.Record is null).Select(static one => one.Number);
+
+    /// <summary>Lists the instances that have a job, beginning with the one that started last.</summary>
+    public IEnumerable<RunningJob> With(string job)
+    {
+        foreach (var (number, record) in _newestFirst)
+            if (record?.Jobs.GetValueOrDefault(job) is { } schedule)
+                yield return new(number, schedule, record.Owners?.GetValueOrDefault(job));
+    }
+
+    public void LogUnreadable(RunningInstances? previous, string map, ILogger logger)
+    {
+        foreach (long key in Unreadable.Except(previous?.Unreadable ?? []))
+            logger.LogWarning("The entry {Key} of the map {Map} does not describe an instance, and is ignored. Remove it.", key, map);
+    }
+}
