@@ -1,5 +1,5 @@
-using System.Buffers.Binary;
 using Microsoft.Extensions.Logging;
+using Quorate.Integrations;
 
 namespace Quorate.SignalR;
 
@@ -11,7 +11,7 @@ internal sealed class Backplane : IAsyncDisposable
 {
     private static readonly TimeSpan s_callTimeout = TimeSpan.FromSeconds(5);
     private static readonly TimeSpan s_requestTimeout = TimeSpan.FromSeconds(2);
-    private static readonly TimeSpan s_retryPause = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan s_stopTimeout = TimeSpan.FromSeconds(1);
 
     private readonly CancellationTokenSource _stopping = new();
     private readonly TaskCompletionSource _subscribed = new(TaskCreationOptions.RunContinuationsAsynchronously);
@@ -23,8 +23,7 @@ internal sealed class Backplane : IAsyncDisposable
     private readonly SentPieces _sent;
     private readonly Outbox _outbox;
     private readonly ILogger _logger;
-    private Task _sending = Task.CompletedTask;
-    private Task _receiving = Task.CompletedTask;
+    private Task _running = Task.CompletedTask;
 
     public Backplane(QuorateClient client, string name, ILogger logger)
     {
@@ -42,10 +41,16 @@ internal sealed class Backplane : IAsyncDisposable
     {
         var inbox = new Inbox(RequestAsync, deliver, _logger);
         using var detached = ExecutionContext.SuppressFlow(); // a request that resolves the hub first must not stay in memory
-        _sending = Task.Run(() => _outbox.RunAsync(new Piece(_id, 0, false, false, ArraySegment<byte>.Empty).ToBytes()));
-        _receiving = Task.Run(() =>
-            Task.WhenAll(RepeatAsync(() => ReceiveAsync(inbox)), RepeatAsync(AnswerAsync), RepeatAsync(RegisterAsync))
-        );
+        Func<Task>[] loops =
+        [
+            () => _outbox.StepAsync(_stopping.Token),
+            () => _outbox.TickAsync(_stopping.Token),
+            () => ReceiveAsync(inbox),
+            () => inbox.RetryAsync(_stopping.Token),
+            AnswerAsync,
+            RegisterAsync,
+        ];
+        _running = Task.Run(() => Task.WhenAll(loops.Select(RepeatAsync)));
     }
 
     public Task SendAsync(Envelope envelope) => _outbox.AddAsync(envelope);
@@ -64,27 +69,22 @@ internal sealed class Backplane : IAsyncDisposable
 
     public async ValueTask DisposeAsync()
     {
-        _outbox.Close();
-        await _sending.ConfigureAwait(false);
         await _stopping.CancelAsync().ConfigureAwait(false);
 
         // During an outage, the entry cannot be removed. It then ends with the session.
-        await _receiving.WaitAsync(s_retryPause).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        await TimeLimit.WaitAsync(_running, s_stopTimeout, CancellationToken.None).ConfigureAwait(false);
+        await _outbox.CloseAsync().ConfigureAwait(false);
     }
 
     private string TopicOf(Guid server) => $"{_topic.Name}:{server:N}";
 
-    private Task<byte[]> RequestAsync(Guid server, long from)
-    {
-        byte[] number = new byte[sizeof(long)];
-        BinaryPrimitives.WriteInt64LittleEndian(number, from);
-        return _messages.AskAsync<byte[], byte[]>(TopicOf(server), number, null, s_requestTimeout);
-    }
+    private Task<byte[]> RequestAsync(Guid server, PieceRequest request) =>
+        _messages.AskAsync<byte[], byte[]>(TopicOf(server), request.ToBytes(), null, s_requestTimeout);
 
     private Task AnswerAsync() =>
         _messages.AnswerAsync<byte[], byte[]>(
             TopicOf(_id),
-            (number, _) => Task.FromResult(_sent.Read(BinaryPrimitives.ReadInt64LittleEndian(number))),
+            (request, _) => Task.FromResult(_sent.Answer(PieceRequest.Read(request))),
             _stopping.Token
         );
 
@@ -108,25 +108,17 @@ internal sealed class Backplane : IAsyncDisposable
     }
 
     /// <summary>Restarts a task after any failure, so that broadcasts resume without a restart of the server.</summary>
-    private async Task RepeatAsync(Func<Task> run)
+    private Task RepeatAsync(Func<Task> run)
     {
-        for (string reported = ""; !_stopping.IsCancellationRequested; )
+        string reported = "";
+        return RetryLoop.RunAsync(_ => run(), Report, _stopping.Token);
+
+        void Report(Exception failure)
         {
-            try
-            {
-                await run().ConfigureAwait(false);
-            }
-            catch (Exception ended) when (ended is ObjectDisposedException || _stopping.IsCancellationRequested)
-            {
-                return;
-            }
-            catch (Exception failure)
-            {
-                if (failure.Message != reported)
-                    _logger.LogWarning("The SignalR backplane {Topic} failed, and will retry. {Reason}", _topic.Name, failure.Message);
-                reported = failure.Message;
-                await Task.Delay(s_retryPause, _stopping.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-            }
+            var level = failure is ObjectDisposedException ? LogLevel.Debug : LogLevel.Warning; // a stopping member disposes its client
+            if (failure.Message != reported)
+                _logger.Log(level, "The SignalR backplane {Topic} failed, and will retry. {Reason}", _topic.Name, failure.Message);
+            reported = failure.Message;
         }
     }
 }

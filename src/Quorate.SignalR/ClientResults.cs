@@ -2,6 +2,7 @@ using System.Buffers;
 using System.Collections.Concurrent;
 using Microsoft.AspNetCore.SignalR;
 using Microsoft.AspNetCore.SignalR.Protocol;
+using Quorate.Integrations;
 
 namespace Quorate.SignalR;
 
@@ -92,7 +93,7 @@ internal sealed class ClientResults(Backplane backplane, OwnerRequests owners, I
 
     private static async Task<bool> HasEndedAsync(Task result, CancellationToken cancellationToken)
     {
-        await result.WaitAsync(s_ownerCheckInterval, cancellationToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        await TimeLimit.WaitAsync(result, s_ownerCheckInterval, cancellationToken).ConfigureAwait(false);
         return result.IsCompleted
             || (cancellationToken.IsCancellationRequested ? throw new OperationCanceledException(cancellationToken) : false);
     }

@@ -4,6 +4,7 @@ using Microsoft.AspNetCore.SignalR.Protocol;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Options;
+using Quorate.Integrations;
 
 namespace Quorate.SignalR;
 
@@ -21,18 +22,22 @@ internal sealed class ClusterHubLifetime<THub> : HubLifetimeManager<THub>, IDisp
     private readonly Backplane _backplane;
     private readonly OwnerRequests _owners;
     private readonly ClientResults _results;
+    private readonly FinalDelivery _finalDelivery;
     private readonly Task _started;
 
     public ClusterHubLifetime(IServiceProvider services, IHubProtocolResolver protocols, ILoggerFactory loggers)
     {
         _options = services.GetRequiredService<IOptions<QuorateSignalROptions>>().Value;
-        _logger = loggers.CreateLogger("Quorate.SignalR");
+        _logger = new GuardedLogger(loggers.CreateLogger("Quorate.SignalR"));
         var supported = services.GetRequiredService<IOptions<HubOptions<THub>>>().Value.SupportedProtocols
             ?? services.GetRequiredService<IOptions<HubOptions>>().Value.SupportedProtocols;
         _protocols = [.. protocols.AllProtocols.Where(one => supported?.Contains(one.Name, StringComparer.OrdinalIgnoreCase) != false)];
-        _backplane = new Backplane(FindClient(services, _options.ServiceKey), $"{_options.Prefix}:{typeof(THub)}", _logger);
+        string topic = $"{_options.Prefix}:{typeof(THub)}";
+        _backplane = new Backplane(FindClient(services, _options.ServiceKey), topic, _logger);
         _owners = new OwnerRequests(_backplane, _options.Timeout);
         _results = new ClientResults(_backplane, _owners, protocols);
+        _finalDelivery = new FinalDelivery(_owners, topic, _options.Timeout, _logger);
+        services.GetRequiredService<FinalDeliveryService>().Add(_finalDelivery);
         _started = Task.WhenAny(_backplane.Joined, Task.Delay(StartMillis));
         _backplane.Start(Receive);
     }
@@ -139,9 +144,7 @@ internal sealed class ClusterHubLifetime<THub> : HubLifetimeManager<THub>, IDisp
         var envelope = new Envelope(EnvelopeKind.Connections, connectionIds) { Payloads = Serialize(new(methodName, args)) };
         string[] remote = [.. connectionIds.Where(id => _connections.Find(id) is null)];
         _connections.Deliver(envelope);
-        return remote.Length == 0
-            ? Task.CompletedTask
-            : _backplane.SendAsync(envelope with { Targets = remote }).WaitAsync(cancellationToken);
+        return remote.Length == 0 ? Task.CompletedTask : SendToOthersAsync(envelope with { Targets = remote }).WaitAsync(cancellationToken);
     }
 
     public override Task AddToGroupAsync(string connectionId, string groupName, CancellationToken cancellationToken = default) =>
@@ -179,7 +182,11 @@ internal sealed class ClusterHubLifetime<THub> : HubLifetimeManager<THub>, IDisp
     public override bool TryGetReturnType(string invocationId, [NotNullWhen(true)] out Type? type) =>
         (type = _results.TypeOf(invocationId)) is not null;
 
-    public ValueTask DisposeAsync() => _backplane.DisposeAsync();
+    public async ValueTask DisposeAsync()
+    {
+        await _finalDelivery.WaitAsync(CancellationToken.None).ConfigureAwait(false);
+        await _backplane.DisposeAsync().ConfigureAwait(false);
+    }
 
     public void Dispose() => DisposeAsync().AsTask().GetAwaiter().GetResult();
 
@@ -205,9 +212,16 @@ internal sealed class ClusterHubLifetime<THub> : HubLifetimeManager<THub>, IDisp
 
     private Task SendAsync(Envelope envelope, CancellationToken cancellationToken)
     {
-        var sending = _backplane.SendAsync(envelope);
+        var sending = SendToOthersAsync(envelope);
         _connections.Deliver(envelope);
         return sending.WaitAsync(cancellationToken);
+    }
+
+    private Task SendToOthersAsync(Envelope envelope)
+    {
+        var sending = _backplane.SendAsync(envelope);
+        _finalDelivery.OnSent();
+        return sending;
     }
 
     private Task SetGroupAsync(EnvelopeKind kind, string connectionId, string groupName, CancellationToken cancellationToken)

@@ -1,3 +1,4 @@
+using System.Diagnostics.CodeAnalysis;
 using Microsoft.Extensions.Logging;
 
 namespace Quorate.SignalR;
@@ -6,24 +7,63 @@ namespace Quorate.SignalR;
 /// Passes on the envelopes of each other server once and in order. A quick topic drops messages during a reconnection or a burst, so it
 /// requests missing pieces from their sender.
 /// </summary>
-/// <param name="request">Requests a sender's pieces from a number on.</param>
-internal sealed class Inbox(Func<Guid, long, Task<byte[]>> request, Action<Guid, Envelope> deliver, ILogger logger)
+[SuppressMessage("Design", "CA1001", Justification = "The semaphore has no wait handle.")]
+internal sealed class Inbox(Func<Guid, PieceRequest, Task<byte[]>> request, Action<Guid, Envelope> deliver, ILogger logger)
 {
     /// <summary>Requests delay all senders, so one that fails is repeated only after this time.</summary>
     private const int RetryMillis = 500;
 
     private const int MaxFailures = 10;
+    private const int MaxHeld = 64;
+    private const int PromptMillis = 20;
     private const int ForgetAfterMillis = 60 * 60 * 1000;
 
     private readonly Dictionary<Guid, Sender> _senders = [];
+    private readonly SemaphoreSlim _exclusive = new(1);
+    private readonly long _startedAt = Environment.TickCount64;
 
     public async Task ReceiveAsync(Piece piece)
     {
-        var sender = SenderOf(piece);
-        while (piece.Number > sender.Next)
-            if (!await RepairAsync(sender, piece).ConfigureAwait(false))
-                return; // this piece is requested too, after the sender's next one
-        Accept(sender, piece);
+        await _exclusive.WaitAsync().ConfigureAwait(false);
+        try
+        {
+            var sender = SenderOf(piece);
+            if (sender.Held.Count == MaxHeld)
+                sender.Held.Dequeue(); // it is requested with the other missing pieces
+            sender.Held.Enqueue(piece);
+            await PassOnAsync(sender).ConfigureAwait(false);
+        }
+        finally
+        {
+            _exclusive.Release();
+        }
+    }
+
+    /// <summary>Waits, and continues the repairs of senders that have gone quiet.</summary>
+    public async Task RetryAsync(CancellationToken stopping)
+    {
+        await Task.Delay(RetryMillis, stopping).ConfigureAwait(false);
+        await _exclusive.WaitAsync(stopping).ConfigureAwait(false);
+        try
+        {
+            foreach (var sender in _senders.Values)
+                await PassOnAsync(sender).ConfigureAwait(false);
+        }
+        finally
+        {
+            _exclusive.Release();
+        }
+    }
+
+    private async Task PassOnAsync(Sender sender)
+    {
+        while (sender.Held.TryPeek(out var piece))
+        {
+            if (!sender.IsStartUnknown && piece.Number <= sender.Next)
+                Accept(sender, sender.Held.Dequeue());
+            else if (!await RepairAsync(sender, piece).ConfigureAwait(false))
+                return;
+        }
     }
 
     private Sender SenderOf(Piece piece)
@@ -33,7 +73,7 @@ internal sealed class Inbox(Func<Guid, long, Task<byte[]>> request, Action<Guid,
         {
             foreach (var (id, _) in _senders.Where(other => now - other.Value.HeardAt > ForgetAfterMillis).ToList())
                 _senders.Remove(id);
-            _senders[piece.Sender] = sender = new Sender { Next = piece.Number };
+            _senders[piece.Sender] = sender = new Sender { Next = piece.Number, IsStartUnknown = piece.Number > 0 };
         }
         sender.HeardAt = now;
         return sender;
@@ -47,7 +87,13 @@ internal sealed class Inbox(Func<Guid, long, Task<byte[]>> request, Action<Guid,
         long missing = sender.Next;
         try
         {
-            foreach (var piece in Piece.Split(await request(later.Sender, missing).ConfigureAwait(false)))
+            if (sender.IsStartUnknown)
+            {
+                sender.Next = Math.Min(sender.Next, await FindStartAsync(later.Sender).ConfigureAwait(false));
+                (sender.IsStartUnknown, sender.Failures) = (false, 0);
+                return true;
+            }
+            foreach (var piece in Piece.Split(await request(later.Sender, new(missing)).ConfigureAwait(false)))
                 Accept(sender, piece);
         }
         catch (QuorateException failure)
@@ -57,10 +103,26 @@ internal sealed class Inbox(Func<Guid, long, Task<byte[]>> request, Action<Guid,
             if (++sender.Failures < MaxFailures)
                 return false;
         }
-        sender.Failures = 0;
+        (sender.IsStartUnknown, sender.Failures) = (false, 0);
         if (sender.Next == missing)
             Accept(sender, later);
         return true;
+    }
+
+    /// <summary>Asks a sender for the number of its first piece since this server started. A delay makes the answer too high.</summary>
+    private async Task<long> FindStartAsync(Guid sender)
+    {
+        long start = long.MaxValue;
+        for (int attempt = 0; attempt < 2; attempt++)
+        {
+            long askedAt = Environment.TickCount64;
+            long age = Math.Min(askedAt - _startedAt, ForgetAfterMillis / 2); // a forgotten sender's earlier pieces were received
+            foreach (var piece in Piece.Split(await request(sender, PieceRequest.FirstWithin(age)).ConfigureAwait(false)))
+                start = Math.Min(start, piece.Number);
+            if (Environment.TickCount64 - askedAt < PromptMillis)
+                break;
+        }
+        return start;
     }
 
     private void Accept(Sender sender, Piece piece)
@@ -84,6 +146,13 @@ internal sealed class Inbox(Func<Guid, long, Task<byte[]>> request, Action<Guid,
     private sealed class Sender
     {
         public long Next { get; set; }
+
+        /// <summary>Gets or sets whether pieces before the first one that arrived may have been missed.</summary>
+        public bool IsStartUnknown { get; set; }
+
+        /// <summary>Gets the pieces that wait for a repair. They are passed on even if the sender has stopped.</summary>
+        public Queue<Piece> Held { get; } = new();
+
         public long HeardAt { get; set; }
         public long RetryAt { get; set; }
         public int Failures { get; set; }

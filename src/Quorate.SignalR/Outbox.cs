@@ -2,6 +2,7 @@ using System.Diagnostics.CodeAnalysis;
 using System.Text;
 using System.Threading.Channels;
 using Microsoft.Extensions.Logging;
+using Quorate.Integrations;
 
 namespace Quorate.SignalR;
 
@@ -23,7 +24,7 @@ internal sealed class Outbox(QuorateTopic<byte[]> topic, SentPieces sent, ILogge
     );
     private readonly BinaryWriter _pending = new(new MemoryStream(), Encoding.UTF8);
     private TaskCompletionSource? _drained;
-    private Task _publishing = Task.CompletedTask;
+    private Task? _publishing;
     private bool _isFailing;
     private bool _isClosed;
 
@@ -52,29 +53,39 @@ internal sealed class Outbox(QuorateTopic<byte[]> topic, SentPieces sent, ILogge
         }
     }
 
-    /// <summary>Ends <see cref="RunAsync"/> after the envelopes that have been added.</summary>
-    public void Close()
+    /// <summary>Ignores further envelopes, and publishes those that have been added, such as answers, if the cluster responds.</summary>
+    public async Task CloseAsync()
     {
         lock (_pending)
             _isClosed = true;
-        _wakeups.Writer.TryComplete();
+        await PublishPendingAsync().ConfigureAwait(false);
     }
 
-    /// <param name="first">A piece that introduces this server, so that the others notice if they miss its first envelopes.</param>
-    public async Task RunAsync(byte[] first)
+    /// <summary>Waits until the next announcement is due, and wakes <see cref="StepAsync"/>.</summary>
+    public async Task TickAsync(CancellationToken stopping)
     {
-        using var timer = new Timer(_ => _wakeups.Writer.TryWrite(true), null, s_announceInterval, s_announceInterval);
-        _publishing = PublishAsync(first);
-        await _publishing.WaitAsync(s_stalledAfter).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        await foreach (bool _ in _wakeups.Reader.ReadAllAsync().ConfigureAwait(false))
+        await Task.Delay(s_announceInterval, stopping).ConfigureAwait(false);
+        _wakeups.Writer.TryWrite(true);
+    }
+
+    /// <summary>Publishes what has been added, and waits for more.</summary>
+    public async Task StepAsync(CancellationToken stopping)
+    {
+        if (_publishing is null)
+            await TimeLimit.WaitAsync(_publishing = PublishAsync(sent.Introduce()), s_stalledAfter, stopping).ConfigureAwait(false);
+        else
+            await PublishPendingAsync().ConfigureAwait(false);
+        await _wakeups.Reader.ReadAsync(stopping).ConfigureAwait(false);
+    }
+
+    private async Task PublishPendingAsync()
+    {
+        foreach (byte[] piece in TakePieces())
         {
-            foreach (byte[] piece in TakePieces())
-            {
-                if (!_publishing.IsCompleted)
-                    break;
-                _publishing = PublishAsync(piece);
-                await _publishing.WaitAsync(s_stalledAfter).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-            }
+            if (_publishing is { IsCompleted: false })
+                break;
+            _publishing = PublishAsync(piece);
+            await TimeLimit.WaitAsync(_publishing, s_stalledAfter, CancellationToken.None).ConfigureAwait(false);
         }
     }
 
@@ -88,7 +99,7 @@ internal sealed class Outbox(QuorateTopic<byte[]> topic, SentPieces sent, ILogge
             var pieces = sent.Add(new(batch.GetBuffer(), 0, (int)batch.Length));
             batch.SetLength(0);
             batch.Capacity = Math.Min(batch.Capacity, 2 * MaxPendingBytes);
-            _drained?.SetResult();
+            _drained?.TrySetResult();
             _drained = null;
             return pieces;
         }
@@ -107,7 +118,7 @@ internal sealed class Outbox(QuorateTopic<byte[]> topic, SentPieces sent, ILogge
         {
             logger.LogDebug("The SignalR backplane {Topic} cannot send messages, because its client has been disposed.", topic.Name);
         }
-        catch (Exception failure) when (failure is QuorateException or InvalidOperationException)
+        catch (Exception failure)
         {
             if (!_isFailing)
                 logger.LogWarning(

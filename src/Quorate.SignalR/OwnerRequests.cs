@@ -1,5 +1,6 @@
 using System.Collections.Concurrent;
 using System.Threading.Channels;
+using Quorate.Integrations;
 
 namespace Quorate.SignalR;
 
@@ -18,8 +19,7 @@ internal sealed class OwnerRequests(Backplane backplane, TimeSpan timeout)
     public async Task<Guid?> SendAsync(Envelope request, CancellationToken cancellationToken)
     {
         var answers = Channel.CreateUnbounded<(Guid, bool)>();
-        using var deadline = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
-        deadline.CancelAfter(timeout);
+        using var deadline = new TimeLimit(timeout, cancellationToken);
         _open[request.Id] = answers.Writer;
         try
         {
@@ -81,7 +81,7 @@ internal sealed class OwnerRequests(Backplane backplane, TimeSpan timeout)
         {
             return await backplane.ListOtherServersAsync(deadline).ConfigureAwait(false);
         }
-        catch (QuorateUnavailableException)
+        catch (QuorateException outage) when (outage is QuorateUnavailableException or QuorateOutcomeUnknownException)
         {
             return null; // the caller tries again until its deadline
         }

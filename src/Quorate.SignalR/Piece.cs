@@ -14,6 +14,8 @@ internal readonly record struct Piece(Guid Sender, long Number, bool IsFirst, bo
     private const byte Format = 1;
     private const int HeaderBytes = 26;
 
+    public static byte[] Announcement(Guid sender, long next) => new Piece(sender, next, false, false, ArraySegment<byte>.Empty).ToBytes();
+
     /// <summary>Returns null for a message that no server of this release has sent.</summary>
     public static Piece? Read(ArraySegment<byte> bytes) =>
         bytes.Count < HeaderBytes || bytes[0] != Format

@@ -1,4 +1,5 @@
 using Microsoft.AspNetCore.SignalR;
+using Microsoft.Extensions.DependencyInjection.Extensions;
 using Quorate.SignalR;
 
 namespace Microsoft.Extensions.DependencyInjection;
@@ -26,6 +27,8 @@ public static class QuorateSignalRExtensions
             )
             .Validate(static o => o.MaxQueuedBytes > 0, "MaxQueuedBytes of the SignalR backplane must be positive.");
         builder.Services.AddSingleton(typeof(HubLifetimeManager<>), typeof(ClusterHubLifetime<>));
+        builder.Services.TryAddSingleton<FinalDeliveryService>();
+        builder.Services.AddHostedService(static provider => provider.GetRequiredService<FinalDeliveryService>());
         return builder;
     }
 }

@@ -5,6 +5,7 @@ using Microsoft.AspNetCore.Http.Connections;
 using Microsoft.AspNetCore.SignalR;
 using Microsoft.AspNetCore.SignalR.Client;
 using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Logging.Testing;
 using Quorate.SignalR;
 
@@ -39,12 +40,18 @@ internal sealed class HubServer(WebApplication app, FakeLogCollector log) : IAsy
 
     public string Url => app.Urls.Single() + "/news";
 
-    public static async Task<HubServer> StartAsync(QuorateClient client, Action<QuorateSignalROptions>? configure = null)
+    public static async Task<HubServer> StartAsync(
+        QuorateClient client,
+        Action<QuorateSignalROptions>? configure = null,
+        ILoggerProvider? logging = null
+    )
     {
         var log = new FakeLogCollector();
         var builder = WebApplication.CreateEmptyBuilder(new());
         builder.WebHost.UseKestrelCore().UseUrls("http://127.0.0.1:0");
         builder.Services.AddSingleton(client).AddSingleton(log.CreateLoggerFactory()).AddSingleton<IUserIdProvider, UserInQuery>();
+        if (logging is not null)
+            builder.Services.AddSingleton<ILoggerFactory>(new LoggerFactory([logging]));
         builder.Services.AddSignalR().AddMessagePackProtocol().AddQuorate(configure);
         var app = builder.Build();
         app.MapHub<NewsHub>("/news");
@@ -62,6 +69,8 @@ internal sealed class HubServer(WebApplication app, FakeLogCollector log) : IAsy
         await connection.StartAsync();
         return new Reader(connection, await connection.InvokeAsync<string>("Id").WaitAsync(Wait.Timeout), texts.Reader);
     }
+
+    public Task StopAsync() => app.StopAsync();
 
     public async ValueTask DisposeAsync()
     {

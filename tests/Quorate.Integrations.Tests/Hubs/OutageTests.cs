@@ -39,13 +39,14 @@ public sealed class OutageTests
     }
 
     [Fact]
-    public async Task Messages_that_their_sender_no_longer_has_are_reported_as_lost_and_later_ones_arrive()
+    public async Task Messages_that_their_sender_no_longer_has_are_reported_as_lost_and_later_ones_arrive_even_if_the_logger_throws()
     {
         await using var cluster = await ProcessCluster.StartAsync(1);
         await using QuorateClient nearClient = QuorateClient.Create(cluster.Servers),
             farClient = QuorateClient.Create(cluster.Servers);
         await using var near = await HubServer.StartAsync(nearClient);
-        await using var far = await HubServer.StartAsync(farClient);
+        var log = new ThrowingLogger("Quorate.SignalR");
+        await using var far = await HubServer.StartAsync(farClient, logging: log);
         var remote = await far.ConnectAsync();
         await near.Groups.AddToGroupAsync(remote.Id, "red");
 
@@ -56,6 +57,6 @@ public sealed class OutageTests
         await cluster[0].RestartAsync();
 
         await remote.ExpectAsync("last");
-        Assert.True(far.Log.Contains("were lost"));
+        Assert.True(log.Contains("were lost"));
     }
 }

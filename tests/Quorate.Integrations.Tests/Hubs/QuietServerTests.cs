@@ -1,0 +1,90 @@
+using Microsoft.AspNetCore.SignalR;
+
+namespace Quorate.Integrations.Tests.Hubs;
+
+/// <summary>Checks servers that send rarely, or only just before they stop. One of two clients connects through a relay.</summary>
+public sealed class QuietServerTests : IAsyncLifetime
+{
+    private readonly QuorateClient _direct;
+    private readonly Relay _relay;
+    private readonly QuorateClient _relayed;
+
+    public QuietServerTests()
+    {
+        _direct = QuorateInMemory.Start(static _ => { }, out string address);
+        _relay = new Relay(address);
+        _relayed = QuorateClient.Create(_relay.Address);
+    }
+
+    public Task InitializeAsync() => Task.CompletedTask;
+
+    public async Task DisposeAsync()
+    {
+        await _relayed.DisposeAsync();
+        await _relay.DisposeAsync();
+        await _direct.DisposeAsync();
+    }
+
+    [Theory, InlineData(false), InlineData(true)]
+    public async Task A_server_receives_exactly_what_an_unknown_sender_has_sent_since_its_start(bool startsInOutage)
+    {
+        await using var sender = await HubServer.StartAsync(_direct);
+        await using var third = await HubServer.StartAsync(_direct);
+        var witness = await third.ConnectAsync();
+        await sender.ConnectAsync();
+        if (startsInOutage)
+        {
+            await sender.Clients.All.SendAsync("Text", "earlier");
+            await witness.ExpectAsync("earlier");
+            Disconnect();
+        }
+        await using var receiver = await HubServer.StartAsync(_relayed);
+        var reader = await receiver.ConnectAsync();
+
+        Disconnect();
+        await sender.Clients.All.SendAsync("Text", "missed");
+        await witness.ExpectAsync("missed");
+        _relay.IsOpen = true;
+
+        await reader.ExpectAsync("missed");
+        Assert.False(receiver.Log.Contains("were lost"));
+    }
+
+    [Theory, InlineData(true, true), InlineData(true, false), InlineData(false, true)]
+    public async Task A_worker_that_sends_and_exits_waits_until_its_message_has_arrived(bool isWorkerCutOff, bool stops)
+    {
+        await using var receiver = await HubServer.StartAsync(isWorkerCutOff ? _direct : _relayed);
+        var reader = await receiver.ConnectAsync();
+        Disconnect();
+        var worker = await HubServer.StartAsync(isWorkerCutOff ? _relayed : _direct);
+
+        await worker.Clients.All.SendAsync("Text", "done");
+        var exit = stops ? worker.StopAsync() : worker.DisposeAsync().AsTask();
+        await Task.WhenAny(exit, Task.Delay(1_000)); // the length of the outage
+        Assert.False(exit.IsCompleted);
+        _relay.IsOpen = true;
+        await exit;
+        await worker.DisposeAsync();
+
+        await reader.ExpectAsync("done");
+        Assert.False(worker.Log.Contains("may be lost"));
+    }
+
+    [Fact]
+    public async Task A_worker_that_cannot_deliver_its_message_stops_and_logs_it()
+    {
+        Disconnect();
+        await using var worker = await HubServer.StartAsync(_relayed, static o => o.Timeout = TimeSpan.FromMilliseconds(200));
+        await worker.Clients.All.SendAsync("Text", "done");
+
+        await worker.StopAsync();
+
+        Assert.True(worker.Log.Contains("its last messages may be lost"));
+    }
+
+    private void Disconnect()
+    {
+        _relay.IsOpen = false;
+        _relay.Cut();
+    }
+}
