@@ -28,7 +28,7 @@ builder.AddQuorate(o =>
     o.Data = builder.Configuration["data"] ?? Path.Combine(Path.GetTempPath(), $"scoreboard-{instance}");
 });
 builder.UseOrleans(silo =>
-    silo.UseQuorateClustering()
+    silo.UseQuorateClustering(o => o.SeparateByServiceId = true)
         .UseQuorateReminderService()
         .AddQuorateGrainStorageAsDefault()
         .UseQuorateGrainDirectoryAsDefault()
@@ -36,7 +36,7 @@ builder.UseOrleans(silo =>
         .Configure<ClusterMembershipOptions>(o => o.ProbeTimeout = TimeSpan.FromSeconds(2)) // notices a killed silo sooner
 );
 builder.Services.AddSignalR().AddQuorate();
-builder.Services.AddQuorateJob<EndRound>(builder.Configuration["rounds"] ?? "*/30 * * * * *");
+builder.Services.AddQuorateJobScope("scoreboard").AddQuorateJob<EndRound>(builder.Configuration["rounds"] ?? "*/30 * * * * *");
 
 var app = builder.Build();
 app.MapQuorate(); // the console is at /quorate

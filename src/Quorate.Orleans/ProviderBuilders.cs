@@ -22,8 +22,13 @@ internal static class ProviderSection
         options.ConnectionString = section["ConnectionString"];
         options.Group = section["Group"] ?? options.Group;
         options.Timeout = TimeOf(section, "Timeout") ?? options.Timeout;
-        if (options is QuorateClusteringOptions clustering)
-            clustering.StartTimeout = TimeOf(section, "StartTimeout") ?? clustering.StartTimeout;
+        if (options is QuorateGrainDirectoryOptions directory)
+            directory.SeparateByServiceId = section.GetValue("SeparateByServiceId", directory.SeparateByServiceId);
+        if (options is not QuorateClusteringOptions clustering)
+            return;
+        clustering.StartTimeout = TimeOf(section, "StartTimeout") ?? clustering.StartTimeout;
+        clustering.SeparateByServiceId = section.GetValue("SeparateByServiceId", clustering.SeparateByServiceId);
+        clustering.AllowMixedServiceIds = section.GetValue("AllowMixedServiceIds", clustering.AllowMixedServiceIds);
     }
 
     /// <summary>Refuses a plain number, which .NET would read as days.</summary>

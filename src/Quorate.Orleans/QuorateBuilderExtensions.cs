@@ -1,5 +1,6 @@
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.DependencyInjection.Extensions;
+using Microsoft.Extensions.Diagnostics.HealthChecks;
 using Microsoft.Extensions.Options;
 using Orleans.Configuration;
 using Orleans.GrainDirectory;
@@ -20,7 +21,13 @@ public static class QuorateBuilderExtensions
     /// <param name="configure">A callback that configures the provider.</param>
     /// <returns>The builder.</returns>
     public static ISiloBuilder UseQuorateClustering(this ISiloBuilder builder, Action<QuorateClusteringOptions>? configure = null) =>
-        builder.ConfigureServices(services => AddClustering(services, configure).AddSingleton<IMembershipTable, QuorateMembershipTable>());
+        builder.ConfigureServices(services =>
+            AddClustering(services, configure)
+                .AddSingleton<RunningServices>()
+                .AddSingleton<QuorateMembershipTable>()
+                .AddSingleton<IMembershipTable>(static provider => provider.GetRequiredService<QuorateMembershipTable>())
+                .PostConfigure<HealthCheckServiceOptions>(AddHealthCheck)
+        );
 
     /// <summary>Finds the gateways in the membership table that the silos store in Quorate.</summary>
     /// <param name="builder">The builder.</param>
@@ -92,6 +99,19 @@ public static class QuorateBuilderExtensions
         string name,
         Action<QuorateGrainDirectoryOptions>? configure = null
     ) => builder.ConfigureServices(services => AddProvider(services, name, configure).AddGrainDirectory(name, CreateDirectory));
+
+    private static void AddHealthCheck(HealthCheckServiceOptions checks)
+    {
+        if (!checks.Registrations.Any(static check => check.Name == RunningServices.CheckName))
+            checks.Registrations.Add(
+                new(
+                    RunningServices.CheckName,
+                    static provider => provider.GetRequiredService<RunningServices>(),
+                    HealthStatus.Degraded,
+                    tags: null
+                )
+            );
+    }
 
     private static IServiceCollection AddClustering(IServiceCollection services, Action<QuorateClusteringOptions>? configure)
     {

@@ -14,13 +14,24 @@ internal sealed class QuorateGatewayListProvider(MembershipStore store, IOptions
 
     public bool IsUpdatable => true;
 
-    public Task InitializeGatewayListProvider() => store.WhenAvailableAsync(GetGateways, CancellationToken.None);
+    public Task InitializeGatewayListProvider() => store.WhenAvailableAsync(CheckAsync, CancellationToken.None);
 
     public async Task<IList<Uri>> GetGateways()
     {
         var stored = await _table.GetAsync().ConfigureAwait(false);
         var silos = stored is null ? [] : OrleansJson.Read<StoredTable>(stored.Value).Silos;
         return [.. silos.Where(static silo => silo is { Status: SiloStatus.Active, ProxyPort: not 0 }).Select(GatewayOf)];
+    }
+
+    /// <summary>With the wrong setting, a client would find no silo, or those of another service.</summary>
+    private async Task CheckAsync()
+    {
+        await GetGateways().ConfigureAwait(false);
+        var services = await store.ReadServicesAsync(CancellationToken.None).ConfigureAwait(false);
+        if (services.ContainsValue(store.ServiceWithOtherSetting) && !services.ContainsValue(store.Service))
+            throw new OrleansConfigurationException(
+                $"The silos of the service \"{store.Service.ServiceId}\" have another value of SeparateByServiceId. Give this client the same."
+            );
     }
 
     private static Uri GatewayOf(StoredSilo silo)

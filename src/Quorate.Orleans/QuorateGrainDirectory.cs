@@ -2,6 +2,7 @@ using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Options;
 using Orleans.Configuration;
 using Orleans.GrainDirectory;
+using Quorate.Integrations;
 using GrainKey = (string Type, string Key);
 
 namespace Quorate.Orleans;
@@ -17,17 +18,22 @@ internal sealed class QuorateGrainDirectory : IGrainDirectory
     private readonly QuorateMap<GrainKey, byte[]> _map;
     private readonly TimeSpan _timeout;
     private readonly ILogger _logger;
+    private readonly QuorateMembershipTable? _membership;
 
     public QuorateGrainDirectory(
         QuorateGrainDirectoryOptions options,
         QuorateClients clients,
         IOptions<ClusterOptions> cluster,
-        ILogger<QuorateGrainDirectory> logger
+        IOptions<QuorateClusteringOptions> clustering,
+        ILogger<QuorateGrainDirectory> logger,
+        QuorateMembershipTable? membership = null
     )
     {
-        (_group, _timeout, _logger) = (clients.GroupOf(options), options.Timeout, logger);
+        (_group, _timeout, _logger) = (clients.GroupOf(options), options.Timeout, new GuardedLogger(logger));
+        _membership = membership;
+        string prefix = StoredForms.PrefixOf(cluster.Value.ServiceId, options.SeparateByServiceId || clustering.Value.SeparateByServiceId);
         _map = _group
-            .GetMap<GrainKey, byte[]>($"orleans:directory:{cluster.Value.ClusterId}")
+            .GetMap<GrainKey, byte[]>($"{prefix}directory:{cluster.Value.ClusterId}")
             .WithReads(ReadConsistency.Linearizable)
             .WithTimeout(_timeout);
     }
@@ -44,7 +50,7 @@ internal sealed class QuorateGrainDirectory : IGrainDirectory
         );
         while (await _map.TryAddAsync(key, value, cancellationToken).ConfigureAwait(false) is null)
         {
-            if (await _map.GetAsync(key, cancellationToken).ConfigureAwait(false) is not { } present)
+            if (await ReadAsync(key, cancellationToken).ConfigureAwait(false) is not { } present)
                 continue;
             if (AddressOf(present) is var winner && winner.ActivationId != previousAddress?.ActivationId)
                 return winner;
@@ -55,7 +61,7 @@ internal sealed class QuorateGrainDirectory : IGrainDirectory
     }
 
     public async Task<GrainAddress?> Lookup(GrainId grainId, CancellationToken cancellationToken) =>
-        await _map.GetAsync(StoredForms.KeyOf(grainId), cancellationToken).ConfigureAwait(false) is { } entry ? AddressOf(entry) : null;
+        await ReadAsync(StoredForms.KeyOf(grainId), cancellationToken).ConfigureAwait(false) is { } entry ? AddressOf(entry) : null;
 
     public async Task Unregister(GrainAddress address, CancellationToken cancellationToken)
     {
@@ -109,22 +115,40 @@ internal sealed class QuorateGrainDirectory : IGrainDirectory
         };
     }
 
+    /// <summary>Removes an entry of a lost table instead of returning it. Orleans would trust its membership version, which is too high.</summary>
+    private async Task<Entry<GrainKey, byte[]>?> ReadAsync(GrainKey key, CancellationToken cancellationToken)
+    {
+        var entry = await _map.GetAsync(key, cancellationToken).ConfigureAwait(false);
+        if (entry is null || !await IsForgottenAsync(SiloOf(entry), cancellationToken).ConfigureAwait(false))
+            return entry;
+        await _map.TryRemoveAsync(key, entry.Version, cancellationToken).ConfigureAwait(false);
+        return null;
+    }
+
+    private static string? SiloOf(Entry<GrainKey, byte[]> entry) => OrleansJson.Read<StoredActivation>(entry.Value).Silo;
+
+    private ValueTask<bool> IsForgottenAsync(string? silo, CancellationToken cancellationToken) =>
+        _membership is null ? new(false) : _membership.IsForgottenAsync(silo, cancellationToken);
+
     private async Task RemoveEntriesAsync(SiloAddress silo, CancellationToken cancellationToken)
     {
         string dead = silo.ToParsableString();
-        using var deadline = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
-        deadline.CancelAfter(_timeout);
+        using var deadline = new TimeLimit(_timeout, cancellationToken);
         if (
             await _group.GetLock($"{_map.Name}:{dead}").TryAcquireAsync(TimeSpan.Zero, deadline.Token).ConfigureAwait(false)
             is not { } grant
         )
             return;
         await using var released = grant.ConfigureAwait(false);
+        HashSet<string?> gone = [dead];
         var removals = new List<Task>();
         await foreach (var entry in _map.ReadAllAsync(cancellationToken).ConfigureAwait(false))
         {
-            if (OrleansJson.Read<StoredActivation>(entry.Value).Silo == dead)
-                removals.Add(_map.TryRemoveAsync(entry.Key, entry.Version, cancellationToken));
+            string? host = SiloOf(entry);
+            if (!gone.Contains(host) && !await IsForgottenAsync(host, cancellationToken).ConfigureAwait(false))
+                continue;
+            gone.Add(host);
+            removals.Add(_map.TryRemoveAsync(entry.Key, entry.Version, cancellationToken));
             if (removals.Count < RemovalsAtOnce)
                 continue;
             await Task.WhenAll(removals).ConfigureAwait(false);

@@ -4,8 +4,12 @@ using Orleans.Configuration;
 namespace Quorate.Orleans;
 
 /// <summary>Implements Orleans' membership table. The table's ETag is the version of its variable.</summary>
-internal sealed class QuorateMembershipTable(MembershipStore store, IOptions<ClusterOptions> cluster, ILocalSiloDetails? local = null)
-    : IMembershipTable
+internal sealed class QuorateMembershipTable(
+    MembershipStore store,
+    RunningServices services,
+    IOptions<ClusterOptions> cluster,
+    ILocalSiloDetails? local = null
+) : IMembershipTable
 {
     private readonly string _clusterId = cluster.Value.ClusterId;
     private readonly QuorateVariable<byte[]> _table = store.TableOf(cluster.Value.ClusterId);
@@ -18,6 +22,8 @@ internal sealed class QuorateMembershipTable(MembershipStore store, IOptions<Clu
         store.WhenAvailableAsync(
             async () =>
             {
+                if (local is not null)
+                    await services.JoinAsync(local.SiloAddress, cancellationToken).ConfigureAwait(false);
                 while ((await ReadAsync(cancellationToken).ConfigureAwait(false)).Version == 0 && tryInitTableVersion)
                     await _table.SetIfAbsentAsync(OrleansJson.Write(StoredTable.Create()), cancellationToken).ConfigureAwait(false);
                 if (local is not null)
@@ -69,6 +75,17 @@ internal sealed class QuorateMembershipTable(MembershipStore store, IOptions<Clu
         if (clusterId == _clusterId)
             _seen = null;
     }
+
+    /// <summary>
+    /// Determines whether a silo that has activated a grain is missing from the table that this silo has joined. It then belonged to a lost
+    /// table, or was removed as defunct.
+    /// </summary>
+    public async ValueTask<bool> IsForgottenAsync(string? silo, CancellationToken cancellationToken) =>
+        silo is not null
+        && _seen is { } seen
+        && !seen.Contains(silo)
+        && seen.Contains(local?.SiloAddress.ToParsableString())
+        && !(await ReadAsync(cancellationToken).ConfigureAwait(false)).Table.Contains(silo);
 
     Task IMembershipTable.InitializeMembershipTable(bool tryInitTableVersion) => InitializeMembershipTableAsync(tryInitTableVersion);
 

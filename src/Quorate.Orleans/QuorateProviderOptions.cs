@@ -25,13 +25,29 @@ public sealed class QuorateClusteringOptions : QuorateProviderOptions
 {
     /// <summary>Gets or sets how long a starting silo or client waits for the Quorate cluster. The default is five minutes.</summary>
     public TimeSpan StartTimeout { get; set; } = TimeSpan.FromMinutes(5);
+
+    /// <summary>
+    /// Gets or sets whether each <c>ServiceId</c> has a membership table and a directory of its own, as with Redis. By default, all silos
+    /// with one <c>ClusterId</c> form a cluster. A service's silos and clients need the same value, so stop its silos before you change it.
+    /// </summary>
+    public bool SeparateByServiceId { get; set; }
+
+    /// <summary>Gets or sets whether silos with different <c>ServiceId</c>s may form one cluster without reporting an error.</summary>
+    public bool AllowMixedServiceIds { get; set; }
 }
 
 /// <summary>Configures the reminder table.</summary>
 public sealed class QuorateReminderTableOptions : QuorateProviderOptions;
 
 /// <summary>Configures a grain directory.</summary>
-public sealed class QuorateGrainDirectoryOptions : QuorateProviderOptions;
+public sealed class QuorateGrainDirectoryOptions : QuorateProviderOptions
+{
+    /// <summary>
+    /// Gets or sets whether each <c>ServiceId</c> has a directory of its own. Set it if another provider does the clustering, and stop the
+    /// silos before you change it. With Quorate's clustering, <see cref="QuorateClusteringOptions.SeparateByServiceId"/> implies it.
+    /// </summary>
+    public bool SeparateByServiceId { get; set; }
+}
 
 /// <summary>Configures a grain storage provider.</summary>
 public sealed class QuorateStorageOptions : QuorateProviderOptions, IStorageProviderSerializerOptions

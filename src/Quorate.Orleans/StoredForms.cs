@@ -6,11 +6,15 @@ using System.Text.Unicode;
 
 namespace Quorate.Orleans;
 
-/// <summary>Converts ETags and grain ids to and from their stored forms.</summary>
+/// <summary>Converts names, ETags and grain ids to and from their stored forms.</summary>
 internal static class StoredForms
 {
     /// <summary>Marks an id that is stored in hexadecimal, because it is not UTF-8 or begins with this noncharacter.</summary>
     private const char Escape = '\uFFFF';
+
+    /// <summary>Returns the beginning of the names of a cluster's primitives.</summary>
+    public static string PrefixOf(string serviceId, bool isSeparate) =>
+        isSeparate ? $"orleans:service:{Uri.EscapeDataString(serviceId)}:" : "orleans:";
 
     public static string ETagOf(long version) => version.ToString(CultureInfo.InvariantCulture);
 
@@ -35,10 +39,25 @@ internal static class StoredForms
 [JsonSerializable(typeof(StoredTable))]
 [JsonSerializable(typeof(StoredReminder))]
 [JsonSerializable(typeof(StoredActivation))]
+[JsonSerializable(typeof(StoredService))]
 [JsonSerializable(typeof(DateTime))]
 internal sealed partial class OrleansJson : JsonSerializerContext
 {
     public static byte[] Write<T>(T record) => JsonSerializer.SerializeToUtf8Bytes(record, typeof(T), Default);
 
     public static T Read<T>(byte[] value) => (T)JsonSerializer.Deserialize(value, typeof(T), Default)!;
+
+    /// <summary>Returns null if the value is not such a record.</summary>
+    public static T? TryRead<T>(byte[] value)
+        where T : class
+    {
+        try
+        {
+            return Read<T>(value);
+        }
+        catch (JsonException)
+        {
+            return null;
+        }
+    }
 }

@@ -5,6 +5,8 @@ namespace Quorate.Orleans;
 internal sealed record StoredTable(Guid Id, int Number, StoredSilo[] Silos)
 {
     public static StoredTable Create() => new(Guid.NewGuid(), 0, []);
+
+    public bool Contains(string? address) => Array.Exists(Silos, silo => silo.Address == address);
 }
 
 /// <summary>A row of the membership table.</summary>

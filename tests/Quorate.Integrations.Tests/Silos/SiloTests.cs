@@ -35,6 +35,7 @@ public sealed class SiloTests
         await load.WaitAsync(Wait.Timeout);
         var table = await first.Services.GetRequiredService<IMembershipTable>().ReadAllAsync();
         Assert.Equal([SiloStatus.Active, SiloStatus.Active], table.Members.Select(static row => row.Item1.Status));
+        await StopAsync(client, second, first);
     }
 
     [Fact]
@@ -61,6 +62,8 @@ public sealed class SiloTests
 
         Assert.Empty(((string[])["members", "reminders", "state", "directory"]).Except(names));
         Assert.Contains("memory budget", Assert.IsType<QuorateUnavailableException>(full.InnerException).Message);
+        await quorate.GetMap<int, byte[]>("ballast").DeleteAsync();
+        await StopAsync(client, silo);
     }
 
     [Theory]
@@ -79,6 +82,13 @@ public sealed class SiloTests
         StartAsync(settings, static builder =>
             builder.UseOrleans(static silo => silo.ConfigureEndpoints(IPAddress.Loopback, Ports.Free(), Ports.Free()))
         );
+
+    /// <summary>A silo that is disposed without being stopped keeps a core busy, in a loop of Orleans' own directory.</summary>
+    private static async Task StopAsync(params IHost[] hosts)
+    {
+        foreach (var host in hosts)
+            await host.StopAsync();
+    }
 
     private static Task<IHost> StartClientAsync(string servers) =>
         StartAsync(Settings(servers, "Clustering"), static builder => builder.UseOrleansClient());
