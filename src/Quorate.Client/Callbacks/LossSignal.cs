@@ -20,6 +20,8 @@ internal sealed class LossSignal(ClientLog log) : ReservedWork
     private long _limit;
     private volatile bool _hasFired;
     private Action? _release;
+    private LossSignal? _follower;
+    private LossSignal? _leader;
 
     public CancellationToken Token => _source.Token;
 
@@ -98,13 +100,25 @@ internal sealed class LossSignal(ClientLog log) : ReservedWork
             _release = release;
             _hasFired = true;
             ClientThreads.Losses.Post(this);
+            if (_follower is not null)
+                ClientThreads.Losses.Post(_follower);
             if (release is null)
                 Telemetry.Lost();
         }
     }
 
+    /// <summary>Gets a second token, which is canceled right after the first. The callbacks of one cannot delay the other.</summary>
+    public CancellationToken GetSeparateToken()
+    {
+        var created = new LossSignal(log) { _leader = this };
+        lock (s_armed)
+            return _hasFired ? Token : (_follower ??= created).Token;
+    }
+
     public override void Run()
     {
+        while (_leader is { Token.IsCancellationRequested: false })
+            Thread.Yield(); // another thread has already taken it
         try
         {
             _source.Cancel();

@@ -36,9 +36,7 @@ internal sealed class LeaderService<TService>(QuorateElection election, IService
         {
             if (lifecycle is not null)
                 await lifecycle.StartedAsync(over).ConfigureAwait(false);
-            await work.WaitAsync(over).ConfigureAwait(false);
-            // Keep the leadership after the work is done. Otherwise the next instance would repeat the work.
-            await Task.Delay(Timeout.Infinite, over).ConfigureAwait(false);
+            await WaitForEndAsync(term, work, over).ConfigureAwait(false);
         }
         finally
         {
@@ -49,6 +47,16 @@ internal sealed class LeaderService<TService>(QuorateElection election, IService
                 await lifecycle.StoppedAsync(_shutdownToken).ConfigureAwait(false);
             await work.ConfigureAwait(false); // StopAsync may return early on the host's timeout; this also reports a failure
         }
+    }
+
+    /// <summary>Throws when the term is over or the work fails. After a loss, its caller continues without the thread pool.</summary>
+    private static async Task WaitForEndAsync(Leadership term, Task work, CancellationToken over)
+    {
+        var lost = new TaskCompletionSource();
+        using var losing = term.Lost.UnsafeRegister((_, token) => lost.TrySetCanceled(token), null);
+        await Task.WhenAny(lost.Task, work.WaitAsync(over)).Unwrap().ConfigureAwait(false);
+        // Keep the leadership after the work is done. Otherwise the next instance would repeat the work.
+        await Task.WhenAny(lost.Task, Task.Delay(Timeout.Infinite, over)).Unwrap().ConfigureAwait(false);
     }
 }
 

@@ -119,7 +119,9 @@ internal sealed partial class ConnectedElection(PartitionClient client, WaitQueu
             if (await EnterAsync(cancellationToken).ConfigureAwait(false) is not { } term)
                 continue;
             await using var given = term.ConfigureAwait(false);
-            using var either = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken, term.Lost);
+            using var either = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken, term.Fence.Waiter!.LostForWork);
+            if (!term.IsHeld)
+                continue; // it was lost while this method waited for the thread pool
             try
             {
                 await lead(term, either.Token).ConfigureAwait(false);

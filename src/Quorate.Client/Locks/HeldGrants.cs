@@ -5,6 +5,8 @@ internal sealed class HeldGrant(GrantWaiter waiter) : ExclusiveGrant
 {
     ~HeldGrant() => waiter.ReleaseUndisposed();
 
+    public GrantWaiter Waiter => waiter;
+
     public override string Name => waiter.NameText;
     public override Fence Fence => FenceNames.Of(waiter);
     public override bool IsHeld => waiter.IsHeld;

@@ -41,7 +41,12 @@ public abstract class QuorateLock
         ArgumentNullException.ThrowIfNull(work);
         var grant = await AcquireAsync(cancellationToken).ConfigureAwait(false);
         await using var given = grant.ConfigureAwait(false);
-        using var either = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken, grant.Lost);
+        var waiter = (grant as Client.HeldGrant)?.Waiter; // a fake lock has none
+        using var either = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken, waiter?.LostForWork ?? grant.Lost);
+        if (waiter is { IsLost: true })
+            throw new QuorateLostException(
+                $"The lock \"{Name}\" was lost before the callback could start. The thread pool may be starved."
+            );
         try
         {
             await work(grant, either.Token).ConfigureAwait(false);

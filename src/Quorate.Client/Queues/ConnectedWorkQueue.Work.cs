@@ -165,7 +165,9 @@ internal sealed partial class ConnectedWorkQueue<T>
     {
         var item = await TakeNextAsync(stopping).ConfigureAwait(false);
         await using var given = item.ConfigureAwait(false);
-        using var either = CancellationTokenSource.CreateLinkedTokenSource(stopping, item.Lost);
+        using var either = CancellationTokenSource.CreateLinkedTokenSource(stopping, item.Waiter.LostForWork);
+        if (!item.IsHeld)
+            return; // it was lost while this method waited for the thread pool
         try
         {
             await work(item, either.Token).ConfigureAwait(false);

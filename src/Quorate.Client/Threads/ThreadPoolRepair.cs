@@ -8,6 +8,7 @@ internal static class ThreadPoolRepair
 {
     private static long s_checkAt = Instant.Never;
     private static long s_completed = -1;
+    private static Thread? s_adding;
 
     /// <summary>Reports an exception that queuing work to the pool may have thrown. Any thread may call it.</summary>
     public static void OnFailure(Exception failure)
@@ -34,9 +35,10 @@ internal static class ThreadPoolRepair
                 return true;
             long before = s_completed;
             s_completed = ThreadPool.CompletedWorkItemCount;
-            if (before != s_completed)
+            if (before != s_completed || s_adding is { IsAlive: true })
                 return false;
-            new Thread(AddWorker) { IsBackground = true }.UnsafeStart(); // shows that threads can start again
+            s_adding = new Thread(AddWorker) { IsBackground = true };
+            s_adding.UnsafeStart(); // shows that threads can start again
             return true;
         }
         catch (Exception failure) when (Shortage.HasCaused(failure))

@@ -38,8 +38,15 @@ internal static class Watchdog
     {
         while (true)
         {
-            WaitUntilDue();
-            Check();
+            try
+            {
+                WaitUntilDue();
+                Check();
+            }
+            catch (OutOfMemoryException)
+            {
+                CheckBy(ClientClock.Micros() + TickMicros); // the framework may allocate at its first use on this thread
+            }
         }
     }
 
