@@ -5,6 +5,8 @@ internal sealed partial class PartitionStateMachine : IMeasuredState
 {
     public MemoryUse Memory => tree.Memory + Store.Memory;
 
+    public long MemoryOf(MemoryPart part) => part == MemoryPart.Znodes ? tree.Memory.Live : Store.Stored.MemoryOf(part);
+
     public long ExpandedBytes => Store.LargeAnswers.Bytes;
 
     public long HistoryBytes => HistorySnapshot.BytesOf(Store.History);

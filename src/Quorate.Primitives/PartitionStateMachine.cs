@@ -124,6 +124,10 @@ internal sealed partial class PartitionStateMachine(DataTree tree, RowStore spac
             Store.BeginBranch(after, null);
     }
 
+    public RulesLevel Level => Store.Level;
+
+    public void CountTime(long clockMillis, bool isServing) => Store.CountTime(clockMillis, isServing);
+
     public bool HasAgingData => tree.HasAgingData;
 
     public void CollectSweep(ExpiryTest hasExpired, int max, List<byte[]> requests) => tree.CollectSweep(hasExpired, max, requests);

@@ -11,6 +11,7 @@ internal sealed partial class Member
     private RulesMonitor? _rules;
     private Health.HealthMonitor? _health;
     private History.HistoryMonitor? _history;
+    private Health.ClockMonitor? _clocks;
     private MemoryMonitor? _memory;
     private Groups.DecisionHold? _hold;
     private Reconfigurer? _reconfigurer;
@@ -49,6 +50,8 @@ internal sealed partial class Member
     /// <summary>Gets the comparison of this member's logs with those of the other replicas.</summary>
     public History.HistoryMonitor History => _history ??= new(this);
 
+    public Health.ClockMonitor Clocks => _clocks ??= new(this);
+
     public DiskMonitor DiskSpace => Root.DiskSpace;
     public MemoryMonitor Memory => _memory!;
     public PartitionLimits PartitionLimits => new(_options.Memory.Data);
@@ -65,6 +68,7 @@ internal sealed partial class Member
     public void Measured(in MeasuredLoad load)
     {
         Loads.Send(load, Groups?.All ?? [], Now);
+        Clocks.Check();
         Peers?.SetLoad(load.BusyPercent);
     }
 

@@ -41,9 +41,9 @@ public class TimeToLiveTests
         Assert.False(Has(at, 1));
         cluster.Leader.Kill();
         cluster.Network.Until(() => cluster.Leader is not null);
-        cluster.Network.Run(10_000);
+        cluster.Network.Run(14_000);
         Assert.True(Has(at, 2));
-        cluster.Network.Run(15_000);
+        cluster.Network.Run(3_000);
         Assert.False(Has(at, 2));
         Assert.True(Has(at, 3));
     }

@@ -72,8 +72,8 @@ public class WatchHistoryTests
     [Fact]
     public void Interests_are_limited_by_the_budget_and_a_follow_works_without_one()
     {
-        const int Limit = 128;
-        var cluster = new TypedCluster(limits: new ServingLimits { Memory = new MemoryLimits(Limit * 32 * 256, MemoryLimits.Max) });
+        const int Limit = 256;
+        var cluster = new TypedCluster(limits: new ServingLimits { Memory = new MemoryLimits(Limit * 16 * 256, MemoryLimits.Max) });
         var client = cluster.Connect();
         for (int id = 1; id <= Limit + 1; id++)
             client.Follow(id, name: $"M{id}");
@@ -83,6 +83,74 @@ public class WatchHistoryTests
 
         long changed = cluster.Connect().Changed(1, $"M{Limit + 1}", ("a", "1"));
         Assert.Equal($"{changed} a=1.", client.AwaitEvent(Limit + 1));
+    }
+
+    [Fact, Trait("Tier", "Slow")]
+    public void Open_follows_displace_finished_ones_but_not_those_at_other_members()
+    {
+        const int Limit = 128;
+        var cluster = new TypedCluster(3, new ServingLimits { Memory = new MemoryLimits(Limit * 32 * 256, MemoryLimits.Max) });
+        var (open, brief) = (cluster.Connect(cluster.Follower, 40_000), cluster.Connect(cluster.Leader));
+        open.Follow(1, name: "oldest");
+        open.AwaitFollowing(1);
+        for (int id = 1; id <= Limit + 30; id++)
+            brief.Follow(id, name: $"M{id}");
+        brief.AwaitFollowing(Limit + 30);
+        brief.Bye();
+        open.Follow(2, name: "newest");
+        open.AwaitFollowing(2);
+        Assert.Contains(cluster.Leader.Member.Memory.Warnings(), static text => text.Contains("were watched", StringComparison.Ordinal));
+        Assert.Single(cluster.Leader.Lines, static line => line.Contains("were watched", StringComparison.Ordinal));
+
+        cluster.Network.Run(17_000);
+        var history = cluster.Leader.History;
+        Assert.InRange(history.Interests, Limit / 2, Limit);
+        Assert.NotNull(history.Find(PrimitiveHistory.IdOf(PrimitiveKind.Map, "oldest"u8)));
+        Assert.NotNull(history.Find(PrimitiveHistory.IdOf(PrimitiveKind.Map, "newest"u8)));
+        Assert.Empty(cluster.Leader.Member.Memory.Warnings());
+    }
+
+    [Fact]
+    public void A_purge_ends_the_kept_changes_at_every_member_and_in_snapshots()
+    {
+        var cluster = new TypedCluster(3, gate: new AccessGate());
+        var writer = cluster.Connect(cluster.Leader);
+        long before = FollowAndLeave(cluster, cluster.Leader);
+        Run((byte)DataOperation.Change, static w => new DataChange
+            {
+                Action = DataAction.Set,
+                Key = "a"u8,
+                Value = "secret"u8,
+            }.WriteAsList(w));
+        long removed = Run((byte)DataOperation.Change, static w =>
+            new DataChange { Action = DataAction.Remove, Key = "a"u8 }.WriteAsList(w)
+        );
+        Run((byte)HistoryOperation.PurgeHistory, static w =>
+        {
+            w.Byte((byte)PurgeScope.Key);
+            w.Sized("a"u8);
+            w.Sized([]);
+        });
+        foreach (var member in cluster.Members)
+        {
+            var reader = cluster.Connect(member);
+            reader.Follow(1, version: before);
+            Assert.False(reader.AwaitFollowing(1).Resumes);
+            reader.Follow(2, version: removed);
+            Assert.True(reader.AwaitFollowing(2).Resumes);
+            Assert.Equal(0, CopyOf(member.Machine).Store.History.Recent.UsedBytes);
+        }
+
+        long Run(byte operation, Action<ByteWriter> arguments)
+        {
+            writer.Command(++_number, 0, PrimitiveKind.Map, "M", operation, w =>
+            {
+                default(FenceMark).Write(w);
+                arguments(w);
+            });
+            Assert.Equal(AnswerCode.Done, writer.AwaitAnswer(_number));
+            return cluster.Leader.Member.Sessions.LastZxid;
+        }
     }
 
     [Fact]

@@ -15,6 +15,9 @@ internal interface IMeasuredState
     /// <summary>Gets the present use without visiting rows.</summary>
     MemoryUse Memory { get; }
 
+    /// <summary>Gets one part of <see cref="MemoryUse.Live"/> without visiting rows.</summary>
+    long MemoryOf(MemoryPart part) => part == MemoryPart.Primitives ? Memory.Live : 0;
+
     /// <summary>Gets the size of the keys and values of the typed primitives, without visiting rows.</summary>
     long DataBytes => 0;
 

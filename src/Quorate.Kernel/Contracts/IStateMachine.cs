@@ -5,7 +5,7 @@ namespace Quorate.Kernel;
 /// Increases with each transaction that this leader prepares. <see cref="IStateMachine.ReleasePending"/> receives it after apply.
 /// </param>
 /// <param name="Session">The requesting session, or 0 for the leader's own sweeps.</param>
-/// <param name="TimeMillis">The transaction's timestamp, a lower bound of the log time at apply.</param>
+/// <param name="TimeMillis">The transaction's displayed time (time.md §3).</param>
 /// <param name="MaxBytes">The maximum size of the resulting transaction.</param>
 /// <param name="Key">The key that identifies a direct client (pbft.md §7), or none for other clients.</param>
 /// <param name="Zxid">The id that apply will assign: the last applied id, plus one for each pending transaction that takes an id.</param>
@@ -28,12 +28,18 @@ internal readonly record struct PrepareContext(
 {
     /// <summary>Gets the sessions, to revoke one or to check for a revocation. It is null for direct clients of PBFT.</summary>
     public IRevocableSessions? Sessions { get; init; }
+
+    /// <summary>Gets the log time, which never decreases.</summary>
+    public long LogTimeMillis { get; init; } = TimeMillis;
+
+    /// <summary>Gets the zxid at which the proposer of an ordered sweep measured the ages, or null if log time decides.</summary>
+    public long? SweptZxid { get; init; }
 }
 
 /// <summary>The context in which a transaction is applied.</summary>
 /// <param name="Index">The log position.</param>
 /// <param name="Zxid">The transaction id, assigned at apply (sessions.md §3.3).</param>
-/// <param name="TimeMillis">The log time.</param>
+/// <param name="TimeMillis">The displayed time (time.md §3).</param>
 /// <param name="Session">The requesting session.</param>
 /// <param name="WantsResult">Whether the client is connected to this member, so that a result record must be written.</param>
 internal readonly record struct ApplyContext(long Index, long Zxid, long TimeMillis, long Session, bool WantsResult);
@@ -165,6 +171,12 @@ internal interface ISweepingMachine
 {
     /// <summary>Gets whether any data expires by its age, so that <see cref="CollectSweep"/> needs the ages of changes.</summary>
     bool HasAgingData { get; }
+
+    /// <summary>Gets the level of rules that the machine has applied.</summary>
+    RulesLevel Level => RulesLevel.Initial;
+
+    /// <summary>Counts the running time at a replica under a trusted leader, before a turn applies entries (time.md §2).</summary>
+    void CountTime(long clockMillis, bool isServing) { }
 
     /// <summary>Adds at most <paramref name="max"/> requests for what is due.</summary>
     void CollectSweep(ExpiryTest hasExpired, int max, List<byte[]> requests);

@@ -36,6 +36,9 @@ internal readonly record struct EvictedMarks(long HighestToken, long NewestVersi
 /// <param name="own">A view that ignores row locks. This class checks them where they matter.</param>
 internal sealed class FenceMarks(Rows own, RowLocks locks)
 {
+    /// <summary>The most marks that one log entry evicts.</summary>
+    public const int MaxTrimmed = 1_000;
+
     private const byte Mark = 1;
     private const byte Age = 2;
     private const byte Alias = 3;
@@ -58,6 +61,30 @@ internal sealed class FenceMarks(Rows own, RowLocks locks)
         Open(asker).TryGetFrom(prefix, out var row) && row.Key.StartsWith(prefix);
 
     public EvictedMarks Evicted(Rows asker) => ReadHead(Open(asker)).Evicted;
+
+    /// <summary>Gets the number of marks, and the versions of the oldest and the newest.</summary>
+    public (int Count, long Oldest, long Newest) Describe(Rows asker) =>
+        Open(asker).Scan([Age]).TryNext([Age], out var oldest) && own.TryGetBefore([Alias], out var newest)
+            ? (ReadHead(own).Count, oldest.Version, newest.Version)
+            : default;
+
+    /// <summary>Evicts the oldest marks up to a version, until the specified number remains or the log entry is full.</summary>
+    public void Trim(Rows asker, int kept, long throughVersion)
+    {
+        var (evicted, before) = ReadHead(Open(asker));
+        int count = before;
+        kept = Math.Max(Math.Max(kept, own.StoreLimits.MinFenceMarks), count - MaxTrimmed);
+        for (ReadOnlySpan<byte> after = [Age]; count > kept && asker.HasEntrySpace; count--)
+        {
+            if (!own.TryGetAfter(after, out var age) || age.Version > throughVersion || !own.TryGet(age.Value, out var mark))
+                break;
+            evicted = Evict(age, mark, evicted);
+            after = age.Key;
+        }
+        Mutants.Swap(Mutant.TrimmedMarksForgotten, ref evicted, default);
+        if (count < before)
+            WriteHead(evicted, count);
+    }
 
     /// <summary>Writes a mark or an alias. A command may write one of each, because its version identifies the age row.</summary>
     public void Put(Rows asker, ReadOnlySpan<byte> key, StoredMark mark)
@@ -115,12 +142,21 @@ internal sealed class FenceMarks(Rows own, RowLocks locks)
             bool isInitial = asker.Level < Since.ConfirmedFences;
             if (isInitial)
                 ThrowIfLocked(asker, oldest.Value);
-            evicted = new EvictedMarks(Math.Max(evicted.HighestToken, Decode(row).Token), isInitial ? 0 : row.Version);
+            evicted = Evict(oldest, row, evicted);
+            if (isInitial)
+                evicted = evicted with { NewestVersion = 0 };
             Mutants.Swap(Mutant.FenceDroppedUnheard, ref evicted, default);
-            own.Delete(oldest.Value);
-            own.Delete(oldest.Key);
         }
         WriteHead(evicted, count);
+    }
+
+    /// <summary>Deletes the two rows of the oldest mark, and returns what the partition must remember.</summary>
+    private EvictedMarks Evict(in Row age, in Row mark, EvictedMarks earlier)
+    {
+        var evicted = new EvictedMarks(Math.Max(earlier.HighestToken, Decode(mark).Token), mark.Version);
+        own.Delete(age.Value);
+        own.Delete(age.Key);
+        return evicted;
     }
 
     private static (EvictedMarks Evicted, int Count) ReadHead(Rows rows)

@@ -20,6 +20,9 @@ internal static class CatalogRows
 {
     public const string NewerRelease = "a newer release wrote the catalogue of groups: upgrade this member";
 
+    /// <summary>The number of names that keep their own epoch.</summary>
+    public const int MaxEpochNames = 256;
+
     private const byte Group = 1;
     private const byte Epoch = 2;
     private const byte Numbers = 3;
@@ -130,7 +133,7 @@ internal static class CatalogRows
 
     public static uint HighestEpochOfAll(Rows rows)
     {
-        rows.LiftBudget(); // there is one row for each name that a group ever had, and recovery must not fail
+        rows.LiftBudget(); // earlier rules keep a row for each name that a group ever had, and recovery must not fail
         uint highest = 0;
         var scan = rows.Scan([Epoch]);
         while (scan.TryNext(out var row) && row.Key[0] == Epoch)
@@ -140,9 +143,30 @@ internal static class CatalogRows
 
     public static void PutEpoch(Rows rows, string name, uint epoch)
     {
+        if (name.Length > 0 && rows.Level >= Since.BoundedRecords && !rows.TryGet(Key(Epoch, name), out _))
+            MergeEpochs(rows);
         Span<byte> value = stackalloc byte[sizeof(uint)];
         BinaryPrimitives.WriteUInt32LittleEndian(value, epoch);
         rows.Put(Key(Epoch, name), value);
+    }
+
+    /// <summary>At the limit, merges the lower half of the names' epochs into the epoch of all names (memory.md §5).</summary>
+    private static void MergeEpochs(Rows rows)
+    {
+        rows.LiftBudget(); // one command may report on many groups
+        var named = new List<(uint Epoch, byte[] Key)>();
+        for (var scan = rows.Scan([Epoch, 0]); named.Count < MaxEpochNames && scan.TryNext([Epoch], out var row); )
+            named.Add((BinaryPrimitives.ReadUInt32LittleEndian(row.Value), row.Key.ToArray()));
+        if (named.Count < MaxEpochNames)
+            return;
+        uint merged = HighestEpoch(rows, "");
+        foreach (var (epoch, key) in named.OrderBy(static one => one.Epoch).Take(MaxEpochNames / 2))
+        {
+            merged = Math.Max(merged, epoch);
+            rows.Delete(key);
+        }
+        Mutants.Swap(Mutant.MergedEpochForgotten, ref merged, 0u);
+        PutEpoch(rows, "", merged);
     }
 
     public static void AddOffer(Rows rows, GroupRow group) => rows.Put(Key(group.Partitions[0].Number), Encoding.UTF8.GetBytes(group.Name));

@@ -16,9 +16,20 @@ internal sealed class ChangeHistory
 
     private readonly Dictionary<ulong, PrimitiveHistory> _byId = [];
     private readonly List<PrimitiveHistory> _all = [];
+    private readonly long _interestMillis;
     private long _version;
 
-    public ChangeHistory(RowStoreLimits limits) => Recent = new(limits.HistoryBytes, limits.HistorySegmentBytes) { OnDropped = OnDropped };
+    public ChangeHistory(RowStoreLimits limits)
+    {
+        Recent = new(limits.HistoryBytes, limits.HistorySegmentBytes) { OnDropped = OnDropped };
+        _interestMillis = limits.InterestMillis;
+    }
+
+    /// <summary>Gets or sets whether the interest of a follow at this member was displaced, and must be renewed now.</summary>
+    public bool NeedsRenewal { get; set; }
+
+    /// <summary>Gets or sets whether changes were purged, so that open follows must learn that they are past them.</summary>
+    public bool NeedsProgress { get; set; }
 
     public RecentChanges Recent { get; }
 
@@ -58,9 +69,22 @@ internal sealed class ChangeHistory
             return null;
         if (change.Version != _version)
             BeforeVersion?.Invoke();
-        _version = change.Version;
+        _version = history.LastChange = change.Version;
         change = change with { Position = Recent.Add(change) };
         return history;
+    }
+
+    /// <summary>Handles a written row if it displaces an interest or purges a primitive's changes (watches.md §2, §3).</summary>
+    public void OnWritten(ReadOnlySpan<byte> key, ReadOnlySpan<byte> value, long ttlMillis)
+    {
+        if (RowKeys.IsInterest(key))
+            NeedsRenewal |= ttlMillis < _interestMillis && Find(WatchInterests.IdIn(key)) is { Follows: > 0 };
+        else if (RowKeys.IsLastPurge(key) && Find(new ByteReader(value).UInt64()) is { } purged)
+        {
+            purged.Since = Math.Max(purged.Since, purged.LastChange);
+            purged.Omitted = default;
+            NeedsProgress = true;
+        }
     }
 
     /// <summary>Keeps the changes after the applied version until <see cref="RemoveFollow"/>, and for some time after that.</summary>

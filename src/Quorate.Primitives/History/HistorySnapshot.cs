@@ -27,7 +27,9 @@ internal sealed class HistorySnapshot(ChangeHistory history)
 
     private readonly Queue<(long After, long Before)> _skipped = new(history.Skipped.Ranges);
     private readonly Queue<ReadOnlyMemory<byte>> _segments = history.IsInSnapshots ? history.Recent.Freeze() : [];
+    private readonly Dictionary<ulong, long> _since = []; // of the primitives that are written
     private ReadOnlyMemory<byte> _entries;
+    private int _passedBytes; // of the changes that the current slice has left out
 
     /// <summary>Gets an upper bound of the bytes that a history adds to a snapshot. Skipped versions are never omitted.</summary>
     public static long BytesOf(ChangeHistory history) =>
@@ -41,8 +43,9 @@ internal sealed class HistorySnapshot(ChangeHistory history)
         into.Int32(0);
         int start = into.Length;
         bool hasMore;
+        _passedBytes = 0;
         do hasMore = TryWritePrimitive(into) || TryWriteSkipped(into) || TryWriteChange(into);
-        while (hasMore && into.Length - start < bytes);
+        while (hasMore && into.Length - start + _passedBytes < bytes);
         into.PatchInt32(start - sizeof(int), into.Length - start);
         return !hasMore;
     }
@@ -85,6 +88,7 @@ internal sealed class HistorySnapshot(ChangeHistory history)
     {
         if (!_primitives.TryDequeue(out var primitive))
             return false;
+        _since[primitive.Id] = primitive.Since;
         into.Byte(PrimitiveRecord);
         into.UInt64(primitive.Id);
         into.Int64(primitive.Since);
@@ -110,6 +114,11 @@ internal sealed class HistorySnapshot(ChangeHistory history)
         var r = new ByteReader(_entries.Span);
         var change = RecentChanges.ReadChange(ref r);
         _entries = _entries[r.Position..];
+        if (change.Version <= _since.GetValueOrDefault(PrimitiveHistory.IdOf(change.Kind, change.Name), long.MaxValue))
+        {
+            _passedBytes += r.Position; // no follow can receive it, and it may have been purged
+            return true;
+        }
         into.Byte((byte)change.Kind);
         into.Sized(change.Name);
         into.Int64(change.Version);

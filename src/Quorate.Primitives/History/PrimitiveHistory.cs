@@ -11,6 +11,9 @@ internal sealed class PrimitiveHistory(ulong id, long since)
     /// <summary>Gets or sets the version after which every change is available.</summary>
     public long Since { get; set; } = since;
 
+    /// <summary>Gets or sets a version after which the primitive has not changed.</summary>
+    public long LastChange { get; set; } = since;
+
     /// <summary>Gets or sets whether the primitive has an interest (watches.md §2).</summary>
     public bool HasInterest { get; set; }
 

@@ -24,6 +24,15 @@ internal sealed class WatchInterests(Rows rows)
     /// <summary>The age, in sweeps, from which an interest is renewed.</summary>
     private const int RenewalSweeps = 5;
 
+    /// <summary>The number of interests from which one upkeep request chooses.</summary>
+    private const int SampleSize = 4_096;
+
+    /// <summary>The key at which the next sample begins. Only the member that proposes upkeep uses it.</summary>
+    private byte[] _nextSample = RowKeys.Interests.ToArray();
+
+    /// <summary>Gets the time that members have to renew a displaced interest.</summary>
+    public long DisplacedMillis => SweepMillis / 6;
+
     /// <summary>Gets the interval at which a member renews interests and ends unused histories.</summary>
     public long SweepMillis => rows.StoreLimits.InterestMillis / SweepsPerLifetime;
 
@@ -55,6 +64,32 @@ internal sealed class WatchInterests(Rows rows)
         }
     }
 
+    /// <summary>Returns the ids of the least recently renewed interests in the next sample, unless they are already displaced.</summary>
+    public byte[] ChooseOldest(int percent)
+    {
+        var table = rows.Applied;
+        var sample = new List<int>();
+        var at = table.Seek(_nextSample);
+        for (; sample.Count < SampleSize && IsInterest(table.At(at)); at = table.Next(at))
+            sample.Add(table.At(at));
+        _nextSample = (IsInterest(table.At(at)) ? table.Key(table.At(at)) : RowKeys.Interests).ToArray();
+        var ids = new ByteWriter();
+        foreach (int row in sample.OrderBy(row => table[row].ExpiresAt).Take(sample.Count * percent / 100))
+            if (table[row].Ttl > DisplacedMillis)
+                ids.UInt64(IdIn(table.Key(row)));
+        return ids.Written.ToArray();
+    }
+
+    /// <summary>Makes interests expire soon. No replica knows whether another one has an open follow, so it cannot delete them.</summary>
+    public void Displace(ReadOnlySpan<byte> ids, Rows command)
+    {
+        rows.BeginInternal(command, RowKeys.Interests);
+        for (; ids.Length >= sizeof(ulong) && command.HasEntrySpace; ids = ids[sizeof(ulong)..])
+            rows.SetTtl(ids[..sizeof(ulong)], DisplacedMillis);
+    }
+
+    private bool IsInterest(int row) => row != 0 && RowKeys.IsInterest(rows.Applied.Key(row));
+
     /// <summary>Determines whether a primitive has no interest in the applied state, or one that is due for renewal.</summary>
     public bool IsDue(ulong id)
     {
@@ -63,7 +98,7 @@ internal sealed class WatchInterests(Rows rows)
             return true;
         ref var stored = ref rows.Applied[row];
         long remaining = rows.RemainingMillisOf(new Row { TtlMillis = stored.Ttl, ExpiresAt = stored.ExpiresAt });
-        return stored.Ttl - remaining > RenewalSweeps * SweepMillis;
+        return rows.StoreLimits.InterestMillis - remaining > RenewalSweeps * SweepMillis;
     }
 
     /// <summary>Returns the applied row of a primitive's interest, or 0.</summary>

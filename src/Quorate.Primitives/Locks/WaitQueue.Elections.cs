@@ -72,14 +72,12 @@ internal sealed partial class WaitQueue
         return AnswerCode.Done;
     }
 
-    private void Displace(in Row leader, Rows rows)
+    private static void Displace(in Row leader, Rows rows)
     {
         var flags = WaiterEntry.FlagsOf(leader.Value);
         if ((flags & EntryFlags.Displaced) != 0)
             return;
-        Encode(Decode(leader.Value));
-        _entry.Byte((byte)(flags | EntryFlags.Displaced));
-        rows.SetValue(leader.Key, _entry.Written);
+        rows.SetValue(leader.Key, EntrySuffix.WithFlags(leader.Value, flags | EntryFlags.Displaced));
     }
 
     /// <summary>Grants the successor if it still waits. It moves to position 0, because a leader's entry is always the first.</summary>

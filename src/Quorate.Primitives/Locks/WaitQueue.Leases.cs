@@ -4,7 +4,7 @@ namespace Quorate.Primitives.Locks;
 
 /// <summary>
 /// Leases locks and leaderships to callers without a session. A leased entry has no owner, expires by its time to live, and is identified by
-/// its token alone, so any member can serve its holder (primitives.md §3).
+/// its token and its user, so any member can serve its holder (primitives.md §3).
 /// </summary>
 internal sealed partial class WaitQueue
 {
@@ -21,7 +21,7 @@ internal sealed partial class WaitQueue
             return AnswerCode.No;
         bool tells = true;
         Mutants.Swap(Mutant.LeaseEndUntold, ref tells, false);
-        rows.Put(key, row.Value, owner: 0, tells, millis);
+        rows.Put(key, EntrySuffix.WithUser(row.Value, Leases.CallerOf(rows)), owner: 0, tells, millis);
         return AnswerCode.Done;
     }
 
@@ -46,6 +46,9 @@ internal sealed partial class WaitQueue
         WriteHead(before, head, rows);
         return AnswerCode.Done;
     }
+
+    private static bool IsLeasedByOther(ByteReader arguments, Rows rows) =>
+        TryFindLeased(arguments.Int64(), rows, out _, out var row) && Leases.IsOfOtherUser(EntrySuffix.UserOf(row.Value), rows);
 
     /// <summary>Finds the leased entry with this token. The only holder is the first entry.</summary>
     private static bool TryFindLeased(long token, Rows rows, out ReadOnlySpan<byte> key, out Row row)

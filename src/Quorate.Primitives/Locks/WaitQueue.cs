@@ -29,6 +29,10 @@ internal sealed partial class WaitQueue(PrimitiveKind kind) : IPrimitive
             WaitQueueOperation.Leave => Leave(arguments.Int64(), rows),
             WaitQueueOperation.Share when kind == PrimitiveKind.ReaderWriterLock => Downgrade(arguments.Int64(), rows),
             WaitQueueOperation.Lease when CanLease(rows) => Lease(ref arguments, rows),
+            WaitQueueOperation.Renew or WaitQueueOperation.Return when IsLeasedByOther(arguments, rows) => Leases.Refuse(
+                ref arguments,
+                answer
+            ),
             WaitQueueOperation.Renew when CanLease(rows) => Renew(ref arguments, rows),
             WaitQueueOperation.Return when CanLease(rows) => Return(arguments.Int64(), rows),
             WaitQueueOperation.Transfer when CanDisplace(rows) => Transfer(arguments.Sized(), rows),

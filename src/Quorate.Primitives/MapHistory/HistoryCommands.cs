@@ -31,6 +31,10 @@ internal static class HistoryCommands
         var cursor = r.Sized();
         if (scope is < PurgeScope.Key or > PurgeScope.Disable)
             return answer.Refuse("The scope of the purge is not known.");
+        bool endsChanges = cursor.IsEmpty && map.Level >= Since.PurgedChanges;
+        Mutants.Swap(Mutant.PurgedChangesKept, ref endsChanges, false);
+        if (endsChanges)
+            map.PurgeRecentChanges();
         bool disables = history.Open(map, map.Name).IsEnabled && scope == PurgeScope.Disable && cursor.IsEmpty;
         if (disables)
             history.Rows.Delete([]);

@@ -18,7 +18,13 @@ internal sealed class BoundedMaps(Rows own)
     /// <summary>The kind and the zero byte around the name in a full key.</summary>
     private const int ScopeBytes = 2;
 
+    /// <summary>The number of records that each new map examines. A map has at most two.</summary>
+    private const int Swept = 4;
+
     private readonly ByteWriter _record = new(64);
+
+    /// <summary>Gets the key of the row that holds the key of the last examined record. No map has an empty name.</summary>
+    private static ReadOnlySpan<byte> SweepCursor => [];
 
     public static long SizeOf(Rows map, ReadOnlySpan<byte> key, ReadOnlySpan<byte> value) =>
         EntryBytes + map.Name.Length + key.Length + value.Length;
@@ -28,11 +34,14 @@ internal sealed class BoundedMaps(Rows own)
     public bool TryMakeSpace(Rows map, ReadOnlySpan<byte> key, ReadOnlySpan<byte> value, long limit)
     {
         own.BeginInternal(map, RowKeys.BoundedMaps);
-        own.TryGet(map.Name, out var record);
+        if (!own.TryGet(map.Name, out var record) && map.Level >= Since.BoundedRecords)
+            Sweep(map);
         var r = new ByteReader(record.Value);
         long net = r.Int64();
         var cursor = r.Bytes(r.Remaining);
-        long appliedNet = map.Applied.Find(own.FullKey(map.Name)) is not 0 and var row ? new ByteReader(map.Applied.Value(row)).Int64() : 0;
+        int row = map.Applied.Find(own.FullKey(map.Name));
+        bool isApplied = row != 0 && map.Applied[row].Created == record.Created; // otherwise, the record has begun again at 0
+        long appliedNet = isApplied ? new ByteReader(map.Applied.Value(row)).Int64() : 0;
         var applied = map.Applied.Sizes!.Of(map.Scope);
         long appliedSize = applied.Bytes + applied.Rows * (EntryBytes - ScopeBytes);
         long growth = SizeOf(map, key, value) - (map.TryGet(key, out var old) ? SizeOf(map, key, old.Value) : 0);
@@ -80,6 +89,41 @@ internal sealed class BoundedMaps(Rows own)
         own.TryGet(TagMarkers.RecordKeyOf(map), out var record);
         floor = new Row { Value = TagMarkers.Read(record.Value).Floor, Version = record.Version };
         return map.Kind == PrimitiveKind.Map && !floor.Value.IsEmpty;
+    }
+
+    /// <summary>Removes the records of a map whose entries a client has all deleted.</summary>
+    public void ForgetIfEmpty(Rows map)
+    {
+        if (map.Kind != PrimitiveKind.Map || map.Level < Since.BoundedRecords || !IsEmpty(map, map.Name))
+            return;
+        own.Delete(map.Name);
+        own.Delete(TagMarkers.RecordKeyOf(map));
+    }
+
+    /// <summary>Removes some records of maps whose entries have expired. A floor stays, because it also covers entries elsewhere.</summary>
+    private void Sweep(Rows asker)
+    {
+        byte[] key = own.TryGet(SweepCursor, out var cursor) ? cursor.Value.ToArray() : [];
+        for (int examined = 0; examined < Swept; examined++)
+        {
+            if (!own.TryGetAfter(key, out var next) && !own.TryGetAfter(SweepCursor, out next))
+                return;
+            key = next.Key.ToArray();
+            bool hasFloor = key[^1] == 0 && !TagMarkers.Read(next.Value).Floor.IsEmpty;
+            if (!hasFloor && IsEmpty(asker, key.AsSpan().TrimEnd((byte)0)))
+                own.Delete(key);
+        }
+        own.Put(SweepCursor, key);
+    }
+
+    /// <summary>Determines whether a map has no entries, and then selects the records again.</summary>
+    private bool IsEmpty(Rows asker, ReadOnlySpan<byte> name)
+    {
+        own.BeginInternal(asker, default);
+        own.SwitchTo(PrimitiveKind.Map, name);
+        bool isEmpty = !own.TryGetFrom([], out _);
+        own.BeginInternal(asker, RowKeys.BoundedMaps);
+        return isEmpty;
     }
 
     private void Store(Rows map, in TagMarkers markers, ReadOnlySpan<byte> stored)

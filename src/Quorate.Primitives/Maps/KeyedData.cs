@@ -170,6 +170,8 @@ internal sealed partial class KeyedData : IPrimitive
                 number = RemoveRange(change, rows);
                 if (number == 0)
                     rows.Families?.ForgetIfEmpty(rows);
+                if (number == 0 && change.Key.IsEmpty && change.Value.IsEmpty)
+                    rows.BoundedMaps.ForgetIfEmpty(rows);
                 break;
         }
         return null;

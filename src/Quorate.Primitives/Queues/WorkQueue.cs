@@ -34,6 +34,7 @@ internal sealed partial class WorkQueue : IPrimitive
             return PrimitiveAnswers.Fenced(ref arguments);
         return (QueueOperation)operation switch
         {
+            var held when ItemLeases.IsOfOtherUser(held, arguments, rows) => Locks.Leases.Refuse(ref arguments, answer),
             QueueOperation.Take => Take(TakeTerms.Read(ref arguments), mark, rows, answer),
             QueueOperation.Add => Add(ref arguments, rows, answer),
             QueueOperation.Put => Put(ref arguments, mark, rows, answer),
@@ -295,7 +296,7 @@ internal sealed partial class WorkQueue : IPrimitive
         if (!TryFindTaker(id, token, key, rows, out var row))
             return AnswerCode.No;
         if (leaseMillis is { } millis)
-            rows.Put(key, row.Value, owner: 0, tellsEnd: true, millis);
+            rows.Put(key, ItemLeases.WithUser(row.Value, rows), owner: 0, tellsEnd: true, millis);
         else
             rows.SetTtl(key, row.TtlMillis);
         return AnswerCode.Done;

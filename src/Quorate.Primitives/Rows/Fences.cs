@@ -35,6 +35,8 @@ internal sealed class Fences
 
     public BareNames BareNames { get; }
 
+    public FenceMarks Marks => _marks;
+
     /// <summary>
     /// Gets or sets the test of whether the lock with this <see cref="FenceName"/> is in this partition. The default is the root's test,
     /// which gives the same result at every member. In a group only the leader runs it, and it may return false when it cannot tell.

@@ -156,6 +156,15 @@ internal sealed class PendingRows(RowTable applied)
     /// <summary>Gets the number of rows that the current request has changed so far.</summary>
     public int ChangedCount => _touchedCount;
 
+    /// <summary>Determines whether the current request writes or renews a row that has a time to live.</summary>
+    public bool WritesExpiringRow()
+    {
+        foreach (ref var touched in _touched.AsSpan(0, _touchedCount))
+            if (_rows[touched.Row].ExpiresAt != 0 && (touched.What & RowChanges.Deleted) == 0)
+                return true;
+        return false;
+    }
+
     /// <summary>Describes a changed row of the current request, unless it has only ended, or restarted the same time to live.</summary>
     public bool TryGetWrite(int index, out RowWrite write)
     {

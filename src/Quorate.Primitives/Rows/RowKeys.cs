@@ -63,6 +63,25 @@ internal static class RowKeys
     /// <summary>Gets the key of the row that holds the partition's lineage (watches.md §6).</summary>
     public static ReadOnlySpan<byte> Lineage => [Internal, Branches];
 
+    private const byte Purge = 36;
+
+    /// <summary>Gets the key of the row that holds the id of the primitive whose changes were purged last (watches.md §3).</summary>
+    public static ReadOnlySpan<byte> LastPurge => [Internal, Purge];
+
+    public static bool IsLastPurge(ReadOnlySpan<byte> key) => key is [Internal, Purge];
+
+    /// <summary>Gets the part of the memory budget in which a row is listed.</summary>
+    public static MemoryPart PartOf(ReadOnlySpan<byte> key) =>
+        key switch
+        {
+            [Internal, Session, ..] => MemoryPart.Sessions,
+            [Internal, Fence, ..] => MemoryPart.FenceMarks,
+            [Internal, Interest, ..] => MemoryPart.WatchInterests,
+            [Internal, Lock or Reservation, ..] or [(byte)PrimitiveKind.Transaction, ..] => MemoryPart.Transactions,
+            [Internal or (byte)PrimitiveKind.Groups or (byte)PrimitiveKind.Sessions, ..] => MemoryPart.OtherRecords,
+            _ => MemoryPart.Primitives,
+        };
+
     public static bool IsLineage(ReadOnlySpan<byte> key) => key is [Internal, Branches];
 
     public static bool IsInterest(ReadOnlySpan<byte> key) => key is [Internal, Interest, ..] && key.Length == 2 + sizeof(ulong);

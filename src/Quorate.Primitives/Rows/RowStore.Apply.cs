@@ -90,6 +90,7 @@ internal sealed partial class RowStore
         Skipped++;
         _dueTaken.Clear(); // it may have been one of these
         _timeTaken = 0;
+        _clock.OnSkipped();
     }
 
     /// <summary>Deletes a bounded number of a session's rows and kept responses, in key order. Returns true if none is left.</summary>
@@ -165,6 +166,7 @@ internal sealed partial class RowStore
             row = Insert(key, value, version, version, owner, marks, end);
         else
             Change(row, what, value, version, owner, marks, end);
+        History.OnWritten(key, value, end.TtlMillis);
         if (IsChange(what))
             NotifyWatcher(key, version, isThere: true, _rows.Value(row));
     }

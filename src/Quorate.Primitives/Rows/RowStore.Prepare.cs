@@ -41,7 +41,7 @@ internal sealed partial class RowStore
         _view.BeginCommand(context, default, default, 0, 0);
         if (context.Session == 0 && context.Key.IsNone)
         {
-            End(context, 0, 0, PrepareDue(context, request), transaction);
+            End(context, 0, 0, TryPrepareUpkeep(context, request) ? default : PrepareDue(context, request), transaction);
             return;
         }
         if (FenceConfirmation.TryRead(request, out var confirmation))
@@ -144,6 +144,17 @@ internal sealed partial class RowStore
         }
     }
 
+    private bool TryPrepareUpkeep(in PrepareContext context, ReadOnlySpan<byte> request)
+    {
+        if (!UpkeepRequest.TryRead(request, out var upkeep))
+            return false;
+        _view.BeginCommand(context, default, default, 0, TtlStart(context));
+        RaiseLevel(Since.BoundedRecords, context.Zxid);
+        Fences.Marks.Trim(_view, upkeep.KeptMarks, upkeep.ThroughVersion);
+        Interests.Displace(upkeep.Interests, _view);
+        return true;
+    }
+
     private void RaiseLevel(RulesLevel level, long version)
     {
         // The first test spares a lookup in the usual case.
@@ -180,6 +191,7 @@ internal sealed partial class RowStore
         if (due.Length > 0)
             _pending.Delete(due);
         int start = transaction.Length;
+        bool logsTime = TryLogTtlStart(context.Zxid);
         Write(context, number, confirmed, transaction);
         if (transaction.Length - start > context.MaxBytes)
         {
@@ -189,6 +201,8 @@ internal sealed partial class RowStore
             transaction.Length = start;
             Write(context, number, confirmed, transaction);
         }
+        else if (logsTime)
+            _clock.OnLogged();
         _pending.Commit(context.Sequence);
     }
 
@@ -245,13 +259,16 @@ internal sealed partial class RowStore
     // ---- The due list
 
     /// <summary>Checks whether a row has expired or awaits its primitive's notification, and no request for that is in flight.</summary>
-    internal bool HasDue(long clockMillis) => IsTimeDue(RunningAt(clockMillis)) || (_rows.DueRows > 0 && IsDue(_rows.At(FirstDue())));
+    internal bool HasDue(long clockMillis) =>
+        IsTimeDue(_clock.Advance(clockMillis)) | Upkeep.Plan(clockMillis) || (_rows.DueRows > 0 && IsDue(_rows.At(FirstDue())));
 
     /// <summary>Adds up to <paramref name="max"/> requests, each of which notifies a primitive of one row that ended.</summary>
     internal void CollectDue(int max, List<byte[]> requests)
     {
-        if (IsTimeDue(_now.Running))
+        if (IsTimeDue(_clock.Now))
             requests.Add(TimeRequest());
+        if (max > 0 && Upkeep.Planned is { } upkeep)
+            requests.Add(upkeep);
         for (var cursor = FirstDue(); max > 0 && _rows.At(cursor) is var row && IsDue(row); cursor = _rows.Next(cursor), max--)
         {
             var w = new ByteWriter(128);

@@ -80,6 +80,7 @@ internal sealed partial class RowStore : IEncodedRows
             NotifyBucketWatcher();
         _rows.Clear();
         History.Clear();
+        _clock.Follow(0, isServing: false); // the restored state may have another row with the same version
         _digest = _restoreDigest = 0;
         _restoreCount = 0;
         _restoreBegun = _restoreBad = _restoredBuckets = false;

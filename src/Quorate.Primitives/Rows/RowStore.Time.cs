@@ -1,25 +1,13 @@
-using System.Buffers.Binary;
 using Quorate.Primitives.Transactions;
 using Quorate.Wire;
 
 namespace Quorate.Primitives;
 
-/// <summary>
-/// Expires rows by running time (primitives.md §2): a replicated counter that advances with the leader's monotonic clock, never with a wall
-/// clock, which may jump. While any row can expire, the leader logs the counter periodically and its successor continues from there, so a
-/// change of leader lengthens a time to live but never shortens it. Without a leader, members use only the logged value, which the member
-/// that runs background tasks advances in small steps each second. With Byzantine members, each reports its count, and the value advances
-/// only as far as at least one correct member has counted.
-/// </summary>
+/// <summary>Logs the running time, and expires rows by it (time.md §2).</summary>
 internal sealed partial class RowStore
 {
-    private const long WriteMillis = 30_000;
-    private const long StepMillis = 1_000;
-
-    /// <summary>
-    /// The largest step without a leader. A new time to live is extended by this much, because the logged value may be that old.
-    /// </summary>
-    private const long MaxStepMillis = 2_000;
+    /// <summary>The interval at which a leader logs the time while only interests can expire. No client waits for those.</summary>
+    private const long InterestStepMillis = 30_000;
 
     /// <summary>The maximum number of rows that expire in one transaction.</summary>
     private const int MaxEnded = 1_000;
@@ -27,33 +15,18 @@ internal sealed partial class RowStore
     private const int EndedBytes = 16;
 
     private readonly TimeReports _timeReports = new();
-    private (long Running, long Clock) _seen; // the logged value, and the local clock at that time; the clock is 0 after a reset
-    private (long Running, long Clock) _asked; // this member's last request
-    private (long Running, long Clock) _now;
-    private long _askedBefore = -1; // the logged value at the time of that request
+    private readonly RunningClock _clock;
     private long _timeTaken; // the sequence number of the pending transaction that logs the time, or 0
-    private bool _hasLeader = true;
 
-    internal bool HasExpiringRows => _rows.AtExpiring(_rows.FirstExpiring) != 0;
+    internal bool HasExpiringRows => _rows.ExpiringRows > 0;
 
-    internal long WrittenRunning =>
-        _rows.RunningTimeRow is not 0 and var row ? BinaryPrimitives.ReadInt64LittleEndian(_rows.Value(row)) : 0;
+    /// <summary>Gets whether any row other than an interest can expire.</summary>
+    internal bool HasExpiringData => _rows.ExpiringRows > History.Interests;
 
-    /// <summary>
-    /// Returns the logged running time plus the time since this member first saw that value. No interval is therefore counted by two
-    /// members, and none continues from a value that was never logged.
-    /// </summary>
-    private long RunningAt(long clockMillis)
-    {
-        long written = WrittenRunning;
-        Mutants.Swap(Mutant.LifeSetBackByLeader, ref written, 0);
-        if (_seen.Clock == 0)
-            _seen = (written, BeganAt(written, clockMillis) - Math.Max(0, Reservations.LastMadeAt(_rows) - written));
-        else if (written != _seen.Running)
-            _seen = (written, BeganAt(written, clockMillis));
-        _now = (written + clockMillis - _seen.Clock, clockMillis);
-        return _now.Running;
-    }
+    internal long WrittenRunning => _clock.Written;
+
+    /// <inheritdoc cref="ISweepingMachine.CountTime"/>
+    internal void CountTime(long clockMillis, bool isServing) => _clock.Follow(clockMillis, isServing);
 
     /// <summary>Gets the rows, for <see cref="OfflineRows"/> to read.</summary>
     internal RowTable Stored => _rows;
@@ -62,32 +35,27 @@ internal sealed partial class RowStore
     internal void RestartTtl(int row, long running)
     {
         _digest -= FingerprintOf(row);
-        _rows.SetExpiry(row, new RowExpiry(running + MaxStepMillis + _rows[row].Ttl, _rows[row].Ttl));
+        _rows.SetExpiry(row, new RowExpiry(running + RunningClock.MaxStepMillis + _rows[row].Ttl, _rows[row].Ttl));
         _digest += FingerprintOf(row);
-    }
-
-    /// <summary>
-    /// Returns the local clock reading that corresponds to the logged running time. Without a leader, another member may have logged it;
-    /// the local count then continues, but never further ahead than a time to live that began meanwhile allows.
-    /// </summary>
-    private long BeganAt(long written, long clockMillis)
-    {
-        if (_asked.Clock == 0)
-            return clockMillis;
-        if (_hasLeader)
-            return written == _asked.Running ? _asked.Clock : clockMillis;
-        long counted = _asked.Running + clockMillis - _asked.Clock;
-        bool goesOn = written > _askedBefore && written <= counted && counted - _askedBefore <= MaxStepMillis;
-        return goesOn ? clockMillis - (counted - written) : clockMillis;
     }
 
     /// <summary>Returns the running time from which a time to live set by this request counts.</summary>
     private long TtlStart(in PrepareContext context)
     {
-        _hasLeader = context.ClockMillis != 0;
-        long begin = _hasLeader ? RunningAt(context.ClockMillis) : WrittenRunning + MaxStepMillis;
+        _clock.HasLeader = context.ClockMillis != 0;
+        long begin = _clock.HasLeader ? _clock.Advance(context.ClockMillis) : WrittenRunning + RunningClock.MaxStepMillis;
         Mutants.Swap(Mutant.LifeByWallClock, ref begin, context.TimeMillis);
         return begin;
+    }
+
+    /// <summary>Adds the leader's running time to a transaction that starts a time to live. Returns whether it did.</summary>
+    private bool TryLogTtlStart(long version)
+    {
+        bool logs = _view.HasLeader && !_clock.IsFreshlyLogged && _pending.WritesExpiringRow() && _view.Level >= Since.ContinuedTime;
+        Mutants.Swap(Mutant.TtlStartUnlogged, ref logs, false);
+        if (logs)
+            _timeReports.WriteTime(_pending, _clock.Now, hasAdvanced: true, version);
+        return logs;
     }
 
     /// <summary>The delay before expiry is retried for a row that a prepared transaction has locked.</summary>
@@ -101,22 +69,23 @@ internal sealed partial class RowStore
         _timeTaken == 0
         && running >= _endsAgainAt
         && _rows.AtExpiring(_rows.FirstExpiring) is not 0 and var first
-        && (_rows[first].ExpiresAt <= running || running - WrittenRunning >= (_hasLeader ? WriteMillis : StepMillis))
-        && MayAsk(running);
+        && (_rows[first].ExpiresAt <= running || running - WrittenRunning >= LoggingInterval())
+        && _clock.MayAsk;
 
-    /// <summary>
-    /// Limits the rate of time requests without a leader. A request may be in flight or have no effect, because batch time pauses while
-    /// clocks that were set back catch up. Repeating it every turn would fill the log.
-    /// </summary>
-    private bool MayAsk(long running) => _hasLeader || WrittenRunning != _askedBefore || running - _asked.Running >= StepMillis;
+    private long LoggingInterval()
+    {
+        bool isAwaited = HasExpiringData;
+        Mutants.Swap(Mutant.TimeLoggedRarely, ref isAwaited, false);
+        return isAwaited || !_clock.HasLeader ? RunningClock.StepMillis : InterestStepMillis;
+    }
 
     private byte[] TimeRequest()
     {
-        (_asked, _askedBefore) = (_now, WrittenRunning);
+        _clock.OnAsked();
         var w = new ByteWriter(32);
         w.Int32(PrimitiveRequest.Marker);
         w.Sized(RowKeys.RunningTime);
-        w.Int64(_now.Running);
+        w.Int64(_clock.Now);
         w.Int64(WrittenRunning);
         return w.Written.ToArray();
     }
@@ -126,16 +95,18 @@ internal sealed partial class RowStore
     /// <param name="before">The logged value at the time of the request. An interval that several members report counts once.</param>
     private void PrepareTime(in PrepareContext context, long asked, long before)
     {
-        _hasLeader = context.ClockMillis != 0;
+        _clock.HasLeader = context.ClockMillis != 0;
         long written = WrittenRunning;
         long now = asked;
-        if (!_hasLeader && before != written)
+        if (_clock.HasLeader)
+            _clock.OnLogged();
+        else if (before != written)
             now = written;
-        else if (!_hasLeader)
-            now = Math.Clamp(_timeReports.Witnessed(_rows, context, asked), written, written + MaxStepMillis);
+        else
+            now = Math.Clamp(_timeReports.Witnessed(_rows, context, asked), written, written + RunningClock.MaxStepMillis);
         Mutants.Swap(Mutant.LifeByWallClock, ref now, context.TimeMillis);
         _timeTaken = context.Sequence;
-        if (_hasLeader || before == written)
+        if (_clock.HasLeader || before == written)
             _timeReports.WriteTime(_pending, now, now > written, context.Zxid); // otherwise, the time since that write is lost
         ExpireRows(context, now);
     }
@@ -183,7 +154,7 @@ internal sealed partial class RowStore
     /// </summary>
     private void ForgetOutcome(in PrepareContext context, int row)
     {
-        bool isEnabled = _hasLeader || _view.Level >= Since.CheckedDecisions;
+        bool isEnabled = _clock.HasLeader || _view.Level >= Since.CheckedDecisions;
         Mutants.Swap(Mutant.OutcomeForgottenLate, ref isEnabled, false);
         if (!isEnabled || !RowKeys.TrySplit(_rows.Key(row), out var kind, out var name, out var key))
             return;
@@ -213,8 +184,7 @@ internal sealed partial class RowStore
     private void ResetTime()
     {
         _timeTaken = _endsAgainAt = _resumeEnds = 0;
-        _seen = _asked = default;
-        _askedBefore = -1;
+        _clock.Reset();
     }
 
     private void ReleaseTime(long sequence)

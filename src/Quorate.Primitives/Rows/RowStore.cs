@@ -1,4 +1,3 @@
-using System.Buffers.Binary;
 using Quorate.Primitives.Transactions;
 using Quorate.Primitives.Tree;
 using Quorate.Wire;
@@ -34,6 +33,8 @@ internal sealed partial class RowStore
         Fences = new Fences(new Rows(_rows, _pending, limits), _locks);
         History = new ChangeHistory(limits);
         Interests = new WatchInterests(new Rows(_rows, _pending, limits));
+        _clock = new RunningClock(_rows);
+        Upkeep = new UpkeepPlanner(this, limits);
         MapHistories = new MapHistory.MapHistories(_rows, _pending, limits);
         _memberView = new Rows(_rows, _pending, limits, _locks, Fences);
         _view = new Rows(_rows, _pending, limits, _locks, Fences)
@@ -51,6 +52,8 @@ internal sealed partial class RowStore
     public ChangeHistory History { get; }
 
     public WatchInterests Interests { get; }
+
+    public UpkeepPlanner Upkeep { get; }
 
     public MapHistory.MapHistories MapHistories { get; }
 
@@ -122,37 +125,17 @@ internal sealed partial class RowStore
     }
 
     /// <summary>Returns the number of the session's last applied command, or 0 for none.</summary>
-    public long LastNumberOf(long session)
-    {
-        Span<byte> key = stackalloc byte[RowKeys.SessionBytes];
-        RowKeys.WriteSession(key, session);
-        int row = _rows.Find(key);
-        return row == 0 ? 0 : BinaryPrimitives.ReadInt64LittleEndian(_rows.Value(row));
-    }
+    public long LastNumberOf(long session) => KeptAnswers.LastNumberOf(_rows, session);
 
     /// <summary>
     /// Appends the session's answers to commands above <paramref name="confirmed"/>, as <see cref="MemberFrame.Welcome"/> has them: a
     /// count, then number and answer of each.
     /// </summary>
-    public void WriteUnconfirmed(long session, long confirmed, ByteWriter into)
-    {
-        var answers = _rows.Answers.From(session, Math.Max(confirmed, 0) + 1);
-        into.Int32(answers.Length);
-        foreach (var (number, row) in answers)
-        {
-            into.Int64(number);
-            into.Int64(_rows[row].Version);
-            into.Sized(_rows.Value(row));
-        }
-    }
+    public void WriteUnconfirmed(long session, long confirmed, ByteWriter into) => KeptAnswers.Write(_rows, session, confirmed, into);
 
     /// <summary>Finds the first answer that is kept for a session's command with this number or a higher one.</summary>
-    public bool TryFindAnswer(long session, long from, out long number, out int bytes)
-    {
-        var answers = _rows.Answers.From(session, from);
-        (number, bytes) = answers is [var first, ..] ? (first.Number, _rows[first.Row].ValueLength) : default;
-        return !answers.IsEmpty;
-    }
+    public bool TryFindAnswer(long session, long from, out long number, out int bytes) =>
+        KeptAnswers.TryFind(_rows, session, from, out number, out bytes);
 
     /// <summary>Gets the rows of one primitive as applied here, for the member's own work: without a budget, and ignoring locks.</summary>
     internal Rows RowsOf(PrimitiveKind kind, ReadOnlySpan<byte> name)

@@ -14,8 +14,14 @@ internal sealed record RowStoreLimits
     /// <summary>Gets the bytes of one page of a listing. A page has at least one row, however large it is.</summary>
     public int PageBytes { get; init; } = 256 * 1024;
 
-    /// <summary>Gets the number of fence marks that a partition keeps (primitives.md §4). The default takes about ten megabytes.</summary>
+    /// <summary>Gets the most fence marks that a partition keeps (primitives.md §4). Each takes about 300 bytes.</summary>
     public int FenceMarks { get; init; } = 100_000;
+
+    /// <summary>Gets the number of fence marks that an upkeep request leaves in any case (memory.md §5).</summary>
+    public int MinFenceMarks { get; init; } = 16;
+
+    /// <summary>Gets a limit for the memory of fence marks, in addition to their share of the budget.</summary>
+    public long FenceMarkBytes { get; init; } = long.MaxValue;
 
     /// <summary>Gets the time to live of an interest (watches.md §2), in milliseconds.</summary>
     public long InterestMillis { get; init; } = 70 * 60 * 1000;

@@ -30,6 +30,7 @@ internal sealed class RowTable : IMeasuredState
     private readonly SortedRows<RowsByOwner>? _owned;
     private readonly SortedRows<RowsByExpiry>? _expiring;
     private readonly AnswerIndex? _answers;
+    private readonly long[]? _parts; // by MemoryPart
     private SortedRows<RowsByBucket>? _buckets;
     private int _free;
     private int _indexed; // the highest limit before shrinking: the index and the orders keep that size until they are rebuilt
@@ -47,6 +48,7 @@ internal sealed class RowTable : IMeasuredState
         if (!findsEnds)
             return;
         _answers = new AnswerIndex();
+        _parts = new long[(int)MemoryPart.Unreleased + 1];
         _owned = new SortedRows<RowsByOwner>(_rows, _bytes);
         _expiring = new SortedRows<RowsByExpiry>(_rows, _bytes);
     }
@@ -95,6 +97,15 @@ internal sealed class RowTable : IMeasuredState
             (long)Limit * SlotMemory + (long)Math.Max(Limit, _indexed) * IndexMemory + _bytes.Held + (_answers?.MemoryBytes ?? 0),
             _coordination
         );
+
+    /// <summary>Gets the number of rows with a time to live, in a table that orders them.</summary>
+    public int ExpiringRows { get; private set; }
+
+    public long MemoryOf(MemoryPart part) => _parts![(int)part];
+
+    /// <summary>Adds a row's memory to its part, or subtracts it with a sign of -1.</summary>
+    private void Account(in StoredRow r, ReadOnlySpan<byte> key, int sign) =>
+        _parts?[(int)RowKeys.PartOf(key)] += sign * (RowMemory + ByteSlabs.LiveBytesOf(r.KeyLength) + ByteSlabs.LiveBytesOf(r.ValueLength));
 
     private int FreeSlots => Limit - 1 - Count;
 
@@ -374,6 +385,7 @@ internal sealed class RowTable : IMeasuredState
             HistoryRows++;
         Bytes += key.Length + value.Length;
         _coordination += CoordinationOf(_rows[row], key);
+        Account(_rows[row], key, 1);
         return row;
     }
 
@@ -395,6 +407,8 @@ internal sealed class RowTable : IMeasuredState
         Unindex(row, key, isOrdered);
         Bytes -= r.KeyLength + r.ValueLength;
         _coordination -= CoordinationOf(r, key);
+        Account(r, key, -1);
+        ExpiringRows -= r.ExpiresAt != 0 ? 1 : 0;
         Changes++;
         Count--;
         _bytes.Free(r.Key, r.KeyLength);
@@ -413,6 +427,8 @@ internal sealed class RowTable : IMeasuredState
         Bytes += value.Length - r.ValueLength;
         if (value.Length != r.ValueLength && CoordinationOf(r, Key(row)) > 0)
             _coordination += value.Length - r.ValueLength;
+        if (value.Length != r.ValueLength)
+            _parts?[(int)RowKeys.PartOf(Key(row))] += ByteSlabs.LiveBytesOf(value.Length) - ByteSlabs.LiveBytesOf(r.ValueLength);
         r.Value = _bytes.Replace(r.Value, r.ValueLength, value);
         r.ValueLength = value.Length;
     }
@@ -453,6 +469,7 @@ internal sealed class RowTable : IMeasuredState
         ref var r = ref _rows[row];
         if (r.ExpiresAt != 0)
             _expiring?.Remove(row);
+        ExpiringRows += (end.AtMillis != 0 ? 1 : 0) - (r.ExpiresAt != 0 ? 1 : 0);
         r.ExpiresAt = end.AtMillis;
         r.Ttl = end.TtlMillis;
         if (r.ExpiresAt != 0)
@@ -466,7 +483,8 @@ internal sealed class RowTable : IMeasuredState
         Sizes?.Clear();
         ClearIndexes();
         _isShrinking = false;
-        _free = Count = Locks = DueRows = HistoryRows = 0;
+        _free = Count = Locks = DueRows = HistoryRows = ExpiringRows = 0;
+        _parts.AsSpan().Clear();
         Changes++;
         Bytes = _coordination = 0;
     }

@@ -101,8 +101,25 @@ internal sealed class Rows
     /// <summary>Gets the version that changed rows receive. It is greater than all earlier versions.</summary>
     public long Version { get; private set; }
 
-    /// <summary>Gets the log time in Unix milliseconds. It may stall, so it is meant for display.</summary>
+    /// <summary>Gets the displayed time in Unix milliseconds (time.md §3). It goes back after a clock was wrong.</summary>
     public long TimeMillis { get; private set; }
+
+    /// <inheritdoc cref="PrepareContext.LogTimeMillis"/>
+    public long LogTimeMillis { get; private set; }
+
+    /// <summary>Gets what the client's member has added to the command.</summary>
+    internal ChangeOrigin Origin => Histories!.Recorder.Origin;
+
+    /// <summary>Gets whether the changes so far, including those of internal rows, take less than half of the log entry.</summary>
+    internal bool HasEntrySpace => _pending.RequestBytes < _remainingBytes;
+
+    /// <summary>Makes every replica end the changes that it keeps for watches of this primitive (watches.md §3).</summary>
+    internal void PurgeRecentChanges()
+    {
+        Span<byte> id = stackalloc byte[sizeof(ulong)];
+        BinaryPrimitives.WriteUInt64LittleEndian(id, PrimitiveHistory.IdOf(Kind, Name));
+        _pending.SetValue(RowKeys.LastPurge, id, Version);
+    }
 
     public PrimitiveKind Kind => (PrimitiveKind)_key.Array[0];
 
@@ -349,6 +366,7 @@ internal sealed class Rows
         Number = number;
         Version = context.Zxid;
         TimeMillis = context.TimeMillis;
+        LogTimeMillis = context.LogTimeMillis;
         _remainingBytes = context.MaxBytes / 2;
         HasLeader = context.ClockMillis != 0;
         _finishBytes = Math.Min(context.MaxBytes, StoreLimits.FinishBytes) / 4 * 3; // the rest is for the step that crosses the limit
@@ -379,7 +397,7 @@ internal sealed class Rows
         Session = 0;
         Number = 0;
         Version = 0;
-        TimeMillis = 0;
+        TimeMillis = LogTimeMillis = 0;
         ReadSince = since;
     }
 

@@ -71,7 +71,7 @@ internal sealed class Revocations : IPrimitive
         answer.Int32((int)leased.TtlMillis);
         var flags = WaiterEntry.FlagsOf(leased.Value);
         if (!flags.HasFlag(EntryFlags.Revoked))
-            rows.SetValue(first.Key, [.. flags == EntryFlags.None ? leased.Value : leased.Value[..^1], (byte)(flags | EntryFlags.Revoked)]);
+            rows.SetValue(first.Key, EntrySuffix.WithFlags(leased.Value, flags | EntryFlags.Revoked));
         return AnswerCode.Done;
     }
 

@@ -104,7 +104,7 @@ internal sealed partial class DataTree
         long limit = isHard ? hard : soft;
         if (limit < 0 || after <= limit)
             return true;
-        if (_log is not null && (quota.LoggedAt is not { } last || timeMillis - last >= LogIntervalMillis))
+        if (_log is not null && (quota.LoggedAt is not { } last || Math.Abs(timeMillis - last) >= LogIntervalMillis))
         {
             quota.LoggedAt = timeMillis;
             string path = quota.Path.Length == 0 ? "/" : System.Text.Encoding.UTF8.GetString(quota.Path);

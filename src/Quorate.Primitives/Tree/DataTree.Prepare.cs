@@ -24,7 +24,7 @@ internal sealed partial class DataTree
             Session = context.Session,
             TimeMillis = context.TimeMillis,
             MaxBytes = context.MaxBytes,
-            HasLeader = context.ClockMillis != 0,
+            Sweep = new(HasLeader: context.ClockMillis != 0, context.SweptZxid),
         };
         if (!context.Key.IsNone)
         {
@@ -269,8 +269,15 @@ internal sealed partial class DataTree
             return TreeError.NotEmpty;
         if (_options.TimeToLiveOf(node.Owner, node.Cversion) is not { } ttl)
             return TreeError.BadVersion;
-        // A leader has measured the applied node's age in this step. Otherwise the request may be old, and only log time is shared.
-        if (ttl > 0 && (requester.HasLeader ? _pending.TryGet(hash, path, out _) : requester.TimeMillis - node.Mtime <= ttl))
+        // A leader has measured the applied node's age in this step. Otherwise the request may be older than the last change.
+        if (
+            ttl > 0
+            && (
+                requester.Sweep.HasLeader
+                    ? _pending.TryGet(hash, path, out _)
+                    : requester.Sweep.IsOutdated(Stat(Find(hash, path)), requester.TimeMillis, ttl)
+            )
+        )
             return TreeError.BadVersion;
         PrepareRemoval(path, hash, node);
         TreeTransactions.Delete(transaction, TreeOp.DeleteContainer, path);
@@ -444,6 +451,6 @@ internal sealed partial class DataTree
         public long Session;
         public long TimeMillis;
         public int MaxBytes;
-        public bool HasLeader;
+        public SweepCheck Sweep;
     }
 }

@@ -147,6 +147,9 @@ internal interface ISessions
     /// <summary>Gets the sum of <see cref="IMeasuredState.ExpandedBytes"/> over the other partitions that this member serves.</summary>
     long ExpandedBytesElsewhere => 0;
 
+    /// <summary>Gets the member's memory budget, or null until the partition has been measured.</summary>
+    Memory.MemoryMonitor? Memory => null;
+
     /// <summary>Gets a value indicating whether every reachable replica has memory left in its reserve.</summary>
     bool HasReserve => true;
 

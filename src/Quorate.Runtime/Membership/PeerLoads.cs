@@ -36,6 +36,9 @@ internal readonly record struct MeasuredLoad(long FreeBytes, long DiskBytes, lon
     /// <summary>Gets the sender's <see cref="NewestBackup.Millis"/>, which the event loop adds to the measurements.</summary>
     public long ClusterBackupMillis { get; init; }
 
+    /// <summary>Gets the sender's wall clock, which the event loop adds, or 0 if the release does not report it.</summary>
+    public long WallMillis { get; init; }
+
     /// <summary>Lists the numbers that were added to frames and flight records over time. New ones go at the end.</summary>
     public long[] OptionalNumbers() =>
         [
@@ -47,6 +50,7 @@ internal readonly record struct MeasuredLoad(long FreeBytes, long DiskBytes, lon
             BackupMillis,
             HasBackupFailed ? 1 : 0,
             ClusterBackupMillis,
+            WallMillis,
         ];
 
     /// <summary>Sets the <see cref="OptionalNumbers"/>. Those that an older release did not send are 0.</summary>
@@ -61,6 +65,7 @@ internal readonly record struct MeasuredLoad(long FreeBytes, long DiskBytes, lon
             BackupMillis = numbers.ElementAtOrDefault(5),
             HasBackupFailed = numbers.ElementAtOrDefault(6) != 0,
             ClusterBackupMillis = numbers.ElementAtOrDefault(7),
+            WallMillis = numbers.ElementAtOrDefault(8),
         };
 }
 
@@ -99,6 +104,9 @@ internal sealed class PeerLoads(Mesh mesh, SessionHost sessions, Instant began)
     /// <summary>Gets a member's latest load, or <see langword="null"/> if it has not reported any.</summary>
     public PeerLoad? Of(ReplicaId peer) => _loads[peer.Value];
 
+    /// <summary>Gets the number of partitions besides the root that a peer has reported.</summary>
+    public int PartitionsOf(ReplicaId peer) => _held[peer.Value]?.Count ?? 0;
+
     /// <summary>Gets the wall-clock time in milliseconds since which a peer has had no link.</summary>
     public long MissingSince(ReplicaId peer) => _missingSince[peer.Value] == 0 ? began.WallMillis : _missingSince[peer.Value];
 
@@ -134,7 +142,7 @@ internal sealed class PeerLoads(Mesh mesh, SessionHost sessions, Instant began)
     public void Send(in MeasuredLoad load, IReadOnlyList<Partition> partitions, Instant now)
     {
         Backup.Record(load.BackupMillis, now.WallMillis);
-        var measured = load with { ClusterBackupMillis = Backup.Millis };
+        var measured = load with { ClusterBackupMillis = Backup.Millis, WallMillis = now.WallMillis };
         var applied = _applied.Count == KeptReports ? _applied.Dequeue() : [];
         applied.Clear();
         applied[0] = sessions.AppliedIndex;
@@ -199,6 +207,7 @@ internal sealed class PeerLoads(Mesh mesh, SessionHost sessions, Instant began)
         // Control characters are rejected, because the address is shown on terminals.
         var measured = new MeasuredLoad(free, disk, requests, where.Any(char.IsControl) ? "" : where).WithOptionalNumbers(optional);
         Backup.Merge(measured.ClusterBackupMillis);
+        sessions.Time.Clock.OnReport(from.Id, measured.WallMillis);
         _loads[from.Id.Value] = new PeerLoad(
             measured,
             (int)Math.Clamp(connections, 0, int.MaxValue),

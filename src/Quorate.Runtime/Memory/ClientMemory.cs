@@ -54,7 +54,12 @@ internal sealed class ClientMemory(MemoryLimits limits)
     /// <summary>The number of interests (watches.md §2) that the member's partitions have, or that it has requested.</summary>
     public long WatchInterests { get; set; }
 
-    public bool HasSpaceForInterest => WatchInterests < limits.WatchInterests;
+    /// <summary>Gets whether a new interest fits. It may exceed the limit, because those that it displaces take a while to end.</summary>
+    public bool HasSpaceForInterest => WatchInterests < 2 * limits.WatchInterests;
+
+    /// <summary>Gets the percentage of interests that must end to reach three quarters of the limit, or 0 within the limit.</summary>
+    public int ExcessInterestPercent =>
+        WatchInterests > limits.WatchInterests ? (int)(100 - 75 * limits.WatchInterests / WatchInterests) : 0;
 
     /// <summary>Returns the bytes of recent changes that one partition may keep.</summary>
     /// <param name="isCounted">Whether it is one of the <see cref="FollowedPartitions"/> already.</param>

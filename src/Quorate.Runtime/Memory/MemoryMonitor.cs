@@ -15,7 +15,7 @@ internal sealed class MemoryMonitor(Member member)
     private const long MicrosPerPartition = 20;
 
     /// <summary>At storage level memory, the log and up to two snapshots of a state are in the heap as well.</summary>
-    private const int CopiesInMemory = 3;
+    public const int CopiesInMemory = 3;
 
     // Above the budget, each turn runs one more step of compaction for so many bytes of growth, up to a limit.
     private const int GrowthPerStep = 64 * 1024;
@@ -31,6 +31,10 @@ internal sealed class MemoryMonitor(Member member)
     private long _measureAt;
     private long _held;
     private bool _isCompacting;
+
+    public MemoryAccount Account { get; } = new(member);
+
+    public InterestWarning Interests { get; } = new(member);
 
     public MemoryLimits Limits => member.Options.Memory;
 
@@ -131,6 +135,8 @@ internal sealed class MemoryMonitor(Member member)
         }
         foreach (string warning in _groups.Warnings())
             yield return warning;
+        if (Interests.Text is { } interests)
+            yield return interests;
     }
 
     private static string EffectOf(MemoryLevel level) =>
@@ -169,7 +175,8 @@ internal sealed class MemoryMonitor(Member member)
         member.Facts.Announce(Level);
     }
 
-    private MemoryUse Measure()
+    /// <summary>Measures all partitions and gossip groups. It visits only the partitions that have changed.</summary>
+    public MemoryUse Measure()
     {
         long logs = member.Store.Journal.ExcessBytes + (member.Groups?.ExcessLogBytes ?? 0);
         var use = Measure(member.Sessions, member.Host!, member.Store.Journal.IsInMemory) + new MemoryUse(logs, logs, 0);
@@ -244,7 +251,8 @@ internal sealed class MemoryMonitor(Member member)
         member.Notes.Log(
             LogEvent.NoMemory,
             Level == MemoryLevel.High ? 2 : 3,
-            $"{usage}: {EffectOf(Level)}. Delete data, or give the member more memory and a larger memoryBudget"
+            $"{usage}: {EffectOf(Level)}. Delete data, or give the member more memory and a larger memoryBudget. "
+                + "To see what uses the budget, run: quorate list --memory"
         );
     }
 }

@@ -43,7 +43,7 @@ internal enum CommandKind : byte
     /// <summary>Replaces the replicated settings. The body holds the expected settings and the new ones.</summary>
     Settings = 12,
 
-    /// <summary>A <see cref="Sweep"/> that is not yet prepared.</summary>
+    /// <summary>A <see cref="Sweep"/> that is not yet prepared. In place of a connection, it has its proposer's zxid.</summary>
     SweepRequest = 13,
 
     /// <summary>Confirms that a client gave the session's password to the member that claims the session (pbft.md §17 H4).</summary>

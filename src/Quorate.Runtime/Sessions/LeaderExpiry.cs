@@ -26,7 +26,7 @@ internal sealed class LeaderExpiry(
         _endsAllSessions = loss == HistoryLoss.Possible;
         Mutants.Swap(Mutant.SessionsOutliveLoss, ref _endsAllSessions, false);
         _nextCheck = 0;
-        _sweeps.RestartInterval();
+        _sweeps.BeginTerm();
         _epochProposed = false;
 #if MUTANTS
         if (Mutants.On(Mutant.SpanKeptAcrossLeaders))

@@ -96,7 +96,13 @@ internal sealed class OrderedSessions(
                 return;
             var position = new StreamPosition { Number = context.NeedsWitnesses && !_hasSwept ? 1 : 0 };
             _hasSwept = true;
-            budget -= proposals.ProposeOrdered(new Command { Kind = CommandKind.SweepRequest, Position = position }, request);
+            var sweep = new Command
+            {
+                Kind = CommandKind.SweepRequest,
+                Position = position,
+                Connection = _table.Zxid,
+            };
+            budget -= proposals.ProposeOrdered(sweep, request);
         }
     }
 
@@ -149,7 +155,7 @@ internal sealed class OrderedSessions(
                 _table.Stamp(command.Stamp);
                 _prepared.Clear();
                 int witnesses = QuorumSystem.Witnesses(context.Configuration);
-                prepare.PrepareOrderedSweep(command.Member, witnesses, command.Body, command.Stamp, _prepared);
+                prepare.PrepareOrderedSweep(command, witnesses, _prepared);
                 applier.ApplyToMachine(Command.Read(_prepared.Written), false);
                 prepare.OnApplied();
                 break;

@@ -165,7 +165,8 @@ internal sealed class SessionApplier(SessionContext context, RequestWindow windo
     {
         long zxid = _table.NextZxid();
         _result.Clear();
-        var applying = new ApplyContext(context.AppliedIndex, zxid, _table.LogTimeMillis, command.Session, wantsResult);
+        long time = DisplayedTime.Of(context, _table.LogTimeMillis, command.Stamp);
+        var applying = new ApplyContext(context.AppliedIndex, zxid, time, command.Session, wantsResult);
         context.Machine.Apply(applying, command.Body, context.Frontend, _result);
         return zxid;
     }

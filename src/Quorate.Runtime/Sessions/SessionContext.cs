@@ -50,7 +50,12 @@ internal sealed class SessionContext(
     public bool IsHistoryInDoubt { get; set; }
 
     public long NowMicros => Time.Now.Micros;
-    public long WallMillis => Time.Now.WallMillis;
+
+    /// <summary>Gets the time with which this member stamps entries.</summary>
+    public long WallMillis => Time.Clock.StampMillis;
+
+    /// <summary>Gets whether the applied rules let an entry show an earlier time than log time (time.md §3).</summary>
+    public bool HasDisplayedTimes => Sweeping?.Level >= Since.DisplayedTimes && !NeedsWitnesses;
 
     /// <summary>Gets the clock that measures how long a session has been silent. It does not count pauses of this member in full.</summary>
     public long ExpiryMicros => Time.TimeoutClockMicros;

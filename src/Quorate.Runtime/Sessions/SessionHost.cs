@@ -46,11 +46,7 @@ internal sealed class SessionHost : ISessions, IReplicaState
     )
     {
         _context = new SessionContext(self, new StreamPosition(directory, run, 0), options, machine, mesh, eventLog);
-        _prepare = new SessionPrepare(Table, machine, options.MaxEntryBytes)
-        {
-            EndSlice = options.EndSlice,
-            CheckInvariants = options.CheckInvariants,
-        };
+        _prepare = SessionPrepare.For(_context, options.EndSlice);
         _window = new RequestWindow(_context);
         _clients = new SessionClients(_context, _window, source);
         _reports = new KeepAliveReports(_context, _clients);
@@ -68,7 +64,7 @@ internal sealed class SessionHost : ISessions, IReplicaState
         _leader = new LeaderSessions(_context, _prepare, _window, _streams, _reports, _proposals, _expiry);
         _follower = new FollowerStream(_context, _window, _clients, _reports);
 
-        var atApply = new SessionPrepare(Table, machine, options.MaxEntryBytes) { CheckInvariants = options.CheckInvariants };
+        var atApply = SessionPrepare.For(_context, endSlice: 0);
         var settings = new OrderedSettings(_context, atApply, _streams, _proposals);
         var voting = new SilenceVoting(_context, _streams, _proposals, _holdBack, _applier);
         _ordered = new OrderedSessions(_context, atApply, _window, _proposals, _applier, settings, voting, _vouching);
@@ -369,6 +365,8 @@ internal sealed class SessionHost : ISessions, IReplicaState
     {
         Time.AdvanceTo(now);
         _prepare.ClockMillis = _context.ClockMillis;
+        if (!status.OrdersRequests)
+            _context.Sweeping?.CountTime(_context.ClockMillis, Serving);
         _proposals.BeginTurn();
         OnStatus(status);
         _window.NotifyIfOpened();

@@ -27,6 +27,9 @@ internal sealed class SessionPrepare(SessionTable table, IStateMachine machine, 
 
     public bool IsOpen { get; private set; }
 
+    /// <summary>Gets the partition whose rules decide which time an entry shows. Without one, that is log time.</summary>
+    private SessionContext? Partition { get; init; }
+
     /// <summary>Gets the number of nodes of an ending session that one call processes, or 0 for all.</summary>
     public int EndSlice { get; init; }
 
@@ -52,6 +55,14 @@ internal sealed class SessionPrepare(SessionTable table, IStateMachine machine, 
 
     /// <summary>Gets the number of transactions that are prepared but not yet applied.</summary>
     public long InFlight => _sequence - _applied;
+
+    public static SessionPrepare For(SessionContext partition, int endSlice) =>
+        new(partition.Table, partition.Machine, partition.Options.MaxEntryBytes)
+        {
+            Partition = partition,
+            EndSlice = endSlice,
+            CheckInvariants = partition.Options.CheckInvariants,
+        };
 
     /// <summary>Starts preparing, once the first entry of the leader's term is applied and nothing is pending (sessions.md §2.5).</summary>
     public void Open(ulong term)
@@ -173,11 +184,13 @@ internal sealed class SessionPrepare(SessionTable table, IStateMachine machine, 
     /// Writes the entry for an ordered sweep. The state machine learns which member proposed it, and how many members must agree to include
     /// an honest one.
     /// </summary>
-    public void PrepareOrderedSweep(byte member, int witnesses, ReadOnlySpan<byte> request, long wallMillis, ByteWriter into)
+    public void PrepareOrderedSweep(in Command request, int witnesses, ByteWriter into)
     {
-        var command = Begin(CommandKind.Sweep, wallMillis);
+        var command = Begin(CommandKind.Sweep, request.Stamp);
         command.WriteHeader(into);
-        machine.Prepare(Context(0, command.Stamp) with { Member = member, Witnesses = witnesses, Sessions = this }, request, into);
+        long? swept = Partition is { HasDisplayedTimes: true } ? request.Connection : null;
+        var context = Context(0, command.Stamp) with { Member = request.Member, Witnesses = witnesses, Sessions = this, SweptZxid = swept };
+        machine.Prepare(context, request.Body, into);
     }
 
     /// <summary>Releases the pending changes of the oldest prepared transaction, which has now been applied.</summary>
@@ -209,12 +222,12 @@ internal sealed class SessionPrepare(SessionTable table, IStateMachine machine, 
         {
             Kind = kind,
             Term = Term,
-            Stamp = _stamp,
+            Stamp = DisplayedTime.Of(Partition, _stamp, wallMillis),
         };
     }
 
     private PrepareContext Context(long session, long stamp, PublicKey key = default) =>
-        new(_sequence, session, stamp, MaxEntryBytes - Command.HeaderBytes, key, NextZxid(), ClockMillis);
+        new(_sequence, session, stamp, MaxEntryBytes - Command.HeaderBytes, key, NextZxid(), ClockMillis) { LogTimeMillis = _stamp };
 
     /// <summary>Predicts the zxid that apply will assign to this transaction.</summary>
     private long NextZxid()

@@ -16,7 +16,14 @@ internal sealed class SweepCollector(SessionContext context)
     /// </summary>
     public long NeededLogTimeMillis { get; private set; }
 
-    public void RestartInterval() => _nextSweep = context.NowMicros + context.Options.SweepMicros;
+    /// <summary>Makes the sweep due. If each leader waited for a whole interval, frequent elections would stop all sweeps.</summary>
+    public void BeginTerm()
+    {
+        _nextSweep = 0;
+        Mutants.Run(Mutant.SweepPostponedByElection, RestartInterval);
+    }
+
+    private void RestartInterval() => _nextSweep = context.NowMicros + context.Options.SweepMicros;
 
     /// <summary>Collects the periodic sweep of container and TTL nodes.</summary>
     public List<byte[]> CollectSweep()
@@ -34,7 +41,7 @@ internal sealed class SweepCollector(SessionContext context)
         long loggedAge = Math.Max(context.Table.LogTimeMillis, context.WallMillis) - timeMillis;
         long age = context.Ages.AgeOf(zxid);
         Mutants.Swap(Mutant.ZnodeExpiresByLogTime, ref age, loggedAge);
-        if (age <= ttlMillis || loggedAge > ttlMillis || !context.Status.OrdersRequests)
+        if (age <= ttlMillis || loggedAge > ttlMillis || !context.Status.OrdersRequests || context.HasDisplayedTimes)
             return age > ttlMillis;
         NeededLogTimeMillis = Math.Max(NeededLogTimeMillis, timeMillis + ttlMillis + 1);
         return false;

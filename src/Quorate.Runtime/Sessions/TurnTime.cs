@@ -8,10 +8,13 @@ internal sealed class TurnTime
     /// <summary>Gets the clock for timing out others. A gap between two turns counts as at most 200 ms (DESIGN §3, Time).</summary>
     public long TimeoutClockMicros { get; private set; }
 
+    public ClusterClock Clock { get; } = new();
+
     public void AdvanceTo(Instant now)
     {
         if (Now.Micros != 0)
             TimeoutClockMicros += Math.Min(now.Micros - Now.Micros, Limits.MaxCountedGapMicros);
         Now = now;
+        Clock.AdvanceTo(now);
     }
 }

@@ -22,9 +22,12 @@ internal sealed class FenceCluster : IMemberWorld
 
     /// <summary>Starts a cluster in which each partition keeps <paramref name="maxMarks"/> fence marks, and runs until it serves.</summary>
     public FenceCluster(int members, int maxMarks, string protocol = "raft", ulong seed = 1, Action<string>? line = null)
+        : this(members, new RowStoreLimits { FenceMarks = maxMarks }, protocol, seed, line) { }
+
+    public FenceCluster(int members, RowStoreLimits limits, string protocol = "raft", ulong seed = 1, Action<string>? line = null)
     {
         var trace = new Trace(line);
-        (_seeds, Protocol, SpaceLimits) = (new Prng(seed), protocol, new RowStoreLimits { FenceMarks = maxMarks });
+        (_seeds, Protocol, SpaceLimits) = (new Prng(seed), protocol, limits);
         Fabric = new SimFabric(Schedule, seed, trace) { Protocol = protocol };
         Keys = protocol == "pbft" ? new ServedKeys(seed, Schedule) : null;
         _checker = new MemberChecker(trace, Digests);

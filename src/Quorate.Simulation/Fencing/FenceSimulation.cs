@@ -1,3 +1,4 @@
+using Quorate.Primitives;
 using Quorate.Simulation.Network;
 using Quorate.Wire;
 
@@ -13,12 +14,17 @@ internal sealed class FenceSimulation
         FaultMicros = 1_500_000;
     private const int Faults = 5,
         Users = 3;
+
+    /// <summary>A quarter of the memory of a mark, because recent marks may take four times their limit.</summary>
+    private const int QuarterMarkBytes = 64;
+
     private readonly FenceCluster _cluster;
     private readonly List<FenceUser> _users = [];
     private Prng _prng;
 
     /// <summary>Creates a cluster whose group uses <paramref name="protocol"/>. For "totem" and "pbft", the root uses it instead.</summary>
-    public FenceSimulation(string protocol, ulong seed, Action<string>? line = null)
+    /// <param name="limitsBytes">Whether upkeep requests evict the marks by their memory, and not commands by their number.</param>
+    public FenceSimulation(string protocol, ulong seed, Action<string>? line = null, bool limitsBytes = false)
     {
         _prng = new Prng(seed);
         bool hasGroup = protocol is not ("totem" or "pbft");
@@ -27,7 +33,11 @@ internal sealed class FenceSimulation
         locks.AddRange([new(PrimitiveKind.ReaderWriterLock, group, "night"), new(PrimitiveKind.Lock, group, "day")]);
         if (hasGroup)
             locks.AddRange([new(PrimitiveKind.Lock, group, "night"), new(PrimitiveKind.Election, group, "billing")]);
-        _cluster = new FenceCluster(4, (int)_prng.Between(2, hasGroup ? 9 : 4), hasGroup ? "raft" : protocol, seed, line)
+        int marks = (int)_prng.Between(2, hasGroup ? 9 : 4);
+        RowStoreLimits limits = limitsBytes
+            ? new() { FenceMarkBytes = marks * QuarterMarkBytes, MinFenceMarks = 1 }
+            : new() { FenceMarks = marks };
+        _cluster = new FenceCluster(4, limits, hasGroup ? "raft" : protocol, seed, line)
         {
             SharesConnections = Served.ClientSessions.AreSharedIn(seed),
         };

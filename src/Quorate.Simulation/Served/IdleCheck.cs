@@ -18,7 +18,9 @@ internal sealed class IdleCheck(List<SimMember> members, bool hasGroups)
     public string? FindChange(Action runSecond)
     {
         // For an interest, a leader logs the time every 30 s. Members may apply that entry in two consecutive seconds.
-        for (int seconds = HasInterest ? 3 : 1; ; )
+        // The same holds for the entry that raises the rules level after a clock has jumped (time.md §3).
+        bool mayRaise = members.Exists(static m => m is { Alive: true, Machine.Level: < Since.DisplayedTimes });
+        for (int seconds = HasInterest || mayRaise ? 3 : 1; ; )
         {
             var before = members.ConvertAll(Ends);
             runSecond();

@@ -23,6 +23,9 @@ internal sealed class ClientAccess(AccessGate gate, IGatedClient client, Connect
     public bool IsAuthenticated => _user is not null;
     public string UserName => _auditName;
 
+    /// <summary>Gets the name of the user whose permissions apply, in UTF-8, or null if the member has no users.</summary>
+    public byte[]? LeaseUser => gate.Users is null || _user is null ? null : System.Text.Encoding.UTF8.GetBytes(_user.Name);
+
     /// <summary>Whether the client has logged in with a password or a certificate.</summary>
     public bool HasProvedIdentity => _user is { Proof: not Proof.None };
 

@@ -1,4 +1,5 @@
 using Quorate.Primitives;
+using Quorate.Primitives.Locks;
 using Quorate.Runtime.Groups;
 using Quorate.Wire;
 
@@ -109,7 +110,8 @@ internal sealed class ConnectionCommands(TypedConnection client)
         long number = command.Number;
         int cost = UnconfirmedResponses.CostOf(asked);
         bool releases = denial is not null && OwnedEntries.IsRemoval(asked, client.Frontend.Store, client.SessionId);
-        int originBytes = OriginBytesOf(command, request);
+        byte[]? author = Leases.NeedsUser(command) ? client.Access.LeaseUser : HistoryAuthorOf(command, request);
+        int originBytes = author is null ? 0 : PrimitiveRequest.OriginBytes(author);
         if (((releases ? null : denial) ?? CheckLimits(command, asked, request, cost, originBytes)) is { } refusal)
         {
             client.Access.AuditRefused(asked, refusal);
@@ -130,7 +132,7 @@ internal sealed class ConnectionCommands(TypedConnection client)
         if (originBytes > 0)
             PrimitiveRequest.AddOrigin(
                 request,
-                client.Author,
+                author,
                 isFull: client.Sessions is not { HasHeadroom: true, HasMemory: true, HasDiskSpace: true }
             );
         _responses.Add(number, cost);
@@ -141,13 +143,12 @@ internal sealed class ConnectionCommands(TypedConnection client)
         client.Sessions.Write(client, request.Written);
     }
 
-    /// <summary>Gets the size of the origin that a history needs from a command, or 0 if the command gets none.</summary>
-    private int OriginBytesOf(in PrimitiveRequest command, ByteWriter request)
+    /// <summary>Gets the author that a history needs from a command, or null if the command gets no origin.</summary>
+    private byte[]? HistoryAuthorOf(in PrimitiveRequest command, ByteWriter request)
     {
         if (command.Level < Since.MapHistory || !client.Frontend.Store.MapHistories.NeedsOrigin(command))
-            return 0;
-        int bytes = PrimitiveRequest.OriginBytes(client.Author);
-        return request.Length + bytes <= client.Sessions.MaxRequestBytes ? bytes : 0;
+            return null;
+        return request.Length + PrimitiveRequest.OriginBytes(client.Author) <= client.Sessions.MaxRequestBytes ? client.Author : null;
     }
 
     /// <summary>Checks an authorized command against the limits of this member. It may restrict the encoded request.</summary>
@@ -160,7 +161,7 @@ internal sealed class ConnectionCommands(TypedConnection client)
         if (KeyPlacement.Check(client.Frontend.Cluster.Keys, ClientFrame.Command, asked) is { } misplaced)
             return misplaced;
         int max = client.Sessions.MaxRequestBytes;
-        int bytes = request.Length;
+        int bytes = request.Length + originBytes;
         if (bytes > max)
             return new(AnswerCode.Invalid, $"a command may have {max} bytes, and this one has {bytes}");
         if (command.Number - command.Confirmed > MaxUnconfirmed)

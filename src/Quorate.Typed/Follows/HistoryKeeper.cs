@@ -59,6 +59,7 @@ internal sealed class HistoryKeeper(RowStore store, ISessions sessions, ClientMe
     public void Poll(Instant now)
     {
         ShareBudgets();
+        sessions.Memory?.Interests.OnCounted(memory.WatchInterests);
         while (AwaitingWindow.Count > 0 && sessions.WindowOpen)
             AwaitingWindow.Dequeue().OnWindowOpened();
         if (_history.IsEmpty)
@@ -67,6 +68,9 @@ internal sealed class HistoryKeeper(RowStore store, ISessions sessions, ClientMe
             _hasEarlyFollows = false;
             return;
         }
+        Mutants.Run(Mutant.OpenWatchDisplaced, () => _history.NeedsRenewal = false);
+        if (_history.NeedsRenewal)
+            RenewInterests();
         if (now.Micros >= _levelCheckAt)
             CheckLevel(now.Micros);
         if (now.Micros >= _sweepAt)
@@ -112,8 +116,9 @@ internal sealed class HistoryKeeper(RowStore store, ISessions sessions, ClientMe
         if (isUrgent || (_hasEarlyFollows && _history.Interests > _knownInterests))
             _progressAt = Math.Min(_progressAt, now + ProgressMicros);
         _knownInterests = _history.Interests;
-        if (added < _history.Recent.Capacity / 4 && now < _progressAt)
+        if (added < _history.Recent.Capacity / 4 && now < _progressAt && !_history.NeedsProgress)
             return;
+        _history.NeedsProgress = false;
         _progressAt = Instant.Never;
         _progressAtBytes = _history.Recent.AddedBytes;
         foreach (var client in _clients.ToArray())
@@ -138,6 +143,7 @@ internal sealed class HistoryKeeper(RowStore store, ISessions sessions, ClientMe
     private void RenewInterests()
     {
         _sweeps++;
+        _history.NeedsRenewal = false;
         foreach (var client in _clients.ToArray())
             client.RenewInterests(_sweeps);
     }

@@ -30,6 +30,7 @@ internal sealed class TypedFrontend : IFrontend, IRowWatcher
         PeerWatchers = new(cluster);
         FirstWrites = cluster.Keys.IsByKey ? new(space, sessions, cluster) : null;
         space.Watcher = this;
+        space.Upkeep.Host = sessions is Runtime.Sessions.SessionHost host ? new UpkeepHost(host, shares.Memory, cluster) : null;
         space.History.Lineage.OnBranch = HistoryKeeper.AnnounceBranch;
         space.Fences.IsLocal = cluster.HasLock;
         space.Fences.StartsMarksAtFloor = cluster.Keys.IsByKey;

@@ -18,6 +18,11 @@ internal static class InventoryRequests
         var store = client.Frontend.Store;
         if (operation == InventoryOperation.List)
             PrimitiveListing.Of(store).Answer(r.Bytes(r.Remaining), access.ReadablePrefixes, client.Out);
+        else if (operation == InventoryOperation.Memory && client.Sessions.Memory is { } memory)
+        {
+            client.Out.Byte((byte)AnswerCode.Done);
+            memory.Account.List().Write(client.Out);
+        }
         else if (RowKeys.IsName(name) && CoordinationQuery.Read(r) is { } query && Read(store, access, operation, name, query) is { } page)
         {
             var listSessions = new ClientRequest(RequestPath.Ask, PrimitiveKind.Sessions, name, (byte)SessionOperation.List, default);

@@ -218,7 +218,10 @@ internal sealed record ChangeAuthor(string User, string ClientName, string Appli
     }
 }
 
-/// <summary>What a member adds to a command that may change a map with a history (map-history.md §3).</summary>
+/// <summary>
+/// What a member adds to a command that may change a map with a history (map-history.md §3). In a command on a lease, the author is only
+/// the user's name (primitives.md §3).
+/// </summary>
 /// <param name="bytes">The encoded <see cref="ChangeAuthor"/>, and Bool <see cref="IsFull"/>. It is empty if nothing was added.</param>
 internal readonly ref struct ChangeOrigin(ReadOnlySpan<byte> bytes)
 {

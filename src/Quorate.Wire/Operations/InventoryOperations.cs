@@ -24,6 +24,9 @@ internal enum InventoryOperation : byte
 
     /// <summary>Describes the queue with the request's name, and lists its items.</summary>
     Queue = 19,
+
+    /// <summary>Lists what uses the memory budget of the client's member. No arguments. Answer: Done, <see cref="MemoryListing"/>.</summary>
+    Memory = 20,
 }
 
 /// <summary>Selects a page of primitives.</summary>

@@ -140,6 +140,7 @@ internal static class OperationTable
             Ask((byte)InventoryOperation.Lock, "lock", Permission.ReadOrHold);
             Ask((byte)InventoryOperation.Queues, "queues", Permission.None);
             Ask((byte)InventoryOperation.Queue, "queue", Permission.Read);
+            Ask((byte)InventoryOperation.Memory, "memory", Permission.None); // it has only sums, as the metrics do
             Http("/api/coordination/locks", Permission.ReadOrHold, ServesData, HttpVerb.Get, HttpVerb.Head);
             Http("/api/coordination/lock", Permission.ReadOrHold, ServesData, HttpVerb.Get, HttpVerb.Head);
             Http("/api/coordination/queues", Permission.Read, ServesData, HttpVerb.Get, HttpVerb.Head);
@@ -354,6 +355,7 @@ internal static class OperationTable
             Http("/api/topics/{**key}", Permission.Write, ServesData, HttpVerb.Post);
             Http("/api/jobs", Permission.Read, ServesData, HttpVerb.Get, HttpVerb.Head);
             Http("/api/jobs/{**key}", Permission.ReadAndWrite, ServesData, HttpVerb.Post, HttpVerb.Delete);
+            Http("/api/memory", Permission.Read, ServesData, HttpVerb.Get, HttpVerb.Head);
             Http("/api/primitives", Permission.Read, ServesData, HttpVerb.Get, HttpVerb.Head);
             Http("/api/primitives/{**key}", Permission.Read, ServesData, HttpVerb.Get, HttpVerb.Head);
             Http("/api/primitives/{**key}", Permission.Write, ServesData, HttpVerb.Delete);

@@ -27,10 +27,10 @@ internal enum WaitQueueOperation : byte
     /// </summary>
     Lease = 5,
 
-    /// <summary>Renews a leased lock, from any session. Int64 token; Int64 milliseconds from now. Answer as for Lease.</summary>
+    /// <summary>Renews a leased lock, from any session of its user. Int64 token; Int64 milliseconds from now. Answer as for Lease.</summary>
     Renew = 6,
 
-    /// <summary>Releases a leased lock, from any session. Int64 token. Answer as for Lease.</summary>
+    /// <summary>Releases a leased lock, from any session of its user. Int64 token. Answer as for Lease.</summary>
     Return = 7,
 
     /// <summary>

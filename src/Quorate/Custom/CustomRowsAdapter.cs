@@ -15,7 +15,7 @@ internal sealed class CustomRowsAdapter(Rows rows) : CustomRows
     private readonly Lock _gate = new();
     private volatile bool _isClosed;
 
-    public override DateTimeOffset Now { get; } = DateTimeOffset.FromUnixTimeMilliseconds(rows.TimeMillis);
+    public override DateTimeOffset Now { get; } = DateTimeOffset.FromUnixTimeMilliseconds(rows.LogTimeMillis);
 
     public override T? Get<T>(string key)
         where T : default

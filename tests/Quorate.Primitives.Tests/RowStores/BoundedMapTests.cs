@@ -110,6 +110,28 @@ public sealed class BoundedMapTests
         }
     }
 
+    [Fact]
+    public void The_records_of_expired_and_deleted_maps_do_not_accumulate()
+    {
+        long Records() => _partition.Leader.MemoryOf(MemoryPart.OtherRecords);
+        for (int i = 0; i < 200; i++)
+        {
+            Send("a", 0, 10 * Small, ttlMillis: 1, name: $"cache{i}");
+            _partition.ClockMillis += 10;
+            _partition.Settle();
+        }
+        Assert.InRange(Records(), 1, 1_000);
+
+        Set("a", 0, Small);
+        long before = Records();
+        for (int step = 0; step < 2; step++)
+            _partition.Send(1, PrimitiveKind.Map, "c", (byte)DataOperation.Change, static w =>
+                TestChange.Write([new(DataAction.RemoveRange, [], [])], w)
+            );
+        _partition.Settle();
+        Assert.True(Records() < before);
+    }
+
     private string Keys() => string.Concat(Entries().Select(entry => entry.Key));
 
     private List<(string Key, long Size)> Entries()
@@ -127,11 +149,11 @@ public sealed class BoundedMapTests
         return _last;
     }
 
-    private void Send(string key, int bytes, long limit, long ttlMillis = 0) =>
+    private void Send(string key, int bytes, long limit, long ttlMillis = 0, string name = "c") =>
         _partition.Send(
             1,
             PrimitiveKind.Map,
-            "c",
+            name,
             (byte)DataOperation.SetBounded,
             w =>
             {

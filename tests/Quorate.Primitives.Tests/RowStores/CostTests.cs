@@ -141,7 +141,7 @@ public sealed class CostTests(ITestOutputHelper output) : IApplySink
         SetAndGet(1_024);
         long before = _machine.Store.Searches;
         SetAndGet(1_024);
-        Assert.False(_machine.Store.HasDue(_zxid));
+        Assert.False(_machine.Store.HasDue(clockMillis: 1)); // before the running time is due
         Assert.Equal(before, _machine.Store.Searches);
     }
 

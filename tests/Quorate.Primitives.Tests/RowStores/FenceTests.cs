@@ -316,6 +316,72 @@ public sealed class FenceTests
         };
     }
 
+    [Theory]
+    [InlineData(false), InlineData(true)]
+    public void Marks_stay_within_their_share_of_the_budget(bool isLeaderless)
+    {
+        _partition = new() { InitialZxid = 1L << 32, IsLeaderless = isLeaderless };
+        var member = new BudgetedMember();
+        _partition.Leader.Store.Upkeep.Host = member;
+        long token = Acquire("held");
+        Assert.Equal(AnswerCode.Done, Mark("held", token));
+        for (int order = 0; order < 1_500; order++)
+        {
+            _partition.ClockMillis += 2;
+            Assert.Equal(AnswerCode.Done, Mark($"order/{order}", Acquire($"order/{order}")));
+            Assert.InRange(MarkBytes, 1, member.BudgetShare / 3);
+        }
+        Assert.True(MarkBytes > member.BudgetShare / 8, "recent marks were evicted");
+        RunUpkeep();
+        Assert.InRange(MarkBytes, member.BudgetShare / 32, member.BudgetShare / 16);
+        Assert.Equal(AnswerCode.Fenced, Mark("held", token - 1));
+        Assert.Equal(AnswerCode.Done, Set("held", token));
+
+        long idle = _partition.Zxid;
+        RunUpkeep();
+        Assert.Equal(idle, _partition.Zxid);
+    }
+
+    [Fact]
+    public void Marks_of_an_older_release_are_evicted_once_all_members_are_upgraded()
+    {
+        _partition.Level = Since.BoundedRecords - 1;
+        var member = new BudgetedMember { AnnouncedLevel = _partition.Level, BudgetShare = 0 };
+        _partition.Leader.Store.Upkeep.Host = member;
+        for (int order = 0; order < 2 * FenceMarks.MaxTrimmed; order++)
+            Mark($"order/{order}", 5);
+        long full = MarkBytes;
+        RunUpkeep();
+        Assert.Equal(full, MarkBytes);
+
+        member.AnnouncedLevel = Since.BoundedRecords;
+        RunUpkeep();
+        var store = _partition.Follower.Store;
+        Assert.Equal(Since.BoundedRecords, store.Level);
+        Assert.Equal(RowStoreLimits.Default.MinFenceMarks, store.Fences.Marks.Describe(store.RowsOf(PrimitiveKind.Map, "m"u8)).Count);
+        Assert.Equal(AnswerCode.Fenced, Mark("order/0", 4));
+    }
+
+    private long MarkBytes => _partition.Follower.MemoryOf(MemoryPart.FenceMarks);
+
+    private void RunUpkeep()
+    {
+        for (int second = 0; second < 6; second++)
+        {
+            _partition.ClockMillis += 1_000;
+            _partition.Settle();
+        }
+    }
+
+    private sealed class BudgetedMember : IUpkeepHost
+    {
+        public RulesLevel AnnouncedLevel { get; set; } = RulesLevel.Latest;
+        public long BudgetShare { get; init; } = 512 * 1024;
+        public bool HasHeadroom => true;
+        public int ExcessInterestPercent => 0;
+        public bool IsLogTimeAhead => false;
+    }
+
     private void KeepOnly(int marks) => _partition = NewPartition(marks);
 
     private void MarkUnderInitialRules(params (string Name, long Token)[] marks)

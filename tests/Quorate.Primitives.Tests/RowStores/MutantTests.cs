@@ -11,6 +11,18 @@ public class MutantTests
 {
     private static readonly Dictionary<Mutant, Action> s_tests = new()
     {
+        [Mutant.TtlStartUnlogged] = () => new TimeToLiveTests().A_failover_does_not_add_the_uptime_of_the_old_leader(),
+        [Mutant.FollowersDoNotCount] = () => new TimeToLiveTests().Frequent_leader_changes_do_not_add_up(500),
+        [Mutant.FollowersCountUnderOldRules] = () =>
+            new TimeToLiveTests().A_follower_that_has_counted_further_than_its_leader_expires_nothing_early(false),
+        [Mutant.TimeLoggedRarely] = () => new TimeToLiveTests().A_restart_loses_at_most_two_seconds(),
+        [Mutant.SweepIgnoresRenewal] = () =>
+            new Tree.StatTests().An_ordered_sweep_spares_a_node_that_was_renewed_whatever_the_clocks_show(),
+        [Mutant.MarksIgnoreBudget] = () => new FenceTests().Marks_stay_within_their_share_of_the_budget(false),
+        [Mutant.MergedEpochForgotten] = () =>
+            new CatalogEpochTests().The_names_of_deleted_groups_are_bounded_and_their_epochs_never_repeat(),
+        [Mutant.LeaseOfAnyUser] = () =>
+            new LeaseUserTests().Only_its_user_ends_a_lease_even_after_the_leader_was_asked_to_resign("a", true, false),
         [Mutant.SpaceVersionUnchecked] = () => new KeptAnswerTests().A_transaction_for_another_version_is_skipped(),
         [Mutant.ReaderRenewsWhileWriteWaits] = () => new ReaderHoldTests().A_reader_renews_its_transaction_only_while_no_write_waits(),
         [Mutant.RenewalIgnored] = () =>

@@ -208,6 +208,7 @@ internal sealed class Partition : IApplySink, IRevocableSessions
         Assert.True(restored.EndRestore());
         Assert.Equal(digest, restored.Digest);
         Assert.Equal(rows, restored.RowCount);
+        Assert.Equal(Leader.Memory.Live, Enum.GetValues<MemoryPart>().Sum(Leader.MemoryOf));
         AssertSizes(Leader);
         AssertSizes(restored);
         if (applyBetween == 0)

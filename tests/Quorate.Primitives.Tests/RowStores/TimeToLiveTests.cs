@@ -30,6 +30,8 @@ public sealed class TimeToLiveTests
         for (; millis > 0; millis -= step)
         {
             _partition.ClockMillis += Math.Min(step, millis);
+            _partition.Leader.CountTime(_partition.ClockMillis, isServing: true);
+            _partition.Follower.CountTime(_partition.ClockMillis, isServing: true);
             _partition.RunDue();
             _partition.Apply(int.MaxValue);
         }
@@ -65,6 +67,77 @@ public sealed class TimeToLiveTests
         Assert.Single(_partition.Watched);
         Advance(3 * Minute);
         Assert.Empty(_partition.Watched);
+    }
+
+    private void AssertExpiresBetween(long earliest, long latest)
+    {
+        Advance(earliest - 1, 50);
+        Assert.Single(_partition.Watched);
+        Advance(latest - earliest + 1, 50);
+        Assert.Empty(_partition.Watched);
+    }
+
+    private void RestartAndLead()
+    {
+        _partition.Restore(100);
+        _partition.ChangeLeader();
+    }
+
+    [Fact]
+    public void A_failover_does_not_add_the_uptime_of_the_old_leader()
+    {
+        Advance(100 * 24 * Hour, Hour);
+        Assert.Equal(0, _partition.Zxid); // an idle partition writes nothing
+        Change(Set(1, 2 * Second));
+        _partition.ChangeLeader(survive: 1);
+        AssertExpiresBetween(2 * Second, 3 * Second);
+    }
+
+    [Theory]
+    [InlineData(500), InlineData(1_900), InlineData(5_500)]
+    public void Frequent_leader_changes_do_not_add_up(long term)
+    {
+        long left = 12 * Second;
+        Change(Set(1, left));
+        for (; left > term; left -= term)
+        {
+            Advance(term, 50);
+            _partition.ChangeLeader();
+        }
+        AssertExpiresBetween(left, left + 2 * Second);
+    }
+
+    [Fact]
+    public void A_restart_loses_at_most_two_seconds()
+    {
+        Change(Set(1, 20 * Second));
+        Advance(15_900, 50);
+        RestartAndLead();
+        AssertExpiresBetween(4_100, 6_100);
+    }
+
+    /// <summary>The follower has counted for an hour since the time was logged, and the restarted leader has not.</summary>
+    [Theory]
+    [InlineData(true), InlineData(false)]
+    public void A_follower_that_has_counted_further_than_its_leader_expires_nothing_early(bool isUpgraded)
+    {
+        _partition.Level = isUpgraded ? Since.ContinuedTime : Since.ContinuedTime - 1;
+        Change(Set(1, Second));
+        Advance(Hour, Minute);
+        RestartAndLead();
+        Change(Set(2, 10 * Second));
+        _partition.ChangeLeader(survive: 1);
+        AssertExpiresBetween(10 * Second, 12 * Second);
+    }
+
+    [Fact]
+    public void An_outage_does_not_count()
+    {
+        Change(Set(1, 10 * Second));
+        Advance(500, 50);
+        _partition.Follower.CountTime(_partition.ClockMillis += Hour, isServing: false);
+        _partition.ChangeLeader();
+        AssertExpiresBetween(9_500, 11_500);
     }
 
     /// <summary>Renewing a time to live does not change the version, so a client's earlier read stays valid.</summary>

@@ -145,6 +145,21 @@ public sealed class StatTests
     }
 
     [Fact]
+    public void An_ordered_sweep_spares_a_node_that_was_renewed_whatever_the_clocks_show()
+    {
+        var t = new TreeDriver();
+        t.Create("/due", 5, TreeOp.CreateTtl, 500);
+        var due = new List<byte[]>();
+        t.Tree.CollectSweep(static (_, _, _) => true, 10, due);
+        t.SweptZxid = t.Zxid;
+        t.Set("/due");
+        t.Time += 1_000_000;
+        Assert.NotEqual("DeleteContainer 0", t.Do(due[0], session: 0));
+        (t.SweptZxid, t.Time) = (t.Zxid, 0);
+        Assert.Equal("DeleteContainer 0", t.Do(due[0], session: 0));
+    }
+
+    [Fact]
     public void A_late_sweep_deletes_no_newer_node()
     {
         var t = new TreeDriver();

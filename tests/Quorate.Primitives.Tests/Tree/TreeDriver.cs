@@ -13,6 +13,7 @@ internal sealed class TreeDriver
     public (string, string)[] Ids { get; set; } = [("ip", "127.0.0.1")];
     public long Zxid { get; private set; }
     public long Time { get; set; } = 1000;
+    public long? SweptZxid { get; set; }
 
     /// <summary>Gets or sets the key of the direct client that sends the requests, if any.</summary>
     public PublicKey Key { get; set; }
@@ -36,7 +37,7 @@ internal sealed class TreeDriver
         _result.Clear();
         Log.Events.Clear();
         Zxid++;
-        Tree.Prepare(new PrepareContext(Zxid, session, Time, maxBytes, Key), request, _transaction);
+        Tree.Prepare(new PrepareContext(Zxid, session, Time, maxBytes, Key) { SweptZxid = SweptZxid }, request, _transaction);
         Tree.Apply(new ApplyContext(Zxid, Zxid, Time, session, true), _transaction.Written, Log, _result);
         Tree.ReleasePending(Zxid);
         Assert.Equal(0, Tree.PendingCount);

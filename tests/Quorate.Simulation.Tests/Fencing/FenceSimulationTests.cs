@@ -9,14 +9,22 @@ public class FenceSimulationTests
     [Theory]
     [InlineData("raft", 1), FullData("zab", 101), FullData("multi-paxos", 201), FullData("primary-backup", 301)]
     [FullData("totem", 401), FullData("pbft", 501), FullData("raft", 1914)]
-    public void Rightful_holders_pass_and_stale_holders_are_refused(string protocol, ulong firstSeed)
+    public void Rightful_holders_pass_and_stale_holders_are_refused(string protocol, ulong firstSeed) =>
+        Run(protocol, firstSeed, limitsBytes: false);
+
+    [Theory]
+    [InlineData("raft", 1), FullData("zab", 101), FullData("multi-paxos", 201), FullData("primary-backup", 301)]
+    [FullData("totem", 401), FullData("pbft", 501)]
+    public void Fences_hold_while_upkeep_evicts_marks(string protocol, ulong firstSeed) => Run(protocol, firstSeed, limitsBytes: true);
+
+    private static void Run(string protocol, ulong firstSeed, bool limitsBytes)
     {
         int passed = 0,
             refused = 0,
             neverIssued = 0;
         for (ulong seed = firstSeed; seed < firstSeed + Amounts.Seeds(1, 30); seed++)
         {
-            var simulation = new FenceSimulation(protocol, seed);
+            var simulation = new FenceSimulation(protocol, seed, limitsBytes: limitsBytes);
             try
             {
                 simulation.Run();

@@ -12,13 +12,14 @@ public class MutantTests(Xunit.Abstractions.ITestOutputHelper output)
     [InlineData(Mutant.FenceJudgedByOtherLog, "RightfulHolderPasses", 1)]
     [InlineData(Mutant.FenceTokenTrusted, "RightfulHolderPasses", 1)]
     [InlineData(Mutant.FenceDroppedUnheard, "StaleHolderRefused", 2)]
+    [InlineData(Mutant.TrimmedMarksForgotten, "StaleHolderRefused", 1)]
     public void The_simulation_finds_a_planted_bug(Mutant mutant, string invariant, ulong recordedSeed)
     {
         var (seed, violation) = PlantedBug.AssertFailsFromSeed(
             mutant,
             recordedSeed,
             maxSeeds: 20,
-            static seed => new FenceSimulation("raft", seed).Run(),
+            seed => new FenceSimulation("raft", seed, limitsBytes: mutant == Mutant.TrimmedMarksForgotten).Run(),
             static e => e is BreachException
         );
         output.WriteLine($"{mutant}: seed {seed}");

@@ -1,0 +1,16 @@
+namespace Quorate.Kernel;
+
+/// <summary>The parts into which a member divides the usage of its memory budget (docs/run/memory.md).</summary>
+internal enum MemoryPart
+{
+    Primitives,
+    Znodes,
+    Gossip,
+    Sessions,
+    FenceMarks,
+    WatchInterests,
+    Transactions,
+    OtherRecords,
+    MemoryStorage,
+    Unreleased,
+}
