@@ -335,6 +335,19 @@ public abstract class QuorateGroup
         throw new NotSupportedException();
 
     /// <summary>
+    /// Deletes a primitive like <see cref="DeletePrimitiveAsync"/>, and also the last position of a log or the highest id of an id
+    /// generator, so that the name uses no memory.
+    /// </summary>
+    /// <remarks>Use it for names that are no longer needed. If the name is used again, its positions or ids repeat.</remarks>
+    /// <param name="kind">The kind of the primitive.</param>
+    /// <param name="name">The name of the primitive.</param>
+    /// <param name="cancellationToken">A token that cancels the call.</param>
+    /// <returns><see langword="false"/> if there was nothing to delete.</returns>
+    /// <exception cref="InvalidOperationException">A lock, semaphore, election or barrier has holders or waiters.</exception>
+    public virtual Task<bool> PurgePrimitiveAsync(QuoratePrimitiveKind kind, string name, CancellationToken cancellationToken = default) =>
+        throw new NotSupportedException();
+
+    /// <summary>
     /// Runs a callback as an optimistic transaction, and commits its writes atomically. If any data that the callback read has changed
     /// before the commit, the callback runs again.
     /// </summary>

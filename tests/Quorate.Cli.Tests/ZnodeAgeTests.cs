@@ -42,6 +42,18 @@ public sealed class ZnodeAgeTests
             await cluster.WaitUntilAsync(() => !Exists(port, "/short"));
             Assert.True(Exists(port, "/long"));
         }
+
+        // Log time is now two hours ahead, and no typed command has raised the rules level.
+        using var http = cluster[0].CreateHttpClient();
+        await cluster.WaitUntilAsync(async () =>
+            (await http.GetStringAsync("api/status")).Contains("in the future", StringComparison.Ordinal)
+        );
+        await cluster.WaitUntilAsync(async () =>
+            (await http.GetStringAsync("metrics")).Contains("log_ahead_seconds 7", StringComparison.Ordinal)
+        );
+        CreateTtlNode(port, "/later", 600_000);
+        long created = new JuteReader(Call(port, Op.Exists, Op.PathWatch("/later", watch: false)).Body).Stat().Ctime;
+        Assert.InRange(created - DateTimeOffset.UtcNow.ToUnixTimeMilliseconds(), -600_000, 600_000);
     }
 
     private static async Task<double> ClockOffsetAsync(ClusterMember member)

@@ -2,6 +2,7 @@ using System.CommandLine;
 using Quorate.Client;
 using Quorate.Commands;
 using Quorate.Http.Responses;
+using Quorate.Wire;
 
 namespace Quorate.Cli.Data;
 
@@ -13,6 +14,7 @@ internal static class PrimitiveCommands
         var prefix = Flag.Optional<string?>("--prefix", "TEXT", "List only the names that begin with this text");
         var kind = Flag.Optional<string?>("--kind", "KIND", "List only this kind: " + string.Join(", ", KindNames.All));
         var limit = Flag.Optional<int>("--limit", "N", "Stop after this many primitives");
+        var memory = Flag.Switch("--memory", "List instead what uses the memory budget of one member, in all groups");
         var command = new Command(
             "list",
             "List the maps, locks, queues and other primitives of a group with their sizes. Empty maps and free locks are not listed."
@@ -21,10 +23,13 @@ internal static class PrimitiveCommands
             prefix,
             kind,
             limit,
+            memory,
         };
         var options = new ClientCommandOptions(command, hasGroup: true);
         options.SetAction(command, new TimeoutOption(command), async (parsed, client, cancelled) =>
         {
+            if (parsed.GetValue(memory))
+                return PrintMemory(await MemoryQuery.ReadAsync((ConnectedClient)client, cancelled), options.IsJson(parsed));
             QuoratePrimitiveKind? only = parsed.GetValue(kind) is { } given ? KindNames.Parse(given) : null;
             long count = 0;
             long max = parsed.GetResult(limit) is null ? long.MaxValue : parsed.GetPositive(limit);
@@ -49,6 +54,7 @@ internal static class PrimitiveCommands
         var kindName = new Argument<string>("KIND") { Description = "Kind of the primitive, as shown by `quorate list`" };
         var name = new Argument<string>("NAME") { Description = "Name of the primitive" };
         var yes = Flag.Switch("--yes", "Do not ask for confirmation");
+        var purge = Flag.Switch("--purge", "Also delete a log's last position, or an id generator. Their numbers can then repeat");
         var command = new Command(
             "delete",
             "Delete a map, queue or other primitive with all of its data. A lock with holders or waiters "
@@ -58,6 +64,7 @@ internal static class PrimitiveCommands
             kindName,
             name,
             yes,
+            purge,
         };
         var options = new ClientCommandOptions(command, hasGroup: true);
         options.SetAction(command, new TimeoutOption(command), async (parsed, client, cancelled) =>
@@ -66,23 +73,40 @@ internal static class PrimitiveCommands
             var kind = KindNames.Parse(parsed.GetValue(kindName)!);
             var given = parsed.GetValue(name)!;
             string subject = $"{KindNames.Of(kind)} {DataOutput.Sanitize(given)} in group {group.Name}";
-            if (!parsed.GetValue(yes) && PrimitiveDeletion.RemovesData(kind))
+            bool purges = parsed.GetValue(purge);
+            if (!parsed.GetValue(yes) && (purges || PrimitiveDeletion.RemovesData(kind)))
             {
                 var found = await new PrimitivePages((ConnectedClient)client, group.Name).FindAsync(kind, given, cancelled);
                 string size = found is null ? "" : FormattableString.Invariant($" (count {found.Count}, {found.Bytes} bytes)");
                 UserConfirmation.Require($"This permanently deletes {subject}{size}. ", "nothing was deleted");
             }
-            if (!await group.DeletePrimitiveAsync(kind, given, cancelled))
+            if (!await (purges ? group.PurgePrimitiveAsync(kind, given, cancelled) : group.DeletePrimitiveAsync(kind, given, cancelled)))
                 return Program.Fail($"{subject} does not exist or is empty", ClientCommandOptions.NotFound);
             if (options.IsJson(parsed))
                 DataOutput.WriteLine(json => json.WriteBoolean("deleted", true));
             else
-                Console.WriteLine($"deleted {subject}{(kind == QuoratePrimitiveKind.Log ? "; its last position is kept" : "")}");
+                Console.WriteLine($"deleted {subject}{(kind == QuoratePrimitiveKind.Log && !purges ? "; its last position is kept" : "")}");
             if (kind == QuoratePrimitiveKind.Map)
                 await MapHistoryCommands.NoteRemainingAsync(group.GetMap<string, byte[]>(given), DataOutput.Sanitize(given), cancelled);
             return 0;
         });
         return command;
+    }
+
+    private static int PrintMemory(MemoryListing listing, bool isJson)
+    {
+        if (isJson)
+        {
+            DataOutput.WriteLine(MemoryUsageJson.Of(listing));
+            return 0;
+        }
+        Console.WriteLine($"{"PART", -18} {"BYTES", 12}");
+        foreach (var (part, bytes) in listing.Parts)
+            Console.WriteLine(FormattableString.Invariant($"{DataOutput.Sanitize(part), -18} {bytes, 12}"));
+        Console.WriteLine(
+            FormattableString.Invariant($"{"total", -18} {listing.Used, 12}  of {listing.Budget} at member {listing.Member}")
+        );
+        return 0;
     }
 
     private static void PrintRow(string kind, object count, object bytes, string name) =>

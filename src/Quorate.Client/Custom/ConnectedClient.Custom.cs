@@ -70,6 +70,9 @@ internal sealed partial class ConnectedClient
         CancellationToken cancellationToken = default
     ) => DefaultGroup.DeletePrimitiveAsync(kind, name, cancellationToken);
 
+    public override Task<bool> PurgePrimitiveAsync(QuoratePrimitiveKind kind, string name, CancellationToken cancellationToken = default) =>
+        DefaultGroup.PurgePrimitiveAsync(kind, name, cancellationToken);
+
     public override Task<T> TransactAsync<T>(
         Func<QuorateTransaction, CancellationToken, Task<T>> work,
         CancellationToken cancellationToken = default

@@ -180,6 +180,9 @@ internal sealed partial class ConnectedGroup : QuorateGroup
         CancellationToken cancellationToken = default
     ) => PrimitiveDeletion.RunAsync(_client, this, kind, ValidateName(name), cancellationToken);
 
+    public override Task<bool> PurgePrimitiveAsync(QuoratePrimitiveKind kind, string name, CancellationToken cancellationToken = default) =>
+        PrimitiveDeletion.PurgeAsync(_client, this, kind, ValidateName(name), cancellationToken);
+
     /// <summary>Validates a name, and gets the client of its partition.</summary>
     public PartitionClient PartitionOf(string name)
     {

@@ -3,8 +3,8 @@ using Quorate.Wire;
 namespace Quorate.Client;
 
 /// <summary>
-/// Deletes a primitive of any kind with that kind's own commands (docs/run/managing.md). None of them removes a grant, a fence mark, an id
-/// generator's value or a log's last position, so no lock gets a second owner and none of these numbers decreases.
+/// Deletes a primitive of any kind with that kind's own commands (docs/run/managing.md). None of them removes a grant or a fence mark, so
+/// no lock gets a second owner. Only a purge removes an id generator's value or a log's last position.
 /// </summary>
 internal static class PrimitiveDeletion
 {
@@ -35,7 +35,8 @@ internal static class PrimitiveDeletion
                     <= PrimitiveKind.Election => RefuseIfRequestedAsync(group, kind, name, cancellationToken),
                     PrimitiveKind.Barrier => RefuseIfAwaitedAsync(rows, cancellationToken),
                     PrimitiveKind.IdGenerator => throw new PrimitiveInUseException(
-                        $"Cannot delete the id generator \"{name}\": it stores only its highest id, and would repeat its ids without that."
+                        $"Cannot delete the id generator \"{name}\": it stores only its highest id, and would repeat its ids without that. "
+                            + "If the name is no longer needed, purge it."
                     ),
                     PrimitiveKind.Queue or PrimitiveKind.WorkQueue => ClearQueueAsync(rows, cancellationToken),
                     PrimitiveKind.List => ClearListAsync(rows, cancellationToken),
@@ -68,6 +69,23 @@ internal static class PrimitiveDeletion
                     }
                 )
                 .ConfigureAwait(false) > 0;
+    }
+
+    /// <summary>Also removes the last number. A log's goes last, so that no append can overwrite a remaining record.</summary>
+    public static async Task<bool> PurgeAsync(
+        ConnectedClient client,
+        ConnectedGroup group,
+        QuoratePrimitiveKind kind,
+        string name,
+        CancellationToken cancellationToken
+    )
+    {
+        bool hadData =
+            kind != QuoratePrimitiveKind.IdGenerator && await RunAsync(client, group, kind, name, cancellationToken).ConfigureAwait(false);
+        if (kind is not (QuoratePrimitiveKind.Log or QuoratePrimitiveKind.IdGenerator))
+            return hadData;
+        var rows = group.RowsOf((PrimitiveKind)kind, name).InThisCluster();
+        return await rows.RemoveAsync([], [], Verb, cancellationToken).ConfigureAwait(false) > 0 || hadData;
     }
 
     /// <summary>A wait queue without requests has no rows. Nothing is written, so a request that arrives meanwhile is unaffected.</summary>

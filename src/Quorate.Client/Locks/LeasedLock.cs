@@ -3,8 +3,8 @@ using Quorate.Wire;
 namespace Quorate.Client;
 
 /// <summary>
-/// A lock or an election for callers without a session, such as HTTP clients. It is held for a lease time, and any client can renew or
-/// release it with the token.
+/// A lock or an election for callers without a session, such as HTTP clients. It is held for a lease time, and any client of its user
+/// can renew or release it with the token.
 /// </summary>
 internal sealed class LeasedLock(PartitionClient client, string name, PrimitiveKind kind = PrimitiveKind.Lock)
 {

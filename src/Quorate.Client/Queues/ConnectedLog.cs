@@ -43,23 +43,25 @@ internal sealed class ConnectedLog<T>(PartitionClient client, DataRows rows) : Q
         [EnumeratorCancellation] CancellationToken cancellationToken = default
     )
     {
-        long next = Math.Max(from, 1);
-        await foreach (var (_, records) in ReadPagesAsync(next, cancellationToken).ConfigureAwait(false))
+        for (long next = Math.Max(from, 1); ; next = 1)
         {
-            foreach (var record in records)
+            await foreach (var (_, records) in ReadPagesAsync(next, cancellationToken).ConfigureAwait(false))
             {
-                yield return record with
+                foreach (var record in records)
                 {
-                    Missed = record.Position - next,
-                };
-                next = record.Position + 1;
+                    yield return record with
+                    {
+                        Missed = record.Position - next,
+                    };
+                    next = record.Position + 1;
+                }
             }
         }
     }
 
     /// <summary>
     /// Returns the records from a position on in pages, each valid until the next, and the last position that the log has issued. A page
-    /// is empty if the log has changed, but has no further record up to that position.
+    /// is empty if the log has changed, but has no further record up to that position. The pages end when the log is purged.
     /// </summary>
     public async IAsyncEnumerable<(long Last, List<Message<T>> Records)> ReadPagesAsync(
         long from,
@@ -72,7 +74,8 @@ internal sealed class ConnectedLog<T>(PartitionClient client, DataRows rows) : Q
         var records = new List<Message<T>>();
         for (long next = from; ; )
         {
-            long last = LastOf(await follow.TakeAsync(cancellationToken).ConfigureAwait(false));
+            if (LastOf(await follow.TakeAsync(cancellationToken).ConfigureAwait(false)) is not { } last)
+                yield break;
             do
             {
                 records.Clear();
@@ -121,12 +124,15 @@ internal sealed class ConnectedLog<T>(PartitionClient client, DataRows rows) : Q
         return key;
     }
 
-    private static long LastOf(ByteWriter events)
+    /// <summary>Returns the last position in the events, or null if it was removed.</summary>
+    private static long? LastOf(ByteWriter events)
     {
         long last = 0;
         for (var r = new ByteReader(events.Written); !r.AtEnd; )
         {
             var one = RowEvent.Read(ref r);
+            if (one.Kind == RowEventKind.Removed)
+                return null;
             if (one.Kind == RowEventKind.Present)
                 last = new ByteReader(one.Value).Int64();
         }

@@ -5,7 +5,7 @@ namespace Quorate.Client;
 /// <summary>A work item that is held by a lease. Its id and its token identify this attempt.</summary>
 internal sealed record LeasedItem(long Id, long Token, int Attempt, byte[] Value);
 
-/// <summary>A work queue for workers without a session, such as HTTP clients. Any client can extend or end a lease with its token.</summary>
+/// <summary>A work queue for workers without a session, such as HTTP clients. A lease belongs to its user and its token.</summary>
 internal sealed class LeasedItems(ConnectedGroup group, string name)
 {
     private readonly DataRows _rows = group.RowsOf(PrimitiveKind.WorkQueue, name);

@@ -15,6 +15,8 @@ internal sealed record MemberMetrics : LoopMetrics
 
     public MemoryMetrics Memory { get; init; }
 
+    public ClockMetrics Clocks { get; init; }
+
     /// <summary>Whether new sessions can be opened.</summary>
     public bool AcceptsClients { get; init; }
     public int HistoryConflicts { get; init; }

@@ -57,6 +57,7 @@ internal sealed class MemberMetricsSource(Member member, MemberFrontends fronten
                 LowSpace = formed && sessions.LowSpace,
                 WritesRefused = formed && !(sessions.HasDiskSpace && sessions.HasMemory),
                 Memory = MemoryMetrics.Of(member.Memory, frontends.Frontend.Shares.Memory),
+                Clocks = new(member.Clocks.SkewMillis, member.Clocks.LogAheadMillis),
                 AcceptsClients = member.Serving && sessions.AcceptsSessions,
                 HistoryConflicts = member.History.ConflictCount + member.History.SupersededCount,
                 KnowsOlderCopy = formed && (member.PeerDirectories.IgnoresAny || member.IsDuplicate),

@@ -125,6 +125,15 @@ public sealed record MemberStatus
         init => _resourceWarnings = value;
     }
 
+    private readonly IReadOnlyList<string>? _clockWarnings;
+
+    /// <summary>Gets a warning for each wall clock that differs from the others, or from the timestamps in the log.</summary>
+    public IReadOnlyList<string> ClockWarnings
+    {
+        get => _clockWarnings ?? [];
+        init => _clockWarnings = value;
+    }
+
     /// <summary>
     /// Gets a description and the remedy for each conflict between the history of a log at this member and at another member.
     /// </summary>

@@ -52,6 +52,7 @@ public sealed class QuorateMetrics : IDisposable
             f => f.WritesRefused ? 1 : 0
         ),
         .. MemoryMetrics.Table,
+        .. ClockMetrics.Table,
         new("quorate.journal.damaged", "{entry}", "damaged entries of this member's log that are not repaired yet", false, f => f.Damaged),
         new("quorate.journal.damaged.highest", "{entry}", "the highest damaged log index, 0 for none", false, f => f.DamagedHighest),
         new(

@@ -498,6 +498,7 @@ public sealed partial class QuorateMember : IServed
             SafeToStop = health.IsSafeToStop,
             WhyNotSafeToStop = health.UnsafeToStopReason,
             MemoryWarnings = [.. member.Memory.Warnings()],
+            ClockWarnings = member.Clocks.Warnings,
             BackupFailure = Backups?.Failure,
             Autopilot = member.Options.Instance?.Activity ?? "",
             Origin = member.Options.Instance?.Clusters.Sighting is { Origin: not 0 and var origin } ? Wire.ClusterIds.Format(origin) : null,

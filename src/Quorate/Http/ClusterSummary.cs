@@ -135,7 +135,7 @@ internal static class ClusterSummary
             yield return $"autopilot: {s.Autopilot}";
         if (FullDisks(s) is { } full)
             yield return full;
-        foreach (string warning in s.MemoryWarnings.Concat(s.ResourceWarnings))
+        foreach (string warning in s.MemoryWarnings.Concat(s.ResourceWarnings).Concat(s.ClockWarnings))
             yield return warning;
         foreach (var m in s.Members)
             if (m is { Linked: true, Lags: true })

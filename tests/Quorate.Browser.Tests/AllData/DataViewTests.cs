@@ -31,6 +31,7 @@ public sealed class DataViewTests(CoordinationCluster cluster) : IClassFixture<C
         await using var tab = await cluster.OpenAsync("data?q=k-");
         await Expect(tab.Row("k-")).ToHaveCountAsync(pages.Length);
         await Expect(tab.Row("k-set")).ToContainTextAsync("Setshop2");
+        await Expect(tab.Main).ToContainTextAsync("Other records");
         await tab.CheckAppearanceAsync("data");
         foreach (var (name, shown) in pages)
         {

@@ -65,6 +65,7 @@ public class OverviewRulesTests
         ["disk-low"] = WithLoad(new(1, 100, 0, "")),
         ["disk-slow"] = WithLoad(new(-1, -1, 0, "") { SlowSyncMicros = 900_000 }),
         ["certificate"] = WithLoad(new(-1, -1, 0, "") { CertificateDueMillis = Now }),
+        ["clock"] = s_healthy with { ClockWarnings = ["the clock of member 2 is 9 hours behind the majority's"] },
         ["memory"] = s_healthy with { MemoryWarnings = ["the memory budget of member 2 is used up"] },
         ["history-conflict"] = s_healthy with { Serving = false, Leader = 0, HistoryConflicts = ["history conflict"] },
         ["damaged"] = s_healthy with { Damaged = 1 },

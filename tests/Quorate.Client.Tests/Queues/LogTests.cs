@@ -30,6 +30,28 @@ public class LogTests(MemberFixture member) : IClassFixture<MemberFixture>
         Assert.Equal(7, await log.GetPosition("billing").GetAsync());
     }
 
+    [Fact]
+    public async Task A_purge_frees_the_name_and_readers_follow_the_next_log_from_its_start()
+    {
+        await using var client = member.Connect();
+        var log = client.GetLog<string>("purged");
+        await log.AppendAsync("old");
+        await using var records = log.ReadAsync(1).GetAsyncEnumerator();
+        await using var events = log.WatchEventsAsync().GetAsyncEnumerator();
+        await Task.WhenAll(Next(records), Next(events));
+        await client.GetIdGenerator("purged").NextAsync();
+
+        Assert.True(await client.PurgePrimitiveAsync(QuoratePrimitiveKind.Log, "purged"));
+        Assert.True(await client.PurgePrimitiveAsync(QuoratePrimitiveKind.IdGenerator, "purged"));
+        Assert.False(await client.PurgePrimitiveAsync(QuoratePrimitiveKind.Log, "purged"));
+        Assert.Empty(await client.ListPrimitivesAsync("purged").ToListAsync());
+
+        Assert.Equal(1, await log.AppendAsync("new"));
+        Assert.Equal(("new", 1, 0), Summary(await Next(records)));
+        Assert.Equal(WatchEventKind.Gap, (await Next(events)).Kind);
+        Assert.Equal(WatchEventKind.Change, (await Next(events)).Kind);
+    }
+
     private static (string, long, long) Summary(Message<string> message) => (message.Value, message.Position, message.Missed);
 
     /// <summary>Cuts the connections of the writers and the reader repeatedly. Every record must arrive once and in order.</summary>

@@ -59,6 +59,7 @@ internal sealed class DataApi
             },
             new("/api/queues/" + HttpRoute.CatchAll, workers.HandleAsync) { DisplayPathOverride = "/api/queues/NAME" },
             new("/api/topics/" + HttpRoute.CatchAll, topics.HandleAsync) { DisplayPathOverride = "/api/topics/NAME" },
+            new("/api/memory", answers.Wrap(primitives.ListMemoryAsync)),
             new("/api/primitives", answers.Wrap(new PrimitiveListApi(member).ListAsync)),
             new("/api/primitives/" + HttpRoute.CatchAll, answers.Wrap(primitives.HandleOneAsync))
             {

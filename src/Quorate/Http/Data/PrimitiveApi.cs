@@ -14,7 +14,7 @@ internal sealed class PrimitiveApi(MemberClient member)
         var kind = KindNames.Parse(path.Name);
         string name = path.Key ?? throw new FormatException("the name is missing: /api/primitives/KIND/NAME");
         bool deletes = HttpMethods.IsDelete(context.Request.Method);
-        if (deletes && await member.GroupOf(context).DeletePrimitiveAsync(kind, name).ConfigureAwait(false))
+        if (deletes && await DeleteAsync(context, kind, name).ConfigureAwait(false))
             context.Response.StatusCode = StatusCodes.Status204NoContent;
         else if (!deletes && await PagesOf(context).FindAsync(kind, name, CancellationToken.None).ConfigureAwait(false) is { } found)
             await Reply.JsonAsync(context, PrimitiveJson.Of(found)).ConfigureAwait(false);
@@ -31,6 +31,20 @@ internal sealed class PrimitiveApi(MemberClient member)
             .ConfigureAwait(false);
         await Reply.JsonAsync(context, new LockRequestPageJson(items, next)).ConfigureAwait(false);
     }
+
+    public async Task ListMemoryAsync(HttpContext context)
+    {
+        var listing = await MemoryQuery.ReadAsync(member.Open(context), CancellationToken.None).ConfigureAwait(false);
+        await Reply.JsonAsync(context, MemoryUsageJson.Of(listing)).ConfigureAwait(false);
+    }
+
+    private Task<bool> DeleteAsync(HttpContext context, QuoratePrimitiveKind kind, string name) =>
+        context.Request.Query["purge"].ToString() switch
+        {
+            "true" => member.GroupOf(context).PurgePrimitiveAsync(kind, name),
+            "" or "false" => member.GroupOf(context).DeletePrimitiveAsync(kind, name),
+            var other => throw new FormatException($"purge: '{other}' is not allowed; it must be true or false"),
+        };
 
     private PrimitivePages PagesOf(HttpContext context) => new(member.Open(context), member.GroupOf(context).Name) { Expected = 1 };
 

@@ -25,6 +25,7 @@ internal static class ResourceAdvice
                 .Status.ResourceWarnings.Where(static warning => !warning.StartsWith(ResourceWarnings.Backup, StringComparison.Ordinal))
                 .Select(warning => OfWarning(snapshot.Status, warning)),
             .. OfBackups(snapshot),
+            .. snapshot.Status.ClockWarnings.Select(OfClock),
         ];
 
     private static IEnumerable<Advice> OfDisks(MemberStatus s)
@@ -92,6 +93,15 @@ internal static class ResourceAdvice
             ]
         );
     }
+
+    private static Advice OfClock(string warning) =>
+        new(
+            "clock",
+            Warning,
+            Capitalize(warning),
+            "reference/faults.md#wall-clocks",
+            [new("Synchronize the clocks of all members, for example with NTP. No restart is needed.")]
+        );
 
     private static Advice OfWarning(MemberStatus s, string warning)
     {

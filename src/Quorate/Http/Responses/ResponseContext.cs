@@ -43,6 +43,7 @@ internal abstract record ResponseJson;
 [JsonSerializable(typeof(PageJson))]
 [JsonSerializable(typeof(PrimitiveJson))]
 [JsonSerializable(typeof(PrimitivePageJson))]
+[JsonSerializable(typeof(MemoryUsageJson))]
 [JsonSerializable(typeof(QueueDepthJson))]
 [JsonSerializable(typeof(QueueDetailsJson))]
 [JsonSerializable(typeof(QueueListingJson))]

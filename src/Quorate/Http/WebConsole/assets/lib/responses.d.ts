@@ -373,6 +373,18 @@ export interface MemberView {
   connections: number | null;
 }
 
+export interface MemoryPart {
+  name: string;
+  bytes: number;
+}
+
+export interface MemoryUsage {
+  member: number;
+  budget: number;
+  used: number;
+  parts: MemoryPart[];
+}
+
 export interface Message {
   missed: number;
   value?: unknown;
@@ -612,6 +624,7 @@ export interface Status {
   membershipWarnings: string[];
   memoryWarnings: string[];
   resourceWarnings: string[];
+  clockWarnings: string[];
   historyConflicts: string[];
   certificateExpiry: string | null;
   withoutVote: number[];

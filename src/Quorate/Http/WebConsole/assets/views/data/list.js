@@ -11,6 +11,7 @@ import { CreateButton } from '../maps/create.js';
 import { readPage } from '../maps/requests.js';
 import { Footer, NoMatches, Search, searchOf, textMatches } from '../maps/search.js';
 import { kinds } from './kinds.js';
+import { MemoryUsage } from './memory.js';
 
 /** @typedef {import('../../lib/responses.js').Primitive & {group: string}} Listed */
 
@@ -53,5 +54,6 @@ export function PrimitiveList({ params, status, onlyMaps }) {
             : h(Empty, { title: `No ${noun}s to show` }, `A ${noun} is listed if it has entries and you have permission to read it.`),
         }),
         h(Footer, { page, one: noun }),
-      ])));
+      ])),
+    !onlyMaps && h(MemoryUsage, null));
 }

@@ -28,10 +28,11 @@ export function PrimitivePage({ id, params }) {
   const poll = usePoll(signal =>
     requestJson('api/primitives', { query: { group, kind, prefix: name, limit: 1, partial: true }, signal }), [id]);
   const found = poll.data?.primitives.find(one => one.name === name);
-  const mayDelete = kind !== 'id-generator' && kind !== 'barrier';
+  const mayDelete = kind !== 'id-generator' && kind !== 'barrier', mayPurge = kind === 'id-generator' || kind === 'log';
   return h(Fragment, null,
     h(PageHeader, { title: h(Name, { text: name }), description: layout.note, trail: [{ label: 'All data', href: href('data') }] },
-      mayDelete && h(Button, { kind: 'danger', disabled: !found, onClick: () => confirmDelete(id) }, 'Delete')),
+      mayDelete && h(Button, { kind: 'danger', disabled: !found, onClick: () => confirmDelete(id) }, 'Delete'),
+      mayPurge && h(Button, { kind: 'danger', disabled: !found, onClick: () => confirmDelete(id, true) }, 'Purge')),
     loaded(poll, page => h(Card, null, !found && !page.unavailable?.length
       ? h(Empty, { title: `This ${kindText(kind)} is empty` }, 'It stores nothing, or you have no permission to read it.')
       : h(Facts, {
@@ -72,11 +73,12 @@ const keyCell = ({ key, keyType }) => [key && h(Name, { text: key }), keyType ==
 const previewOf = ({ preview = '', size }) => h(ValuePreview, { bytes: fromBase64(preview), size });
 
 /** @param {PrimitiveId} id */
-const confirmDelete = ({ group, kind, name }) => confirmAction({
+const confirmDelete = ({ group, kind, name }, purge = false) => confirmAction({
   title: `Delete this ${kindText(kind)}?`, action: 'Delete',
-  body: h('p', null, 'All data of ', h('strong', null, h(Name, { text: name })), ' will be removed. This cannot be undone.'),
+  body: h('p', null, 'All data of ', h('strong', null, h(Name, { text: name })), ' will be removed. This cannot be undone.',
+    purge && ' If the name is used again, its numbers repeat.'),
   run: async () => {
-    await request('api/primitives/', { method: 'DELETE', query: { group, name: kind, key: name } });
+    await request('api/primitives/', { method: 'DELETE', query: { group, name: kind, key: name, purge } });
     toast(`Deleted the ${kindText(kind)}.`);
     navigate('data');
   },
