@@ -18,6 +18,9 @@ internal sealed class TlsSession(SslStream stream, TlsTransport transport) : IDi
     private MessageBoundaries? _boundaries;
     private bool _hasEnded;
 
+    /// <summary>The number of bytes at the start of the next write whose records already wait for the socket.</summary>
+    private int _encrypted;
+
     /// <summary>Gets the reason for a Failed result.</summary>
     public CloseReason? Failure { get; private set; }
 
@@ -54,14 +57,21 @@ internal sealed class TlsSession(SslStream stream, TlsTransport transport) : IDi
             : Failed;
     }
 
-    /// <summary>Encrypts and sends until the socket is full. Returns the number of bytes that it has taken, or Failed.</summary>
+    /// <summary>Encrypts and sends until the socket is full. The next call must begin with the remaining bytes.</summary>
+    /// <returns>The number of bytes whose records the socket has taken, or Failed.</returns>
     public int Write(ReadOnlyMemory<byte> bytes)
     {
         try
         {
             int taken = 0;
-            for (int count; transport.TrySend() && (count = Math.Min(bytes.Length - taken, BatchBytes)) > 0; taken += count)
-                Encrypt(bytes.Slice(taken, count));
+            while (transport.TrySend())
+            {
+                taken += _encrypted;
+                _encrypted = Math.Min(bytes.Length - taken, BatchBytes);
+                if (_encrypted == 0)
+                    break;
+                Encrypt(bytes.Slice(taken, _encrypted));
+            }
             return taken;
         }
         catch (Exception broken) when (IsTransportError(broken))

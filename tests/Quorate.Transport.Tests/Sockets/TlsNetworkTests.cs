@@ -171,6 +171,41 @@ public sealed class TlsNetworkTests : IDisposable
         stalled.ForEach(socket => socket.Dispose());
     }
 
+    /// <summary>Limits on unsent bytes and the replay of a recording rely on this.</summary>
+    [Fact]
+    public void Encrypted_bytes_count_as_unsent_until_the_socket_has_taken_them()
+    {
+        using var host = new TestHost("epoll");
+        host.Loop.Start();
+        var tls = CreateTlsNetwork(host, new TlsFiles(_authority.Issue("server")));
+        SocketConnection server = null!;
+        string address = host.Invoke(() => tls.Listen("127.0.0.1:0", connection =>
+            {
+                server = (SocketConnection)connection;
+                return DelegateOwner.Echo();
+            }));
+        using var stream = Connect(address, _authority.File);
+        Assert.True(Echoes(stream, [1]));
+        byte[] piece = [.. Enumerable.Range(0, 50_000).Select(static i => (byte)i)];
+
+        var (pieces, unsent) = host.Invoke(() =>
+        {
+            int count = 0;
+            for (; !server.WantsWrite; count++)
+            {
+                server.Output.Bytes(piece);
+                server.SendMarked();
+            }
+            server.Close();
+            return (count, server.Unsent);
+        });
+
+        Assert.Equal(piece.Length, unsent);
+        using var all = new MemoryStream();
+        stream.CopyTo(all);
+        Assert.Equal((pieces * piece.Length, pieces), ((int)all.Length, all.ToArray().AsSpan().Count(piece)));
+    }
+
     [Fact]
     public void Bytes_sent_before_a_close_arrive()
     {
