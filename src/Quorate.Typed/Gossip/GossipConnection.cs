@@ -258,6 +258,16 @@ internal sealed class GossipConnection(Member member, ClientResources shares, Go
         own.Flush();
     }
 
+    /// <summary>Closes with the code Busy, from which the client learns that its unanswered writes had no effect.</summary>
+    internal void CloseWithoutGroup()
+    {
+        int start = Begin(own.Output, GossipFrame.Watch, 0);
+        own.Output.Byte((byte)AnswerCode.Busy);
+        own.Output.Text(Groups!.UnavailableReasonOf(_group) ?? Deleted);
+        TypedFrames.End(own.Output, start);
+        Close();
+    }
+
     private string Deleted => $"the group \"{_group}\" was deleted";
 
     private static int Begin(ByteWriter into, GossipFrame kind, long id)
@@ -309,7 +319,9 @@ internal sealed class GossipConnection(Member member, ClientResources shares, Go
             : (AnswerCode.Busy, $"this member is not serving, so it does not know yet whether the group \"{_group}\" exists");
         AnswerHello(id, code, reason);
         _isHandshakeDone = code == AnswerCode.Done;
-        if (!_isHandshakeDone)
+        if (_isHandshakeDone)
+            port.Serve(this);
+        else
             Close();
     }
 

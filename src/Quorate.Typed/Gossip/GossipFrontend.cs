@@ -8,7 +8,9 @@ internal sealed class GossipFrontend(Member member, AccessGate gate, ClientResou
 {
     private readonly List<GossipWatch> _watches = [];
     private readonly List<GossipConnection> _metered = [];
+    private readonly List<GossipConnection> _served = [];
     private long _changes;
+    private long _groupChanges;
 
     public IConnectionOwner? Accept(Connection connection)
     {
@@ -34,15 +36,32 @@ internal sealed class GossipFrontend(Member member, AccessGate gate, ClientResou
         NextWake = Math.Min(NextWake, watch.Deadline);
     }
 
-    public void Forget(GossipConnection client) => _watches.RemoveAll(w => w.Client == client);
+    /// <summary>Keeps a connection until it closes or its group is deleted.</summary>
+    public void Serve(GossipConnection client) => _served.Add(client);
+
+    public void Forget(GossipConnection client)
+    {
+        _served.Remove(client);
+        _watches.RemoveAll(w => w.Client == client);
+    }
 
     /// <summary>Updates the memory charge of a connection in each turn, until its buffers are empty.</summary>
     public void Meter(GossipConnection client) => _metered.Add(client);
 
-    /// <summary>Answers the watches that have changes or have timed out. All other requests are answered when they are read.</summary>
     public void Poll(Instant now)
     {
         _metered.RemoveAll(static client => !client.Recharge());
+        AnswerWatches(now);
+        if (Groups is not { } groups || groups.GroupChanges == _groupChanges)
+            return;
+        _groupChanges = groups.GroupChanges;
+        foreach (var client in _served.FindAll(static client => client.Core is null))
+            client.CloseWithoutGroup();
+    }
+
+    /// <summary>Answers the watches that have changes or have timed out. All other requests are answered when they are read.</summary>
+    private void AnswerWatches(Instant now)
+    {
         if (_watches.Count == 0)
             NextWake = Instant.Never; // the last watch has left with its connection
         if (_watches.Count == 0 || Groups is not { } groups || (groups.Changes == _changes && now.Micros < NextWake))

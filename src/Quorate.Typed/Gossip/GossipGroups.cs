@@ -17,7 +17,6 @@ internal sealed class GossipGroups(IGossipHost host, GossipLimits limits) : IGos
     private GossipPeer[] _peers = [];
     private GossipSendQueue[] _queues = [];
     private GossipGroup[] _all = []; // the same groups, to be walked in each turn without allocating
-    private long _groupChanges;
     private bool _isRetiring;
     private bool _isStopped;
 
@@ -45,12 +44,15 @@ internal sealed class GossipGroups(IGossipHost host, GossipLimits limits) : IGos
         }
     }
 
+    /// <summary>Gets how often the list of groups has changed.</summary>
+    public long GroupChanges { get; private set; }
+
     /// <summary>Gets a number that differs whenever a watched entry or a group has changed.</summary>
     public long Changes
     {
         get
         {
-            long changes = _groupChanges;
+            long changes = GroupChanges;
             foreach (var group in _all)
                 changes = unchecked(changes + (group.Core?.State.Changed.End ?? 0));
             return changes;
@@ -254,7 +256,7 @@ internal sealed class GossipGroups(IGossipHost host, GossipLimits limits) : IGos
 
     private void Review(IReadOnlyList<(string Name, uint Epoch)> present)
     {
-        _groupChanges++;
+        GroupChanges++;
         foreach (var group in _all)
             if (!present.Contains((group.Name, group.Epoch)))
                 _groups.Remove(group.Name);
