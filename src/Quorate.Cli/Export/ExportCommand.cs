@@ -50,7 +50,7 @@ internal sealed class ExportCommand
     private Task<int> ExportAsync(ParseResult parsed, OutputFile file, CancellationToken interrupted) =>
         _client.RunAsync(parsed, async client =>
         {
-            var (entries, skipped) = await Task.Run(() => WriteAsync(parsed, (ConnectedClient)client, file.Stream)).WaitAsync(interrupted);
+            var (entries, skipped) = await Task.Run(() => WriteAsync(parsed, (ConnectedClient)client, file)).WaitAsync(interrupted);
             file.Commit();
             await file.Summary.WriteLineAsync(
                 _client.IsJson(parsed)
@@ -60,11 +60,11 @@ internal sealed class ExportCommand
             return 0;
         });
 
-    private async Task<(long Entries, long Skipped)> WriteAsync(ParseResult parsed, ConnectedClient client, Stream output)
+    private async Task<(long Entries, long Skipped)> WriteAsync(ParseResult parsed, ConnectedClient client, OutputFile output)
     {
         var (map, group, path) = _source.Of(parsed);
         group ??= GroupRow.DefaultName;
-        using var file = new ExportWriter(output, Console.Error, path is null ? "group" : "path", path ?? group);
+        using var file = new ExportWriter(output.Stream, output.Notes, path is null ? "group" : "path", path ?? group);
         if (path is not null)
         {
             await using var session = _source.CreateSession(parsed, client);

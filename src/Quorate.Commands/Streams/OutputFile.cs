@@ -21,7 +21,10 @@ internal sealed class OutputFile : IDisposable
     public bool IsTerminal => Stream is OutputStream { IsTerminal: true };
 
     /// <summary>Gets the writer for the command's summary, which must not mix with the data.</summary>
-    public TextWriter Summary => IsStandardOutput ? Console.Error : Console.Out;
+    public TextWriter Summary => IsStandardOutput ? Notes : Console.Out;
+
+    /// <summary>Gets standard error, unless it is a terminal that also receives the data, and whose output may be captured.</summary>
+    public TextWriter Notes => IsTerminal && !Console.IsErrorRedirected ? TextWriter.Null : Console.Error;
 
     public static string NameOf(string path) => path == StandardOutput ? "standard output" : path;
 

@@ -29,6 +29,14 @@ public sealed class StreamTests(StreamTests.Data data) : IClassFixture<StreamTes
             _bash.Run("timeout 20 quorate " + command)
         );
 
+    [Fact]
+    public void An_export_through_a_terminal_can_be_loaded()
+    {
+        _bash.Run("script -qec 'quorate export - --map small' /dev/null > file").AssertSuccess();
+
+        _bash.Run("quorate load file --map copied --dry-run").AssertSuccess();
+    }
+
     /// <summary>The reader takes what the first write has delivered, and exits.</summary>
     [Theory]
     [InlineData("status", "╯")]
