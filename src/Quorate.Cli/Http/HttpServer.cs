@@ -25,9 +25,6 @@ internal sealed class HttpServer(KestrelServer server, ServiceProvider services)
     /// <summary>Unread input of one connection. The default of 1 MiB would let all connections together hold 512 MiB.</summary>
     private const int ReadBufferBytes = 64 * 1024;
 
-    /// <summary>Fits the longest name and two of the longest keys (prefix and from), with every byte percent-encoded.</summary>
-    private const int RequestLineBytes = 32 * 1024;
-
     private readonly CancellationTokenSource _stopping = new();
 
     /// <summary>Gets the HOST:PORT that the server is bound to.</summary>
@@ -59,7 +56,7 @@ internal sealed class HttpServer(KestrelServer server, ServiceProvider services)
         var options = new KestrelServerOptions { ApplicationServices = services, AddServerHeader = false };
         options.Limits.MaxRequestBodySize = RequestBody.DroppedBytes; // also limits a request that is rejected unread
         options.Limits.MaxRequestBufferSize = ReadBufferBytes;
-        options.Limits.MaxRequestLineSize = RequestLineBytes;
+        options.Limits.MaxRequestLineSize = RequestLineLimit.Bytes;
         if (IPAddress.TryParse(address.Host, out var host))
             options.Listen(ListenSockets.Supported(host), address.Port, Configure);
         else

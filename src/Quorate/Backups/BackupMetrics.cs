@@ -14,12 +14,12 @@ internal static class BackupMetrics
         new("quorate.backup.failures", "{backup}", "scheduled backups that failed since startup", true, s => s.Failures),
     ];
 
-    public static void AddTo(Meter meter, QuorateMember member, KeyValuePair<string, object?> tag)
+    public static void AddTo(Meter meter, QuorateMember member, Func<KeyValuePair<string, object?>> tag)
     {
         foreach (var metric in Table)
         {
             IEnumerable<Measurement<double>> Measure() =>
-                member.Backups is { IsActive: true } schedule ? [new(metric.Read(schedule), tag)] : [];
+                member.Backups is { IsActive: true } schedule ? [new(metric.Read(schedule), tag())] : [];
             if (metric.IsCounter)
                 meter.CreateObservableCounter(metric.Name, Measure, metric.Unit, metric.Description);
             else

@@ -49,10 +49,10 @@ internal sealed class LatencyMetric(string name, string description, params Late
         }
     }
 
-    public void AddTo(Meter meter, KeyValuePair<string, object?> member, MemberRunner runner)
+    public void AddTo(Meter meter, Func<KeyValuePair<string, object?>> member, MemberRunner runner)
     {
         KeyValuePair<string, object?>[] Tags(Series one, params KeyValuePair<string, object?>[] more) =>
-            [member, .. one.Labels.Select(static label => KeyValuePair.Create("quorate." + label.Name, (object?)label.Value)), .. more];
+            [member(), .. one.Labels.Select(static label => KeyValuePair.Create("quorate." + label.Name, (object?)label.Value)), .. more];
         meter.CreateObservableCounter(
             name + ".bucket",
             () =>

@@ -28,9 +28,10 @@ internal sealed class MetricFamily<T>(MetricLabel<T>[] labels, MetricDefinition<
         }
     }
 
-    public void AddTo(Meter meter, KeyValuePair<string, object?> member, Func<IReadOnlyList<T>> items)
+    public void AddTo(Meter meter, Func<KeyValuePair<string, object?>> member, Func<IReadOnlyList<T>> items)
     {
-        KeyValuePair<string, object?>[] Tags(T item) => [member, .. labels.Select(l => KeyValuePair.Create(l.Tag, (object?)l.Read(item)))];
+        KeyValuePair<string, object?>[] Tags(T item) =>
+            [member(), .. labels.Select(l => KeyValuePair.Create(l.Tag, (object?)l.Read(item)))];
         foreach (var gauge in gauges)
             meter.CreateObservableGauge(
                 gauge.Name,

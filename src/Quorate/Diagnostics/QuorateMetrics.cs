@@ -140,11 +140,11 @@ public sealed class QuorateMetrics : IDisposable
     public QuorateMetrics(QuorateMember member, IMeterFactory? factory = null)
     {
         _meter = factory?.Create(new MeterOptions(MeterName)) ?? new Meter(MeterName, QuorateVersion.Text);
-        var tag = new KeyValuePair<string, object?>("quorate.replica.id", member.Options.Id);
+        var tag = () => new KeyValuePair<string, object?>("quorate.replica.id", member.Options.Id); // it changes when an instance joins
         foreach (var definition in s_metrics)
         {
             string? unit = definition.Unit.Length == 0 ? null : definition.Unit;
-            Measurement<double> Measure() => new(definition.Read(member.Metrics), tag);
+            Measurement<double> Measure() => new(definition.Read(member.Metrics), tag());
             if (definition.IsCounter)
                 _meter.CreateObservableCounter(definition.Name, Measure, unit, definition.Description);
             else
@@ -153,7 +153,7 @@ public sealed class QuorateMetrics : IDisposable
         Backups.BackupMetrics.AddTo(_meter, member, tag);
         _meter.CreateObservableGauge(
             LevelMetric.Name,
-            () => new Measurement<int>(LevelMetric.Of(member), tag),
+            () => new Measurement<int>(LevelMetric.Of(member), tag()),
             null,
             LevelMetric.Description
         );
@@ -169,7 +169,7 @@ public sealed class QuorateMetrics : IDisposable
             latency.AddTo(_meter, tag, runner);
         _meter.CreateObservableGauge(
             "quorate.fsync.pending",
-            () => new Measurement<double>(runner.PendingSync.TotalSeconds, tag),
+            () => new Measurement<double>(runner.PendingSync.TotalSeconds, tag()),
             "s",
             PendingSyncDescription
         );
@@ -180,7 +180,7 @@ public sealed class QuorateMetrics : IDisposable
                     .Metrics.ProtocolValues.Where(w => w.Text is null)
                     .Select(w => new Measurement<double>(
                         w.Value,
-                        tag,
+                        tag(),
                         new("quorate.protocol.name", member.Options.Protocol),
                         new("quorate.protocol.figure", w.Name)
                     )),
@@ -189,23 +189,24 @@ public sealed class QuorateMetrics : IDisposable
     }
 
     /// <summary>Adds the instruments for connections to other members.</summary>
-    private void AddLinks(QuorateMember member, KeyValuePair<string, object?> tag)
+    private void AddLinks(QuorateMember member, Func<KeyValuePair<string, object?>> tag)
     {
         _meter.CreateObservableGauge(
             "quorate.members.voting",
-            () => new Measurement<int>(member.Metrics.Links.Voting, tag),
+            () => new Measurement<int>(member.Metrics.Links.Voting, tag()),
             "{member}",
             "voting members of the cluster"
         );
         _meter.CreateObservableGauge(
             "quorate.members.linked",
-            () => new Measurement<int>(member.Metrics.Links.VotingLinked, tag),
+            () => new Measurement<int>(member.Metrics.Links.VotingLinked, tag()),
             "{member}",
             "voting members connected to this member, including itself"
         );
         _meter.CreateObservableGauge(
             "quorate.member.linked",
-            () => member.Metrics.Links.Others.Select(o => new Measurement<int>(o.Linked ? 1 : 0, tag, new("quorate.member.id", (int)o.Id))),
+            () =>
+                member.Metrics.Links.Others.Select(o => new Measurement<int>(o.Linked ? 1 : 0, tag(), new("quorate.member.id", (int)o.Id))),
             null,
             "1 while this member is connected to the other member"
         );

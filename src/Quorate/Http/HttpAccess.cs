@@ -187,8 +187,10 @@ internal sealed class HttpAccess(bool anyone, OperatorKey key, IReadOnlyCollecti
         var headers = context.Request.Headers;
         bool isLocal =
             connection.RemoteIpAddress is not { } caller || IPAddress.IsLoopback(caller) || caller.Equals(connection.LocalIpAddress);
-        return isLocal && !s_proxyHeaders.Any(headers.ContainsKey);
+        return isLocal && !IsForwarded(headers);
     }
+
+    public static bool IsForwarded(IHeaderDictionary headers) => s_proxyHeaders.Any(headers.ContainsKey);
 
     private string KeyLocationFor(HttpContext context) => KeyFileFor(context) ?? $"{Path.GetFileName(key.File)} in the data directory";
 

@@ -1,8 +1,11 @@
 using Microsoft.AspNetCore.Hosting.Server;
 using Microsoft.AspNetCore.Hosting.Server.Features;
 using Microsoft.AspNetCore.Routing;
+using Microsoft.AspNetCore.Server.Kestrel.Core;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
+using Microsoft.Extensions.Options;
+using Quorate.Hosting;
 using Quorate.Http;
 using Quorate.Shell;
 
@@ -52,6 +55,8 @@ public static class QuorateEndpoints
         foreach (var route in MemberHttp.RoutesOf(member))
             group.MapMethods(route.Path, route.Methods, route.Handler).WithDisplayName("quorate " + route.DisplayPath);
         AdvertiseAddress(endpoints, member, path);
+        if (endpoints.ServiceProvider.GetService<IOptions<KestrelServerOptions>>() is { } kestrel)
+            RequestLineLimit.ApplyTo(kestrel.Value.Limits, MemberRunner.Of(member).EventLog);
         // At the root, the application's own routes, such as / or /health, take precedence.
         if (path.Length == 0)
             ((IEndpointConventionBuilder)group).Add(static endpoint => ((RouteEndpointBuilder)endpoint).Order = 1);
