@@ -5,6 +5,9 @@ internal sealed class Commands(QuorateClient client, CancellationToken stopping)
 {
     private readonly List<object> _kept = [];
 
+    /// <summary>Gets or sets the function that asks an embedded member for its status.</summary>
+    public Func<Task>? ReadStatus { get; set; }
+
     public void ReadInput()
     {
         for (int number = 1; Console.ReadLine() is { } line; number++)
@@ -32,6 +35,9 @@ internal sealed class Commands(QuorateClient client, CancellationToken stopping)
             ["lead", var name] => Keep(LeadAsync(name)),
             ["follow", var map] => Keep(FollowAsync(map)),
             ["work", var queue] => Keep(WorkAsync(queue)),
+            ["status"] => ReadStatus!(),
+            ["soak", var groups, var connectionString] => Soak.RunAsync(client, connectionString, int.Parse(groups)),
+            ["measure"] => Task.Run(static () => Print(Usage.Describe())),
             _ => throw new ArgumentException("There is no such command.", nameof(command)),
         };
 

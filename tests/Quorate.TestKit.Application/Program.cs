@@ -22,6 +22,9 @@ var commands = new Commands(
     host.Services.GetRequiredService<QuorateClient>(),
     host.Services.GetRequiredService<IHostApplicationLifetime>().ApplicationStopping
 );
+#if NET10_0_OR_GREATER
+commands.ReadStatus = () => host.Services.GetRequiredService<Quorate.Shell.QuorateMember>().StatusAsync();
+#endif
 new Thread(commands.ReadInput) { IsBackground = true }.Start();
 new Announcement("started").Print();
 await host.WaitForShutdownAsync();

@@ -159,7 +159,7 @@ public sealed class TwoPhaseCommit : IAsyncDisposable
             throw new QuorateOutcomeUnknownException($"Transaction {transaction} was already submitted, or is too old to commit.");
         var answer = new TaskCompletionSource<(AnswerKind Kind, string? Reason)>(TaskCreationOptions.RunContinuationsAsynchronously);
         var request = new CommitRequest(id, [.. all.Select(static r => new ReplicaId((byte)r))]);
-        _eventLoop.Post(() => _turn.Commit(request, (kind, reason) => answer.TrySetResult((kind, reason))));
+        _eventLoop.Post(() => _turn.Commit(request, (kind, reason) => answer.Complete((kind, reason))));
         await Task.WhenAny(answer.Task, _ended.Task).WaitAsync(cancellationToken).ConfigureAwait(false);
         if (!answer.Task.IsCompleted)
             throw new QuorateOutcomeUnknownException($"This process stopped before the outcome of {transaction} was known.");

@@ -248,7 +248,7 @@ internal sealed class MemberRunner : IAsyncDisposable
         if (Stop.IsDraining && Instance?.Access.Entry is { } last)
             instance.Access.Continue(last, BootClock.Micros());
         Options.Id = 0;
-        _instance = new InstanceTurn(instance, () => StartMember(OpenMember())) { StoodBy = () => _ready.TrySetResult() };
+        _instance = new InstanceTurn(instance, () => StartMember(OpenMember())) { StoodBy = () => _ready.Complete() };
         _eventLoop = NewEventLoop(_instance, "quorate");
         _turn = null; // releases the data of a former member
         _instance.TryStartMember();
@@ -264,8 +264,8 @@ internal sealed class MemberRunner : IAsyncDisposable
         Options.Id = Instance?.Id.Value ?? Options.Id;
         var turn = _kind.Open();
         turn.History = History;
-        turn.Served = () => _serving.TrySetResult();
-        turn.BecameReady = () => _ready.TrySetResult();
+        turn.Served = () => _serving.Complete();
+        turn.BecameReady = () => _ready.Complete();
         return _turn = turn;
     }
 
@@ -396,7 +396,7 @@ internal sealed class MemberRunner : IAsyncDisposable
     )
     {
         var answer = new TaskCompletionSource<T>(TaskCreationOptions.RunContinuationsAsynchronously);
-        Post(member => query(member, a => answer.TrySetResult(a)), e => answer.TrySetException(e));
+        Post(member => query(member, answer.Complete), answer.Fail);
         var first = await Task.WhenAny(answer.Task, _ended.Task, Task.Delay(timeout, cancellationToken)).ConfigureAwait(false);
         if (first == answer.Task)
             return (true, await answer.Task.ConfigureAwait(false));

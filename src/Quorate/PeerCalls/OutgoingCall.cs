@@ -1,3 +1,5 @@
+using Quorate.Hosting;
+
 namespace Quorate.PeerCalls;
 
 /// <summary>Sends one request to a peer port, and receives the reply.</summary>
@@ -43,7 +45,7 @@ internal sealed class OutgoingCall<TRequest, TReply>(CallProtocol<TRequest, TRep
         if (!protocol.Reply.TryRead(bytes, out var reply))
             return 0;
         _connection = null;
-        _outcome.TrySetResult((reply, CloseReason.Other("it sent unrecognized data")));
+        _outcome.Complete((reply, CloseReason.Other("it sent unrecognized data")));
         connection.Close();
         return bytes.Length;
     }
@@ -51,7 +53,7 @@ internal sealed class OutgoingCall<TRequest, TReply>(CallProtocol<TRequest, TRep
     public void OnClosed(Connection connection, CloseReason reason)
     {
         _connection = null;
-        _outcome.TrySetResult((null, reason));
+        _outcome.Complete((null, reason));
     }
 
     private void Connect(INetwork network, string address)
@@ -62,7 +64,7 @@ internal sealed class OutgoingCall<TRequest, TReply>(CallProtocol<TRequest, TRep
         }
         catch (NetworkException failure)
         {
-            _outcome.TrySetResult((null, failure.Reason));
+            _outcome.Complete((null, failure.Reason));
         }
     }
 }

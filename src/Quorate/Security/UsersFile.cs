@@ -67,7 +67,7 @@ internal sealed class UsersFile : IUsers
     public async Task<LoginResult> VerifyAsync(string name, User? user, string password, CancellationToken cancellationToken)
     {
         var result = new TaskCompletionSource<LoginResult>(TaskCreationOptions.RunContinuationsAsynchronously);
-        var check = new PasswordCheck(name, user, password, result.SetResult);
+        var check = new PasswordCheck(name, user, password, result.Complete);
         _verifier.Verify(check);
         try
         {

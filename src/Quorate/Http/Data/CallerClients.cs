@@ -44,7 +44,7 @@ internal sealed class CallerClients(QuorateMember member, ClientRoute route) : I
     {
         var clients = new UserClients<ConnectedClient>(user => Connect(user.Name, users.Http.DelegatedPassword), TimeProvider.System);
         void Sweep(object? state) => clients.Sweep(users.FindForSignIn);
-        users.Changed += () => ThreadPool.QueueUserWorkItem(Sweep);
+        users.Changed += () => PoolHandoff.Run<WaitCallback>(Sweep, static sweep => ThreadPool.QueueUserWorkItem(sweep));
         _sweeper = new Timer(Sweep, null, s_sweepInterval, s_sweepInterval);
         return clients;
     }

@@ -54,14 +54,14 @@ internal sealed class TreeQueries(QuorateMember member)
                     try
                     {
                         if (Interlocked.Increment(ref claims) == 1)
-                            done.SetResult(step(running));
+                            done.Complete(step(running));
                     }
                     catch (BadHttpRequestException refusal)
                     {
-                        done.SetException(refusal);
+                        done.Fail(refusal);
                     }
                 },
-                _ => done.SetException(ZnodeErrors.NotServing())
+                _ => done.Fail(ZnodeErrors.NotServing())
             );
         await ((Task)done.Task.WaitAsync(s_timeout)).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         if (Interlocked.Increment(ref claims) == 1)
