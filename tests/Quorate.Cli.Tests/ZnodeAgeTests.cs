@@ -49,7 +49,7 @@ public sealed class ZnodeAgeTests
             (await http.GetStringAsync("api/status")).Contains("in the future", StringComparison.Ordinal)
         );
         await cluster.WaitUntilAsync(async () =>
-            (await http.GetStringAsync("metrics")).Contains("log_ahead_seconds 7", StringComparison.Ordinal)
+            (await http.GetStringAsync("metrics")).Contains("log_ahead_seconds{id=\"1\"} 7", StringComparison.Ordinal)
         );
         CreateTtlNode(port, "/later", 600_000);
         long created = new JuteReader(Call(port, Op.Exists, Op.PathWatch("/later", watch: false)).Body).Stat().Ctime;
