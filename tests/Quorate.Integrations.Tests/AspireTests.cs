@@ -36,6 +36,7 @@ public sealed class AspireTests
         var grain = silo.Services.GetRequiredService<IGrainFactory>().GetGrain<ITallyGrain>(0);
         Assert.Equal(1, await grain.Add());
         await grain.StartReminder();
+        await silo.StopAsync();
         var link = (await app.ResourceNotifications.WaitForResourceHealthyAsync("store")).Snapshot.Urls.Single(static url =>
             url.DisplayProperties.DisplayName == "Console"
         );

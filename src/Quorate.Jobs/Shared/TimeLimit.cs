@@ -1,8 +1,8 @@
 namespace Quorate.Integrations;
 
 /// <summary>
-/// Limits waits without endangering a process that is out of memory. The framework's <c>WaitAsync</c> and <c>CancelAfter</c> allocate in
-/// a timer's callback, where an exception ends the process.
+/// Limits waits without endangering a process that is out of memory. The framework's <c>WaitAsync</c>, <c>WhenAny</c> and
+/// <c>CancelAfter</c> can allocate in a timer's callback, where an exception ends the process.
 /// </summary>
 internal sealed class TimeLimit : IDisposable
 {
@@ -26,10 +26,26 @@ internal sealed class TimeLimit : IDisposable
     /// <summary>Waits until a task ends, the time runs out, or the token is canceled. None of these throws.</summary>
     public static async Task WaitAsync(Task task, TimeSpan timeout, CancellationToken cancellationToken, TimeProvider? time = null)
     {
-        using var ended = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
-        var delay = Task.Delay(timeout, time ?? TimeProvider.System, ended.Token);
-        if (await Task.WhenAny(task, delay).ConfigureAwait(false) != delay)
+        var woken = new TaskCompletionSource(); // queuing the continuation could allocate too
+        using var ended = new CancellationTokenSource();
+        using var canceled = cancellationToken.UnsafeRegister(Wake, woken);
+        using var timer = (time ?? TimeProvider.System).CreateTimer(Wake, woken, timeout, Timeout.InfiniteTimeSpan);
+        _ = task.ContinueWith(
+            static (_, state) => Wake(state),
+            woken,
+            ended.Token,
+            TaskContinuationOptions.ExecuteSynchronously,
+            TaskScheduler.Default
+        );
+        await woken.Task.ConfigureAwait(false);
+        try
+        {
             ended.Cancel();
+        }
+        catch (Exception failure) when (failure is OutOfMemoryException or { InnerException: OutOfMemoryException })
+        {
+            return; // the continuation then stays until the task ends
+        }
     }
 
     public void Dispose()
@@ -37,6 +53,8 @@ internal sealed class TimeLimit : IDisposable
         _timer.Dispose();
         _source.Dispose();
     }
+
+    private static void Wake(object? woken) => ((TaskCompletionSource)woken!).TrySetResult();
 
     private void Expire()
     {
