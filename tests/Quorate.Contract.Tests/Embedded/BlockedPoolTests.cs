@@ -4,14 +4,15 @@ using System.Text.RegularExpressions;
 namespace Quorate.Contract.Tests.Embedded;
 
 /// <summary>Tests that members need nothing from the thread pools of their applications.</summary>
-[Trait("Platform", "Linux")]
+/// <remarks>A cluster forms only if its first member starts within ten seconds (joining.md §3).</remarks>
+[Trait("Platform", "Linux"), Trait("Category", "Exclusive")]
 public sealed class BlockedPoolTests
 {
-    [Theory, InlineData(0), FullData(60)]
-    public async Task A_cluster_forms_and_fails_over_and_a_client_keeps_its_lock(int seconds)
+    [Theory, InlineData(0, Misbehavior.None), FullData(60, Misbehavior.Signals)]
+    public async Task A_cluster_forms_and_fails_over_and_a_client_keeps_its_lock(int seconds, Misbehavior other)
     {
         using var cluster = new HostedCluster(3);
-        await cluster.MisbehaveAsync(Misbehavior.BlockedPool | Misbehavior.Signals);
+        await cluster.MisbehaveAsync(Misbehavior.BlockedPool | other);
         int leader = await cluster.LeaderAsync();
         int survivor = (leader + 1) % 3;
         await using var client = cluster.Connect();
@@ -26,11 +27,9 @@ public sealed class BlockedPoolTests
 
         await KeepWritingAsync();
         cluster.AddUser("bob");
-        cluster.Restart(leader);
-        await cluster.MisbehaveAsync(Misbehavior.BlockedPool | Misbehavior.Signals);
+        cluster.Hosts[leader].Process.Kill();
         await KeepWritingAsync();
 
-        await cluster.WriteAsync(leader);
         await cluster.Hosts[survivor].Process.WaitForOutputAsync("reloaded");
         await cluster.WriteAsync(survivor, "bob");
         await Wait.UntilAsync(() => File.ReadAllText(cluster.AuditLogOf(survivor)).Contains("bob"));

@@ -65,12 +65,6 @@ internal sealed class HostedCluster : IDisposable
             log.LastIndexOf(" Leading:", StringComparison.Ordinal) > log.LastIndexOf(" NotLeading:", StringComparison.Ordinal);
     }
 
-    public void Restart(int index)
-    {
-        Hosts[index].Dispose();
-        Hosts[index] = Start(index);
-    }
-
     public void Dispose()
     {
         Array.ForEach(Hosts, static host => host.Dispose());

@@ -86,8 +86,8 @@ public sealed class ShortageTests
         await reading;
     }
 
-    [Theory, InlineData(Misbehavior.NoMemory), FullData(Misbehavior.LowMemory)]
-    [FullData(Misbehavior.NoMemory | Misbehavior.NoDescriptors | Misbehavior.BlockedPool)]
+    [Theory, Trait("Tier", "Full"), InlineData(Misbehavior.NoMemory), InlineData(Misbehavior.LowMemory)]
+    [InlineData(Misbehavior.NoMemory | Misbehavior.NoDescriptors | Misbehavior.BlockedPool)]
     public async Task A_member_that_runs_out_of_memory_stops_its_host_in_order(Misbehavior misbehavior)
     {
         using var cluster = new HostedCluster(1);
