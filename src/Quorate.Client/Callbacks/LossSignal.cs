@@ -100,25 +100,35 @@ internal sealed class LossSignal(ClientLog log) : ReservedWork
             _release = release;
             _hasFired = true;
             ClientThreads.Losses.Post(this);
-            if (_follower is not null)
-                ClientThreads.Losses.Post(_follower);
+            for (var follower = _follower; follower is not null; follower = follower._follower)
+                ClientThreads.Losses.Post(follower);
             if (release is null)
                 Telemetry.Lost();
         }
     }
 
-    /// <summary>Gets a second token, which is canceled right after the first. The callbacks of one cannot delay the other.</summary>
-    public CancellationToken GetSeparateToken()
+    /// <summary>Creates another token, which is canceled right after the first. The callbacks of one cannot delay the other.</summary>
+    public CancellationToken CreateSeparateToken()
     {
         var created = new LossSignal(log) { _leader = this };
         lock (s_armed)
-            return _hasFired ? Token : (_follower ??= created).Token;
+        {
+            (created._follower, _follower) = (_follower, created);
+            return _hasFired ? Token : created.Token;
+        }
     }
 
     public override void Run()
     {
         while (_leader is { Token.IsCancellationRequested: false })
             Thread.Yield(); // another thread has already taken it
+        while (!_source.IsCancellationRequested)
+            Cancel(); // while no thread can start, tiered compilation can make a call throw before it has done anything
+        _release?.Invoke();
+    }
+
+    private void Cancel()
+    {
         try
         {
             _source.Cancel();
@@ -128,7 +138,6 @@ internal sealed class LossSignal(ClientLog log) : ReservedWork
             ThreadPoolRepair.OnFailure(thrown);
             log.Log(LogEvent.ClientLost, 2, "a callback on a grant's Lost token threw an exception: ", thrown.InnerException ?? thrown);
         }
-        _release?.Invoke();
     }
 
     private void Schedule()

@@ -53,7 +53,8 @@ internal sealed class LeaderService<TService>(QuorateElection election, IService
     private static async Task WaitForEndAsync(Leadership term, Task work, CancellationToken over)
     {
         var lost = new TaskCompletionSource();
-        using var losing = term.Lost.UnsafeRegister((_, token) => lost.TrySetCanceled(token), null);
+        var own = term is HeldLeadership ? term.Fence.Waiter!.CreateLostToken() : term.Lost; // a fake has no waiter
+        using var losing = own.UnsafeRegister((_, token) => lost.TrySetCanceled(token), null);
         await Task.WhenAny(lost.Task, work.WaitAsync(over)).Unwrap().ConfigureAwait(false);
         // Keep the leadership after the work is done. Otherwise the next instance would repeat the work.
         await Task.WhenAny(lost.Task, Task.Delay(Timeout.Infinite, over)).Unwrap().ConfigureAwait(false);

@@ -119,7 +119,7 @@ internal sealed partial class ConnectedElection(PartitionClient client, WaitQueu
             if (await EnterAsync(cancellationToken).ConfigureAwait(false) is not { } term)
                 continue;
             await using var given = term.ConfigureAwait(false);
-            using var either = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken, term.Fence.Waiter!.LostForWork);
+            using var either = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken, term.Fence.Waiter!.CreateLostToken());
             if (!term.IsHeld)
                 continue; // it was lost while this method waited for the thread pool
             try

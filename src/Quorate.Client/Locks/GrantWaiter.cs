@@ -42,8 +42,8 @@ internal class GrantWaiter(PartitionClient client, PrimitiveKind kind, string na
 
     public CancellationToken Lost => _lost.Token;
 
-    /// <summary>Gets the token for the work of a RunAsync method, which no callback on <see cref="Lost"/> may delay.</summary>
-    public CancellationToken LostForWork => _lost.GetSeparateToken();
+    /// <summary>Creates a token that stops work at a loss, and that no callback on <see cref="Lost"/> may delay.</summary>
+    public CancellationToken CreateLostToken() => _lost.CreateSeparateToken();
 
     /// <summary>Gets a token that is canceled when the grant is lost or released. Its callbacks may run on the client's thread.</summary>
     public CancellationToken Ended

@@ -42,7 +42,7 @@ public abstract class QuorateLock
         var grant = await AcquireAsync(cancellationToken).ConfigureAwait(false);
         await using var given = grant.ConfigureAwait(false);
         var waiter = (grant as Client.HeldGrant)?.Waiter; // a fake lock has none
-        using var either = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken, waiter?.LostForWork ?? grant.Lost);
+        using var either = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken, waiter?.CreateLostToken() ?? grant.Lost);
         if (waiter is { IsLost: true })
             throw new QuorateLostException(
                 $"The lock \"{Name}\" was lost before the callback could start. The thread pool may be starved."

@@ -138,8 +138,12 @@ internal sealed partial class ConnectedWorkQueue<T>
     private async Task StopWithFenceAsync(CancellationTokenSource stopping)
     {
         var ended = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+        var lost = rows.FenceWaiter?.CreateLostToken() ?? default;
+        using (lost.UnsafeRegister(_ => stopping.Cancel(), null)) // a loss must not wait for the thread pool
         using (rows.FenceEnded.UnsafeRegister(_ => ended.TrySetResult(), null))
-            await ended.Task.WaitAsync(stopping.Token).ConfigureAwait(false);
+            await ended.Task.WaitAsync(stopping.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        if (!ended.Task.IsCompleted && !lost.IsCancellationRequested)
+            stopping.Token.ThrowIfCancellationRequested();
         await stopping.CancelAsync().ConfigureAwait(false);
         throw rows.FenceLost();
     }
@@ -165,7 +169,7 @@ internal sealed partial class ConnectedWorkQueue<T>
     {
         var item = await TakeNextAsync(stopping).ConfigureAwait(false);
         await using var given = item.ConfigureAwait(false);
-        using var either = CancellationTokenSource.CreateLinkedTokenSource(stopping, item.Waiter.LostForWork);
+        using var either = CancellationTokenSource.CreateLinkedTokenSource(stopping, item.Waiter.CreateLostToken());
         if (!item.IsHeld)
             return; // it was lost while this method waited for the thread pool
         try

@@ -254,6 +254,9 @@ internal sealed class DataRows(PartitionClient client, PrimitiveKind kind, strin
     /// <summary>Creates the error for a fenced view whose fence no longer passes.</summary>
     public QuorateLostException FenceLost() => Fence!.Lost(this);
 
+    /// <summary>Gets the waiter of the fence, if this process holds its grant.</summary>
+    public GrantWaiter? FenceWaiter => Fence?.Fence.Waiter;
+
     /// <summary>Completes when the members know the view's fence, if it has one.</summary>
     public Task RegisterFenceAsync(CancellationToken cancellationToken)
     {

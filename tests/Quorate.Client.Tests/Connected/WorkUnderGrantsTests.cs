@@ -55,23 +55,47 @@ public sealed class WorkUnderGrantsTests(MemberFixture member) : IClassFixture<M
     }
 
     [Fact]
-    public async Task A_leader_service_is_stopped_without_the_thread_pool()
+    public async Task A_leader_service_is_stopped_although_the_thread_pool_and_a_callback_are_blocked()
     {
         var builder = Hosts.With(member.Address);
         var calls = new System.Collections.Concurrent.ConcurrentQueue<string>();
         builder.Services.AddSingleton<Action<string>>(calls.Enqueue).AddLeaderService<PlainService>("plain");
+        Leadership term = null!;
+        builder.Services.AddSingleton<Action<Leadership>>(current => term = current);
         using var host = builder.Build();
         await host.StartAsync();
         await Wait.UntilAsync(() => calls.Contains("start"));
 
         await StarvedPool.RunAsync(() =>
         {
+            term.Lost.Register(() => SpinWait.SpinUntil(() => calls.Contains("stop"), Wait.Timeout));
             ((ConnectedClient)host.Services.GetRequiredService<QuorateClient>()).Root.Abandon();
             Wait.Until(() => calls.Contains("stop"));
         });
 
         await Wait.UntilAsync(() => calls.SequenceEqual(["start", "stop", "start"]));
         await host.StopAsync();
+    }
+
+    [Fact]
+    public async Task The_worker_of_a_fenced_queue_is_canceled_without_the_thread_pool()
+    {
+        await using var holder = (ConnectedClient)member.Connect();
+        await using var client = member.Connect();
+        await using var grant = await holder.GetLock("fence").AcquireAsync();
+        var queue = client.GetWorkQueue<int>("fenced").FencedBy(grant);
+        await queue.AddAsync(1);
+        var began = new TaskCompletionSource<CancellationToken>(TaskCreationOptions.RunContinuationsAsynchronously);
+        var running = queue.RunAsync(1, (_, stop) => Task.Delay(began.TrySetResult(stop) ? Timeout.Infinite : 0, stop));
+        var token = await began.Task;
+
+        await StarvedPool.RunAsync(() =>
+        {
+            holder.Root.Abandon();
+            Wait.Until(() => token.IsCancellationRequested);
+        });
+
+        await Assert.ThrowsAsync<QuorateLostException>(() => running);
     }
 
     private static Task RunAsync(QuorateClient client, string kind, Func<Grant, CancellationToken, Task> work, CancellationToken stop)
@@ -85,7 +109,7 @@ public sealed class WorkUnderGrantsTests(MemberFixture member) : IClassFixture<M
         };
     }
 
-    private sealed class PlainService(Action<string> record) : IHostedService
+    private sealed class PlainService(Action<string> record, Action<Leadership> publish, Leadership term) : IHostedService
     {
         public Task StartAsync(CancellationToken cancellationToken) => Record("start");
 
@@ -93,6 +117,7 @@ public sealed class WorkUnderGrantsTests(MemberFixture member) : IClassFixture<M
 
         private Task Record(string call)
         {
+            publish(term);
             record(call);
             return Task.CompletedTask;
         }
