@@ -7,10 +7,11 @@ using Quorate.TestKit.Application;
 
 var builder = Host.CreateEmptyApplicationBuilder(new() { Args = args });
 builder.Logging.AddProvider(new ErrorLogger());
-if (builder.Configuration.GetConnectionString("quorate") is not null)
+bool isClient = builder.Configuration.GetConnectionString("quorate") is not null;
+if (isClient)
     builder.Services.AddQuorateClient();
 #if NET10_0_OR_GREATER
-else
+if (!isClient)
     builder.Services.AddQuorate(builder.Configuration.GetSection("Quorate"));
 if (builder.Configuration["job"] is { } schedule)
     builder.Services.AddQuorateJob<Tick>(schedule);
