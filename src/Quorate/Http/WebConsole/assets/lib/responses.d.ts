@@ -247,6 +247,10 @@ export interface Job {
   pending: number;
   deadLetters: number;
   queue: string;
+  scope?: string;
+  movedTo?: string;
+  instances: number;
+  recentRuns: JobRun[];
 }
 
 export interface JobRun {
