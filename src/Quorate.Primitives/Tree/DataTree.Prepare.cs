@@ -273,9 +273,9 @@ internal sealed partial class DataTree
         if (
             ttl > 0
             && (
-                requester.Sweep.HasLeader
-                    ? _pending.TryGet(hash, path, out _)
-                    : requester.Sweep.IsOutdated(Stat(Find(hash, path)), requester.TimeMillis, ttl)
+                requester.Sweep.HasLeader ? _pending.TryGet(hash, path, out _)
+                : requester.Sweep.SweptZxid is null ? requester.TimeMillis - node.Mtime <= ttl
+                : requester.Sweep.IsOutdated(Stat(Find(hash, path)))
             )
         )
             return TreeError.BadVersion;

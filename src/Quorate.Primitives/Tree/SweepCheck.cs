@@ -5,10 +5,10 @@ namespace Quorate.Primitives.Tree;
 internal readonly record struct SweepCheck(bool HasLeader, long? SweptZxid)
 {
     /// <summary>Determines, without a leader, whether the node may have been renewed after the proposer measured its age.</summary>
-    public bool IsOutdated(in TreeStat node, long timeMillis, long ttlMillis)
+    public bool IsOutdated(in TreeStat node)
     {
         long changed = node.Mzxid;
         Mutants.Swap(Mutant.SweepIgnoresRenewal, ref changed, 0);
-        return SweptZxid is { } swept ? changed > swept : timeMillis - node.Mtime <= ttlMillis;
+        return changed > SweptZxid;
     }
 }
