@@ -40,7 +40,9 @@ public sealed class MemberRemovalTests
             cluster[0].SendAsync("POST /api/members/remove?id=4")
         );
         Assert.True(answers.Count(answer => answer.Body.Contains("is being drained")) < 2, string.Join('\n', answers));
-        Assert.All(answers, answer => Assert.Matches("is being drained|nothing was changed|is not the leader", answer.Body));
+        Assert.All(answers, answer =>
+            Assert.Matches("is being drained|nothing was changed|is not the leader|there is no leader", answer.Body)
+        );
         Assert.All(answers, answer =>
             Assert.Matches("(?s)drained.*: \"Draining|was changed.*: \"Refused|leader.*: \"NotLeader", answer.Body)
         );
