@@ -16,7 +16,7 @@ internal sealed class ClientLog(ILoggerFactory? factory) : IEventLog
 
     public void Log(LogEvent kind, int level, string text) => Log(kind, level, text, null);
 
-    /// <summary>Logs a text, followed by an exception. It never throws or blocks.</summary>
+    /// <summary>Logs a message, followed by an exception. It never throws or blocks.</summary>
     public void Log(LogEvent kind, int level, string text, Exception? cause)
     {
         if (_logger is null && level < (kind == LogEvent.ClientMissed ? Warning : Error))
