@@ -47,17 +47,20 @@ internal sealed class LeaderService<TService>(QuorateElection election, IService
                 await lifecycle.StoppedAsync(_shutdownToken).ConfigureAwait(false);
             await work.ConfigureAwait(false); // StopAsync may return early on the host's timeout; this also reports a failure
         }
+        throw new OperationCanceledException(over);
     }
 
-    /// <summary>Throws when the term is over or the work fails. After a loss, its caller continues without the thread pool.</summary>
+    /// <summary>Completes when the term is over or the work fails. After a loss, its caller continues without the thread pool or memory.</summary>
     private static async Task WaitForEndAsync(Leadership term, Task work, CancellationToken over)
     {
-        var lost = new TaskCompletionSource();
+        var ended = new TaskCompletionSource();
+        void End(object? _) => ended.TrySetResult();
         var own = term is HeldLeadership ? term.Fence.Waiter!.CreateLostToken() : term.Lost; // a fake has no waiter
-        using var losing = own.UnsafeRegister((_, token) => lost.TrySetCanceled(token), null);
-        await Task.WhenAny(lost.Task, work.WaitAsync(over)).Unwrap().ConfigureAwait(false);
+        using var losing = own.UnsafeRegister(End, null);
+        using var stopping = over.UnsafeRegister(End, null);
         // Keep the leadership after the work is done. Otherwise the next instance would repeat the work.
-        await Task.WhenAny(lost.Task, Task.Delay(Timeout.Infinite, over)).Unwrap().ConfigureAwait(false);
+        _ = work.ContinueWith(End, CancellationToken.None, TaskContinuationOptions.NotOnRanToCompletion, TaskScheduler.Default);
+        await ended.Task.ConfigureAwait(false);
     }
 }
 

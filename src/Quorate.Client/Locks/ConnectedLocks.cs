@@ -119,12 +119,13 @@ internal sealed partial class ConnectedElection(PartitionClient client, WaitQueu
             if (await EnterAsync(cancellationToken).ConfigureAwait(false) is not { } term)
                 continue;
             await using var given = term.ConfigureAwait(false);
-            using var either = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken, term.Fence.Waiter!.CreateLostToken());
+            using var run = new GrantWork(term.Fence.Waiter!.CreateLostToken(), cancellationToken);
             if (!term.IsHeld)
                 continue; // it was lost while this method waited for the thread pool
             try
             {
-                await lead(term, either.Token).ConfigureAwait(false);
+                var outcome = await run.WaitAsync(lead(term, run.Token)).ConfigureAwait(false);
+                await outcome.ConfigureAwait(false);
                 if (!term.Fence.Waiter!.IsLost || cancellationToken.IsCancellationRequested)
                     return;
                 failures = -1; // it may have returned only because of the loss

@@ -42,14 +42,15 @@ public abstract class QuorateLock
         var grant = await AcquireAsync(cancellationToken).ConfigureAwait(false);
         await using var given = grant.ConfigureAwait(false);
         var waiter = (grant as Client.HeldGrant)?.Waiter; // a fake lock has none
-        using var either = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken, waiter?.CreateLostToken() ?? grant.Lost);
+        using var run = new Client.GrantWork(waiter?.CreateLostToken() ?? grant.Lost, cancellationToken);
         if (waiter is { IsLost: true })
             throw new QuorateLostException(
                 $"The lock \"{Name}\" was lost before the callback could start. The thread pool may be starved."
             );
         try
         {
-            await work(grant, either.Token).ConfigureAwait(false);
+            var outcome = await run.WaitAsync(work(grant, run.Token)).ConfigureAwait(false);
+            await outcome.ConfigureAwait(false);
         }
         catch (OperationCanceledException canceled) when (grant.Lost.IsCancellationRequested && !cancellationToken.IsCancellationRequested)
         {

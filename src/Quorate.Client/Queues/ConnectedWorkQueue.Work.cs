@@ -169,15 +169,16 @@ internal sealed partial class ConnectedWorkQueue<T>
     {
         var item = await TakeNextAsync(stopping).ConfigureAwait(false);
         await using var given = item.ConfigureAwait(false);
-        using var either = CancellationTokenSource.CreateLinkedTokenSource(stopping, item.Waiter.CreateLostToken());
+        using var run = new GrantWork(item.Waiter.CreateLostToken(), stopping);
         if (!item.IsHeld)
             return; // it was lost while this method waited for the thread pool
         try
         {
-            await work(item, either.Token).ConfigureAwait(false);
+            var outcome = await run.WaitAsync(work(item, run.Token)).ConfigureAwait(false);
+            await outcome.ConfigureAwait(false);
             if (item.Waiter.IsDone)
                 return;
-            if (item.Waiter.IsLost || either.IsCancellationRequested)
+            if (item.Waiter.IsLost || run.Token.IsCancellationRequested)
             {
                 client.LogWork(
                     2,
@@ -198,7 +199,7 @@ internal sealed partial class ConnectedWorkQueue<T>
             string what = item.IsHeld ? "failed" : "was lost";
             client.LogWork(2, $"item {item.Id} of {rows} {what} in attempt {item.Attempt}: {failed}");
             if (item.IsHeld)
-                await TryReportAsync(item, failed, either.Token).ConfigureAwait(false);
+                await TryReportAsync(item, failed, run.Token).ConfigureAwait(false);
         }
     }
 

@@ -45,6 +45,7 @@ internal static class MemoryReserve
                 Array.Copy(taken, s_blocks, Blocks);
                 s_refillAt = Instant.Never;
             }
+            GrantWork.AbandonInterrupted();
         }
         catch (OutOfMemoryException)
         {

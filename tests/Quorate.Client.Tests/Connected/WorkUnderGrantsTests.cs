@@ -55,6 +55,10 @@ public sealed class WorkUnderGrantsTests(MemberFixture member) : IClassFixture<M
     }
 
     [Fact]
+    public Task Work_that_a_full_heap_kept_from_ending_is_abandoned() =>
+        Task.WhenAll(AbandonAsync("lock"), AbandonAsync("election"), AbandonAsync("queue"));
+
+    [Fact]
     public async Task A_leader_service_is_stopped_although_the_thread_pool_and_a_callback_are_blocked()
     {
         var builder = Hosts.With(member.Address);
@@ -96,6 +100,25 @@ public sealed class WorkUnderGrantsTests(MemberFixture member) : IClassFixture<M
         });
 
         await Assert.ThrowsAsync<QuorateLostException>(() => running);
+    }
+
+    private async Task AbandonAsync(string kind)
+    {
+        await using var client = (ConnectedClient)member.Connect();
+        using var stop = new CancellationTokenSource();
+        int runs = 0;
+        Task WorkAsync(Grant grant, CancellationToken token)
+        {
+            if (Interlocked.Increment(ref runs) > 1)
+                return stop.CancelAsync();
+            token.Register(static () => throw new InsufficientMemoryException());
+            client.Root.Abandon();
+            return new TaskCompletionSource().Task;
+        }
+
+        var failure = await Record.ExceptionAsync(() => RunAsync(client, kind, WorkAsync, stop.Token).WaitAsync(Wait.Timeout));
+
+        Assert.True(kind == "lock" ? failure is QuorateLostException : runs == 2, $"{kind}: {failure}");
     }
 
     private static Task RunAsync(QuorateClient client, string kind, Func<Grant, CancellationToken, Task> work, CancellationToken stop)

@@ -1,0 +1,98 @@
+namespace Quorate.Client;
+
+/// <summary>
+/// One run of an application's callback under a grant. A task whose cancellation could not allocate never completes, so a callback that was
+/// canceled on a full heap is abandoned if it has not ended when memory is available again.
+/// </summary>
+internal sealed class GrantWork : ReservedWork, IDisposable
+{
+    private const string AbandonedText =
+        "The grant was lost, and the callback has not ended. The process had no memory or thread to cancel the callback's tasks.";
+
+    private static readonly LinkedList<ReservedWork> s_interrupted = new();
+
+    private readonly TaskCompletionSource<Task> _ended = new();
+    private readonly CancellationTokenSource _source = new();
+    private readonly CancellationToken _lost;
+    private readonly CancellationTokenRegistration _stopping;
+    private readonly CancellationTokenRegistration _losing;
+    private readonly Action _onEnded;
+    private Task? _callback;
+
+    public GrantWork(CancellationToken lost, CancellationToken cancellationToken)
+    {
+        _onEnded = () => _ended.TrySetResult(_callback!);
+        _lost = lost;
+        Token = _source.Token;
+        _stopping = cancellationToken.UnsafeRegister(static work => ((GrantWork)work!).Cancel(), this);
+        _losing = lost.UnsafeRegister(static work => ((GrantWork)work!).Cancel(), this);
+    }
+
+    /// <summary>Gets the callback's token, which is canceled by the loss and by the caller.</summary>
+    public CancellationToken Token { get; }
+
+    /// <summary>Ends the waits for callbacks whose cancellation has failed.</summary>
+    public static void AbandonInterrupted()
+    {
+        lock (s_interrupted)
+        {
+            while (s_interrupted.First?.Value is { } work)
+            {
+                s_interrupted.RemoveFirst();
+                ClientThreads.Losses.Post(work);
+            }
+        }
+    }
+
+    /// <summary>Waits for the callback without allocating, since a failure here would release the grant while the callback runs.</summary>
+    /// <returns>A completed task with the callback's outcome.</returns>
+    public Task<Task> WaitAsync(Task callback)
+    {
+        _callback = callback;
+        if (callback.IsCompleted)
+            _onEnded();
+        else
+            callback.ConfigureAwait(false).GetAwaiter().UnsafeOnCompleted(_onEnded);
+        return _ended.Task;
+    }
+
+    public override void Run()
+    {
+        try
+        {
+            if (_lost.IsCancellationRequested && !_ended.Task.IsCompleted) // a grant that is still held must outlast its callback
+                _ended.TrySetResult(Task.FromException(new QuorateLostException(AbandonedText)));
+        }
+        catch (OutOfMemoryException)
+        {
+            WaitForMemory();
+        }
+    }
+
+    public void Dispose()
+    {
+        _stopping.Dispose();
+        _losing.Dispose();
+        _source.Dispose();
+    }
+
+    private void Cancel()
+    {
+        try
+        {
+            _source.Cancel();
+        }
+        catch (Exception failure) when (Shortage.HasCaused(failure))
+        {
+            WaitForMemory();
+            throw;
+        }
+    }
+
+    private void WaitForMemory()
+    {
+        lock (s_interrupted)
+            s_interrupted.AddLast(Node);
+        MemoryReserve.Release();
+    }
+}
