@@ -19,6 +19,7 @@ internal sealed class ReservedThreads(string name, int reserved)
 {
     private const long BlockedMicros = 2_000;
     private const int IdleMillis = 1_000;
+    private const int MaxAddedAtOnce = 64;
 
     private readonly LinkedList<ReservedWork> _pending = new();
     private int _threads;
@@ -50,7 +51,7 @@ internal sealed class ReservedThreads(string name, int reserved)
         }
     }
 
-    /// <summary>Adds a thread if work waits behind blocked ones. Returns the time of the next check.</summary>
+    /// <summary>Adds threads if work waits behind blocked ones. Returns the time of the next check.</summary>
     public long Supervise(long now)
     {
         lock (_pending)
@@ -63,7 +64,8 @@ internal sealed class ReservedThreads(string name, int reserved)
         }
         try
         {
-            StartThread();
+            for (int left = Math.Min(_threads, MaxAddedAtOnce); left > 0 && NeedsThread; left--)
+                StartThread();
             return now + BlockedMicros;
         }
         catch (Exception failure) when (Shortage.HasCaused(failure))
