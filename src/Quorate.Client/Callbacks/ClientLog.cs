@@ -7,9 +7,11 @@ internal sealed class ClientLog(ILoggerFactory? factory) : IEventLog
 {
     private const int Warning = 2;
     private const int Error = 3;
+    private const long RepeatMicros = 60_000_000;
     private volatile ILogger? _logger = factory?.CreateLogger(QuorateClient.TelemetryName);
     private readonly CallbackQueue _queue = new("logger");
     private int _dropped;
+    private long _descriptorsDueAt;
 
     /// <summary>Sends later events to a logger that did not exist when the client was created, unless it has one.</summary>
     public void Adopt(ILoggerFactory later) => _logger ??= later.CreateLogger(QuorateClient.TelemetryName);
@@ -30,6 +32,15 @@ internal sealed class ClientLog(ILoggerFactory? factory) : IEventLog
         {
             Interlocked.Increment(ref _dropped);
         }
+    }
+
+    /// <summary>Warns once per minute while the process is near its limit of file descriptors. Called on the client's thread.</summary>
+    public void ReportDescriptors()
+    {
+        if (!DescriptorReserve.IsReleased || ClientClock.Micros() < _descriptorsDueAt)
+            return;
+        _descriptorsDueAt = ClientClock.Micros() + RepeatMicros;
+        Log(LogEvent.HostResources, Warning, Shortage.FewDescriptors);
     }
 
     /// <summary>Completes when the events so far are written, or after a second if the logger blocks.</summary>

@@ -104,6 +104,7 @@ internal sealed class ClientLoop
         while (_joining.TryDequeue(out var client))
             _clients.Add(client);
         var now = ClientClock.Now();
+        DescriptorReserve.Check(now.Micros);
         foreach (var client in _clients)
             Receive(client, now);
         _answered.Dispatch(now.Micros);

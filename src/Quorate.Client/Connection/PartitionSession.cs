@@ -14,7 +14,7 @@ internal sealed class PartitionSession
 
     private readonly ConcurrentQueue<Action<PartitionSession>> _posted = new();
     private readonly Queue<(long Until, TaskCompletionSource Left)> _leaving = new();
-    private readonly IEventLog _log;
+    private readonly ClientLog _log;
     private readonly SessionDriver _driver;
     private readonly TaskCompletionSource _ended = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
@@ -35,7 +35,7 @@ internal sealed class PartitionSession
     private bool _wasOutputFull;
 
     /// <summary>Creates the session and passes it to the client's driver. If the driver has ended, so does the session.</summary>
-    public PartitionSession(ClientSettings settings, IEventLog log, SessionDriver driver)
+    public PartitionSession(ClientSettings settings, ClientLog log, SessionDriver driver)
     {
         _log = log;
         _driver = driver;
@@ -209,6 +209,7 @@ internal sealed class PartitionSession
         Volatile.Write(ref _unservedSince, Core.IsServed ? Instant.Never : Math.Min(_unservedSince, now.Micros));
         NotifyLeft(now.Micros);
         _calls.Sweep(now.Micros);
+        _log.ReportDescriptors();
         if (Core.IsServed)
             MemoryReserve.Refill(now.Micros);
     }

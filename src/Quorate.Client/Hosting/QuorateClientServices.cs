@@ -159,6 +159,7 @@ public static class QuorateClientServiceCollectionExtensions
     )
     {
         ArgumentNullException.ThrowIfNull(services);
+        Preloading.LoadReferences(typeof(QuorateClient).Assembly); // the client may first be resolved during a shortage
         var options = services.AddOptions<QuorateClientOptions>(name);
         options.Configure<IServiceProvider>(
             (o, provider) =>

@@ -7,7 +7,10 @@ namespace Quorate.Client;
 internal static class Shortage
 {
     public const long RetryMicros = 500_000;
-    public const string NoDescriptors = "the process has no free file descriptor; look for a leak, or raise the limit (ulimit -n)";
+    public const string NoDescriptors = "the process has no free file descriptor" + DescriptorRemedy;
+    public const string FewDescriptors = "the process has almost no free file descriptor" + DescriptorRemedy;
+
+    private const string DescriptorRemedy = "; look for a leak, or raise the limit (ulimit -n)";
 
     /// <summary>Determines whether a shortage has caused an exception. The runtime also reports a thread that cannot start in this way.</summary>
     public static bool HasCaused(Exception? failure) =>

@@ -53,6 +53,7 @@ internal static class Watchdog
     private static void Check()
     {
         long now = ClientClock.Micros();
+        DescriptorReserve.Check(now);
         CheckBy(LossSignal.FireDue(now));
         if (ClientLoop.WakeOverdue(now))
             CheckBy(now + TickMicros);

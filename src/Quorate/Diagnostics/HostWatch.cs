@@ -1,3 +1,4 @@
+using Quorate.Client;
 using Quorate.Storage.FileSystem;
 
 namespace Quorate.Hosting;
@@ -21,11 +22,12 @@ internal sealed class HostWatch(IEventLog eventLog)
 
     private void CheckDescriptors()
     {
-        if (FileDescriptors.AreExhausted() == _lacksDescriptors)
+        DescriptorReserve.Check(ClientClock.Micros());
+        if ((DescriptorReserve.IsReleased || FileDescriptors.AreExhausted()) == _lacksDescriptors)
             return;
         _lacksDescriptors = !_lacksDescriptors;
         if (_lacksDescriptors)
-            Log(2, "new connections and files must wait, because " + Client.Shortage.NoDescriptors);
+            Log(2, "new connections and files may have to wait, because " + Shortage.FewDescriptors);
         else
             Log(1, "the process has free file descriptors again");
     }

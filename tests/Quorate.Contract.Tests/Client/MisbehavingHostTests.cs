@@ -89,9 +89,7 @@ public sealed class MisbehavingHostTests
         await using var cluster = await StartAsync();
         using var application = Connect(cluster);
         await BeginWorkAsync(application, "a");
-        await Wait.UntilAsync(() =>
-            !ChildProcess.Run(["ps", "-T", "-p", $"{application.Process.Pid}"]).AssertSuccess().Contains("TP Worker")
-        );
+        await application.WaitForIdleThreadAsync("TP Worker");
 
         await application.MisbehaveAsync(Misbehavior.NoDescriptors);
         await cluster[0].RestartAsync();
@@ -99,6 +97,43 @@ public sealed class MisbehavingHostTests
 
         await using var other = cluster.Connect();
         await AssertRecoversAsync(application, other, "a");
+    }
+
+    [Fact]
+    public async Task A_continuing_leak_of_descriptors_is_logged_and_does_not_abort_an_idle_application()
+    {
+        await using var cluster = await StartAsync();
+        using var application = ConnectQuietly(cluster);
+        await application.RunAsync("lock a");
+        await application.WaitForIdleThreadAsync("Tiered");
+        await using var other = cluster.Connect();
+
+        for (int second = 0; second < 10; second++) // an idle compiler thread exits after four
+        {
+            await application.MisbehaveAsync(Misbehavior.LeakedDescriptors);
+            Assert.Null(await other.GetLock("a").TryAcquireAsync(TimeSpan.FromSeconds(1)));
+            Assert.True(application.HasThread("Tiered"), application.Process.Tail());
+        }
+
+        cluster[0].Kill();
+        await application.Process.WaitForOutputAsync("almost no free file descriptor");
+    }
+
+    [Fact, Trait("Tier", "Full")]
+    public async Task An_idle_application_continues_to_work_after_it_has_leaked_every_descriptor()
+    {
+        await using var cluster = await StartAsync();
+        using var application = ConnectQuietly(cluster);
+        await BeginWorkAsync(application, "a");
+        await application.WaitForIdleThreadAsync("TP Worker");
+        await application.WaitForIdleThreadAsync("Tiered");
+
+        await application.MisbehaveAsync(Misbehavior.LeakedDescriptors);
+        await cluster[0].RestartAsync();
+
+        await using var other = cluster.Connect();
+        await other.GetWorkQueue<string>("a").AddAsync("an item");
+        await application.WaitForAsync("worked on an item");
     }
 
     /// <summary>Runs one application for each misbehavior, and interrupts their member for longer than their sessions last.</summary>
@@ -133,6 +168,13 @@ public sealed class MisbehavingHostTests
     /// <summary>Uses a host name, because resolving it needs a thread.</summary>
     private static TestApplication Connect(ProcessCluster cluster) =>
         new($"ConnectionStrings:quorate=localhost:{cluster[0].Port};sessionTimeout={SessionSeconds}s");
+
+    /// <summary>Pings rarely, so that the runtime soon has nothing left to compile.</summary>
+    private static TestApplication ConnectQuietly(ProcessCluster cluster) =>
+        new(
+            new MisbehavingHost { RetiresCompilerThread = true },
+            $"ConnectionStrings:quorate=localhost:{cluster[0].Port};sessionTimeout=2min"
+        );
 
     private static async Task BeginWorkAsync(TestApplication application, string name)
     {

@@ -69,12 +69,7 @@ public sealed class ShortageTests
         var host = cluster.Hosts[0];
         await cluster.WriteAsync(0);
         await host.RunAsync("status");
-        string[] listThreads = ["sh", "-c", $"cat /proc/{host.Process.Pid}/task/*/comm"];
-        await Wait.UntilAsync(async () =>
-        {
-            await Task.Delay(1000); // idle workers exit after 20 s
-            return !ChildProcess.Run(listThreads).Output.Contains(".NET TP Worker");
-        });
+        await host.WaitForIdleThreadAsync("TP Worker");
 
         await host.MisbehaveAsync(Misbehavior.NoDescriptors);
         var reading = host.RunAsync("status");
@@ -105,6 +100,6 @@ public sealed class ShortageTests
             await cluster.MisbehaveAsync(Misbehavior.None);
 
         Assert.True(process.WaitForExitCode() == 1, process.Tail());
-        Assert.Contains("heap limit", process.Error);
+        Assert.Matches("the application.*heap limit", process.Error);
     }
 }

@@ -23,12 +23,19 @@ public sealed partial class MisbehavingHost : IDisposable
         _signaler.Start();
     }
 
+    /// <summary>
+    /// Gets whether the runtime's compiler thread exits when it is idle, as in production. Under <see cref="Misbehavior.NoDescriptors"/>,
+    /// nothing can restart it, and the runtime then aborts any program.
+    /// </summary>
+    public bool RetiresCompilerThread { get; init; }
+
     /// <summary>Gets the variables for one process. They also give it two processors and a heap of 256 MiB.</summary>
     public IReadOnlyList<(string Name, string Value)> Environment =>
         [
             ("DOTNET_STARTUP_HOOKS", typeof(StartupHook).Assembly.Location),
             ("DOTNET_GCHeapHardLimit", $"{HeapBytes:x}"),
             ("DOTNET_PROCESSOR_COUNT", "2"),
+            ("DOTNET_TC_BackgroundWorkerTimeoutMs", $"{(RetiresCompilerThread ? 4000 : int.MaxValue):x}"),
             (StartupHook.PortVariable, $"{((IPEndPoint)_listener.LocalEndpoint).Port}"),
         ];
 
@@ -43,7 +50,7 @@ public sealed partial class MisbehavingHost : IDisposable
             await _control.ReadExactlyAsync(pid, timeout.Token);
             _pid = BitConverter.ToInt32(pid);
         }
-        byte[] command = [(byte)misbehavior];
+        byte[] command = BitConverter.GetBytes((int)misbehavior);
         await _control.WriteAsync(command, timeout.Token);
         await _control.ReadExactlyAsync(command, timeout.Token);
         _current = misbehavior;

@@ -29,4 +29,7 @@ public enum Misbehavior
 
     /// <summary>Writing to <see cref="Console.Error"/> blocks.</summary>
     BlockedLogger = 128,
+
+    /// <summary>Every descriptor that is free at this moment is taken. Those that are closed later stay free until the next command.</summary>
+    LeakedDescriptors = 256,
 }

@@ -10,6 +10,7 @@ internal sealed partial class ProcessResources
 
     private const int FileLimitResource = 7;
     private const int FileLimit = 256;
+    private const int LeakLimit = 1024;
 
     private readonly object _changed = new();
     private readonly List<byte[]> _ballast = new(200_000);
@@ -20,7 +21,7 @@ internal sealed partial class ProcessResources
     {
         // The process gets only descriptors above the limit, so closing one of them frees nothing.
         _ = getrlimit(FileLimitResource, out _files);
-        TakeLowDescriptors();
+        TakeDescriptors(FileLimit);
         signal(SigProf, NativeLibrary.GetExport(NativeLibrary.GetMainProgramHandle(), "getpid")); // a handler without effect
         Console.SetError(new UnreliableWriter(this, Console.Error));
         Apply(Misbehavior.None);
@@ -34,22 +35,27 @@ internal sealed partial class ProcessResources
             _current = next;
             if (!Has(Misbehavior.LowMemory | Misbehavior.NoMemory))
                 _ballast.Clear();
-            _ = setrlimit(FileLimitResource, Has(Misbehavior.NoDescriptors & ~added) ? _files with { Soft = FileLimit } : _files);
+            _ = setrlimit(FileLimitResource, LimitFor(next & ~added));
             Monitor.PulseAll(_changed);
         }
         if ((added & Misbehavior.BlockedPool) != 0)
             BlockPool();
         if (Has(Misbehavior.LowMemory | Misbehavior.NoMemory))
             FillHeap();
-        if (!Has(Misbehavior.NoDescriptors))
+        if (!Has(Misbehavior.NoDescriptors | Misbehavior.LeakedDescriptors))
             return;
-        _ = setrlimit(FileLimitResource, _files with { Soft = FileLimit });
-        TakeLowDescriptors();
+        _ = setrlimit(FileLimitResource, LimitFor(next));
+        TakeDescriptors(LeakLimit);
     }
 
-    private static void TakeLowDescriptors()
+    private ResourceLimit LimitFor(Misbehavior misbehavior) =>
+        (misbehavior & Misbehavior.NoDescriptors) != 0 ? _files with { Soft = FileLimit }
+        : (misbehavior & Misbehavior.LeakedDescriptors) != 0 ? _files with { Soft = LeakLimit }
+        : _files;
+
+    private static void TakeDescriptors(int below)
     {
-        for (int taken = 0; taken is >= 0 and < FileLimit; )
+        for (int taken = 0; taken >= 0 && taken < below; )
             taken = dup(0);
     }
 

@@ -19,10 +19,10 @@ internal static class StartupHook
 
     private static void Serve(Socket control, ProcessResources resources)
     {
-        byte[] command = new byte[1];
-        while (control.Receive(command, SocketFlags.None, out _) == 1)
+        byte[] command = new byte[sizeof(int)];
+        while (control.Receive(command, SocketFlags.None, out _) == command.Length)
         {
-            resources.Apply((Misbehavior)command[0]);
+            resources.Apply((Misbehavior)BitConverter.ToInt32(command));
             control.Send(command, SocketFlags.None, out _);
         }
     }

@@ -3,14 +3,18 @@ namespace Quorate.TestKit;
 /// <summary>Runs the program in <c>tests/Quorate.TestKit.Application</c> in a <see cref="MisbehavingHost"/>, on the runtime of the tests.</summary>
 public sealed class TestApplication : IDisposable
 {
-    private readonly MisbehavingHost _host = new();
+    private readonly MisbehavingHost _host;
     private int _commands;
 
     /// <param name="settings">
     /// The configuration: <c>ConnectionStrings:quorate=...</c> for a client, or <c>Quorate:Join=...</c> and so on for an embedded member.
     /// </param>
     public TestApplication(params string[] settings)
+        : this(new MisbehavingHost(), settings) { }
+
+    public TestApplication(MisbehavingHost host, params string[] settings)
     {
+        _host = host;
         const string Name = "Quorate.TestKit.Application";
         var output = new DirectoryInfo(AppContext.BaseDirectory);
         string program = Checkout.PathOf($"tests/{Name}/bin/{output.Parent!.Name}/{output.Name}/{Name}.dll");
@@ -44,6 +48,16 @@ public sealed class TestApplication : IDisposable
     /// <summary>Waits until the program has printed an event at least this often.</summary>
     public Task WaitForAsync(string line, int count = 1) =>
         Process.WaitUntilAsync(() => Count(line) >= count, $"the application has printed \"{line}\" {count} times", Wait.Seconds);
+
+    public bool HasThread(string name) => ChildProcess.Run(["sh", "-c", $"cat /proc/{Process.Pid}/task/*/comm"]).Output.Contains(name);
+
+    /// <summary>Waits until the runtime has ended its idle threads of a name.</summary>
+    public async Task WaitForIdleThreadAsync(string name)
+    {
+        using var timeout = new CancellationTokenSource(Wait.Timeout);
+        while (HasThread(name))
+            await Task.Delay(250, timeout.Token);
+    }
 
     public void Dispose()
     {
