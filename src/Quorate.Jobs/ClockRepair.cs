@@ -9,14 +9,14 @@ internal static class ClockRepair
     public static bool IsAhead(ScheduleRecord record, DateTimeOffset now) => record.HandledUntil > now + JobClock.Tolerance;
 
     /// <summary>Determines whether an occurrence is so early that <see cref="Rewind"/> makes the scheduler enqueue it again.</summary>
-    public static bool IsPremature(Occurrence occurrence, DateTimeOffset now) =>
-        !occurrence.IsManual && occurrence.ScheduledAt > now + s_maxEarly;
+    /// <remarks>The scheduler may rewind a little later, so that must still hold then.</remarks>
+    public static bool IsPremature(Occurrence occurrence, JobSchedule schedule, DateTimeOffset now) =>
+        !occurrence.IsManual && BlocksJob(occurrence.ScheduledAt, schedule, now + JobClock.Tolerance);
 
     /// <summary>Returns from a future that a fast clock has stored. It needs a confirmed time, or a slow clock would repeat the past.</summary>
     public static ScheduleRecord Rewind(ScheduleRecord record, JobSchedule schedule, ClockReading time)
     {
-        bool blocksJob = record.HandledUntil > time.Now + s_maxEarly || schedule.NextAfter(time.Now) < record.HandledUntil;
-        if (!time.IsConfirmed || !IsAhead(record, time.Now) || !blocksJob)
+        if (!time.IsConfirmed || !BlocksJob(record.HandledUntil, schedule, time.Now))
             return record;
         var handled = record.LastGap is { } gap && gap.From <= time.Now && time.Now < gap.To ? gap.From : time.Now;
         return record with { HandledUntil = handled, RewoundFrom = record.HandledUntil, LastGap = null };
@@ -34,4 +34,7 @@ internal static class ClockRepair
             record = (schedule.HasMissed(record.HandledUntil, time.Now) ? record.HandledAtLeast(from) : record) with { RewoundFrom = null };
         return record;
     }
+
+    private static bool BlocksJob(DateTimeOffset handled, JobSchedule schedule, DateTimeOffset now) =>
+        handled > now + JobClock.Tolerance && (handled > now + s_maxEarly || schedule.NextAfter(now) < handled);
 }

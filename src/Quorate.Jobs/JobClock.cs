@@ -10,8 +10,8 @@ namespace Quorate.Jobs;
 internal readonly record struct ClockReading(DateTimeOffset Now, bool IsConfirmed, DateTimeOffset? ClusterTime);
 
 /// <summary>
-/// Compares this instance's clock with those of other instances and of the cluster, and follows the majority. The cluster only breaks
-/// ties, because its leader may be on an instance's machine, and because a test's fake clock must drive a single instance.
+/// Compares this instance's clock with those of other instances and of the cluster, and follows the majority. The cluster has a
+/// smaller vote, because its leader may be on an instance's machine, and because a test's fake clock must drive a single instance.
 /// </summary>
 [SuppressMessage("Design", "CA1001", Justification = "The semaphore has no wait handle.")]
 internal sealed class JobClock(JobInstance instance, TimeProvider time)
@@ -22,6 +22,7 @@ internal sealed class JobClock(JobInstance instance, TimeProvider time)
     private const int MaxAsked = 4;
     private const int InstanceVotes = 2;
     private const int ClusterVotes = 1;
+    private const int MinOutvotingMembers = 3;
 
     private static readonly TimeSpan s_answerTimeout = TimeSpan.FromSeconds(2);
     private static readonly TimeSpan s_recheckInterval = TimeSpan.FromSeconds(5);
@@ -73,7 +74,7 @@ internal sealed class JobClock(JobInstance instance, TimeProvider time)
             ? null
             : FormattableString.Invariant(
                 $"This instance's clock is {correction.Duration().TotalMinutes:N0} minutes {(correction < TimeSpan.Zero ? "ahead" : "behind")}, "
-            ) + "so its jobs follow the clocks of the other instances. Correct the clock.";
+            ) + "so its jobs follow the other clocks. Correct the clock.";
 
     private async Task<Comparison> CompareAsync(CancellationToken stopping)
     {
@@ -94,12 +95,29 @@ internal sealed class JobClock(JobInstance instance, TimeProvider time)
                 IsConfirmed = true,
                 Correction = Agree(best, TimeSpan.Zero) ? TimeSpan.Zero : best,
             }
-            : own;
+            : own with
+            {
+                Correction = await CorrectWithoutMajorityAsync(own, stopping).ConfigureAwait(false),
+            };
 
         int VotesFor(TimeSpan offset) =>
             InstanceVotes * offsets.Count(other => Agree(other, offset)) + (Agree(own.ClusterOffset, offset) ? ClusterVotes : 0);
 
         static bool Agree(TimeSpan? one, TimeSpan other) => (one - other)?.Duration() <= Tolerance;
+    }
+
+    /// <summary>
+    /// Keeps an earlier verdict while the other instances restart. Otherwise, a cluster with a majority of its own holds back a fast system
+    /// clock. It never advances a slow one, because a cluster of release 0.3.0 can be stuck in the future.
+    /// </summary>
+    private async Task<TimeSpan> CorrectWithoutMajorityAsync(Comparison own, CancellationToken stopping)
+    {
+        if (Correction is { Ticks: not 0 } earlier)
+            return earlier;
+        if (time != TimeProvider.System || own.ClusterOffset is not { } offset || offset >= -Tolerance)
+            return TimeSpan.Zero;
+        var peers = await instance.Store.Client.Members.ListAsync(stopping).ConfigureAwait(false);
+        return peers.Count(static peer => peer.IsMember) >= MinOutvotingMembers ? offset : TimeSpan.Zero;
     }
 
     /// <summary>Returns null for a clock that cannot be read now, which then has no vote.</summary>

@@ -33,7 +33,8 @@ internal sealed class JobInstance(JobStore store, JobDefinition[] jobs, string a
     public bool IsCurrent(JobDefinition job) =>
         _others?.With(job.Name).Take(1).All(newest => newest.Instance < Number.Result || newest.Schedule == job.Schedule.Text) == true;
 
-    public async Task RunAsync(CancellationToken stopping)
+    /// <param name="stalled">Withdraws the instance without the thread pool, so that the others do not wait for its schedules.</param>
+    public async Task RunAsync(CancellationToken stalled, CancellationToken stopping)
     {
         if (!Number.IsCompleted)
             _number.SetResult(await store.Numbers.AddAsync(1, stopping).ConfigureAwait(false));
@@ -42,6 +43,20 @@ internal sealed class JobInstance(JobStore store, JobDefinition[] jobs, string a
         var instances = store.Instances.WithTimeout(JobStore.CallTimeout);
         var registration = await instances.RegisterAsync(number, JobJson.Write(own), stopping).ConfigureAwait(false);
         await using var registered = registration.ConfigureAwait(false);
+        using var either = CancellationTokenSource.CreateLinkedTokenSource(stalled, stopping);
+        using var withdrawal = stalled.Register(() => _ = registration.DisposeAsync().AsTask());
+        try
+        {
+            await FollowAsync(instances, number, either.Token).ConfigureAwait(false);
+        }
+        catch (OperationCanceledException) when (stalled.IsCancellationRequested)
+        {
+            return; // the next step registers the instance again
+        }
+    }
+
+    private async Task FollowAsync(QuorateMap<long, byte[]> instances, long number, CancellationToken stopping)
+    {
         await foreach (var entries in instances.FollowAsync(stopping).ConfigureAwait(false))
         {
             var others = new RunningInstances(entries.Where(entry => entry.Key != number));

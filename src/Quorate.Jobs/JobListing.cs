@@ -5,10 +5,7 @@ internal static class JobListing
 {
     public static async Task<IReadOnlyList<QuorateJobInfo>> ReadAsync(JobStore store, CancellationToken cancellationToken)
     {
-        var entries = new Dictionary<long, byte[]>();
-        await foreach (var entry in store.Instances.ReadAllAsync(cancellationToken).ConfigureAwait(false))
-            entries[entry.Key] = entry.Value;
-        var instances = new RunningInstances(entries);
+        var instances = await RunningInstances.ReadAsync(store, cancellationToken).ConfigureAwait(false);
         var jobs = new List<Task<QuorateJobInfo>>();
         await foreach (var entry in store.Schedules.ReadAllAsync(cancellationToken).ConfigureAwait(false))
             if (JobDefinition.IsName(entry.Key))
@@ -29,7 +26,7 @@ internal static class JobListing
         return new(entry.Key, record.Schedule.Expression, record.Schedule.TimeZone)
         {
             Scope = store.Scope,
-            MovedTo = record.MovedTo,
+            MovedTo = instances.With(entry.Key).Any() ? null : record.MovedTo,
             Instances = instances.With(entry.Key).Count(),
             IsPaused = record.IsPaused,
             NextRun = record.IsPaused ? null : record.NextRun,

@@ -41,7 +41,7 @@ internal sealed class JobLoops : IDisposable
     {
         List<Loop> loops =
         [
-            new(_instance, "register this instance's jobs", _instance.RunAsync),
+            new(_instance, "register this instance's jobs", token => _instance.RunAsync(_pool.Stalled, token)),
             new(_clock, "report this instance's time", _clock.AnswerAsync),
             new(_failures, "follow the failures of jobs", _failures.FollowAsync),
             new(_pool, "watch the thread pool", _pool.RunAsync),

@@ -14,6 +14,9 @@ internal sealed class JobMonitor(JobDefinition job, JobInstance instance, JobClo
 
     private static readonly TimeSpan s_interval = TimeSpan.FromSeconds(10);
 
+    /// <summary>Skipping is intended, but it would hide a run that hangs. After this time, the first skipped occurrence counts as late.</summary>
+    private static readonly TimeSpan s_maxSkipping = TimeSpan.FromHours(1);
+
     private readonly QuorateWorkQueue<byte[]> _queue = instance.Store.QueueOf(job.Name);
     private readonly ChangeSignal _refresh = new();
 
@@ -59,11 +62,21 @@ internal sealed class JobMonitor(JobDefinition job, JobInstance instance, JobClo
         int read = 0;
         await foreach (var item in _queue.ReadAllAsync(deadline).ConfigureAwait(false))
         {
-            if (item.Attempts == 0 && clock.Now - JobJson.TryRead<Occurrence>(item.Value)?.ScheduledAt is { Ticks: > 0 } overdue)
+            if (OverdueOf(item) is { Ticks: > 0 } overdue)
                 return overdue;
             if (++read == MaxItemsRead)
                 break;
         }
         return TimeSpan.Zero;
+    }
+
+    private TimeSpan? OverdueOf(WorkItemInfo<byte[]> item)
+    {
+        if (JobJson.TryRead<Occurrence>(item.Value) is not { ScheduledAt: var scheduled })
+            return null;
+        if (item.Attempts == 0)
+            return clock.Now - scheduled;
+        var skipping = job.Options.Overlap == JobOverlap.Skip ? clock.Now - job.Schedule.NextAfter(scheduled) : null;
+        return skipping > s_maxSkipping ? skipping : null;
     }
 }

@@ -53,9 +53,9 @@ internal sealed class JobRunner(
     }
 
     private async Task<bool> IsPrematureAsync(Occurrence occurrence, CancellationToken cancellationToken) =>
-        ClockRepair.IsPremature(occurrence, clock.Now)
+        ClockRepair.IsPremature(occurrence, job.Schedule, clock.Now)
         && await clock.ReadAsync(isInDoubt: true, cancellationToken).ConfigureAwait(false) is { IsConfirmed: true } time
-        && ClockRepair.IsPremature(occurrence, time.Now);
+        && ClockRepair.IsPremature(occurrence, job.Schedule, time.Now);
 
     private async Task<Exception?> MeasureAsync(QuorateJobContext context, CancellationToken cancellationToken)
     {

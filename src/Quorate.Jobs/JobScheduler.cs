@@ -17,6 +17,8 @@ internal sealed class JobScheduler(JobDefinition job, JobInstance instance, JobC
     /// <summary>An instance of release 0.3.0 with a fast clock enqueues its occurrences again after each rewind.</summary>
     private static readonly TimeSpan s_rewindInterval = TimeSpan.FromSeconds(10);
 
+    private static readonly TimeSpan s_undecidedInterval = TimeSpan.FromMilliseconds(250);
+
     private readonly Stopwatch _sinceRewind = new();
 
     /// <summary>The start of this instance, until it has seen the job's record.</summary>
@@ -43,11 +45,15 @@ internal sealed class JobScheduler(JobDefinition job, JobInstance instance, JobC
     private async Task<DateTimeOffset?> AdvanceAsync(CancellationToken stopping)
     {
         using var deadline = new TimeLimit(JobStore.CallTimeout, stopping);
-        var step = await instance.Store.Client.TransactAsync(AdvanceAsync, deadline.Token).ConfigureAwait(false);
+        var step = await (
+            move?.TransactAsync(AdvanceAsync, deadline.Token) ?? instance.Store.Client.TransactAsync(AdvanceAsync, deadline.Token)
+        ).ConfigureAwait(false);
         _firstSince = null;
         Report(step);
         if (step.IsMoved)
             await move!.MoveOccurrencesAsync(stopping).ConfigureAwait(false);
+        if (step.Unidentified?.DecidedUntil(step.Now) < step.Now)
+            await Task.Delay(s_undecidedInterval, stopping).ConfigureAwait(false);
         return ClockRepair.IsAhead(step.Record, step.Now) ? job.Schedule.NextAfter(step.Now) : step.Record.NextRun;
     }
 
@@ -55,7 +61,9 @@ internal sealed class JobScheduler(JobDefinition job, JobInstance instance, JobC
     {
         var entry = await transaction.GetAsync(instance.Store.Schedules, job.Name, cancellationToken).ConfigureAwait(false);
         var stored = JobJson.TryRead<ScheduleRecord>(entry?.Value);
-        var unscoped = move is null ? null : await move.ReadAsync(transaction, cancellationToken).ConfigureAwait(false);
+        var (unscoped, unidentified) = move is null
+            ? default
+            : await move.ReadAsync(transaction, stored, cancellationToken).ConfigureAwait(false);
         var previous = ScopeMove.Merge(stored, unscoped);
         var time = await clock
             .ReadAsync(previous is not null && ClockRepair.IsAhead(previous, clock.Now), cancellationToken)
@@ -64,14 +72,17 @@ internal sealed class JobScheduler(JobDefinition job, JobInstance instance, JobC
         var adopted = ClockRepair.SkipFalsePast(Adopt(previous, time), job.Schedule, time);
         var rewound =
             _sinceRewind.IsRunning && _sinceRewind.Elapsed < s_rewindInterval ? adopted : ClockRepair.Rewind(adopted, job.Schedule, time);
-        var record = await EnqueueDueAsync(transaction, rewound, time.Now, cancellationToken).ConfigureAwait(false);
+        var record = await EnqueueDueAsync(transaction, rewound, unidentified, time.Now, cancellationToken).ConfigureAwait(false);
         record = record with { NextRun = job.Schedule.NextAfter(record.HandledUntil), MovedTo = null };
         if (record != stored)
             transaction.Set(instance.Store.Schedules, job.Name, JobJson.Write(record = record with { Owner = instance.OwnerOf(job) }));
         if (unscoped is not null)
             move!.Write(transaction, unscoped, record);
+        if (move is not null && (move.HasWaited || _firstSince is not null))
+            await move.EndWaitAsync(transaction, cancellationToken).ConfigureAwait(false);
         return new(
             record,
+            unidentified,
             time.Now,
             IsMoved: unscoped is not null,
             IsRewound: rewound != adopted,
@@ -101,10 +112,12 @@ internal sealed class JobScheduler(JobDefinition job, JobInstance instance, JobC
     private async Task<ScheduleRecord> EnqueueDueAsync(
         QuorateTransaction transaction,
         ScheduleRecord record,
+        UnidentifiedJob? unidentified,
         DateTimeOffset now,
         CancellationToken cancellationToken
     )
     {
+        now = unidentified?.DecidedUntil(now) ?? now;
         if (job.Schedule.NextAfter(record.HandledUntil) is not { } next || next > now)
             return record;
         var (due, handled) = job.Schedule.Select(record.HandledUntil, now, job.Options.Missed);
@@ -114,7 +127,7 @@ internal sealed class JobScheduler(JobDefinition job, JobInstance instance, JobC
             : job.Options.Overlap != JobOverlap.Skip ? due.Count
             : await queue.CountAsync(cancellationToken).ConfigureAwait(false) == 0 ? 1
             : 0;
-        foreach (var time in due.TakeLast(count))
+        foreach (var time in due.Where(time => unidentified?.Takes(time) != true).TakeLast(count))
             transaction.Add(queue, JobJson.Write(new Occurrence(time, IsManual: false)));
         var resumed = due.Count > 0 ? due[0] : handled;
         return record with { HandledUntil = handled, LastGap = next < resumed ? new(record.HandledUntil, resumed) : record.LastGap };
@@ -122,6 +135,7 @@ internal sealed class JobScheduler(JobDefinition job, JobInstance instance, JobC
 
     private void Report(Step step)
     {
+        move?.Report(step.Unidentified, step.Record.NextRun);
         if (step.WasUnreadable)
             instance.Logger.LogWarning(
                 "The entry {Job} of the map {Map} was unreadable, so the job's schedule starts over.",
@@ -146,5 +160,12 @@ internal sealed class JobScheduler(JobDefinition job, JobInstance instance, JobC
         );
     }
 
-    private sealed record Step(ScheduleRecord Record, DateTimeOffset Now, bool IsMoved, bool IsRewound, bool WasUnreadable);
+    private sealed record Step(
+        ScheduleRecord Record,
+        UnidentifiedJob? Unidentified,
+        DateTimeOffset Now,
+        bool IsMoved,
+        bool IsRewound,
+        bool WasUnreadable
+    );
 }

@@ -27,6 +27,9 @@ internal sealed class JobStore(QuorateClient client, string? scope)
     /// <summary>Gets the number of each instance's last failure in a job. The entries expire.</summary>
     public QuorateMap<string, byte[]> Failures => field ??= client.GetMap<string, byte[]>(_prefix + "failures");
 
+    /// <summary>Gets the jobs that this scope still leaves to their unscoped instances. The entries are empty, and expire.</summary>
+    public QuorateMap<string, byte[]> Waiting => field ??= client.GetMap<string, byte[]>(_prefix + "waiting");
+
     /// <summary>Gets the counter that numbers instances and failures.</summary>
     public QuorateCounter Numbers => field ??= client.GetCounter(_prefix + "starts").WithTimeout(CallTimeout);
 

@@ -116,22 +116,31 @@ public sealed class QuorateJobs(QuorateClient client, TimeProvider? time = null)
         CancellationToken cancellationToken
     )
     {
-        return Store.Client.TransactAsync((transaction, token) => ChangeInAsync(Store, transaction, token), cancellationToken);
+        return Store.Client.TransactAsync(ChangeWhereItRunsAsync, cancellationToken);
+
+        async Task<bool> ChangeWhereItRunsAsync(QuorateTransaction transaction, CancellationToken token)
+        {
+            if (!JobDefinition.IsName(name))
+                return false;
+            bool isWaiting = Scope is not null && await transaction.GetAsync(Store.Waiting, name, token).ConfigureAwait(false) is not null;
+            return await ChangeInAsync(isWaiting ? InScope(null).Store : Store, transaction, token).ConfigureAwait(false);
+        }
 
         async Task<bool> ChangeInAsync(JobStore store, QuorateTransaction transaction, CancellationToken token)
         {
-            if (
-                !JobDefinition.IsName(name)
-                || await transaction.GetAsync(store.Schedules, name, token).ConfigureAwait(false) is not { } entry
-            )
+            if (await transaction.GetAsync(store.Schedules, name, token).ConfigureAwait(false) is not { } entry)
                 return false;
             var record = JobJson.TryRead<ScheduleRecord>(entry.Value)
                 ?? throw new QuorateException(
                     $"Cannot {action} the job {name}: its entry in {store.Schedules.Name} is unreadable. Remove the job."
                 );
-            if (store.Scope is null && record.MovedTo is { } scope)
+            if (
+                store.Scope is null
+                && record.MovedTo is { } scope
+                && !(await RunningInstances.ReadAsync(store, token).ConfigureAwait(false)).With(name).Any()
+            )
                 return await ChangeInAsync(InScope(scope).Store, transaction, token).ConfigureAwait(false);
-            change(transaction, store, record);
+            change(transaction, store, record with { MovedTo = null });
             store.Audit(transaction, action, name);
             return true;
         }

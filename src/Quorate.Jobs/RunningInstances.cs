@@ -19,6 +19,14 @@ internal sealed class RunningInstances(IEnumerable<KeyValuePair<long, byte[]>> e
 
     private IEnumerable<long> Unreadable => _newestFirst.Where(static one => one.Record is null).Select(static one => one.Number);
 
+    public static async Task<RunningInstances> ReadAsync(JobStore store, CancellationToken cancellationToken)
+    {
+        var entries = new Dictionary<long, byte[]>();
+        await foreach (var entry in store.Instances.ReadAllAsync(cancellationToken).ConfigureAwait(false))
+            entries[entry.Key] = entry.Value;
+        return new(entries);
+    }
+
     /// <summary>Lists the instances that have a job, beginning with the one that started last.</summary>
     public IEnumerable<RunningJob> With(string job)
     {

@@ -13,11 +13,16 @@ internal sealed class ScopeMove(JobDefinition job, JobInstance instance, Unscope
     /// <summary>A longer wait for unscoped instances is no longer a rolling deployment.</summary>
     private static readonly TimeSpan s_maxWait = TimeSpan.FromMinutes(15);
 
+    /// <summary>This is longer than the scheduler sleeps.</summary>
+    private static readonly TimeSpan s_waitingTimeToLive = TimeSpan.FromSeconds(90);
+
     private static readonly TimeSpan s_pollInterval = TimeSpan.FromMilliseconds(500);
 
     private readonly QuorateWorkQueue<byte[]> _queue = unscoped.Store.QueueOf(job.Name).WithTimeout(JobStore.CallTimeout);
     private readonly Stopwatch _waiting = new();
     private bool _hasWarned;
+    private bool _hasWritten;
+    private bool _isReadOnly;
 
     /// <summary>Gets whether unscoped instances have run the job since this instance started.</summary>
     public bool HasWaited { get; private set; }
@@ -37,14 +42,51 @@ internal sealed class ScopeMove(JobDefinition job, JobInstance instance, Unscope
                 return true;
             await Task.Delay(s_pollInterval, stopping).ConfigureAwait(false);
         }
+        if (_waiting.IsRunning)
+            await instance
+                .Store.Waiting.WithTimeout(JobStore.CallTimeout)
+                .SetAsync(job.Name, [], s_waitingTimeToLive, stopping)
+                .ConfigureAwait(false);
         return false;
     }
 
-    /// <summary>Reads the unscoped record, or returns null if there is none that this scope continues.</summary>
-    public async Task<ScheduleRecord?> ReadAsync(QuorateTransaction transaction, CancellationToken cancellationToken) =>
-        unscoped.IsForbidden
-            ? null
-            : OwnRecord((await transaction.GetAsync(unscoped.Store.Schedules, job.Name, cancellationToken).ConfigureAwait(false))?.Value);
+    /// <summary>Runs a step of the scheduler. Without the permission to write the unscoped record, the scope only reads it.</summary>
+    public async Task<T> TransactAsync<T>(Func<QuorateTransaction, CancellationToken, Task<T>> step, CancellationToken deadline)
+    {
+        try
+        {
+            return await instance.Store.Client.TransactAsync(step, deadline).ConfigureAwait(false);
+        }
+        catch (QuorateNotAllowedException refused) when (!_isReadOnly && _hasWritten)
+        {
+            _isReadOnly = true;
+            instance.Logger.LogWarning(
+                "The scope {Scope} cannot update the unscoped job {Job}, so its waiting occurrences do not move, and a rollback may repeat "
+                    + "others. Grant the permission and restart, or remove that job. {Reason}",
+                instance.Store.Scope,
+                job.Name,
+                refused.Message
+            );
+            return await instance.Store.Client.TransactAsync(step, deadline).ConfigureAwait(false);
+        }
+    }
+
+    /// <summary>Reads the unscoped job, if this scope continues it or cannot tell whether it should.</summary>
+    public async Task<(ScheduleRecord? Own, UnidentifiedJob? Unidentified)> ReadAsync(
+        QuorateTransaction transaction,
+        ScheduleRecord? scoped,
+        CancellationToken cancellationToken
+    )
+    {
+        if (unscoped.IsForbidden)
+            return default;
+        var entry = await transaction.GetAsync(unscoped.Store.Schedules, job.Name, cancellationToken).ConfigureAwait(false);
+        if (OwnRecord(entry?.Value) is { } own)
+            return (_isReadOnly && own.HandledUntil <= scoped?.HandledUntil ? null : own, null);
+        return JobJson.TryRead<ScheduleRecord>(entry?.Value) is { Owner: null, MovedTo: null } other
+            ? (null, new UnidentifiedJob(job, other, unscoped.Running?.With(job.Name).Any(static one => one.Owner is null) == true))
+            : default;
+    }
 
     /// <summary>Selects the record to continue from. That is the unscoped one if an unscoped instance has written it last.</summary>
     public static ScheduleRecord? Merge(ScheduleRecord? scoped, ScheduleRecord? earlier) =>
@@ -53,15 +95,37 @@ internal sealed class ScopeMove(JobDefinition job, JobInstance instance, Unscope
     public void Write(QuorateTransaction transaction, ScheduleRecord earlier, ScheduleRecord scoped)
     {
         var copy = scoped with { MovedTo = instance.Store.Scope };
-        if (copy != earlier)
+        _hasWritten = copy != earlier && !_isReadOnly;
+        if (_hasWritten)
             transaction.Set(unscoped.Store.Schedules, job.Name, JobJson.Write(copy));
+    }
+
+    /// <summary>Reports a problem from the first occurrence that is left to an unidentified job until its instances have stopped.</summary>
+    public void Report(UnidentifiedJob? other, DateTimeOffset? nextRun)
+    {
+        if (other is not { IsRunning: true })
+            instance.Problems.Set(this, "shared", null);
+        else if (nextRun is { } next && other.Takes(next))
+            instance.Problems.Set(
+                this,
+                "shared",
+                $"The scope {instance.Store.Scope} skips those occurrences of the job {job.Name} that instances without a scope also have. "
+                    + "If they belong to another application, set continuesUnscopedJobs to false."
+            );
+    }
+
+    /// <summary>Ends the forwarding of operators' actions to the unscoped job.</summary>
+    public async Task EndWaitAsync(QuorateTransaction transaction, CancellationToken cancellationToken)
+    {
+        if (await transaction.GetAsync(instance.Store.Waiting, job.Name, cancellationToken).ConfigureAwait(false) is not null)
+            transaction.Remove(instance.Store.Waiting, job.Name);
     }
 
     /// <summary>Moves the occurrences that are ready into the scope's queue. They keep their ids.</summary>
     public async Task MoveOccurrencesAsync(CancellationToken stopping)
     {
         var target = instance.Store.QueueOf(job.Name).WithTimeout(JobStore.CallTimeout);
-        while (!MustWait() && await HasItemAsync(WorkItemState.Ready, stopping).ConfigureAwait(false))
+        while (!_isReadOnly && !MustWait() && await HasItemAsync(WorkItemState.Ready, stopping).ConfigureAwait(false))
         {
             if (await TryTakeAsync(stopping).ConfigureAwait(false) is not { } item)
                 continue;

@@ -27,9 +27,47 @@ public sealed class ClockTests : JobHost
     }
 
     [Fact]
-    public async Task The_future_that_an_earlier_release_has_stored_is_discarded()
+    public async Task An_outvoted_clock_stays_outvoted_when_the_other_instance_stops()
     {
-        var future = DateTimeOffset.UtcNow.AddYears(1);
+        var correct = await StartAsync(EverySecond, clock: TimeProvider.System);
+        await Wait.UntilAsync(() => Runs.Length > 0);
+        await StartAsync(EverySecond, clock: new ShiftedClock { Days = 365 });
+        await Wait.UntilAsync(() => Log.Contains("minutes ahead"));
+
+        await correct.StopAsync();
+
+        var afterNextComparison = DateTimeOffset.UtcNow.AddSeconds(6);
+        await Wait.UntilAsync(() => Runs[^1].ScheduledAt > afterNextComparison);
+        Assert.True(Runs.All(IsPresent));
+    }
+
+    [NeedsFact(Needs.FakeTime), Trait("Platform", "Linux")]
+    public async Task Three_members_outvote_the_fast_system_clock_of_a_single_instance()
+    {
+        await using var cluster = await ProcessCluster.StartAsync(3);
+        await using var client = QuorateClient.Create(cluster.Servers);
+        await Wait.UntilAsync(async () => (await client.Members.ListAsync()).Count(static peer => peer.IsMember) == 3);
+        using var fast = new TestApplication(
+            new MisbehavingHost(),
+            [
+                ("LD_PRELOAD", Prerequisites.FakeTime!),
+                ("FAKETIME", "+365d"),
+                ("FAKETIME_DONT_FAKE_MONOTONIC", "1"),
+                ("FAKETIME_FORCE_MONOTONIC_FIX", "0"),
+            ],
+            $"ConnectionStrings:quorate={cluster.Servers}",
+            $"job={EverySecond}"
+        );
+
+        await fast.WaitForAsync("ran the job");
+
+        Assert.True(Assert.Single(await new QuorateJobs(client).ListAsync()).NextRun < DateTimeOffset.UtcNow.AddDays(1));
+    }
+
+    [Theory, InlineData(10), InlineData(525_600)]
+    public async Task The_future_that_an_earlier_release_has_stored_is_discarded(int minutes)
+    {
+        var future = DateTimeOffset.UtcNow.AddMinutes(minutes);
         await StoreEarlierScheduleAsync(EverySecond, future);
         await EnqueueAsync(future);
 

@@ -69,7 +69,12 @@ public abstract class JobHost : IAsyncLifetime
         Wait.UntilAsync(async () => await Client.GetMap<long, byte[]>(prefix + "instances").CountAsync() == count, "the instances");
 
     /// <summary>Stores the job's schedule in the format of release 0.3.0.</summary>
-    protected Task StoreEarlierScheduleAsync(string schedule, DateTimeOffset handledUntil, bool isPaused = false) =>
+    protected Task StoreEarlierScheduleAsync(
+        string schedule,
+        DateTimeOffset handledUntil,
+        bool isPaused = false,
+        DateTimeOffset? nextRun = null
+    ) =>
         Client
             .GetMap<string, byte[]>("jobs:schedules")
             .SetAsync(
@@ -80,6 +85,7 @@ public abstract class JobHost : IAsyncLifetime
                         schedule = new { expression = schedule, timeZone = "UTC" },
                         handledUntil,
                         isPaused,
+                        nextRun,
                     }
                 )
             );

@@ -118,6 +118,84 @@ public sealed class ScopeTests : JobHost
         Assert.Equal("@yearly", Assert.Single(await Jobs.ListAsync()).Schedule);
     }
 
+    [Theory, InlineData(true), InlineData(false)]
+    public async Task A_changed_schedule_does_not_repeat_what_an_earlier_release_enqueues(bool enqueues)
+    {
+        const string EvenHours = "0 */2 * * *";
+        var two = Start.AddHours(2).AddSeconds(-Start.Second);
+        await StoreEarlierScheduleAsync(EvenHours, Start, nextRun: two);
+        var earlier = await RegisterEarlierReleaseAsync(EvenHours);
+        var host = await StartAsync(Hourly, static o => o.Missed = MissedOccurrences.RunAll, build: Scope("shop"));
+
+        Clock.SetUtcNow(two);
+        await Wait.UntilAsync(async () => Runs.Length > 1 || (Runs.Length == 1 && await HealthOfAsync(host) == HealthStatus.Degraded));
+        if (enqueues)
+            await StoreEarlierScheduleAsync(EvenHours, two, nextRun: two.AddHours(2));
+        await earlier.DisposeAsync();
+        await Wait.UntilAsync(async () => await HealthOfAsync(host) == HealthStatus.Healthy);
+        await AdvanceAllAsync(4, listed: 1);
+
+        Assert.Equal(enqueues ? [1, 3, 4] : [1, 2, 3, 4], Hours);
+    }
+
+    [Fact]
+    public async Task A_scope_that_waits_runs_and_pauses_the_unscoped_job()
+    {
+        var unscoped = await StartAsync(Hourly);
+        await AdvanceToAsync(Start);
+        var jobs = (await StartAsync(Hourly, build: Scope("shop"))).Services.GetRequiredService<QuorateJobs>();
+
+        await Wait.UntilAsync(() => jobs.TriggerAsync("Report"));
+        await jobs.PauseAsync("Report");
+
+        await WaitForAsync(job => job is { IsPaused: true, Pending: 0 } && Runs.Length == 1);
+        await unscoped.StopAsync();
+        await Wait.UntilAsync(async () => await jobs.ListAsync() is [{ IsPaused: true }]);
+    }
+
+    [Fact]
+    public async Task After_a_rollback_to_an_earlier_release_a_pause_and_a_run_apply_to_it()
+    {
+        await StoreEarlierScheduleAsync(Hourly, Start);
+        var scoped = await StartAsync(Hourly, build: Scope("shop"));
+        await WaitForAsync(static job => job.MovedTo == "shop");
+        await scoped.StopAsync();
+        await using var earlier = await RegisterEarlierReleaseAsync(Hourly);
+
+        TestedCommand.Run("jobs", "run", "Report", "--servers", Address).AssertSuccess();
+        await Jobs.PauseAsync("Report");
+
+        var job = Assert.Single(await Jobs.ListAsync());
+        Assert.Equal((true, 1, null), (job.IsPaused, job.Pending, job.MovedTo));
+    }
+
+    [Fact]
+    public async Task A_scope_continues_an_unscoped_job_that_it_may_only_read()
+    {
+        using var directory = new TemporaryDirectory();
+        string users = directory.PathOf("users");
+        await File.WriteAllTextAsync(users, "anyone - read=* write=jobs: hold=jobs:\n");
+        await using var cluster = await ProcessCluster.StartAsync(1, new ClusterOptions { Settings = [$"users={users}"] });
+        var unscoped = await StartAsync(Hourly, servers: cluster.Servers);
+        Clock.Advance(TimeSpan.FromHours(1));
+        await Wait.UntilAsync(() => Runs.Length == 1);
+        await unscoped.StopAsync();
+        await File.WriteAllTextAsync(users, "anyone - read=* write=jobs.shop: hold=jobs.shop:\n");
+        Clock.Advance(TimeSpan.FromHours(1));
+
+        var scoped = await StartAsync(Hourly, servers: cluster.Servers, build: Scope("shop"));
+
+        await Wait.UntilAsync(() => Runs.Length == 2 && Log.Contains("cannot update the unscoped job"));
+        var jobs = scoped.Services.GetRequiredService<QuorateJobs>();
+        await jobs.PauseAsync("Report");
+        Clock.Advance(TimeSpan.FromHours(1));
+        var schedules = scoped.Services.GetRequiredService<QuorateClient>().GetMap<string, byte[]>("jobs.shop:schedules");
+        await Wait.UntilAsync(async () => (await schedules.GetAsync("Report"))!.Value.AsSpan().IndexOf("T04:00"u8) >= 0);
+        Assert.True(Assert.Single(await jobs.ListAsync()).IsPaused);
+        await scoped.StopAsync();
+        Assert.Equal([1, 2], Hours);
+    }
+
     [Fact]
     public void An_invalid_or_second_scope_is_refused()
     {

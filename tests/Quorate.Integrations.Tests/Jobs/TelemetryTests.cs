@@ -53,6 +53,25 @@ public sealed class TelemetryTests : JobHost
         Assert.Equal(HealthStatus.Degraded, await HealthOfAsync(host));
     }
 
+    [Theory, InlineData(-3, 7_230), InlineData(-1, 0)]
+    public async Task A_run_that_causes_skips_for_over_an_hour_makes_the_job_overdue(int hours, int seconds)
+    {
+        var values = new ConcurrentDictionary<string, double>();
+        using var meters = Listen("Skipping", values);
+        var queue = Client.GetWorkQueue<byte[]>("jobs:Skipping");
+        await queue.AddAsync(System.Text.Json.JsonSerializer.SerializeToUtf8Bytes(new { scheduledAt = Start.AddHours(hours) }));
+        await using var stuck = await queue.TakeAsync();
+
+        await StartAsync(Hourly, static o => (o.Name, o.Overlap) = ("Skipping", JobOverlap.Skip));
+
+        await Wait.UntilAsync(() =>
+        {
+            meters.RecordObservableInstruments();
+            return values.GetValueOrDefault("quorate_job_pending") == 1;
+        });
+        Assert.Equal(seconds, values["quorate_job_overdue_seconds"]);
+    }
+
     [Fact]
     public async Task The_last_ten_attempts_are_listed()
     {

@@ -13,6 +13,9 @@ public sealed class TestApplication : IDisposable
         : this(new MisbehavingHost(), settings) { }
 
     public TestApplication(MisbehavingHost host, params string[] settings)
+        : this(host, [], settings) { }
+
+    public TestApplication(MisbehavingHost host, (string, string)[] environment, params string[] settings)
     {
         _host = host;
         const string Name = "Quorate.TestKit.Application";
@@ -20,7 +23,7 @@ public sealed class TestApplication : IDisposable
         string program = Checkout.PathOf($"tests/{Name}/bin/{output.Parent!.Name}/{output.Name}/{Name}.dll");
         Process = ChildProcess.Start(
             [Environment.ProcessPath!, program, .. settings],
-            new ChildOptions { Environment = _host.Environment, KeepInputOpen = true }
+            new ChildOptions { Environment = [.. _host.Environment, .. environment], KeepInputOpen = true }
         );
     }
 
