@@ -39,7 +39,7 @@ internal static class GroupsText
             return "stored in memory, restarts empty";
         var missing = group.Where(static p => p.Copy is null).ToList();
         var behind = group.Where(p => p.Copy is not null && groups.MayBeIncomplete(p)).ToList();
-        long written = group.Max(static p => p.Copy?.Sessions.Table.LogTimeMillis ?? 0);
+        long written = group.Max(static p => p.Copy?.Sessions.Table.LastWriteMillis ?? 0);
         string text =
             string.Create(CultureInfo.InvariantCulture, $"{group.Count - missing.Count} of {group.Count} partitions, last write ")
             + RecoverText.Time(written);

@@ -1,4 +1,5 @@
 using System.Globalization;
+using Quorate.Backups;
 using Quorate.Commands;
 using Quorate.Recovery;
 using Quorate.Runtime.Bootstrap;
@@ -76,6 +77,7 @@ internal sealed class InstanceRecovery(InstanceSurvey survey, RecoveryChoice cho
             if (
                 (survey.Clusters is [] ? file.ClusterName.Length > 0 : Array.Exists(survey.Clusters, c => c.Cluster == file.ClusterId))
                 && file.Time.ToUnixTimeMilliseconds() > known + ClockSkewMillis
+                && !survey.Dates.IsMisdated(file)
             )
                 throw Refuse(
                     $"the cluster wrote {file.Path} after its last known contact with these instances, so it may still be running. "
@@ -91,13 +93,18 @@ internal sealed class InstanceRecovery(InstanceSurvey survey, RecoveryChoice cho
         ulong cluster = given is null ? ChooseClusterToRestore() : 0;
         foreach (var (file, holder) in survey.Backups)
             if (given is null ? cluster != 0 && file.ClusterId == cluster : given == file.Path || given == Path.GetFileName(file.Path))
-                return (holder, file.Path);
+                return (holder, given is null ? RequireNewest(file) : file.Path);
         throw Refuse(
             given is null
                 ? "no instance has a readable backup in its backupDirectory. Name a file on this machine with --backup FILE"
                 : $"--backup {given} is neither a file on this machine, nor a backup that an instance has listed"
         );
     }
+
+    private string RequireNewest(StoredBackup file) =>
+        survey.Dates.FindRival(file) is { } rival
+            ? throw Refuse($"{rival.Path} may be newer than {file.Path}, if a wrong clock has dated one. Choose one with --backup FILE")
+            : file.Path;
 
     /// <summary>The newest file may belong to a retired or an unrelated cluster, so the command does not guess.</summary>
     private ulong ChooseClusterToRestore()

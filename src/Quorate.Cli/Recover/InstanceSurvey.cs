@@ -57,8 +57,11 @@ internal sealed class InstanceSurvey
             .. Instances
                 .SelectMany(static i => (i.Reply.Backups ?? []).Select(file => (file, i)))
                 .DistinctBy(static b => b.file)
-                .OrderByDescending(static b => b.file.Time),
+                .OrderBy(b => Dates.IsMisdated(b.file))
+                .ThenByDescending(static b => b.file.Time),
         ];
+
+    public BackupDates Dates => field ??= new([.. _answers.SelectMany(static i => i.Reply.Backups ?? [])]);
 
     /// <summary>Gets the highest epoch in the backups, once they have been inspected.</summary>
     public uint BackupEpoch { get; private set; }
@@ -150,7 +153,7 @@ internal sealed class InstanceSurvey
     private long LastContactOf(SurvivingCopy copy, ulong cluster) =>
         copy.ServedMillis == 0 && _backupPositions.GetValueOrDefault(cluster) <= copy.Position
             ? copy.StartedMillis
-            : Math.Max(copy.LastWriteMillis, copy.ServedMillis);
+            : Math.Max(BackupDates.IsInFuture(copy.LastWriteMillis) ? 0 : copy.LastWriteMillis, copy.ServedMillis);
 
     private byte[] VotersOfStalledPartitions(ClusterSighting cluster)
     {

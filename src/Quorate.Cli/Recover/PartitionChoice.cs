@@ -42,7 +42,7 @@ internal static class PartitionChoice
             Console.WriteLine(
                 reason is not null
                     ? $"{head} is left unchanged: {reason}"
-                    : $"{head} has lost its quorum; last write here: {RecoverText.Time(partition.Copy!.Sessions.Table.LogTimeMillis)}"
+                    : $"{head} has lost its quorum; last write here: {RecoverText.Time(partition.Copy!.Sessions.Table.LastWriteMillis)}"
             );
         }
         return chosen.Count > 0 ? chosen : throw new CommandException($"no partition of {name} can be recovered here. Nothing was changed");

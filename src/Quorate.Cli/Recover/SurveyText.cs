@@ -76,5 +76,8 @@ internal static class SurveyText
             yield return $"  silent voter  member {voter.Id.Value} at {survey.Describe(voter.Address)}";
     }
 
-    private static string Age(long millis) => millis == 0 ? "unknown" : $"{ClusterText.Duration(NowMillis - millis)} ago";
+    private static string Age(long millis) =>
+        millis == 0 ? "unknown"
+        : BackupDates.IsInFuture(millis) ? $"dated {ClusterText.Duration(millis - NowMillis)} in the future"
+        : $"{ClusterText.Duration(NowMillis - millis)} ago";
 }

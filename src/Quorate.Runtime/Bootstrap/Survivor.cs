@@ -36,7 +36,7 @@ internal sealed class Survivor : IDisposable
     public long Position => Sessions.AppliedIndex;
 
     /// <summary>Gets the leader's wall-clock time of the last write in milliseconds, or 0 if there was none.</summary>
-    public long LastWriteMillis => Sessions.Table.LogTimeMillis;
+    public long LastWriteMillis => Sessions.Table.LastWriteMillis;
 
     public int SessionCount => Sessions.SessionCount;
 

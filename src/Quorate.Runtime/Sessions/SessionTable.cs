@@ -26,6 +26,9 @@ internal sealed class SessionTable
     public long LogTimeMillis { get; private set; }
     public long SessionCounter { get; private set; }
 
+    /// <summary>Gets the timestamp of the last applied entry, or the log time of a snapshot. Not replicated.</summary>
+    public long LastWriteMillis { get; private set; }
+
     /// <summary>Gets the last zxid assigned.</summary>
     public long Zxid => ((long)Epoch << 32) | Counter;
 
@@ -167,7 +170,7 @@ internal sealed class SessionTable
     public Session? HoldBack => Find(HoldBackId);
 
     /// <summary>Advances the log time to the stamp, but never moves it back (sessions.md §3.4).</summary>
-    public void Stamp(long stamp) => LogTimeMillis = Math.Max(LogTimeMillis, stamp);
+    public void Stamp(long stamp) => (LogTimeMillis, LastWriteMillis) = (Math.Max(LogTimeMillis, stamp), stamp);
 
     public void Advance(byte member, in StreamPosition position)
     {
@@ -453,7 +456,7 @@ internal sealed class SessionTable
         OpenedTerm = r.UInt64();
         Epoch = r.UInt32();
         Counter = r.UInt32();
-        LogTimeMillis = r.Int64();
+        LogTimeMillis = LastWriteMillis = r.Int64();
         SessionCounter = r.Int64();
         for (byte m = r.Byte(); m != 0 && r.Ok; m = r.Byte())
             Advance(m, new StreamPosition(r.UInt64(), r.UInt64(), r.Int64()));

@@ -3,13 +3,16 @@ using Quorate.Storage.FileSystem;
 
 namespace Quorate.Backups;
 
-/// <summary>Describes a backup file by its header, without checking the rest.</summary>
+/// <summary>Describes a backup file by its first records, without checking the rest.</summary>
 /// <param name="ClusterName">The name of its cluster, or an empty string if it states none or is unreadable.</param>
 /// <param name="ClusterId">The id of its cluster, or 0 if it is unreadable.</param>
 /// <param name="Time">The time at which it was taken, or last modified if it is unreadable.</param>
 internal sealed record StoredBackup(string Path, string ClusterName, ulong ClusterId, DateTimeOffset Time, long Bytes)
 {
     public const string Extension = ".qbak";
+
+    /// <summary>Gets the root's log position, or 0 if the file is unreadable.</summary>
+    public long Position { get; init; }
 
     /// <summary>
     /// Lists the files of a directory that have the extension or the header of a backup, newest first. A missing directory has none.
@@ -32,20 +35,26 @@ internal sealed record StoredBackup(string Path, string ClusterName, ulong Clust
     {
         if (!file.Exists || file.Name.EndsWith(AtomicFile.TemporarySuffix, StringComparison.Ordinal))
             return null;
-        return HeaderOf(file) is { } header ? new(file.FullName, header.ClusterName, header.ClusterId, header.Time, file.Length)
-            : file.Extension == Extension && File.Exists(file.FullName) ? new(file.FullName, "", 0, file.LastWriteTimeUtc, file.Length)
-            : null;
+        return TryDescribe(file)
+            ?? (
+                file.Extension == Extension && File.Exists(file.FullName)
+                    ? new(file.FullName, "", 0, file.LastWriteTimeUtc, file.Length)
+                    : null
+            );
     }
 
     /// <summary>Returns <see langword="null"/> if the file is unreadable.</summary>
-    private static BackupHeader? HeaderOf(FileInfo file)
+    private static StoredBackup? TryDescribe(FileInfo file)
     {
         if (file.Length == 0)
             return null; // it may be a named pipe, which would block
         try
         {
             using var stream = file.Open(FileMode.Open, FileAccess.Read, FileShare.ReadWrite | FileShare.Delete);
-            return new BackupReader(stream).Header;
+            var reader = new BackupReader(stream);
+            reader.Read(); // the root is the first partition
+            var header = reader.Header;
+            return new(file.FullName, header.ClusterName, header.ClusterId, header.Time, file.Length) { Position = reader.Snapshot.Index };
         }
         catch (Exception failure) when (failure is IOException or UnauthorizedAccessException or InvalidDataException)
         {

@@ -118,7 +118,7 @@ internal sealed class RecoveryCall(MemberRunner runner, Instance instance, Suspe
                 && Command.TryRead(entry.Payload, out var command)
             )
                 return command.Stamp;
-        return member.Sessions.Table.LogTimeMillis;
+        return member.Sessions.Table.LastWriteMillis;
     }
 
     private RecoveryReply AddBackups(RecoveryReply survey)

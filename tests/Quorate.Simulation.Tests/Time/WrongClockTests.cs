@@ -49,6 +49,7 @@ public sealed class WrongClockTests
         SetClocks(0);
         AssertDisplayed(0);
         Assert.InRange(Leader.Member.Clocks.LogAheadMillis, Year - 60_000, Year);
+        Assert.InRange(Leader.Member.Now.WallMillis - Leader.Member.Sessions.Table.LastWriteMillis, 0, 1_000);
         Assert.Contains("365 days in the future", Assert.Single(Leader.Member.Clocks.Warnings), StringComparison.Ordinal);
     }
 
