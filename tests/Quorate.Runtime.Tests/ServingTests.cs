@@ -69,6 +69,7 @@ public class ServingTests
         cluster.Lead(cluster[1]);
         var client = cluster.OpenSession(cluster[2], 1000);
         cluster.Network.Run(2000);
+        cluster[3].Drops = static f => f == SessionFrame.Report; // only its member could show that the session is idle
         cluster.Lead(cluster[3]);
         cluster.Network.Run(2100);
         Assert.Null(client.DisconnectReason);

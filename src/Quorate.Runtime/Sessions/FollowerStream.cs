@@ -143,6 +143,7 @@ internal sealed class FollowerStream(SessionContext context, RequestWindow windo
             if (w is null)
                 return;
             at = reports.WritePart(w, part, at);
+            context.Idle.WriteOverdue(w);
             context.Mesh.End(leader);
         }
         ReportedUpTo = context.NowMicros;

@@ -37,6 +37,7 @@ internal sealed class KeepAliveReports(SessionContext context, SessionClients cl
     {
         if (connection.Session == 0)
             return;
+        context.Idle.Restart(context.Table.Find(connection.Session));
         // Keeps two times of activity at least ServeWithoutLeader apart. However recent the last proof of serving is, one of the two is
         // then known to every member that could expire the session.
         if (context.NowMicros - connection.TouchedAt >= context.Options.ServeWithoutLeaderMicros)

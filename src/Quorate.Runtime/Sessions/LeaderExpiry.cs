@@ -97,6 +97,7 @@ internal sealed class LeaderExpiry(
     {
         _nextCheck = context.NowMicros + 4 * context.Options.HeartbeatMicros;
         reports.RenewAsLeader();
+        context.Idle.EndOwnOverdue();
         long extra = 2 * streams.LongestServing;
         long aloneSince = context.Configuration.Members.Length == 1 ? _othersServeUntil : Instant.Never;
         Mutants.Swap(Mutant.ExpireWithoutExtraSpan, ref extra, -1_000_000);

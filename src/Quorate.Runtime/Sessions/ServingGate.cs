@@ -58,6 +58,7 @@ internal sealed class ServingGate(SessionContext context, SessionClients clients
 
     public void Update()
     {
+        context.Idle.Advance(hasServed: Serving && HasProof);
         SampleProof();
         bool serves = !_suspended && !context.IsHistoryInDoubt && MayServe();
         IsSilent = !serves && Serving && !context.IsHistoryInDoubt && MayBeSilent();

@@ -20,6 +20,9 @@ internal sealed class Session
     /// <summary>When this member last saw a keep-alive, on the clock of <see cref="TurnTime.TimeoutClockMicros"/>. Not replicated.</summary>
     internal long TouchedAt;
 
+    /// <summary>The last keep-alive here, on the clock of <see cref="IdleSessions"/>, or null if unknown. Not replicated.</summary>
+    internal long? IdleSince;
+
     /// <summary>Whether this replica has applied the session's opening, and none of its writes. Not replicated.</summary>
     internal bool HasOnlyRead;
 

@@ -77,6 +77,7 @@ internal sealed class SessionApplier(SessionContext context, RequestWindow windo
         ulong high = r.UInt64();
         var session = _table.Add(command.Member, timeout, new UInt128(high, low), OriginOf(command), SessionKeys.ReadLocks(ref r));
         session.TouchedAt = context.ExpiryMicros;
+        context.Idle.Restart(session);
         session.HasOnlyRead = true;
         long zxid = _table.NextZxid();
         if (mine)
@@ -119,6 +120,7 @@ internal sealed class SessionApplier(SessionContext context, RequestWindow windo
         var older = clients.ConnectionOf(session.Id);
         Rules.Reached(Rule.SessionMoved, older is not null);
         session.TouchedAt = context.ExpiryMicros;
+        context.Idle.Restart(session);
         Mutants.Swap(Mutant.OlderConnectionStays, ref older, null);
         if (older is not null)
             clients.Disconnect(older, "its session moved to another connection");
@@ -153,6 +155,7 @@ internal sealed class SessionApplier(SessionContext context, RequestWindow windo
             return;
         _table.Revoke(session);
         session.TouchedAt = context.ExpiryMicros;
+        context.Idle.Restart(session);
         Mutants.Swap(Mutant.RevokedReleasedAtOnce, ref session.TouchedAt, long.MinValue / 2);
         var connection = clients.ConnectionOf(id);
         Mutants.Swap(Mutant.RevokedPingsAnswered, ref connection, null);

@@ -30,6 +30,7 @@ internal sealed class SessionContext(
     public PeerFrames Mesh => mesh;
     public IEventLog Log => eventLog;
     public SessionTable Table { get; } = new();
+    public IdleSessions Idle => field ??= new(this);
     public ISweepingMachine? Sweeping { get; } = machine as ISweepingMachine;
     public ChangeAges Ages { get; } = ChangeAges.Decode(options.SavedAges, origin.Directory);
     public IFrontend Frontend { get; set; } = NoFrontend.Instance;
@@ -59,6 +60,9 @@ internal sealed class SessionContext(
 
     /// <summary>Gets the clock that measures how long a session has been silent. It does not count pauses of this member in full.</summary>
     public long ExpiryMicros => Time.TimeoutClockMicros;
+
+    /// <summary>Gets the time of the last <see cref="RenewAll"/>.</summary>
+    public long AllRenewedAt { get; private set; }
 
     /// <summary>Gets the clock for times to live. It skips pauses as <see cref="ExpiryMicros"/> does.</summary>
     public long ClockMillis
@@ -106,6 +110,7 @@ internal sealed class SessionContext(
     /// <summary>Restarts the timeout of every session, because this member could not receive their keep-alives until now.</summary>
     public void RenewAll()
     {
+        AllRenewedAt = ExpiryMicros;
         foreach (var s in Table.Sessions)
         {
 #if MUTANTS

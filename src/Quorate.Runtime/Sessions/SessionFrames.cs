@@ -126,7 +126,7 @@ internal readonly record struct KeepAlive(long Session, long Connection, bool Is
 
 /// <summary>
 /// The header of one frame of a member's report, followed by <see cref="KeepAlive"/> items. A report of several frames is echoed only when
-/// all of them have arrived in order and were processed.
+/// all of them have arrived in order and were processed. A frame to a leader ends with the overdue <see cref="IdleSessions"/>.
 /// </summary>
 internal struct KeepAliveReport
 {

@@ -31,6 +31,7 @@ internal sealed class SilenceVoting(
         if (now < _nextCheck)
             return;
         _nextCheck = now + 4 * context.Options.HeartbeatMicros;
+        context.Idle.EndOwnOverdue();
         long extra = context.Configuration.Members.Length == 1 ? 0 : 2 * streams.LongestServing;
         foreach (var s in _table.Sessions)
         {

@@ -1,0 +1,92 @@
+namespace Quorate.Runtime.Sessions;
+
+/// <summary>
+/// Finds this member's sessions whose timeout has run out although a new term has restarted it (sessions.md §6.1). Only the member to
+/// which a session is attached receives its keep-alives first-hand, so only its count outlasts a change of leader.
+/// </summary>
+internal sealed class IdleSessions(SessionContext context)
+{
+    private const int MaxPerReport = 1_000;
+
+    private readonly PriorityQueue<long, long> _inherited = new(); // the sessions from earlier terms, by the end of their timeouts
+    private ulong _listedTerm;
+    private long _countedUntil;
+    private long _servedMicros; // excludes outages, in which no client could send a keep-alive
+
+    /// <param name="hasServed">Whether the member has been reading its clients since the last call.</param>
+    public void Advance(bool hasServed)
+    {
+        _servedMicros += hasServed ? context.ExpiryMicros - _countedUntil : 0;
+        _countedUntil = context.ExpiryMicros;
+        if (hasServed && _listedTerm != context.Table.OpenedTerm)
+            ListInherited();
+    }
+
+    public void Restart(Session? session) => session?.IdleSince = _servedMicros;
+
+    /// <summary>Appends overdue sessions to a report. Earlier releases ignore them.</summary>
+    public void WriteOverdue(ByteWriter w)
+    {
+        for (int count = 0; count < MaxPerReport && TakeOverdue() is { } session; count++)
+        {
+            w.Int64(session.Id);
+            w.UInt64(session.Attached.Run);
+            w.Int64(session.Attached.Connection);
+            w.Int64(IdleMicrosOf(session));
+        }
+    }
+
+    /// <summary>Ends the timeouts of the sessions at the end of a member's report.</summary>
+    public void ReadOverdue(ReplicaId member, ref ByteReader r)
+    {
+        while (r.Ok && !r.AtEnd)
+        {
+            var session = context.Table.Find(r.Int64());
+            var attached = new Attachment(member.Value, r.UInt64(), r.Int64());
+            long idleMicros = r.Int64();
+            if (r.Ok && session?.Attached == attached)
+                Backdate(session, idleMicros);
+        }
+    }
+
+    /// <summary>Ends the timeouts of overdue sessions at a member that expires them itself.</summary>
+    public void EndOwnOverdue()
+    {
+        while (TakeOverdue() is { } session)
+            Backdate(session, IdleMicrosOf(session));
+    }
+
+    private static long TimeoutOf(Session session) => session.TimeoutMillis * Instant.MicrosPerMilli;
+
+    /// <summary>Counts from the last keep-alive again, unless the session was renewed in this term.</summary>
+    private void Backdate(Session session, long idleMicros)
+    {
+        if (session.TouchedAt == context.AllRenewedAt)
+            session.TouchedAt = Math.Min(session.TouchedAt, context.ExpiryMicros - idleMicros);
+    }
+
+    private void ListInherited()
+    {
+        _listedTerm = context.Table.OpenedTerm;
+        _inherited.Clear();
+        if (context.NeedsWitnesses)
+            return; // a Byzantine primary may have held back the client's attach at another member
+        foreach (var session in context.Table.Sessions)
+            if (IsOwn(session))
+                _inherited.Enqueue(session.Id, (session.IdleSince ??= _servedMicros) + TimeoutOf(session));
+    }
+
+    private Session? TakeOverdue()
+    {
+        while (_inherited.TryPeek(out _, out long due) && due <= _servedMicros)
+            if (context.Table.Find(_inherited.Dequeue()) is { } session && IsOverdue(session))
+                return session;
+        return null;
+    }
+
+    private long IdleMicrosOf(Session session) => _servedMicros - (session.IdleSince ?? _servedMicros);
+
+    private bool IsOwn(Session session) => session.Attached.Member == context.Self.Value;
+
+    private bool IsOverdue(Session session) => IsOwn(session) && IdleMicrosOf(session) >= TimeoutOf(session);
+}
