@@ -1,3 +1,4 @@
+using System.Runtime.ExceptionServices;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 
@@ -27,27 +28,56 @@ internal sealed class LeaderService<TService>(QuorateElection election, IService
         scope.ServiceProvider.GetRequiredService<LeaderTerm>().Leadership = term;
         scope.ServiceProvider.GetRequiredService<Leadership>();
         var service = scope.ServiceProvider.GetRequiredService<TService>();
+        // As in a host, a step that throws skips no later one. The process lives on, so the service would work beside the next leader.
+        Exception? failure = null;
+        foreach (var step in StepsOf(service, term, over))
+        {
+            try
+            {
+                await step().ConfigureAwait(false);
+            }
+            catch (Exception thrown)
+            {
+                failure = failure is null or OperationCanceledException ? thrown : failure;
+            }
+        }
+        ExceptionDispatchInfo.Throw(failure ?? new OperationCanceledException(over));
+    }
+
+    /// <summary>Creates the steps of a term in advance, because the heap may be full when it ends.</summary>
+    private Func<Task>[] StepsOf(TService service, Leadership term, CancellationToken over) =>
+        [
+            () => RunServiceAsync(service, term, over),
+            () => (service as IHostedLifecycleService)?.StoppingAsync(_shutdownToken) ?? Task.CompletedTask,
+            () => StopServiceAsync(service),
+            () => (service as IHostedLifecycleService)?.StoppedAsync(_shutdownToken) ?? Task.CompletedTask,
+            () => WorkOf(service), // StopAsync may return early on the host's timeout; this also reports a failure
+        ];
+
+    private static Task WorkOf(TService service) => (service as BackgroundService)?.ExecuteTask ?? Task.CompletedTask;
+
+    private static async Task RunServiceAsync(TService service, Leadership term, CancellationToken over)
+    {
         var lifecycle = service as IHostedLifecycleService;
         if (lifecycle is not null)
             await lifecycle.StartingAsync(over).ConfigureAwait(false);
         await service.StartAsync(over).ConfigureAwait(false);
-        var work = (service as BackgroundService)?.ExecuteTask ?? Task.CompletedTask;
+        if (lifecycle is not null)
+            await lifecycle.StartedAsync(over).ConfigureAwait(false);
+        await WaitForEndAsync(term, WorkOf(service), over).ConfigureAwait(false);
+    }
+
+    private async Task StopServiceAsync(TService service)
+    {
         try
         {
-            if (lifecycle is not null)
-                await lifecycle.StartedAsync(over).ConfigureAwait(false);
-            await WaitForEndAsync(term, work, over).ConfigureAwait(false);
-        }
-        finally
-        {
-            if (lifecycle is not null)
-                await lifecycle.StoppingAsync(_shutdownToken).ConfigureAwait(false);
             await service.StopAsync(_shutdownToken).ConfigureAwait(false);
-            if (lifecycle is not null)
-                await lifecycle.StoppedAsync(_shutdownToken).ConfigureAwait(false);
-            await work.ConfigureAwait(false); // StopAsync may return early on the host's timeout; this also reports a failure
         }
-        throw new OperationCanceledException(over);
+        catch when (service is BackgroundService { ExecuteTask.IsCompleted: false } running)
+        {
+            running.Dispose(); // the only other way to cancel its token
+            throw;
+        }
     }
 
     /// <summary>Completes when the term is over or the work fails. After a loss, its caller continues without the thread pool or memory.</summary>

@@ -16,6 +16,8 @@ public class LeaderServiceTests
         /// <summary>Gets or sets the work that the service does during a term.</summary>
         public Func<CancellationToken, Task> Work { get; set; } = stop => Task.Delay(Timeout.Infinite, stop);
 
+        public string[] FailingSteps { get; set; } = [];
+
         public void Add(string what, long term) => _events.Writer.TryWrite((what, term));
 
         public async Task<(string What, long Term)> NextAsync() => await _events.Reader.ReadAsync().AsTask().WaitAsync(s_timeout);
@@ -47,11 +49,54 @@ public class LeaderServiceTests
         }
     }
 
-    private static async Task<IHost> StartAsync(string connectionString, Events events)
+    /// <summary>Throws in some steps of its first term, as a service whose logger throws would.</summary>
+    private sealed class Fragile(Events events, Leadership leadership) : BackgroundService, IHostedLifecycleService
+    {
+        private readonly string[] _failing = events.FailingSteps;
+        private readonly TaskCompletionSource _working = new(TaskCreationOptions.RunContinuationsAsynchronously);
+
+        public Task StartingAsync(CancellationToken cancellationToken) => Task.CompletedTask;
+
+        public override async Task StartAsync(CancellationToken cancellationToken)
+        {
+            events.FailingSteps = [];
+            await base.StartAsync(cancellationToken);
+            await _working.Task;
+            await Step("start");
+        }
+
+        public Task StartedAsync(CancellationToken cancellationToken) => Step("started");
+
+        public Task StoppingAsync(CancellationToken cancellationToken) => Step("stopping");
+
+        public override Task StopAsync(CancellationToken cancellationToken) =>
+            Task.WhenAll(Step("stop"), base.StopAsync(cancellationToken));
+
+        public Task StoppedAsync(CancellationToken cancellationToken) => Step("stopped");
+
+        protected override async Task ExecuteAsync(CancellationToken stoppingToken)
+        {
+            _working.SetResult();
+            await Task.WhenAny(events.Work(stoppingToken));
+            await Task.Delay(50, CancellationToken.None); // a slow shutdown
+            events.Add(leadership.IsHeld ? "ends as leader" : "ends", leadership.Term);
+        }
+
+        private Task Step(string name)
+        {
+            events.Add(name, leadership.Term);
+            return _failing.Contains(name) ? throw new InvalidOperationException(name) : Task.CompletedTask;
+        }
+    }
+
+    private static Task<IHost> StartAsync(string connectionString, Events events) => StartAsync<Billing>(connectionString, events);
+
+    private static async Task<IHost> StartAsync<TService>(string connectionString, Events events)
+        where TService : class, IHostedService
     {
         var builder = Hosts.With(connectionString);
         builder.Services.AddSingleton(events);
-        builder.Services.AddLeaderService<Billing>("billing");
+        builder.Services.AddLeaderService<TService>("billing");
         var host = builder.Build();
         await host.StartAsync();
         return host;
@@ -91,6 +136,23 @@ public class LeaderServiceTests
         var (again, later) = await events.NextAsync();
         Assert.Equal("begins", again);
         Assert.True(later > term);
+        await host.StopAsync();
+    }
+
+    [Theory]
+    [InlineData("start"), InlineData("started stopping"), InlineData("started stop")]
+    public async Task A_leader_service_is_stopped_completely_although_its_steps_throw(string failing)
+    {
+        await using var member = QuorateInMemory.Start(out string connectionString);
+        var events = new Events { FailingSteps = failing.Split(' ') };
+        using var host = await StartAsync<Fragile>(connectionString, events);
+
+        var (_, term) = await events.NextAsync();
+        HashSet<string> seen = [];
+        while (await events.NextAsync() is var next && next.Term == term)
+            seen.Add(next.What);
+
+        Assert.Superset(new HashSet<string> { "stopping", "stop", "stopped", "ends as leader" }, seen);
         await host.StopAsync();
     }
 
