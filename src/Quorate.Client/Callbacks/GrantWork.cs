@@ -28,7 +28,7 @@ internal sealed class GrantWork : ReservedWork, IDisposable
         _losing = lost.UnsafeRegister(static work => ((GrantWork)work!).Cancel(), this);
     }
 
-    /// <summary>Gets the callback's token, which is canceled by the loss and by the caller.</summary>
+    /// <summary>Gets the callback's token, which is canceled by the loss, by the caller, and after the callback has failed.</summary>
     public CancellationToken Token { get; }
 
     /// <summary>Ends the waits for callbacks whose cancellation has failed.</summary>
@@ -73,7 +73,22 @@ internal sealed class GrantWork : ReservedWork, IDisposable
     {
         _stopping.Dispose();
         _losing.Dispose();
+        if (_callback is not { IsCompletedSuccessfully: true })
+            CancelRemainingTasks();
         _source.Dispose();
+    }
+
+    /// <summary>A callback that throws may not have awaited the tasks that it started, and they would run beside the next holder.</summary>
+    private void CancelRemainingTasks()
+    {
+        try
+        {
+            _source.Cancel();
+        }
+        catch (AggregateException later)
+        {
+            ThreadPoolRepair.OnFailure(later); // it must not replace the callback's own exception, which is reported
+        }
     }
 
     private void Cancel()

@@ -54,6 +54,30 @@ public sealed class WorkUnderGrantsTests(MemberFixture member) : IClassFixture<M
         await Task.WhenAny(running);
     }
 
+    [Theory]
+    [InlineData("lock", true), InlineData("lock", false), InlineData("election", false), InlineData("queue", false)]
+    public async Task Tasks_that_a_failed_callback_leaves_behind_are_canceled_before_the_release(string kind, bool isSynchronous)
+    {
+        await using var client = member.Connect();
+        using var stop = new CancellationTokenSource();
+        var failure = new IOException("of the logger");
+        bool? wasHeld = null;
+        int runs = 0;
+        Task WorkAsync(Grant grant, CancellationToken token)
+        {
+            if (++runs > 1)
+                return stop.CancelAsync();
+            token.Register(() => wasHeld = grant.IsHeld);
+            token.Register(static () => throw new InvalidOperationException("of the logger, again"));
+            return isSynchronous ? throw failure : Task.FromException(failure);
+        }
+
+        var thrown = await Record.ExceptionAsync(() => RunAsync(client, kind, WorkAsync, stop.Token).WaitAsync(Wait.Timeout));
+
+        Assert.True(wasHeld);
+        Assert.True(kind == "lock" ? thrown == failure : runs == 2, $"{thrown}");
+    }
+
     [Fact]
     public Task Work_that_a_full_heap_kept_from_ending_is_abandoned() =>
         Task.WhenAll(AbandonAsync("lock"), AbandonAsync("election"), AbandonAsync("queue"));
