@@ -52,6 +52,7 @@ public class IdleSessionTests
     {
         _cluster.Lead(_cluster[1]);
         var client = _cluster.OpenSession(_cluster[2]);
+        client.Leave();
         _cluster.Network.Run(1_000);
         _cluster[2].MayServeUntil = _cluster.Network.Micros;
         _cluster.Network.Run(3_000);
@@ -59,6 +60,21 @@ public class IdleSessionTests
         _cluster.Lead(_cluster[3]);
 
         AssertExpiresAfter(client, 4_100);
+    }
+
+    [Theory]
+    [InlineData(1_400, 5_100), InlineData(2_500, 2_600)]
+    public void After_an_outage_only_an_active_client_gets_a_whole_timeout_to_reconnect(int idleMillis, int remainingMillis)
+    {
+        _cluster.Lead(_cluster[1]);
+        var client = _cluster.OpenSession(_cluster[2]);
+        _cluster.Network.Run(idleMillis);
+        _cluster[2].MayServeUntil = _cluster.Network.Micros;
+        _cluster.Network.Run(2_000);
+        _cluster[2].MayServeUntil = null;
+        _cluster.Lead(_cluster[3]);
+
+        AssertExpiresAfter(client, remainingMillis);
     }
 
     [Fact]

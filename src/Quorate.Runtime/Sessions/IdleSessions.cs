@@ -24,6 +24,13 @@ internal sealed class IdleSessions(SessionContext context)
 
     public void Restart(Session? session) => session?.IdleSince = _servedMicros;
 
+    /// <summary>Gives an active client that this member disconnects a whole timeout to reconnect.</summary>
+    public void OnDisconnected(long id)
+    {
+        if (context.Table.Find(id) is { } session && IdleMicrosOf(session) < TimeoutOf(session) / 2)
+            Restart(session);
+    }
+
     /// <summary>Appends overdue sessions to a report. Earlier releases ignore them.</summary>
     public void WriteOverdue(ByteWriter w)
     {

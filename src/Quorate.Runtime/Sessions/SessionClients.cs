@@ -154,6 +154,7 @@ internal sealed class SessionClients(SessionContext context, RequestWindow windo
         if (connection.IsGone)
             return;
         Remove(connection);
+        context.Idle.OnDisconnected(connection.Session);
         connection.Disconnect(reason);
     }
 
