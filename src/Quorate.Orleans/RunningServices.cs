@@ -23,6 +23,7 @@ internal sealed class RunningServices(
     public const string CheckName = "quorate-orleans";
 
     private readonly GuardedLogger _logger = new(logger);
+    private readonly UnnamedSilos _unnamed = new(store, cluster.Value.ClusterId, membership.Value, new GuardedLogger(logger));
     private readonly CancellationTokenSource _stopping = CancellationTokenSource.CreateLinkedTokenSource(
         lifetime?.ApplicationStopped ?? default
     );
@@ -34,10 +35,15 @@ internal sealed class RunningServices(
     /// <exception cref="OrleansConfigurationException">The silo would split its service into two clusters.</exception>
     public async Task JoinAsync(SiloAddress self, CancellationToken cancellationToken)
     {
-        _following ??= RetryLoop.RunAsync(token => FollowAsync(self, token), Failed, _stopping.Token);
+        _following ??= Task.WhenAll(
+            RetryLoop.RunAsync(token => FollowAsync(self, token), Failed, _stopping.Token),
+            store.Service.IsSeparate
+                ? RetryLoop.RunAsync(token => _unnamed.FollowAsync(self, token), _unnamed.Failed, _stopping.Token)
+                : Task.CompletedTask
+        );
         await _attempted.Task.WaitAsync(cancellationToken).ConfigureAwait(false);
         var services = await store.ReadServicesAsync(cancellationToken).ConfigureAwait(false);
-        if ((SplitOf(services) ?? await UnknownSiloAsync(self, services, cancellationToken).ConfigureAwait(false)) is not { } reason)
+        if ((SplitOf(services) ?? await _unnamed.RefusalAsync(self, cancellationToken).ConfigureAwait(false)) is not { } reason)
             return;
         await _stopping.CancelAsync().ConfigureAwait(false);
         await _following.WaitAsync(options.Value.Timeout, cancellationToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
@@ -45,7 +51,7 @@ internal sealed class RunningServices(
     }
 
     public Task<HealthCheckResult> CheckHealthAsync(HealthCheckContext context, CancellationToken cancellationToken = default) =>
-        Task.FromResult(_problem is { } problem ? HealthCheckResult.Degraded(problem) : HealthCheckResult.Healthy());
+        Task.FromResult((_problem ?? _unnamed.Problem) is { } problem ? HealthCheckResult.Degraded(problem) : HealthCheckResult.Healthy());
 
     public void Dispose() => _stopping.Cancel();
 
@@ -89,33 +95,4 @@ internal sealed class RunningServices(
             ? $"The silo {silo} of the service \"{store.Service.ServiceId}\" has another value of SeparateByServiceId, so two clusters "
                 + "would activate the same grains. Stop all silos of the service before you change that option."
             : null;
-
-    /// <summary>Finds a live silo in the shared table that names no service, before this service first gets a table of its own.</summary>
-    private async Task<string?> UnknownSiloAsync(
-        SiloAddress self,
-        Dictionary<string, StoredService?> services,
-        CancellationToken cancellationToken
-    )
-    {
-        string id = cluster.Value.ClusterId;
-        if (
-            !store.Service.IsSeparate
-            || await store.TableOf(id).GetAsync(cancellationToken).ConfigureAwait(false) is not null
-            || await store.TableOf(id, isShared: true).GetAsync(cancellationToken).ConfigureAwait(false) is not { } shared
-        )
-            return null;
-        var now = DateTime.UtcNow;
-        var limit = membership.Value.IAmAliveTablePublishTimeout * membership.Value.NumMissedTableIAmAliveLimit;
-        foreach (var silo in OrleansJson.Read<StoredTable>(shared.Value).Silos)
-        {
-            if (silo.ReplacedBy(self, now).Status == SiloStatus.Dead || services.ContainsKey(silo.Address))
-                continue;
-            var heartbeat = await store.HeartbeatsOf(id, isShared: true).GetAsync(silo.Address, cancellationToken).ConfigureAwait(false);
-            if (now - silo.AliveAt(heartbeat is null ? default : OrleansJson.Read<DateTime>(heartbeat.Value)).AliveTime < limit)
-                return $"Cannot enable SeparateByServiceId: the silo {silo.Address} of the cluster \"{id}\" names no ServiceId, so it may "
-                    + $"activate the same grains. Stop it, or wait {limit} if it has crashed. If it belongs to another service, "
-                    + "upgrade its package Quorate.Orleans, or use another ClusterId.";
-        }
-        return null;
-    }
 }

@@ -81,6 +81,30 @@ public sealed class ServiceTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task A_separated_service_reports_a_silo_of_an_earlier_release_that_starts_later()
+    {
+        var separated = await StartAsync("shop", Separate);
+        var shared = Build("other", null).Services.GetRequiredService<IMembershipTable>();
+        await shared.InitializeMembershipTableAsync(true);
+        var address = SiloAddress.New(IPAddress.Loopback, Ports.Free(), 1);
+        var earlier = new MembershipEntry
+        {
+            SiloAddress = address,
+            Status = SiloStatus.Active,
+            IAmAliveTime = DateTime.UtcNow,
+        };
+
+        Assert.True(await shared.InsertRowAsync(earlier, (await shared.ReadAllAsync()).Version.Next()));
+        await Wait.UntilAsync(async () => await HealthOfAsync(separated) == HealthStatus.Degraded);
+        Assert.True(_log.Contains(address.ToParsableString()));
+
+        earlier.Status = SiloStatus.Dead;
+        var table = await shared.ReadAllAsync();
+        Assert.True(await shared.UpdateRowAsync(earlier, table.Members[0].Item2, table.Version.Next()));
+        await Wait.UntilAsync(async () => await HealthOfAsync(separated) == HealthStatus.Healthy);
+    }
+
+    [Fact]
     public async Task Directory_entries_from_a_lost_table_are_ignored_and_removed()
     {
         var silo = await StartAsync("shop");
