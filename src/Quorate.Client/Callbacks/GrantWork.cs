@@ -17,15 +17,18 @@ internal sealed class GrantWork : ReservedWork, IDisposable
     private readonly CancellationTokenRegistration _stopping;
     private readonly CancellationTokenRegistration _losing;
     private readonly Action _onEnded;
+    private readonly OverdueWork? _overdue;
     private Task? _callback;
 
-    public GrantWork(CancellationToken lost, CancellationToken cancellationToken)
+    /// <param name="waiter">The grant's waiter, or null for a fake.</param>
+    public GrantWork(Grant grant, GrantWaiter? waiter, CancellationToken cancellationToken)
     {
         _onEnded = () => _ended.TrySetResult(_callback!);
-        _lost = lost;
+        _lost = waiter?.CreateLostToken() ?? grant.Lost;
+        _overdue = waiter is null ? null : new OverdueWork(waiter);
         Token = _source.Token;
         _stopping = cancellationToken.UnsafeRegister(static work => ((GrantWork)work!).Cancel(), this);
-        _losing = lost.UnsafeRegister(static work => ((GrantWork)work!).Cancel(), this);
+        _losing = _lost.UnsafeRegister(static work => ((GrantWork)work!).OnLost(), this);
     }
 
     /// <summary>Gets the callback's token, which is canceled by the loss, by the caller, and after the callback has failed.</summary>
@@ -73,6 +76,7 @@ internal sealed class GrantWork : ReservedWork, IDisposable
     {
         _stopping.Dispose();
         _losing.Dispose();
+        _overdue?.OnEnded();
         if (_callback is not { IsCompletedSuccessfully: true })
             CancelRemainingTasks();
         _source.Dispose();
@@ -89,6 +93,12 @@ internal sealed class GrantWork : ReservedWork, IDisposable
         {
             ThreadPoolRepair.OnFailure(later); // it must not replace the callback's own exception, which is reported
         }
+    }
+
+    private void OnLost()
+    {
+        _overdue?.OnLost();
+        Cancel();
     }
 
     private void Cancel()

@@ -40,6 +40,8 @@ internal class GrantWaiter(PartitionClient client, PrimitiveKind kind, string na
     /// <summary>Gets the <see cref="ClusterIdentity.Generation"/> in which it was granted.</summary>
     public int GrantedIn { get; private set; }
 
+    public ClientLog Log => client.Log;
+
     public CancellationToken Lost => _lost.Token;
 
     /// <summary>Creates a token that stops work at a loss, and that no callback on <see cref="Lost"/> may delay.</summary>

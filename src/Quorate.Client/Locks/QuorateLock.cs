@@ -42,7 +42,7 @@ public abstract class QuorateLock
         var grant = await AcquireAsync(cancellationToken).ConfigureAwait(false);
         await using var given = grant.ConfigureAwait(false);
         var waiter = (grant as Client.HeldGrant)?.Waiter; // a fake lock has none
-        using var run = new Client.GrantWork(waiter?.CreateLostToken() ?? grant.Lost, cancellationToken);
+        using var run = new Client.GrantWork(grant, waiter, cancellationToken);
         if (waiter is { IsLost: true })
             throw new QuorateLostException(
                 $"The lock \"{Name}\" was lost before the callback could start. The thread pool may be starved."

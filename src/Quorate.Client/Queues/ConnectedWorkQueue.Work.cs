@@ -169,7 +169,7 @@ internal sealed partial class ConnectedWorkQueue<T>
     {
         var item = await TakeNextAsync(stopping).ConfigureAwait(false);
         await using var given = item.ConfigureAwait(false);
-        using var run = new GrantWork(item.Waiter.CreateLostToken(), stopping);
+        using var run = new GrantWork(item, item.Waiter, stopping);
         if (!item.IsHeld)
             return; // it was lost while this method waited for the thread pool
         try

@@ -59,6 +59,7 @@ internal static class Watchdog
             CheckBy(now + TickMicros);
         CheckBy(ClientThreads.Supervise(now));
         ThreadPoolRepair.Poll(now);
+        OverdueWork.Report(now);
     }
 
     private static void WaitUntilDue()

@@ -1,5 +1,7 @@
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
+using Microsoft.Extensions.Logging;
+using Microsoft.Extensions.Logging.Testing;
 using Quorate.Client.Tests.Hosting;
 
 namespace Quorate.Client.Tests.Connected;
@@ -76,6 +78,32 @@ public sealed class WorkUnderGrantsTests(MemberFixture member) : IClassFixture<M
 
         Assert.True(wasHeld);
         Assert.True(kind == "lock" ? thrown == failure : runs == 2, $"{thrown}");
+    }
+
+    [Fact]
+    public async Task Only_work_that_outlasts_its_grant_is_logged()
+    {
+        using var provider = new FakeLoggerProvider();
+        using var loggers = LoggerFactory.Create(logging => logging.AddProvider(provider));
+        await using var client = new ConnectedClient(
+            new QuorateClientOptions { ConnectionString = member.Address, LoggerFactory = loggers }
+        );
+        bool IsLogged(string name) => provider.Collector.GetSnapshot().Any(line => line.Message.Contains($"\"{name}\" has not ended"));
+        Task LoseAsync(string name, Func<CancellationToken, Task> work) =>
+            client
+                .GetLock(name)
+                .RunAsync(
+                    (_, token) =>
+                    {
+                        client.Root.Abandon();
+                        return work(token);
+                    }
+                );
+
+        await Assert.ThrowsAsync<QuorateLostException>(() => LoseAsync("prompt", static token => Task.Delay(Timeout.Infinite, token)));
+        await Assert.ThrowsAsync<QuorateLostException>(() => LoseAsync("late", _ => Wait.UntilAsync(() => IsLogged("late"))));
+
+        Assert.False(IsLogged("prompt"));
     }
 
     [Fact]
