@@ -50,13 +50,32 @@ internal sealed class LockGuard(string lockName, GuardPipe holder, GuardedComman
         {
             return Program.Fail($"cannot supervise the command: {failure.Message}", LockCommand.Failed);
         }
+        catch (Exception failure) when (IsShortage(failure))
+        {
+            UnixProcesses.KillChildren();
+            return Program.Fail($"the command was killed because it cannot be supervised: {failure.Message}", LockCommand.Failed);
+        }
     }
 
     public static string LostMessage(string lockName) =>
         $"the command was killed because the lock {lockName} was lost; another client may hold it now";
 
     /// <summary>Kills the processes, and reports those that survive.</summary>
-    public static void Kill(Descendants descendants) => Report(descendants.Kill());
+    public static void Kill(ProcessTree descendants)
+    {
+        try
+        {
+            Report(descendants.Kill());
+        }
+        catch (Exception failure) when (IsShortage(failure))
+        {
+            UnixProcesses.KillChildren(descendants.Excluded);
+        }
+    }
+
+    /// <summary>Reading /proc takes descriptors and memory, of which the command may have left none on the machine.</summary>
+    private static bool IsShortage(Exception failure) =>
+        OperatingSystem.IsLinux() && (failure is IOException || Shortage.HasCaused(failure));
 
     private static void Report(IReadOnlyList<int> survivors)
     {

@@ -12,6 +12,8 @@ namespace Quorate.Cli.Locking;
 internal static unsafe partial class UnixProcesses
 {
     private const int EINTR = 4;
+    private const int WNOHANG = 1;
+    private const int PID_MAX_LIMIT = 1 << 22;
     private const int PR_SET_NAME = 15;
     private const int PR_SET_CHILD_SUBREAPER = 36;
     private const short POSIX_SPAWN_SETSIGDEF = 4;
@@ -50,6 +52,22 @@ internal static unsafe partial class UnixProcesses
                 return (process, (status & 0x7F) is > 0 and var signal ? Signals.ExitCodeOf(signal) : (status >> 8) & 0xFF);
             if (Marshal.GetLastPInvokeError() != EINTR)
                 return null;
+        }
+    }
+
+    /// <summary>
+    /// Kills the descendants of a process that adopts orphans, without a file descriptor or a new thread. It asks for each ID whether it is
+    /// that of a child, in the order in which Linux assigns them, and ends after a whole round without one.
+    /// </summary>
+    public static void KillChildren(HashSet<int>? excluded = null)
+    {
+        static int IdsToTry() => waitpid(-1, out _, WNOHANG) < 0 ? 0 : PID_MAX_LIMIT;
+        for (int id = Environment.ProcessId, left = IdsToTry(); left > 0; id = (id % PID_MAX_LIMIT) + 1, left--)
+        {
+            if (excluded?.Contains(id) == true || waitpid(id, out _, WNOHANG) != 0 || !Signals.Send(id, Signals.Kill))
+                continue;
+            _ = waitpid(id, out _, 0); // its children have been adopted when this returns
+            left = IdsToTry();
         }
     }
 

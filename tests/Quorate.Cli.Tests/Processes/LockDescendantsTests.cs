@@ -125,6 +125,14 @@ public sealed class LockDescendantsTests(ServedMember member) : IClassFixture<Se
     }
 
     [Fact]
+    public void A_guard_without_a_free_descriptor_kills_all_descendants()
+    {
+        using var holder = Hold("wait");
+        _bash.Run($"prlimit --nofile=3 --pid {holder.Output.Split(' ', '\n')[1]} && kill -KILL {holder.Pid}").AssertSuccess();
+        _bash.Run("flock --timeout 20 resource true").AssertSuccess();
+    }
+
+    [Fact]
     public void Arguments_and_variables_that_are_not_UTF8_reach_the_command_unchanged()
     {
         const string Show = """sh -c 'printf %s "$V" "$@" | od -An -tx1' - $'a\xe9' $'a\xe8' é""";
