@@ -23,7 +23,7 @@ internal sealed class GrantWork : ReservedWork, IDisposable
     /// <param name="waiter">The grant's waiter, or null for a fake.</param>
     public GrantWork(Grant grant, GrantWaiter? waiter, CancellationToken cancellationToken)
     {
-        _onEnded = () => _ended.TrySetResult(_callback!);
+        _onEnded = OnEnded;
         _lost = waiter?.CreateLostToken() ?? grant.Lost;
         _overdue = waiter is null ? null : new OverdueWork(waiter);
         Token = _source.Token;
@@ -93,6 +93,12 @@ internal sealed class GrantWork : ReservedWork, IDisposable
         {
             ThreadPoolRepair.OnFailure(later); // it must not replace the callback's own exception, which is reported
         }
+    }
+
+    private void OnEnded()
+    {
+        _overdue?.OnEnded();
+        _ended.TrySetResult(_callback!);
     }
 
     private void OnLost()

@@ -11,19 +11,21 @@ internal sealed class OverdueWork
     private readonly LinkedListNode<OverdueWork> _node;
     private readonly GrantWaiter _waiter;
     private long _dueAt;
+    private volatile bool _hasEnded;
 
     public OverdueWork(GrantWaiter waiter) => (_waiter, _node) = (waiter, new(this));
 
     /// <summary>Logs the warnings that are due. Called on the watchdog's thread.</summary>
     public static void Report(long now)
     {
-        while (TakeDue(now) is { } waiter)
-            waiter.Log.Log(
-                LogEvent.ClientWork,
-                2,
-                $"the work under the {waiter.Kind} \"{waiter.NameText}\" has not ended {GraceSeconds} s after its grant was lost, and may "
-                    + "overlap with the next holder's. Stop it when its token is canceled, and look for code that blocks it or the thread pool"
-            );
+        while (TakeDue(now) is { } work)
+            if (work is { _hasEnded: false, _waiter: var waiter })
+                waiter.Log.Log(
+                    LogEvent.ClientWork,
+                    2,
+                    $"the work under the {waiter.Kind} \"{waiter.NameText}\" has not ended {GraceSeconds} s after its grant was lost, and may "
+                        + "overlap with the next holder's. Stop it when its token is canceled, and look for code that blocks it or the thread pool"
+                );
     }
 
     /// <summary>Starts the grace period, without allocating.</summary>
@@ -38,20 +40,21 @@ internal sealed class OverdueWork
 
     public void OnEnded()
     {
+        _hasEnded = true; // the loss may still follow
         if (_node.List is null)
             return;
         lock (s_lost)
             _node.List?.Remove(_node);
     }
 
-    private static GrantWaiter? TakeDue(long now)
+    private static OverdueWork? TakeDue(long now)
     {
         lock (s_lost)
         {
             if (s_lost.First?.Value is not { } first || now < first._dueAt)
                 return null;
             s_lost.RemoveFirst();
-            return first._waiter;
+            return first;
         }
     }
 }

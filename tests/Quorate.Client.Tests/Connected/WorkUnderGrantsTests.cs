@@ -100,10 +100,15 @@ public sealed class WorkUnderGrantsTests(MemberFixture member) : IClassFixture<M
                     }
                 );
 
+        // A queue's run stays open after its callback, until a member has confirmed the item's completion.
+        await using var grant = await client.GetLock("returned").AcquireAsync();
+        using var run = new GrantWork(grant, grant.Fence.Waiter, CancellationToken.None);
+        await run.WaitAsync(Task.CompletedTask);
         await Assert.ThrowsAsync<QuorateLostException>(() => LoseAsync("prompt", static token => Task.Delay(Timeout.Infinite, token)));
         await Assert.ThrowsAsync<QuorateLostException>(() => LoseAsync("late", _ => Wait.UntilAsync(() => IsLogged("late"))));
 
         Assert.False(IsLogged("prompt"));
+        Assert.False(IsLogged("returned"));
     }
 
     [Fact]
