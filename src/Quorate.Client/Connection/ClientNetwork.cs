@@ -12,12 +12,17 @@ namespace Quorate.Client;
 /// </summary>
 internal sealed class ClientNetwork(Action<Action> post, SslClientAuthenticationOptions? tls = null) : INetwork, IDisposable
 {
+    private const int MaxNames = 1024;
+
     /// <summary>The read buffer, which all clients of one loop share. It holds nothing between two reads.</summary>
     [ThreadStatic]
     private static byte[]? t_buffer;
 
     private readonly List<ClientConnection> _connections = [];
+    private readonly Dictionary<string, HostLookup> _lookups = [];
     private uint _dials;
+
+    public Func<string, IPAddress[]> Resolver { get; init; } = Dns.GetHostAddresses;
 
     public Connection Connect(string address, IConnectionOwner owner)
     {
@@ -30,7 +35,7 @@ internal sealed class ClientNetwork(Action<Action> post, SslClientAuthentication
         else if (IPAddress.TryParse(host, out var ip))
             connection.Dial([ip], port);
         else
-            BackgroundStep.Start(() => Resolve(connection, host, port));
+            DialAfter(LookUp(host), connection, port);
         return connection;
     }
 
@@ -91,26 +96,25 @@ internal sealed class ClientNetwork(Action<Action> post, SslClientAuthentication
             connection.Abort();
     }
 
-    private void Resolve(ClientConnection connection, string host, int port)
+    private HostLookup LookUp(string host)
     {
-        if (connection.IsClosed)
-            return;
-        IPAddress[] found = [];
-        CloseReason? failure = null;
-        try
-        {
-            found = Dns.GetHostAddresses(host);
-        }
-        catch (Exception unknown) when (unknown is SocketException or ArgumentException)
-        {
-            var kind = unknown is SocketException error ? SocketErrors.Of(error).Kind : CloseKind.Unknown;
-            failure = new(
-                kind,
-                Shortage.LacksDescriptors() ? Shortage.NoDescriptors : $"the host name cannot be resolved: {unknown.Message}"
-            );
-        }
-        post(() => connection.Dial(found, port, failure));
+        if (_lookups.TryGetValue(host, out var last) && !last.HasEnded)
+            return last;
+        if (_lookups.Count >= MaxNames)
+            _lookups.Clear();
+        var lookup = new HostLookup(last);
+        BackgroundStep.Start(() => lookup.Run(host, Resolver));
+        return _lookups[host] = lookup;
     }
+
+    private void DialAfter(HostLookup lookup, ClientConnection connection, int port) =>
+        BackgroundStep.Start(() =>
+        {
+            if (connection.IsClosed)
+                return;
+            var (found, failure) = lookup.Wait();
+            post(() => connection.Dial(found, port, failure));
+        });
 }
 
 /// <summary>A connection to a member, or an attempt to connect.</summary>

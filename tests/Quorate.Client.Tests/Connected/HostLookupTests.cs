@@ -1,0 +1,99 @@
+using System.Collections.Concurrent;
+using System.Net;
+using System.Net.Sockets;
+
+namespace Quorate.Client.Tests.Connected;
+
+/// <summary>Tests connection attempts while the name server fails (hosts.md §4).</summary>
+[Trait("Tier", "Slow")]
+public sealed class HostLookupTests : IConnectionOwner, IDisposable
+{
+    private readonly TcpListener _listener = new(IPAddress.Loopback, 0);
+    private readonly ConcurrentQueue<Action> _posted = new();
+    private readonly TaskCompletionSource _recovered = new();
+    private readonly ClientNetwork _network;
+    private volatile bool _hangs;
+    private volatile SocketError _error;
+    private int _lookups;
+    private CloseReason? _failure;
+
+    public HostLookupTests()
+    {
+        ClientThreads.Start();
+        _listener.Start();
+        _network = new ClientNetwork(_posted.Enqueue) { Resolver = Resolve };
+    }
+
+    [Fact]
+    public void Attempts_share_a_lookup_that_hangs_and_use_the_previous_answer()
+    {
+        Assert.Null(Dial());
+        _hangs = true;
+
+        Assert.Null(Dial());
+        Assert.Null(Dial());
+
+        Wait.Until(() => Volatile.Read(ref _lookups) == 2);
+    }
+
+    [Fact]
+    public void A_failing_name_server_does_not_erase_an_answer_but_a_deleted_name_does()
+    {
+        Assert.Null(Dial());
+
+        _error = SocketError.TryAgain;
+        Assert.Null(Dial());
+
+        _error = SocketError.HostNotFound;
+        Wait.Until(() => Dial()?.Kind == CloseKind.NoHost);
+    }
+
+    [Fact]
+    public void A_silent_name_server_is_reported_and_its_late_answer_is_used()
+    {
+        _hangs = true;
+        Assert.Contains("the name server does not answer", Dial()?.Text);
+
+        Wait.Until(() => Volatile.Read(ref _lookups) == 1);
+        _error = SocketError.TryAgain;
+        _recovered.SetResult();
+
+        Wait.Until(() => Dial() is null);
+    }
+
+    public void Dispose()
+    {
+        _recovered.TrySetResult();
+        _network.Dispose();
+        _listener.Dispose();
+    }
+
+    void IConnectionOwner.OnConnected(Connection connection) => throw new NotSupportedException();
+
+    int IConnectionOwner.OnBytes(Connection connection, ReadOnlySpan<byte> bytes) => throw new NotSupportedException();
+
+    void IConnectionOwner.OnClosed(Connection connection, CloseReason reason) => _failure = reason;
+
+    private IPAddress[] Resolve(string host)
+    {
+        var error = _error;
+        Interlocked.Increment(ref _lookups);
+        if (_hangs)
+            _recovered.Task.Wait();
+        return error == SocketError.Success ? [IPAddress.Loopback] : throw new SocketException((int)error);
+    }
+
+    /// <summary>Returns why an attempt has failed, or null if it has reached the listener.</summary>
+    private CloseReason? Dial()
+    {
+        _failure = null;
+        _network.Connect($"member.test:{((IPEndPoint)_listener.LocalEndpoint).Port}", this);
+        Action? dial = null;
+        Wait.Until(() => _posted.TryDequeue(out dial));
+        dial!();
+        _network.Read();
+        if (_failure is null)
+            _listener.AcceptSocket().Dispose();
+        return _failure;
+    }
+}
