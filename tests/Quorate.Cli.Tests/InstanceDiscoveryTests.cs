@@ -1,5 +1,7 @@
 using System.Net;
+using System.Net.Sockets;
 using Quorate.Hosting;
+using Quorate.Transport.Sockets;
 
 namespace Quorate.Cli.Tests;
 
@@ -36,6 +38,26 @@ public sealed class InstanceDiscoveryTests : IDisposable
         await Wait.UntilAsync(() => discovery.Run(mayForm: true).Failure.Length == 0);
 
         Assert.Matches(evidence, discovery.Run(mayForm: true).Backup);
+    }
+
+    [Fact, Trait("Tier", "Slow")]
+    public async Task An_answer_that_arrives_between_two_rounds_is_used_once()
+    {
+        var answer = new TaskCompletionSource<IPAddress[]>();
+        IPAddress[] Resolve(string host) =>
+            answer.Task.IsCompleted ? throw new SocketException((int)SocketError.TryAgain) : answer.Task.Result;
+        var discovery = new InstanceDiscovery(new QuorateOptions { Join = "slow.test:1" }, new Address("127.0.0.1", 7101))
+        {
+            Resolver = Resolve,
+        };
+        Assert.EndsWith("the name server does not answer", discovery.Run(mayForm: false).Failure);
+
+        var running = NameLookup.Start("slow.test", Resolve);
+        answer.SetResult([IPAddress.Loopback]);
+        await running.Completion;
+
+        Assert.Equal("127.0.0.1:1", Assert.Single(discovery.Run(mayForm: false).Addresses).Address);
+        Assert.Empty(discovery.Run(mayForm: false).Addresses);
     }
 
     private static InstanceDiscovery Create(string join, string backups = "") =>

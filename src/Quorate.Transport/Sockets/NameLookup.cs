@@ -30,10 +30,12 @@ internal sealed class NameLookup
     public CloseReason Failure => Completion.IsCompleted ? _failure : CloseReason.Other(NoAnswer);
 
     /// <summary>Starts finding the addresses of a host.</summary>
-    public static NameLookup Start(string host) =>
+    public static NameLookup Start(string host) => Start(host, Dns.GetHostAddresses);
+
+    public static NameLookup Start(string host, Func<string, IPAddress[]> resolver) =>
         IPAddress.TryParse(host, out var number)
             ? new() { _entry = new() { AddressList = [number] } }
-            : Start(WorkerThreads.Shared, host, static name => new() { AddressList = Dns.GetHostAddresses(name) });
+            : Start(WorkerThreads.Shared, host, name => new() { AddressList = resolver(name) });
 
     /// <summary>Starts finding the name of an address, and the addresses of that name.</summary>
     public static NameLookup StartReverse(IPAddress address) => Start(s_reverse, address.ToString(), Dns.GetHostEntry);

@@ -11,13 +11,16 @@ internal sealed class InstanceDiscovery(QuorateOptions options, Address own)
 {
     private readonly Address[] _seeds = Array.ConvertAll(InstanceSettings.Seeds(options), static seed => Address.Parse(seed, out _)!.Value);
 
+    private NameLookup?[]? _unanswered;
     private Task<string>? _backupSearch;
     private string? _backup;
+
+    public Func<string, IPAddress[]> Resolver { get; init; } = Dns.GetHostAddresses;
 
     /// <param name="mayForm">Whether the instance could form a cluster now, and so must know about backups.</param>
     public Discovery Run(bool mayForm)
     {
-        var results = OwnAddress.ResolveAll(_seeds);
+        var results = ResolveSeeds();
         string failure = results.Max(static r => r.Failure)!;
         string? backup = mayForm && options.BackupDirectory.Length > 0 ? PollBackups() : "";
         return new Discovery(
@@ -57,6 +60,15 @@ internal sealed class InstanceDiscovery(QuorateOptions options, Address own)
             : at.AddressFamily != family ? AddressSource.Mentioned
             : listsInstances ? AddressSource.Listed
             : AddressSource.Fixed;
+    }
+
+    /// <summary>Leaves a late answer for the next round. While the first name server is down, every answer is late.</summary>
+    private (IPEndPoint[] Found, string Failure)[] ResolveSeeds()
+    {
+        NameLookup[] lookups = [.. _seeds.Select((seed, i) => _unanswered?[i] ?? NameLookup.Start(seed.Host, Resolver))];
+        var results = OwnAddress.WaitForAll(_seeds, lookups);
+        _unanswered = Array.ConvertAll(lookups, static lookup => lookup.Completion.IsCompleted ? null : lookup);
+        return results;
     }
 
     /// <summary>Returns the last result, or null before the first. A hanging network share must not delay the addresses.</summary>

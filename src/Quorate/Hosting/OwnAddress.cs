@@ -31,10 +31,9 @@ internal static class OwnAddress
         return (listen, listen.ToString());
     }
 
-    /// <summary>Resolves names concurrently, and blocks for up to five seconds.</summary>
-    public static (IPEndPoint[] Found, string Failure)[] ResolveAll(Address[] seeds)
+    /// <summary>Waits up to five seconds for the lookups of the seeds, and returns their results.</summary>
+    public static (IPEndPoint[] Found, string Failure)[] WaitForAll(Address[] seeds, NameLookup[] lookups)
     {
-        var lookups = Array.ConvertAll(seeds, static seed => NameLookup.Start(seed.Host));
         Task.WaitAll(Array.ConvertAll(lookups, static lookup => lookup.Completion), s_resolveTimeout);
         return [.. seeds.Zip(lookups, ResultOf)];
 
@@ -44,6 +43,9 @@ internal static class OwnAddress
 
     /// <summary>Determines whether an address belongs to this machine.</summary>
     public static bool IsLocal(IPEndPoint at) => IPAddress.IsLoopback(at.Address) || at.Address.Equals(RouteTo(at));
+
+    private static (IPEndPoint[] Found, string Failure)[] ResolveAll(Address[] seeds) =>
+        WaitForAll(seeds, Array.ConvertAll(seeds, static seed => NameLookup.Start(seed.Host)));
 
     private static IPEndPoint[] Resolve(Address target) => ResolveAll([target])[0].Found;
 
