@@ -74,6 +74,8 @@ internal sealed partial class ConnectedClient : QuorateClient
         ArgumentNullException.ThrowIfNull(destination);
         if (!destination.CanWrite)
             throw new ArgumentException("The stream is not writable.", nameof(destination));
+        if (_options.HasNoSockets)
+            throw new InvalidOperationException("Cannot back up a test cluster without ports. Use QuorateInMemory.Start for this test.");
         return HasEnded
             ? Task.FromException<QuorateBackupResult>(Closed())
             : new BackupRun(_options, Root.Core.Servers.All, destination) { Commit = commit }.RunAsync(progress, cancellationToken);

@@ -39,6 +39,14 @@ internal static partial class ConnectionString
         return copy;
     }
 
+    /// <summary>Replaces the addresses, and keeps only the options that do not depend on the cluster.</summary>
+    public static string Redirect(string? text, string addresses)
+    {
+        string[] kept = ["clientName", "sessionTimeout", "operationTimeout"];
+        var options = Split(text ?? "").Skip(1).Where(part => kept.Contains(part.Split('=')[0].Trim(), StringComparer.OrdinalIgnoreCase));
+        return string.Join(';', options.Prepend(addresses));
+    }
+
     /// <summary>Parses a list of addresses, and normalizes each to HOST:PORT.</summary>
     public static IReadOnlyList<string> Addresses(string text)
     {

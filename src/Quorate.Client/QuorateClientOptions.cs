@@ -1,6 +1,7 @@
 using System.Net.Security;
 using System.Text.Json;
 using Microsoft.Extensions.Logging;
+using Quorate.Client;
 
 namespace Quorate;
 
@@ -102,6 +103,13 @@ public sealed class QuorateClientOptions
 
     /// <summary>Gets or sets a wrapper around the client's network, with which tests cut links.</summary>
     internal Func<INetwork, Action<Action>, INetwork>? WrapNetwork { get; set; }
+
+    /// <summary>Gets or sets whether the members are reachable only through <see cref="WrapNetwork"/>.</summary>
+    internal bool HasNoSockets { get; set; }
+
+    internal CallInterceptor? Interceptor { get; set; }
+
+    internal IClientTestClock? TestClock { get; set; }
 
     /// <summary>Gets or sets whether a client with a key also uses members that do not have the secret yet (secret.md §6).</summary>
     internal bool AllowsPlaintext { get; set; }

@@ -18,11 +18,13 @@ internal sealed class GrantWork : ReservedWork, IDisposable
     private readonly CancellationTokenRegistration _losing;
     private readonly Action _onEnded;
     private readonly OverdueWork? _overdue;
+    private readonly GrantWaiter? _waiter;
     private Task? _callback;
 
     /// <param name="waiter">The grant's waiter, or null for a fake.</param>
     public GrantWork(Grant grant, GrantWaiter? waiter, CancellationToken cancellationToken)
     {
+        _waiter = waiter;
         _onEnded = OnEnded;
         _lost = waiter?.CreateLostToken() ?? grant.Lost;
         _overdue = waiter is null ? null : new OverdueWork(waiter);
@@ -52,6 +54,8 @@ internal sealed class GrantWork : ReservedWork, IDisposable
     public Task<Task> WaitAsync(Task callback)
     {
         _callback = callback;
+        if (!callback.IsCompleted)
+            _waiter?.Client.Interceptor?.OnWorking(_waiter);
         if (callback.IsCompleted)
             _onEnded();
         else

@@ -37,6 +37,7 @@ internal sealed class PartitionClient
         _slot = slot;
         Layout = layout;
         Group = group;
+        Interceptor = client.Options.Interceptor;
         Calls = new DataCalls(this);
     }
 
@@ -71,6 +72,10 @@ internal sealed class PartitionClient
     public ulong ClusterId => _client.Identity.Id;
 
     public ClientLog Log => _client.Log;
+
+    public CallInterceptor? Interceptor { get; }
+
+    public IClientTestClock? TestClock => _client.Options.TestClock;
 
     /// <summary>Gets the connection that the next call depends on: that of its partition, or the root's while there is none.</summary>
     public PartitionSession Serving => _session is { HasEnded: false } session ? session : _client.Root;

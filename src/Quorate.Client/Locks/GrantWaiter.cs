@@ -40,6 +40,8 @@ internal class GrantWaiter(PartitionClient client, PrimitiveKind kind, string na
     /// <summary>Gets the <see cref="ClusterIdentity.Generation"/> in which it was granted.</summary>
     public int GrantedIn { get; private set; }
 
+    public PartitionClient Client => client;
+
     public ClientLog Log => client.Log;
 
     public CancellationToken Lost => _lost.Token;
@@ -74,8 +76,12 @@ internal class GrantWaiter(PartitionClient client, PrimitiveKind kind, string na
     private bool IsAwaited => _granted is { Task.IsCompleted: false };
 
     /// <summary>Waits for the grant, under this operation name in traces. Returns null if other callers still hold it.</summary>
+    public Task<Grant?> EnterAsync(string operation, CancellationToken cancellationToken) =>
+        client.Interceptor?.WaitAsync(this, operation, cancellationToken) ?? WaitAsync(operation, cancellationToken);
+
+    /// <summary>Waits as <see cref="EnterAsync"/> does, past the interceptor of a test.</summary>
     [SuppressMessage("Usage", "CA1816", Justification = "No caller receives a grant that was taken back.")]
-    public async Task<Grant?> EnterAsync(string operation, CancellationToken cancellationToken)
+    public async Task<Grant?> WaitAsync(string operation, CancellationToken cancellationToken)
     {
         cancellationToken.ThrowIfCancellationRequested();
         using var measurement = Telemetry.Begin(operation, NameText, client);

@@ -112,11 +112,14 @@ internal sealed partial class ConnectedMap<TKey, TValue>(PartitionClient client,
     )
     {
         ArgumentNullException.ThrowIfNull(change);
+        client.Interceptor?.NoteCaller();
         int generation = client.Generation;
         var entry = await GetAsync(key, cancellationToken).ConfigureAwait(false);
         while (true)
         {
             var value = change(entry);
+            if (client.Interceptor?.Conflicts(rows.OperationName("update"), Name) == true)
+                continue;
             var condition = entry is null ? DataCondition.IsAbsent : DataCondition.HasVersion;
             var call = Begin(key, value, condition, entry?.Version ?? 0, DataChange.KeepTtl);
             call.Generation = generation;

@@ -15,6 +15,7 @@ internal sealed partial class ConnectedWorkQueue<T>
     {
         ArgumentOutOfRangeException.ThrowIfNegativeOrZero(parallelism);
         ArgumentNullException.ThrowIfNull(work);
+        client.Interceptor?.NoteCaller();
         using var stopping = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
         var workers = new Task[parallelism + 1];
         for (int i = 0; i < parallelism; i++)

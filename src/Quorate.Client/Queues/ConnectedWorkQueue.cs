@@ -164,6 +164,7 @@ internal sealed partial class ConnectedWorkQueue<T>(PartitionClient client, Data
             };
             if (await waiter.EnterAsync(rows.OperationName("take"), cancellationToken).ConfigureAwait(false) is not HeldItem<T> item)
                 return null;
+            client.TestClock?.Limit(waiter, options.MaxDuration);
             try
             {
                 if (await WithoutTimeout.PrepareAsync(waiter, cancellationToken).ConfigureAwait(false))

@@ -67,7 +67,7 @@ internal sealed class DataCall : IValueTaskSource<bool>, IThreadPoolWorkItem, IO
     public IReadOnlyList<DataRows>? Parts { get; set; }
 
     /// <summary>Gets the <see cref="Call.KeySlot"/>. It begins as that of the view.</summary>
-    private int KeySlot { get; set; }
+    public int KeySlot { get; private set; }
 
     /// <summary>Gets the write's <see cref="Command.Version"/>.</summary>
     public long Version => _write.Version;
@@ -108,6 +108,14 @@ internal sealed class DataCall : IValueTaskSource<bool>, IThreadPoolWorkItem, IO
         cancellationToken.ThrowIfCancellationRequested();
         int bytes = Arguments.Length - ((ExportOperation)operation == ExportOperation.Load ? ExportEntry.SpareBytes : 0);
         RequestSize.Check(bytes, _rows.Kind == PrimitiveKind.Transaction ? "The transaction has" : "The key and value have");
+        return _client.Interceptor is { } interceptor
+            ? interceptor.SendAsync(new(this, _rows, operation, verb, IsRead(operation)), cancellationToken)
+            : Send(operation, verb, cancellationToken);
+    }
+
+    /// <summary>Sends a call that <see cref="Start"/> has checked.</summary>
+    public ValueTask<bool> Send(DataOperation operation, string verb, CancellationToken cancellationToken)
+    {
         if (_rows.FailsFast)
             _client.ClientOf(KeySlot).Guard.ThrowIfDown(_rows, Timeout!.Value);
         _measurement = Telemetry.HasListeners ? Telemetry.Begin(_rows.OperationName(verb), _rows.Name, _client) : null;
@@ -380,7 +388,7 @@ internal sealed class DataCall : IValueTaskSource<bool>, IThreadPoolWorkItem, IO
             });
     }
 
-    private QuorateOutcomeUnknownException OutcomeUnknown(FormattableString reason, Exception? cause = null) =>
+    public QuorateOutcomeUnknownException OutcomeUnknown(FormattableString reason, Exception? cause = null) =>
         new(
             $"The outcome of a write to {_rows} is unknown: {FormattableString.Invariant(reason)}. "
                 + "It took effect once or not at all; check before you retry.",

@@ -367,6 +367,7 @@ internal sealed class DataRows(PartitionClient client, PrimitiveKind kind, strin
         CancellationToken cancellationToken
     )
     {
+        client.Interceptor?.NoteCaller();
         var posted = new TaskCompletionSource();
         Fence!.Fence.Waiter?.AddFirstUse(client.Group, posted.Task);
         ValueTask<bool> answer;

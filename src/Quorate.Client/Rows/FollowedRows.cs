@@ -49,6 +49,10 @@ internal sealed class FollowedRows : IRowFollow, IOpenCall
 
     public int Partitions => 1;
 
+    /// <summary>Gets the follow and its session, or null until the existing rows have been reported and after the end.</summary>
+    public (Follow Follow, PartitionSession Session)? Running =>
+        _receiver.HasBegun && _end is null && _at is { } at ? (_receiver, at) : null;
+
     private int Credit { get; init; }
 
     /// <summary>Gets the bytes of the events that wait for the reader, and whether they have paused the follow.</summary>
@@ -85,10 +89,11 @@ internal sealed class FollowedRows : IRowFollow, IOpenCall
             Partition = start?.Partition ?? 0,
         };
         if (start?.Cursor is { } cursor)
-            receiver.ResumeAfter(cursor);
+            receiver.ResumeAfter(view.Client.Interceptor?.HasLostHistory(view) == true ? default : cursor);
         var rows = new FollowedRows(view.Client, receiver) { Credit = Math.Max(TotalCredit / partitions, MinCredit) };
         if (!view.Client.TryPost(receiver, rows.Begin))
             rows.End(view.Client.Closed());
+        view.Client.Interceptor?.OnFollowing(rows, view);
         return rows;
     }
 

@@ -8,6 +8,7 @@ internal sealed partial class ConnectedGroup
     )
     {
         ArgumentNullException.ThrowIfNull(work);
+        _client.Options.Interceptor?.NoteCaller();
         var contention = new Contention(_client.Reservations, _client.Turns);
         try
         {

@@ -91,6 +91,8 @@ internal sealed partial class ConnectedTransaction
         TransactionName? name = writes && _name is { IsCompletedSuccessfully: true } named ? await named.ConfigureAwait(false) : null;
         if (name is null && !NeedsValidation && _shares.Sum(static s => s.Parts.Count) == reads)
             return AnswerCode.Done; // nothing is written
+        if (reads > 0 && client.Options.Interceptor?.Conflicts("transaction.commit", _shares[0].Parts[0].Name) == true)
+            return AnswerCode.No;
         foreach (var share in _shares)
         foreach (var rows in share.Parts)
             await rows.RegisterFenceAsync(cancellationToken).ConfigureAwait(false);

@@ -138,6 +138,8 @@ internal sealed partial class WorkQueue
             SetState(part, taken.Id, state with { Attempts = state.Attempts - 1 }, rows);
             delayMillis = 0;
         }
+        else if (rows.TestClock?.SkipsRetryDelay(state.Session, state.Token) == true)
+            delayMillis = 0;
         else if (delayMillis < 0)
             delayMillis = BackoffBefore(state.Attempts + 1, taken.Terms.RetryMillis);
         if (delayMillis > 0 && QueueOrder.IsKept(rows))

@@ -76,7 +76,9 @@ internal sealed partial class RowStore
     {
         bool isAwaited = HasExpiringData;
         Mutants.Swap(Mutant.TimeLoggedRarely, ref isAwaited, false);
-        return isAwaited || !_clock.HasLeader ? RunningClock.StepMillis : InterestStepMillis;
+        return _clock.IsManual ? 1
+            : isAwaited || !_clock.HasLeader ? RunningClock.StepMillis
+            : InterestStepMillis;
     }
 
     private byte[] TimeRequest()
@@ -144,7 +146,7 @@ internal sealed partial class RowStore
             ForgetOutcome(context, row);
             _pending.Delete(_rows.Key(row), isTold: true);
         }
-        if (metLock)
+        if (metLock && !_clock.IsManual)
             _endsAgainAt = now + LockedMillis;
     }
 

@@ -72,6 +72,8 @@ internal sealed class RowTable : IMeasuredState
     /// <summary>Gets the row of <see cref="RowKeys.RunningTime"/>, or 0. Every command reads it.</summary>
     public int RunningTimeRow { get; private set; }
 
+    public ITestClock? TestClock { get; set; }
+
     /// <summary>Gets the number of rows on the due list.</summary>
     public int DueRows { get; private set; }
 

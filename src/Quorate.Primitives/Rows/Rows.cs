@@ -77,6 +77,8 @@ internal sealed class Rows
     /// <summary>Gets the leader's monotonic clock in a command, or 0 without a leader. It must never be stored.</summary>
     internal long ClockMillis { get; private set; }
 
+    internal ITestClock? TestClock => HasLeader ? _applied.TestClock : null;
+
     /// <summary>Gets whether locked rows are accessed like all others. Only the member's own work does that.</summary>
     internal bool IgnoresLocks { get; private set; }
 

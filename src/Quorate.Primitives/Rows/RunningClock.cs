@@ -31,6 +31,9 @@ internal sealed class RunningClock(RowTable rows)
     /// <summary>Gets or sets whether only the leader prepares requests. A member learns this from the first one that it prepares.</summary>
     public bool HasLeader { get; set; } = true;
 
+    /// <summary>Gets whether a test sets the time. It then stands still, so nothing may wait for it to pass.</summary>
+    public bool IsManual => rows.TestClock?.RunningMillis is not null;
+
     /// <summary>Gets the last result of <see cref="Advance"/>.</summary>
     public long Now => _now.Running;
 
@@ -67,7 +70,7 @@ internal sealed class RunningClock(RowTable rows)
             _base = (written, clockMillis, CountedSince(written));
         else if (written != _base.Running && !_hasLogged)
             _base = (written, clockMillis, CountedAhead(written, clockMillis));
-        _now = (_base.Running + _base.Ahead + clockMillis - _base.Clock, clockMillis);
+        _now = (rows.TestClock?.RunningMillis ?? _base.Running + _base.Ahead + clockMillis - _base.Clock, clockMillis);
         return Now;
     }
 

@@ -15,7 +15,8 @@ internal sealed class CustomRowsAdapter(Rows rows) : CustomRows
     private readonly Lock _gate = new();
     private volatile bool _isClosed;
 
-    public override DateTimeOffset Now { get; } = DateTimeOffset.FromUnixTimeMilliseconds(rows.LogTimeMillis);
+    public override DateTimeOffset Now { get; } =
+        (rows.TestClock as Client.IClientTestClock)?.Now ?? DateTimeOffset.FromUnixTimeMilliseconds(rows.LogTimeMillis);
 
     public override T? Get<T>(string key)
         where T : default

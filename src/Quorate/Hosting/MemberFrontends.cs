@@ -51,7 +51,8 @@ internal sealed class MemberFrontends(
 
     public IGossipGroups? GossipOf(Member member, ICatalog catalog) => new GossipGroups(member, catalog);
 
-    public IStateMachine CreatePartitionMachine() => new PartitionStateMachine(eventLog: eventLog, own: own);
+    public IStateMachine CreatePartitionMachine() =>
+        new PartitionStateMachine(eventLog: eventLog, own: own) { Store = { Stored = { TestClock = machine.Store.Stored.TestClock } } };
 
     public IFrontend CreatePartitionFrontend(IStateMachine machine, ISessions sessions, Member member, int partition, KeyShare keys) =>
         new TypedFrontend(

@@ -52,6 +52,12 @@ public sealed partial class QuorateMember : IRunnable
     /// <summary>Wraps the member's network, so that tests can cut connections.</summary>
     internal Func<INetwork, Action<Action>, INetwork>? NetworkWrapper { get; init; }
 
+    /// <summary>Gets the clock of an in-memory cluster.</summary>
+    internal ITestClock? TestClock { get; init; }
+
+    /// <summary>Gets the custom primitives of an in-memory member. They replace <see cref="CustomKinds"/>, and more may be added.</summary>
+    internal IReadOnlyDictionary<string, CustomFunction>? TestFunctions { get; init; }
+
 #if MUTANTS
     /// <summary>Gets a value indicating whether the member behaves as a Byzantine one (<see cref="Mutants.IsByzantine"/>).</summary>
     public bool Lies { get; init; }
@@ -221,9 +227,10 @@ public sealed partial class QuorateMember : IRunnable
                 Schemes = AuthenticationSettings.SchemesOf(Options.Compatibility, frontend.Authentication),
             },
             _runner.EventLog,
-            CustomKind.Functions(CustomKinds),
+            TestFunctions ?? CustomKind.Functions(CustomKinds),
             CatalogedViews.Instance
         );
+        machine.Store.Stored.TestClock = TestClock;
         _tree = machine.Tree;
         var process = _recording is { } record ? record.Name("process", new ProcessMetrics(record.Metric)) : new ProcessMetrics();
         var access = AuthenticationSettings.AnonymousAccessOf(Options);
@@ -237,7 +244,7 @@ public sealed partial class QuorateMember : IRunnable
             process,
             _users,
             _audit,
-            CustomKind.Functions(CustomKinds),
+            TestFunctions ?? CustomKind.Functions(CustomKinds),
             anonymous
         );
     }

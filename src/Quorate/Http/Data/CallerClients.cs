@@ -61,6 +61,7 @@ internal sealed class CallerClients(QuorateMember member, ClientRoute route) : I
             ConnectionString = Route.Addresses,
             ClientName = "HTTP of " + own,
             Application = "HTTP API on " + Environment.MachineName,
+            WrapNetwork = member.NetworkWrapper,
             IsHidden = true,
             OutlastsShortages = false,
             ClusterName = member.Options.ClusterName,

@@ -1,0 +1,37 @@
+using Quorate.Wire;
+
+namespace Quorate.Client;
+
+/// <summary>
+/// Sees the calls of a client in a test, and may inject faults (testing.md §3). Other clients have none, and only check for null. Every
+/// method runs on the caller's thread, and may block it.
+/// </summary>
+internal abstract class CallInterceptor
+{
+    /// <summary>Runs a call in the place of <see cref="DataCall.Send"/>.</summary>
+    public abstract ValueTask<bool> SendAsync(InterceptedCall call, CancellationToken cancellationToken);
+
+    /// <summary>Runs a wait in the place of <see cref="GrantWaiter.WaitAsync"/>.</summary>
+    public abstract Task<Grant?> WaitAsync(GrantWaiter waiter, string operation, CancellationToken cancellationToken);
+
+    /// <summary>Reports that a callback under a grant has reached its first wait.</summary>
+    public abstract void OnWorking(GrantWaiter waiter);
+
+    /// <summary>Determines whether an optimistic attempt is to be treated as if another client had changed what it has read.</summary>
+    public abstract bool Conflicts(string operation, string name);
+
+    /// <summary>Reports a new follow.</summary>
+    public abstract void OnFollowing(FollowedRows follow, DataRows rows);
+
+    /// <summary>Determines whether the changes after a stored position are to be treated as discarded.</summary>
+    public abstract bool HasLostHistory(DataRows rows);
+
+    /// <summary>Remembers the caller of an asynchronous method, whose later calls no longer have that caller on their stack.</summary>
+    public abstract void NoteCaller();
+}
+
+/// <summary>A data call that has not been sent yet.</summary>
+internal readonly record struct InterceptedCall(DataCall Call, DataRows Rows, DataOperation Operation, string Verb, bool IsRead)
+{
+    public ValueTask<bool> SendAsync(CancellationToken cancellationToken) => Call.Send(Operation, Verb, cancellationToken);
+}
