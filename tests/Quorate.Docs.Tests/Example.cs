@@ -3,6 +3,8 @@ using System.Text.RegularExpressions;
 using Microsoft.CodeAnalysis;
 using Microsoft.CodeAnalysis.CSharp;
 using Microsoft.CodeAnalysis.CSharp.Syntax;
+using Microsoft.CodeAnalysis.Diagnostics;
+using Quorate.Analyzers;
 
 namespace Quorate.Docs.Tests;
 
@@ -60,8 +62,18 @@ internal sealed partial record Example(string Page, int Line, string Code)
         var trees = declarations.Append(usings).Append(code).Select(static unit => CSharpSyntaxTree.ParseText(unit.ToFullString()));
 
         using var image = new MemoryStream();
-        var result = s_empty.AddSyntaxTrees(trees).Emit(image);
+        var compilation = s_empty.AddSyntaxTrees(trees);
+        var result = compilation.Emit(image);
         Assert.Empty(result.Diagnostics.Where(static d => d.Severity >= DiagnosticSeverity.Warning).Select(static d => d.ToString()));
+        Assert.Empty(
+            compilation
+                .WithAnalyzers([new QuorateAnalyzer()])
+                .GetAnalyzerDiagnosticsAsync()
+                .GetAwaiter()
+                .GetResult()
+                .Where(static d => d.Severity >= DiagnosticSeverity.Warning)
+                .Select(static d => d.ToString())
+        );
         return Assembly.Load(image.ToArray()).EntryPoint!;
     }
 
@@ -90,6 +102,7 @@ internal sealed partial record Example(string Page, int Line, string Code)
                     .SelectMany(static project => Directory.GetFiles(project, "package.md"))
             )
             .Select(static page => Path.GetRelativePath(Checkout.Root, page))
+            .Where(static page => Path.GetFileName(page) != "analyzers.md") // Analyzers.Tests compiles its wrong and right examples
             .Concat(["README.md", "samples/README.md"]);
 
     private static IEnumerable<Example> Read(string page)

@@ -48,7 +48,7 @@ public class InstallationTests(PackageFeed feed)
         Assert.Contains("of 1 kills", feed.Run(feed.PathOf("anywhere"), PackageFeed.AtNormalPriority(bench)), StringComparison.Ordinal);
     }
 
-    private static void AddNuGetOrg(string folder) =>
+    internal static void AddNuGetOrg(string folder) =>
         File.WriteAllText(
             Path.Join(folder, "nuget.config"),
             """

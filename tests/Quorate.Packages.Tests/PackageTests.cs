@@ -130,7 +130,7 @@ public class PackageTests(PackageFeed feed)
 
     private static void AssertAssemblies(ZipArchive package, params string[] parts)
     {
-        var assemblies = package.Entries.Select(e => e.FullName).Where(f => Path.GetExtension(f) == ".dll");
+        var assemblies = package.Entries.Select(e => e.FullName).Where(f => Path.GetExtension(f) == ".dll" && f != AnalyzerTests.Entry);
         string[] frameworks = parts.Contains("") ? ["net10.0"] : ["net10.0", "net8.0"]; // Only a member needs .NET 10.
         Assert.Equal(frameworks.SelectMany(f => parts.Select(p => $"lib/{f}/Quorate{p}.dll")), assemblies.Order(StringComparer.Ordinal));
     }

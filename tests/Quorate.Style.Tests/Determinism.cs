@@ -122,6 +122,7 @@ public sealed class Determinism
     [
         "Quorate/",
         "Quorate.Client/",
+        "Quorate.Analyzers/",
         "Quorate.AspNetCore/",
         "Quorate.DistributedLock/",
         "Quorate.Hosting.Aspire/",

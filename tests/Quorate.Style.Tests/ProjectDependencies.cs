@@ -8,6 +8,7 @@ public static class ProjectDependencies
     private static readonly SortedDictionary<string, string[]> s_mayReference = new(StringComparer.Ordinal)
     {
         ["Quorate.Kernel"] = [],
+        ["Quorate.Analyzers"] = [],
         ["Quorate.Wire"] = ["Quorate.Kernel"],
         ["Quorate.Protocols"] = ["Quorate.Kernel"],
         ["Quorate.Primitives"] = ["Quorate.Wire"],
@@ -35,6 +36,7 @@ public static class ProjectDependencies
     /// <summary>Other projects use only the framework, and on .NET 8 the packages that later frameworks contain.</summary>
     private static readonly string[] s_mayUsePackages =
     [
+        "Quorate.Analyzers",
         "Quorate.Commands",
         "Quorate.DistributedLock",
         "Quorate.Hosting.Aspire",

@@ -30,6 +30,7 @@ install_programs() {
         ! is_selected Net8 || tests/find-dotnet8 >"$found/dotnet8"
         ! is_selected Interop || tests/find-program helm kubernetes-helm >"$found/helm"
         ! is_selected Style || tests/find-program actionlint actionlint >"$found/actionlint"
+        if is_selected Packages && [ "$tier" = full ]; then tests/find-dotnet8 sdk >"$found/sdk8"; fi
         if is_selected Interop && [ "$tier" = full ]; then
             tests/find-program etcd etcd >"$found/etcd"
             tests/find-program kube-apiserver kubernetes-server >"$found/kube-apiserver"
@@ -43,6 +44,7 @@ find_programs() {
     for program in helm actionlint etcd kube-apiserver; do
         [ ! -s "$found/$program" ] || PATH=$PATH:$(<"$found/$program")
     done
+    [ ! -s "$found/sdk8" ] || export TESTED_SDK8=$(<"$found/sdk8")
     [ ! -s "$found/spark-and-flink" ] || export QUORATE_INTEROP_SYSTEMS=$(<"$found/spark-and-flink")
 }
 

@@ -27,6 +27,7 @@ public static class Prerequisites
         (Needs.ManyFiles, () => HardFileLimit() >= 15_000, "a hard limit of 15,000 open files (ulimit -Hn)"),
         (Needs.SparkAndFlink, () => Directory.Exists(Java.SparkHome), "Spark (tests/find-spark-and-flink)"),
         (Needs.SparkAndFlink, () => Directory.Exists(Java.FlinkHome), "Flink (tests/find-spark-and-flink)"),
+        (Needs.Sdk8, () => File.Exists(Sdk8), "a .NET 8 SDK (TESTED_SDK8=$(tests/find-dotnet8 sdk))"),
         (Needs.Root, () => Environment.IsPrivilegedProcess, "root"),
         (Needs.Chromium, () => Chromium is not null, "Chromium on the PATH (Debian package chromium-headless-shell)"),
         (Needs.Zsh, () => IsOnPath("zsh"), "zsh on the PATH"),
@@ -47,6 +48,9 @@ public static class Prerequisites
     /// <summary>Gets the path of a browser, or null. The headless shell is preferred, because it opens a tab at a fraction of the cost.</summary>
     public static string? Chromium { get; } =
         Find("chromium-headless-shell") ?? Find("chromium") ?? Find("chromium-browser") ?? Find("google-chrome");
+
+    /// <summary>Gets the path of a dotnet program that has a .NET 8 SDK, or null.</summary>
+    public static string? Sdk8 => Environment.GetEnvironmentVariable("TESTED_SDK8");
 
     /// <summary>Gets the path of libfaketime, or null if it is not installed.</summary>
     public static string? FakeTime { get; } =

@@ -1,0 +1,51 @@
+using System.Collections.Immutable;
+
+namespace Quorate.Analyzers;
+
+/// <summary>Finds uses of the Quorate API that lose data or mutual exclusion.</summary>
+[DiagnosticAnalyzer(LanguageNames.CSharp)]
+public sealed class QuorateAnalyzer : DiagnosticAnalyzer
+{
+    /// <inheritdoc/>
+    public override ImmutableArray<DiagnosticDescriptor> SupportedDiagnostics => Descriptors.All.ToImmutableArray();
+
+    /// <inheritdoc/>
+    public override void Initialize(AnalysisContext context)
+    {
+        context.EnableConcurrentExecution();
+        context.ConfigureGeneratedCodeAnalysis(GeneratedCodeAnalysisFlags.None);
+        context.RegisterOperationAction(CheckCall, OperationKind.Invocation);
+        context.RegisterOperationAction(
+            CheckFunction,
+            OperationKind.MethodBody,
+            OperationKind.AnonymousFunction,
+            OperationKind.LocalFunction
+        );
+        context.RegisterSymbolAction(PrimitiveStateRules.CheckMembers, SymbolKind.NamedType);
+    }
+
+    private static void CheckCall(OperationAnalysisContext context)
+    {
+        var call = (IInvocationOperation)context.Operation;
+        if (Acquisition.Of(call) is { } acquisition)
+        {
+            GrantRules.Check(context, acquisition);
+            NestedLockRules.Check(context, acquisition);
+            CallbackTokenRule.Check(context, acquisition);
+        }
+        else if (DataAccess.Of(call) is { IsDirect: true } access)
+            WriteRules.Check(context, access);
+        else if (call.TargetMethod.Name == "GetWorkQueue" && call.CallsQuorate())
+            ProducerOptionsRule.Check(context, call);
+    }
+
+    private static void CheckFunction(OperationAnalysisContext context)
+    {
+        if ((context.Operation.NestedFunctionSymbol() ?? context.ContainingSymbol) is not IMethodSymbol method)
+            return;
+        if (method.TakesTransaction())
+            new TransactionRules(context, new Function(method, context.Operation)).Check();
+        else if (method is { IsOverride: true, Name: "Answer", Parameters.Length: 2 } && method.ContainingType.Is("CustomPrimitive"))
+            PrimitiveStateRules.CheckAnswer(context, new Function(method, context.Operation));
+    }
+}

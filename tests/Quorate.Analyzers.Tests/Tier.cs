@@ -1,0 +1,2 @@
+// These tests run the compiler, so only ./test --all runs them.
+[assembly: AssemblyTrait("Tier", "Slow")]

@@ -1,0 +1,16 @@
+namespace Quorate.Analyzers.Tests;
+
+public class WriteTests
+{
+    [Theory]
+    [InlineData("403", """var q = quorate.GetWorkQueue<int>("q", new() { MaxAttempts = 1 }); await q.AddAsync(1); await q.AddAsync(2);""")]
+    [InlineData("", """var q = quorate.GetWorkQueue<int>("q", new() { MaxAttempts = 1 }); await q.AddAsync(1); Use(q);""")]
+    [InlineData("", """await quorate.GetWorkQueue<int>("q").AddAsync(1);""")]
+    [InlineData("401", "await counter.CompareAndSetAsync(1, 2).ConfigureAwait(false);")]
+    [InlineData("402", """if (!await map.ContainsKeyAsync("a")) await map.SetAsync("a", 1);""")]
+    [InlineData("402", "long n = await counter.GetAsync(); await counter.SetAsync(n + 1);")]
+    [InlineData("", """_ = await map.TryUpdateAsync("a", 1, 1);""")]
+    [InlineData("", """await map.SetAsync("b", await map.GetValueOrDefaultAsync("a"));""")]
+    [InlineData("", "await mutex.RunAsync(async (_, ct) => await counter.SetAsync(await counter.GetAsync(ct) + 1));")]
+    public Task A_write_that_can_be_lost_is_a_suggestion(string rules, string code) => Snippet.AssertAsync(rules, code);
+}
