@@ -30,6 +30,8 @@ internal sealed partial class ConnectedClient : QuorateClient
 
     public CrossPartitionTransactions Transactions { get; }
 
+    public OwnRegistrations Registrations { get; } = new();
+
     public ReservationGate Reservations { get; } = new();
 
     public LocalTurns Turns { get; init; } = new(TimeProvider.System);

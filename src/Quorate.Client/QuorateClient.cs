@@ -352,6 +352,10 @@ public abstract class QuorateGroup
     /// before the commit, the callback runs again.
     /// </summary>
     /// <remarks>
+    /// <para>
+    /// Transactions are serializable. Read and write only through the callback's <see cref="QuorateTransaction"/>: a call on the map itself,
+    /// or a nested transaction, is not part of the transaction, and can lose updates.
+    /// </para>
     /// A transaction is cheapest within one partition. Names with the same prefix before a colon, such as <c>shop:orders</c> and
     /// <c>shop:mail</c>, share a partition. In a group that is partitioned by key, so do keys with the same tag, such as
     /// <c>{alice}cart</c> and <c>{alice}address</c>. If the callback throws, nothing is written.

@@ -52,6 +52,9 @@ internal enum RulesLevel : byte
     /// <summary>Records that are bounded by the memory budget, displayed times apart from log time, and leases that have a user.</summary>
     V14 = 14,
 
+    /// <summary>Writes report a time to live that they keep, and transactions can check one.</summary>
+    V15 = 15,
+
     /// <summary>The highest level that this release implements.</summary>
-    Latest = V14,
+    Latest = V15,
 }

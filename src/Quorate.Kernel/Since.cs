@@ -170,4 +170,10 @@ internal static class Since
 
     /// <summary>Purging the history of a map also ends the changes that are kept for its watches.</summary>
     public const RulesLevel PurgedChanges = RulesLevel.V14;
+
+    /// <summary>The answer to a write reports that the write has kept its entry's time to live.</summary>
+    public const RulesLevel KeptTtlReports = RulesLevel.V15;
+
+    /// <summary>A change can require that its row has a certain time to live.</summary>
+    public const RulesLevel TtlConditions = RulesLevel.V15;
 }

@@ -10,7 +10,7 @@ namespace Quorate.Upgrade.Tests;
 public sealed class ReleaseUpgradeTests(ITestOutputHelper output)
 {
     /// <summary>The format that a data directory gets after the upgrade.</summary>
-    private const int CurrentFormat = 16;
+    private const int CurrentFormat = 17;
 
     /// <summary>The format of the first release whose clients support groups that are partitioned by key.</summary>
     private const int KeyedGroupsFormat = 6;

@@ -14,9 +14,10 @@ internal static class MapCommand
     public static Command Create() =>
         new("map", "Read, write and watch a sorted map, and undo its changes.")
         {
-            Put(),
+            MapWriteCommands.Put(),
             Get(),
             Remove(),
+            MapWriteCommands.Ttl(),
             List(),
             Watch(),
             MapHistoryCommands.History(),
@@ -44,32 +45,6 @@ internal static class MapCommand
         };
         command.Options.Add(option);
         return option;
-    }
-
-    private static Command Put()
-    {
-        Argument<string> name = Name();
-        Argument<string> key = Key();
-        var timeToLive = new DurationOption("--ttl", "Time to live of the entry");
-        var command = new Command("put", "Create or replace an entry and print its new version.") { name, key, timeToLive };
-        var value = new ValueArgument(command);
-        WithAction(command, name, async (map, parsed, json, cancelled) =>
-        {
-            string entry = parsed.GetValue(key)!;
-            string version = JsonLine.VersionOf(
-                await (
-                    timeToLive.Of(parsed) is { } time
-                        ? map.All.SetAsync(entry, value.Json, time, cancelled)
-                        : map.All.SetAsync(entry, value.Json, cancelled)
-                )
-            );
-            if (json)
-                DataOutput.WriteLine(line => line.WriteString("version", version));
-            else
-                Console.WriteLine(version);
-            return 0;
-        });
-        return value.ReadBefore(command);
     }
 
     private static Command Get()
@@ -209,6 +184,6 @@ internal static class MapCommand
         return command;
     }
 
-    private static int KeyNotFound(TextMap map, string key) =>
+    public static int KeyNotFound(TextMap map, string key) =>
         Program.Fail($"key {key} does not exist in map {map.Rows.Name}", ClientCommandOptions.NotFound);
 }

@@ -10,8 +10,11 @@ internal sealed class ClientLog(ILoggerFactory? factory) : IEventLog
     private const long RepeatMicros = 60_000_000;
     private volatile ILogger? _logger = factory?.CreateLogger(QuorateClient.TelemetryName);
     private readonly CallbackQueue _queue = new("logger");
+    private MistakeLog? _mistakes;
     private int _dropped;
     private long _descriptorsDueAt;
+
+    public MistakeLog Mistakes => _mistakes ?? LazyInitializer.EnsureInitialized(ref _mistakes, () => new(this));
 
     /// <summary>Sends later events to a logger that did not exist when the client was created, unless it has one.</summary>
     public void Adopt(ILoggerFactory later) => _logger ??= later.CreateLogger(QuorateClient.TelemetryName);
@@ -21,7 +24,10 @@ internal sealed class ClientLog(ILoggerFactory? factory) : IEventLog
     /// <summary>Logs a message, followed by an exception. It never throws or blocks.</summary>
     public void Log(LogEvent kind, int level, string text, Exception? cause)
     {
-        if (_logger is null && level < (kind == LogEvent.ClientMissed ? Warning : Error))
+        if (
+            _logger is null
+            && level < (kind is LogEvent.ClientMissed or LogEvent.ClientMisuse or LogEvent.ClientContention ? Warning : Error)
+        )
             return;
         try
         {

@@ -26,8 +26,11 @@ internal abstract class Registration(PrimitiveKind kind, byte[] name) : Call
     /// <summary>Gets or sets whether the registration waits for disk space on the members.</summary>
     internal bool IsDelayed { get; set; }
 
-    /// <summary>Gets or sets the version at which the row was created.</summary>
+    /// <summary>Gets or sets the version at which the row was last written.</summary>
     internal long Version { get; set; }
+
+    /// <summary>Gets whether the value has changed since the last <see cref="WriteCreate"/>.</summary>
+    protected internal virtual bool HasNewValue => false;
 
     /// <summary>Writes the arguments of the <see cref="DataOperation.Change"/> that creates the row.</summary>
     protected internal abstract void WriteCreate(ByteWriter into);
@@ -35,11 +38,14 @@ internal abstract class Registration(PrimitiveKind kind, byte[] name) : Call
     /// <summary>Writes the arguments that remove the row if it still has this version. Otherwise another client owns it by now.</summary>
     protected internal abstract void WriteRemove(ByteWriter into, long version);
 
-    /// <summary>Reports that the row was created, for the first time or again.</summary>
+    /// <summary>Reports that the row was created or updated.</summary>
     protected internal abstract void OnCreated();
 
     /// <summary>Reports once that full disks prevent re-creating the row. <see cref="OnCreated"/> follows when it succeeds.</summary>
     protected internal virtual void OnDelayed(string reason) { }
+
+    /// <summary>Reports that the members rejected a new value. The row and its registration remain.</summary>
+    protected internal virtual void OnUpdateRefused(AnswerCode code, string reason) { }
 
     /// <summary>Reports that the members rejected the row, which ends the registration.</summary>
     protected internal abstract void OnRefused(AnswerCode code, string reason);

@@ -20,9 +20,17 @@ internal sealed class RegistrationTracker(SessionChannel channel, CallTimeouts t
         }
         _registrations.Add(registration);
         registration.IsTracked = true;
+        registration.IsCreated = false;
         registration.WaitsIndefinitely |= registration.WasCreated;
         timeouts.Start(registration);
         Create(registration);
+    }
+
+    /// <summary>Writes the row's new value. If a command is pending, this happens after its answer (primitives.md §20).</summary>
+    public void Update(Registration registration)
+    {
+        if (registration is { IsTracked: true, IsCreated: true, CurrentCommand: null, HasNewValue: true })
+            Create(registration);
     }
 
     /// <summary>Removes the row. The client retries until a member has confirmed it or the session ends.</summary>
@@ -54,6 +62,13 @@ internal sealed class RegistrationTracker(SessionChannel channel, CallTimeouts t
     private void OnCreateAnswer(Registration registration, long version, AnswerCode code, ref ByteReader rest)
     {
         registration.CurrentCommand = null;
+        if (code != AnswerCode.Done && registration.IsCreated)
+        {
+            registration.OnUpdateRefused(code, rest.Text());
+            if (registration.IsUnregistering)
+                Remove(registration);
+            return;
+        }
         if (code == AnswerCode.NoRoom && registration.WasCreated && !registration.IsUnregistering)
         {
             if (!registration.IsDelayed)
@@ -79,6 +94,7 @@ internal sealed class RegistrationTracker(SessionChannel channel, CallTimeouts t
         }
         timeouts.Stop(registration);
         registration.OnCreated();
+        Update(registration);
     }
 
     /// <summary>Retries the registrations that were refused because the members' disks were full.</summary>

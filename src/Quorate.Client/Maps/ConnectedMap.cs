@@ -31,6 +31,11 @@ internal sealed partial class ConnectedMap<TKey, TValue>(PartitionClient client,
     public override QuorateMap<TKey, TValue> WithTimeout(TimeSpan timeout) =>
         new ConnectedMap<TKey, TValue>(client, rows.WithTimeout(timeout), keys, range);
 
+    public override QuorateMap<TKey, TValue> KeepingTimeToLive() => KeepingTimeToLive(static () => { });
+
+    /// <inheritdoc cref="DataRows.KeepingTtl"/>
+    public ConnectedMap<TKey, TValue> KeepingTimeToLive(Action onKept) => new(client, rows.KeepingTtl(onKept), keys, range);
+
     public override QuorateMap<TKey, TValue> From(TKey first) =>
         new ConnectedMap<TKey, TValue>(client, rows, keys, range.From(keys.BytesOf(first)));
 
@@ -80,7 +85,7 @@ internal sealed partial class ConnectedMap<TKey, TValue>(PartitionClient client,
         var value = valueFactory(key);
         var call = Begin(key, value, DataCondition.IsAbsent, 0, 0);
         if (await rows.ChangeAsync(call, "add", cancellationToken).ConfigureAwait(false))
-            return new(key, value, call.EndWithVersion());
+            return new(key, value, EndWrite(call));
         var existing = ReadCurrentEntry(call, key) ?? throw rows.Unreadable();
         call.Recycle();
         return existing;
@@ -91,6 +96,9 @@ internal sealed partial class ConnectedMap<TKey, TValue>(PartitionClient client,
 
     public override Task<long> SetAsync(TKey key, TValue value, TimeSpan timeToLive, CancellationToken cancellationToken = default) =>
         SetAsync(key, value, TimesToLive.Millis(timeToLive), cancellationToken);
+
+    public override Task<long> SetPermanentAsync(TKey key, TValue value, CancellationToken cancellationToken = default) =>
+        SetAsync(key, value, TimesToLive.None, cancellationToken);
 
     public override Task<long?> TryAddAsync(TKey key, TValue value, CancellationToken cancellationToken = default) =>
         TrySetAsync(key, value, DataCondition.IsAbsent, 0, 0, "add", cancellationToken);
@@ -105,10 +113,30 @@ internal sealed partial class ConnectedMap<TKey, TValue>(PartitionClient client,
     public Task<long?> TryUpdateAsync(TKey key, TValue value, long version, TimeSpan timeToLive) =>
         TrySetAsync(key, value, DataCondition.HasVersion, version, TimesToLive.Millis(timeToLive), "update", CancellationToken.None);
 
-    public override async Task<Entry<TKey, TValue>> UpdateAsync(
+    public override Task<long?> TryUpdatePermanentAsync(
+        TKey key,
+        TValue value,
+        long version,
+        CancellationToken cancellationToken = default
+    ) => TrySetAsync(key, value, DataCondition.HasVersion, version, TimesToLive.None, "update", cancellationToken);
+
+    public override Task<Entry<TKey, TValue>> UpdateAsync(
         TKey key,
         Func<Entry<TKey, TValue>?, TValue> change,
         CancellationToken cancellationToken = default
+    ) => UpdateAsync(key, change, DataChange.KeepTtl, cancellationToken);
+
+    public override Task<Entry<TKey, TValue>> UpdatePermanentAsync(
+        TKey key,
+        Func<Entry<TKey, TValue>?, TValue> change,
+        CancellationToken cancellationToken = default
+    ) => UpdateAsync(key, change, TimesToLive.None, cancellationToken);
+
+    private async Task<Entry<TKey, TValue>> UpdateAsync(
+        TKey key,
+        Func<Entry<TKey, TValue>?, TValue> change,
+        long ttl,
+        CancellationToken cancellationToken
     )
     {
         ArgumentNullException.ThrowIfNull(change);
@@ -121,17 +149,37 @@ internal sealed partial class ConnectedMap<TKey, TValue>(PartitionClient client,
             if (client.Interceptor?.Conflicts(rows.OperationName("update"), Name) == true)
                 continue;
             var condition = entry is null ? DataCondition.IsAbsent : DataCondition.HasVersion;
-            var call = Begin(key, value, condition, entry?.Version ?? 0, DataChange.KeepTtl);
+            var call = Begin(key, value, condition, entry?.Version ?? 0, ttl);
             call.Generation = generation;
             if (await rows.ChangeAsync(call, "update", cancellationToken).ConfigureAwait(false))
-                return new(key, value, call.EndWithVersion());
+                return new(key, value, EndWrite(call));
             entry = ReadCurrentEntry(call, key); // the rejection contains the current entry
             call.Recycle();
         }
     }
 
     public override Task<bool> ExpireAfterAsync(TKey key, TimeSpan timeToLive, CancellationToken cancellationToken = default) =>
-        ChangeAsync(key, DataAction.Expire, DataCondition.Exists, 0, TimesToLive.Millis(timeToLive), "expire_after", cancellationToken);
+        SetTtlAsync(key, TimesToLive.Millis(timeToLive), version: null, cancellationToken);
+
+    public override Task<bool> RemoveTimeToLiveAsync(TKey key, CancellationToken cancellationToken = default) =>
+        SetTtlAsync(key, TimesToLive.None, version: null, cancellationToken);
+
+    /// <summary>Sets or removes the time to live of an entry that exists, and has the version if one is given.</summary>
+    public Task<bool> SetTtlAsync(TKey key, long ttl, long? version, CancellationToken cancellationToken)
+    {
+        var condition = version is null ? DataCondition.Exists : DataCondition.HasVersion;
+        string verb = ttl == TimesToLive.None ? "remove_time_to_live" : "expire_after";
+        return ChangeAsync(key, DataAction.Expire, condition, version ?? 0, ttl, verb, cancellationToken);
+    }
+
+    public override async Task<EntryExpiry?> GetTimeToLiveAsync(TKey key, CancellationToken cancellationToken = default)
+    {
+        if (FindKey(key) is not { } bytes)
+            return null;
+        var call = TimesToLive.BeginRead(rows, bytes);
+        await rows.RunAsync(call, DataOperation.Browse, "get_time_to_live", cancellationToken).ConfigureAwait(false);
+        return TimesToLive.EndRead(rows, call) is { } row ? TimesToLive.ExpiryOf(row.TtlMillis, row.RemainingMillis) : null;
+    }
 
     public override Task<bool> RemoveAsync(TKey key, CancellationToken cancellationToken = default) =>
         ChangeAsync(key, DataAction.Remove, DataCondition.Exists, 0, 0, "remove", cancellationToken);
@@ -139,14 +187,22 @@ internal sealed partial class ConnectedMap<TKey, TValue>(PartitionClient client,
     public override Task<bool> TryRemoveAsync(TKey key, long version, CancellationToken cancellationToken = default) =>
         ChangeAsync(key, DataAction.Remove, DataCondition.HasVersion, version, 0, "remove", cancellationToken);
 
-    public override async Task<IAsyncDisposable> RegisterAsync(TKey key, TValue value, CancellationToken cancellationToken = default)
+    public override async Task<IAsyncDisposable> RegisterAsync(TKey key, TValue value, CancellationToken cancellationToken = default) =>
+        await RegisterUpdatableAsync(key, value, cancellationToken).ConfigureAwait(false);
+
+    public override async Task<QuorateRegistration<TValue>> RegisterUpdatableAsync(
+        TKey key,
+        TValue value,
+        CancellationToken cancellationToken = default
+    )
     {
         var call = rows.Begin();
         int length = WriteEntry(call, key, value);
         var row = new RegisteredRow(client, rows, Family, call.Bytes.Written[..length].ToArray(), call.Bytes.Written[length..].ToArray());
         client.Calls.Return(call);
         await rows.RegisterFenceAsync(cancellationToken).ConfigureAwait(false);
-        return await row.RegisterAsync(cancellationToken).ConfigureAwait(false);
+        await row.RegisterAsync(cancellationToken).ConfigureAwait(false);
+        return new ConnectedRegistration<TValue>(row, rows.Values);
     }
 
     // ---- Many entries
@@ -191,15 +247,15 @@ internal sealed partial class ConnectedMap<TKey, TValue>(PartitionClient client,
     }
 
     [AsyncMethodBuilder(typeof(PooledTaskBuilder<>))]
-    private async Task<long> SetAsync(TKey key, TValue value, long ttl, CancellationToken cancellationToken)
+    public async Task<long> SetAsync(TKey key, TValue value, long ttl, CancellationToken cancellationToken)
     {
         var call = Begin(key, value, DataCondition.Always, 0, ttl);
         await rows.ChangeAsync(call, "set", cancellationToken).ConfigureAwait(false);
-        return call.EndWithVersion();
+        return EndWrite(call);
     }
 
     [AsyncMethodBuilder(typeof(PooledTaskBuilder<>))]
-    private async Task<long?> TrySetAsync(
+    public async Task<long?> TrySetAsync(
         TKey key,
         TValue value,
         DataCondition condition,
@@ -211,7 +267,7 @@ internal sealed partial class ConnectedMap<TKey, TValue>(PartitionClient client,
     {
         var call = Begin(key, value, condition, version, ttl);
         if (await rows.ChangeAsync(call, verb, cancellationToken).ConfigureAwait(false))
-            return call.EndWithVersion();
+            return EndWrite(call);
         call.Recycle();
         return null;
     }
@@ -253,6 +309,8 @@ internal sealed partial class ConnectedMap<TKey, TValue>(PartitionClient client,
         var call = rows.Begin();
         int length = WriteEntry(call, key, value);
         var written = call.Bytes.Written;
+        if (condition != DataCondition.IsAbsent)
+            client.Group.Owner.Registrations.OnWriting(rows, written[..length], ttl);
         if (condition == DataCondition.HasVersion)
             call.Generation = client.Generation;
         else
@@ -269,6 +327,15 @@ internal sealed partial class ConnectedMap<TKey, TValue>(PartitionClient client,
             }
         );
         return call;
+    }
+
+    /// <summary>Recycles the call of a successful write, and returns the entry's version.</summary>
+    private long EndWrite(DataCall call)
+    {
+        long version = call.Version;
+        if (call.EndWithNumber() != 0)
+            TimesToLive.OnKept(rows);
+        return version;
     }
 
     /// <summary>Returns where the value begins.</summary>
@@ -325,14 +392,4 @@ internal sealed partial class ConnectedMap<TKey, TValue>(PartitionClient client,
         var read = rows.ReadKey(keys, key);
         return read.TryGet(out var known) ? new(DecodeEntry(known, version, value)) : Decoded<Entry<TKey, TValue>>.Failed(read.Error!);
     }
-}
-
-/// <summary>Validates and converts times to live.</summary>
-internal static class TimesToLive
-{
-    /// <summary>Converts a time to live to whole milliseconds, rounding up.</summary>
-    public static long Millis(TimeSpan timeToLive) =>
-        timeToLive > TimeSpan.Zero
-            ? (long)Math.Ceiling(timeToLive.TotalMilliseconds)
-            : throw new ArgumentOutOfRangeException(nameof(timeToLive), timeToLive, "The time to live must be positive.");
 }

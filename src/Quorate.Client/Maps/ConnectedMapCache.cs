@@ -49,6 +49,7 @@ internal sealed class ConnectedMapCache<TKey, TValue> : QuorateMapCache<TKey, TV
         var bytes = Encode(key);
         if (!_range.Contains(bytes))
             return s_absent;
+        CallbackScope.Current?.OnRead(_map.Rows, bytes);
         int hash = ChangeMarks.HashOf(_mapHash, bytes);
         long mark = _marks.Of(_mapHash, hash);
         long now = ClientClock.Micros();

@@ -46,13 +46,14 @@ internal static class MapBatches
         T[] all = [.. items.Take(MaxWrites + 1)];
         if (all.Length > MaxWrites)
             throw new ArgumentException($"A batch for {rows} can have at most {MaxWrites} {parameter}. Split the batch.", parameter);
+        CallbackScope.Current?.OnWrite(rows);
         await rows
-            .Client.Group.TransactAsync(
+            .Client.Group.RunTransactionAsync(
                 (transaction, _) =>
                 {
                     foreach (var item in all)
                         write(transaction, item);
-                    return Task.CompletedTask;
+                    return Task.FromResult(true);
                 },
                 cancellationToken
             )

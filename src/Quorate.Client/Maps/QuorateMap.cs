@@ -69,7 +69,11 @@ public abstract partial class QuorateMap<TKey, TValue> : QuorateData<QuorateMap<
         CancellationToken cancellationToken = default
     ) => throw new NotSupportedException();
 
-    /// <summary>Adds or replaces an entry. If the entry has a time to live, the write restarts it.</summary>
+    /// <summary>Adds or replaces an entry. An entry that has a time to live keeps it.</summary>
+    /// <remarks>
+    /// If the entry has a time to live, the write restarts it, so the new value expires too, and the client logs a warning. Use
+    /// <see cref="SetPermanentAsync"/> for a value that must stay, or <see cref="KeepingTimeToLive"/> if it should expire.
+    /// </remarks>
     /// <param name="key">The key of the entry.</param>
     /// <param name="value">The value to store.</param>
     /// <param name="cancellationToken">A token that cancels the call.</param>
@@ -78,13 +82,28 @@ public abstract partial class QuorateMap<TKey, TValue> : QuorateData<QuorateMap<
         throw new NotSupportedException();
 
     /// <summary>Adds or replaces an entry, and sets its time to live.</summary>
-    /// <remarks>The entry never expires early, but may expire late after a leader change.</remarks>
+    /// <remarks>
+    /// The entry never expires early, but may expire late after a leader change. Later writes keep the time to live, unless they are
+    /// permanent, such as <see cref="SetPermanentAsync"/>.
+    /// </remarks>
     /// <param name="key">The key of the entry.</param>
     /// <param name="value">The value to store.</param>
     /// <param name="timeToLive">The time after which the entry is removed. It must be positive.</param>
     /// <param name="cancellationToken">A token that cancels the call.</param>
     /// <returns>The entry's new version.</returns>
     public virtual Task<long> SetAsync(TKey key, TValue value, TimeSpan timeToLive, CancellationToken cancellationToken = default) =>
+        throw new NotSupportedException();
+
+    /// <summary>Adds or replaces an entry, and atomically removes any time to live, so that the value stays.</summary>
+    /// <remarks>
+    /// To confirm a temporary hold, use <see cref="TryUpdatePermanentAsync"/> instead. The hold may have expired, and this method would
+    /// then overwrite another caller's entry.
+    /// </remarks>
+    /// <param name="key">The key of the entry.</param>
+    /// <param name="value">The value to store.</param>
+    /// <param name="cancellationToken">A token that cancels the call.</param>
+    /// <returns>The entry's new version.</returns>
+    public virtual Task<long> SetPermanentAsync(TKey key, TValue value, CancellationToken cancellationToken = default) =>
         throw new NotSupportedException();
 
     /// <summary>Adds an entry if the key does not exist.</summary>
@@ -96,6 +115,7 @@ public abstract partial class QuorateMap<TKey, TValue> : QuorateData<QuorateMap<
         throw new NotSupportedException();
 
     /// <summary>Adds an entry if the key does not exist, and sets the new entry's time to live.</summary>
+    /// <remarks>To confirm such a temporary hold, pass the returned version to <see cref="TryUpdatePermanentAsync"/>.</remarks>
     /// <param name="key">The key of the entry.</param>
     /// <param name="value">The value to store.</param>
     /// <param name="timeToLive">The time after which the entry is removed. It must be positive.</param>
@@ -105,8 +125,12 @@ public abstract partial class QuorateMap<TKey, TValue> : QuorateData<QuorateMap<
         throw new NotSupportedException();
 
     /// <summary>
-    /// Replaces an entry if it has the specified version (compare-and-set). If the entry has a time to live, the write restarts it.
+    /// Replaces an entry if it has the specified version (compare-and-set). An entry that has a time to live keeps it.
     /// </summary>
+    /// <remarks>
+    /// If the entry has a time to live, the write restarts it, so the new value expires too, and the client logs a warning. Use
+    /// <see cref="TryUpdatePermanentAsync"/> for a value that must stay, or <see cref="KeepingTimeToLive"/> if it should expire.
+    /// </remarks>
     /// <param name="key">The key of the entry.</param>
     /// <param name="value">The value to store.</param>
     /// <param name="version">The version that the entry must have.</param>
@@ -115,7 +139,29 @@ public abstract partial class QuorateMap<TKey, TValue> : QuorateData<QuorateMap<
     public virtual Task<long?> TryUpdateAsync(TKey key, TValue value, long version, CancellationToken cancellationToken = default) =>
         throw new NotSupportedException();
 
+    /// <summary>
+    /// Replaces an entry if it has the specified version, and atomically removes any time to live. Use it to confirm a temporary hold.
+    /// </summary>
+    /// <param name="key">The key of the entry.</param>
+    /// <param name="value">The value to store.</param>
+    /// <param name="version">The version that the entry must have.</param>
+    /// <param name="cancellationToken">A token that cancels the call.</param>
+    /// <returns>
+    /// The entry's new version, or <see langword="null"/> if the entry has expired, was removed or has a different version. Nothing is
+    /// written in that case.
+    /// </returns>
+    public virtual Task<long?> TryUpdatePermanentAsync(
+        TKey key,
+        TValue value,
+        long version,
+        CancellationToken cancellationToken = default
+    ) => throw new NotSupportedException();
+
     /// <summary>Atomically adds or updates an entry, and retries if another writer changes it concurrently.</summary>
+    /// <remarks>
+    /// If the entry has a time to live, the write restarts it, so the new value expires too, and the client logs a warning. Use
+    /// <see cref="UpdatePermanentAsync"/> for a value that must stay, or <see cref="KeepingTimeToLive"/> if it should expire.
+    /// </remarks>
     /// <param name="key">The key of the entry.</param>
     /// <param name="change">
     /// The function that computes the new value from the current entry. It receives <see langword="null"/> if the key does not exist. The
@@ -128,6 +174,44 @@ public abstract partial class QuorateMap<TKey, TValue> : QuorateData<QuorateMap<
         Func<Entry<TKey, TValue>?, TValue> change,
         CancellationToken cancellationToken = default
     ) => throw new NotSupportedException();
+
+    /// <summary>Adds or updates an entry like <see cref="UpdateAsync"/>, and atomically removes any time to live.</summary>
+    /// <param name="key">The key of the entry.</param>
+    /// <param name="change">
+    /// The function that computes the new value from the current entry. It receives <see langword="null"/> if the key does not exist or has
+    /// expired. The function may run several times.
+    /// </param>
+    /// <param name="cancellationToken">A token that cancels the call.</param>
+    /// <returns>The entry that was written.</returns>
+    public virtual Task<Entry<TKey, TValue>> UpdatePermanentAsync(
+        TKey key,
+        Func<Entry<TKey, TValue>?, TValue> change,
+        CancellationToken cancellationToken = default
+    ) => throw new NotSupportedException();
+
+    /// <summary>Gets an entry's time to live, and how much of it remains.</summary>
+    /// <param name="key">The key of the entry.</param>
+    /// <param name="cancellationToken">A token that cancels the call.</param>
+    /// <returns>The entry's expiry, or <see langword="null"/> if the key does not exist. That of a permanent entry has no times.</returns>
+    public virtual Task<EntryExpiry?> GetTimeToLiveAsync(TKey key, CancellationToken cancellationToken = default) =>
+        throw new NotSupportedException();
+
+    /// <summary>Removes an entry's time to live, if it has one. The entry keeps its value and its version.</summary>
+    /// <remarks>
+    /// To confirm a temporary hold, use <see cref="TryUpdatePermanentAsync"/> instead, because the key may have another caller's entry by
+    /// now. A registered entry still ends with its registration.
+    /// </remarks>
+    /// <param name="key">The key of the entry.</param>
+    /// <param name="cancellationToken">A token that cancels the call.</param>
+    /// <returns><see langword="true"/> if the entry exists, or <see langword="false"/> if it does not or has expired.</returns>
+    public virtual Task<bool> RemoveTimeToLiveAsync(TKey key, CancellationToken cancellationToken = default) =>
+        throw new NotSupportedException();
+
+    /// <summary>Gets a view whose writes keep and restart an entry's time to live without a warning, as a sliding expiry needs.</summary>
+    /// <remarks>
+    /// The view also works in transactions. If the entry has already expired, a write without a time to live creates a permanent one.
+    /// </remarks>
+    public virtual QuorateMap<TKey, TValue> KeepingTimeToLive() => throw new NotSupportedException();
 
     /// <summary>Sets or restarts an entry's time to live without sending the entry's value again.</summary>
     /// <param name="key">The key of the entry.</param>
@@ -166,7 +250,10 @@ public abstract partial class QuorateMap<TKey, TValue> : QuorateData<QuorateMap<
     ) => throw new NotSupportedException();
 
     /// <summary>Adds or replaces several entries in one transaction: all of them are written, or none.</summary>
-    /// <remarks>If a key occurs several times, its last value is stored. If an entry has a time to live, the write restarts it.</remarks>
+    /// <remarks>
+    /// If a key occurs several times, its last value is stored. If an entry has a time to live, the write restarts it, and the client logs
+    /// a warning. See <see cref="QuorateTransaction.SetPermanent"/> and <see cref="KeepingTimeToLive"/>.
+    /// </remarks>
     /// <param name="entries">The keys and values to store.</param>
     /// <param name="cancellationToken">A token that cancels the call.</param>
     /// <exception cref="ArgumentException">There are more than 5,000 entries, or they exceed 4 MB. Nothing was written.</exception>
@@ -187,7 +274,10 @@ public abstract partial class QuorateMap<TKey, TValue> : QuorateData<QuorateMap<
         throw new NotSupportedException();
 
     /// <summary>Adds an ephemeral entry, which is removed when this client's session ends.</summary>
-    /// <remarks>If the session is lost, the client adds the entry again after it reconnects.</remarks>
+    /// <remarks>
+    /// If the session is lost, the client adds the entry again after it reconnects. For a value that changes, use
+    /// <see cref="RegisterUpdatableAsync"/>: an ordinary write to the key would make the entry outlast this client.
+    /// </remarks>
     /// <param name="key">
     /// The key of the entry. Use a different key in each process, because a later write to the same key replaces the entry, and this client
     /// is not notified.
@@ -197,6 +287,17 @@ public abstract partial class QuorateMap<TKey, TValue> : QuorateData<QuorateMap<
     /// <returns>The registration. Dispose it to remove the entry.</returns>
     public virtual Task<IAsyncDisposable> RegisterAsync(TKey key, TValue value, CancellationToken cancellationToken = default) =>
         throw new NotSupportedException();
+
+    /// <summary>Adds an ephemeral entry like <see cref="RegisterAsync"/>, and returns a registration that can update its value.</summary>
+    /// <param name="key">The key of the entry. Use a different key in each process.</param>
+    /// <param name="value">The first value.</param>
+    /// <param name="cancellationToken">A token that cancels the call.</param>
+    /// <returns>The registration. Dispose it to remove the entry.</returns>
+    public virtual Task<QuorateRegistration<TValue>> RegisterUpdatableAsync(
+        TKey key,
+        TValue value,
+        CancellationToken cancellationToken = default
+    ) => throw new NotSupportedException();
 
     /// <summary>Gets a view of the entries at or after the specified key. The view cannot read, write or remove other entries.</summary>
     /// <param name="first">The inclusive lower bound.</param>
@@ -223,9 +324,27 @@ public abstract partial class QuorateMap<TKey, TValue> : QuorateData<QuorateMap<
     public virtual Task<long> CountAsync(CancellationToken cancellationToken = default) => throw new NotSupportedException();
 }
 
-/// <summary>Provides extension methods for maps with string keys.</summary>
+/// <summary>Provides extension methods for maps.</summary>
 public static class QuorateMapExtensions
 {
+    /// <summary>Gets the value with the specified key, or a default value if the key does not exist.</summary>
+    /// <param name="map">The map.</param>
+    /// <param name="key">The key of the entry.</param>
+    /// <param name="defaultValue">The value to return if the key does not exist. It is not stored.</param>
+    /// <param name="cancellationToken">A token that cancels the call.</param>
+    /// <exception cref="QuorateUnreadableException">The stored value cannot be deserialized.</exception>
+    public static async Task<TValue> GetValueOrDefaultAsync<TKey, TValue>(
+        this QuorateMap<TKey, TValue> map,
+        TKey key,
+        TValue defaultValue,
+        CancellationToken cancellationToken = default
+    )
+        where TKey : notnull
+    {
+        ArgumentNullException.ThrowIfNull(map);
+        return await map.GetAsync(key, cancellationToken).ConfigureAwait(false) is { } entry ? entry.Value : defaultValue;
+    }
+
     /// <summary>Gets a view of the entries whose keys start with a prefix.</summary>
     /// <param name="map">The map.</param>
     /// <param name="prefix">The case-sensitive prefix.</param>

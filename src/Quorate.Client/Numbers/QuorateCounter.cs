@@ -34,6 +34,11 @@ public abstract class QuorateCounter : QuorateData<QuorateCounter>
     /// <returns>The value after the addition.</returns>
     public virtual Task<long> IncrementAsync(CancellationToken cancellationToken = default) => AddAsync(1, cancellationToken);
 
+    /// <summary>Atomically subtracts 1 from the counter, which can become negative.</summary>
+    /// <param name="cancellationToken">A token that cancels the call.</param>
+    /// <returns>The value after the subtraction.</returns>
+    public virtual Task<long> DecrementAsync(CancellationToken cancellationToken = default) => AddAsync(-1, cancellationToken);
+
     /// <summary>Atomically adds to the counter.</summary>
     /// <param name="amount">The amount to add, which may be negative.</param>
     /// <param name="cancellationToken">A token that cancels the call.</param>

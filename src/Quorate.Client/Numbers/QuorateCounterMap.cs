@@ -22,6 +22,13 @@ public abstract class QuorateCounterMap<TKey> : QuorateData<QuorateCounterMap<TK
     public virtual Task<long> IncrementAsync(TKey key, CancellationToken cancellationToken = default) =>
         AddAsync(key, 1, cancellationToken);
 
+    /// <summary>Atomically subtracts 1 from a counter, which can become negative.</summary>
+    /// <param name="key">The key of the counter.</param>
+    /// <param name="cancellationToken">A token that cancels the call.</param>
+    /// <returns>The value after the subtraction.</returns>
+    public virtual Task<long> DecrementAsync(TKey key, CancellationToken cancellationToken = default) =>
+        AddAsync(key, -1, cancellationToken);
+
     /// <summary>Atomically adds to a counter.</summary>
     /// <param name="key">The key of the counter.</param>
     /// <param name="amount">The amount to add, which may be negative.</param>

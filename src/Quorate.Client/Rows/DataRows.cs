@@ -35,6 +35,9 @@ internal sealed class DataRows(PartitionClient client, PrimitiveKind kind, strin
     /// <summary>Gets the length of the key with which all rows begin in a view of one key of a multimap, or 0.</summary>
     private int KeyLength { get; set; }
 
+    /// <summary>Gets what replaces the warning when a write keeps a time to live, or <see langword="null"/>.</summary>
+    public Action? OnTtlKept { get; private set; }
+
     private FenceRegistration? Fence { get; set; }
 
     public override string ToString() => kind == PrimitiveKind.Inventory ? "the list of primitives" : $"the {kind} \"{name}\"";
@@ -76,6 +79,9 @@ internal sealed class DataRows(PartitionClient client, PrimitiveKind kind, strin
             : throw new ArgumentOutOfRangeException(nameof(consistency), consistency, "The consistency must be Linearizable or Session.");
 
     public DataRows WithTimeout(TimeSpan timeout) => With(view => view.Timeout = CheckTimeout(timeout));
+
+    /// <summary>Gets a view that calls an action instead of logging a warning when a write keeps a time to live.</summary>
+    public DataRows KeepingTtl(Action onKept) => With(view => view.OnTtlKept = onKept);
 
     /// <summary>Determines whether a time is a valid operation timeout.</summary>
     public static bool IsTimeout(TimeSpan timeout) => timeout >= TimeSpan.FromMilliseconds(1) && timeout <= TimeSpan.FromDays(1);
@@ -234,8 +240,15 @@ internal sealed class DataRows(PartitionClient client, PrimitiveKind kind, strin
         return call;
     }
 
-    /// <summary>Starts a call, after registering the view's fence if necessary (primitives.md §4).</summary>
+    /// <summary>Starts a call that is not part of a transaction.</summary>
     public ValueTask<bool> RunAsync(DataCall call, DataOperation operation, string verb, CancellationToken cancellationToken)
+    {
+        CallbackScope.Current?.OnCall(this, operation, call.Arguments.Written);
+        return SendAsync(call, operation, verb, cancellationToken);
+    }
+
+    /// <summary>Starts a call, after registering the view's fence if necessary (primitives.md §4).</summary>
+    public ValueTask<bool> SendAsync(DataCall call, DataOperation operation, string verb, CancellationToken cancellationToken)
     {
         if (Fence is not { } fence)
             return call.Start(operation, verb, cancellationToken);

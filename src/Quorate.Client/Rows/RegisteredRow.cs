@@ -11,6 +11,7 @@ internal sealed class RegisteredRow(PartitionClient client, DataRows rows, KeyFa
 {
     private readonly TaskCompletionSource _created = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private readonly TaskCompletionSource _removed = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    private readonly RegisteredValue _value = new(value);
 
     /// <summary>The partition's session, or null while the call is being routed.</summary>
     private volatile PartitionSession? _at;
@@ -33,23 +34,46 @@ internal sealed class RegisteredRow(PartitionClient client, DataRows rows, KeyFa
     private async Task<IAsyncDisposable> CreateAsync(CancellationToken cancellationToken)
     {
         cancellationToken.ThrowIfCancellationRequested();
-        var arguments = new ByteWriter();
-        WriteCreate(arguments);
-        RequestSize.Check(arguments.Length, "The key and value have");
+        CheckSize(_value.TakeLatest());
         WaitsIndefinitely = cancellationToken.CanBeCanceled;
         KeySlot = rows.SlotOf(key);
         if (!client.TryPost(this, Begin))
             _created.TrySetException(client.Closed());
         using var canceling = cancellationToken.UnsafeRegister(static (row, token) => ((RegisteredRow)row!).Cancel(token), this);
         await _created.Task.ConfigureAwait(false);
-        rows.MarkChanged(rows.CachedHashOf(key));
         return this;
     }
+
+    /// <inheritdoc cref="QuorateRegistration{TValue}.UpdateAsync"/>
+    public async Task UpdateAsync(byte[] next, CancellationToken cancellationToken)
+    {
+        cancellationToken.ThrowIfCancellationRequested();
+        CheckSize(next);
+        var stored = _value.SetAsync(next);
+        _at?.TryPost(SendUpdate); // a registration that is being routed is created with its latest value
+        var timeout = rows.Timeout ?? (cancellationToken.CanBeCanceled ? null : client.Group.Owner.SessionTimeout);
+        if (await Deadline.RunAsync(timeout, stored.WaitAsync, UpdateUnanswered, cancellationToken).ConfigureAwait(false) is { } failure)
+            throw failure;
+    }
+
+    private void SendUpdate(PartitionSession at)
+    {
+        if (_at == at)
+            at.Core.Registrations.Update(this);
+    }
+
+    private QuorateOutcomeUnknownException UpdateUnanswered() =>
+        new($"The update of a registered entry of {rows} was not answered in time. The client stores the value when a member responds.");
+
+    /// <summary>Determines whether this is the registration of a key, and has not been disposed.</summary>
+    public bool Is(DataRows view, ReadOnlySpan<byte> other) =>
+        !_isDisposed && new PrimitiveName(view) == new PrimitiveName(rows) && other.SequenceEqual(key);
 
     /// <summary>Removes the entry. Like releasing a grant, it does not wait for an unreachable cluster.</summary>
     public async ValueTask DisposeAsync()
     {
         _isDisposed = true;
+        EndUpdates(new ObjectDisposedException(nameof(QuorateRegistration<>), $"The registration in {rows} was disposed."));
         Interlocked.MemoryBarrier(); // either a registration that is being routed again sees it, or its thread is seen here
         if (_at?.TryPost(at => at.UnregisterAndNotify(this, _removed)) != true)
             _removed.TrySetResult();
@@ -61,7 +85,18 @@ internal sealed class RegisteredRow(PartitionClient client, DataRows rows, KeyFa
 
     protected internal override bool HasFenceEnded => rows.IsFenceOver;
 
-    protected internal override void WriteCreate(ByteWriter into)
+    protected internal override bool HasNewValue => _value.HasUnsent;
+
+    protected internal override void WriteCreate(ByteWriter into) => WriteSet(_value.TakeLatest(), into);
+
+    private void CheckSize(byte[] bytes)
+    {
+        var arguments = new ByteWriter();
+        WriteSet(bytes, arguments);
+        RequestSize.Check(arguments.Length, "The key and value have");
+    }
+
+    private void WriteSet(byte[] bytes, ByteWriter into)
     {
         rows.WriteFence(into);
         new DataChange
@@ -69,7 +104,7 @@ internal sealed class RegisteredRow(PartitionClient client, DataRows rows, KeyFa
             Action = DataAction.Set,
             Version = family.Code,
             Key = key,
-            Value = value,
+            Value = bytes,
             IsOwned = true,
         }.WriteAsList(into);
     }
@@ -87,7 +122,15 @@ internal sealed class RegisteredRow(PartitionClient client, DataRows rows, KeyFa
         }.WriteAsList(into);
     }
 
-    protected internal override void OnCreated() => _created.TrySetResult();
+    protected internal override void OnCreated()
+    {
+        client.Group.Owner.Registrations.Add(rows, key, this);
+        rows.MarkChanged(rows.CachedHashOf(key));
+        _value.OnStored();
+        _created.TrySetResult();
+    }
+
+    protected internal override void OnUpdateRefused(AnswerCode code, string reason) => _value.OnRefused(rows.Refusal(code, reason));
 
     protected internal override void OnRefused(AnswerCode code, string reason)
     {
@@ -108,7 +151,7 @@ internal sealed class RegisteredRow(PartitionClient client, DataRows rows, KeyFa
             return;
         if (_at!.Core.IsClosed && !_created.TrySetException(client.Closed()) && _at.Core.IsDeleted) // otherwise the caller gets the error
             client.LogEntryLost($"a registered entry of {rows} was deleted along with its partition group");
-        _removed.TrySetResult();
+        Finish();
     }
 
     protected internal override void OnUnavailable(string reason)
@@ -118,7 +161,23 @@ internal sealed class RegisteredRow(PartitionClient client, DataRows rows, KeyFa
         var failure = WasSent && _at is { Core.IsClosed: false } ? OutcomeUnknown(reason) : client.Unavailable(_at, reason);
         if (!_created.TrySetException(failure) && WasCreated)
             client.LogEntryLost($"a registered entry of {rows} could not be restored: {failure.Message}");
+        Finish();
+    }
+
+    private void Finish()
+    {
+        EndUpdates(
+            client.Group.Owner.HasEnded
+                ? ConnectedClient.Closed()
+                : new QuorateLostException($"Cannot update a registered entry of {rows}: its registration has ended. Register it again.")
+        );
         _removed.TrySetResult();
+    }
+
+    private void EndUpdates(Exception reason)
+    {
+        client.Group.Owner.Registrations.Remove(rows, key, this);
+        _value.OnEnded(reason);
     }
 
     /// <summary>Waits for the successor of a lost partition or a replaced cluster, and creates the entry there.</summary>

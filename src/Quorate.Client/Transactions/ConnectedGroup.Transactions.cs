@@ -2,12 +2,28 @@ namespace Quorate.Client;
 
 internal sealed partial class ConnectedGroup
 {
+    public ConnectedClient Owner => _client;
+
     public override async Task<T> TransactAsync<T>(
         Func<QuorateTransaction, CancellationToken, Task<T>> work,
         CancellationToken cancellationToken = default
     )
     {
         ArgumentNullException.ThrowIfNull(work);
+        CallbackScope.Current?.OnTransaction(_client);
+        return await RunTransactionAsync(
+                (transaction, token) => new CallbackScope(_client).RunAsync(work, transaction, token),
+                cancellationToken
+            )
+            .ConfigureAwait(false);
+    }
+
+    /// <summary>Runs a transaction until it commits. The client's own callbacks need no <see cref="CallbackScope"/>.</summary>
+    public async Task<T> RunTransactionAsync<T>(
+        Func<ConnectedTransaction, CancellationToken, Task<T>> work,
+        CancellationToken cancellationToken
+    )
+    {
         _client.Options.Interceptor?.NoteCaller();
         var contention = new Contention(_client.Reservations, _client.Turns);
         try

@@ -5,6 +5,9 @@ namespace Quorate.Client;
 /// <summary>Commits the transaction: validates all reads and applies all writes atomically.</summary>
 internal sealed partial class ConnectedTransaction
 {
+    /// <summary>The number of conflicts at which the client warns. Transactions that take turns have only a few.</summary>
+    private const int ManyConflicts = 50;
+
     private readonly List<TransactionShare> _shares = [];
 
     /// <summary>The version of a commit in one partition, if it is positive.</summary>
@@ -19,7 +22,9 @@ internal sealed partial class ConnectedTransaction
         get
         {
             lock (_gate)
-                return _hasCarriedRead || _rows.Count(static r => r.ReadBy is not null) > 1;
+                return _hasCarriedRead
+                    || _rows.Count(static r => r.ReadBy is not null) > 1
+                    || _rows.Exists(static r => r.ReadTtl is not null);
         }
     }
 
@@ -44,15 +49,24 @@ internal sealed partial class ConnectedTransaction
             lock (_gate)
                 used ??= [.. _byName];
             await contention.WaitAsync(used, code == AnswerCode.Busy, cancellationToken).ConfigureAwait(false);
+            if (contention.Conflicts == ManyConflicts)
+                WarnOfConflicts();
 
             // Work that has read nothing and has no id would only produce the same writes again.
-            if (_name is not null || Array.Exists(used, static row => row.Value.ReadBy is not null))
+            if (_name is not null || Array.Exists(used, static row => row.Value.WasRead))
                 return false;
         }
         if (writes)
             OnCommitted();
         return true;
     }
+
+    private void WarnOfConflicts() =>
+        client.Log.Mistakes.WarnOfContention(
+            $"A transaction on {string.Join(", ", Uses().Select(static use => use.View.ToString()).Distinct().Take(5))} has had "
+                + $"{ManyConflicts} conflicts, and keeps trying. Check that its callback is short, and that neither the callback nor other "
+                + "code keeps writing the same entries outside a transaction."
+        );
 
     private void OnCommitted()
     {
@@ -61,6 +75,7 @@ internal sealed partial class ConnectedTransaction
             contention.OnCommitted(_byName, _version, _generation);
             _rows.ForEach(static row => row.MarkChanged());
         }
+        _shares.ForEach(static share => share.OnCommitted());
     }
 
     /// <summary>Finds the partition of each row. One partition is enough for a fence, because a later holder marks all of them.</summary>
@@ -80,8 +95,12 @@ internal sealed partial class ConnectedTransaction
     {
         _shares.Clear();
         foreach (var row in _rows)
+        {
             if (row.ReadBy is { } reader)
                 ShareOf(reader).Add(reader, DataOperation.Change, row.WriteCheck);
+            if (row is { ReadTtl: not null, UsedBy: { } user })
+                ShareOf(user).Add(user, DataOperation.Change, row.WriteTtlCheck);
+        }
         int reads = _shares.Sum(static s => s.Parts.Count);
         if (writes)
         {
@@ -118,12 +137,12 @@ internal sealed partial class ConnectedTransaction
         foreach (var row in _rows)
             if (row.WrittenBy is { } writer)
                 ShareOf(writer).Add(writer, DataOperation.Change, row.WriteChange);
-        foreach (var (queue, item) in _items)
+        foreach (var (queue, item, delayMillis) in _items)
             ShareOf(queue)
                 .Add(queue, (DataOperation)QueueOperation.Add, w =>
                 {
                     w.Byte((byte)QueuePart.Items);
-                    w.Int64(0);
+                    w.Int64(delayMillis);
                     w.Sized(item);
                 });
     }

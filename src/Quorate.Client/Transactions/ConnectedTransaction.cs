@@ -11,7 +11,7 @@ internal sealed partial class ConnectedTransaction(ConnectedClient client, Conte
     private readonly Lock _gate = new();
     private readonly Dictionary<RowName, TransactedRow> _byName = [];
     private readonly List<TransactedRow> _rows = [];
-    private readonly List<(DataRows Queue, byte[] Item)> _items = [];
+    private readonly List<(DataRows Queue, byte[] Item, long DelayMillis)> _items = [];
 
     /// <summary>One view for each fence that was used in each slot, and a row that was read or written through it.</summary>
     private readonly List<(DataRows View, TransactedRow Row)> _fences = [];
@@ -53,6 +53,46 @@ internal sealed partial class ConnectedTransaction(ConnectedClient client, Conte
         return value is null ? null : new(key, client.Values.Read<TValue, TKey>(value, mine.Rows, "key", key).Value, version);
     }
 
+    public override async Task<bool> ContainsKeyAsync<TKey, TValue>(
+        QuorateMap<TKey, TValue> map,
+        TKey key,
+        CancellationToken cancellationToken = default
+    ) => await FindAsync(map, key, cancellationToken).ConfigureAwait(false) is not null;
+
+    public override async Task<EntryExpiry?> GetTimeToLiveAsync<TKey, TValue>(
+        QuorateMap<TKey, TValue> map,
+        TKey key,
+        CancellationToken cancellationToken = default
+    )
+    {
+        if (await FindAsync(map, key, cancellationToken).ConfigureAwait(false) is not var (rows, bytes))
+            return null;
+        lock (_gate)
+            if (RowOf(rows, bytes).Expiry is { } known)
+                return known;
+        var call = TimesToLive.BeginRead(rows, bytes);
+        await AskAsync(rows, call, DataOperation.Browse, "get_time_to_live", cancellationToken).ConfigureAwait(false);
+        var stored = TimesToLive.EndRead(rows, call);
+        lock (_gate)
+        {
+            var row = RowOf(rows, bytes);
+            row.ReadTtl ??= (stored?.TtlMillis ?? TimesToLive.None, stored?.RemainingMillis ?? 0);
+            return row.Expiry;
+        }
+    }
+
+    public override async Task<bool> RemoveTimeToLiveAsync<TKey, TValue>(
+        QuorateMap<TKey, TValue> map,
+        TKey key,
+        CancellationToken cancellationToken = default
+    )
+    {
+        if (await FindAsync(map, key, cancellationToken).ConfigureAwait(false) is not var (rows, bytes))
+            return false;
+        Change(rows, bytes, row => row.RemoveTtl(rows));
+        return true;
+    }
+
     public override async Task<Versioned<T>?> GetAsync<T>(QuorateVariable<T> variable, CancellationToken cancellationToken = default) =>
         await GetAsync(MapOf(variable), "", cancellationToken).ConfigureAwait(false);
 
@@ -91,6 +131,9 @@ internal sealed partial class ConnectedTransaction(ConnectedClient client, Conte
 
     public override void Set<TKey, TValue>(QuorateMap<TKey, TValue> map, TKey key, TValue value, TimeSpan timeToLive) =>
         SetEntry(map, key, value, TimesToLive.Millis(timeToLive));
+
+    public override void SetPermanent<TKey, TValue>(QuorateMap<TKey, TValue> map, TKey key, TValue value) =>
+        SetEntry(map, key, value, TimesToLive.None);
 
     public override void Set<TKey>(QuorateCounterMap<TKey> counters, TKey key, long value)
     {
@@ -150,15 +193,43 @@ internal sealed partial class ConnectedTransaction(ConnectedClient client, Conte
         Change(rows, [], row => row.Add(rows, amount));
     }
 
-    public override void Add<T>(QuorateWorkQueue<T> queue, T value)
+    public override void Add<T>(QuorateWorkQueue<T> queue, T value) => Add(queue, value, TimeSpan.Zero);
+
+    public override void Add<T>(QuorateWorkQueue<T> queue, T value, TimeSpan delay)
     {
+        long delayMillis = Queues.Delay(delay, nameof(delay));
         var rows = Unwrap<ConnectedWorkQueue<T>>(queue, q => q.Rows).Rows;
         byte[] item = client.Values.BytesOf(value);
         lock (_gate)
         {
             ThrowIfEnded();
-            _items.Add((rows, item));
+            _items.Add((rows, item, delayMillis));
         }
+    }
+
+    /// <summary>Lists the rows that the transaction has used, and the work queues, which have no row.</summary>
+    public (DataRows View, TransactedRow? Row)[] Uses()
+    {
+        lock (_gate)
+            return
+            [
+                .. _rows.Where(static row => row.UsedBy is not null).Select(static row => (row.UsedBy!, (TransactedRow?)row)),
+                .. _items.Select(static item => (item.Queue, (TransactedRow?)null)),
+            ];
+    }
+
+    /// <summary>Reads an entry without decoding it. Returns its view and its encoded key, or null if it does not exist.</summary>
+    private async Task<(DataRows Rows, byte[] Key)?> FindAsync<TKey, TValue>(
+        QuorateMap<TKey, TValue> map,
+        TKey key,
+        CancellationToken cancellationToken
+    )
+        where TKey : notnull
+    {
+        var mine = Unwrap<ConnectedMap<TKey, TValue>>(map, m => m.Rows);
+        if (mine.FindKey(key) is not { } bytes)
+            return null;
+        return (await ReadAsync(mine.Rows, bytes, cancellationToken).ConfigureAwait(false)).Value is null ? null : (mine.Rows, bytes);
     }
 
     private void SetEntry<TKey, TValue>(QuorateMap<TKey, TValue> map, TKey key, TValue value, long ttlMillis)
@@ -168,6 +239,7 @@ internal sealed partial class ConnectedTransaction(ConnectedClient client, Conte
         byte[] bytes = mine.FindKey(key)
             ?? throw new ArgumentOutOfRangeException(nameof(key), key, $"The key is outside the range of this view of {mine.Rows}.");
         byte[] written = client.Values.BytesOf(value);
+        client.Registrations.OnWriting(mine.Rows, bytes, ttlMillis);
         Change(mine.Rows, bytes, row => row.Set(mine.Rows, written, mine.Family, ttlMillis));
     }
 
@@ -249,18 +321,8 @@ internal sealed partial class ConnectedTransaction(ConnectedClient client, Conte
     private async ValueTask<(long, byte[]?)> FetchAsync(DataRows rows, byte[] key, CancellationToken cancellationToken)
     {
         var call = rows.Begin();
-        call.Generation = _generation;
         call.Get(key);
-        bool exists;
-        try
-        {
-            exists = await rows.RunAsync(call, DataOperation.Get, "get", cancellationToken).ConfigureAwait(false);
-        }
-        catch (QuorateLostException)
-        {
-            _refused = rows;
-            throw;
-        }
+        bool exists = await AskAsync(rows, call, DataOperation.Get, "get", cancellationToken).ConfigureAwait(false);
         var r = new ByteReader(call.Bytes.Written);
         long version = exists ? r.Int64() : 0;
         byte[]? value = exists ? r.Sized().ToArray() : null;
@@ -268,6 +330,26 @@ internal sealed partial class ConnectedTransaction(ConnectedClient client, Conte
             throw rows.Unreadable();
         call.Recycle();
         return (version, value);
+    }
+
+    private async ValueTask<bool> AskAsync(
+        DataRows rows,
+        DataCall call,
+        DataOperation operation,
+        string verb,
+        CancellationToken cancellationToken
+    )
+    {
+        call.Generation = _generation;
+        try
+        {
+            return await rows.SendAsync(call, operation, verb, cancellationToken).ConfigureAwait(false);
+        }
+        catch (QuorateLostException)
+        {
+            _refused = rows;
+            throw;
+        }
     }
 
     private bool TryRead(DataRows rows, byte[] key, out (long, byte[]?) known)

@@ -2,6 +2,11 @@ namespace Quorate;
 
 /// <summary>Reads and writes data in one run of the callback of <see cref="QuorateGroup.TransactAsync{T}"/>.</summary>
 /// <remarks>
+/// <para>
+/// Transactions are serializable, but only for what they read and write through this object. A call on the map itself is not part of the
+/// transaction, even inside the callback. A transaction cannot count or list entries: to enforce a limit, keep a
+/// <see cref="QuorateCounter"/>, and read and change it in every transaction that adds or removes an entry.
+/// </para>
 /// Writes are buffered until the commit. If you read an entry that this transaction has written, you get the new value with version 0. The
 /// primitives that you use may be in any group, but must come from the client that runs the transaction. The commit checks the fence of
 /// every view that the transaction used. The transaction cannot be used after the callback has returned.
@@ -22,6 +27,74 @@ public abstract class QuorateTransaction
     /// <param name="cancellationToken">A token that cancels the call.</param>
     /// <returns>The entry, or <see langword="null"/> if the key does not exist.</returns>
     public virtual Task<Entry<TKey, TValue>?> GetAsync<TKey, TValue>(
+        QuorateMap<TKey, TValue> map,
+        TKey key,
+        CancellationToken cancellationToken = default
+    )
+        where TKey : notnull => throw new NotSupportedException();
+
+    /// <summary>Reads a value of a map.</summary>
+    /// <param name="map">The map.</param>
+    /// <param name="key">The key of the entry.</param>
+    /// <param name="cancellationToken">A token that cancels the call.</param>
+    /// <returns>The value, or the type's default value if the key does not exist.</returns>
+    public virtual async Task<TValue?> GetValueOrDefaultAsync<TKey, TValue>(
+        QuorateMap<TKey, TValue> map,
+        TKey key,
+        CancellationToken cancellationToken = default
+    )
+        where TKey : notnull => await GetAsync(map, key, cancellationToken).ConfigureAwait(false) is { } entry ? entry.Value : default;
+
+    /// <summary>Reads a value of a map, or returns a default value if the key does not exist.</summary>
+    /// <param name="map">The map.</param>
+    /// <param name="key">The key of the entry.</param>
+    /// <param name="defaultValue">The value to return if the key does not exist. It is not stored.</param>
+    /// <param name="cancellationToken">A token that cancels the call.</param>
+    public virtual async Task<TValue> GetValueOrDefaultAsync<TKey, TValue>(
+        QuorateMap<TKey, TValue> map,
+        TKey key,
+        TValue defaultValue,
+        CancellationToken cancellationToken = default
+    )
+        where TKey : notnull => await GetAsync(map, key, cancellationToken).ConfigureAwait(false) is { } entry ? entry.Value : defaultValue;
+
+    /// <summary>Reads the value of a variable.</summary>
+    /// <param name="variable">The variable.</param>
+    /// <param name="cancellationToken">A token that cancels the call.</param>
+    /// <returns>The value, or the type's default value if the variable has none.</returns>
+    public virtual async Task<T?> GetValueOrDefaultAsync<T>(QuorateVariable<T> variable, CancellationToken cancellationToken = default) =>
+        await GetAsync(variable, cancellationToken).ConfigureAwait(false) is { } stored ? stored.Value : default;
+
+    /// <summary>Determines whether a map contains a key. The value is not deserialized. The commit also checks an absent key.</summary>
+    /// <param name="map">The map.</param>
+    /// <param name="key">The key of the entry.</param>
+    /// <param name="cancellationToken">A token that cancels the call.</param>
+    public virtual Task<bool> ContainsKeyAsync<TKey, TValue>(
+        QuorateMap<TKey, TValue> map,
+        TKey key,
+        CancellationToken cancellationToken = default
+    )
+        where TKey : notnull => throw new NotSupportedException();
+
+    /// <summary>Reads the time to live of an entry. The commit checks the entry and its time to live, but not the remaining time.</summary>
+    /// <remarks>Until all members run release 0.4.0 or later, the commit throws <see cref="InvalidOperationException"/>.</remarks>
+    /// <param name="map">The map.</param>
+    /// <param name="key">The key of the entry.</param>
+    /// <param name="cancellationToken">A token that cancels the call.</param>
+    /// <returns>The entry's expiry, or <see langword="null"/> if the key does not exist. That of a permanent entry has no times.</returns>
+    public virtual Task<EntryExpiry?> GetTimeToLiveAsync<TKey, TValue>(
+        QuorateMap<TKey, TValue> map,
+        TKey key,
+        CancellationToken cancellationToken = default
+    )
+        where TKey : notnull => throw new NotSupportedException();
+
+    /// <summary>Reads an entry, and removes its time to live when the transaction commits. If it expires first, the callback runs again.</summary>
+    /// <param name="map">The map.</param>
+    /// <param name="key">The key of the entry.</param>
+    /// <param name="cancellationToken">A token that cancels the call.</param>
+    /// <returns><see langword="true"/> if the entry exists, or <see langword="false"/> if it does not or has expired.</returns>
+    public virtual Task<bool> RemoveTimeToLiveAsync<TKey, TValue>(
         QuorateMap<TKey, TValue> map,
         TKey key,
         CancellationToken cancellationToken = default
@@ -71,7 +144,12 @@ public abstract class QuorateTransaction
     public virtual Task<bool> ContainsAsync<T>(QuorateSet<T> set, T item, CancellationToken cancellationToken = default)
         where T : notnull => throw new NotSupportedException();
 
-    /// <summary>Adds or replaces an entry of a map when the transaction commits.</summary>
+    /// <summary>Adds or replaces an entry of a map when the transaction commits. An entry that has a time to live keeps it.</summary>
+    /// <remarks>
+    /// If the entry has a time to live, the write restarts it, so the new value expires too, and the client logs a warning. Use
+    /// <see cref="SetPermanent"/> for a value that must stay, or <see cref="QuorateMap{TKey, TValue}.KeepingTimeToLive"/> if it should
+    /// expire.
+    /// </remarks>
     /// <param name="map">The map.</param>
     /// <param name="key">The key of the entry.</param>
     /// <param name="value">The value to store.</param>
@@ -84,6 +162,14 @@ public abstract class QuorateTransaction
     /// <param name="value">The value to store.</param>
     /// <param name="timeToLive">The time after the commit at which the entry is removed. It must be positive.</param>
     public virtual void Set<TKey, TValue>(QuorateMap<TKey, TValue> map, TKey key, TValue value, TimeSpan timeToLive)
+        where TKey : notnull => throw new NotSupportedException();
+
+    /// <summary>Adds or replaces an entry of a map when the transaction commits, and removes any time to live.</summary>
+    /// <remarks>To confirm a temporary hold, first read the entry through this transaction, and check that it is still your hold.</remarks>
+    /// <param name="map">The map.</param>
+    /// <param name="key">The key of the entry.</param>
+    /// <param name="value">The value to store.</param>
+    public virtual void SetPermanent<TKey, TValue>(QuorateMap<TKey, TValue> map, TKey key, TValue value)
         where TKey : notnull => throw new NotSupportedException();
 
     /// <summary>Sets a counter of a counter map when the transaction commits.</summary>
@@ -159,6 +245,12 @@ public abstract class QuorateTransaction
     /// <param name="queue">The work queue.</param>
     /// <param name="value">The item's value.</param>
     public virtual void Add<T>(QuorateWorkQueue<T> queue, T value) => throw new NotSupportedException();
+
+    /// <summary>Adds an item to a work queue if and only if the transaction commits. Workers receive it after a delay.</summary>
+    /// <param name="queue">The work queue.</param>
+    /// <param name="value">The item's value.</param>
+    /// <param name="delay">The delay, which starts at the commit. It must not be negative.</param>
+    public virtual void Add<T>(QuorateWorkQueue<T> queue, T value, TimeSpan delay) => throw new NotSupportedException();
 }
 
 /// <summary>Specifies the outcome of a transaction.</summary>

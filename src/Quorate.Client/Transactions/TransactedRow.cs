@@ -9,11 +9,24 @@ internal readonly record struct RowName(PartitionClient Partition, PrimitiveKind
 /// <summary>The state of one row in a transaction: what was read, and what will be written.</summary>
 internal sealed class TransactedRow(byte[] key)
 {
+    public byte[] Key => key;
+
     /// <summary>Gets the view through which the row was read, or null if it was not read.</summary>
     public DataRows? ReadBy { get; private set; }
 
     /// <summary>Gets the version that was read, or 0 if the row did not exist.</summary>
     public long ReadVersion { get; private set; }
+
+    /// <summary>Gets or sets the stored time to live, if it was read. It can change while the version stays the same.</summary>
+    public (long Millis, long RemainingMillis)? ReadTtl { get; set; }
+
+    public bool WasRead => ReadBy is not null || ReadTtl is not null;
+
+    /// <summary>Gets the expiry within this transaction, or null if the stored one must be read first.</summary>
+    public EntryExpiry? Expiry =>
+        TtlMillis != DataChange.KeepTtl ? TimesToLive.ExpiryOf(TtlMillis, TtlMillis)
+        : ReadTtl is var (millis, remaining) ? TimesToLive.ExpiryOf(millis, WrittenBy is null ? remaining : millis)
+        : null;
 
     public DataRows? WrittenBy { get; private set; }
 
@@ -27,7 +40,7 @@ internal sealed class TransactedRow(byte[] key)
     public byte[]? SetValue => Action == DataAction.Set ? Value : null;
 
     /// <summary>Gets the version, or 0 if this transaction has written the row.</summary>
-    public long Version => WrittenBy is null ? ReadVersion : 0;
+    public long Version => WrittenBy is null || Action == DataAction.Expire ? ReadVersion : 0;
 
     /// <summary>Gets the sum of this transaction's additions to a counter.</summary>
     public long Added { get; private set; }
@@ -86,6 +99,14 @@ internal sealed class TransactedRow(byte[] key)
         TtlMillis = 0;
     }
 
+    /// <summary>Removes the time to live of a row whose value is known.</summary>
+    public void RemoveTtl(DataRows by)
+    {
+        if (WrittenBy is null)
+            (WrittenBy, Action) = (by, DataAction.Expire);
+        TtlMillis = TimesToLive.None;
+    }
+
     /// <summary>Adds to a counter. After a set or a removal, the stored value no longer matters, so the sum is set.</summary>
     public void Add(DataRows by, long amount, KeyFamily family = default)
     {
@@ -139,6 +160,19 @@ internal sealed class TransactedRow(byte[] key)
             into
         );
 
+    /// <summary>Writes the arguments of a part that checks that the row still has the time to live that was read.</summary>
+    public void WriteTtlCheck(ByteWriter into) =>
+        UsedBy!.WriteChange(
+            new DataChange
+            {
+                Action = DataAction.Check,
+                Condition = DataCondition.HasTtl,
+                Key = key,
+                TtlMillis = ReadTtl!.Value.Millis,
+            },
+            into
+        );
+
     /// <summary>Writes the arguments of a part that only names the row.</summary>
     public void WriteKey(ByteWriter into) => UsedBy!.WriteChange(new DataChange { Action = DataAction.Check, Key = key }, into);
 
@@ -160,7 +194,7 @@ internal sealed class TransactedRow(byte[] key)
                 Action = Action,
                 Version = Family.Code,
                 Key = key,
-                Value = Action == DataAction.Add ? BytesOf(Added) : Value,
+                Value = Action == DataAction.Add ? BytesOf(Added) : SetValue,
                 TtlMillis = Action == DataAction.Set ? TtlMillis : 0,
             },
             into

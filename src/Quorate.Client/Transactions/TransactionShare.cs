@@ -5,6 +5,9 @@ namespace Quorate.Client;
 /// <summary>The parts of a transaction that belong to one partition.</summary>
 internal sealed class TransactionShare(PartitionClient client)
 {
+    /// <summary>The indexes of the parts that keep a time to live, as the members have encoded them.</summary>
+    private byte[] _keptTtls = [];
+
     public PartitionClient Client => client;
 
     /// <summary>Gets the view of each part.</summary>
@@ -89,11 +92,22 @@ internal sealed class TransactionShare(PartitionClient client)
         return call;
     }
 
+    /// <summary>Reports the kept times to live. That waits for the commit, because a prepared share may still be aborted.</summary>
+    public void OnCommitted()
+    {
+        for (var r = new ByteReader(_keptTtls); r.Remaining >= sizeof(int); )
+            if (Parts.ElementAtOrDefault(r.Int32()) is { } view)
+                TimesToLive.OnKept(view);
+    }
+
     /// <summary>Returns Done, No if a row that was read has changed, or Busy if another transaction locked it. Otherwise throws.</summary>
     public AnswerCode ReadResult(bool isDone, ReadOnlySpan<byte> answer)
     {
         if (isDone)
+        {
+            _keptTtls = answer.ToArray();
             return AnswerCode.Done;
+        }
         var r = new ByteReader(answer);
         int part = r.Int32();
         var code = (AnswerCode)r.Byte();

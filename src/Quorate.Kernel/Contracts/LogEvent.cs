@@ -182,4 +182,10 @@ internal enum LogEvent
 
     /// <summary>A client reached a different cluster, or its cluster was replaced.</summary>
     ClientOtherCluster = 2007,
+
+    /// <summary>The application made a call that is probably a mistake. The message names the call to use instead.</summary>
+    ClientMisuse = 2008,
+
+    /// <summary>A transaction has had many conflicts, and keeps trying.</summary>
+    ClientContention = 2009,
 }

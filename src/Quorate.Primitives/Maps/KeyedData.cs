@@ -58,12 +58,12 @@ internal sealed partial class KeyedData : IPrimitive
         for (int i = 0; i < count && r.Ok; i++)
         {
             var change = DataChange.Read(ref r);
-            if (Validate(change) is { } refusal)
+            if (Validate(change, rows) is { } refusal)
                 return answer.Refuse(refusal);
             if (change.Condition == DataCondition.Always)
                 continue;
             bool isThere = rows.TryGet(change.Key, out var row);
-            bool holds = IsConditionMet(change, isThere, row.Version);
+            bool holds = IsConditionMet(change, isThere, row);
             Mutants.Swap(Mutant.DataCheckPassed, ref holds, holds || change.Action == DataAction.Check);
             if (holds)
                 continue;
@@ -95,7 +95,7 @@ internal sealed partial class KeyedData : IPrimitive
             return answer.Refuse("A write with a size limit sets one entry without a condition, and its limit is not negative.");
         if (size > limit)
             return answer.Refuse($"The entry counts as {size} bytes, but the size limit allows {limit} in its partition.");
-        if ((Validate(change) ?? AdmitKey(change, rows)) is { } refusal)
+        if ((Validate(change, rows) ?? AdmitKey(change, rows)) is { } refusal)
             return answer.Refuse(refusal);
         if (!rows.BoundedMaps.TryMakeSpace(rows, change.Key, change.Value, limit))
             return AnswerCode.No;
@@ -112,7 +112,7 @@ internal sealed partial class KeyedData : IPrimitive
         var request = TokenRequest.Read(ref r);
         if (count != 1 || change is not { Action: DataAction.Set, Condition: DataCondition.Always } || !bucket.IsValid || !request.IsValid)
             return answer.Refuse("Taking tokens sets one entry without a condition, and needs a positive limit, rate and period.");
-        if ((Validate(change) ?? AdmitKey(change, rows)) is { } refusal)
+        if ((Validate(change, rows) ?? AdmitKey(change, rows)) is { } refusal)
             return answer.Refuse(refusal);
         rows.TryGet(change.Key, out var row);
         var (taken, after) = bucket.Take(BucketState.Read(row.Value), nowTicks, request);
@@ -124,19 +124,20 @@ internal sealed partial class KeyedData : IPrimitive
         return AnswerCode.Done;
     }
 
-    private static bool IsConditionMet(in DataChange change, bool isThere, long version) =>
+    private static bool IsConditionMet(in DataChange change, bool isThere, in Row row) =>
         change.Condition switch
         {
             DataCondition.IsAbsent => !isThere,
             DataCondition.Exists => isThere,
-            _ => isThere && version == change.Version,
+            DataCondition.HasTtl => row.TtlMillis == change.TtlMillis,
+            _ => isThere && row.Version == change.Version,
         };
 
-    private static string? Validate(in DataChange change)
+    private static string? Validate(in DataChange change, Rows rows)
     {
         if (change.Action is < DataAction.Set or > DataAction.Check)
             return "the leader's release does not know this change";
-        if (change.Condition > DataCondition.HasVersion)
+        if (change.Condition > DataCondition.HasTtl || (change.Condition == DataCondition.HasTtl && rows.Level < Since.TtlConditions))
             return "the leader's release does not know this condition";
         if (change.Action == DataAction.RemoveRange && change.Condition != DataCondition.Always)
             return "a range has no condition";
@@ -156,7 +157,8 @@ internal sealed partial class KeyedData : IPrimitive
             case DataAction.Set:
                 if (AdmitKey(change, rows) is { } other)
                     return other;
-                Put(change, change.Value, rows);
+                long ttl = Put(change, change.Value, rows);
+                number = ttl != change.TtlMillis && ttl != 0 && rows.Level >= Since.KeptTtlReports ? 1 : 0;
                 break;
             case DataAction.Remove:
                 rows.Delete(change.Key);
@@ -184,14 +186,17 @@ internal sealed partial class KeyedData : IPrimitive
     /// <summary>
     /// Replaces the value, owner and expiry. Keeping the old owner would delete this write when another client's session ends.
     /// </summary>
-    private static void Put(in DataChange change, ReadOnlySpan<byte> value, Rows rows)
+    /// <returns>The row's time to live.</returns>
+    private static long Put(in DataChange change, ReadOnlySpan<byte> value, Rows rows)
     {
         long owner = change.IsOwned ? rows.Session : 0;
 #if MUTANTS
         if (Mutants.On(Mutant.DataOwnerKept) && rows.TryGet(change.Key, out var before))
             owner = before.Owner;
 #endif
-        rows.Put(change.Key, value, owner, lifeMillis: TtlOf(change, rows));
+        long ttl = TtlOf(change, rows);
+        rows.Put(change.Key, value, owner, lifeMillis: ttl);
+        return ttl;
     }
 
     private static long TtlOf(in DataChange change, Rows rows) =>

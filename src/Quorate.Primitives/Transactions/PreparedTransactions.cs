@@ -24,12 +24,16 @@ internal sealed class PreparedTransactions(TransactionParts parts)
             throw new FunctionException($"a transaction over several partitions has at most {MaxBytes} bytes in each, not {bytes.Length}");
         if (rows.Locks!.TryGet(rows, id, out _, out _))
             throw new FunctionException($"the transaction {id} is prepared already");
+        int start = answer.Length;
         var code = parts.Run(ref r, rows, answer, waits);
         if (code != AnswerCode.Done || r.Failed)
             return code;
         rows.RollbackKeepingLevel();
         if (FindHeldPart(bytes, rows, waits) is >= 0 and var held)
+        {
+            answer.Length = start;
             return answer.FailPart(held, AnswerCode.Busy);
+        }
         Mutants.Swap(Mutant.QueueItemUnlocked, ref locksQueues, false);
         LockAll(bytes, id, rows, locksQueues);
         rows.Locks.Prepare(rows, id, bytes);

@@ -18,7 +18,7 @@ internal sealed class TransactionParts(Dictionary<PrimitiveKind, IPrimitive> pri
     }
 
     /// <param name="r">Int32 a count, then each <see cref="TransactionPart"/>; optionally Int64 a ticket.</param>
-    /// <param name="answer">If the result is No, receives the index of the part that failed, and its code.</param>
+    /// <param name="answer">Receives the index of the part that failed and its code, or the indexes of those that keep a time to live.</param>
     /// <param name="waits">Whether a locked row postpones the command instead of failing it with Busy.</param>
     public AnswerCode Run(ref ByteReader r, Rows rows, ByteWriter answer, bool waits = true)
     {
@@ -70,6 +70,7 @@ internal sealed class TransactionParts(Dictionary<PrimitiveKind, IPrimitive> pri
     private AnswerCode RunParts(ref ByteReader r, Rows rows, ByteWriter answer, bool waits)
     {
         int count = r.Int32();
+        int start = answer.Length;
         for (int i = 0; i < count; i++)
         {
             var part = TransactionPart.Read(ref r);
@@ -77,7 +78,12 @@ internal sealed class TransactionParts(Dictionary<PrimitiveKind, IPrimitive> pri
                 return AnswerCode.Invalid; // the caller reports it
             var code = RunPart(part, i, rows, waits);
             if (code == AnswerCode.Done)
+            {
+                if (HasKeptTtl(part))
+                    answer.Int32(i);
                 continue;
+            }
+            answer.Length = start;
             for (int next = i + 1; next < count && !r.Failed; next++)
                 TransactionPart.Read(ref r);
 #if MUTANTS
@@ -88,6 +94,20 @@ internal sealed class TransactionParts(Dictionary<PrimitiveKind, IPrimitive> pri
             return answer.FailPart(i, code);
         }
         return AnswerCode.Done;
+    }
+
+    /// <summary>Determines whether the part that has just succeeded reports a kept time to live (primitives.md §20).</summary>
+    private bool HasKeptTtl(in TransactionPart part)
+    {
+        if (part.Kind != PrimitiveKind.Map || !_answer.Written.ContainsAnyExcept((byte)0))
+            return false;
+        var results = new ByteReader(_answer.Written);
+        var changes = new ByteReader(part.Arguments);
+        FenceMark.Read(ref changes);
+        for (int left = changes.Int32(); left > 0; left--)
+            if ((DataChange.Read(ref changes).Action, results.Int64()) is (DataAction.Set, not 0))
+                return true;
+        return false;
     }
 
     private AnswerCode RunPart(in TransactionPart part, int index, Rows rows, bool waits)

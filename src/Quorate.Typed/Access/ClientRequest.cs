@@ -91,13 +91,25 @@ internal readonly ref struct ClientRequest
         FenceMark.Read(ref r);
         int bits = 0;
         bool hasCondition = false;
+        bool checksTtl = false;
         for (int left = r.Int32(); left > 0 && r.Ok; left--)
         {
             var change = DataChange.Read(ref r);
             bits |= DataActions.BitOf(change.Action);
             hasCondition |= change.Condition != DataCondition.Always;
+            checksTtl |= change.Condition == DataCondition.HasTtl;
         }
-        return new(r.Ok ? bits : -1, hasCondition);
+        return new(r.Ok ? bits : -1, hasCondition, checksTtl);
+    }
+
+    /// <summary>Determines whether this is a transaction that checks a time to live.</summary>
+    public bool ChecksTtl()
+    {
+        var parts = Parts();
+        for (int left = parts.Int32(); left > 0 && parts.Ok; left--)
+            if (ReadPart(ref parts).Actions().ChecksTtl)
+                return true;
+        return false;
     }
 
     /// <summary>Decodes a name for a message or the audit log. An invalid name can be as long as a frame, so it is cut.</summary>
@@ -149,7 +161,7 @@ internal readonly ref struct ClientRequest
 }
 
 /// <summary>The set of actions in one <see cref="DataOperation.Change"/>.</summary>
-internal readonly record struct DataActions(int Bits, bool HasCondition)
+internal readonly record struct DataActions(int Bits, bool HasCondition, bool ChecksTtl)
 {
     /// <summary>Whether there are changes, and all of them only test a condition.</summary>
     public bool OnlyCheck => Bits == BitOf(DataAction.Check);

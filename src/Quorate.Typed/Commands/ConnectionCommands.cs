@@ -156,7 +156,7 @@ internal sealed class ConnectionCommands(TypedConnection client)
     {
         if (command.Kind == PrimitiveKind.Sessions && SessionRequests.Validate(client, command) is { } invalid)
             return new(AnswerCode.Invalid, invalid);
-        if ((CheckGroupCommand(command) ?? CheckHistoryCommand(command)) is { } outdated)
+        if ((CheckGroupCommand(command) ?? CheckHistoryCommand(command) ?? CheckTtlCondition(command, asked)) is { } outdated)
             return new(AnswerCode.Invalid, outdated);
         if (KeyPlacement.Check(client.Frontend.Cluster.Keys, ClientFrame.Command, asked) is { } misplaced)
             return misplaced;
@@ -188,6 +188,9 @@ internal sealed class ConnectionCommands(TypedConnection client)
         request.Text(reason);
         return request.Length <= client.Sessions.MaxRequestBytes;
     }
+
+    private string? CheckTtlCondition(in PrimitiveRequest command, in ClientRequest asked) =>
+        command.Level < Since.TtlConditions && asked.ChecksTtl() ? client.Frontend.Cluster.Rules.Validate(Since.TtlConditions) : null;
 
     private string? CheckHistoryCommand(in PrimitiveRequest command) =>
         command is { Kind: PrimitiveKind.Map, Operation: (byte)HistoryOperation.EnableHistory or (byte)HistoryOperation.PurgeHistory }

@@ -9,7 +9,8 @@ internal enum DataOperation : byte
 {
     /// <summary>
     /// Applies changes atomically. Int32 count; each <see cref="DataChange"/>. Answer: Done, and one Int64 per change: the new value after
-    /// Add, the number of rows removed by RemoveRange, or 0. The answer's zxid is the version of all written rows. No: Int32 index of the
+    /// Add, the number of rows removed by RemoveRange, 1 for a Set that has kept a time to live (from <see cref="Since.KeptTtlReports"/>
+    /// on), or 0. The answer's zxid is the version of all written rows. No: Int32 index of the
     /// first failed condition; Bool whether its row exists; Int64 version; Sized value.
     /// </summary>
     Change = 1,
@@ -129,6 +130,9 @@ internal enum DataCondition : byte
 
     /// <summary>The row has <see cref="DataChange.Version"/>.</summary>
     HasVersion = 3,
+
+    /// <summary>The row has <see cref="DataChange.TtlMillis"/>, from <see cref="Since.TtlConditions"/> on. A missing row has 0.</summary>
+    HasTtl = 4,
 }
 
 /// <summary>One change of <see cref="DataOperation.Change"/>.</summary>

@@ -347,6 +347,7 @@ internal static class OperationTable
             Http(maps, Permission.Read, ServesData, HttpVerb.Get, HttpVerb.Head);
             Http(maps, Permission.Write, ServesData, HttpVerb.Put, HttpVerb.Delete);
             Http("/api/entries/{**key}", Permission.Read, ServesData, HttpVerb.Get, HttpVerb.Head);
+            Http("/api/entries/{**key}", Permission.Write, ServesData, HttpVerb.Put);
             Http(counters, Permission.Read, ServesData, HttpVerb.Get, HttpVerb.Head);
             Http(counters, Permission.ReadAndWrite, ServesData, HttpVerb.Post);
             Http("/api/queues/{**key}", Permission.Read, ServesData, HttpVerb.Get, HttpVerb.Head);

@@ -10,7 +10,8 @@ internal enum TransactionOperation : byte
     /// Runs a transaction in one partition. Int32 count; each <see cref="TransactionPart"/>; Int64 ticket if it has reserved rows. Each
     /// part sees the changes of earlier parts, so checks of what was read must come first. Answer: Done; or No, Int32 index of the first
     /// failed part and Byte its <see cref="AnswerCode"/>, and nothing changes. A part whose row an older transaction has reserved fails
-    /// with <see cref="AnswerCode.Busy"/>.
+    /// with <see cref="AnswerCode.Busy"/>. From <see cref="Since.KeptTtlReports"/> on, Done is followed by the Int32 index of each part
+    /// that keeps a time to live.
     /// </summary>
     Run = 1,
 

@@ -31,6 +31,23 @@ public class DataCommandTests(ServedMember member) : IClassFixture<ServedMember>
     }
 
     [Fact]
+    public void A_time_to_live_is_kept_with_a_note_and_can_be_removed()
+    {
+        Assert.Equal(3, member.Run("map", "ttl", "seats", "a1").Code);
+        string stale = member.Run("map", "put", "seats", "a1", "held", "--ttl", "1h").Output.Trim();
+        var kept = member.Run("map", "put", "seats", "a1", "held again");
+        Assert.Contains("use --ttl none", kept.Error, StringComparison.Ordinal);
+        Assert.Equal(3, member.Run("map", "put", "seats", "a1", "paid", "--ttl", "none", "--if-version", stale).Code);
+        Assert.Equal(3, member.Run("map", "ttl", "seats", "a1", "--set", "none", "--if-version", stale).Code);
+        Assert.Matches(@"^3\d{3}\n$", member.Run("map", "ttl", "seats", "a1").Output);
+
+        AssertOutput("", "map", "ttl", "seats", "a1", "--set", "2h");
+        Assert.StartsWith("{\"ttlMs\":7200000,", member.Run("map", "ttl", "seats", "a1", "--json").Output, StringComparison.Ordinal);
+        member.Run("map", "put", "seats", "a1", "paid", "--ttl", "none", "--if-version", kept.Output.Trim()).AssertSuccess();
+        AssertOutput("none\n", "map", "ttl", "seats", "a1");
+    }
+
+    [Fact]
     public void A_missing_entry_is_exit_code_3()
     {
         string put = member.Run("map", "put", "gone", "a", "true").Output.Trim();

@@ -1,6 +1,7 @@
 using System.Net.Http;
 using System.Text;
 using System.Text.Json;
+using System.Text.Json.Nodes;
 using Microsoft.AspNetCore.Http;
 using Quorate.Http;
 using Quorate.Http.Data;
@@ -31,6 +32,37 @@ public sealed class DataHttpTests(ServedMember member) : IClassFixture<ServedMem
                 request.Content!.Headers.TryAddWithoutValidation(name, value);
         using var answer = await _http.SendAsync(request);
         return ((int)answer.StatusCode, await answer.Content.ReadAsStringAsync(), answer.Headers.ETag?.Tag ?? "");
+    }
+
+    [Fact]
+    public async Task A_time_to_live_is_kept_with_a_warning_and_can_be_removed()
+    {
+        const string value = "/api/maps/seats/a1";
+        const string entry = "/api/entries/seats/a1";
+        Assert.Equal(404, (await SendAsync(HttpMethod.Put, entry + "?ttl=none")).Code);
+        var stale = ("If-Match", (await SendAsync(HttpMethod.Put, value + "?ttl=1h", "1")).Tag);
+        Assert.Equal((true, false), (await WarnsAsync(""), await WarnsAsync("?ttl=keep")));
+        Assert.Equal(412, (await SendAsync(HttpMethod.Put, value + "?ttl=none", "3", stale)).Code);
+        Assert.Equal(412, (await SendAsync(HttpMethod.Put, entry + "?ttl=none", null, stale)).Code);
+        Assert.Equal(400, (await SendAsync(HttpMethod.Put, entry + "?ttl=none", "3")).Code);
+        foreach (string wrong in (string[])[entry, entry + "?ttl=0", entry + "?ttl=none&kind=set", "/api/entries/seats?ttl=none"])
+            Assert.Equal(400, (await SendAsync(HttpMethod.Put, wrong)).Code);
+        Assert.Equal(3_600_000, await TtlAsync());
+
+        var current = ("If-Match", (await SendAsync(HttpMethod.Get, value)).Tag);
+        Assert.Equal((204, null), ((await SendAsync(HttpMethod.Put, entry + "?ttl=none", null, current)).Code, await TtlAsync()));
+        Assert.Equal((204, 7_200_000), ((await SendAsync(HttpMethod.Put, entry + "?ttl=2h")).Code, await TtlAsync()));
+        Assert.Equal((200, null), ((await SendAsync(HttpMethod.Put, value + "?ttl=none", "3", current)).Code, await TtlAsync()));
+        Assert.False(await WarnsAsync(""));
+
+        async Task<int?> TtlAsync() => (int?)JsonNode.Parse((await SendAsync(HttpMethod.Get, entry)).Body)!["ttlMs"];
+
+        async Task<bool> WarnsAsync(string query)
+        {
+            using var body = new StringContent("2");
+            using var response = await _http.PutAsync(new Uri(value + query, UriKind.Relative), body);
+            return response.EnsureSuccessStatusCode().Headers.Contains("Quorate-Warning");
+        }
     }
 
     [Fact]

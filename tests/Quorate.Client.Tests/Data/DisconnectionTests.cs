@@ -87,12 +87,20 @@ public class DisconnectionTests(MemberFixture member) : IClassFixture<MemberFixt
         var map = watcher.GetMap<string, string>("back");
         using var limit = new CancellationTokenSource(Wait.Timeout); // without a token, a call fails after the short session timeout
         await using var entry = await client.GetMap<string, string>("back").RegisterAsync("a", "10.0.0.1:80", limit.Token);
+        var own = client.GetMap<string, string>("back");
+        await using var before = await own.RegisterUpdatableAsync("before", "first", limit.Token);
+        await using var during = await own.RegisterUpdatableAsync("during", "first", limit.Token);
+        await before.UpdateAsync("latest", limit.Token);
         var held = await client.GetLock("back").AcquireAsync(limit.Token);
         long first = (await map.GetAsync("a"))!.Version;
+        long updated = (await map.GetAsync("before"))!.Version;
         proxy.IsOpen = false;
         proxy.Cut();
+        await Assert.ThrowsAsync<QuorateOutcomeUnknownException>(() => during.UpdateAsync("latest"));
         Assert.True(held.Lost.WaitHandle.WaitOne(TimeSpan.FromSeconds(30)));
         proxy.IsOpen = true;
         await Wait.UntilAsync(async () => await map.GetAsync("a") is { } again && again.Version != first);
+        foreach (string key in (string[])["before", "during"])
+            await Wait.UntilAsync(async () => await map.GetAsync(key) is { Value: "latest" } again && again.Version > updated);
     }
 }

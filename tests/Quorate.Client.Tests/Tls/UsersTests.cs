@@ -34,6 +34,29 @@ public sealed class UsersTests : IAsyncLifetime
     private static async Task<string> Refusal(Func<Task> call) => (await Assert.ThrowsAsync<QuorateNotAllowedException>(call)).Message;
 
     [Fact]
+    public async Task A_time_to_live_is_read_by_readers_and_removed_by_writers_with_an_audit_line()
+    {
+        await using var intake = QuorateClient.Create(_cluster.ConnectionString + ";user=intake;password=right");
+        await using var report = QuorateClient.Create(_cluster.ConnectionString + ";user=report;password=right");
+        var (written, read) = (intake.GetMap<int, int>("orders"), report.GetMap<int, int>("orders"));
+        await written.SetAsync(1, 1, TimeSpan.FromHours(1));
+        await Refusal(() => written.GetTimeToLiveAsync(1));
+        await Refusal(() => read.RemoveTimeToLiveAsync(1));
+        await Refusal(() => report.TransactAsync((tx, token) => tx.RemoveTimeToLiveAsync(read, 1, token)));
+        Assert.NotNull((await report.TransactAsync((tx, token) => tx.GetTimeToLiveAsync(read, 1, token)))!.TimeToLive);
+        Assert.True(await written.RemoveTimeToLiveAsync(1));
+
+        await _cluster[1].StopAsync();
+        string[] lines = await File.ReadAllLinesAsync(Path.Join(_authority.Directory, "audit"));
+        Assert.Equal(
+            2,
+            lines.Count(static line =>
+                line.Contains("intake", StringComparison.Ordinal) && line.Contains("map change", StringComparison.Ordinal)
+            )
+        );
+    }
+
+    [Fact]
     public async Task A_user_lists_only_readable_primitives_and_deletes_only_writable_ones()
     {
         await using var admin = QuorateClient.Create(_cluster.ConnectionString + ";user=admin;password=right");

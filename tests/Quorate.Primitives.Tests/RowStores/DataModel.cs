@@ -140,6 +140,7 @@ internal sealed class DataModel
             DataCondition.Always => true,
             DataCondition.IsAbsent => stored is null,
             DataCondition.Exists => stored is not null,
+            DataCondition.HasTtl => (stored?.TtlMillis ?? 0) == change.TtlMillis,
             _ => stored?.Version == change.Version,
         };
 
@@ -154,7 +155,7 @@ internal sealed class DataModel
         {
             case DataAction.Set:
                 Rows[change.Key] = new StoredValue(change.Value, zxid, owner, ttl, nowMillis);
-                return 0;
+                return change.TtlMillis == DataChange.KeepTtl && ttl > 0 ? 1 : 0;
             case DataAction.Remove:
                 Rows.Remove(change.Key);
                 return 0;

@@ -39,7 +39,6 @@ public sealed class DataModelTests
         private readonly Dictionary<AnswerCode, int> _seen;
         private Prng _prng;
         private long _nextSession = 4;
-        private bool _isTimed;
 
         public int Expired { get; private set; }
 
@@ -75,7 +74,7 @@ public sealed class DataModelTests
             _partition.End(1000);
             _partition.Apply(int.MaxValue);
             int marks = _data.Marks.Count; // each mark also has a row in the age order, and all share one head row
-            int others = 1 + (_isTimed ? 1 : 0); // the "was used" row and the running time
+            int others = 1 + Math.Sign(_partition.Leader.Store.Stored.RunningTimeRow); // the "was used" row and the running time
             Assert.Equal(others + (marks == 0 ? 0 : 1 + 2 * marks), _partition.Leader.Store.Count);
             Assert.Empty(_partition.Watched);
         }
@@ -163,7 +162,7 @@ public sealed class DataModelTests
                 DataAction.RemoveRange => Key(),
                 _ => new byte[_prng.Below(2) * 8 + _prng.Below(20) / 19],
             };
-            var condition = action == DataAction.RemoveRange ? DataCondition.Always : (DataCondition)_prng.Below(4);
+            var condition = action == DataAction.RemoveRange ? DataCondition.Always : (DataCondition)_prng.Below(5);
             byte[] key = Key();
             long version = _data.Rows.GetValueOrDefault(key)?.Version ?? 0;
             bool isPending = condition == DataCondition.HasVersion && _prng.Below(3) == 0;
@@ -215,7 +214,6 @@ public sealed class DataModelTests
             if (answer.Entry.Session == 0)
             {
                 var gone = _data.Rows.Keys.Where(k => Get(k) == AnswerCode.No).ToList();
-                _isTimed = true;
                 Expired += gone.Count;
                 _data.Expire(gone, _partition.ClockMillis);
             }

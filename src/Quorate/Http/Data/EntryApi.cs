@@ -13,7 +13,24 @@ namespace Quorate.Http.Data;
 /// </summary>
 internal sealed class EntryApi(MemberClient member)
 {
-    public async Task HandleAsync(HttpContext context)
+    public Task HandleAsync(HttpContext context) => HttpMethods.IsPut(context.Request.Method) ? SetTtlAsync(context) : ReadAsync(context);
+
+    /// <summary>Sets or removes the time to live of a map's entry, which keeps its value and its version.</summary>
+    private async Task SetTtlAsync(HttpContext context)
+    {
+        var (path, query) = (DataPath.Of(context), context.Request.Query);
+        if (path.Key is not { } key || query["kind"].ToString() is not ("" or "map"))
+            throw new FormatException("only an entry of a map has a time to live: /api/entries/NAME/KEY");
+        if (context.Request.ContentLength > 0)
+            throw new FormatException("this request changes only the time to live, and has no body; send a value to /api/maps/NAME/KEY");
+        long ttl = TtlText.Parse("ttl", query["ttl"].ToString());
+        var condition = EntryCondition.ForChange(context.Request);
+        var map = await MapApi.OpenAsync(context, member, path.Name, key).ConfigureAwait(false);
+        bool isChanged = await new EntryChange(map.All, key, condition).SetTtlAsync(ttl).ConfigureAwait(false);
+        await MapApi.ReplyToChangeAsync(context, condition, isChanged).ConfigureAwait(false);
+    }
+
+    private async Task ReadAsync(HttpContext context)
     {
         var path = DataPath.Of(context);
         if (context.Request.Query["kind"].ToString() is { Length: > 0 } kind and not "map")

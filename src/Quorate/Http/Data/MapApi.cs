@@ -1,5 +1,6 @@
 using System.Globalization;
 using Microsoft.AspNetCore.Http;
+using Quorate.Client;
 using Quorate.Http.Responses;
 
 namespace Quorate.Http.Data;
@@ -75,12 +76,15 @@ internal sealed class MapApi(MemberClient member, DataRequestRunner answers, Map
             await Reply.BytesAsync(context, 200, entry.Value, JsonText.IsJson(entry.Value) ? Json : Bytes).ConfigureAwait(false);
     }
 
-    private static async Task PutAsync(HttpContext context, QuorateMap<string, byte[]> map, string key)
+    private static async Task PutAsync(HttpContext context, ConnectedMap<string, byte[]> map, string key)
     {
         var condition = EntryCondition.ForChange(context.Request);
         byte[] value = await ReadValueAsync(context).ConfigureAwait(false);
-        TimeSpan? life = context.Request.Query["ttl"].ToString() is { Length: > 0 } ttl ? QueryDurations.Parse("ttl", ttl) : null;
-        long? version = await new EntryChange(map, key, condition).SetAsync(value, life).ConfigureAwait(false);
+        string text = context.Request.Query["ttl"].ToString();
+        long ttl = TtlText.Parse("ttl", text.Length > 0 ? text : TtlText.Keep);
+        if (text.Length == 0)
+            map = map.KeepingTimeToLive(() => context.Response.Headers["Quorate-Warning"] = TtlText.DescribeKept("ttl="));
+        long? version = await new EntryChange(map, key, condition).SetAsync(value, ttl).ConfigureAwait(false);
         if (version is { } made)
         {
             context.Response.Headers.ETag = EntryCondition.TagOf(made);
@@ -109,13 +113,19 @@ internal sealed class MapApi(MemberClient member, DataRequestRunner answers, Map
         throw new FormatException($"{reason}; send raw bytes with Content-Type: {Bytes}");
     }
 
-    private static async Task DeleteAsync(HttpContext context, QuorateMap<string, byte[]> map, string key)
+    private static async Task DeleteAsync(HttpContext context, ConnectedMap<string, byte[]> map, string key)
     {
         var condition = EntryCondition.ForChange(context.Request);
         if (condition.IsAbsent)
             throw new FormatException("If-None-Match: * cannot be used with DELETE");
         bool removed = await new EntryChange(map, key, condition).RemoveAsync().ConfigureAwait(false);
-        if (removed)
+        await ReplyToChangeAsync(context, condition, removed).ConfigureAwait(false);
+    }
+
+    /// <summary>Answers a request that changes an existing entry, and has no result.</summary>
+    public static async Task ReplyToChangeAsync(HttpContext context, EntryCondition condition, bool isChanged)
+    {
+        if (isChanged)
             context.Response.StatusCode = StatusCodes.Status204NoContent;
         else if (condition.IsNone)
             await NotFoundAsync(context).ConfigureAwait(false);

@@ -1,0 +1,49 @@
+using System.Collections.Concurrent;
+
+namespace Quorate.Client;
+
+/// <summary>A use of the client that compiles and runs, but probably does not do what the application intends.</summary>
+internal enum Mistake
+{
+    KeptTimeToLive,
+    OverwrittenRegistration,
+    DirectCall,
+    NestedTransaction,
+}
+
+/// <summary>Warns of each mistake once per primitive, and of contention once per minute.</summary>
+internal sealed class MistakeLog(ClientLog log)
+{
+    /// <summary>The number of warnings for each mistake. It bounds the log and the memory of an application that generates names.</summary>
+    public const int MaxWarnings = 100;
+
+    private const int Warning = 2;
+    private const long RepeatMicros = 60_000_000;
+
+    private readonly ConcurrentDictionary<(Mistake, string Group, string Name), bool> _reported = new();
+    private readonly int[] _counts = new int[Enum.GetValues<Mistake>().Length];
+    private long _contentionDueAt;
+
+    /// <summary>Determines whether the caller should now <see cref="Warn"/>. A repeated mistake allocates nothing.</summary>
+    public bool IsFirst(Mistake mistake, string group, string name) =>
+        Volatile.Read(ref _counts[(int)mistake]) < MaxWarnings
+        && !_reported.ContainsKey((mistake, group, name))
+        && _reported.TryAdd((mistake, group, name), true)
+        && Interlocked.Increment(ref _counts[(int)mistake]) <= MaxWarnings;
+
+    public void Warn(string text) => log.Log(LogEvent.ClientMisuse, Warning, text);
+
+    public void WarnOnce(Mistake mistake, DataRows rows, Func<DataRows, string> describe)
+    {
+        if (IsFirst(mistake, rows.Client.Group.Name, rows.Name))
+            Warn(describe(rows));
+    }
+
+    public void WarnOfContention(string text)
+    {
+        long now = ClientClock.Micros();
+        long dueAt = Volatile.Read(ref _contentionDueAt);
+        if (now >= dueAt && Interlocked.CompareExchange(ref _contentionDueAt, now + RepeatMicros, dueAt) == dueAt)
+            log.Log(LogEvent.ClientContention, Warning, text);
+    }
+}
