@@ -294,10 +294,17 @@ public abstract class QuorateGroup
     /// <param name="name">The name of the tree.</param>
     public virtual QuorateTree<T> GetTree<T>(string name) => throw new NotSupportedException();
 
-    /// <summary>Gets an instance of a custom primitive.</summary>
+    /// <summary>Gets an instance of a custom primitive, for requests of any type.</summary>
     /// <param name="kind">The name under which the members registered the primitive. It must not contain a slash.</param>
     /// <param name="name">The name of the instance.</param>
     public virtual QuorateCustom GetCustom(string kind, string name) => throw new NotSupportedException();
+
+    /// <summary>Gets an instance of a custom primitive, whose requests and answers the compiler checks.</summary>
+    /// <typeparam name="TRequest">The request type of the primitive's class.</typeparam>
+    /// <typeparam name="TAnswer">The answer type of the primitive's class.</typeparam>
+    /// <param name="kind">The name under which the members registered the primitive. It must not contain a slash.</param>
+    /// <param name="name">The name of the instance.</param>
+    public QuorateCustom<TRequest, TAnswer> GetCustom<TRequest, TAnswer>(string kind, string name) => new(GetCustom(kind, name));
 
     /// <summary>Lists the primitives that store data and that the user may read, ordered by kind and then by name.</summary>
     /// <remarks>The list is read in pages and is not a snapshot. An empty map or a free lock stores nothing, and is not listed.</remarks>

@@ -19,3 +19,18 @@ public abstract class QuorateCustom
     public virtual Task<TAnswer> AskAsync<TRequest, TAnswer>(TRequest request, CancellationToken cancellationToken = default) =>
         throw new NotSupportedException();
 }
+
+/// <summary>Represents an instance of a custom primitive that has one type of request and one type of answer.</summary>
+/// <typeparam name="TRequest">The request type of the primitive's class.</typeparam>
+/// <typeparam name="TAnswer">The answer type of the primitive's class.</typeparam>
+/// <param name="untyped">The instance that receives the requests, which may be a fake.</param>
+public sealed class QuorateCustom<TRequest, TAnswer>(QuorateCustom untyped)
+{
+    /// <summary>Gets the name of the instance.</summary>
+    public string Name => untyped.Name;
+
+    /// <summary>Runs the primitive's function on the leader. The request takes effect exactly once.</summary>
+    /// <inheritdoc cref="QuorateCustom.AskAsync"/>
+    public Task<TAnswer> AskAsync(TRequest request, CancellationToken cancellationToken = default) =>
+        untyped.AskAsync<TRequest, TAnswer>(request, cancellationToken);
+}

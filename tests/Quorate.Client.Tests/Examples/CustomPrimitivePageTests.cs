@@ -39,7 +39,7 @@ public class CustomPrimitivePageTests
         await using (var quorate = QuorateClient.Create(member.ZooKeeper))
         {
             // printed
-            bool mine = await quorate.GetCustom("seats", "tonight").AskAsync<Reserve, bool>(new Reserve("a1", "Ada"));
+            bool mine = await quorate.GetCustom<Reserve, bool>("seats", "tonight").AskAsync(new Reserve("a1", "Ada"));
             // /printed
             Assert.True(mine);
             Assert.False(await quorate.GetCustom("seats", "tonight").AskAsync<Reserve, bool>(new Reserve("a1", "Bob")));
