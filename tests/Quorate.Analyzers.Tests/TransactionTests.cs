@@ -6,6 +6,7 @@ public class TransactionTests
     [InlineData("101", """if (await map.CountAsync() < 10) tx.Set(map, "a", 1);""")]
     [InlineData("101", """var old = await map.GetAsync("a").ConfigureAwait(false); int n = old.Value; n++; tx.Set(map, "a", n);""")]
     [InlineData("101", """if (await map.ContainsKeyAsync("a")) return; tx.Set(map, "a", 1);""")]
+    [InlineData("101", """tx.SetPermanent(map, "a", await map.GetValueOrDefaultAsync("a", 5) + 1);""")]
     [InlineData("101", """if (await map.WithTimeout(timeout).GetAsync($"a{runs}") is { } e) tx.Set(map, $"a{runs}", e.Value);""")]
     [InlineData("101", """if (await quorate.GetCounter("c").GetAsync() < 10) tx.Add(quorate.GetCounter("c"), 1);""")]
     [InlineData("103", """tx.Set(map, "a", await other.GetValueOrDefaultAsync("a"));""")]

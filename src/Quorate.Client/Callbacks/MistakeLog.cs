@@ -9,6 +9,10 @@ internal enum Mistake
     OverwrittenRegistration,
     DirectCall,
     NestedTransaction,
+    NestedAcquisition,
+    ProducerOptions,
+    CrossedNames,
+    UnrelatedType,
 }
 
 /// <summary>Warns of each mistake once per primitive, and of contention once per minute.</summary>

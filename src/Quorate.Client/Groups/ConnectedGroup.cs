@@ -15,6 +15,7 @@ internal sealed partial class ConnectedGroup : QuorateGroup
     private volatile KeyLayout? _layout;
     private volatile KeyLayout? _formerLayout;
     private NamedObjects<ConnectedIdGenerator>? _generators;
+    private DeliveryCheck? _deliveries;
     private int _routing;
 
     /// <summary>Creates the default group, whose names are all in the root partition.</summary>
@@ -37,6 +38,9 @@ internal sealed partial class ConnectedGroup : QuorateGroup
     public GroupRoute? Route { get; }
 
     public override string Name { get; }
+
+    public DeliveryCheck Deliveries =>
+        _deliveries ?? LazyInitializer.EnsureInitialized(ref _deliveries, () => new(_client.Log.Mistakes, Name));
 
     /// <summary>Gets the partitions if the group was partitioned by key when it was last looked up, and otherwise null.</summary>
     public KeyLayout? Layout => _layout;

@@ -119,6 +119,7 @@ internal sealed partial class ConnectedElection(PartitionClient client, WaitQueu
             if (await EnterAsync(cancellationToken).ConfigureAwait(false) is not { } term)
                 continue;
             await using var given = term.ConfigureAwait(false);
+            NestedAcquisitions.Record(queue, term.Fence.Waiter!);
             using var run = new GrantWork(term, term.Fence.Waiter, cancellationToken);
             if (!term.IsHeld)
                 continue; // it was lost while this method waited for the thread pool

@@ -23,35 +23,35 @@ internal sealed class WaitQueueClient(PartitionClient client, PrimitiveKind kind
     /// <summary>Gets the name that other clients see for the waiter, or null for the client's name.</summary>
     public string? HolderName { get; init; }
 
+    private PartitionClient Client => client;
+
+    private PrimitiveKind Kind => kind;
+
+    public bool IsSame(WaitQueueClient other) => other.Client == client && other.Kind == kind && other.Name == name;
+
     /// <summary>Waits for the grant. A call with a cancellation token waits through outages of any length.</summary>
-    public async Task<TGrant> EnterAsync<TGrant>(CancellationToken cancellationToken, bool isShared = false, bool isPatient = false)
-        where TGrant : Grant
-    {
-        var grant = await EnterAsync(Instant.Never, isShared, isPatient || cancellationToken.CanBeCanceled, cancellationToken)
-            .ConfigureAwait(false);
-        return (TGrant)grant!;
-    }
+    public Task<TGrant> EnterAsync<TGrant>(CancellationToken cancellationToken, bool isShared = false, bool isPatient = false)
+        where TGrant : Grant =>
+        RequestAsync<TGrant>(
+            CreateWaiter(Instant.Never, isShared, isPatient || cancellationToken.CanBeCanceled),
+            limit: null,
+            cancellationToken
+        )!;
 
     /// <summary>Waits for the grant until the timeout. Returns null if other callers still hold it.</summary>
-    public async Task<TGrant?> TryEnterAsync<TGrant>(TimeSpan timeout, CancellationToken cancellationToken, bool isShared = false)
+    public Task<TGrant?> TryEnterAsync<TGrant>(TimeSpan timeout, CancellationToken cancellationToken, bool isShared = false)
         where TGrant : Grant
     {
         if (timeout < TimeSpan.Zero && timeout != Timeout.InfiniteTimeSpan)
-            throw new ArgumentOutOfRangeException(nameof(timeout), timeout, "The timeout must be non-negative or infinite.");
+            return Task.FromException<TGrant?>(
+                new ArgumentOutOfRangeException(nameof(timeout), timeout, "The timeout must be non-negative or infinite.")
+            );
         long until =
             timeout == TimeSpan.Zero ? 0
             : timeout == Timeout.InfiniteTimeSpan || timeout.TotalDays > 10_000 ? Instant.Never
             : ClientClock.Micros() + (long)timeout.TotalMicroseconds;
         var limit = until == Instant.Never ? null : timeout + client.OperationTimeout;
-        return (TGrant?)
-            await Deadline
-                .RunAsync(
-                    limit,
-                    token => EnterAsync(until, isShared, isPatient: limit is not null, token),
-                    () => throw client.TimedOut(Subject, limit!.Value),
-                    cancellationToken
-                )
-                .ConfigureAwait(false);
+        return RequestAsync<TGrant>(CreateWaiter(until, isShared, isPatient: limit is not null), limit, cancellationToken);
     }
 
     public async Task<Grant> DowngradeAsync(ExclusiveGrant writer, CancellationToken cancellationToken)
@@ -90,9 +90,35 @@ internal sealed class WaitQueueClient(PartitionClient client, PrimitiveKind kind
     public Task<IReadOnlyList<Holder>> QueryHoldersAsync(CancellationToken cancellationToken) =>
         new HoldersQuery(client, kind, name).RunAsync(cancellationToken);
 
-    private async Task<Grant?> EnterAsync(long until, bool isShared, bool isPatient, CancellationToken cancellationToken)
+    /// <summary>This method and its callers are not async, so that the request is recorded in the application's execution context.</summary>
+    private Task<TGrant?> RequestAsync<TGrant>(GrantWaiter waiter, TimeSpan? limit, CancellationToken cancellationToken)
+        where TGrant : Grant => WaitAsync<TGrant>(waiter, NestedAcquisitions.Record(this, waiter), limit, cancellationToken);
+
+    private async Task<TGrant?> WaitAsync<TGrant>(
+        GrantWaiter waiter,
+        GrantWaiter? outer,
+        TimeSpan? limit,
+        CancellationToken cancellationToken
+    )
+        where TGrant : Grant
     {
-        var waiter = new GrantWaiter(client, kind, name)
+        using var warning = outer is null ? null : NestedAcquisitions.WarnLater(outer);
+        var entering = limit is { } time
+            ? EnterWithinAsync(waiter, time, cancellationToken)
+            : waiter.EnterAsync(_acquire, cancellationToken);
+        return (TGrant?)await entering.ConfigureAwait(false);
+    }
+
+    private Task<Grant?> EnterWithinAsync(GrantWaiter waiter, TimeSpan limit, CancellationToken cancellationToken) =>
+        Deadline.RunAsync(
+            limit,
+            token => waiter.EnterAsync(_acquire, token),
+            () => throw client.TimedOut(Subject, limit),
+            cancellationToken
+        );
+
+    private GrantWaiter CreateWaiter(long until, bool isShared, bool isPatient) =>
+        new(client, kind, name)
         {
             WaitDeadline = until,
             WaitsIndefinitely = isPatient,
@@ -104,6 +130,4 @@ internal sealed class WaitQueueClient(PartitionClient client, PrimitiveKind kind
                 : isShared || kind == PrimitiveKind.Semaphore ? s_shared
                 : s_exclusive,
         };
-        return await waiter.EnterAsync(_acquire, cancellationToken).ConfigureAwait(false);
-    }
 }

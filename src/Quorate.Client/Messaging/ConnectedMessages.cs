@@ -19,6 +19,7 @@ internal sealed class ConnectedMessages(ConnectedClient client) : QuorateMessage
     public override async Task PublishAsync<T>(string topic, T value, CancellationToken cancellationToken = default)
     {
         byte[] message = Arguments(topic, value, static _ => { });
+        client.DefaultGroup.Deliveries.Sending(Delivery.Messages, topic);
         await new MessageCall(client, topic, MessageOperation.Publish, message)
             .RunAsync(client.Messaging.Messages, Timeout ?? client.OperationTimeout, cancellationToken)
             .ConfigureAwait(false);
@@ -63,6 +64,7 @@ internal sealed class ConnectedMessages(ConnectedClient client) : QuorateMessage
     public override async Task<IAsyncEnumerable<Message<T>>> SubscribeAsync<T>(string topic, CancellationToken cancellationToken = default)
     {
         client.DefaultGroup.PartitionOf(topic); // checks the name
+        client.DefaultGroup.Deliveries.Receiving(Delivery.Messages, topic);
         var subscription = new Subscription(client, topic, TopicRole.Subscriber, Batch);
         try
         {

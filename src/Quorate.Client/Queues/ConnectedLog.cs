@@ -154,11 +154,15 @@ internal sealed class ConnectedTopic<T>(PartitionClient client, DataRows rows) :
     public override Task DeleteAsync(CancellationToken cancellationToken = default) =>
         rows.RemoveAsync([], [], "delete", cancellationToken);
 
-    public override Task PublishAsync(T value, CancellationToken cancellationToken = default) =>
-        Records.AppendAsync(rows, value, "publish", cancellationToken);
+    public override Task PublishAsync(T value, CancellationToken cancellationToken = default)
+    {
+        client.Group.Deliveries.Sending(Delivery.Topic, Name);
+        return Records.AppendAsync(rows, value, "publish", cancellationToken);
+    }
 
     public override async Task<IAsyncEnumerable<Message<T>>> SubscribeAsync(CancellationToken cancellationToken = default)
     {
+        client.Group.Deliveries.Receiving(Delivery.Topic, Name);
         var follow = await rows.InThisCluster().FollowAsync(KeyRange.All, cancellationToken, isListed: false).ConfigureAwait(false);
         try
         {
@@ -177,7 +181,11 @@ internal sealed class ConnectedTopic<T>(PartitionClient client, DataRows rows) :
     public override IAsyncEnumerable<WatchEvent<Message<T>>> WatchEventsAsync(
         WatchPosition? after = null,
         CancellationToken cancellationToken = default
-    ) => RowWatchRun<Message<T>>.WatchAsync(rows, KeyRange.All, after, MessageOf, cancellationToken);
+    )
+    {
+        client.Group.Deliveries.Receiving(Delivery.Topic, Name);
+        return RowWatchRun<Message<T>>.WatchAsync(rows, KeyRange.All, after, MessageOf, cancellationToken);
+    }
 
     private async IAsyncEnumerable<Message<T>> ReadAsync(
         IRowFollow follow,

@@ -35,6 +35,7 @@ internal sealed class ConnectedQueue<T>(PartitionClient client, DataRows rows, i
 
     public override async Task EnqueueAsync(T item, CancellationToken cancellationToken = default)
     {
+        client.Group.Deliveries.Sending(Delivery.Queue, Name);
         byte[] value = rows.Values.BytesOf(item);
         if (value.Length > MaxBytes)
             throw new ArgumentException($"The item has {value.Length} bytes. The limit is {MaxBytes}.", nameof(item));
@@ -56,6 +57,7 @@ internal sealed class ConnectedQueue<T>(PartitionClient client, DataRows rows, i
 
     public override async Task<T> DequeueAsync(CancellationToken cancellationToken = default)
     {
+        client.Group.Deliveries.Receiving(Delivery.Queue, Name);
         while (true)
         {
             var item = await _items.WithoutTimeout.TakeItemAsync(cancellationToken).ConfigureAwait(false);

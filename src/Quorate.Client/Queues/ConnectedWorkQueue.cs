@@ -19,7 +19,9 @@ internal sealed partial class ConnectedWorkQueue<T>(PartitionClient client, Data
 
     /// <summary>Gets the view to which a transaction adds an item.</summary>
     public DataRows Rows =>
-        part == QueuePart.Items ? rows : throw new InvalidOperationException($"A transaction cannot add to the dead letters of {rows}.");
+        part == QueuePart.Items
+            ? RowsForAdding()
+            : throw new InvalidOperationException($"A transaction cannot add to the dead letters of {rows}.");
 
     /// <summary>Gets the dead-letter queue. A dead letter that fails again stays there.</summary>
     public override QuorateWorkQueue<T> DeadLetters =>
@@ -43,7 +45,7 @@ internal sealed partial class ConnectedWorkQueue<T>(PartitionClient client, Data
         ArgumentNullException.ThrowIfNull(values);
         if (part != QueuePart.Items)
             throw new InvalidOperationException($"Cannot add several items to the dead letters of {rows}.");
-        var call = rows.Begin();
+        var call = RowsForAdding().Begin();
         int at = call.Arguments.Length;
         int count = 0;
         call.Arguments.Int32(0);
@@ -130,9 +132,15 @@ internal sealed partial class ConnectedWorkQueue<T>(PartitionClient client, Data
 
     public Decoded<T> Read(ItemWaiter waiter) => rows.Values.Read<T, long>(waiter.Value!.Written, rows, "item", waiter.Id);
 
+    private DataRows RowsForAdding()
+    {
+        client.Group.Deliveries.Sending(Delivery.WorkQueue, Name, options);
+        return rows;
+    }
+
     private async Task AddAsync(T value, long delayMillis, CancellationToken cancellationToken)
     {
-        var call = rows.Begin();
+        var call = RowsForAdding().Begin();
         rows.Values.Write(value, call.Bytes);
         call.Arguments.Byte((byte)part);
         call.Arguments.Int64(delayMillis);
@@ -150,6 +158,8 @@ internal sealed partial class ConnectedWorkQueue<T>(PartitionClient client, Data
 
     private async Task<HeldItem<T>?> TakeItemAsync(long until, CancellationToken cancellationToken)
     {
+        if (rows.Kind == PrimitiveKind.WorkQueue && part == QueuePart.Items)
+            client.Group.Deliveries.Receiving(Delivery.WorkQueue, Name, options);
         while (true)
         {
             await rows.WithoutTimeout().RegisterFenceAsync(cancellationToken).ConfigureAwait(false);

@@ -31,7 +31,7 @@ public abstract class QuorateWorkQueue<T> : QuorateData<QuorateWorkQueue<T>>
     /// If the callback throws, the exception is logged and recorded as the item's last error, and the item is retried later. If the
     /// callback returns after its token was canceled, the item is not completed automatically; to complete it, call
     /// <see cref="WorkItem{T}.CompleteAsync"/>. If you cancel the call, the attempts that it interrupts do not count as failures. Outages
-    /// do not end this call.
+    /// do not end this call. In a host, <c>services.AddQuorateWorker</c> makes this call for you.
     /// </remarks>
     /// <param name="parallelism">The maximum number of items to process concurrently.</param>
     /// <param name="work">
@@ -174,6 +174,7 @@ public sealed class WorkItemInfo<T>(long id, T value)
 }
 
 /// <summary>Configures how a work queue retries failed items. <see cref="QuorateGroup.GetWorkQueue"/> copies the options.</summary>
+/// <remarks>Pass the options where the workers get the queue. They are not stored, so a producer's options have no effect.</remarks>
 public sealed class WorkQueueOptions
 {
     /// <summary>Gets or sets the number of failed attempts after which an item moves to the dead-letter queue. The default is 5.</summary>

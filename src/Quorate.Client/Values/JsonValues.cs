@@ -85,6 +85,15 @@ internal sealed class JsonValues(JsonSerializerOptions options, bool allowsLoss 
 
     public T Read<T>(ReadOnlySpan<byte> json) => Read(json, TypeOf<T>(), out _);
 
+    /// <summary>Reads a value, and determines whether it was stored as an unrelated type.</summary>
+    public T Read<T>(ReadOnlySpan<byte> json, out bool isUnrelated)
+    {
+        var type = TypeOf<T>();
+        var value = Read(json, type, out _);
+        isUnrelated = type.Shape?.IsUnrelated(json) == true;
+        return value;
+    }
+
     /// <summary>Compares items, apart from members that differ between two readings of one item, such as a new Guid by default.</summary>
     public static bool AreSameItem(byte[] read, byte[] readAgain, byte[] other) => s_ordered.Find(read, readAgain, other) is null;
 
@@ -187,6 +196,8 @@ internal sealed class JsonValues(JsonSerializerOptions options, bool allowsLoss 
         /// <summary>Gets whether a converter writes the whole value, so that there are no members to inspect.</summary>
         public bool IsScalar { get; } =
             complete.Kind == JsonTypeInfoKind.None && typeof(T) != typeof(object) && Nullable.GetUnderlyingType(typeof(T)) is null;
+
+        public JsonShape? Shape { get; } = JsonShape.Of(complete);
 
         public bool IsPlain { get; } = ValueInspection.IsPlain(typeof(T), complete.Options);
 

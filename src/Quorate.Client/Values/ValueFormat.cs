@@ -40,7 +40,7 @@ internal sealed class ValueFormat(QuorateClientOptions options)
             return new((T)(object)bytes.ToArray());
         try
         {
-            return new(_json is not null ? _json.Read<T>(bytes) : Deserialize<T>(bytes));
+            return new(_json is not null ? ReadJson<T>(_json, bytes, source) : Deserialize<T>(bytes));
         }
         catch (Exception failure) when (failure is not OutOfMemoryException)
         {
@@ -61,6 +61,17 @@ internal sealed class ValueFormat(QuorateClientOptions options)
     }
 
     public Decoded<T> Read<T>(ReadOnlySpan<byte> bytes, DataRows source) => Read<T, object?>(bytes, source, "", null);
+
+    private static T ReadJson<T>(JsonValues json, ReadOnlySpan<byte> bytes, DataRows source)
+    {
+        var value = json.Read<T>(bytes, out bool isUnrelated);
+        if (isUnrelated)
+            source.Client.Log.Mistakes.WarnOnce(Mistake.UnrelatedType, source, static rows =>
+                $"a value of {rows} has none of the properties of {typeof(T)}, so it was read as nulls and zeros. "
+                + "Read it as the type that was written, or give each type its own primitive"
+            );
+        return value;
+    }
 
     private T Deserialize<T>(ReadOnlySpan<byte> bytes)
     {
