@@ -102,6 +102,11 @@ internal sealed class GroupResolver(SessionChannel channel, QueryTracker queries
         var group = count > 0 ? GroupRow.Decode(r.Sized()) : null;
         if (r.Failed || (count > 0 && group is null))
             Fail(route, RouteFailure.Refused, "the response cannot be read");
+        else if (group is null && !r.AtEnd && r.Bool())
+        {
+            route.WaitForDeclared(channel.Now, timeoutMicros);
+            route.NextQueryAt = channel.Now + ClientLimits.RouteRetryMicros;
+        }
         else if (group is null)
             Fail(route, RouteFailure.Missing, "");
         else if (group.Protocol == GroupRow.Gossip)

@@ -37,6 +37,9 @@ internal abstract class RoutedCall(Call call)
     /// <summary>Gets or sets the deadline, in monotonic microseconds.</summary>
     internal long Deadline { get; set; } = Instant.Never;
 
+    /// <summary>Gets or sets when the call stops waiting for a declared group that is not in the catalog.</summary>
+    internal long? DeclaredDeadline { get; set; }
+
     internal LinkedListNode<RoutedCall>? Node { get; set; }
 
     internal bool IsDequeued => Node?.List is null;
@@ -137,6 +140,20 @@ internal sealed class GroupRoute(string name)
             var late = _byDeadline.Peek();
             LastFailure = PendingReason is null || connectionError.Length > 0 ? RouteFailure.Unavailable : RouteFailure.Creating;
             Fail(late, LastFailure == RouteFailure.Creating ? PendingReason! : connectionError);
+        }
+    }
+
+    /// <summary>Lets the calls wait for a declared group. Even one with a token times out: the leader may never create it.</summary>
+    internal void WaitForDeclared(long now, long timeoutMicros)
+    {
+        PendingReason = "it is declared in a member's settings, and the leader creates it when all members run with that declaration";
+        foreach (var call in _waiting.ToArray())
+        {
+            call.DeclaredDeadline ??= now + timeoutMicros;
+            if (call.IsDequeued || call.DeclaredDeadline > now)
+                continue;
+            LastFailure = RouteFailure.Creating;
+            Fail(call, PendingReason);
         }
     }
 

@@ -122,6 +122,22 @@ public sealed class QuorateGroupOptions
     /// </remarks>
     public string Storage { get; set; } = "disk";
 
+    /// <summary>Gets or sets the replication protocol. The default is Raft.</summary>
+    /// <remarks>This is the typed form of <see cref="Protocol"/>.</remarks>
+    public QuorateGroupProtocol ReplicationProtocol
+    {
+        get => Client.GroupSettings.Protocol.Parse(Protocol);
+        set => Protocol = Client.GroupSettings.Protocol.Replace(Protocol, value);
+    }
+
+    /// <summary>Gets or sets which failures the data survives. The default is the disk.</summary>
+    /// <remarks>This is the typed form of <see cref="Storage"/>.</remarks>
+    public QuorateStorageLevel StorageLevel
+    {
+        get => Client.GroupSettings.Storage.Parse(Storage);
+        set => Storage = Client.GroupSettings.Storage.Replace(Storage, value);
+    }
+
     /// <summary>Gets or sets the labels that a member must have to hold replicas of the group, such as <c>zone=a</c>.</summary>
     /// <remarks>
     /// The label <c>zone=a,b</c> matches members in either zone. If this property is empty, any member may hold replicas.

@@ -20,6 +20,8 @@ internal static class CatalogReads
         answer.Int32(found.Count);
         foreach (var group in found)
             answer.Sized(group.Encode());
+        if (found.Count == 0 && operation == GroupOperation.Describe && rows.GroupChecks!.IsDeclared(name))
+            answer.Bool(true); // the leader is going to create the group; older clients do not read this
         return AnswerCode.Done;
     }
 

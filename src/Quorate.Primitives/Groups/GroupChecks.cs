@@ -17,6 +17,9 @@ internal sealed class GroupChecks
     /// <summary>Gets or sets the choice of <see cref="GroupRow.Replicas"/> for a new group.</summary>
     public Func<GroupRow, int> ReplicasOf { get; set; } = static wanted => wanted.Replicas;
 
+    /// <summary>Gets or sets the test of whether this member's settings declare a group.</summary>
+    public Predicate<string> IsDeclared { get; set; } = static _ => false;
+
     /// <summary>Gets or sets the source of all groups, each with everything that this member knows to be wrong with it.</summary>
     public Func<IReadOnlyList<GroupRow>> WithHealth { get; set; } = static () => [];
 }

@@ -16,4 +16,6 @@ internal sealed record ConfiguredGroup(string Name)
 
     /// <summary>Gets the required labels (<see cref="GroupRow.Labels"/>). An empty list matches any existing group.</summary>
     public IReadOnlyList<Label> Labels { get; init; } = [];
+
+    public bool HasName(string name) => Name.Equals(name, StringComparison.OrdinalIgnoreCase);
 }

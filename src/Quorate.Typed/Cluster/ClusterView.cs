@@ -61,6 +61,8 @@ internal sealed class ClusterView(Member member, IEventLog eventLog) : ICluster
 
     public int ReplicasOf(GroupRow wanted) => member.Groups?.Admission.ReplicasOf(wanted) ?? wanted.Replicas;
 
+    public bool IsDeclared(string group) => member.Options.Groups.Any(declared => declared.HasName(group));
+
     public IReadOnlyList<GroupRow> ListWithHealth() =>
         [.. ClusterHealth.Of(member).Groups.Select(static g => g.Row with { Trouble = g.Trouble })];
 

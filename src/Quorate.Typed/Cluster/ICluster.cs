@@ -57,6 +57,9 @@ internal interface ICluster
     /// <summary>Chooses <see cref="GroupRow.Replicas"/> for a new group.</summary>
     int ReplicasOf(GroupRow wanted) => wanted.Replicas;
 
+    /// <summary>Determines whether this member's settings declare a group.</summary>
+    bool IsDeclared(string group) => false;
+
     /// <summary>Lists the groups, each with everything that this member knows to be wrong with it.</summary>
     IReadOnlyList<GroupRow> ListWithHealth() => [];
 

@@ -38,6 +38,7 @@ internal sealed class TypedFrontend : IFrontend, IRowWatcher
         space.Fences.AnnouncedLevel = () => cluster.Rules.Level;
         space.GroupChecks.Validate = cluster.ValidateGroupCommand;
         space.GroupChecks.ReplicasOf = cluster.ReplicasOf;
+        space.GroupChecks.IsDeclared = cluster.IsDeclared;
         space.GroupChecks.WithHealth = cluster.ListWithHealth;
         space.MemoryRefusal = () => sessions.RefuseForMemory(Wire.CapacityNeed.Data);
         space.LargeAnswers.BytesElsewhere = () => sessions.ExpandedBytesElsewhere;

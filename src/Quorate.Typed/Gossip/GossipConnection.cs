@@ -314,6 +314,8 @@ internal sealed class GossipConnection(Member member, ClientResources shares, Go
         var (code, reason) =
             Groups?.UnavailableReasonOf(_group) is { } unavailable ? (AnswerCode.Busy, unavailable)
             : Core is not null ? (AnswerCode.Done, "")
+            : member.Options.Groups.Any(declared => declared.Protocol == GroupRow.Gossip && declared.HasName(_group))
+                ? (AnswerCode.Busy, $"the {GroupRow.Gossip} group \"{_group}\" is declared in the settings, but does not exist yet")
             : member.Sessions.Serving
                 ? (AnswerCode.No, $"this member does not know a {GroupRow.Gossip} group named \"{_group}\": see \"quorate groups\"")
             : (AnswerCode.Busy, $"this member is not serving, so it does not know yet whether the group \"{_group}\" exists");

@@ -52,7 +52,7 @@ public sealed partial class QuorateOptions
 
     /// <summary>
     /// Gets or sets the partition groups that must exist, such as <c>orders=8,cache=4:primary-backup</c>. The leader creates any of these
-    /// groups that do not exist yet, and never changes an existing group.
+    /// groups that do not exist yet, and never changes an existing group. In code, use <see cref="AddGroups"/>.
     /// </summary>
     /// <remarks>
     /// The number after a group's name is its partition count. The count may be followed by colon-separated options: a protocol,

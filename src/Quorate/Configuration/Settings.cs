@@ -433,7 +433,7 @@ public static class Settings
     /// <returns>The setting, or <see langword="null"/> if there is none with that name.</returns>
     public static Setting? Find(string name)
     {
-        string letters = SettingValues.Normalize(name);
+        string letters = SettingValues.Normalize(TypedSettings.StoredNameOf(name));
         string plain = SettingValues.Normalize(ZooKeeperSettings.WithoutPrefix(name));
         return letters.Length == 0 ? null : All.FirstOrDefault(s => Is(s, letters)) ?? All.FirstOrDefault(s => Is(s, plain));
     }
