@@ -11,27 +11,34 @@ public sealed class WebServiceTests : IDisposable
     private readonly int _peerPort = Ports.Free();
     private readonly int _clientPort = Ports.Free();
 
-    [Fact]
-    public async Task Three_instances_share_settings_undo_a_typo_take_backups_and_outlast_the_loss_of_one()
+    [Theory, InlineData(false), FullData(true)]
+    public async Task Three_instances_share_settings_undo_a_typo_take_backups_and_outlast_the_loss_of_one(bool restartsAll)
     {
         string secret = ChildProcess.Run(["bash", "-ec", BlockOf("sh")]).AssertSuccess();
-        using Sample one = Start(1, secret),
-            two = Start(2, secret),
-            three = Start(3, secret);
-        using HttpClient first = await ConnectAsync(one),
-            second = await ConnectAsync(two);
         string key = ChildProcess
             .Run([TestedCommand.Path, "client-key"], options: new() { Environment = [("QUORATE_SECRET", secret)] })
             .AssertSuccess();
         await using var client = QuorateClient.Create($"127.0.0.1:{_clientPort};clientKey={key}");
 
-        var settings = client.GetMap<string, string>("settings");
-        await settings.History.EnableAsync();
-        await settings.SetAsync("Billing:TaxRate", "0.19");
-        await settings.SetAsync("Billing:TaxRate", "0,2x");
+        if (restartsAll)
+            await StoreTypoAndCrashAsync(client, secret);
+        using Sample one = Start(1, secret),
+            two = Start(2, secret),
+            three = Start(3, secret);
+        if (restartsAll)
+        {
+            foreach (var instance in new[] { one, two, three })
+                await instance.ReadAfterAsync("The application starts when its settings are valid");
+            Undo(key);
+        }
+        using HttpClient first = await ConnectAsync(one),
+            second = await ConnectAsync(two);
+        if (!restartsAll)
+        {
+            await StoreTypoAsync(client, two, second);
+            Undo(key);
+        }
         int id = 0;
-        await Wait.UntilAsync(async () => (await OrderAsync(second, ++id, 100)).Contains("\"status\":500", StringComparison.Ordinal));
-        await settings.History.UndoAsync("Billing:TaxRate");
         await Wait.UntilAsync(async () => await OrderAsync(second, ++id, 100) == $$"""{"id":"{{id}}","total":119.00}""");
         await Wait.UntilAsync(async () => await OrderAsync(first, id, 500) == $$"""{"id":"{{id}}","total":119.00}""");
         await Wait.UntilAsync(async () => await client.GetWorkQueue<byte[]>("mails").CountAsync() == 0);
@@ -46,18 +53,17 @@ public sealed class WebServiceTests : IDisposable
     }
 
     [Fact]
-    public void An_instance_that_misses_its_configuration_does_not_start()
+    public async Task An_instance_that_misses_its_configuration_warns()
     {
         string program = Path.Join(
             AppContext.BaseDirectory.Replace("Samples.Tests", "WebService", StringComparison.Ordinal),
             "WebService.dll"
         );
-        var result = ChildProcess.Run(
-            ["dotnet", program, "--environment=Production"],
-            options: new() { WorkingDirectory = _directory.Path }
+        using var instance = ChildProcess.Start(
+            ["dotnet", program, "--environment=Production", "--urls=http://127.0.0.1:0", "--Quorate:Listen=127.0.0.1:0"],
+            new ChildOptions { WorkingDirectory = _directory.Path }
         );
-        Assert.Contains("Section 'Quorate' not found", result.Error, StringComparison.Ordinal);
-        Assert.False(Directory.Exists(PathOf("quorate-data")));
+        await instance.WaitForOutputAsync("it is not configured for the environment Production");
     }
 
     public void Dispose() => _directory.Dispose();
@@ -69,6 +75,34 @@ public sealed class WebServiceTests : IDisposable
     {
         using var response = await instance.PutAsync($"orders/{id}?price={price}", null);
         return await response.Content.ReadAsStringAsync();
+    }
+
+    private async Task StoreTypoAndCrashAsync(QuorateClient client, string secret)
+    {
+        using Sample one = Start(1, secret),
+            two = Start(2, secret),
+            three = Start(3, secret);
+        using HttpClient first = await ConnectAsync(one),
+            second = await ConnectAsync(two),
+            third = await ConnectAsync(three);
+        await StoreTypoAsync(client, two, second);
+    }
+
+    private void Undo(string key) =>
+        TestedCommand
+            .Run("map", "undo", "settings", "Billing:TaxRate", "--servers", $"127.0.0.1:{_clientPort};clientKey={key}")
+            .AssertSuccess();
+
+    private static async Task StoreTypoAsync(QuorateClient client, Sample instance, HttpClient http)
+    {
+        var settings = client.GetMap<string, string>("settings");
+        await Wait.UntilAsync(async () => await settings.History.GetStatusAsync() is not null);
+        await settings.SetAsync("Billing:TaxRate", "0.19");
+        int id = 0;
+        await Wait.UntilAsync(async () => (await OrderAsync(http, --id, 100)).Contains("119.00", StringComparison.Ordinal));
+        await settings.SetAsync("Billing:TaxRate", "0,2x");
+        await instance.ReadAfterAsync("quorate map undo settings Billing:TaxRate");
+        Assert.Contains("119.00", await OrderAsync(http, --id, 100), StringComparison.Ordinal);
     }
 
     /// <summary>Starts an instance. The arguments only separate what would be on different machines, and shorten waits.</summary>

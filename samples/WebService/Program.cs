@@ -2,11 +2,13 @@ using Microsoft.Extensions.Options;
 using Quorate;
 
 var builder = WebApplication.CreateBuilder(args);
-if (!builder.Environment.IsDevelopment())
-    builder.Configuration.GetRequiredSection("Quorate"); // without it, this instance would form a cluster of its own
 builder.AddQuorate(settingsMap: "settings"); // a member, its client, health checks and shared settings
-builder.Services.AddQuorateClient(o => o.OperationTimeout = TimeSpan.FromSeconds(5));
-builder.Services.Configure<Billing>(builder.Configuration.GetSection("Billing"));
+builder.Services.AddQuorateClient(o =>
+{
+    o.OperationTimeout = TimeSpan.FromSeconds(5);
+    o.SettingsHistory = new(); // a change of the settings can be undone
+});
+builder.Services.AddOptions<Billing>().BindConfiguration("Billing").Validate(b => b.TaxRate is >= 0 and < 1, "TaxRate must be a fraction");
 builder.Services.AddHostedService<Mailer>();
 builder.Services.AddLeaderService<Reporter>("reporter");
 builder.Services.AddProblemDetails();

@@ -37,6 +37,7 @@ internal sealed class MapConfigurationProvider(MapConfigurationSource source) : 
             throw;
         }
         _isFollowing = true;
+        History.RequestIfSet(source.Client);
         _ = FollowAsync(_client, _disposal.Token);
     }
 

@@ -12,6 +12,8 @@ public static class QuorateConfigurationExtensions
     /// This configuration source reads its connection string from <c>ConnectionStrings:quorate</c>, so call this method after you add the
     /// source that provides the connection string. A map entry can hold one setting: for example, the key <c>Billing:Rate</c> with a string
     /// value. It can also hold a whole section: for example, the key <c>Billing</c> with a JSON object.
+    /// Also call <c>Services.AddQuorateClient</c>, which lets the source reject a change that the application's options cannot bind or
+    /// validate. The last valid settings then stay in use, and a starting host waits for valid ones.
     /// </remarks>
     /// <param name="configuration">The configuration.</param>
     /// <param name="map">The name of the map in the default group.</param>

@@ -95,6 +95,16 @@ public sealed class QuorateClientOptions
     /// </remarks>
     public bool AllowLossyValues { get; set; }
 
+    /// <summary>
+    /// Gets or sets the history to enable for the application's settings map, so that <c>quorate map undo</c> can revert a mistake. Use
+    /// <c>new()</c> for the default limits. The default, <see langword="null"/>, enables none.
+    /// </summary>
+    /// <remarks>
+    /// Set it in <c>AddQuorateClient</c> or <c>Configuration.AddQuorate</c>. The client needs permission to write to the map. An existing
+    /// history keeps its limits.
+    /// </remarks>
+    public MapHistoryLimits? SettingsHistory { get; set; }
+
     /// <summary>Gets or sets the logger factory that the client uses.</summary>
     /// <remarks>
     /// If this property is <see langword="null"/>, the client writes errors to standard error and discards other log events.
@@ -113,6 +123,9 @@ public sealed class QuorateClientOptions
 
     /// <summary>Gets or sets whether a client with a key also uses members that do not have the secret yet (secret.md §6).</summary>
     internal bool AllowsPlaintext { get; set; }
+
+    /// <summary>Gets or sets whether a later registration must not replace the connection string with the configured one.</summary>
+    internal bool HasExplicitConnectionString { get; set; }
 
     /// <summary>Gets or sets the source of the addresses that an embedded instance has discovered.</summary>
     internal Func<string[]>? FindServers { get; set; }

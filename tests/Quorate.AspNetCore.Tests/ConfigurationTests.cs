@@ -142,6 +142,33 @@ public class ConfigurationTests : IAsyncLifetime
         await host.StopAsync();
     }
 
+    [Fact]
+    public async Task A_host_waits_for_valid_settings_and_then_rejects_a_change_that_its_history_can_undo()
+    {
+        var map = _instances.Member.GetMap<string, string>("settings");
+        await map.SetAsync("Billing:Rate", "0,2x");
+        var builder = _instances.Begin();
+        using var log = new MessageLog();
+        builder.Logging.AddProvider(log);
+        builder.Configuration.AddQuorate();
+        builder.Services.AddQuorateClient(static o => o.SettingsHistory = new());
+        builder.Services.AddOptions<BillingOptions>().BindConfiguration("Billing").ValidateOnStart();
+        Task LoggedAsync(string text) => Wait.UntilAsync(() => log.Messages.Any(line => line.Contains(text, StringComparison.Ordinal)));
+
+        var starting = Task.Run(() => _instances.StartAsync(builder));
+        await LoggedAsync("The application starts when its settings are valid");
+        await map.SetAsync("Billing:Rate", "0.19");
+        var billing = (await starting).Services.GetRequiredService<IOptionsMonitor<BillingOptions>>();
+        await Wait.UntilAsync(async () => await map.History.GetStatusAsync() is not null);
+        await map.SetAsync("Billing:Rate", "0,3x");
+        await LoggedAsync("The last valid settings stay in use");
+
+        Assert.Equal(0.19m, billing.CurrentValue.Rate);
+        await map.History.UndoAsync("Billing:Rate");
+        await map.SetAsync("Billing:IsOn", "true");
+        await Wait.UntilAsync(() => billing.CurrentValue.IsOn);
+    }
+
     private static Task NextReload(IConfiguration configuration)
     {
         var reloaded = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);

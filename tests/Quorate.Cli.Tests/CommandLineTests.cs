@@ -119,7 +119,8 @@ public class CommandLineTests
         };
         var (code, _, error) = TestedCommand.Run(["serve", "--data", data, "--" + setting, address, .. rest]);
         taken.Stop();
-        Assert.Equal((2, $"quorate: {setting}: {address} is in use by another process\n"), (code, error));
+        string port = setting == "zookeeper" ? "client port (listen or zookeeper)" : setting;
+        Assert.Equal((2, $"quorate: {port}: {address} is in use by another process\n"), (code, error));
         Assert.False(Directory.Exists(data));
     }
 

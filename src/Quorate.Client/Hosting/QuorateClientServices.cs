@@ -29,6 +29,28 @@ public static class QuorateClientServiceCollectionExtensions
         return services;
     }
 
+    /// <summary>Registers a singleton <see cref="QuorateClient"/> that uses the specified connection string.</summary>
+    /// <remarks>The host fails to start if the connection string is invalid. An unreachable cluster does not prevent the start.</remarks>
+    /// <param name="services">The service collection.</param>
+    /// <param name="connectionString">
+    /// The connection string itself, not its name, such as <c>10.0.0.1:2181</c>. It replaces <c>ConnectionStrings:quorate</c>.
+    /// </param>
+    /// <param name="configure">A callback that configures the client's options.</param>
+    public static IServiceCollection AddQuorateClient(
+        this IServiceCollection services,
+        string connectionString,
+        Action<QuorateClientOptions>? configure = null
+    )
+    {
+        ArgumentException.ThrowIfNullOrWhiteSpace(connectionString);
+        return services.AddQuorateClient(options =>
+        {
+            options.ConnectionString = connectionString;
+            options.HasExplicitConnectionString = true;
+            configure?.Invoke(options);
+        });
+    }
+
     /// <summary>Registers the default client. Its options are validated when it is first used.</summary>
     internal static OptionsBuilder<QuorateClientOptions> AddDefaultClient(
         IServiceCollection services,
@@ -36,6 +58,13 @@ public static class QuorateClientServiceCollectionExtensions
     )
     {
         var options = Configure(services, DefaultName, configure);
+        options.PostConfigure<IServiceProvider>(
+            static (o, provider) =>
+            {
+                foreach (var settings in MapSettings.AllIn(provider.GetService<IConfiguration>()))
+                    settings.History.RequestIfSet(o);
+            }
+        );
         services.TryAddSingleton(provider => Create(provider, DefaultName));
         return options;
     }
@@ -108,11 +137,13 @@ public static class QuorateClientServiceCollectionExtensions
 
     /// <summary>
     /// Adds the health check <c>quorate-settings</c>, tagged <c>ready</c>. It fails until the settings in a Quorate map have been loaded.
+    /// It is degraded while the application's options validation rejects a change of the map.
     /// </summary>
     /// <param name="builder">The health checks builder.</param>
     public static IHealthChecksBuilder AddQuorateSettings(this IHealthChecksBuilder builder)
     {
         ArgumentNullException.ThrowIfNull(builder);
+        SettingsGate.AddTo(builder.Services);
         builder.Services.PostConfigure<HealthCheckServiceOptions>(static o => o.TryAdd(SettingsHealthCheck.CreateRegistration()));
         return builder;
     }
@@ -164,7 +195,7 @@ public static class QuorateClientServiceCollectionExtensions
         options.Configure<IServiceProvider>(
             (o, provider) =>
             {
-                if (provider.GetService<IConfiguration>()?.GetConnectionString(name) is { } found)
+                if (!o.HasExplicitConnectionString && provider.GetService<IConfiguration>()?.GetConnectionString(name) is { } found)
                     o.ConnectionString = found;
                 o.LoggerFactory ??= provider.GetService<ILoggerFactory>();
                 if (o.LoggerFactory is { } logging)
@@ -176,6 +207,7 @@ public static class QuorateClientServiceCollectionExtensions
             options.Configure(configure);
         services.AddSingleton<IValidateOptions<QuorateClientOptions>>(new ClientOptionsCheck(name));
         services.TryAddSingleton<HostedClients>();
+        SettingsGate.AddTo(services);
         return options;
     }
 

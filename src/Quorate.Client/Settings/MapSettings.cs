@@ -2,16 +2,30 @@ using Microsoft.Extensions.Configuration;
 
 namespace Quorate.Client;
 
-/// <summary>Provides the entries of a map as settings, and follows them through any outage.</summary>
+/// <summary>Provides the entries of a map as settings, follows them through any outage, and withholds invalid ones.</summary>
 internal class MapSettings(string map) : ConfigurationProvider, IConfigurationSource
 {
     private static readonly TimeSpan s_pause = TimeSpan.FromSeconds(5);
     private readonly TaskCompletionSource _loaded = new(TaskCreationOptions.RunContinuationsAsynchronously);
-    private HashSet<string> _reported = [];
+    private readonly Lock _updating = new();
+    private StoredSettings _latest = new([]);
+    private StoredSettings _published = new([]);
+    private SettingsValidator? _validator;
+    private ClientLog? _log;
+    private volatile string? _rejection;
+    private volatile bool _hasValidSettings;
     private int _generation;
 
-    /// <summary>Gets a task that completes when the map has been read for the first time.</summary>
+    /// <summary>Gets a task that completes when the map has been read for the first time, whether or not it is valid.</summary>
     public Task Loaded => _loaded.Task;
+
+    /// <summary>Gets why the map's current settings are not in use, or null.</summary>
+    public string? Rejection => _rejection;
+
+    /// <summary>Gets whether the application has accepted any settings of the map.</summary>
+    public bool HasValidSettings => _hasValidSettings;
+
+    public SettingsHistory History { get; } = new(map);
 
     /// <summary>Gets the log of a client that only this source uses, and that was created before the host's logging.</summary>
     public virtual ClientLog? OwnLog => null;
@@ -23,8 +37,38 @@ internal class MapSettings(string map) : ConfigurationProvider, IConfigurationSo
 
     public override string ToString() => $"the Quorate map \"{map}\"";
 
+    public override bool TryGet(string key, out string? value) =>
+        SettingsTrial.CurrentOf(this) is { } trial ? trial.TryGet(key, out value) : base.TryGet(key, out value);
+
+    public override IEnumerable<string> GetChildKeys(IEnumerable<string> earlierKeys, string? parentPath) =>
+        SettingsTrial.CurrentOf(this)?.GetChildKeys(earlierKeys, parentPath) ?? base.GetChildKeys(earlierKeys, parentPath);
+
+    /// <summary>Validates the settings that have been read, and from now on each change. Null ends the validation.</summary>
+    public void ValidateWith(SettingsValidator? validator)
+    {
+        lock (_updating)
+        {
+            _validator = validator;
+            if (validator is null || _log is null)
+                return;
+            ReportConflicts(_latest.Conflicts, _log);
+            Update(_log);
+        }
+    }
+
+    /// <summary>Validates rejected settings again, because another configuration source has changed.</summary>
+    public void Reconsider()
+    {
+        lock (_updating)
+            if (_rejection is not null && _validator is not null)
+                Update(_log!);
+    }
+
     public Task FollowAsync(ConnectedClient client, CancellationToken over) =>
-        Shortage.RunAsync(client.DefaultGroup.PartitionOf(client.Name), () => ApplyAllAsync(client, over), CancellationToken.None);
+        Task.WhenAll(
+            History.EnableWhenRequestedAsync(client, over),
+            Shortage.RunAsync(client.DefaultGroup.PartitionOf(client.Name), () => ApplyAllAsync(client, over), CancellationToken.None)
+        );
 
     private async Task ApplyAllAsync(ConnectedClient client, CancellationToken over)
     {
@@ -50,40 +94,74 @@ internal class MapSettings(string map) : ConfigurationProvider, IConfigurationSo
     /// <summary>Replaces the settings. The empty map of a cluster that has replaced a lost one does not turn them into defaults.</summary>
     protected void Apply(ConnectedClient client, IEnumerable<KeyValuePair<string, byte[]>> entries)
     {
-        var settings = Convert(entries, client.Log);
-        if (settings.Count == 0 && Data.Count > 0 && client.Identity.Generation != _generation)
+        var settings = new StoredSettings(entries);
+        if (settings.Values.Count == 0 && Data.Count > 0 && client.Identity.Generation != _generation)
         {
             client.Log.Log(LogEvent.ClientWork, 3, $"The cluster was replaced, and {this} is now empty. The last settings stay in use.");
             return;
         }
         _generation = client.Identity.Generation;
-        var before = Data;
-        if (settings.Count != before.Count || !settings.All(s => before.TryGetValue(s.Key, out string? value) && value == s.Value))
-            Replace(settings, client.Log);
+        lock (_updating)
+        {
+            foreach (string key in settings.Unreadable.Except(_latest.Unreadable))
+                client.Log.Log(LogEvent.ClientUnreadable, 3, $"The setting \"{key}\" in {this} is not valid Unicode text. It is skipped.");
+            if (_validator is not null || _log is not null) // those of the first read are reported when the host's logging exists
+                ReportConflicts(settings.Conflicts.Except(_latest.Conflicts), client.Log);
+            (_latest, _log) = (settings, client.Log);
+            Update(client.Log);
+        }
         _loaded.TrySetResult();
     }
 
-    /// <summary>Converts the entries, and logs each unreadable one once.</summary>
-    private Dictionary<string, string?> Convert(IEnumerable<KeyValuePair<string, byte[]>> entries, ClientLog log)
+    private void ReportConflicts(IEnumerable<(string Setting, string Loser, string Winner)> conflicts, ClientLog log)
     {
-        var unreadable = new HashSet<string>();
-        var settings = StoredSettings.Of(entries, unreadable);
-        foreach (string key in unreadable.Except(_reported))
-            log.Log(LogEvent.ClientUnreadable, 3, $"The setting \"{key}\" in {this} is not valid Unicode text. It is skipped.");
-        _reported = unreadable;
-        return settings;
+        foreach (var (setting, loser, winner) in conflicts.DistinctBy(static conflict => (conflict.Loser, conflict.Winner)))
+            log.Log(
+                LogEvent.Setting,
+                2,
+                $"The keys \"{loser}\" and \"{winner}\" in {this} both set {setting}. \"{winner}\" wins, and the other value has no "
+                    + "effect. Keep the setting in only one of them."
+            );
     }
 
-    private void Replace(Dictionary<string, string?> settings, ClientLog log)
+    private void Update(ClientLog log)
     {
-        Data = settings;
+        if (_validator?.Validate(_latest, _hasValidSettings ? _published : null) is [_, ..] faults)
+        {
+            Reject(faults, log);
+            return;
+        }
+        if (_latest.ChangesSince(_published).Any())
+            Publish(log);
+        if (_rejection is not null)
+            log.Log(LogEvent.Setting, 1, $"The settings in {this} are valid again, and are in use.");
+        _published = _latest;
+        _hasValidSettings = _validator is not null;
+        _rejection = null;
+    }
+
+    private void Reject(List<SettingsFault> faults, ClientLog log)
+    {
+        string effect = _hasValidSettings
+            ? "The last valid settings stay in use, and no other change applies until this is corrected."
+            : "If the reason concerns another configuration source, correct that source instead.";
+        string rejection = $"The settings in {this} are rejected. {string.Join(' ', faults.Select(fault => fault.Describe(map)))} {effect}";
+        if (rejection != _rejection)
+            log.Log(LogEvent.Setting, 3, rejection);
+        _rejection = rejection;
+    }
+
+    private void Publish(ClientLog log)
+    {
+        Data = new Dictionary<string, string?>(_latest.Values, _latest.Values.Comparer); // the application can write to it
         try
         {
             OnReload();
         }
         catch (AggregateException thrown)
         {
-            log.Log(LogEvent.ClientWork, 3, $"A change listener of {this} threw an exception: {thrown.InnerException}");
+            string cause = SettingsFault.Redact($"{thrown.InnerException}", _latest.Values.Values);
+            log.Log(LogEvent.ClientWork, 3, $"A change listener of {this} threw an exception: {cause}");
         }
     }
 }

@@ -4,7 +4,7 @@ using Microsoft.Extensions.Diagnostics.HealthChecks;
 
 namespace Quorate.Client;
 
-/// <summary>Fails until every Quorate map in the application's configuration has been read.</summary>
+/// <summary>Fails until every Quorate map in the application's configuration has valid settings. A rejected change degrades it.</summary>
 internal sealed class SettingsHealthCheck(IConfiguration configuration) : IHealthCheck
 {
     public static HealthCheckRegistration CreateRegistration() =>
@@ -17,6 +17,11 @@ internal sealed class SettingsHealthCheck(IConfiguration configuration) : IHealt
                 [] => HealthCheckResult.Unhealthy("the configuration has no Quorate map: call Configuration.AddQuorate"),
                 var maps when Array.Find(maps, static map => !map.Loaded.IsCompleted) is { } missing => HealthCheckResult.Unhealthy(
                     $"the settings in {missing} have not been loaded"
+                ),
+                var maps when Array.Find(maps, static map => map is { HasValidSettings: false, Rejection: not null }) is { } invalid =>
+                    HealthCheckResult.Unhealthy(invalid.Rejection),
+                var maps when Array.Find(maps, static map => map.Rejection is not null) is { } stale => HealthCheckResult.Degraded(
+                    stale.Rejection
                 ),
                 _ => HealthCheckResult.Healthy(),
             }

@@ -8,20 +8,47 @@ namespace Quorate.Client;
 /// Converts map entries to settings, as the JSON provider converts appsettings.json: a string or number is one setting, and an object or
 /// array has one for each of its members. Bytes that are not JSON are taken as UTF-8 text.
 /// </summary>
-internal sealed class StoredSettings(ISet<string> unreadable)
+internal sealed class StoredSettings
 {
-    private readonly Dictionary<string, string?> _settings = new(StringComparer.OrdinalIgnoreCase);
+    private readonly Dictionary<string, string> _entryOf = new(StringComparer.OrdinalIgnoreCase);
+    private readonly List<(string Setting, string Entry)> _overridden = [];
+    private readonly string _entry = "";
 
-    /// <summary>
-    /// Converts entries. Of keys that differ only in case, the later one wins. The keys of settings that are not valid Unicode are added to
-    /// <paramref name="unreadable"/>.
-    /// </summary>
-    public static Dictionary<string, string?> Of(IEnumerable<KeyValuePair<string, byte[]>> entries, ISet<string> unreadable)
+    /// <summary>Converts entries. If several have the same setting, whose case is ignored, the last one wins.</summary>
+    public StoredSettings(IEnumerable<KeyValuePair<string, byte[]>> entries)
     {
-        var values = new StoredSettings(unreadable);
         foreach (var (key, value) in entries)
-            values.Add(key, value);
-        return values._settings;
+        {
+            _entry = key;
+            Add(key, value);
+        }
+    }
+
+    public Dictionary<string, string?> Values { get; } = new(StringComparer.OrdinalIgnoreCase);
+
+    /// <summary>Gets the settings that are not valid Unicode.</summary>
+    public HashSet<string> Unreadable { get; } = [];
+
+    /// <summary>Gets the settings of entries that have no effect, each with the key of the entry that has.</summary>
+    public IEnumerable<(string Setting, string Loser, string Winner)> Conflicts =>
+        _overridden.Select(lost => (lost.Setting, lost.Entry, _entryOf[lost.Setting]));
+
+    /// <summary>Gets the key of the map entry that provides a setting, or null.</summary>
+    public string? EntryOf(string setting) => _entryOf.GetValueOrDefault(setting);
+
+    /// <summary>Lists the settings that were added, changed or removed.</summary>
+    public IEnumerable<string> ChangesSince(StoredSettings before) =>
+        Values
+            .Where(setting => !before.Values.TryGetValue(setting.Key, out string? value) || value != setting.Value)
+            .Select(static setting => setting.Key)
+            .Concat(before.Values.Keys.Where(key => !Values.ContainsKey(key)));
+
+    private void Set(string key, string? value)
+    {
+        if (EntryOf(key) is { } earlier && earlier != _entry)
+            _overridden.Add((key, earlier));
+        Values[key] = value;
+        _entryOf[key] = _entry;
     }
 
     private void Add(string key, byte[] value)
@@ -34,7 +61,7 @@ internal sealed class StoredSettings(ISet<string> unreadable)
         }
         catch (JsonException)
         {
-            _settings[key] = Encoding.UTF8.GetString(json.Span);
+            Set(key, Encoding.UTF8.GetString(json.Span));
         }
     }
 
@@ -55,12 +82,15 @@ internal sealed class StoredSettings(ISet<string> unreadable)
         }
         if (members > 0)
             return;
-        Try(key, () => _settings[key] = value.ValueKind switch
-            {
-                JsonValueKind.Null or JsonValueKind.Object => null,
-                JsonValueKind.Array => Environment.Version.Major >= 10 ? "" : null, // as the JSON provider of that version
-                _ => value.ToString(),
-            });
+        Try(key, () => Set(
+                key,
+                value.ValueKind switch
+                {
+                    JsonValueKind.Null or JsonValueKind.Object => null,
+                    JsonValueKind.Array => Environment.Version.Major >= 10 ? "" : null, // as the JSON provider of that version
+                    _ => value.ToString(),
+                }
+            ));
     }
 
     /// <summary>The parser accepts strings and names that it cannot decode, and throws when they are read.</summary>
@@ -72,7 +102,7 @@ internal sealed class StoredSettings(ISet<string> unreadable)
         }
         catch (InvalidOperationException)
         {
-            unreadable.Add(key);
+            Unreadable.Add(key);
         }
     }
 }

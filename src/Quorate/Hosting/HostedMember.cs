@@ -14,6 +14,7 @@ internal sealed class HostedMember(
     QuorateMember member,
     QuorateMetrics metrics,
     IHostApplicationLifetime lifetime,
+    LoneMemberCheck loneMember,
     HostedClients? clients = null
 ) : IHostedLifecycleService
 {
@@ -22,6 +23,7 @@ internal sealed class HostedMember(
     public Task StartingAsync(CancellationToken cancellationToken)
     {
         member.StartOnce();
+        loneMember.Report();
         // The callbacks of the token run in turn, and applications often sleep in theirs.
         WaitHandle[] events = [((IAsyncResult)member.Ended).AsyncWaitHandle, lifetime.ApplicationStopping.WaitHandle];
         OutOfMemory.StartThread("quorate-host", () =>

@@ -47,13 +47,13 @@ internal sealed class OwnClient(IServiceProvider services) : IPostConfigureOptio
         if (Address.Parse(MemberClient.ToConnectAddress(own ?? ""), out _) is not { Port: > 0 } address)
             throw new QuorateConfigurationException(
                 $"The embedded member has no fixed {(isSecure ? "TLS" : "plain")} client port for the application's client. "
-                    + $"Set '{(isSecure ? "secureClientPort" : "zookeeper")}' to an address with a port, or set \"ConnectionStrings:quorate\"."
+                    + $"Set '{(isSecure ? "secureClientPort" : "listen")}' to an address with a port, or set \"ConnectionStrings:quorate\"."
             );
         var seeds = Array.ConvertAll(InstanceSettings.Seeds(options), static seed => Address.Parse(seed, out _)!.Value);
         if (Address.Parse(own!, out _)!.Value.IsLoopback && MemberRunner.Of(member).Join is { IsOnLoopback: false })
             throw new QuorateConfigurationException(
                 $"The client port {own} is on loopback, so the client of a standby instance could reach no member. Give the client TLS "
-                    + "options in order to use 'secureClientPort', or set 'zookeeper' to an address that other instances can reach. "
+                    + "options in order to use 'secureClientPort', or set 'listen' to an address that other instances can reach. "
                     + "The setting 'secret' protects that port."
             );
         return seeds.Select(seed => seed with { Port = address.Port }).Prepend(address).Select(static at => at.ToString()).Distinct();

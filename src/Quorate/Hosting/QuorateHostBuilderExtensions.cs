@@ -12,6 +12,8 @@ namespace Microsoft.Extensions.Hosting;
 /// <summary>Provides an extension method that embeds Quorate in an application with one call.</summary>
 public static class QuorateHostBuilderExtensions
 {
+    private static readonly TimeSpan s_repairTime = TimeSpan.FromSeconds(30);
+
     /// <summary>
     /// Adds a member that starts and stops with the host, a <see cref="QuorateClient"/> for its cluster, its health checks, and optionally
     /// the application settings that the cluster stores.
@@ -20,10 +22,12 @@ public static class QuorateHostBuilderExtensions
     /// <param name="configure">Sets the member's options, after those in the configuration section <c>Quorate</c>.</param>
     /// <param name="settingsMap">
     /// The map whose entries become settings, and override those of earlier sources. The map may be empty. The settings are available from
-    /// the start of the host on, and are reloaded when they change.
+    /// the start of the host on, and are reloaded when they change. A change that the application's options cannot bind or validate is
+    /// rejected: the last valid settings stay in use, an error is logged, and the health check <c>quorate-settings</c> is degraded.
+    /// <see cref="QuorateClientOptions.SettingsHistory"/> lets an operator undo such a change.
     /// </param>
     /// <param name="waitForSettings">
-    /// Whether the host creates its services only after the settings have been loaded. Otherwise, it logs a warning and starts without
+    /// Whether the host creates its services only after valid settings have been loaded. Otherwise, it logs a warning and starts without
     /// them, and the health check <c>quorate-settings</c> fails until they arrive.
     /// </param>
     /// <returns>The builder.</returns>
@@ -58,13 +62,20 @@ public static class QuorateHostBuilderExtensions
         var client =
             provider.GetRequiredService<QuorateClient>() as ConnectedClient
             ?? throw new NotSupportedException($"Cannot load the settings in {settings}: Quorate did not create the registered client.");
+        var gate = provider.GetRequiredService<SettingsGate>();
+        gate.MemberEnded = member.Ended;
+        gate.StartupTimeout = provider.GetRequiredService<IOptions<HostOptions>>().Value.StartupTimeout;
+        if (member.Options is not { IsAlone: true, StorageLevel: QuorateStorageLevel.Memory }) // such a member starts with an empty map
+            gate.RepairTime = s_repairTime;
+        if (!waits)
+            gate.Validate(settings);
         var hosted = new HostedSettings(settings, client, provider.GetRequiredService<ILogger<QuorateClient>>());
         try
         {
             if (waits)
                 hosted.WaitUntilLoaded(
                     member.Ended,
-                    provider.GetRequiredService<IOptions<HostOptions>>().Value.StartupTimeout,
+                    gate.StartupTimeout,
                     provider.GetRequiredService<IHostApplicationLifetime>().ApplicationStopping
                 );
             return hosted;

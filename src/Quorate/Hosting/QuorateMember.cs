@@ -87,6 +87,9 @@ public sealed partial class QuorateMember : IServed
     /// <summary>Gets the schedule of backups, or null if there is none or the member has not started.</summary>
     internal Backups.BackupSchedule? Backups { get; private set; }
 
+    /// <summary>Gets or sets the <see cref="LoneMemberCheck.Error"/> of the member's host.</summary>
+    internal string? RegistrationError { get; set; }
+
     internal ZnodeAgeFile ZnodeAges { get; }
 
     internal LifecycleLog Lifecycle => _runner.Lifecycle;
@@ -139,7 +142,7 @@ public sealed partial class QuorateMember : IServed
         _runner.Join = Options.Join.Length > 0 ? new JoinHost(Options) : null;
         var members = Members;
         if (PortSettings.PlainAddress(Options) is { } plain)
-            MemberRunner.EnsureCanListen("zookeeper", plain);
+            MemberRunner.EnsureCanListen("client port (listen or zookeeper)", plain);
         string? peer = _runner.PeerListenAddress(members);
         if (Options.SecureAddress() is { } secure)
             MemberRunner.EnsureCanListen("secureClientPort", secure.ToString());
@@ -492,7 +495,10 @@ public sealed partial class QuorateMember : IServed
             ClusterConflict = member.ClusterConflict,
             MembershipWarnings =
             [
-                .. member.MembershipWarnings().Concat([member.Health.Quorum.Absence, member.Store.OtherLevel]).OfType<string>(),
+                .. member
+                    .MembershipWarnings()
+                    .Concat([member.Health.Quorum.Absence, member.Store.OtherLevel, RegistrationError])
+                    .OfType<string>(),
             ],
             ClusterMayFail = health.MayFail,
             SafeToStop = health.IsSafeToStop,

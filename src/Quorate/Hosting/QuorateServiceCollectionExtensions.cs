@@ -13,7 +13,10 @@ namespace Microsoft.Extensions.DependencyInjection;
 public static class QuorateServiceCollectionExtensions
 {
     /// <summary>Adds a member that starts and stops with the host, and its client. Further calls configure the same member.</summary>
-    /// <remarks>With <see cref="QuorateOptions.Join"/>, it also adds the member's health checks.</remarks>
+    /// <remarks>
+    /// This method does not read the configuration section <c>Quorate</c>. Prefer <c>builder.AddQuorate</c>, which does.
+    /// With <see cref="QuorateOptions.Join"/>, it also adds the member's health checks.
+    /// </remarks>
     /// <param name="services">The service collection.</param>
     /// <param name="configure">Sets the member's options.</param>
     /// <returns>The service collection.</returns>

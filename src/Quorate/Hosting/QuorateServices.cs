@@ -15,6 +15,9 @@ namespace Quorate.Shell;
 public static class QuorateServices
 {
     /// <summary>Adds a member that starts and stops with the host, and its client. Further calls configure the same member.</summary>
+    /// <remarks>
+    /// This method does not read the configuration section <c>Quorate</c>. Prefer <c>builder.AddQuorate</c>, which does.
+    /// </remarks>
     /// <param name="services">The service collection.</param>
     /// <param name="configure">Sets the member's options.</param>
     /// <returns>The service collection.</returns>
@@ -37,6 +40,7 @@ public static class QuorateServices
     internal static IServiceCollection AddHosting(IServiceCollection services)
     {
         services.AddMetrics();
+        services.TryAddSingleton<LoneMemberCheck>();
         services.TryAddSingleton(provider => new QuorateMetrics(
             provider.GetRequiredService<QuorateMember>(),
             provider.GetService<IMeterFactory>()
@@ -48,11 +52,13 @@ public static class QuorateServices
         services.AddHealthChecks();
         services
             .AddOptions<HealthCheckServiceOptions>()
-            .PostConfigure<QuorateMember>(
-                static (checks, member) =>
+            .PostConfigure<QuorateMember, LoneMemberCheck>(
+                static (checks, member, loneMember) =>
                 {
                     if (member.Options.Join.Length > 0) // an application without it may have a health endpoint that must not change
                         AddChecks(checks);
+                    if (loneMember.Error is not null)
+                        checks.TryAdd(new("quorate-configuration", loneMember, null, ["ready"]));
                 }
             );
         return services;
@@ -95,6 +101,7 @@ public static class QuorateServices
                 );
             }
             reader.Finish();
+            options.MayRunAlone |= !options.IsAlone; // only the application's code can still remove the cluster
         });
 
     /// <summary>Detects a group declared as an empty object, as in "Groups": { "orders": {} }.</summary>

@@ -1,0 +1,37 @@
+namespace Quorate.Client;
+
+/// <summary>Describes why options refuse the settings of a map.</summary>
+/// <param name="Options">The type and name of the options.</param>
+/// <param name="Keys">The keys of the map entries that may be the cause.</param>
+/// <param name="Reason">The message of the binder or the validator, without values.</param>
+internal sealed record SettingsFault(string Options, string[] Keys, string Reason)
+{
+    private const int MaxKeysShown = 8;
+
+    /// <summary>Shorter values are no secrets, and hiding them would garble a message such as "between 0 and 1".</summary>
+    private const int MinSecretLength = 4;
+
+    /// <summary>Hides the values that a message quotes, because any setting may be a secret.</summary>
+    public static string Redact(string message, IEnumerable<string?> values) =>
+        values
+            .OfType<string>()
+            .Select(static value => value.Trim())
+            .Where(static value => value.Length >= MinSecretLength)
+            .OrderByDescending(static value => value.Length)
+            .Aggregate(message, static (text, value) => text.Replace(value, "***", StringComparison.Ordinal));
+
+    public string Describe(string map)
+    {
+        string keys =
+            string.Join(", ", Keys.Take(MaxKeysShown).Select(static key => $"\"{key}\"")) + (Keys.Length > MaxKeysShown ? ", ..." : "");
+        string target = $"{Quote(map)} {(Keys is [var only] ? Quote(only) : "KEY")}";
+        return $"The options {Options} are invalid with the {(Keys.Length == 1 ? "key" : "keys")} {keys}: {Reason.TrimEnd('.')}. "
+            + $"Run `quorate map undo {target}` if the map has a history, or `quorate map put {target} VALUE`.";
+    }
+
+    /// <summary>Quotes a word for a shell, if necessary.</summary>
+    private static string Quote(string word) =>
+        word.All(static c => char.IsLetterOrDigit(c) || c is ':' or '.' or '-' or '_' or '/')
+            ? word
+            : $"'{word.Replace("'", "'\\''", StringComparison.Ordinal)}'";
+}

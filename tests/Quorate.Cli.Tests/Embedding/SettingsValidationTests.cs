@@ -1,0 +1,175 @@
+using Microsoft.Extensions.Configuration;
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Diagnostics.HealthChecks;
+using Microsoft.Extensions.Hosting;
+using Microsoft.Extensions.Logging;
+using Microsoft.Extensions.Options;
+
+namespace Quorate.Cli.Tests.Embedding;
+
+/// <summary>Tests the validation of a settings map by the application's options (docs/build/aspnetcore.md).</summary>
+[Trait("Tier", "Slow")]
+public sealed class SettingsValidationTests : HostTestBase
+{
+    private readonly string _address = $"127.0.0.1:{Ports.Free()}";
+
+    [Theory, InlineData("", "0,2x"), InlineData("", "1999"), InlineData("", null), InlineData("europe", "1999")]
+    public async Task An_invalid_change_is_reported_and_never_visible(string name, string? value)
+    {
+        var seenByOthers = new List<string?>();
+        var host = await StartAsync(
+            Build(b =>
+            {
+                b.AddQuorate(InMemory, "settings");
+                Bind(b, name)
+                    .Validate(_ =>
+                    {
+                        var reader = new Thread(() => seenByOthers.Add(b.Configuration["Billing:Rate"]));
+                        reader.Start();
+                        reader.Join();
+                        return true;
+                    });
+            })
+        );
+        var billing = host.Services.GetRequiredService<IOptionsMonitor<Billing>>();
+        await SetAsync(host, "Billing:Rate", "0.19");
+
+        await (value is null ? (Task)MapOf(host).RemoveAsync("Billing:Rate") : MapOf(host).SetAsync("Billing:Rate", value));
+        await MapOf(host).SetAsync("Billing:Account", "later");
+
+        await WaitForLogAsync(LogLevel.Error, "`quorate map undo settings Billing:Rate`");
+        await Wait.UntilAsync(async () => await HealthOfAsync(host, "quorate-settings") == HealthStatus.Degraded);
+        Assert.Equal((0.19m, ""), (billing.Get(name).Rate, billing.Get(name).Account));
+        await SetAsync(host, "Billing:Rate", "0.07");
+        await Wait.UntilAsync(async () => await HealthOfAsync(host, "quorate-settings") == HealthStatus.Healthy);
+        Assert.Equal((0.07m, "later"), (billing.Get(name).Rate, billing.Get(name).Account));
+        Assert.DoesNotContain(value, seenByOthers.SkipWhile(static seen => seen is null));
+        Assert.DoesNotContain(Log.Messages(), static line => line.Contains("0,2x") || line.Contains("settings KEY"));
+    }
+
+    [Theory, InlineData("0,2x"), InlineData("1999"), InlineData(null)]
+    public async Task The_member_runs_while_the_application_waits_for_valid_settings(string? value)
+    {
+        await StoreAsync(value);
+        var host = Build(b =>
+        {
+            b.AddQuorate(OnDisk, "settings");
+            b.Services.AddOptions<Invoice>()
+                .Configure<IOptions<Billing>>(static (o, from) => o.Rate = from.Value.Rate)
+                .Validate(static _ => true);
+            Bind(b).ValidateOnStart();
+            b.Configuration.Sources.Insert(0, Defaults(value is null ? "0" : "0.5"));
+        });
+        var starting = StartAsync(host);
+        await await Task.WhenAny(starting, WaitForLogAsync(LogLevel.Error, "quorate map undo"));
+        Assert.False(starting.IsCompleted);
+
+        await using var client = QuorateClient.Create(_address);
+        await client.GetMap<string, string>("settings").SetAsync("Billing:Rate", "0.19");
+
+        await starting;
+        Assert.Equal(0.19m, host.Services.GetRequiredService<IOptions<Invoice>>().Value.Rate);
+    }
+
+    [Fact]
+    public async Task The_wait_for_valid_settings_ends_when_the_application_is_stopped()
+    {
+        await StoreAsync("0,2x");
+        var host = Build(b => Bind(b.AddQuorate(OnDisk, "settings")));
+        var starting = StartAsync(host);
+        await WaitForLogAsync(LogLevel.Warning, "The application starts when its settings are valid");
+
+        host.Services.GetRequiredService<IHostApplicationLifetime>().StopApplication();
+
+        await Assert.ThrowsAnyAsync<OperationCanceledException>(() => starting);
+    }
+
+    [Fact]
+    public async Task An_application_that_does_not_wait_is_unhealthy_with_invalid_settings()
+    {
+        await StoreAsync("0,2x");
+        var host = await StartAsync(Build(b => Bind(b.AddQuorate(OnDisk, "settings", waitForSettings: false))));
+        await WaitForLogAsync(LogLevel.Error, "are rejected");
+
+        Assert.Equal(HealthStatus.Unhealthy, await HealthOfAsync(host, "quorate-settings"));
+        Assert.Null(host.Services.GetRequiredService<IConfiguration>()["Billing:Rate"]);
+    }
+
+    [Fact]
+    public Task A_failure_that_the_map_did_not_cause_fails_the_start() =>
+        Assert.ThrowsAsync<OptionsValidationException>(() =>
+            StartAsync(Build(b => Bind(b.AddQuorate(InMemory, "settings")).ValidateOnStart()))
+        );
+
+    [Fact]
+    public async Task A_rejected_change_applies_when_another_source_makes_it_valid()
+    {
+        var host = await StartAsync(
+            Build(b => Bind(b.AddQuorate(InMemory, "settings")).Validate(static o => o.Rate < 0.5m || o.Account != ""))
+        );
+        var configuration = (ConfigurationManager)host.Services.GetRequiredService<IConfiguration>();
+        await MapOf(host).SetAsync("Billing:Rate", "0.6");
+        await WaitForLogAsync(LogLevel.Error, "are rejected");
+
+        configuration.AddInMemoryCollection([new("Billing:Account", "luxury")]);
+
+        await Wait.UntilAsync(() => configuration["Billing:Rate"] == "0.6");
+    }
+
+    [Theory]
+    [InlineData("billing:rate", "0.5", "\"billing:rate\" wins")]
+    [InlineData("Billing", """{"Rate":0.3}""", "\"Billing:Rate\" wins")]
+    public async Task A_key_without_effect_is_reported_once_with_the_winner(string key, string json, string winner)
+    {
+        var host = await StartAsync(Build(b => b.AddQuorate(InMemory, "settings")));
+        await SetAsync(host, "Billing:Rate", "0.19");
+
+        await host
+            .Services.GetRequiredService<QuorateClient>()
+            .GetMap<string, byte[]>("settings")
+            .SetAsync(key, System.Text.Encoding.UTF8.GetBytes(json));
+
+        string warning = await WaitForLogAsync(LogLevel.Warning, winner);
+        Assert.All([key, "Billing:Rate"], named => Assert.Contains($"\"{named}\"", warning));
+        await SetAsync(host, "Other", "1");
+        await host.StopAsync();
+        Assert.Single(Log.Messages(), warning);
+    }
+
+    private static Microsoft.Extensions.Configuration.Memory.MemoryConfigurationSource Defaults(string rate) =>
+        new() { InitialData = [new("Billing:Rate", rate)] };
+
+    private static OptionsBuilder<Billing> Bind(IHostApplicationBuilder builder, string name = "") =>
+        builder.Services.AddOptions<Billing>(name).BindConfiguration("Billing").Validate(static o => o.Rate is > 0 and < 1, "no fraction");
+
+    private static QuorateMap<string, string> MapOf(IHost host) =>
+        host.Services.GetRequiredService<QuorateClient>().GetMap<string, string>("settings");
+
+    private static async Task SetAsync(IHost host, string key, string value)
+    {
+        await MapOf(host).SetAsync(key, value);
+        await Wait.UntilAsync(() => host.Services.GetRequiredService<IConfiguration>()[key] == value);
+    }
+
+    private void OnDisk(QuorateOptions o) => (o.Data, o.Listen, o.SegmentBytes) = (Data.Path, _address, ClusterOptions.SmallSegmentBytes);
+
+    private async Task StoreAsync(string? rate)
+    {
+        if (rate is null)
+            return;
+        var host = await StartAsync(Build(b => b.AddQuorate(OnDisk)));
+        await MapOf(host).SetAsync("Billing:Rate", rate);
+        await host.StopAsync();
+    }
+
+    private sealed class Billing
+    {
+        public decimal Rate { get; set; }
+        public string Account { get; set; } = "";
+    }
+
+    private sealed class Invoice
+    {
+        public decimal Rate { get; set; }
+    }
+}
