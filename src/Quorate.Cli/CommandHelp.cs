@@ -19,6 +19,7 @@ internal static class CommandHelp
                 "holder",
                 "map",
                 "counter",
+                "variable",
                 "queue",
                 "jobs",
                 "gossip",

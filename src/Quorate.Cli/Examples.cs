@@ -53,7 +53,12 @@ internal static class Examples
                 "quorate export - --path /app",
                 "quorate export --zookeeper-dir /var/lib/zookeeper --zoo-cfg zoo.cfg",
             ],
-            "quorate load" => ["quorate load prices.jsonl --map prices-copy", "quorate load orders.jsonl --group orders2 --replace"],
+            "quorate load" =>
+            [
+                "quorate load prices.jsonl --map prices-copy",
+                "quorate load orders.jsonl --group orders2 --replace",
+                "quorate load appsettings.json --settings",
+            ],
             "quorate import" => ["quorate import --zoo-cfg /etc/zookeeper/conf/zoo.cfg --dry-run"],
             "quorate shell" =>
             [
@@ -99,6 +104,9 @@ internal static class Examples
             "quorate gossip list" => ["quorate gossip list rooms --group presence"],
             "quorate gossip watch" => ["quorate gossip watch rooms --group presence"],
             "quorate client-key" => ["quorate client-key"],
+            "quorate variable" or "quorate variable put" => ["quorate variable put motto 'Ship it'"],
+            "quorate variable get" => ["quorate variable get motto"],
+            "quorate user list" => ["quorate user list --file users"],
             "quorate user remove" => ["quorate user remove billing --file users"],
             "quorate bench groups" => ["quorate bench groups"],
             "quorate bench scale" => ["quorate bench scale", "quorate bench scale --only sets,list --entries 100000 --json"],

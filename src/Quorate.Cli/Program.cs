@@ -78,6 +78,7 @@ internal static class Program
             HolderCommand.Create(),
             MapCommand.Create(),
             CounterCommand.Create(),
+            VariableCommand.Create(),
             GossipCommand.Create(),
             QueueCommand.Create(),
             JobsCommand.Create(),

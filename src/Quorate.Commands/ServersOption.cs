@@ -6,13 +6,15 @@ namespace Quorate.Commands;
 /// <summary>The option <c>--servers</c>, which defaults to an environment variable. Its value is a connection string.</summary>
 internal sealed class ServersOption : Option<string>
 {
+    private const string DefaultAddress = "127.0.0.1:2181";
+
     // The variable is not the option's default value, because the help would print a password in it.
     public ServersOption()
         : base("--servers")
     {
         HelpName = "HOST:PORT,...";
         Description = $"Client addresses of the members; {EnvironmentSettings.Servers} replaces the default";
-        DefaultValueFactory = static _ => "127.0.0.1:2181";
+        DefaultValueFactory = static _ => DefaultAddress;
     }
 
     public static string? Variable =>
@@ -20,7 +22,10 @@ internal sealed class ServersOption : Option<string>
 
     public bool IsGiven(ParseResult parsed) => parsed.GetResult(this) is { Implicit: false };
 
-    public string Of(ParseResult parsed) => (IsGiven(parsed) ? null : Variable) ?? parsed.GetValue(this)!;
+    /// <summary>Gets a search for the address to use if none is specified. It returns null for the default.</summary>
+    public Func<string?>? FindLocal { get; init; }
+
+    public string Of(ParseResult parsed) => IsGiven(parsed) ? parsed.GetValue(this)! : Variable ?? FindLocal?.Invoke() ?? DefaultAddress;
 
     /// <summary>Creates the error for an invalid value, which names the source of that value.</summary>
     public CommandException Invalid(ParseResult parsed, string reason) =>

@@ -14,7 +14,7 @@ public class SimTests
         ulong seeds = Amounts.Of(4, 8);
         var (code, first, _) = ManagedCommand.Run("sim", "--seeds", $"0..{seeds}", "--fault-seconds", "0.5");
         Assert.Equal(0, code);
-        Assert.Contains($"{seeds} worlds, 0 broken", first, StringComparison.Ordinal);
+        Assert.Contains($"{seeds} simulations, 0 failed", first, StringComparison.Ordinal);
         Assert.Contains("faults by kind: ", first, StringComparison.Ordinal);
         var (_, again, _) = ManagedCommand.Run("sim", "--seeds", $"0..{seeds}", "--fault-seconds", "0.5", "--workers", "1");
         Assert.Equal(HashIn(first), HashIn(again));

@@ -11,7 +11,7 @@ namespace Quorate.Cli.Data;
 internal sealed class ClientCommandOptions
 {
     public const int NotFound = 3;
-    private readonly ServersOption _servers = new();
+    private readonly ServersOption _servers = new() { FindLocal = Operate.LocalMember.FindClientAddress };
     private readonly Option<bool> _json = Flag.Switch("--json", "Print one JSON object per line");
 
     private readonly TlsFlags _tls;

@@ -217,7 +217,7 @@ internal static class MapHistoryCommands
             DataOutput.WriteLine(described);
             return;
         }
-        string author = SessionText.Describe(change.ClientName, change.Application, change.ProcessId);
+        string author = SessionText.Describe(described.Client ?? "", change.Application, change.ProcessId);
         string[] cells =
         [
             described.Version,

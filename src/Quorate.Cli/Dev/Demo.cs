@@ -31,6 +31,7 @@ internal sealed class Demo(string servers, QuorateOptions settings)
     {
         await using var clients = new DemoClients(servers, stopping);
         new DemoWorkers(clients).Start();
+        DemoJob.Start(clients);
         await Task.WhenAll(new DemoStorefront(clients, settings).StartAsync(), DemoZnodes.StartAsync(clients));
         if (!stopping.IsCancellationRequested)
             filled();

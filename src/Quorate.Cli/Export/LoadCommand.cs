@@ -14,6 +14,7 @@ internal sealed class LoadCommand
     private readonly Argument<string> _file = new("FILE") { Description = "File from `quorate export`, or - for standard input" };
     private readonly Option<bool> _replace = Flag.Switch("--replace", "First delete the data of the file's primitives or subtree");
     private readonly Option<bool> _merge = Flag.Switch("--merge", "Overwrite the file's keys or znodes, and keep all others");
+    private readonly Option<bool> _settings = Flag.Switch("--settings", "Load an appsettings.json into the map settings, or into --map");
     private readonly Option<bool> _dryRun = Flag.Switch("--dry-run", "Check the file and the destination, and write nothing");
 
     private readonly Option<string[]> _multimapKeys = Flag.Repeated(
@@ -42,7 +43,7 @@ internal sealed class LoadCommand
             "Group to load into; default: the exported group",
             "New path for the exported subtree"
         );
-        foreach (var option in new Option[] { _replace, _merge, _dryRun, _multimapKeys, _maxSequenceGap })
+        foreach (var option in new Option[] { _replace, _merge, _settings, _dryRun, _multimapKeys, _maxSequenceGap })
             _command.Options.Add(option);
         _client = new(_command);
         _command.SetAction(parsed => Interrupt.Run(interrupted => RunAsync(parsed, interrupted)));
@@ -74,19 +75,33 @@ internal sealed class LoadCommand
             throw new CommandException($"interrupted. {incomplete}", Interrupt.Interrupted);
         }
 
+        async Task CheckAndWriteAsync(ILoad load)
+        {
+            await load.CheckAsync();
+            interrupted.ThrowIfCancellationRequested();
+            isWriting = !parsed.GetValue(_dryRun);
+            if (isWriting)
+                await load.WriteAsync();
+        }
+
         async Task<int> LoadAsync(ConnectedClient client)
         {
+            if (parsed.GetValue(_settings))
+            {
+                if (_destination.Of(parsed) is not (var map, null, null))
+                    throw new CommandException("--settings cannot be combined with --group or --path");
+                var settings = new SettingsLoad(client.GetMap<string, byte[]>(map ??= "settings"), client, input, ExistingOf(parsed));
+                await CheckAndWriteAsync(settings);
+                Report(parsed, (settings.Count, 0), settings.Warnings, $"the map \"{map}\"");
+                return 0;
+            }
             using var reader = new ExportReader(input);
             await using var session = _destination.CreateSession(parsed, client);
             try
             {
                 var (load, destination) = await CreateLoadAsync(parsed, client, session, reader);
-                await load.CheckAsync();
-                interrupted.ThrowIfCancellationRequested();
-                isWriting = !parsed.GetValue(_dryRun);
-                if (isWriting)
-                    await load.WriteAsync();
-                Report(parsed, reader, load.Warnings, destination);
+                await CheckAndWriteAsync(load);
+                Report(parsed, (reader.Entries, reader.Skipped), load.Warnings, destination);
                 return 0;
             }
             catch (Exception invalid) when (invalid is FormatException or IOException)
@@ -96,6 +111,11 @@ internal sealed class LoadCommand
         }
     }
 
+    private ExistingData ExistingOf(ParseResult parsed) =>
+        parsed.GetValue(_replace) ? ExistingData.Replace
+        : parsed.GetValue(_merge) ? ExistingData.Merge
+        : default;
+
     private async Task<(ILoad Load, string Destination)> CreateLoadAsync(
         ParseResult parsed,
         ConnectedClient client,
@@ -103,10 +123,7 @@ internal sealed class LoadCommand
         ExportReader file
     )
     {
-        var existing =
-            parsed.GetValue(_replace) ? ExistingData.Replace
-            : parsed.GetValue(_merge) ? ExistingData.Merge
-            : default;
+        var existing = ExistingOf(parsed);
         var (map, group, path) = _destination.Of(parsed);
         var source = file.ReadHeader();
         if (source.Path is not null)
@@ -140,7 +157,7 @@ internal sealed class LoadCommand
         }
     }
 
-    private void Report(ParseResult parsed, ExportReader file, List<string> warnings, string destination)
+    private void Report(ParseResult parsed, (long Entries, long Skipped) file, List<string> warnings, string destination)
     {
         foreach (string warning in warnings)
             Console.Error.WriteLine("warning: " + warning);

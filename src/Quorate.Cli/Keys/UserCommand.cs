@@ -15,6 +15,7 @@ internal static class UserCommand
         {
             Add(),
             Remove(),
+            List(),
         };
 
     private static Command Add()
@@ -78,6 +79,33 @@ internal static class UserCommand
             Replace(path, user, null);
             Console.WriteLine($"{user} was removed from {path}");
             return 0;
+        });
+        return command;
+    }
+
+    private static Command List()
+    {
+        var file = FileOption("Users file");
+        var command = new Command("list", "List the users, each with its kind of login and its permissions.") { file };
+        command.SetAction(parsed =>
+        {
+            try
+            {
+                foreach (
+                    var user in UsersFile.Read(parsed.GetValue(file)!).Values.OrderBy(static user => user.Name, StringComparer.Ordinal)
+                )
+                    Console.WriteLine(
+                        user with
+                        {
+                            Secret = user.Secret is UserLine.ByCertificate or UserLine.NoSecret ? user.Secret : "password",
+                        }
+                    );
+                return 0;
+            }
+            catch (QuorateConfigurationException wrong)
+            {
+                throw new CommandException(wrong.Message);
+            }
         });
         return command;
     }

@@ -1,4 +1,5 @@
 using System.CommandLine;
+using System.CommandLine.Parsing;
 using Quorate.Cli.Data;
 using Quorate.Commands;
 
@@ -42,6 +43,7 @@ internal static class LockCommand
         var options = new ClientCommandOptions(command, hasJson: false, hasGroup: true);
         command.SetAction(parsed =>
         {
+            RefuseUnknownOption(parsed, name, words);
             double? seconds = parsed.GetValue(wait);
             if (seconds is not (null or (>= 0 and <= MaxSeconds)))
                 throw new CommandException("--wait: must be a number of seconds");
@@ -65,6 +67,17 @@ internal static class LockCommand
             }
         });
         return command;
+    }
+
+    /// <summary>The parser takes an unknown option for the name or the command, and would then lock at the default address.</summary>
+    private static void RefuseUnknownOption(ParseResult parsed, Argument name, Argument words)
+    {
+        var beforeSeparator = parsed.Tokens.TakeWhile(static token => token.Type != TokenType.DoubleDash);
+        foreach (var first in new[] { name, words }.Select(argument => parsed.GetResult(argument)!.Tokens[0]))
+            if (first.Value is ['-', _, ..] && beforeSeparator.Contains(first, ReferenceEqualityComparer.Instance))
+                throw new CommandException(
+                    $"{ParseErrors.DescribeUnknown(parsed.CommandResult.Command, first.Value.Split('=')[0])} (see: quorate lock --help)"
+                );
     }
 
     private static async Task<int> RunAsync(QuorateClient client, QuorateLock wanted, double? seconds, string[] words, Interrupt interrupt)

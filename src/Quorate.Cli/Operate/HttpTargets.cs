@@ -29,7 +29,7 @@ internal sealed record HttpTargets(
 /// <summary>The options shared by commands that call a member's HTTP API.</summary>
 internal sealed class HttpCommandOptions
 {
-    private const int DefaultPort = 8080;
+    private const int DefaultPort = LocalMember.HttpPort;
 
     private readonly ServersOption _servers = new()
     {
@@ -72,7 +72,10 @@ internal sealed class HttpCommandOptions
         var settings = new HttpTargets([], [.. (parsed.GetValue(_header) ?? []).Select(Header)], tls ?? new());
         var shell = _servers.IsGiven(parsed) ? null : Shell;
         bool hasServers = shell is not null || _servers.IsGiven(parsed) || ServersOption.Variable is not null;
-        string? http = parsed.GetResult(_http) is { Implicit: false } || !hasServers ? parsed.GetValue(_http) : shell?.Http;
+        string? http =
+            parsed.GetResult(_http) is { Implicit: false } || !(hasServers || LocalMember.HasOnlyClientPort())
+                ? parsed.GetValue(_http)
+                : shell?.Http;
         if (http is not null)
             return settings with { Addresses = MemberHttpClient.Parse(http) };
         var cluster = shell?.Cluster ?? _servers.Parse(parsed, _tls);

@@ -105,6 +105,7 @@ internal static class ShellCommand
                 new System.CommandLine.Help.HelpOption(),
                 MapCommand.Create(),
                 CounterCommand.Create(),
+                VariableCommand.Create(),
                 LockCommand.Create(),
                 HolderCommand.Create(),
                 QueueCommand.Create(),

@@ -103,7 +103,7 @@ internal sealed class SimFailures(DirectoryInfo folder, double seconds, Cancella
         print(
             string.Create(
                 CultureInfo.InvariantCulture,
-                $"  shrunk in {shrunk.Tries} worlds{(shrunk.Whole ? "" : " (ended early)")}: {shrunk.Before.To(shrunk.After)}"
+                $"  shrunk in {shrunk.Tries} simulations{(shrunk.Whole ? "" : " (ended early)")}: {shrunk.Before.To(shrunk.After)}"
             )
         );
         print($"  as a scenario: ./quorate sim --scenario {Relative(scenario)}");
@@ -114,7 +114,8 @@ internal sealed class SimFailures(DirectoryInfo folder, double seconds, Cancella
                 string.Create(
                     CultureInfo.InvariantCulture,
                     $"shrinking seed {outcome.Seed}: "
-                        + $"{size.Faults} faults, {size.Clients} clients, {size.Turns} turns, {size.Micros / 1e6:0.00} s after {tries} worlds"
+                        + $"{size.Faults} faults, {size.Clients} clients, {size.Turns} turns, {size.Micros / 1e6:0.00} s "
+                        + $"after {tries} simulations"
                 )
             );
     }

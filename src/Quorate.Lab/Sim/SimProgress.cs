@@ -45,7 +45,7 @@ internal sealed class SimProgress(SimBatch batch)
         Console.WriteLine(
             string.Create(
                 CultureInfo.InvariantCulture,
-                $"{f.Worlds} worlds, {f.Broken} broken; {f.Faults:#,0} faults, {f.Operations:#,0} operations checked, {f.Undecided} histories undecided; {f.Micros / 1e6:#,0} simulated seconds in {f.Seconds:0.0} s; trace hash {f.Hash:x16}"
+                $"{f.Worlds} simulations, {f.Broken} failed; {f.Faults:#,0} faults, {f.Operations:#,0} operations checked, {f.Undecided} histories undecided; {f.Micros / 1e6:#,0} simulated seconds in {f.Seconds:0.0} s; trace hash {f.Hash:x16}"
             )
         );
         bool early = batch.Cancelled && f.Worlds < f.Wanted;
@@ -53,7 +53,7 @@ internal sealed class SimProgress(SimBatch batch)
             Console.WriteLine(
                 string.Create(
                     CultureInfo.InvariantCulture,
-                    $"stopped early: {f.Wanted - f.Worlds:#,0} of {f.Wanted:#,0} worlds were not run"
+                    $"stopped early: {f.Wanted - f.Worlds:#,0} of {f.Wanted:#,0} simulations were not run"
                 )
             );
         return f.Broken > 0 ? 1
@@ -76,7 +76,7 @@ internal sealed class SimProgress(SimBatch batch)
             Console.Error.WriteLine(
                 string.Create(
                     CultureInfo.InvariantCulture,
-                    $"{f.Seconds:0} s: {f.Worlds:#,0} of {f.Wanted:#,0} worlds, {f.Broken} broken, {f.Micros / 1e6:#,0} simulated seconds, {f.Operations:#,0} operations, {f.Faults:#,0} faults{(f.Doing.Length > 0 ? "; " + f.Doing : "")}"
+                    $"{f.Seconds:0} s: {f.Worlds:#,0} of {f.Wanted:#,0} simulations, {f.Broken} failed, {f.Micros / 1e6:#,0} simulated seconds, {f.Operations:#,0} operations, {f.Faults:#,0} faults{(f.Doing.Length > 0 ? "; " + f.Doing : "")}"
                 )
             );
         }
@@ -99,7 +99,7 @@ internal sealed class SimProgress(SimBatch batch)
             new Markup(
                 string.Create(
                     CultureInfo.InvariantCulture,
-                    $"[green]{new string('━', full)}[/][grey]{new string('━', BarWidth - full)}[/] {f.Worlds:#,0} of {f.Wanted:#,0} worlds, {(f.Broken == 0 ? "none broken" : $"[red]{f.Broken} broken[/]")}, {Span(left)} left"
+                    $"[green]{new string('━', full)}[/][grey]{new string('━', BarWidth - full)}[/] {f.Worlds:#,0} of {f.Wanted:#,0} simulations, {(f.Broken == 0 ? "none failed" : $"[red]{f.Broken} failed[/]")}, {Span(left)} left"
                 )
             ),
             new Markup(

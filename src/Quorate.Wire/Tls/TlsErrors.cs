@@ -16,6 +16,9 @@ internal static class TlsErrors
         "if the peer has no secret, a client needs tls=false instead of clientKey or QUORATE_SECRET, and a member needs openPorts";
     public const string HandshakeTimeout = "the peer did not finish the handshake in time";
 
+    /// <summary>The name of the authority that instances derive from a clusterSecret.</summary>
+    public const string SecretAuthority = "CN=Quorate cluster secret";
+
     private const string NotTrusted = "the peer refuses the local certificate: it may not trust the issuing CA";
 
     /// <summary>Maps fragments of the TLS libraries' messages, which are never localized, to explanations.</summary>
@@ -49,6 +52,8 @@ internal static class TlsErrors
         if ((found & X509ChainStatusFlags.NotValidForUsage) != 0)
             return "the peer's certificate is not valid for this use: "
                 + $"its extended key usage needs {(host is "" ? "clientAuth" : "serverAuth")}";
+        if ((found & Foreign) != 0 && certificate.Issuer == SecretAuthority)
+            return "the peer has another clusterSecret or clusterName: use the same values at every instance";
         if ((found & Foreign) != 0)
             return $"the peer's certificate was issued by an untrusted CA: {certificate.Issuer}";
         if ((found & X509ChainStatusFlags.NotTimeValid) != 0)

@@ -39,7 +39,7 @@ internal static class SecretIdentity
         using var key = Endorsements.KeyOf(
             Rfc2898DeriveBytes.Pbkdf2(secret, salt, ClusterSecretIterations, HashAlgorithmName.SHA256, Endorsements.SeedBytes)
         );
-        var request = new CertificateRequest("CN=Quorate cluster secret", key, HashAlgorithmName.SHA256);
+        var request = new CertificateRequest(TlsErrors.SecretAuthority, key, HashAlgorithmName.SHA256);
         request.CertificateExtensions.Add(X509BasicConstraintsExtension.CreateForCertificateAuthority());
         return request.CreateSelfSigned(Endorsements.NotBefore, Endorsements.NotAfter);
     }

@@ -23,7 +23,11 @@ public sealed class OutageViewTests : IDisposable
         await tab.CheckAppearanceAsync("manual");
         await tab.Main.GetByRole(AriaRole.Link, new() { Name = "Manual", Exact = true }).ClickAsync();
         await tab.Main.Locator("a[href*='start/service.md']").First.ClickAsync();
-        await Expect(tab.Main.Locator("pre").Nth(2)).ToContainTextAsync("Services.Configure<Billing>(");
+        await Expect(tab.Main.Locator("pre").Nth(2)).ToContainTextAsync("Services.AddOptions<Billing>(");
+        await tab.Field("Search the manual").FillAsync("SettingsHistory validation");
+        await tab.Field("Search the manual").PressAsync("Enter");
+        await tab.Main.Locator("a[href*='section=validation']").ClickAsync();
+        await Expect(tab.Main.GetByRole(AriaRole.Heading, new() { Name = "Validation" })).ToBeInViewportAsync();
 
         await tab.Page.SetViewportSizeAsync(375, 800);
         await tab.Page.GotoAsync(_cluster.Url() + "#/groups?group=shop");

@@ -16,7 +16,7 @@ public sealed class OverviewTests
         await cluster.StartAsync("groups=carts=3:raft:replicas=1", "memoryBudget=67108864");
         await using var tab = await ConsoleTab.OpenAsync(cluster.Url());
         await Matches(tab.Row("carts"), "Serving");
-        await Matches(tab.Field("Memory of this member"), "of the 64 MiB budget");
+        await Matches(tab.Field("Data in this member"), "of the 64 MiB budget");
         cluster.Kill(2);
         const string outage = "of 3 partitions of group carts (is|are) unavailable";
         await Matches(Health(tab, "error"), $@"^\d {outage}\. Follow the steps below\.$");

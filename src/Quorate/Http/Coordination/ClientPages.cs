@@ -1,5 +1,4 @@
 using System.Buffers.Binary;
-using System.Net;
 using Quorate.Client;
 using Quorate.Http.Data;
 using Quorate.Http.Responses;
@@ -83,10 +82,7 @@ internal static class ClientPages
 
     /// <summary>Recognizes a member's HTTP client by its name. Any client can choose that name, so a search ignores this rule.</summary>
     private static bool SeemsIdleHttp(QuorateSessionInfo session) =>
-        session.Resources.Count == 0
-        && session.ClientName.Split(' ') is ["HTTP", "of", var address]
-        && IPEndPoint.TryParse(address, out var endpoint)
-        && endpoint.Port != 0;
+        session.Resources.Count == 0 && HttpClientNames.Matches(session.ClientName);
 
     private static bool Matches(QuorateSessionInfo session, TextSearch search) =>
         new[] { session.Id, session.ClientName, session.Application, session.User, session.Address, session.Protocol }.Any(search.Matches);

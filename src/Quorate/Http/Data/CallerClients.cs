@@ -59,7 +59,7 @@ internal sealed class CallerClients(QuorateMember member, ClientRoute route) : I
         var options = new QuorateClientOptions
         {
             ConnectionString = Route.Addresses,
-            ClientName = "HTTP of " + own,
+            ClientName = HttpClientNames.Of(own),
             Application = "HTTP API on " + Environment.MachineName,
             WrapNetwork = member.NetworkWrapper,
             IsHidden = true,

@@ -38,7 +38,7 @@ internal sealed record RecordedChangeJson(
             VersionOf(change.Version),
             TimeOf(change.Time),
             IfAny(change.User),
-            IfAny(change.ClientName),
+            IfAny(HttpClientNames.AsAuthor(change.ClientName)),
             IfAny(change.Application),
             IfAny(change.ProcessId),
             RecordedValueJson.Of(change.Before, isBase64),

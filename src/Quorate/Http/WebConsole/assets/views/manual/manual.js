@@ -1,12 +1,14 @@
 import { h } from 'preact';
 import { useLayoutEffect } from 'preact/hooks';
 import { usePoll } from '../../lib/poll.js';
-import { href } from '../../lib/route.js';
+import { href, setParams } from '../../lib/route.js';
 import { loaded } from '../../ui/feedback.js';
+import { SearchBox } from '../../ui/controls.js';
 import { readPage, renderPage } from './markdown.js';
+import { SearchResults } from './search.js';
 
 /** Shows a page of the manual that the member carries. @param {import('../../lib/types.js').ViewProps} props */
-export function Manual({ params: { path = 'README.md', section } }) {
+export function Manual({ params: { path = 'README.md', section, search } }) {
   const poll = usePoll(async signal => ({ tokens: await readPage(path, signal), refreshSeconds: 3600 }), [path]);
   useLayoutEffect(() => {
     if (!poll.data) return;
@@ -16,5 +18,6 @@ export function Manual({ params: { path = 'README.md', section } }) {
   }, [!poll.data, path, section]);
   return loaded(poll, ({ tokens }) => h('article', { class: 'card manual' },
     path !== 'README.md' && h('nav', { class: 'trail', 'aria-label': 'Breadcrumbs' }, h('a', { href: href('manual') }, 'Manual')),
-    renderPage(tokens, path)));
+    h(SearchBox, { label: 'Search the manual', value: search, onSearch: text => setParams({ search: text, section: undefined }) }),
+    search ? h(SearchResults, { search }) : renderPage(tokens, path)));
 }

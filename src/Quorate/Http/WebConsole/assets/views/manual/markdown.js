@@ -7,7 +7,7 @@ import { href } from '../../lib/route.js';
 /** @import { MarkedToken, Token } from 'marked' */
 
 /** Matches the pages that Quorate.csproj embeds. */
-const embedded = /^(README|(start|build|run|zookeeper|reference)(\/[a-z-]+)+)\.md$/;
+export const embedded = /^(README|(start|build|run|zookeeper|reference)(\/[a-z-]+)+)\.md$/;
 
 /** Returns the link to a page of the manual. @param {string} target A path such as run/backup.md#restore. */
 export function manualHref(target) {
@@ -59,4 +59,4 @@ function linkTo(to, path, content) {
 }
 
 /** Derives the anchor of a heading as GitHub does. @param {string} text */
-const slugOf = text => text.toLowerCase().replace(/[^\p{L}\p{N} _-]/gu, '').replaceAll(' ', '-');
+export const slugOf = text => text.toLowerCase().replace(/[^\p{L}\p{N} _-]/gu, '').replaceAll(' ', '-');

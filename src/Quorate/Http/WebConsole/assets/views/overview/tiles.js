@@ -45,8 +45,8 @@ function Tolerance({ status, report: { mayFail, hasQuorum } }) {
 function Memory({ status, report }) {
   const { memoryBytes: used, memoryBudget: budget, memoryLevel = 'normal' } = report.members.find(({ id }) => id === status.id) ?? {};
   const share = used && budget ? used / budget : 0;
-  const note = budget ? `Data: ${share < 0.01 ? '<1' : Math.round(share * 100)}% of the ${bytes(budget)} budget` : 'Not measured';
-  return h(Tile, { title: 'Memory of this member', value: bytes(used), tone: memoryTones[memoryLevel], note }, h(Bar, { share }));
+  const note = budget ? `${share < 0.01 ? '<1' : Math.round(share * 100)}% of the ${bytes(budget)} budget` : 'Not measured';
+  return h(Tile, { title: 'Data in this member', value: bytes(used), tone: memoryTones[memoryLevel], note }, h(Bar, { share }));
 }
 
 /** @param {Props} props */

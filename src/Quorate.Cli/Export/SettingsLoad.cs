@@ -1,0 +1,60 @@
+using System.Text.Json;
+using Microsoft.Extensions.Configuration;
+using Quorate.Commands;
+
+namespace Quorate.Cli.Export;
+
+/// <summary>Loads an appsettings.json into a map, with one entry for each setting. One transaction writes all of them.</summary>
+internal sealed class SettingsLoad(QuorateMap<string, byte[]> map, QuorateClient client, Stream file, ExistingData existing) : ILoad
+{
+    /// <summary>An application needs these sections before it can read the map, and they contain credentials.</summary>
+    private static readonly string[] s_localSections = ["Quorate", "ConnectionStrings"];
+
+    private readonly Dictionary<string, string> _settings = new(StringComparer.OrdinalIgnoreCase);
+    private string[] _obsolete = [];
+
+    public List<string> Warnings { get; } = [];
+
+    public int Count => _settings.Count;
+
+    public async Task CheckAsync()
+    {
+        foreach (var section in Parse().GetChildren())
+        {
+            if (s_localSections.Contains(section.Key, StringComparer.OrdinalIgnoreCase))
+                Warnings.Add($"the section {section.Key} is not loaded: keep it in each instance's own configuration");
+            else
+                foreach (var (key, value) in section.AsEnumerable().Where(static setting => setting.Value is not null))
+                    _settings[key] = value!;
+        }
+        string[] stored = await map.ReadAllAsync().Select(static entry => entry.Key).ToArrayAsync();
+        if (stored.Length > 0 && existing is not (ExistingData.Merge or ExistingData.Replace))
+            throw new CommandException($"the map \"{map.Name}\" is not empty. {LoadCommand.ExistingDataAdvice}", 1);
+        // A key that differs only in case could override the loaded one.
+        _obsolete = [.. stored.Except(_settings.Keys).Where(key => existing == ExistingData.Replace || _settings.ContainsKey(key))];
+    }
+
+    public Task WriteAsync() =>
+        client.TransactAsync(
+            (transaction, _) =>
+            {
+                foreach (string key in _obsolete)
+                    transaction.Remove(map, key);
+                foreach (var (key, value) in _settings)
+                    transaction.Set(map, key, [(byte)'"', .. JsonEncodedText.Encode(value).EncodedUtf8Bytes, (byte)'"']);
+                return Task.CompletedTask;
+            }
+        );
+
+    private IConfigurationRoot Parse()
+    {
+        try
+        {
+            return new ConfigurationBuilder().AddJsonStream(file).Build();
+        }
+        catch (Exception invalid) when (invalid is JsonException or FormatException)
+        {
+            throw new CommandException($"the file is not valid as an appsettings.json: {invalid.Message}");
+        }
+    }
+}
