@@ -57,7 +57,7 @@ public sealed partial class DemoTests : IDisposable
         using (var dev = StartFilled("--nodes", "1", "--set", "maxSessionTimeout=4s"))
         {
             await Wait.UntilAsync(async () => await deadLetters.CountAsync(Token) >= 3);
-            await Wait.UntilAsync(() => TestedCommand.Run("jobs", "list", "--servers", Server).Output.Contains("expire-carts"));
+            await Wait.UntilAsync(() => TestedCommand.Run("jobs", "--servers", Server).Output.Contains("expire-carts"));
             await settings.SetAsync("orders-per-second", "many", Token);
             await client.GetGroup("shop").GetMap<string, byte[]>("orders").DeleteAsync(Token);
             var holder = await client.GetLock("sales-report").GetHolderAsync(Token);

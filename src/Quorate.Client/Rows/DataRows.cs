@@ -40,7 +40,13 @@ internal sealed class DataRows(PartitionClient client, PrimitiveKind kind, strin
 
     private FenceRegistration? Fence { get; set; }
 
-    public override string ToString() => kind == PrimitiveKind.Inventory ? "the list of primitives" : $"the {kind} \"{name}\"";
+    public override string ToString() =>
+        kind switch
+        {
+            PrimitiveKind.Inventory => "the list of primitives",
+            PrimitiveKind.Own => $"the custom primitive \"{name}\"",
+            _ => $"the {kind} \"{name}\"",
+        };
 
     /// <summary>Gets an operation's name in traces and metrics.</summary>
     public string OperationName(string operation) =>
