@@ -218,6 +218,41 @@ public sealed class MapEditingTests(MapCluster cluster) : IClassFixture<MapClust
         await Expect(tab.Main).ToContainTextAsync("Never");
     }
 
+    [NeedsFact(Needs.Chromium)]
+    public async Task A_time_to_live_is_changed_or_removed_only_for_the_version_that_was_shown()
+    {
+        var map = cluster.Client.GetMap<string, int>("seats");
+        await map.SetAsync("a1", 1, TimeSpan.FromHours(1));
+        await using var tab = await cluster.OpenAsync("name=seats&key=a1");
+        await tab.Field("Value").FillAsync("2");
+        await tab.Field("Save as permanent").CheckAsync();
+        await tab.CheckAppearanceAsync("maps-expiry");
+        await SaveAsync(tab);
+        await Expect(tab.Main).ToContainTextAsync("Never");
+
+        await tab.Button("Change expiry").ClickAsync();
+        await ApplyAsync("soon");
+        await Expect(tab.Dialog).ToContainTextAsync("must be a duration");
+        await ApplyAsync("2h");
+        await Expect(tab.Main).ToContainTextAsync("In about");
+        await tab.Button("Change expiry").ClickAsync();
+        await Expect(tab.Field("Time to live")).ToHaveValueAsync("7200s");
+        await ApplyAsync("");
+        await Expect(tab.Main).ToContainTextAsync("Never");
+
+        await tab.Button("Change expiry").ClickAsync();
+        await map.SetAsync("a1", 3);
+        await ApplyAsync("1h");
+        await Expect(tab.Dialog).ToContainTextAsync("expired or changed");
+        Assert.Equal(new(null, null), await map.GetTimeToLiveAsync("a1"));
+
+        async Task ApplyAsync(string time)
+        {
+            await tab.Field("Time to live").FillAsync(time);
+            await tab.ChooseAsync("Apply");
+        }
+    }
+
     /// <summary>Makes the page process the response to a save late, as it does on a busy machine.</summary>
     private const string DelaySaveResponses = """
         () => {

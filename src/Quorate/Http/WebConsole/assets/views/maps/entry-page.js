@@ -10,6 +10,7 @@ import { Card, Facts, Name, PageHeader } from '../../ui/layout.js';
 import { fromBase64 } from '../../values/bytes.js';
 import { VersionedEditor } from '../../values/versioned.js';
 import { confirmDelete } from './actions.js';
+import { ExpiryDialog } from './expiry.js';
 import { BYTES_PER_SECOND, readEntry, writeEntry } from './requests.js';
 
 /** @import { Entry, EntryId } from './requests.js' */
@@ -37,10 +38,12 @@ export function EntryPage({ id, trail }) {
 
 /** @param {{id: EntryId, entry: LoadedEntry | null}} props */
 function EntryDetails({ id, entry }) {
-  const [mayDetach, setMayDetach] = useState(false);
+  const [mayDetach, setMayDetach] = useState(false), [isPermanent, setPermanent] = useState(false);
+  const [expiring, setExpiring] = useState(/** @type {Entry | null} */ (null));
   /** @type {import('../../values/versioned.js').Save} */
   const save = async (value, version) => {
-    const saved = await writeEntry(id, value, version);
+    const saved = await writeEntry(id, value, version, isPermanent || mayDetach ? 'none' : undefined);
+    setPermanent(false);
     setMayDetach(false);
     return saved;
   };
@@ -55,8 +58,13 @@ function EntryDetails({ id, entry }) {
         h('input', { type: 'checkbox', checked: mayDetach, onChange: () => setMayDetach(!mayDetach) }), ' Edit it and make it permanent')),
     h(Card, { key: 'editor' }, h(VersionedEditor, {
       current: entry, save, noun: 'entry', fileName: id.key || 'value', readOnly: entry?.ephemeral && !mayDetach,
-      actions: h(Button, { kind: 'danger', disabled: !entry, onClick: onDelete }, 'Delete'),
-    })));
+      actions: h(Fragment, null,
+        Boolean(entry?.ttlMs) && h('label', null,
+          h('input', { type: 'checkbox', checked: isPermanent, onChange: () => setPermanent(!isPermanent) }), ' Save as permanent'),
+        h(Button, { disabled: !entry, onClick: () => setExpiring(entry) }, 'Change expiry'),
+        h(Button, { kind: 'danger', disabled: !entry, onClick: onDelete }, 'Delete')),
+    })),
+    expiring && h(ExpiryDialog, { key: 'expiry', id, entry: expiring, onClose: () => setExpiring(null) }));
 }
 
 /** @param {Entry} entry */

@@ -59,5 +59,9 @@ export const writeEntry = async (id, bytes, version, ttl) => (await requestJson(
   headers: version === null ? { 'If-None-Match': '*' } : { 'If-Match': `"${version}"` },
 })).version;
 
+/** @param {EntryId} id @param {string} version @param {string} ttl A duration, or "none". */
+export const setTimeToLive = (id, version, ttl) =>
+  request('api/entries/', { method: 'PUT', query: { ...id, ttl }, headers: { 'If-Match': `"${version}"` } });
+
 /** @param {EntryId} id @param {string} version */
 export const deleteEntry = (id, version) => request('api/maps/', { method: 'DELETE', query: id, headers: { 'If-Match': `"${version}"` } });
