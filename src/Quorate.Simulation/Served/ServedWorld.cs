@@ -137,6 +137,9 @@ internal sealed class ServedWorld : IMemberWorld
 
     public DataChecker Data { get; } = new();
 
+    /// <summary>Whether clients also make writes that keep a time to live.</summary>
+    public bool KeepsTtls { get; init; }
+
     public WorkChecker Work { get; } = new();
 
     public LockStats Stats { get; } = new();

@@ -24,6 +24,7 @@ internal sealed class DataChecker
     public DataStats Stats { get; } = new();
     public InterestObserver Interests { get; } = new();
     public int Operations => _asked.Count;
+    public int KeptTtls { get; private set; }
 
     public void Asked(SimDataOperation asked)
     {
@@ -43,7 +44,7 @@ internal sealed class DataChecker
         if (value == 0)
             Gone(row, before, micros);
         else
-            Written(row, version, value);
+            Written(row, version, value, before);
     }
 
     /// <summary>Records that a client has sent a fence mark for this grant.</summary>
@@ -84,6 +85,18 @@ internal sealed class DataChecker
             );
         else if (asked is { Value: not 0, Version: 0 })
             throw new BreachException("NothingAcknowledgedLost", $"{asked} was acknowledged but had no effect");
+        else
+            CheckKeptTtl(asked);
+    }
+
+    /// <summary>Checks a report of a kept time to live. A report may be missing, because faults can delay its rules level.</summary>
+    private void CheckKeptTtl(SimDataOperation asked)
+    {
+        if (asked.Seen == 0)
+            return;
+        if (asked is not { KeepsTtl: true, TtlMillis: > 0 })
+            throw new BreachException("AnswersFit", $"{asked} reports a time to live that it has not kept");
+        KeptTtls++;
     }
 
     /// <summary>Checks a read against the state at <paramref name="zxid"/>, the version that it must reflect.</summary>
@@ -118,7 +131,7 @@ internal sealed class DataChecker
                 throw new BreachException("SessionsEnd", $"{_writes[value]} outlived its owner or its time to live");
     }
 
-    private void Written(int row, long version, long value)
+    private void Written(int row, long version, long value, RowState before)
     {
         if (!_writes.TryGetValue(value, out var write) || write.Row != row)
             throw new BreachException("ExactlyOnce", $"row {row} is {value} at 0x{version:x}, but no client wrote that value to it");
@@ -127,6 +140,8 @@ internal sealed class DataChecker
         if (write.Outcome is DataOutcome.Never or DataOutcome.No)
             throw new BreachException("ExactlyOnce", $"{write} was refused but took effect");
         write.Version = version;
+        if (write.KeepsTtl)
+            write.TtlMillis = before.Value == 0 ? 0 : _writes[before.Value].TtlMillis;
         int line = DataRows.LockOf(row);
         if (line >= 0 && write.Token < _marked[line])
             throw new BreachException("Fencing", $"{write} took effect after 0x{_marked[line]:x} was marked");

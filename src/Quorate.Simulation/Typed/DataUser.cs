@@ -158,6 +158,8 @@ internal sealed class DataUser(ServedWorld world, TypedClient client, ulong seed
     {
         int row = DataRows.Plain + (int)_prng.Below(DataRows.Expiring);
         long ttl = _prng.Chance(0.5) ? _prng.Between(50, 2_000) : 0;
+        if (world.KeepsTtls && _prng.Chance(0.4))
+            ttl = DataChange.KeepTtl;
         return New(row, world.NextValue(), isOwned: _prng.Chance(0.5), ttlMillis: ttl);
     }
 
@@ -234,6 +236,7 @@ internal sealed class DataUser(ServedWorld world, TypedClient client, ulong seed
             ExpectedVersion = expectedVersion,
             IsOwned = isOwned,
             TtlMillis = ttlMillis,
+            KeepsTtl = ttlMillis == DataChange.KeepTtl,
             Token = token,
             IsRead = isRead,
             IsFinal = _finishing,

@@ -35,7 +35,11 @@ internal sealed class SimDataOperation
     public bool IsFinal { get; init; }
 
     public bool IsOwned { get; init; }
-    public long TtlMillis { get; init; }
+
+    /// <summary>The time to live. If the write keeps the existing one, the checker sets this when the write takes effect.</summary>
+    public long TtlMillis { get; set; }
+
+    public bool KeepsTtl { get; init; }
 
     /// <summary>The fencing token, or 0 for none.</summary>
     public long Token { get; init; }

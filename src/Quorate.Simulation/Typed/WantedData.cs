@@ -93,7 +93,7 @@ internal sealed class SimChangeRequest(ServedWorld world, TypedClient client, Da
             Version = one.ExpectedVersion,
             Key = DataRows.KeyOf(one.Row),
             Value = one.Value == 0 ? [] : DataRows.Bytes(one.Value),
-            TtlMillis = one.TtlMillis,
+            TtlMillis = one.KeepsTtl ? DataChange.KeepTtl : one.TtlMillis,
             IsOwned = one.IsOwned,
         };
 
