@@ -121,6 +121,7 @@ internal static class Examples
             "quorate map history purge" => ["quorate map history purge settings password --yes"],
             "quorate map history disable" => ["quorate map history disable settings"],
             "quorate map undo" => ["quorate map undo settings color", "quorate map undo settings color --change 4294967310"],
+            "quorate map ttl" => ["quorate map ttl seats a1", "quorate map ttl seats a1 --set none --if-version 4294967310"],
             "quorate map remove" => ["quorate map remove settings color"],
             "quorate map list" => ["quorate map list settings", "quorate map list settings --prefix eu/ --json"],
             "quorate map watch" =>
