@@ -34,7 +34,7 @@ public class GrantTests
 
     [Theory]
     [InlineData("", "Throws(async () => await mutex.AcquireAsync());")]
-    [InlineData("", "try { await mutex.AcquireAsync(); throw new Exception(); } catch (QuorateException) { }")]
+    [InlineData("", "try { await mutex.AcquireAsync(); throw new Exception(); } catch (QuorateException e) { Use(e); }")]
     [InlineData("", "Use(await mutex.TryAcquireAsync(timeout) is null);")]
     [InlineData("", "if (await mutex.TryAcquireAsync(timeout) is not null) throw new Exception();")]
     [InlineData("", "await mutex.Received().AcquireAsync();")]
