@@ -15,6 +15,8 @@ internal sealed class QuorateCache(BlockingMap map, long? sizeLimit, TimeSpan ti
     private readonly RecentRenewals _renewals = new();
     private readonly TagReads _tagReads = new(timeout);
 
+    private DateTimeOffset Now => map.TestTime ?? DateTimeOffset.UtcNow;
+
     public byte[]? Get(string key) => Blocking.Run(() => ReadAsync(key, null, isArray: true, default));
 
     public Task<byte[]?> GetAsync(string key, CancellationToken token = default) =>
@@ -75,14 +77,14 @@ internal sealed class QuorateCache(BlockingMap map, long? sizeLimit, TimeSpan ti
             ?? throw new QuorateException(
                 $"Cannot read the entry \"{key}\" of {map}: it is not a cache entry. Use a separate map for the cache."
             );
-        bool isOver = expiry.IsExpired(DateTimeOffset.UtcNow, out long left);
+        bool isOver = expiry.IsExpired(Now, out long left);
         if (!isOver)
             into?.Write(value);
         byte[] array = isArray ? value.ToArray() : [];
         found.Recycle();
         if (isOver)
             return null;
-        if (expiry.SlidingMillis > 0 && _renewals.IsDue(key, expiry.GraceMillis))
+        if (expiry.SlidingMillis > 0 && (map.TestTime is not null || _renewals.IsDue(key, expiry.GraceMillis)))
         {
             long askedAt = ClientClock.Micros();
             await map.ExpireAfterAsync(key, version, left, cancellationToken).ConfigureAwait(false);
@@ -99,7 +101,7 @@ internal sealed class QuorateCache(BlockingMap map, long? sizeLimit, TimeSpan ti
     )
     {
         ArgumentNullException.ThrowIfNull(options);
-        var expiry = CacheExpiration.Of(options, DateTimeOffset.UtcNow, out long left);
+        var expiry = CacheExpiration.Of(options, Now, out long left);
         long askedAt = ClientClock.Micros();
         for (bool isStored = false; !isStored; )
         {

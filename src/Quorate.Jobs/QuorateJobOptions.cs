@@ -22,7 +22,7 @@ public sealed class QuorateJobOptions
     public int MaxAttempts { get; set; } = 5;
 
     /// <summary>Gets or sets the delay before the second attempt. It doubles for each further one. The default is 5 seconds.</summary>
-    /// <remarks>The cluster measures this delay, so a fake <see cref="TimeProvider"/> does not shorten it.</remarks>
+    /// <remarks>The cluster measures this delay, so a fake <see cref="TimeProvider"/> drives it only in an in-memory cluster.</remarks>
     public TimeSpan RetryDelay { get; set; } = TimeSpan.FromSeconds(5);
 
     /// <summary>Gets or sets the time, up to 30 days, after which an attempt is canceled and fails. By default, there is no limit.</summary>

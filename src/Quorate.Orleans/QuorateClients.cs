@@ -1,6 +1,7 @@
 using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
+using Microsoft.Extensions.Options;
 using Orleans.Configuration;
 
 namespace Quorate.Orleans;
@@ -51,6 +52,8 @@ internal sealed class QuorateClients(IServiceProvider services) : IDisposable
             ConnectionString = connectionString,
             LoggerFactory = services.GetService<ILoggerFactory>(),
         };
+        foreach (var step in services.GetServices<IPostConfigureOptions<QuorateClientOptions>>())
+            step.PostConfigure(typeof(QuorateClients).FullName, options); // UseQuorateInMemory redirects all clients
         lock (_created)
             return _created.TryGetValue(connectionString, out var client)
                 ? client

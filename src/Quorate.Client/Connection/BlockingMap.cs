@@ -31,6 +31,9 @@ internal sealed class BlockingMap
             .FailingFast(timeout);
     }
 
+    /// <inheritdoc cref="IClientTestClock.Now"/>
+    public DateTimeOffset? TestTime => _rows.Client.TestClock?.Now;
+
     /// <summary>Begins a call whose bytes start with the key. What is written after it is the value.</summary>
     public DataCall Begin(string key, out int keyLength)
     {

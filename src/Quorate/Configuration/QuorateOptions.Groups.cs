@@ -69,7 +69,7 @@ public sealed partial class QuorateOptions
     internal IReadOnlyList<ConfiguredGroup> WantedGroups() =>
         [.. SettingValues.SplitList(Groups).Select(part => Parse(part, out _)).OfType<ConfiguredGroup>()];
 
-    private string? CheckGroups()
+    internal string? CheckGroups()
     {
         var names = new HashSet<string>(StringComparer.OrdinalIgnoreCase);
         string before = "";

@@ -17,6 +17,9 @@ internal abstract class CustomKind(string name)
         return new CustomKind<TRequest, TAnswer>(kind, primitive);
     }
 
+    /// <summary>Creates the registration of a copy of the primitive, for one member of a test cluster.</summary>
+    public abstract CustomKind Copy();
+
     /// <summary>Creates the function for one member.</summary>
     public abstract CustomFunction Function();
 
@@ -34,6 +37,8 @@ internal abstract class CustomKind(string name)
 /// <summary>Adapts a typed custom primitive to the row store: serializes requests and responses, and enforces the time limit.</summary>
 internal sealed class CustomKind<TRequest, TAnswer>(string name, CustomPrimitive<TRequest, TAnswer> primitive) : CustomKind(name)
 {
+    public override CustomKind Copy() => Of(Name, ObjectCopy.Of(primitive));
+
     public override CustomFunction Function()
     {
         CustomValues.Prepare<TRequest, TAnswer>();

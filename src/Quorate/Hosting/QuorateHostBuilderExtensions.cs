@@ -65,7 +65,8 @@ public static class QuorateHostBuilderExtensions
         var gate = provider.GetRequiredService<SettingsGate>();
         gate.MemberEnded = member.Ended;
         gate.StartupTimeout = provider.GetRequiredService<IOptions<HostOptions>>().Value.StartupTimeout;
-        if (member.Options is not { IsAlone: true, StorageLevel: QuorateStorageLevel.Memory }) // such a member starts with an empty map
+        bool startsEmpty = member.TestClock is not null || member.Options is { IsAlone: true, StorageLevel: QuorateStorageLevel.Memory };
+        if (!startsEmpty)
             gate.RepairTime = s_repairTime;
         if (!waits)
             gate.Validate(settings);

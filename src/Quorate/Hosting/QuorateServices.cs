@@ -39,6 +39,7 @@ public static class QuorateServices
     /// <summary>Registers the services that start and stop the member, its metrics, its client and its health checks.</summary>
     internal static IServiceCollection AddHosting(IServiceCollection services)
     {
+        Testing.TestApplication.ThrowIfRegistered(services);
         services.AddMetrics();
         services.TryAddSingleton<LoneMemberCheck>();
         services.TryAddSingleton(provider => new QuorateMetrics(

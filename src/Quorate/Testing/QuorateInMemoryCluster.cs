@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using Quorate.Client;
 using Quorate.Shell;
 using Quorate.Testing;
@@ -12,18 +13,33 @@ namespace Quorate;
 /// </remarks>
 public sealed class QuorateInMemoryCluster : IAsyncDisposable
 {
-    private readonly TestTopology _topology = new();
+    private const int MaxAttempts = 10;
+    private const string AnyPort = "127.0.0.1:0";
+
+    private readonly TestTopology _topology;
     private readonly QuorateMember[] _members;
-
     private readonly QuorateInMemoryOptions _options;
+    private readonly ConcurrentQueue<QuorateClient> _ownedClients = [];
 
-    private QuorateInMemoryCluster(int members, QuorateInMemoryOptions options)
+    private QuorateInMemoryCluster(int members, QuorateInMemoryOptions options, bool hasSockets)
     {
         _options = options;
+        _topology = new TestTopology(hasSockets);
+        Members = new TestMembers(options, members);
+        Groups = new TestGroups(this);
         _members = new QuorateMember[members];
         for (int id = 1; id <= members; id++)
-            _members[id - 1] = CreateMember(id, "127.0.0.1:0");
+            _members[id - 1] = CreateMember(id, AnyPort);
     }
+
+    internal TestMembers Members { get; }
+
+    internal TestGroups Groups { get; }
+
+    internal QuorateMember FirstMember => _members[0];
+
+    /// <summary>Gets or sets the run of <see cref="QuorateInMemory.RunWithFaultsAsync"/> to which the cluster belongs.</summary>
+    internal FaultRun? Faults { get; set; }
 
     /// <summary>Starts a cluster, and waits until all of its members accept clients.</summary>
     public static Task<QuorateInMemoryCluster> StartAsync(int members = 3, CancellationToken cancellationToken = default) =>
@@ -42,9 +58,20 @@ public sealed class QuorateInMemoryCluster : IAsyncDisposable
         ArgumentOutOfRangeException.ThrowIfGreaterThan(members, Kernel.Limits.MaxVoters);
         var options = new QuorateInMemoryOptions();
         configure(options);
-        var cluster = new QuorateInMemoryCluster(members, options);
+        return await StartAsync(options, members, hasSockets: true, cancellationToken).ConfigureAwait(false);
+    }
+
+    internal static async Task<QuorateInMemoryCluster> StartAsync(
+        QuorateInMemoryOptions options,
+        int members,
+        bool hasSockets,
+        CancellationToken cancellationToken
+    )
+    {
+        var cluster = new QuorateInMemoryCluster(members, options, hasSockets);
         try
         {
+            cluster.Members.UseTime(options.TimeProvider);
             foreach (var member in cluster._members)
                 member.Start();
             var serving = cluster._members.Select(static member => member.Serving);
@@ -77,15 +104,91 @@ public sealed class QuorateInMemoryCluster : IAsyncDisposable
     /// The simulated machine on which the client runs. Pass a member's ID to use that member's machine, or any other number to use a
     /// separate machine.
     /// </param>
-    /// <param name="configure">Changes the client's options. The session timeout is one second by default.</param>
+    /// <param name="configure">
+    /// Changes the client's options. The session timeout is one second by default, and ten in a run with faults.
+    /// </param>
     /// <returns>The client.</returns>
     public QuorateClient Connect(int machine = 0, Action<QuorateClientOptions>? configure = null)
     {
-        var options = _options.Configure(new() { SessionTimeout = TimeSpan.FromSeconds(1) });
+        var options = _options.Configure(Faults is null ? new() { SessionTimeout = TimeSpan.FromSeconds(1) } : new());
         configure?.Invoke(options);
-        options.ConnectionString = string.Join(',', _members.Select(static member => member.ZooKeeper));
-        options.WrapNetwork = (network, post) => _topology.Join(machine, network, post);
-        return new ConnectedClient(ConnectionString.Apply(options));
+        var client = QuorateClient.Create(Redirect(options, machine, hasFaults: true));
+        if (Faults is not null)
+            _ownedClients.Enqueue(client);
+        return client;
+    }
+
+    /// <summary>
+    /// Creates a client that <see cref="QuorateInMemory.RunWithFaultsAsync"/> leaves alone, to prepare and check the test's data. It is
+    /// disposed with the cluster.
+    /// </summary>
+    public QuorateClient ConnectWithoutFaults()
+    {
+        var client = QuorateClient.Create(Redirect(_options.Configure(new()), machine: 0, hasFaults: false));
+        _ownedClients.Enqueue(client);
+        return client;
+    }
+
+    /// <summary>Calls the application, and repeats the call if it fails after an injected fault, as a real caller would.</summary>
+    /// <remarks>
+    /// The call is made up to ten times. It is repeated after an unknown outcome, a lost grant, an unavailable cluster, a cancellation, or
+    /// the <see cref="HttpRequestException"/> of a server error. In a run without faults, it is made once.
+    /// </remarks>
+    /// <param name="call">The call. For an HTTP request, include <see cref="HttpResponseMessage.EnsureSuccessStatusCode"/>.</param>
+    public async Task RetryAsync(Func<Task> call)
+    {
+        ArgumentNullException.ThrowIfNull(call);
+        for (int attempt = 1; ; attempt++)
+        {
+            try
+            {
+                await call().ConfigureAwait(false);
+                return;
+            }
+            catch (Exception failure)
+                when (attempt < MaxAttempts && FaultRun.IsReportedFault(failure) && Faults?.Schedule.Injected is [_, ..])
+            {
+                await Task.Delay(attempt * attempt).ConfigureAwait(false);
+            }
+        }
+    }
+
+    /// <inheritdoc cref="RetryAsync(Func{Task})" path="/summary|/remarks"/>
+    /// <param name="call">The call. It is also repeated if it returns an <see cref="HttpResponseMessage"/> with a server error.</param>
+    /// <returns>The result of the last attempt.</returns>
+    public async Task<T> RetryAsync<T>(Func<Task<T>> call)
+    {
+        ArgumentNullException.ThrowIfNull(call);
+        T result = default!;
+        await RetryAsync(KeepResultAsync).ConfigureAwait(false);
+        return result;
+
+        async Task KeepResultAsync()
+        {
+            result = await call().ConfigureAwait(false);
+            if (result is HttpResponseMessage { StatusCode: >= System.Net.HttpStatusCode.InternalServerError } response)
+                response.EnsureSuccessStatusCode();
+        }
+    }
+
+    /// <summary>
+    /// Marks a step outside Quorate at which <see cref="QuorateInMemory.RunWithFaultsAsync"/> may pause the caller, and let it lose its
+    /// locks and work items. Call it at the start of each write in the test double of a database or another service.
+    /// </summary>
+    /// <param name="name">The name of the step in a failure's message.</param>
+    public Task FaultPointAsync(string name)
+    {
+        ArgumentException.ThrowIfNullOrEmpty(name);
+        return Faults?.VisitAsync(name) ?? Task.CompletedTask;
+    }
+
+    /// <summary>Sets the <see cref="QuorateInMemoryOptions.TimeProvider"/> of a cluster that is already running.</summary>
+    /// <remarks>Call it at the start of a test in <see cref="QuorateInMemory.RunWithFaultsAsync"/>, so that each run has its own.</remarks>
+    /// <exception cref="InvalidOperationException">The cluster already follows another provider.</exception>
+    public void UseTimeProvider(TimeProvider timeProvider)
+    {
+        ArgumentNullException.ThrowIfNull(timeProvider);
+        Members.UseTime(timeProvider);
     }
 
     /// <summary>
@@ -99,13 +202,13 @@ public sealed class QuorateInMemoryCluster : IAsyncDisposable
     /// <summary>
     /// Stops a member and discards its data. The cluster keeps its data as long as only a minority of the members is stopped.
     /// </summary>
-    public Task StopAsync(int member) => Find(member).DisposeAsync().AsTask();
+    public Task StopAsync(int member) => StopAsync(Find(member));
 
     /// <summary>Restarts a member, and waits until it has caught up.</summary>
     /// <remarks>If the member is running, it is stopped first. The member can catch up only while the cluster has a quorum.</remarks>
     public async Task RestartAsync(int member, CancellationToken cancellationToken = default)
     {
-        string address = Find(member).ZooKeeper;
+        string address = _topology.HasSockets ? Find(member).ZooKeeper : AnyPort;
         await StopAsync(member).ConfigureAwait(false);
         var restarted = _members[member - 1] = CreateMember(member, address);
         restarted.Start();
@@ -116,7 +219,31 @@ public sealed class QuorateInMemoryCluster : IAsyncDisposable
     public async ValueTask DisposeAsync()
     {
         Heal();
-        await Task.WhenAll(_members.Select(static member => member.DisposeAsync().AsTask())).ConfigureAwait(false);
+        await Task.WhenAll(_ownedClients.Select(static client => client.DisposeAsync().AsTask())).ConfigureAwait(false);
+        await Task.WhenAll(_members.Select(StopAsync)).ConfigureAwait(false);
+        await Members.DisposeAsync().ConfigureAwait(false);
+    }
+
+    /// <summary>Points a client of an application at this cluster.</summary>
+    internal void Redirect(QuorateClientOptions options) => Redirect(_options.Configure(options), machine: 0, hasFaults: true);
+
+    private QuorateClientOptions Redirect(QuorateClientOptions options, int machine, bool hasFaults)
+    {
+        options.ConnectionString = ConnectionString.Redirect(
+            options.ConnectionString,
+            string.Join(',', _members.Select(static member => member.ZooKeeper))
+        );
+        options.WrapNetwork = (network, post) => _topology.Join(machine, network, post);
+        options.HasNoSockets = !_topology.HasSockets;
+        options.TestClock = Members.Clock;
+        options.Interceptor = Faults?.CreateInterceptor(hasFaults);
+        return options;
+    }
+
+    private async Task StopAsync(QuorateMember member)
+    {
+        await member.DisposeAsync().ConfigureAwait(false);
+        _topology.OnStopped(member.ZooKeeper);
     }
 
     private QuorateMember Find(int member) =>
@@ -133,9 +260,9 @@ public sealed class QuorateInMemoryCluster : IAsyncDisposable
         {
             Id = id,
             Members = string.Join(',', all),
-            Peer = "127.0.0.1:0",
+            Peer = AnyPort,
             ZooKeeper = clients,
         };
-        return _options.CreateMember(settings, (network, post) => _topology.Join(id, network, post));
+        return Members.Create(settings, (network, post) => _topology.Join(id, network, post));
     }
 }

@@ -1,5 +1,4 @@
 using Microsoft.Extensions.Logging;
-using Microsoft.Extensions.Logging.Abstractions;
 using Quorate.Custom;
 using Quorate.Shell;
 
@@ -9,7 +8,6 @@ namespace Quorate;
 public sealed class QuorateInMemoryOptions
 {
     private const QuorateGroupState Serving = QuorateGroupState.Serving;
-    private readonly List<CustomKind> _primitives = [];
 
     /// <summary>
     /// Gets or sets the partition groups to create at startup, such as <c>orders=4,cache</c>. The syntax is the same as for
@@ -26,28 +24,26 @@ public sealed class QuorateInMemoryOptions
     /// <summary>Gets or sets the logger factory that the members and clients use.</summary>
     public ILoggerFactory? LoggerFactory { get; set; }
 
-    /// <summary>Registers a custom primitive at every member.</summary>
-    public void AddPrimitive<TRequest, TAnswer>(string kind, CustomPrimitive<TRequest, TAnswer> primitive) =>
-        _primitives.Add(CustomKind.Of(kind, primitive));
+    /// <summary>Gets or sets the clock, usually a <c>FakeTimeProvider</c>, that drives times to live, delays and retries.</summary>
+    /// <remarks>
+    /// When its <c>Advance</c> method returns, expired entries are gone and delayed work items are available. Sessions, and the timeouts of
+    /// calls, keep using the real time, so advancing the clock does not release a lock.
+    /// </remarks>
+    public TimeProvider? TimeProvider { get; set; }
 
-    /// <summary>Creates a member without a disk. Its sessions may be short, or a test of a crash would take seconds.</summary>
-    internal QuorateMember CreateMember(QuorateOptions settings, Func<INetwork, Action<Action>, INetwork>? through = null)
-    {
-        settings.Storage = "memory";
-        settings.TickTime = 1000;
-        settings.MinSessionTimeout = 500;
-        settings.Groups = Groups;
-        ConfigureMember?.Invoke(settings);
-        return new QuorateMember(settings, LoggerFactory?.CreateLogger<QuorateMember>() ?? (ILogger)NullLogger.Instance)
-        {
-            CustomKinds = _primitives,
-            NetworkWrapper = through,
-        };
-    }
+    internal List<CustomKind> Primitives { get; } = [];
+
+    /// <summary>Adds partition groups to create at startup.</summary>
+    public void AddGroups(params QuoratePartitionGroup[] groups) => Groups = QuoratePartitionGroup.Append(Groups, groups);
+
+    /// <summary>Registers a custom primitive at every member.</summary>
+    /// <remarks>In a cluster, each member gets its own copy of the object and its collections, as separate processes would have.</remarks>
+    public void AddPrimitive<TRequest, TAnswer>(string kind, CustomPrimitive<TRequest, TAnswer> primitive) =>
+        Primitives.Add(CustomKind.Of(kind, primitive));
 
     internal QuorateClientOptions Configure(QuorateClientOptions client)
     {
-        client.LoggerFactory = LoggerFactory;
+        client.LoggerFactory ??= LoggerFactory;
         ConfigureClient?.Invoke(client);
         return client;
     }

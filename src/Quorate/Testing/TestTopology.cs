@@ -4,13 +4,16 @@ namespace Quorate.Testing;
 /// The topology of an in-memory cluster: which machines can reach each other, and where each member listens. Member N runs on machine N,
 /// starting at 1. Other machines run only clients.
 /// </summary>
-internal sealed class TestTopology
+internal sealed class TestTopology(bool hasSockets)
 {
+    private readonly InProcessNetwork.Listeners _listeners = [];
     private readonly Lock _lock = new();
     private readonly Dictionary<string, string> _peers = new(StringComparer.Ordinal);
     private readonly Dictionary<string, int> _machines = new(StringComparer.Ordinal);
     private readonly List<LinkedNetwork> _networks = [];
     private HashSet<int> _isolated = [];
+
+    public bool HasSockets => hasSockets;
 
     /// <summary>Returns a member's symbolic peer address. Its real port is known only once it listens.</summary>
     public static string PeerOf(int machine) => $"machine-{machine}:7101";
@@ -45,10 +48,17 @@ internal sealed class TestTopology
     /// <summary>Returns the network as seen from the specified machine.</summary>
     public LinkedNetwork Join(int machine, INetwork network, Action<Action> post)
     {
-        var joined = new LinkedNetwork(this, machine, network, post);
+        var joined = new LinkedNetwork(this, machine, hasSockets ? network : new InProcessNetwork(_listeners, machine, post), post);
         lock (_lock)
             _networks.Add(joined);
         return joined;
+    }
+
+    /// <summary>Resets the connections of a member that has stopped. The member closes real sockets itself.</summary>
+    public void OnStopped(string address)
+    {
+        if (_listeners.TryGetValue(address, out var listener))
+            listener.Network.End();
     }
 
     /// <summary>Partitions the specified machines from all others. An empty set heals the network.</summary>

@@ -1,0 +1,63 @@
+using System.Collections.Concurrent;
+using Quorate.Client;
+
+namespace Quorate.Testing;
+
+/// <summary>The state that the clients of one run share. Thread-safe.</summary>
+internal sealed class FaultRun
+{
+    private readonly ConcurrentQueue<ClientGrants> _clients = [];
+    private readonly TestMembers _members;
+
+    public FaultRun(TestMembers members, FaultSchedule schedule)
+    {
+        _members = members;
+        Schedule = schedule;
+        Gaps = new WatchGaps(Activity);
+    }
+
+    public FaultSchedule Schedule { get; }
+
+    public TestActivity Activity { get; } = new();
+
+    public WatchGaps Gaps { get; }
+
+    /// <summary>Determines whether an exception is how an application passes a fault on to its caller.</summary>
+    public static bool IsReportedFault(Exception? failure) =>
+        failure switch
+        {
+            QuorateOutcomeUnknownException or QuorateUnavailableException or QuorateLostException or OperationCanceledException => true,
+            HttpRequestException { StatusCode: >= System.Net.HttpStatusCode.InternalServerError } => true,
+            _ => failure is not null && IsReportedFault(failure.InnerException),
+        };
+
+    public CallInterceptor CreateInterceptor(bool hasFaults)
+    {
+        var grants = new ClientGrants(_members.Clock);
+        if (hasFaults)
+            _clients.Enqueue(grants);
+        return new FaultInjector(this, grants, hasFaults);
+    }
+
+    public void ChangeLeader(PartitionClient partition)
+    {
+        if (!_members.ChangeLeader(Math.Max(0, partition.Destination.Number)))
+            Schedule.Withdraw(QuorateFaults.LeaderChange);
+    }
+
+    /// <summary>Expires the sessions of clients, and completes when their successors have worked.</summary>
+    public async Task OvertakeAsync(params ClientGrants[] holders)
+    {
+        GrantWaiter[] lost = [.. holders.SelectMany(static holder => holder.Held)];
+        await Task.WhenAll(holders.Select(static holder => holder.ExpireAsync())).ConfigureAwait(false);
+        await Activity.WaitUntilQuietAsync(() => _clients.Any(client => lost.Any(client.Succeeds))).ConfigureAwait(false);
+    }
+
+    /// <summary>Visits a step outside Quorate. Its client is unknown, so a loss affects every holder.</summary>
+    public Task VisitAsync(string name)
+    {
+        Activity.OnProgress();
+        var fault = Schedule.Visit("fault_point", name, _clients.Aggregate(QuorateFaults.Pause, static (all, c) => all | c.Losses));
+        return fault == QuorateFaults.None ? Task.CompletedTask : OvertakeAsync([.. _clients.Where(c => c.Losses.HasFlag(fault))]);
+    }
+}

@@ -1,0 +1,48 @@
+using System.Collections.Concurrent;
+using System.Diagnostics;
+
+namespace Quorate.Testing;
+
+/// <summary>Observes whether the clients of a run make progress, so that a pause lasts only as long as it can matter. Thread-safe.</summary>
+internal sealed class TestActivity
+{
+    private static readonly TimeSpan s_maxPause = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan s_quiet = TimeSpan.FromMilliseconds(20);
+
+    /// <summary>The time without calls that ends a pause while another holder works, perhaps outside Quorate.</summary>
+    private static readonly TimeSpan s_quietHolder = TimeSpan.FromMilliseconds(250);
+
+    private readonly ConcurrentDictionary<(object Client, string Request), bool> _reads = [];
+    private long _lastAt;
+    private int _running;
+
+    /// <summary>Determines whether a client repeats a read although nothing has changed, as a test does while it waits.</summary>
+    public bool IsPolling(object client, string request) => !_reads.TryAdd((client, request), true);
+
+    public void OnStarted() => Interlocked.Increment(ref _running);
+
+    public void OnEnded(bool isRead)
+    {
+        OnProgress(isRead);
+        Interlocked.Decrement(ref _running);
+    }
+
+    public void OnProgress(bool isRead = false)
+    {
+        Volatile.Write(ref _lastAt, Stopwatch.GetTimestamp());
+        if (!isRead)
+            _reads.Clear();
+    }
+
+    /// <summary>Completes when the other callers have done what they can.</summary>
+    public async Task WaitUntilQuietAsync(Func<bool>? hasOtherHolder = null)
+    {
+        var paused = Stopwatch.StartNew();
+        OnProgress(isRead: true);
+        do await Task.Delay(2).ConfigureAwait(false);
+        while (paused.Elapsed < s_maxPause && !IsQuietFor(hasOtherHolder?.Invoke() == true ? s_quietHolder : s_quiet));
+    }
+
+    private bool IsQuietFor(TimeSpan time) =>
+        Volatile.Read(ref _running) == 0 && Stopwatch.GetElapsedTime(Volatile.Read(ref _lastAt)) >= time;
+}
