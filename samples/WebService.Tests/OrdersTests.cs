@@ -1,30 +1,50 @@
-using System.Net;
-using System.Net.Sockets;
-using System.Text;
-using Microsoft.Extensions.Logging.Abstractions;
+using System.Net.Http.Json;
+using Microsoft.AspNetCore.Mvc.Testing;
+using Microsoft.AspNetCore.TestHost;
+using Microsoft.Extensions.DependencyInjection;
 using Quorate;
-using Quorate.Shell;
 
 namespace WebService.Tests;
 
 public class OrdersTests
 {
-    /// <summary>Starts a real member in memory on a free port, which takes milliseconds and needs no container.</summary>
-    [Fact]
-    public async Task A_client_reaches_the_member()
-    {
-        await using var member = new QuorateMember(
-            new QuorateOptions { Storage = "memory", ZooKeeper = "127.0.0.1:0" },
-            NullLogger.Instance
-        );
-        member.Start();
-        await member.Serving;
+    private sealed record Order(string Id, decimal Total);
 
-        // Pass `member.ZooKeeper` to the client of the code under test. This test only sends ZooKeeper's health check, "ruok".
-        using var client = new TcpClient();
-        await client.ConnectAsync(IPEndPoint.Parse(member.ZooKeeper));
-        await client.GetStream().WriteAsync("ruok"u8.ToArray());
-        using var answer = new StreamReader(client.GetStream(), Encoding.ASCII);
-        Assert.Equal("imok", await answer.ReadToEndAsync());
+    [Fact]
+    public async Task Each_factory_has_its_own_orders()
+    {
+        await using var factory = new WebApplicationFactory<Program>();
+        using var http = factory.WithWebHostBuilder(host => host.ConfigureTestServices(s => s.UseQuorateInMemory())).CreateClient();
+        using var second = factory.WithWebHostBuilder(host => host.ConfigureTestServices(s => s.UseQuorateInMemory())).CreateClient();
+
+        Assert.Equal(new Order("a", 10), await OrderAsync(http, 10));
+        Assert.Equal(new Order("a", 10), await OrderAsync(http, 20));
+        Assert.Equal(new Order("a", 20), await OrderAsync(second, 20));
+    }
+
+    [Fact]
+    public Task An_order_is_stored_with_the_shared_tax_rate_despite_faults() =>
+        QuorateInMemory.RunWithFaultsAsync(
+            async cluster =>
+            {
+                var data = cluster.ConnectWithoutFaults();
+                await data.GetMap<string, decimal>("settings").SetAsync("Billing:TaxRate", 0.2m);
+                await using var factory = new WebApplicationFactory<Program>();
+                using var http = factory
+                    .WithWebHostBuilder(host => host.ConfigureTestServices(s => s.UseQuorateInMemory(cluster)))
+                    .CreateClient();
+
+                var order = await cluster.RetryAsync(() => OrderAsync(http, 10));
+
+                Assert.Equal(new Order("a", 12), order);
+                Assert.Equal(order, await data.GetMap<string, Order>("orders").GetValueOrDefaultAsync("a"));
+            },
+            o => o.Combinations = 5
+        );
+
+    private static async Task<Order?> OrderAsync(HttpClient http, int price)
+    {
+        using var response = await http.PutAsync(new Uri($"/orders/a?price={price}", UriKind.Relative), null);
+        return await response.EnsureSuccessStatusCode().Content.ReadFromJsonAsync<Order>();
     }
 }

@@ -1,2 +1,2 @@
-// These tests start real processes, so ./test leaves them to ./test --all.
+// These tests start many hosts, so ./test leaves them to ./test --all.
 [assembly: AssemblyTrait("Tier", "Slow")]

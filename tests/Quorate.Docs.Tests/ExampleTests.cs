@@ -21,7 +21,7 @@ public sealed partial class ExampleTests : IDisposable
     public static TheoryData<string> Places =>
         [
             .. Example
-                .All.Where(static example => example.Page is not (DirectClientPage or ServicePage))
+                .All.Where(static example => example.Page is not (DirectClientPage or ServicePage) && !UsesFactory(example))
                 .Select(static example => example.ToString()),
         ];
 
@@ -72,6 +72,17 @@ public sealed partial class ExampleTests : IDisposable
         );
 
     [Fact]
+    public void The_test_of_a_web_application_is_part_of_the_sample() =>
+        Assert.Contains(
+            Example.All.Single(UsesFactory).Code,
+            string.Join(
+                '\n',
+                File.ReadLines(Checkout.PathOf("samples/WebService.Tests/OrdersTests.cs")).Select(static line => line.Trim())
+            ),
+            StringComparison.Ordinal
+        );
+
+    [Fact]
     public void An_example_without_its_using_line_does_not_compile()
     {
         var example = new Example("page.md", 1, "await using var client = QuorateInMemory.Start();");
@@ -83,6 +94,8 @@ public sealed partial class ExampleTests : IDisposable
         _stopping.Dispose();
         _data.Dispose();
     }
+
+    private static bool UsesFactory(Example example) => example.Code.Contains("WebApplicationFactory", StringComparison.Ordinal);
 
     /// <summary>Creates the groups that the page creates on the command line.</summary>
     private static async Task PrepareAsync(QuorateClient client, string code)

@@ -1,0 +1,2 @@
+// These tests start hundreds of clusters, so ./test leaves them to ./test --all.
+[assembly: AssemblyTrait("Tier", "Slow")]
