@@ -25,6 +25,9 @@ internal class MapSettings(string map) : ConfigurationProvider, IConfigurationSo
     /// <summary>Gets whether the application has accepted any settings of the map.</summary>
     public bool HasValidSettings => _hasValidSettings;
 
+    /// <summary>Gets whether the host loads this source through the application's default client.</summary>
+    public bool UsesDefaultClient { get; init; }
+
     public SettingsHistory History { get; } = new(map);
 
     /// <summary>Gets the log of a client that only this source uses, and that was created before the host's logging.</summary>
@@ -62,6 +65,15 @@ internal class MapSettings(string map) : ConfigurationProvider, IConfigurationSo
         lock (_updating)
             if (_rejection is not null && _validator is not null)
                 Update(_log!);
+    }
+
+    /// <summary>Reads the map once.</summary>
+    public async Task LoadAsync(ConnectedClient client)
+    {
+        var states = client.GetMap<string, byte[]>(map).FollowAsync().GetAsyncEnumerator();
+        await using (states.ConfigureAwait(false))
+            if (await states.MoveNextAsync().ConfigureAwait(false))
+                Apply(client, states.Current);
     }
 
     public Task FollowAsync(ConnectedClient client, CancellationToken over) =>

@@ -46,7 +46,7 @@ public static class QuorateHostBuilderExtensions
         if (settingsMap is null)
             return builder;
         ArgumentException.ThrowIfNullOrEmpty(settingsMap);
-        var settings = new MapSettings(settingsMap);
+        var settings = new MapSettings(settingsMap) { UsesDefaultClient = true };
         builder.Configuration.Add(settings);
         checks.AddQuorateSettings();
 

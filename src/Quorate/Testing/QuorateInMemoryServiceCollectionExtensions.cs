@@ -1,4 +1,5 @@
 using Microsoft.Extensions.DependencyInjection.Extensions;
+using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Options;
 using Quorate;
 using Quorate.Hosting;
@@ -54,15 +55,18 @@ public static class QuorateInMemoryServiceCollectionExtensions
     {
         if (services.Any(static service => service.ServiceType == typeof(QuorateMember) && !service.IsKeyedService))
             services.RemoveAll<QuorateMember>().Add(member);
-        foreach (var service in services.Where(RunsRealMember).ToArray())
+        foreach (var service in services.Where(IsReplaced).ToArray())
             services.Remove(service);
         QuorateClientServiceCollectionExtensions.AddDefaultClient(services.RemoveAll<QuorateClient>(), configure: null);
         services.RemoveAll<TestApplication>().AddSingleton(start);
         services.TryAddEnumerable(ServiceDescriptor.Singleton<IPostConfigureOptions<QuorateClientOptions>, TestApplication.Clients>());
+        services.Insert(0, ServiceDescriptor.Singleton<IHostedService, TestSettings>());
         return services;
     }
 
-    private static bool RunsRealMember(ServiceDescriptor service) =>
+    private static bool IsReplaced(ServiceDescriptor service) =>
         service is { IsKeyedService: false, ImplementationType: var type }
-        && (type == typeof(HostedMember) || type == typeof(OwnClient) || type == typeof(QuorateOptionsCheck));
+        && (
+            type == typeof(HostedMember) || type == typeof(OwnClient) || type == typeof(QuorateOptionsCheck) || type == typeof(TestSettings)
+        );
 }
