@@ -4,6 +4,7 @@ public class NestedLockTests
 {
     [Theory]
     [InlineData("206", "await using var a = await rw.AcquireReadLockAsync(); await using var b = await rw.AcquireWriteLockAsync();")]
+    [InlineData("207", "await using var a = await mutex.AcquireAsync(); a.Lost.WaitHandle.WaitOne(); Use(await mutex.AcquireAsync());")]
     [InlineData("207", "await using var a = await rw.AcquireReadLockAsync(); await using var b = await rw.AcquireReadLockAsync();")]
     [InlineData("206", "await election.RunAsync(async (_, ct) => Use(await election.CampaignAsync(ct).ConfigureAwait(false)));")]
     [InlineData("206", "await mutex.RunAsync(Run); async Task Run(Grant g, CancellationToken ct) => Use(await mutex.AcquireAsync(ct));")]

@@ -18,10 +18,11 @@ internal sealed class NestedLockRules(Acquisition held, string identity)
     private static bool MayNotBeHeldAt(IInvocationOperation call, Acquisition held) =>
         held.MayReturnNull
         || call.Ancestors().OfType<ICatchClauseOperation>().Any()
-        || (
-            call.IsConditional()
-            && call.Influences().Any(static input => input.Variable()?.Name is "IsHeld" or "Lost" or "IsCancellationRequested")
-        );
+        || ScopeOf(held)
+            .SelectMany(static scope => scope.Descendants())
+            .Any(use =>
+                use.Syntax.SpanStart < call.Syntax.SpanStart && use.Variable()?.Name is "IsHeld" or "Lost" or "IsCancellationRequested"
+            );
 
     /// <summary>Gets the code that runs under the grant. It is empty if that code could release the grant early.</summary>
     private static List<IOperation> ScopeOf(Acquisition held)
