@@ -42,7 +42,7 @@ public sealed class GroupBudgetTests
     [InlineData("groups", "cache:gossip:memoryBudget=1MiB", "a gossip group cannot have its own memoryBudget")]
     public void The_budget_is_validated(string name, string value, string? error)
     {
-        var options = new QuorateOptions { Groups = QuorateOptions.JoinGroups([new GivenSetting(name, value, "a test")]).Single().Value };
+        var options = new QuorateOptions { Groups = GroupKeys.Join([new GivenSetting(name, value, "a test")]).Single().Value };
 
         if (error is not null)
             Assert.Contains(error, options.Check());

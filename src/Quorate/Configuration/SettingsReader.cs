@@ -31,7 +31,7 @@ internal sealed class SettingsReader(QuorateOptions options, bool embedded = fal
     public void Apply(IEnumerable<GivenSetting> layer, bool isOurs = true)
     {
         int before = _applied.Count;
-        foreach (var given in Join("labels", Join("members", QuorateOptions.JoinGroups(layer))))
+        foreach (var given in Join("labels", Join("members", GroupKeys.Join(layer))))
         {
             if (Settings.Find(given.Name) is not { } setting)
                 HandleUnknown(given, isOurs);

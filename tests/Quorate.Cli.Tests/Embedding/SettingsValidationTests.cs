@@ -101,6 +101,16 @@ public sealed class SettingsValidationTests : HostTestBase
             StartAsync(Build(b => Bind(b.AddQuorate(InMemory, "settings")).ValidateOnStart()))
         );
 
+    [Fact, Trait("Tier", "Full")]
+    public async Task A_member_with_stored_data_delays_such_a_failure_only_for_a_limited_time()
+    {
+        var host = Build(b => Bind(b.AddQuorate(OnDisk, "settings")).ValidateOnStart());
+
+        await Assert.ThrowsAsync<OptionsValidationException>(() => StartAsync(host));
+
+        await WaitForLogAsync(LogLevel.Error, "The start fails in 30 s");
+    }
+
     [Fact]
     public async Task A_rejected_change_applies_when_another_source_makes_it_valid()
     {
