@@ -2,6 +2,7 @@
 //
 //   dotnet run -c Release --project bench/FaultRuns
 using System.Diagnostics;
+using Microsoft.Extensions.DependencyInjection;
 using Quorate;
 
 await MeasureAsync("with faults, in a new process", () => RunWithFaultsAsync(cluster => TestAsync(cluster, cluster.Connect())));

@@ -1,5 +1,4 @@
 using System.CommandLine;
-using Quorate.Http.Data;
 using Quorate.Http.Responses;
 
 namespace Quorate.Cli.Data;

@@ -31,7 +31,7 @@ internal sealed class RunningClock(RowTable rows)
     /// <summary>Gets or sets whether only the leader prepares requests. A member learns this from the first one that it prepares.</summary>
     public bool HasLeader { get; set; } = true;
 
-    /// <summary>Gets whether a test sets the time. It then stands still, so nothing may wait for it to pass.</summary>
+    /// <summary>Gets whether a test sets the time. It then advances only on request, so nothing may wait for it.</summary>
     public bool IsManual => rows.TestClock?.RunningMillis is not null;
 
     /// <summary>Gets the last result of <see cref="Advance"/>.</summary>

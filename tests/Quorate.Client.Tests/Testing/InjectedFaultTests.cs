@@ -137,7 +137,7 @@ public class InjectedFaultTests
     }
 
     [Fact]
-    public async Task A_worker_with_a_transaction_across_groups_survives_every_fault_while_the_clock_stands_still()
+    public async Task A_worker_with_a_transaction_across_groups_survives_every_fault_under_a_fake_clock()
     {
         var seen = await ObserveAsync(All, TestAsync, groups: "a=1");
         Assert.All(seen, total => Assert.Equal(7, total));
