@@ -69,15 +69,21 @@ internal static class LockCommand
         return command;
     }
 
-    /// <summary>The parser takes an unknown option for the name or the command, and would then lock at the default address.</summary>
+    /// <summary>
+    /// The parser takes an unknown option for the name or the command, and would then lock at the default address. A name that starts with
+    /// a hyphen is such an option only if another word precedes the separator.
+    /// </summary>
     private static void RefuseUnknownOption(ParseResult parsed, Argument name, Argument words)
     {
-        var beforeSeparator = parsed.Tokens.TakeWhile(static token => token.Type != TokenType.DoubleDash);
-        foreach (var first in new[] { name, words }.Select(argument => parsed.GetResult(argument)!.Tokens[0]))
-            if (first.Value is ['-', _, ..] && beforeSeparator.Contains(first, ReferenceEqualityComparer.Instance))
-                throw new CommandException(
-                    $"{ParseErrors.DescribeUnknown(parsed.CommandResult.Command, first.Value.Split('=')[0])} (see: quorate lock --help)"
-                );
+        Token[] beforeSeparator = [.. parsed.Tokens.TakeWhile(static token => token.Type != TokenType.DoubleDash)];
+        var program = parsed.GetResult(words)!.Tokens[0];
+        if (!beforeSeparator.Contains(program, ReferenceEqualityComparer.Instance))
+            return;
+        Token[] suspects = beforeSeparator.Length < parsed.Tokens.Count ? [parsed.GetResult(name)!.Tokens[0], program] : [program];
+        if (Array.Find(suspects, static token => token.Value is ['-', _, ..]) is { } unknown)
+            throw new CommandException(
+                $"{ParseErrors.DescribeUnknown(parsed.CommandResult.Command, unknown.Value.Split('=')[0])} (see: quorate lock --help)"
+            );
     }
 
     private static async Task<int> RunAsync(QuorateClient client, QuorateLock wanted, double? seconds, string[] words, Interrupt interrupt)

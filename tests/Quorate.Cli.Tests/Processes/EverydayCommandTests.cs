@@ -18,6 +18,10 @@ public sealed class EverydayCommandTests(ServedMember member) : IClassFixture<Se
         );
     }
 
+    [Theory, InlineData("-night -- true"), InlineData("--night true")]
+    public void A_lock_name_can_start_with_a_hyphen(string words) =>
+        TestedCommand.Run(member.WithServers(["lock", .. words.Split(' ')])).AssertSuccess();
+
     [Fact]
     public async Task A_variable_is_shared_with_clients()
     {
