@@ -143,6 +143,27 @@ public class ConfigurationTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task A_source_without_services_reverts_a_change_that_monitored_options_refuse()
+    {
+        var map = _instances.Member.GetMap<string, string>("settings");
+        await map.SetAsync("Billing:Rate", "0.19");
+        using var log = new MessageLog();
+        using var logging = LoggerFactory.Create(b => b.AddProvider(log));
+        var builder = _instances.Begin();
+        builder.Configuration.AddQuorate(configure: o => o.LoggerFactory = logging);
+        builder.Services.AddOptions<BillingOptions>().BindConfiguration("Billing");
+        await using var app = builder.Build();
+        var billing = app.Services.GetRequiredService<IOptionsMonitor<BillingOptions>>();
+
+        await map.SetAsync("Billing:Rate", "0,2x");
+
+        await Wait.UntilAsync(() => log.Messages.Any(static line => line.Contains("Billing:Rate", StringComparison.Ordinal)));
+        Assert.Equal(0.19m, billing.CurrentValue.Rate);
+        await map.SetAsync("Billing:Rate", "0.07");
+        await Wait.UntilAsync(() => billing.CurrentValue.Rate == 0.07m);
+    }
+
+    [Fact]
     public async Task A_host_waits_for_valid_settings_and_then_rejects_a_change_that_its_history_can_undo()
     {
         var map = _instances.Member.GetMap<string, string>("settings");

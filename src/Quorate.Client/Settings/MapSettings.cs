@@ -1,4 +1,5 @@
 using Microsoft.Extensions.Configuration;
+using Microsoft.Extensions.Options;
 
 namespace Quorate.Client;
 
@@ -22,11 +23,20 @@ internal class MapSettings(string map) : ConfigurationProvider, IConfigurationSo
     /// <summary>Gets why the map's current settings are not in use, or null.</summary>
     public string? Rejection => _rejection;
 
+    /// <summary>Gets a warning of a rejection, or null. It has no keys or reasons, because anyone can read a member's status.</summary>
+    public string? StatusWarning => _rejection is null ? null : "the application has rejected a change of its settings map: see its log";
+
     /// <summary>Gets whether the application has accepted any settings of the map.</summary>
     public bool HasValidSettings => _hasValidSettings;
 
     /// <summary>Gets whether the host loads this source through the application's default client.</summary>
     public bool UsesDefaultClient { get; init; }
+
+    /// <summary>Gets whether the application can read any setting of the map.</summary>
+    public bool HasValues => _published.Values.Count > 0;
+
+    /// <summary>Gets the actions that remove cached options on which others depend. Monitors reload in no fixed order.</summary>
+    public Dictionary<(Type, string), Action> Evictions { get; } = [];
 
     public SettingsHistory History { get; } = new(map);
 
@@ -59,7 +69,7 @@ internal class MapSettings(string map) : ConfigurationProvider, IConfigurationSo
         }
     }
 
-    /// <summary>Validates rejected settings again, because another configuration source has changed.</summary>
+    /// <summary>Validates rejected settings again, because something outside the map may have changed.</summary>
     public void Reconsider()
     {
         lock (_updating)
@@ -138,19 +148,49 @@ internal class MapSettings(string map) : ConfigurationProvider, IConfigurationSo
 
     private void Update(ClientLog log)
     {
-        if (_validator?.Validate(_latest, _hasValidSettings ? _published : null) is [_, ..] faults)
+        var faults = _validator?.Validate(_latest, _hasValidSettings ? _published : null) ?? [];
+        if (faults.Exists(fault => !fault.IsUncertain || !_validator!.ToleratesUncertainFaults))
         {
+            if (!_hasValidSettings && HasValues) // the host is waiting, and its own validation must see a partial correction
+                ReportListener(Reload(_latest), log);
             Reject(faults, log);
             return;
         }
-        if (_latest.ChangesSince(_published).Any())
-            Publish(log);
-        if (_rejection is not null)
+        foreach (var fault in faults)
+            log.Log(LogEvent.Setting, 3, $"{fault.Describe(map)} They are also invalid without {this}, so its settings are in use.");
+        if (!TryPublishLatest(log))
+            return;
+        if (_rejection is not null && faults.Count == 0)
             log.Log(LogEvent.Setting, 1, $"The settings in {this} are valid again, and are in use.");
-        _published = _latest;
         _hasValidSettings = _validator is not null;
         _rejection = null;
     }
+
+    /// <summary>Without the application's services, only its monitors reveal an invalid change, which is then reverted.</summary>
+    private bool TryPublishLatest(ClientLog log)
+    {
+        var before = _published;
+        bool canRevert = _validator is null && !UsesDefaultClient && HasValues;
+        var thrown = Reload(_latest);
+        if (canRevert && FindRefusal(thrown) is { } refusal)
+        {
+            if (FindRefusal(Reload(before)) is null)
+            {
+                string reason = SettingsFault.Redact(refusal.Message, _latest.Values.Values);
+                _hasValidSettings = true;
+                Reject([new("of the application", _latest.EntriesOf(_latest.ChangesSince(before), before), reason)], log);
+                return false;
+            }
+            thrown = Reload(_latest); // the change was not the cause
+        }
+        ReportListener(thrown, log);
+        return true;
+    }
+
+    private static Exception? FindRefusal(AggregateException? thrown) =>
+        thrown
+            ?.Flatten()
+            .InnerExceptions.FirstOrDefault(static e => e is OptionsValidationException || SettingsTrial.IsConversionFailure(e));
 
     private void Reject(List<SettingsFault> faults, ClientLog log)
     {
@@ -163,17 +203,32 @@ internal class MapSettings(string map) : ConfigurationProvider, IConfigurationSo
         _rejection = rejection;
     }
 
-    private void Publish(ClientLog log)
+    /// <summary>Makes settings visible, and returns what the change listeners have thrown.</summary>
+    private AggregateException? Reload(StoredSettings settings)
     {
-        Data = new Dictionary<string, string?>(_latest.Values, _latest.Values.Comparer); // the application can write to it
+        bool hasChanged = settings.ChangesSince(_published).Any();
+        _published = settings;
+        if (!hasChanged)
+            return null;
+        Data = new Dictionary<string, string?>(settings.Values, settings.Values.Comparer); // the application can write to it
+        foreach (var evict in Evictions.Values)
+            evict();
         try
         {
             OnReload();
+            return null;
         }
         catch (AggregateException thrown)
         {
-            string cause = SettingsFault.Redact($"{thrown.InnerException}", _latest.Values.Values);
-            log.Log(LogEvent.ClientWork, 3, $"A change listener of {this} threw an exception: {cause}");
+            return thrown;
         }
+    }
+
+    private void ReportListener(AggregateException? thrown, ClientLog log)
+    {
+        if (thrown is null)
+            return;
+        string cause = SettingsFault.Redact($"{thrown.InnerException}", _latest.Values.Values);
+        log.Log(LogEvent.ClientWork, 3, $"A change listener of {this} threw an exception: {cause}");
     }
 }

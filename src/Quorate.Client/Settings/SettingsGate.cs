@@ -18,6 +18,7 @@ internal sealed class SettingsGate(IServiceCollection registered, IServiceProvid
     private readonly List<IDisposable> _subscriptions = [];
     private readonly Lazy<ClientLog> _log = new(() => new(services.GetService<ILoggerFactory>()));
     private readonly Stopwatch _starting = Stopwatch.StartNew();
+    private FailedStartDelay? _failedStart;
 
     /// <summary>Gets or sets the task that completes when the embedded member stops.</summary>
     public Task<Exception?>? MemberEnded { get; set; }
@@ -34,6 +35,8 @@ internal sealed class SettingsGate(IServiceCollection registered, IServiceProvid
     {
         if (services.Any(static service => service.ServiceType == typeof(SettingsGate)))
             return;
+        if (services.AddOptions().FirstOrDefault(IsStandardMonitor) is { } standard)
+            services[services.IndexOf(standard)] = ServiceDescriptor.Singleton(typeof(IOptionsMonitor<>), typeof(TrialMonitor<>));
         services.AddSingleton(provider => new SettingsGate(services, provider));
         services.Insert(
             0,
@@ -46,7 +49,8 @@ internal sealed class SettingsGate(IServiceCollection registered, IServiceProvid
     {
         if (services.GetService<ILoggerFactory>() is { } logging)
             map.OwnLog?.Adopt(logging);
-        map.ValidateWith(_validators[map] = new SettingsValidator(map, OptionsType.AllIn(registered), services));
+        _validators[map] = new(map, OptionsType.AllIn(registered), services) { ToleratesUncertainFaults = !map.Loaded.IsCompleted };
+        map.ValidateWith(_validators[map]);
         var configuration = services.GetRequiredService<IConfiguration>();
         _subscriptions.Add(ChangeToken.OnChange(configuration.GetReloadToken, () => _ = Task.Run(map.Reconsider)));
     }
@@ -61,15 +65,25 @@ internal sealed class SettingsGate(IServiceCollection registered, IServiceProvid
             subscription.Dispose();
         foreach (var map in _validators.Keys)
             map.ValidateWith(null);
+        Interlocked.Exchange(ref _failedStart, null)?.WaitIfFailed(RepairTime);
     }
+
+    private static bool IsStandardMonitor(ServiceDescriptor service) =>
+        !service.IsKeyedService
+        && service.ServiceType == typeof(IOptionsMonitor<>)
+        && service.ImplementationType == typeof(OptionsMonitor<>);
 
     private SettingsGate Pass()
     {
         MapSettings[] maps = [.. MapSettings.AllIn(services.GetService<IConfiguration>()).Except(_validators.Keys)];
         Array.ForEach(maps, Validate);
         Array.ForEach(maps, WaitUntilValid);
-        if (RepairTime > TimeSpan.Zero && Array.Find(maps, map => _validators[map].HasSeenFailure) is { } incomplete)
-            WaitForRepair(incomplete);
+        if (RepairTime == TimeSpan.Zero)
+            return this;
+        if (Array.Find(maps, map => _validators[map].HasSeenFailure) is { } incomplete && FindStartupFailure() is { } failure)
+            WaitForRepair(incomplete, failure);
+        else if (Array.Find(maps, static map => map is { UsesDefaultClient: true, HasValues: true }) is { } used)
+            _failedStart = new(used, services.GetRequiredService<IHostApplicationLifetime>(), MemberEnded!, _log.Value);
         return this;
     }
 
@@ -82,6 +96,8 @@ internal sealed class SettingsGate(IServiceCollection registered, IServiceProvid
                 throw new OperationCanceledException($"The host's StartupTimeout of {StartupTimeout} has passed. {rejection}");
             if (_starting.Elapsed >= remindAt)
             {
+                if (remindAt > TimeSpan.Zero && PassesAfterWaiting(map))
+                    return;
                 _log.Value.Log(LogEvent.Setting, 2, $"The application starts when its settings are valid. {rejection}");
                 remindAt = _starting.Elapsed + s_reminderInterval;
             }
@@ -89,11 +105,17 @@ internal sealed class SettingsGate(IServiceCollection registered, IServiceProvid
         }
     }
 
-    /// <summary>Waits for a limited time, because a key that was removed from the map looks like one that is missing from a file.</summary>
-    private void WaitForRepair(MapSettings map)
+    /// <summary>Options that are incomplete with and without the map may be unused, unless the host validates them at its start.</summary>
+    private bool PassesAfterWaiting(MapSettings map)
     {
-        if (FindStartupFailure() is not { } failure)
-            return;
+        _validators[map].ToleratesUncertainFaults = FindStartupFailure() is null;
+        map.Reconsider();
+        return map.HasValidSettings;
+    }
+
+    /// <summary>Waits for a limited time, because a key that was removed from the map looks like one that is missing from a file.</summary>
+    private void WaitForRepair(MapSettings map, Exception failure)
+    {
         _log.Value.Log(
             LogEvent.Setting,
             3,

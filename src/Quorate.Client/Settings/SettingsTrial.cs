@@ -12,9 +12,14 @@ internal sealed class SettingsTrial : ConfigurationProvider
     [ThreadStatic]
     private static SettingsTrial? s_current;
 
-    private readonly MapSettings _source;
+    private SettingsTrial(MapSettings source, Dictionary<string, string?> proposed) => (Source, Data) = (source, proposed);
 
-    private SettingsTrial(MapSettings source, Dictionary<string, string?> proposed) => (_source, Data) = (source, proposed);
+    public static SettingsTrial? Current => s_current;
+
+    public MapSettings Source { get; }
+
+    /// <summary>Gets the other options that are being created, so that a cycle among them cannot overflow the stack.</summary>
+    public HashSet<(Type, string)> Creating { get; } = [];
 
     /// <summary>Gets the settings that were requested, in order, including those that the map does not have.</summary>
     public List<string> Reads { get; } = [];
@@ -31,7 +36,11 @@ internal sealed class SettingsTrial : ConfigurationProvider
             _ => [Failure.Message],
         };
 
-    public static SettingsTrial? CurrentOf(MapSettings source) => s_current is { } trial && trial._source == source ? trial : null;
+    public static SettingsTrial? CurrentOf(MapSettings source) => s_current is { } trial && trial.Source == source ? trial : null;
+
+    /// <summary>The binder wraps the exception of a converter.</summary>
+    public static bool IsConversionFailure(Exception? failure) =>
+        failure is InvalidOperationException { InnerException: FormatException or ArgumentException or OverflowException };
 
     public static SettingsTrial Run(MapSettings source, Dictionary<string, string?> proposed, Action create)
     {

@@ -15,24 +15,33 @@ internal sealed class SettingsValidator(MapSettings source, OptionsType[] types,
     /// <summary>Gets whether options that read the configuration have failed, whatever the cause.</summary>
     public bool HasSeenFailure { get; private set; }
 
+    /// <summary>Gets or sets whether the settings are used despite faults that are <see cref="SettingsFault.IsUncertain"/>.</summary>
+    public bool ToleratesUncertainFaults { get; set; }
+
     /// <summary>Returns the failures that the proposed settings cause.</summary>
     /// <param name="proposed">The map's current settings.</param>
     /// <param name="accepted">The settings in use, or null at the start.</param>
     public List<SettingsFault> Validate(StoredSettings proposed, StoredSettings? accepted)
     {
+        var faults = new List<SettingsFault>();
+        foreach (var type in types)
+        {
+            string[] names = [Options.DefaultName]; // if the search fails, creating the options reports that failure
+            Run((accepted ?? proposed).Values, scoped => names = type.FindNames(scoped));
+            foreach (string name in names.Where(name => !_independent.Contains((type.Type, name))))
+                if (Validate(new Subject(this, type, name), proposed, accepted) is { } fault)
+                    faults.Add(fault);
+        }
+        return faults;
+    }
+
+    /// <summary>Each trial has its own scope, because a scope caches the options that it has read.</summary>
+    private SettingsTrial Run(Dictionary<string, string?> values, Action<IServiceProvider> create)
+    {
         var scope = services.CreateAsyncScope();
         try
         {
-            var faults = new List<SettingsFault>();
-            foreach (var type in types)
-            {
-                string[] names = [Options.DefaultName]; // if the search fails, creating the options reports that failure
-                SettingsTrial.Run(source, (accepted ?? proposed).Values, () => names = type.FindNames(scope.ServiceProvider));
-                foreach (string name in names.Where(name => !_independent.Contains((type.Type, name))))
-                    if (Validate(new Subject(source, type, name, scope.ServiceProvider), proposed, accepted) is { } fault)
-                        faults.Add(fault);
-            }
-            return faults;
+            return SettingsTrial.Run(source, values, () => create(scope.ServiceProvider));
         }
         finally
         {
@@ -41,14 +50,14 @@ internal sealed class SettingsValidator(MapSettings source, OptionsType[] types,
     }
 
     /// <summary>
-    /// A singleton that a trial creates keeps what it has read. The accepted settings are therefore tried first, and at the start there
-    /// is no trial without the map, which would leave defaults in such a singleton.
+    /// A singleton that a trial creates keeps what it has read. The accepted settings are therefore tried first, and at the start a
+    /// trial without the map comes last, so that it leaves no defaults in such a singleton.
     /// </summary>
     private SettingsFault? Validate(Subject subject, StoredSettings proposed, StoredSettings? accepted)
     {
         var known = accepted is null ? [] : subject.Try(accepted.Values).Reasons;
         var trial = subject.Try(proposed.Values);
-        if (!trial.UsedConfiguration)
+        if (trial is { UsedConfiguration: false, Failure: null })
             _independent.Add((subject.Options.Type, subject.Name));
         string[] reasons = [.. trial.Reasons.Except(known)];
         if (reasons.Length == 0 || !trial.UsedConfiguration)
@@ -67,16 +76,20 @@ internal sealed class SettingsValidator(MapSettings source, OptionsType[] types,
             ? null
             : new SettingsFault(
                 subject.ToString(),
-                [.. suspects.Select(key => proposed.EntryOf(key) ?? before.EntryOf(key)!).Distinct()],
+                proposed.EntriesOf(suspects, before),
                 SettingsFault.Redact(string.Join("; ", reasons), trial.Reads.Select(proposed.Values.GetValueOrDefault))
-            );
+            )
+            {
+                IsUncertain =
+                    accepted is null
+                    && subject.WasRefusedByOwnValidator(trial)
+                    && !reasons.Except(subject.Try(before.Values).Reasons).Any(),
+            };
     }
 
-    /// <summary>The binder stops at the value that it cannot convert, and wraps the converter's exception.</summary>
+    /// <summary>The binder stops at the value that it cannot convert.</summary>
     private static IEnumerable<string> RelevantReads(SettingsTrial trial) =>
-        trial.Failure is InvalidOperationException { InnerException: FormatException or ArgumentException or OverflowException }
-            ? trial.Reads.TakeLast(1)
-            : trial.Reads;
+        SettingsTrial.IsConversionFailure(trial.Failure) ? trial.Reads.TakeLast(1) : trial.Reads;
 
     private static Dictionary<string, string?> Revert(string key, StoredSettings proposed, StoredSettings before)
     {
@@ -89,10 +102,9 @@ internal sealed class SettingsValidator(MapSettings source, OptionsType[] types,
     }
 
     /// <summary>The options of one type and name.</summary>
-    private sealed record Subject(MapSettings Source, OptionsType Options, string Name, IServiceProvider Services)
+    private sealed record Subject(SettingsValidator Validator, OptionsType Options, string Name)
     {
-        public SettingsTrial Try(Dictionary<string, string?> values) =>
-            SettingsTrial.Run(Source, values, () => Options.Create(Services, Name));
+        public SettingsTrial Try(Dictionary<string, string?> values) => Validator.Run(values, scoped => Options.Create(scoped, Name));
 
         /// <summary>Determines whether the trial reached its last step. All dependencies exist then, so more trials create none.</summary>
         public bool WasRefusedByOwnValidator(SettingsTrial trial) =>

@@ -36,6 +36,10 @@ internal sealed class StoredSettings
     /// <summary>Gets the key of the map entry that provides a setting, or null.</summary>
     public string? EntryOf(string setting) => _entryOf.GetValueOrDefault(setting);
 
+    /// <summary>Lists the keys of the entries that provide settings, or did so before.</summary>
+    public string[] EntriesOf(IEnumerable<string> settings, StoredSettings before) =>
+        [.. settings.Select(setting => EntryOf(setting) ?? before.EntryOf(setting)!).Distinct()];
+
     /// <summary>Lists the settings that were added, changed or removed.</summary>
     public IEnumerable<string> ChangesSince(StoredSettings before) =>
         Values

@@ -58,6 +58,7 @@ public static class QuorateHostBuilderExtensions
     private static HostedSettings Load(MapSettings settings, bool waits, IServiceProvider provider)
     {
         var member = provider.GetRequiredService<QuorateMember>();
+        member.SettingsMap = settings;
         member.StartOnce();
         var client =
             provider.GetRequiredService<QuorateClient>() as ConnectedClient

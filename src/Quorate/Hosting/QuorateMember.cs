@@ -90,6 +90,8 @@ public sealed partial class QuorateMember : IServed
     /// <summary>Gets or sets the <see cref="LoneMemberCheck.Error"/> of the member's host.</summary>
     internal string? RegistrationError { get; set; }
 
+    internal Client.MapSettings? SettingsMap { get; set; }
+
     internal ZnodeAgeFile ZnodeAges { get; }
 
     internal LifecycleLog Lifecycle => _runner.Lifecycle;
@@ -497,7 +499,7 @@ public sealed partial class QuorateMember : IServed
             [
                 .. member
                     .MembershipWarnings()
-                    .Concat([member.Health.Quorum.Absence, member.Store.OtherLevel, RegistrationError])
+                    .Concat([member.Health.Quorum.Absence, member.Store.OtherLevel, RegistrationError, SettingsMap?.StatusWarning])
                     .OfType<string>(),
             ],
             ClusterMayFail = health.MayFail,

@@ -4,6 +4,7 @@ using Microsoft.Extensions.Diagnostics.HealthChecks;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Options;
+using Quorate.Shell;
 
 namespace Quorate.Cli.Tests.Embedding;
 
@@ -40,6 +41,8 @@ public sealed class SettingsValidationTests : HostTestBase
         await WaitForLogAsync(LogLevel.Error, "`quorate map undo settings Billing:Rate`");
         await Wait.UntilAsync(async () => await HealthOfAsync(host, "quorate-settings") == HealthStatus.Degraded);
         Assert.Equal((0.19m, ""), (billing.Get(name).Rate, billing.Get(name).Account));
+        var status = await host.Services.GetRequiredService<QuorateMember>().StatusAsync();
+        Assert.Contains("rejected a change", Assert.Single(status.MembershipWarnings));
         await SetAsync(host, "Billing:Rate", "0.07");
         await Wait.UntilAsync(async () => await HealthOfAsync(host, "quorate-settings") == HealthStatus.Healthy);
         Assert.Equal((0.07m, "later"), (billing.Get(name).Rate, billing.Get(name).Account));
@@ -124,6 +127,73 @@ public sealed class SettingsValidationTests : HostTestBase
         configuration.AddInMemoryCollection([new("Billing:Account", "luxury")]);
 
         await Wait.UntilAsync(() => configuration["Billing:Rate"] == "0.6");
+    }
+
+    [Fact]
+    public async Task A_validator_sees_the_proposed_values_of_other_options()
+    {
+        var host = await StartAsync(
+            Build(b =>
+            {
+                b.Configuration.AddInMemoryCollection([new("Billing:Rate", "0.19"), new("Limit:Rate", "0.5")]);
+                b.Services.AddOptions<Invoice>().BindConfiguration("Limit");
+                Bind(b.AddQuorate(InMemory, "settings"))
+                    .Validate<IOptionsMonitor<Invoice>>(static (o, limit) => o.Rate <= limit.CurrentValue.Rate);
+            })
+        );
+        var billing = host.Services.GetRequiredService<IOptionsMonitor<Billing>>();
+
+        await MapOf(host).SetAsync("Limit:Rate", "0.1");
+
+        await WaitForLogAsync(LogLevel.Error, "`quorate map undo settings Limit:Rate`");
+        Assert.Equal(0.19m, billing.CurrentValue.Rate);
+        foreach (string rate in (string[])["0.7", "0.8"]) // the monitors are notified in alternating order
+        {
+            var changed = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+            using var listener = billing.OnChange(_ => changed.TrySetResult());
+            await MapOf(host).SetAsync("Billing:Rate", rate);
+            await SetAsync(host, "Limit:Rate", rate);
+            await changed.Task.WaitAsync(Wait.Timeout);
+        }
+        Assert.Equal(0.8m, billing.CurrentValue.Rate);
+    }
+
+    [Fact]
+    public async Task The_member_outlasts_a_start_that_fails_on_a_value_outside_the_options()
+    {
+        await StoreAsync("0,2x");
+        var host = Build(b =>
+            b.AddQuorate(OnDisk, "settings")
+                .Services.AddSingleton<IHostedService>(_ => throw new FormatException(b.Configuration["Billing:Rate"]))
+        );
+        var lifetime = host.Services.GetRequiredService<IHostApplicationLifetime>();
+        var running = Task.Run(() => host.RunAsync());
+        await await Task.WhenAny(running, WaitForLogAsync(LogLevel.Error, "quorate map undo"));
+
+        await using (var client = QuorateClient.Create(_address))
+            Assert.True(await client.GetMap<string, string>("settings").RemoveAsync("Billing:Rate"));
+
+        lifetime.StopApplication();
+        await Assert.ThrowsAsync<FormatException>(() => running);
+    }
+
+    [Fact, Trait("Tier", "Full")]
+    public Task Options_that_are_also_invalid_without_the_map_only_delay_the_start() => StartWithIncompleteOptionsAsync(waits: true);
+
+    [Fact]
+    public Task Options_that_are_also_invalid_without_the_map_do_not_withhold_it() => StartWithIncompleteOptionsAsync(waits: false);
+
+    private async Task StartWithIncompleteOptionsAsync(bool waits)
+    {
+        await StoreAsync("0.19");
+
+        var host = await StartAsync(
+            Build(b => Bind(b.AddQuorate(OnDisk, "settings", waits)).Validate(static o => o.Account != "", "no account"))
+        );
+
+        await Wait.UntilAsync(async () => await HealthOfAsync(host, "quorate-settings") == HealthStatus.Healthy);
+        Assert.Equal("0.19", host.Services.GetRequiredService<IConfiguration>()["Billing:Rate"]);
+        await WaitForLogAsync(LogLevel.Error, "also invalid without");
     }
 
     [Theory]

@@ -103,7 +103,7 @@ internal static class ClusterAdvice
         new(
             "membership",
             Warning,
-            "Not all running members are connected to the cluster",
+            "A member has a problem with its connections or settings",
             Problems,
             [.. s.MembershipWarnings.Select(static warning => new AdviceStep($"{Capitalize(warning)}."))]
         );
