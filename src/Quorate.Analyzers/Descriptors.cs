@@ -93,6 +93,14 @@ internal static class Descriptors
         "The callback of '{0}' ignores its token, so it continues beside the next holder if the grant is lost. Pass the token on."
     );
 
+    public static readonly DiagnosticDescriptor RandomizedName = Add(
+        "QUORATE209",
+        DiagnosticSeverity.Info,
+        "A name depends on a hash code",
+        "The name passed to '{0}' depends on a hash code that differs in each process, so instances do not share the primitive. Use "
+            + "the value itself, or a stable hash."
+    );
+
     public static readonly DiagnosticDescriptor StateInField = Add(
         "QUORATE301",
         DiagnosticSeverity.Warning,
@@ -127,6 +135,14 @@ internal static class Descriptors
         DiagnosticSeverity.Info,
         "A producer sets a work queue's options",
         "The options of '{0}' have no effect on the items that you add. Pass them where the workers get the queue."
+    );
+
+    public static readonly DiagnosticDescriptor EntryAsLock = Add(
+        "QUORATE404",
+        DiagnosticSeverity.Info,
+        "An expiring entry is used as a lock",
+        "The entry can expire during the work, and '{0}' then removes the entry of another caller. Use a lock, or TryRemoveAsync with "
+            + "the entry's version."
     );
 
     public static IEnumerable<DiagnosticDescriptor> All => s_all;

@@ -13,7 +13,7 @@ public sealed class QuorateAnalyzer : DiagnosticAnalyzer
     public override void Initialize(AnalysisContext context)
     {
         context.EnableConcurrentExecution();
-        context.ConfigureGeneratedCodeAnalysis(GeneratedCodeAnalysisFlags.None);
+        context.ConfigureGeneratedCodeAnalysis(GeneratedCodeAnalysisFlags.Analyze | GeneratedCodeAnalysisFlags.ReportDiagnostics);
         context.RegisterOperationAction(CheckCall, OperationKind.Invocation);
         context.RegisterOperationAction(
             CheckFunction,
@@ -21,12 +21,25 @@ public sealed class QuorateAnalyzer : DiagnosticAnalyzer
             OperationKind.AnonymousFunction,
             OperationKind.LocalFunction
         );
-        context.RegisterSymbolAction(PrimitiveStateRules.CheckMembers, SymbolKind.NamedType);
+        context.RegisterSymbolAction(CheckType, SymbolKind.NamedType);
+    }
+
+    /// <summary>The code of a Razor page counts as generated, but is mapped to the lines that the user wrote.</summary>
+    private static bool IsGenerated(OperationAnalysisContext context) =>
+        context.IsGeneratedCode && !context.Operation.Syntax.GetLocation().GetMappedLineSpan().HasMappedPath;
+
+    private static void CheckType(SymbolAnalysisContext context)
+    {
+        if (!context.IsGeneratedCode)
+            PrimitiveStateRules.CheckMembers(context);
     }
 
     private static void CheckCall(OperationAnalysisContext context)
     {
+        if (IsGenerated(context))
+            return;
         var call = (IInvocationOperation)context.Operation;
+        NameRule.Check(context, call);
         if (Acquisition.Of(call) is { } acquisition)
         {
             GrantRules.Check(context, acquisition);
@@ -41,7 +54,7 @@ public sealed class QuorateAnalyzer : DiagnosticAnalyzer
 
     private static void CheckFunction(OperationAnalysisContext context)
     {
-        if ((context.Operation.NestedFunctionSymbol() ?? context.ContainingSymbol) is not IMethodSymbol method)
+        if (IsGenerated(context) || (context.Operation.NestedFunctionSymbol() ?? context.ContainingSymbol) is not IMethodSymbol method)
             return;
         if (method.TakesTransaction())
             new TransactionRules(context, new Function(method, context.Operation)).Check();
