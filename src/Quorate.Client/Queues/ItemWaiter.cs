@@ -33,6 +33,20 @@ internal sealed class ItemWaiter(PartitionClient client, DataRows rows, TakeTerm
         return ReleaseAsync();
     }
 
+    /// <summary>Loses the item and returns it as a failed attempt, for a test whose clock may never reach the reservation's end.</summary>
+    public void TimeOut()
+    {
+        _hasFailed = true;
+        Client.Serving.TryPost(at =>
+        {
+            if (State != Core.WaiterState.Held)
+                return;
+            OnLost();
+            at.Core.Waiters.Leave(this);
+        });
+        Limit(begun: -ReassignAfterMicros);
+    }
+
     public void FailUndisposed()
     {
         _hasFailed = true;

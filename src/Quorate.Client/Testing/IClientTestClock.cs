@@ -7,5 +7,5 @@ internal interface IClientTestClock
     DateTimeOffset? Now { get; }
 
     /// <summary>Ends a grant when the test's time has advanced by this much, and before the members learn of that.</summary>
-    void Limit(GrantWaiter waiter, TimeSpan duration);
+    void Limit(ItemWaiter waiter, TimeSpan duration);
 }

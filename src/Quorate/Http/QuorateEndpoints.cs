@@ -35,6 +35,7 @@ public static class QuorateEndpoints
     public static IEndpointConventionBuilder MapQuorate(this IEndpointRouteBuilder endpoints, string prefix = DefaultPrefix)
     {
         ArgumentNullException.ThrowIfNull(endpoints);
+        _ = endpoints.ServiceProvider.GetService<Quorate.Testing.TestApplication>(); // gives a test's member the application's settings
         var member = endpoints.ServiceProvider.GetService<QuorateMember>()
             ?? throw new InvalidOperationException("No Quorate member is registered. Call services.AddQuorate(...) first.");
         return endpoints.MapQuorate(member, prefix);

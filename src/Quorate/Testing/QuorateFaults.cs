@@ -28,7 +28,7 @@ public enum QuorateFaults
     /// <summary>Another member becomes the leader.</summary>
     LeaderChange = 64,
 
-    /// <summary>A caller pauses before a write, so that concurrent callers overtake it.</summary>
+    /// <summary>A caller pauses before a read or a write, so that concurrent callers overtake it.</summary>
     Pause = 128,
 
     /// <summary>All faults.</summary>

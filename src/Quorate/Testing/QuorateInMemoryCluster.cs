@@ -138,6 +138,8 @@ public sealed class QuorateInMemoryCluster : IAsyncDisposable
     public async Task RetryAsync(Func<Task> call)
     {
         ArgumentNullException.ThrowIfNull(call);
+        if (Faults is not null) // a pause blocks its thread, which must not be the one that starts the test's other callers
+            await Task.CompletedTask.ConfigureAwait(ConfigureAwaitOptions.ForceYielding);
         for (int attempt = 1; ; attempt++)
         {
             try
@@ -156,6 +158,7 @@ public sealed class QuorateInMemoryCluster : IAsyncDisposable
     /// <inheritdoc cref="RetryAsync(Func{Task})" path="/summary|/remarks"/>
     /// <param name="call">The call. It is also repeated if it returns an <see cref="HttpResponseMessage"/> with a server error.</param>
     /// <returns>The result of the last attempt.</returns>
+    /// <exception cref="HttpRequestException">The last attempt has returned a server error.</exception>
     public async Task<T> RetryAsync<T>(Func<Task<T>> call)
     {
         ArgumentNullException.ThrowIfNull(call);
@@ -263,6 +266,8 @@ public sealed class QuorateInMemoryCluster : IAsyncDisposable
             Peer = AnyPort,
             ZooKeeper = clients,
         };
+        if (!_topology.HasSockets)
+            settings.Data = Members.KeyDirectory;
         return Members.Create(settings, (network, post) => _topology.Join(id, network, post));
     }
 }

@@ -41,6 +41,8 @@ internal sealed class TestApplication(QuorateInMemoryCluster cluster, bool ownsC
             var declared = services.GetRequiredService<IOptions<QuorateOptions>>().Value;
             if (declared.CheckGroups() is { } wrong)
                 throw new QuorateConfigurationException(wrong);
+            if (Hosting.AuthenticationSettings.IsHttpOpen(declared))
+                cluster.FirstMember.Options.HttpWriters = QuorateHttpWriters.Anyone;
             cluster.Groups.CreateAsync(declared.WantedGroups()).GetAwaiter().GetResult();
             return this;
         }

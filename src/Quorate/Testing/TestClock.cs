@@ -16,7 +16,7 @@ internal sealed class TestClock(Action<long> expire) : ITestClock, IClientTestCl
 
     private readonly Stopwatch _age = Stopwatch.StartNew();
     private readonly Lock _gate = new();
-    private readonly ConcurrentDictionary<GrantWaiter, TimeSpan> _limits = [];
+    private readonly ConcurrentDictionary<ItemWaiter, TimeSpan> _limits = [];
     private readonly ConcurrentDictionary<(long Session, long Token), bool> _interrupted = [];
     private volatile Reading? _reading;
     private TimeProvider? _provider;
@@ -44,7 +44,7 @@ internal sealed class TestClock(Action<long> expire) : ITestClock, IClientTestCl
         }
     }
 
-    public void Limit(GrantWaiter waiter, TimeSpan duration)
+    public void Limit(ItemWaiter waiter, TimeSpan duration)
     {
         if (_reading is { } reading && duration > TimeSpan.Zero && duration < TimeSpan.MaxValue - reading.Running)
             _limits[waiter] = reading.Running + duration;
@@ -84,7 +84,11 @@ internal sealed class TestClock(Action<long> expire) : ITestClock, IClientTestCl
     {
         foreach (var (waiter, until) in _limits)
             if ((until <= running || !waiter.IsHeld) && _limits.TryRemove(waiter, out _) && waiter.IsHeld)
-                waiter.Limit(begun: -waiter.ReassignAfterMicros);
+            {
+                // The test did not wait for the worker, so it would not advance the clock again for the retry.
+                SkipRetryDelay(waiter.Client.Serving.Core.SessionId, waiter.Token);
+                waiter.TimeOut();
+            }
         LossSignal.FireEnded();
     }
 }

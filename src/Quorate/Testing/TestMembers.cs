@@ -31,6 +31,9 @@ internal sealed class TestMembers : IAsyncDisposable
 
     public TestClock Clock { get; }
 
+    /// <summary>Gets a directory for the operator key. It is created only if an HTTP request needs that key.</summary>
+    public string KeyDirectory { get; } = Path.Join(Path.GetTempPath(), "quorate-" + Path.GetRandomFileName());
+
     /// <summary>Creates a member without a disk. Its sessions may be short, or a test of a crash would take seconds.</summary>
     public QuorateMember Create(QuorateOptions settings, Func<INetwork, Action<Action>, INetwork>? through = null)
     {
@@ -95,6 +98,9 @@ internal sealed class TestMembers : IAsyncDisposable
     {
         Clock.Dispose();
         await Task.WhenAll(_functions.Keys.Select(static member => member.DisposeAsync().AsTask())).ConfigureAwait(false);
+        lock (_functions) // WebApplicationFactory can dispose a host on two threads
+            if (Directory.Exists(KeyDirectory))
+                Directory.Delete(KeyDirectory, recursive: true);
     }
 
     private static bool WaitUntil(Func<bool> condition)

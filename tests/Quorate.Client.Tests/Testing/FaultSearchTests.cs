@@ -6,6 +6,23 @@ namespace Quorate.Client.Tests.Testing;
 public class FaultSearchTests
 {
     [Fact]
+    public async Task A_primitive_with_other_letters_in_its_name_in_each_run_gets_faults()
+    {
+        string name = "";
+        var failure = await FailAsync(TestAsync);
+        Assert.Equal(UnknownApplied, failure.Faults);
+        await Assert.ThrowsAsync<QuorateFaultException>(() =>
+            QuorateInMemory.RunWithFaultsAsync(TestAsync, o => o.Replay = failure.Replay)
+        );
+
+        async Task TestAsync(QuorateInMemoryCluster cluster)
+        {
+            var counter = cluster.Connect().GetCounter(name += "x");
+            Assert.Equal(1, await cluster.RetryAsync(() => counter.IncrementAsync()));
+        }
+    }
+
+    [Fact]
     public async Task A_failure_names_its_fault_and_line_and_can_be_replayed_despite_a_random_name()
     {
         int runs = 0;

@@ -22,6 +22,29 @@ public class InjectedFaultTests
     }
 
     [Fact]
+    public async Task A_caller_can_pause_between_two_reads()
+    {
+        var seen = await ObserveAsync(Pause, async cluster =>
+        {
+            var client = cluster.Connect();
+            return await client.GetCounter("a").GetAsync() + await client.GetCounter("b").GetAsync();
+        });
+        Assert.Equal(3, seen.Count);
+    }
+
+    [Fact]
+    public Task A_blocked_caller_does_not_keep_the_next_one_from_starting() => ObserveAsync(Pause, async cluster =>
+        {
+            var counter = cluster.Connect().GetCounter("c");
+            using var started = new ManualResetEventSlim();
+            var first = cluster.RetryAsync(() => Task.FromResult(started.Wait(TimeSpan.FromSeconds(20))));
+            await cluster.RetryAsync(() => counter.IncrementAsync());
+            started.Set();
+            Assert.True(await first);
+            return 0;
+        });
+
+    [Fact]
     public async Task A_new_leader_has_the_rows_of_a_custom_primitive_but_not_its_fields()
     {
         int[] balances = [];
@@ -175,7 +198,7 @@ public class InjectedFaultTests
             await cluster.StopAsync(2);
             return await counter.GetAsync();
         });
-        Assert.Equal([1, 1], seen);
+        Assert.Equal([1, 1, 1], seen);
     }
 
     /// <summary>Returns the results of the run without faults and of each run with one fault.</summary>

@@ -54,6 +54,7 @@ public class TestClockTests
         _time.Advance(s_tick);
         Assert.False(item.IsHeld);
         await Wait.UntilAsync(() => item.Lost.IsCancellationRequested);
+        await Wait.UntilAsync(async () => (await queue.ReadAllAsync().SingleAsync()).State == WorkItemState.Ready);
 
         async Task AssertReadyAfterAsync(TimeSpan delay)
         {

@@ -92,7 +92,7 @@ internal sealed class FaultInjector(FaultRun run, ClientGrants grants, bool hasF
     private bool IsPolling(InterceptedCall call) =>
         call.IsRead && run.Activity.IsPolling(this, $"{call.Rows} {call.Operation} {Convert.ToHexString(call.Call.Arguments.Written)}");
 
-    private QuorateFaults PossibleAt(InterceptedCall call) => grants.Losses | LeaderChange | (call.IsRead ? None : Unknown | Pause);
+    private QuorateFaults PossibleAt(InterceptedCall call) => grants.Losses | LeaderChange | Pause | (call.IsRead ? None : Unknown);
 
     private QuorateFaults Visit(string operation, string name, QuorateFaults possible) =>
         hasFaults ? run.Schedule.Visit(operation, name, possible) : None;

@@ -21,6 +21,7 @@ internal sealed class FaultSchedule(IReadOnlyList<FaultPoint> plan)
     private readonly Dictionary<(QuorateFaults, string), int> _counts = [];
     private readonly List<RecordedCall> _calls = [];
     private readonly List<FaultPoint> _further = [];
+    private readonly Dictionary<FaultPoint, FaultPoint> _unnamed = [];
     private bool _hasEnded;
 
     public RecordedCall[] Calls
@@ -41,6 +42,11 @@ internal sealed class FaultSchedule(IReadOnlyList<FaultPoint> plan)
     /// <summary>Gets the faults that were possible after the last injected one. Read it after <see cref="End"/>.</summary>
     public IReadOnlyList<FaultPoint> Further => _further;
 
+    /// <summary>Identifies a possible fault of this run by its operation alone, for a primitive whose name differs in each run.</summary>
+    public FaultPoint WithoutName(FaultPoint point) => _unnamed[point];
+
+    public bool HasCall(string call) => Calls.Any(made => FaultPoint.CallOf(made.Operation, made.Name) == call);
+
     /// <summary>Records a call, and returns the fault that the caller must inject, if any.</summary>
     public QuorateFaults Visit(string operation, string name, QuorateFaults possible)
     {
@@ -50,7 +56,9 @@ internal sealed class FaultSchedule(IReadOnlyList<FaultPoint> plan)
             if (_hasEnded)
                 return QuorateFaults.None;
             FaultPoint[] points = [.. s_faults.Where(fault => possible.HasFlag(fault)).Select(fault => Next(fault, call))];
-            var planned = points.FirstOrDefault(plan.Contains);
+            foreach (var point in points)
+                _unnamed[point] = Next(point.Fault, operation);
+            var planned = points.Concat(points.Select(WithoutName)).FirstOrDefault(plan.Contains);
             if (planned == default)
             {
                 _further.AddRange(points);

@@ -30,15 +30,21 @@ internal sealed class FaultSearch(
             ? _report
             : throw new InvalidOperationException(
                 $"No fault was injected, because the test repeats no call to which the faults {options.Faults} apply. Use a client from "
-                    + "cluster.Connect() or services.UseQuorateInMemory(cluster), and the same names of primitives in each run."
+                    + "cluster.Connect() or services.UseQuorateInMemory(cluster)."
             );
     }
 
     private async Task SearchAsync()
     {
         var combinations = new List<(FaultPoint[] Earlier, FaultPoint Last)>();
-        foreach (var (_, point) in ExtensionsOf(await RunAsync([]).ConfigureAwait(false)))
-            combinations.AddRange(ExtensionsOf(await RunAsync([point]).ConfigureAwait(false)));
+        var first = await RunAsync([]).ConfigureAwait(false);
+        foreach (var (_, point) in ExtensionsOf(first))
+        {
+            var run = await RunAsync([point]).ConfigureAwait(false);
+            if (!run.HasCall(point.Call))
+                run = await RunAsync([first.WithoutName(point)]).ConfigureAwait(false);
+            combinations.AddRange(ExtensionsOf(run));
+        }
         var random = new Prng(unchecked((ulong)options.Seed));
         for (int i = 0; i < options.Combinations && combinations.Count > 0 && _unhandled is null; i++)
         {
