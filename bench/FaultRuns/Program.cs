@@ -20,7 +20,7 @@ static async Task MeasureAsync(string name, Func<Task<int>> run)
 }
 
 static async Task<int> RunWithFaultsAsync(Func<QuorateInMemoryCluster, Task> test) =>
-    (await QuorateInMemory.RunWithFaultsAsync(test, o => o.Combinations = 24)).Runs;
+    (await QuorateInMemory.RunWithFaultsAsync(test, o => o.Combinations = 19)).Runs;
 
 static async Task<int> RunPlainAsync()
 {

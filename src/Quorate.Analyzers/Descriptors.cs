@@ -101,6 +101,13 @@ internal static class Descriptors
             + "the value itself, or a stable hash."
     );
 
+    public static readonly DiagnosticDescriptor ReturnedDisposedGrant = Add(
+        "QUORATE210",
+        DiagnosticSeverity.Warning,
+        "A released grant is returned",
+        "The grant from '{0}' is released before the caller receives it. Remove 'await using', and let the caller dispose the grant."
+    );
+
     public static readonly DiagnosticDescriptor StateInField = Add(
         "QUORATE301",
         DiagnosticSeverity.Warning,

@@ -42,6 +42,11 @@ public class GrantTests
     [InlineData("", "var task = mutex.AcquireAsync(); await using var g = await task;")]
     [InlineData("", "var g = await mutex.AcquireAsync(); await using var given = g.ConfigureAwait(false);")]
     [InlineData("", "var item = await queue.TakeAsync(); await item.CompleteAsync();")]
+    [InlineData("210", "async Task<IAsyncDisposable> Get() { await using var g = await semaphore.AcquireAsync(); return g; }")]
+    [InlineData("", "async Task<Fence> Get() { await using var g = await mutex.AcquireAsync(); return g; }")]
+    [InlineData("", "async IAsyncEnumerable<Grant> Get() { await using var g = await mutex.AcquireAsync(); yield return g; }")]
+    [InlineData("", "await using var g = await mutex.AcquireAsync(); Func<Grant> get = () => g;")]
+    [InlineData("", "await using var g = await mutex.TryAcquireAsync(timeout); _ = g;")]
     [InlineData("", "async Task<Grant> Get() => await mutex.AcquireAsync();")]
     public Task A_grant_must_be_awaited_checked_and_disposed(string rules, string code) =>
         Snippet.AssertAsync(rules, code + " await WorkAsync();");

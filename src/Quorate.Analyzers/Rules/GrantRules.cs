@@ -18,6 +18,8 @@ internal static class GrantRules
             return null;
         if (grant.UsingScope is null && grant.Uses.TrueForAll(ResultUse.OnlyInspects))
             return CheckUndisposed(result, grant);
+        if (grant.UsingScope is not null && !acquisition.IsWorkItem && grant.Uses.Exists(use => IsReturned(use, result)))
+            return Descriptors.ReturnedDisposedGrant; // a work item is still useful for its value
         bool isChecked = HasFallback(result) || result.Parent is IIsPatternOperation;
         return acquisition.MayReturnNull && !isChecked ? CheckAttempt(grant) : null;
     }
@@ -42,6 +44,9 @@ internal static class GrantRules
             ? Descriptors.IgnoredAttempt
             : Descriptors.UncheckedAttempt;
     }
+
+    private static bool IsReturned(IOperation use, IOperation acquired) =>
+        use.Parent?.Kind == OperationKind.Return && use.EnclosingFunction() == acquired.EnclosingFunction();
 
     private static bool HasFallback(IOperation grant) =>
         grant.DescendantsAndSelf().Any(static part => part is ICoalesceOperation && part.Type.Is("Grant"));
