@@ -97,7 +97,7 @@ internal static class Descriptors
         "QUORATE209",
         DiagnosticSeverity.Info,
         "A name depends on a hash code",
-        "The name passed to '{0}' depends on a hash code that differs in each process, so instances do not share the primitive. Use "
+        "The name or key passed to '{0}' depends on a hash code that differs in each process, so instances do not share it. Use "
             + "the value itself, or a stable hash."
     );
 

@@ -17,4 +17,20 @@ public class WriteTests
     [InlineData("", """await map.SetAsync("b", await map.GetValueOrDefaultAsync("a"));""")]
     [InlineData("", "await mutex.RunAsync(async (_, ct) => await counter.SetAsync(await counter.GetAsync(ct) + 1));")]
     public Task A_write_that_can_be_lost_is_a_suggestion(string rules, string code) => Snippet.AssertAsync(rules, code);
+
+    [Theory]
+    [InlineData("401", """await map.RemoveTimeToLiveAsync("a");""")]
+    [InlineData("402", """if (await map.GetValueOrDefaultAsync("a") == 7) Use(await map.RemoveTimeToLiveAsync("a"));""")]
+    [InlineData("402", """if (await map.GetValueOrDefaultAsync("a") == 7) await map.ExpireAfterAsync("a", timeout);""")]
+    [InlineData("402", """if (await map.GetValueOrDefaultAsync("a") == 7) await map.RemoveAsync("a");""")]
+    [InlineData("", """if (await map.ContainsKeyAsync("a")) await map.RemoveAsync("a");""")]
+    [InlineData("", """if (await map.GetValueOrDefaultAsync("a") == 7) await map.RemoveAsync("b");""")]
+    [InlineData("", """Use(await map.RemoveTimeToLiveAsync("a"));""")]
+    public Task An_entry_can_expire_or_change_its_owner_after_a_check(string rules, string code) => Snippet.AssertAsync(rules, code);
+
+    [Theory]
+    [InlineData("209", """Use(quorate.GetCounter("c" + (1, 2).GetHashCode()));""")]
+    [InlineData("209", """await map.SetAsync("k" + "a".GetHashCode(), 1);""")]
+    [InlineData("", """await map.SetAsync("k", "a".GetHashCode());""")]
+    public Task A_write_must_reach_the_same_entry_in_each_process(string rules, string code) => Snippet.AssertAsync(rules, code);
 }

@@ -20,7 +20,7 @@ internal sealed class DataAccess(IInvocationOperation call, IOperation primitive
         primitive.Inputs().Any(static input => input is IInvocationOperation { TargetMethod.Name: "FencedBy" })
         || call.Root().Calls().Any(other => IsLocking(other) && other.Syntax.SpanStart < call.Syntax.SpanStart);
 
-    private IOperation? Key =>
+    public IOperation? Key =>
         call.Arguments.FirstOrDefault(static argument => argument.Parameter?.Name is "key" or "keys" or "index" or "item" or "path")?.Value;
 
     public static DataAccess? Of(IInvocationOperation call)

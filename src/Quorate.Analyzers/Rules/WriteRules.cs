@@ -6,9 +6,12 @@ internal static class WriteRules
     public static void Check(OperationAnalysisContext context, DataAccess write)
     {
         var call = write.Call;
-        if (call.TargetMethod.HasPrefix("Try", "CompareAndSet") && call.AwaitedResult()?.Parent is IExpressionStatementOperation)
+        if (
+            call.TargetMethod.HasPrefix("Try", "CompareAndSet", "RemoveTimeToLive")
+            && call.AwaitedResult()?.Parent is IExpressionStatementOperation
+        )
             context.Report(Descriptors.IgnoredCondition, call);
-        else if (write.IsStore && call.TargetMethod.HasPrefix("Set") && DependsOnRead(write) && !write.MayBeLocked)
+        else if (OverwritesChange(write) && !write.MayBeLocked)
             context.Report(Descriptors.LostUpdate, call);
         else if (call.TargetMethod.Name == "RemoveAsync" && DataAccess.Among(call.Influences()).Any(add => Leases(add, write)))
             context.Report(Descriptors.EntryAsLock, call);
@@ -19,6 +22,12 @@ internal static class WriteRules
         && parameters.Any(static parameter => parameter.Type.Name == nameof(TimeSpan))
         && add.HasEntryOf(removal);
 
-    private static bool DependsOnRead(DataAccess write) =>
-        DataAccess.Among(write.Call.Influences()).Any(read => read is { IsDirect: true, IsRead: true } && read.HasEntryOf(write));
+    /// <summary>A removal or a change of the time to live is harmless after a check that the key exists.</summary>
+    private static bool OverwritesChange(DataAccess write) =>
+        write.Call.TargetMethod.Name is "RemoveAsync" or "RemoveTimeToLiveAsync" or "ExpireAfterAsync"
+            ? write.Primitive.Type.Is("QuorateMap") && ReadsBefore(write).Any(static read => read.Call.TargetMethod.HasPrefix("Get"))
+            : write.IsStore && write.Call.TargetMethod.HasPrefix("Set") && ReadsBefore(write).Any();
+
+    private static IEnumerable<DataAccess> ReadsBefore(DataAccess write) =>
+        DataAccess.Among(write.Call.Influences()).Where(read => read is { IsDirect: true, IsRead: true } && read.HasEntryOf(write));
 }
