@@ -187,6 +187,22 @@ public class InjectedFaultTests
         }
     }
 
+    [Theory]
+    [InlineData(UnknownNotApplied)]
+    [InlineData(LostLock)]
+    public Task A_work_item_that_fails_through_another_client_does_not_wait_for_the_fake_clock(QuorateFaults fault) =>
+        ObserveAsync(fault, async cluster =>
+        {
+            cluster.UseTimeProvider(new FakeTimeProvider());
+            var (queue, service) = (cluster.ConnectWithoutFaults().GetWorkQueue<int>("q"), cluster.Connect());
+            await queue.AddAsync(1);
+            _ = cluster.Connect().GetWorkQueue<int>("q").RunAsync(1, (_, token) => service.GetLock("l").RunAsync(WriteAsync, token));
+            await Wait.UntilAsync(async () => await queue.CountAsync() == 0);
+            return 0;
+
+            Task WriteAsync(ExclusiveGrant grant, CancellationToken token) => service.GetCounter("c").FencedBy(grant).SetAsync(1, token);
+        });
+
     [Fact]
     public async Task A_member_without_sockets_can_be_restarted()
     {

@@ -23,7 +23,7 @@ internal sealed class FaultInjector(FaultRun run, ClientGrants grants, bool hasF
         var views = call.Call.Parts is { Count: > 0 } parts ? parts : [call.Rows];
         var follows = call.IsRead ? [] : run.Gaps.Find(views);
         var possible = (hasFaults ? PossibleAt(call) : None) | (follows.Length > 0 ? WatchGap : None);
-        var fault = IsInternal(call) ? None : run.Schedule.Visit(call.Rows.OperationName(call.Verb), views[0].Name, possible);
+        var fault = IsInternal(call) ? None : run.Visit(call.Rows.OperationName(call.Verb), views[0].Name, possible);
         switch (fault)
         {
             case UnknownApplied or UnknownNotApplied:
@@ -95,7 +95,7 @@ internal sealed class FaultInjector(FaultRun run, ClientGrants grants, bool hasF
     private QuorateFaults PossibleAt(InterceptedCall call) => grants.Losses | LeaderChange | Pause | (call.IsRead ? None : Unknown);
 
     private QuorateFaults Visit(string operation, string name, QuorateFaults possible) =>
-        hasFaults ? run.Schedule.Visit(operation, name, possible) : None;
+        hasFaults ? run.Visit(operation, name, possible) : None;
 
     /// <summary>Visits a point after which the holder works. It does not pause, so that it works at the same time as its successor.</summary>
     private void VisitHolder(GrantWaiter waiter, string operation, QuorateFaults others)
@@ -114,8 +114,6 @@ internal sealed class FaultInjector(FaultRun run, ClientGrants grants, bool hasF
             await TrackAsync(call, cancellationToken).ConfigureAwait(false);
         if (call.Call.Timeout is null)
             grants.ExpireAsync().Wait(CancellationToken.None);
-        else
-            grants.SkipRetryDelays();
         throw call.Call.OutcomeUnknown($"{Reason}");
     }
 

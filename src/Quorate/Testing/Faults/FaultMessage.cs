@@ -55,7 +55,8 @@ internal static class FaultMessage
             QuorateFaults.UnknownNotApplied =>
                 "The write had no effect, and its outcome was unknown. Retry it, and put related writes into one transaction.",
             QuorateFaults.LostLock =>
-                "The holder lost its lock or leadership, and continued. Write through FencedBy(grant), or send the fencing token along.",
+                "The holder lost its lock or leadership, and continued. Write through FencedBy(grant), or send the fencing token along. "
+                    + "A semaphore or a read lock has no fence, so use a lock or a transaction.",
             QuorateFaults.WatchGap =>
                 "A watch missed changes. Use the current state, handle the gap of WatchEventsAsync, or use a log or a work queue.",
             QuorateFaults.LeaderChange => "Another member became the leader. A custom primitive must keep all of its state in its rows.",

@@ -6,6 +6,9 @@ namespace Quorate.Testing;
 /// <summary>The state that the clients of one run share. Thread-safe.</summary>
 internal sealed class FaultRun
 {
+    private const QuorateFaults Errors =
+        QuorateFaults.UnknownApplied | QuorateFaults.UnknownNotApplied | QuorateFaults.LostLock | QuorateFaults.RepeatedDelivery;
+
     private readonly ConcurrentQueue<ClientGrants> _clients = [];
     private readonly TestMembers _members;
 
@@ -39,6 +42,16 @@ internal sealed class FaultRun
         return new FaultInjector(this, grants, hasFaults);
     }
 
+    /// <summary>Selects the fault of a call. An error can fail the work item of any client, because a worker may call another service.</summary>
+    public QuorateFaults Visit(string operation, string name, QuorateFaults possible)
+    {
+        var fault = Schedule.Visit(operation, name, possible);
+        if ((fault & Errors) != 0)
+            foreach (var client in _clients)
+                client.SkipRetryDelays();
+        return fault;
+    }
+
     public void ChangeLeader(PartitionClient partition)
     {
         if (!_members.ChangeLeader(Math.Max(0, partition.Destination.Number)))
@@ -57,7 +70,7 @@ internal sealed class FaultRun
     public Task VisitAsync(string name)
     {
         Activity.OnProgress();
-        var fault = Schedule.Visit("fault_point", name, _clients.Aggregate(QuorateFaults.Pause, static (all, c) => all | c.Losses));
+        var fault = Visit("fault_point", name, _clients.Aggregate(QuorateFaults.Pause, static (all, c) => all | c.Losses));
         return fault == QuorateFaults.None ? Task.CompletedTask : OvertakeAsync([.. _clients.Where(c => c.Losses.HasFlag(fault))]);
     }
 }
