@@ -1,3 +1,4 @@
+using System.Text.Json.Serialization;
 using Quorate.Wire;
 
 namespace Quorate;
@@ -124,6 +125,7 @@ public sealed class QuorateGroupOptions
 
     /// <summary>Gets or sets the replication protocol. The default is Raft.</summary>
     /// <remarks>This is the typed form of <see cref="Protocol"/>.</remarks>
+    [JsonIgnore]
     public QuorateGroupProtocol ReplicationProtocol
     {
         get => Client.GroupSettings.Protocol.Parse(Protocol);
@@ -132,6 +134,7 @@ public sealed class QuorateGroupOptions
 
     /// <summary>Gets or sets which failures the data survives. The default is the disk.</summary>
     /// <remarks>This is the typed form of <see cref="Storage"/>.</remarks>
+    [JsonIgnore]
     public QuorateStorageLevel StorageLevel
     {
         get => Client.GroupSettings.Storage.Parse(Storage);

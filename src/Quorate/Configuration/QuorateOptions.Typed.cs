@@ -1,12 +1,15 @@
+using System.Text.Json.Serialization;
 using Quorate.Client;
 
 namespace Quorate;
 
-// Typed forms of the options that are stored as strings and milliseconds.
+// Typed forms of the options that are stored as strings and milliseconds. They are not serialized, because they would override an edit
+// of the stored form.
 public sealed partial class QuorateOptions
 {
     /// <summary>Gets or sets which failures this member's data survives. The default is the disk.</summary>
     /// <remarks>This is the typed form of <see cref="Storage"/>.</remarks>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWriting)]
     public QuorateStorageLevel StorageLevel
     {
         get => GroupSettings.Storage.Parse(Storage);
@@ -15,6 +18,7 @@ public sealed partial class QuorateOptions
 
     /// <summary>Gets or sets the replication protocol, which cannot change later. The default is Raft.</summary>
     /// <remarks>This is the typed form of <see cref="Protocol"/>.</remarks>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWriting)]
     public QuorateProtocol ReplicationProtocol
     {
         get => TypedSettings.Protocol.Parse(Protocol);
@@ -23,6 +27,7 @@ public sealed partial class QuorateOptions
 
     /// <summary>Gets or sets which callers may make changes over HTTP. By default, only operators may.</summary>
     /// <remarks>This is the typed form of <see cref="HttpChanges"/>.</remarks>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWriting)]
     public QuorateHttpWriters HttpWriters
     {
         get => TypedSettings.HttpWriters.Parse(HttpChanges);
@@ -31,6 +36,7 @@ public sealed partial class QuorateOptions
 
     /// <summary>Gets or sets whether TLS clients must present a certificate.</summary>
     /// <remarks>This is the typed form of <see cref="TlsClients"/>.</remarks>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWriting)]
     public QuorateClientCertificates ClientCertificates
     {
         get => TypedSettings.ClientCertificates.Parse(TlsClients);
@@ -39,6 +45,7 @@ public sealed partial class QuorateOptions
 
     /// <summary>Gets or sets ZAB's election algorithm.</summary>
     /// <remarks>This is the typed form of <see cref="Election"/>.</remarks>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWriting)]
     public QuorateZabElection ZabElection
     {
         get => TypedSettings.Election.Parse(Election);
@@ -47,6 +54,7 @@ public sealed partial class QuorateOptions
 
     /// <summary>Gets or sets the mode of the Totem protocol.</summary>
     /// <remarks>This is the typed form of <see cref="Totem"/>.</remarks>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWriting)]
     public QuorateTotemMode TotemMode
     {
         get => TypedSettings.Totem.Parse(Totem);
@@ -55,6 +63,7 @@ public sealed partial class QuorateOptions
 
     /// <summary>Gets or sets the time between scheduled backups. The default is one hour.</summary>
     /// <remarks>This is the typed form of <see cref="BackupIntervalMs"/>.</remarks>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWriting)]
     public TimeSpan BackupInterval
     {
         get => TimeSpan.FromMilliseconds(BackupIntervalMs);
@@ -63,6 +72,7 @@ public sealed partial class QuorateOptions
 
     /// <summary>Gets or sets how long members wait without contact with the leader before they elect a new one.</summary>
     /// <remarks>This is the typed form of <see cref="ElectionTimeoutMs"/>.</remarks>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWriting)]
     public TimeSpan ElectionTimeout
     {
         get => TimeSpan.FromMilliseconds(ElectionTimeoutMs);
@@ -71,6 +81,7 @@ public sealed partial class QuorateOptions
 
     /// <summary>Gets or sets how long a ZAB election waits for a better candidate.</summary>
     /// <remarks>This is the typed form of <see cref="ElectionWaitMs"/>.</remarks>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWriting)]
     public TimeSpan ElectionWait
     {
         get => TimeSpan.FromMilliseconds(ElectionWaitMs);
@@ -79,6 +90,7 @@ public sealed partial class QuorateOptions
 
     /// <summary>Gets or sets how long an empty instance looks for a cluster before it forms one.</summary>
     /// <remarks>This is the typed form of <see cref="FormingDelayMs"/>.</remarks>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWriting)]
     public TimeSpan FormingDelay
     {
         get => TimeSpan.FromMilliseconds(FormingDelayMs);
@@ -87,6 +99,7 @@ public sealed partial class QuorateOptions
 
     /// <summary>Gets or sets how long a member may be absent before others take its vote and its replicas.</summary>
     /// <remarks>This is the typed form of <see cref="ReplaceAfterMs"/>.</remarks>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWriting)]
     public TimeSpan ReplaceAfter
     {
         get => TimeSpan.FromMilliseconds(ReplaceAfterMs);
@@ -95,6 +108,7 @@ public sealed partial class QuorateOptions
 
     /// <summary>Gets or sets how long a stop with <see cref="Disposable"/> waits for its handover.</summary>
     /// <remarks>This is the typed form of <see cref="LeaveTimeoutMs"/>.</remarks>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWriting)]
     public TimeSpan LeaveTimeout
     {
         get => TimeSpan.FromMilliseconds(LeaveTimeoutMs);
@@ -103,6 +117,7 @@ public sealed partial class QuorateOptions
 
     /// <summary>Gets or sets the interval between checks for expired container and TTL nodes.</summary>
     /// <remarks>This is the typed form of <see cref="ContainerCheckIntervalMs"/>.</remarks>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWriting)]
     public TimeSpan ContainerCheckInterval
     {
         get => TimeSpan.FromMilliseconds(ContainerCheckIntervalMs);
@@ -111,6 +126,7 @@ public sealed partial class QuorateOptions
 
     /// <summary>Gets or sets the base unit of session timeouts. The default is 2 seconds.</summary>
     /// <remarks>This is the typed form of <see cref="TickTime"/>.</remarks>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWriting)]
     public TimeSpan TickInterval
     {
         get => TimeSpan.FromMilliseconds(TickTime);
@@ -119,6 +135,7 @@ public sealed partial class QuorateOptions
 
     /// <summary>Gets or sets the shortest session timeout that a client gets, or <see langword="null"/> for 2 ticks.</summary>
     /// <remarks>This is the typed form of <see cref="MinSessionTimeout"/>.</remarks>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWriting)]
     public TimeSpan? ShortestSessionTimeout
     {
         get => MinSessionTimeout == -1 ? null : TimeSpan.FromMilliseconds(MinSessionTimeout);
@@ -127,6 +144,7 @@ public sealed partial class QuorateOptions
 
     /// <summary>Gets or sets the longest session timeout that a client gets, or <see langword="null"/> for 20 ticks.</summary>
     /// <remarks>This is the typed form of <see cref="MaxSessionTimeout"/>.</remarks>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWriting)]
     public TimeSpan? LongestSessionTimeout
     {
         get => MaxSessionTimeout == -1 ? null : TimeSpan.FromMilliseconds(MaxSessionTimeout);

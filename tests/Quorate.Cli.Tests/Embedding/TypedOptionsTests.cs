@@ -1,3 +1,4 @@
+using System.Text.Json;
 using Microsoft.Extensions.Configuration;
 
 namespace Quorate.Cli.Tests.Embedding;
@@ -36,6 +37,19 @@ public sealed class TypedOptionsTests
             ("tape", 5000, 9000, -1),
             (options.Storage, options.BackupIntervalMs, options.LeaveTimeoutMs, options.MinSessionTimeout)
         );
+    }
+
+    [Fact]
+    public void Serialized_options_have_no_second_form_that_overrides_an_edit()
+    {
+        static T Edit<T>(T options) => JsonSerializer.Deserialize<T>(JsonSerializer.Serialize(options).Replace("\"memory\"", "\"disk\""))!;
+
+        Assert.Equal("disk", Edit(new QuorateOptions { Storage = "memory" }).Storage);
+        Assert.Equal("disk", Edit(new QuorateGroupOptions { Storage = "memory" }).Storage);
+        Assert.All(JsonSerializer.SerializeToElement(new QuorateOptions()).EnumerateObject(), static property =>
+            Assert.Equal(TypedSettings.StoredNameOf(property.Name), property.Name)
+        );
+        Assert.Equal(5000, JsonSerializer.Deserialize<QuorateOptions>("""{"BackupInterval":"00:00:05"}""")!.BackupIntervalMs);
     }
 
     [Fact]
