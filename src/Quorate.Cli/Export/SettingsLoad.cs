@@ -1,5 +1,6 @@
 using System.Text.Json;
 using Microsoft.Extensions.Configuration;
+using Quorate.Cli.Data;
 using Quorate.Commands;
 
 namespace Quorate.Cli.Export;
@@ -7,6 +8,9 @@ namespace Quorate.Cli.Export;
 /// <summary>Loads an appsettings.json into a map, with one entry for each setting. One transaction writes all of them.</summary>
 internal sealed class SettingsLoad(QuorateMap<string, byte[]> map, QuorateClient client, Stream file, ExistingData existing) : ILoad
 {
+    /// <summary>The JSON provider substitutes this character for bytes that are not valid UTF-8.</summary>
+    private const char Undecodable = '\uFFFD';
+
     /// <summary>An application needs these sections before it can read the map, and they contain credentials.</summary>
     private static readonly string[] s_localSections = ["Quorate", "ConnectionStrings"];
 
@@ -19,7 +23,8 @@ internal sealed class SettingsLoad(QuorateMap<string, byte[]> map, QuorateClient
 
     public async Task CheckAsync()
     {
-        foreach (var section in Parse().GetChildren())
+        var loaded = Parse();
+        foreach (var section in loaded.GetChildren())
         {
             if (s_localSections.Contains(section.Key, StringComparer.OrdinalIgnoreCase))
                 Warnings.Add($"the section {section.Key} is not loaded: keep it in each instance's own configuration");
@@ -27,11 +32,15 @@ internal sealed class SettingsLoad(QuorateMap<string, byte[]> map, QuorateClient
                 foreach (var (key, value) in section.AsEnumerable().Where(static setting => setting.Value is not null))
                     _settings[key] = value!;
         }
+        if (_settings.FirstOrDefault(static setting => (setting.Key + setting.Value).Contains(Undecodable)).Key is { } garbled)
+            throw new CommandException($"the setting {garbled} has an invalid character. Save the file as UTF-8");
         string[] stored = await map.ReadAllAsync().Select(static entry => entry.Key).ToArrayAsync();
         if (stored.Length > 0 && existing is not (ExistingData.Merge or ExistingData.Replace))
             throw new CommandException($"the map \"{map.Name}\" is not empty. {LoadCommand.ExistingDataAdvice}", 1);
         // A key that differs only in case could override the loaded one.
         _obsolete = [.. stored.Except(_settings.Keys).Where(key => existing == ExistingData.Replace || _settings.ContainsKey(key))];
+        foreach (string key in stored.Except(_obsolete).Where(key => IsSurplusItem(loaded, key)))
+            Warnings.Add($"{DataOutput.Sanitize(key)} stays, although the file's array is shorter: remove that key, or use --replace");
     }
 
     public Task WriteAsync() =>
@@ -44,6 +53,17 @@ internal sealed class SettingsLoad(QuorateMap<string, byte[]> map, QuorateClient
                     transaction.Set(map, key, [(byte)'"', .. JsonEncodedText.Encode(value).EncodedUtf8Bytes, (byte)'"']);
                 return Task.CompletedTask;
             }
+        );
+
+    /// <summary>Determines whether a stored key belongs to an item past the end of one of the file's arrays.</summary>
+    private bool IsSurplusItem(IConfiguration loaded, string key) =>
+        !_settings.ContainsKey(key)
+        && ConfigurationPath.GetParentPath(key) is { } parent
+        && (
+            loaded.GetSection(parent).Exists()
+                ? uint.TryParse(ConfigurationPath.GetSectionKey(key), out _)
+                    && (loaded[parent] is "" || loaded.GetSection(parent).GetSection("0").Exists())
+                : IsSurplusItem(loaded, parent)
         );
 
     private IConfigurationRoot Parse()

@@ -64,6 +64,29 @@ public sealed class EverydayCommandTests(ServedMember member) : IClassFixture<Se
         Assert.Equal("Billing:In:0=é Billing:Rate=0.19", await ReadAsync());
     }
 
+    [Theory, InlineData("one", """["a"]"""), InlineData("none", "[]")]
+    public async Task Merging_a_shorter_array_warns_of_the_items_that_stay(string map, string array)
+    {
+        string file = _directory.PathOf("shorter.json");
+        await File.WriteAllTextAsync(file, $$"""{ "Admins": {{array}} }""");
+        await using var client = QuorateClient.Create(member.Servers);
+        await client.GetMap<string, string>(map).SetManyAsync([new("Admins:0", "a"), new("Admins:1", "b"), new("Hosts:1", "c")]);
+
+        string warnings = member.Run("load", file, "--settings", "--map", map, "--merge").Error;
+
+        Assert.Contains("Admins:1", warnings);
+        Assert.DoesNotContain("Hosts", warnings);
+    }
+
+    [Fact]
+    public async Task Settings_in_a_legacy_encoding_are_refused()
+    {
+        string file = _directory.PathOf("latin1.json");
+        await File.WriteAllTextAsync(file, """{ "Shop": "Café" }""", System.Text.Encoding.Latin1);
+
+        Assert.Contains("as UTF-8. Nothing was written", member.Run("load", file, "--settings", "--map", "latin1").Error);
+    }
+
     [Fact]
     public async Task The_history_does_not_take_the_member_for_the_author_of_an_HTTP_change()
     {

@@ -81,7 +81,8 @@ internal sealed class ExportReader(Stream file) : IDisposable
     private static FormatException NotAnExport() =>
         new(
             $"an export begins with {{\"format\":\"{ExportWriter.Format}\",...}}, and has one "
-                + "JSON object per line. Decompress a compressed file first, and use `quorate restore` for a backup"
+                + "JSON object per line. Decompress a compressed file first, and use `quorate restore` for a backup, "
+                + "or --settings for an appsettings.json"
         );
 
     private void CheckEnd(JsonFields end)
