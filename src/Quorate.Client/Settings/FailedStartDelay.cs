@@ -1,22 +1,38 @@
+using System.Diagnostics;
 using Microsoft.Extensions.Hosting;
 
 namespace Quorate.Client;
 
 /// <summary>Keeps the embedded member running after a failed start, because a setting that no options cover may be the cause.</summary>
-internal sealed class FailedStartDelay(MapSettings map, IHostApplicationLifetime lifetime, Task memberEnded, ClientLog log)
+internal sealed class FailedStartDelay(MapSettings map, IHostApplicationLifetime lifetime, Task memberEnded, TimeSpan time, ClientLog log)
 {
-    /// <summary>Waits if the host, which is being disposed, has neither started nor been asked to stop.</summary>
-    public void WaitIfFailed(TimeSpan time)
+    private readonly Stopwatch _running = Stopwatch.StartNew();
+    private volatile BackgroundService[] _workers = [];
+    private object? _deciding;
+    private Task? _delay;
+
+    /// <summary>After a longer run, the member has already been available for a repair.</summary>
+    private bool HasWorkerFailedEarly =>
+        _running.Elapsed < time && Array.Exists(_workers, static worker => worker.ExecuteTask is { IsFaulted: true });
+
+    /// <summary>Sets the services whose failure stops the host, instead of throwing from its start.</summary>
+    public void Observe(BackgroundService[] workers) => _workers = workers;
+
+    /// <summary>Waits if the start has failed. The first call decides, and all calls share one delay.</summary>
+    public Task WaitAsync() => LazyInitializer.EnsureInitialized(ref _delay, ref _deciding, DelayIfFailedAsync);
+
+    private Task DelayIfFailedAsync()
     {
-        var stopping = lifetime.ApplicationStopping;
-        if (lifetime.ApplicationStarted.IsCancellationRequested || stopping.IsCancellationRequested || memberEnded.IsCompleted)
-            return;
+        bool isStopping = lifetime.ApplicationStopping.IsCancellationRequested;
+        bool hasFailed = isStopping ? HasWorkerFailedEarly : !lifetime.ApplicationStarted.IsCancellationRequested;
+        if (!hasFailed || memberEnded.IsCompleted)
+            return Task.CompletedTask;
         log.Log(
             LogEvent.Setting,
             3,
             $"The application failed to start. If a value in {map} is the cause, correct it with `quorate map undo` or `quorate map put`. "
                 + $"The member runs for another {time.TotalSeconds} s to allow that."
         );
-        Task.WaitAny(memberEnded, Task.Delay(time, stopping));
+        return Task.WhenAny(memberEnded, Task.Delay(time, isStopping ? CancellationToken.None : lifetime.ApplicationStopping));
     }
 }

@@ -149,18 +149,16 @@ internal class MapSettings(string map) : ConfigurationProvider, IConfigurationSo
     private void Update(ClientLog log)
     {
         var faults = _validator?.Validate(_latest, _hasValidSettings ? _published : null) ?? [];
-        if (faults.Exists(fault => !fault.IsUncertain || !_validator!.ToleratesUncertainFaults))
+        if (faults.Count > 0)
         {
             if (!_hasValidSettings && HasValues) // the host is waiting, and its own validation must see a partial correction
                 ReportListener(Reload(_latest), log);
             Reject(faults, log);
             return;
         }
-        foreach (var fault in faults)
-            log.Log(LogEvent.Setting, 3, $"{fault.Describe(map)} They are also invalid without {this}, so its settings are in use.");
         if (!TryPublishLatest(log))
             return;
-        if (_rejection is not null && faults.Count == 0)
+        if (_rejection is not null)
             log.Log(LogEvent.Setting, 1, $"The settings in {this} are valid again, and are in use.");
         _hasValidSettings = _validator is not null;
         _rejection = null;

@@ -11,9 +11,6 @@ internal sealed record SettingsFault(string Options, string[] Keys, string Reaso
     /// <summary>Shorter values are no secrets, and hiding them would garble a message such as "between 0 and 1".</summary>
     private const int MinSecretLength = 4;
 
-    /// <summary>Gets whether the options fail in the same way without the map, so that another source may be the cause.</summary>
-    public bool IsUncertain { get; init; }
-
     /// <summary>Hides the values that a message quotes, because any setting may be a secret.</summary>
     public static string Redact(string message, IEnumerable<string?> values) =>
         values

@@ -49,13 +49,24 @@ internal sealed class SettingsGate(IServiceCollection registered, IServiceProvid
     {
         if (services.GetService<ILoggerFactory>() is { } logging)
             map.OwnLog?.Adopt(logging);
-        _validators[map] = new(map, OptionsType.AllIn(registered), services) { ToleratesUncertainFaults = !map.Loaded.IsCompleted };
+        _validators[map] = new(map, OptionsType.AllIn(registered), services);
         map.ValidateWith(_validators[map]);
         var configuration = services.GetRequiredService<IConfiguration>();
         _subscriptions.Add(ChangeToken.OnChange(configuration.GetReloadToken, () => _ = Task.Run(map.Reconsider)));
     }
 
-    public Task StartAsync(CancellationToken cancellationToken) => Task.CompletedTask;
+    /// <summary>Delays the end of the member if the host, which is stopping or being disposed, has failed to start.</summary>
+    public Task WaitIfStartFailedAsync() => _failedStart?.WaitAsync() ?? Task.CompletedTask;
+
+    public Task StartAsync(CancellationToken cancellationToken)
+    {
+        // Resolving a transient service again would create a second one.
+        if (
+            registered.All(static service => service.ServiceType != typeof(IHostedService) || service.Lifetime == ServiceLifetime.Singleton)
+        )
+            _failedStart?.Observe([.. services.GetServices<IHostedService>().OfType<BackgroundService>()]);
+        return Task.CompletedTask;
+    }
 
     public Task StopAsync(CancellationToken cancellationToken) => Task.CompletedTask;
 
@@ -65,7 +76,7 @@ internal sealed class SettingsGate(IServiceCollection registered, IServiceProvid
             subscription.Dispose();
         foreach (var map in _validators.Keys)
             map.ValidateWith(null);
-        Interlocked.Exchange(ref _failedStart, null)?.WaitIfFailed(RepairTime);
+        WaitIfStartFailedAsync().GetAwaiter().GetResult();
     }
 
     private static bool IsStandardMonitor(ServiceDescriptor service) =>
@@ -83,7 +94,7 @@ internal sealed class SettingsGate(IServiceCollection registered, IServiceProvid
         if (Array.Find(maps, map => _validators[map].HasSeenFailure) is { } incomplete && FindStartupFailure() is { } failure)
             WaitForRepair(incomplete, failure);
         else if (Array.Find(maps, static map => map is { UsesDefaultClient: true, HasValues: true }) is { } used)
-            _failedStart = new(used, services.GetRequiredService<IHostApplicationLifetime>(), MemberEnded!, _log.Value);
+            _failedStart = new(used, services.GetRequiredService<IHostApplicationLifetime>(), MemberEnded!, RepairTime, _log.Value);
         return this;
     }
 
@@ -96,21 +107,11 @@ internal sealed class SettingsGate(IServiceCollection registered, IServiceProvid
                 throw new OperationCanceledException($"The host's StartupTimeout of {StartupTimeout} has passed. {rejection}");
             if (_starting.Elapsed >= remindAt)
             {
-                if (remindAt > TimeSpan.Zero && PassesAfterWaiting(map))
-                    return;
                 _log.Value.Log(LogEvent.Setting, 2, $"The application starts when its settings are valid. {rejection}");
                 remindAt = _starting.Elapsed + s_reminderInterval;
             }
             Pause();
         }
-    }
-
-    /// <summary>Options that are incomplete with and without the map may be unused, unless the host validates them at its start.</summary>
-    private bool PassesAfterWaiting(MapSettings map)
-    {
-        _validators[map].ToleratesUncertainFaults = FindStartupFailure() is null;
-        map.Reconsider();
-        return map.HasValidSettings;
     }
 
     /// <summary>Waits for a limited time, because a key that was removed from the map looks like one that is missing from a file.</summary>

@@ -3,7 +3,7 @@ using Microsoft.Extensions.Options;
 
 namespace Quorate.Client;
 
-/// <summary>Tests the settings of a map with the application's own options, and finds the entries that make them invalid.</summary>
+/// <summary>Tests the settings of a map with the application's own options, and finds invalid entries (settings-map.md §1).</summary>
 internal sealed class SettingsValidator(MapSettings source, OptionsType[] types, IServiceProvider services)
 {
     /// <summary>Limits the trials that narrow a failure down to single settings.</summary>
@@ -14,9 +14,6 @@ internal sealed class SettingsValidator(MapSettings source, OptionsType[] types,
 
     /// <summary>Gets whether options that read the configuration have failed, whatever the cause.</summary>
     public bool HasSeenFailure { get; private set; }
-
-    /// <summary>Gets or sets whether the settings are used despite faults that are <see cref="SettingsFault.IsUncertain"/>.</summary>
-    public bool ToleratesUncertainFaults { get; set; }
 
     /// <summary>Returns the failures that the proposed settings cause.</summary>
     /// <param name="proposed">The map's current settings.</param>
@@ -49,23 +46,20 @@ internal sealed class SettingsValidator(MapSettings source, OptionsType[] types,
         }
     }
 
-    /// <summary>
-    /// A singleton that a trial creates keeps what it has read. The accepted settings are therefore tried first, and at the start a
-    /// trial without the map comes last, so that it leaves no defaults in such a singleton.
-    /// </summary>
+    /// <summary>The accepted settings are tried first, because a singleton that a trial creates keeps what it has read.</summary>
     private SettingsFault? Validate(Subject subject, StoredSettings proposed, StoredSettings? accepted)
     {
         var known = accepted is null ? [] : subject.Try(accepted.Values).Reasons;
         var trial = subject.Try(proposed.Values);
         if (trial is { UsedConfiguration: false, Failure: null })
             _independent.Add((subject.Options.Type, subject.Name));
-        string[] reasons = [.. trial.Reasons.Except(known)];
+        string[] reasons = [.. trial.Reasons];
         if (reasons.Length == 0 || !trial.UsedConfiguration)
             return null;
         HasSeenFailure = true;
         var before = accepted ?? new([]);
         string[] suspects = [.. proposed.ChangesSince(before).Intersect(RelevantReads(trial), StringComparer.OrdinalIgnoreCase)];
-        if (suspects.Length == 0 && accepted is not null)
+        if (suspects.Length == 0 && accepted is not null && reasons.Except(known).Any())
             suspects = [.. proposed.ChangesSince(before)]; // a binder does not request the keys of a removed section
         if (suspects.Length is > 1 and <= MaxSuspects && subject.WasRefusedByOwnValidator(trial))
         {
@@ -78,13 +72,7 @@ internal sealed class SettingsValidator(MapSettings source, OptionsType[] types,
                 subject.ToString(),
                 proposed.EntriesOf(suspects, before),
                 SettingsFault.Redact(string.Join("; ", reasons), trial.Reads.Select(proposed.Values.GetValueOrDefault))
-            )
-            {
-                IsUncertain =
-                    accepted is null
-                    && subject.WasRefusedByOwnValidator(trial)
-                    && !reasons.Except(subject.Try(before.Values).Reasons).Any(),
-            };
+            );
     }
 
     /// <summary>The binder stops at the value that it cannot convert.</summary>

@@ -15,10 +15,16 @@ internal sealed class HostedMember(
     QuorateMetrics metrics,
     IHostApplicationLifetime lifetime,
     LoneMemberCheck loneMember,
-    HostedClients? clients = null
+    HostedClients? clients = null,
+    SettingsGate? settings = null
 ) : IHostedLifecycleService
 {
-    private readonly Lazy<Task> _draining = new(MemberRunner.Of(member).DrainAsync);
+    private readonly Lazy<Task> _draining = new(async () =>
+    {
+        if (settings is not null)
+            await settings.WaitIfStartFailedAsync().ConfigureAwait(false);
+        await MemberRunner.Of(member).DrainAsync().ConfigureAwait(false);
+    });
 
     public Task StartingAsync(CancellationToken cancellationToken)
     {

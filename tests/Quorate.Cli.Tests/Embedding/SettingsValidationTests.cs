@@ -87,12 +87,12 @@ public sealed class SettingsValidationTests : HostTestBase
         await Assert.ThrowsAnyAsync<OperationCanceledException>(() => starting);
     }
 
-    [Fact]
-    public async Task An_application_that_does_not_wait_is_unhealthy_with_invalid_settings()
+    [Theory, InlineData("0,2x"), InlineData("1999")]
+    public async Task An_application_that_does_not_wait_is_unhealthy_with_invalid_settings(string value)
     {
-        await StoreAsync("0,2x");
+        await StoreAsync(value);
         var host = await StartAsync(Build(b => Bind(b.AddQuorate(OnDisk, "settings", waitForSettings: false))));
-        await WaitForLogAsync(LogLevel.Error, "are rejected");
+        await WaitForLogAsync(LogLevel.Error, "Billing:Rate");
 
         Assert.Equal(HealthStatus.Unhealthy, await HealthOfAsync(host, "quorate-settings"));
         Assert.Null(host.Services.GetRequiredService<IConfiguration>()["Billing:Rate"]);
@@ -178,22 +178,53 @@ public sealed class SettingsValidationTests : HostTestBase
     }
 
     [Fact, Trait("Tier", "Full")]
-    public Task Options_that_are_also_invalid_without_the_map_only_delay_the_start() => StartWithIncompleteOptionsAsync(waits: true);
+    public async Task The_wait_continues_if_the_default_is_invalid_for_the_same_reason()
+    {
+        await StoreAsync("1999");
+        var host = Build(b =>
+        {
+            Bind(b.AddQuorate(OnDisk, "settings"));
+            b.Services.Configure<HostOptions>(static o => o.StartupTimeout = TimeSpan.FromSeconds(35));
+        });
+
+        var timeout = await Assert.ThrowsAsync<OperationCanceledException>(() => StartAsync(host));
+
+        Assert.Contains("Billing:Rate", timeout.Message);
+    }
+
+    [Theory, InlineData(false), InlineData(true)]
+    public async Task The_member_outlasts_a_background_service_that_fails_on_a_value(bool cancelsStart)
+    {
+        await StoreAsync("0,2x");
+        var host = Build(b =>
+            b.AddQuorate(OnDisk, "settings")
+                .Services.AddHostedService(_ => new RateReader(b.Configuration))
+                .AddHostedService(_ => new Server(cancelsStart))
+        );
+        var member = host.Services.GetRequiredService<QuorateMember>();
+        var running = Task.Run(() => host.RunAsync());
+        Assert.NotSame(running, await Task.WhenAny(running, WaitForLogAsync(LogLevel.Error, "quorate map undo")));
+
+        await using (var client = QuorateClient.Create(_address))
+            Assert.True(await client.GetMap<string, string>("settings").RemoveAsync("Billing:Rate"));
+
+        await member.StopAsync();
+        await Wait.UntilAsync(() => running.IsCompleted);
+    }
 
     [Fact]
-    public Task Options_that_are_also_invalid_without_the_map_do_not_withhold_it() => StartWithIncompleteOptionsAsync(waits: false);
-
-    private async Task StartWithIncompleteOptionsAsync(bool waits)
+    public async Task A_running_instance_rejects_what_would_delay_its_next_start()
     {
-        await StoreAsync("0.19");
+        var host = await StartAsync(Build(b => Bind(b.AddQuorate(InMemory, "settings"))));
+        var configuration = host.Services.GetRequiredService<IConfiguration>();
+        await SetAsync(host, "Unrelated", "1");
 
-        var host = await StartAsync(
-            Build(b => Bind(b.AddQuorate(OnDisk, "settings", waits)).Validate(static o => o.Account != "", "no account"))
+        await MapOf(host).SetAsync("Billing:Rate", "1999");
+
+        await Wait.UntilAsync(async () =>
+            configuration["Billing:Rate"] is not null || await HealthOfAsync(host, "quorate-settings") == HealthStatus.Degraded
         );
-
-        await Wait.UntilAsync(async () => await HealthOfAsync(host, "quorate-settings") == HealthStatus.Healthy);
-        Assert.Equal("0.19", host.Services.GetRequiredService<IConfiguration>()["Billing:Rate"]);
-        await WaitForLogAsync(LogLevel.Error, "also invalid without");
+        Assert.Null(configuration["Billing:Rate"]);
     }
 
     [Theory]
@@ -240,6 +271,19 @@ public sealed class SettingsValidationTests : HostTestBase
         var host = await StartAsync(Build(b => b.AddQuorate(OnDisk)));
         await MapOf(host).SetAsync("Billing:Rate", rate);
         await host.StopAsync();
+    }
+
+    private sealed class RateReader(IConfiguration configuration) : BackgroundService
+    {
+        protected override Task ExecuteAsync(CancellationToken stoppingToken) =>
+            Task.FromResult(configuration.GetValue<decimal>("Billing:Rate"));
+    }
+
+    private sealed class Server(bool isSlow) : IHostedService
+    {
+        public Task StartAsync(CancellationToken cancellationToken) => Task.Delay(isSlow ? Timeout.Infinite : 0, cancellationToken);
+
+        public Task StopAsync(CancellationToken cancellationToken) => Task.CompletedTask;
     }
 
     private sealed class Billing
