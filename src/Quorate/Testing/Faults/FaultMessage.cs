@@ -8,8 +8,8 @@ internal static class FaultMessage
     private const int CallsAround = 6;
 
     private const string NoFault =
-        "No fault had been injected, and the first run has passed. Either the test depends on timing, or it keeps state between its runs. "
-        + "Create all of its objects inside the callback.";
+        "No fault had been injected, and the first run has passed. Either the application or the test has a race, or the test keeps "
+        + "state between its runs. Create all of its objects inside the callback.";
 
     private const string Unhandled =
         "The error has ended the test before its assertions. If the application is meant to pass it on, call the application through "

@@ -109,17 +109,18 @@ internal sealed class FaultSearch(
     private async Task<Exception?> TryTestAsync(QuorateInMemoryCluster cluster)
     {
         var running = Task.Run(() => test(cluster), cancellationToken);
+        var timeout = Debugger.IsAttached ? Timeout.InfiniteTimeSpan : options.RunTimeout;
+        await running.WaitAsync(timeout, cancellationToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        if (!running.IsCompleted)
+            return new TimeoutException($"The test did not end within the RunTimeout of {options.RunTimeout}.");
         try
         {
-            var timeout = Debugger.IsAttached ? Timeout.InfiniteTimeSpan : options.RunTimeout;
-            await running.WaitAsync(timeout, cancellationToken).ConfigureAwait(false);
+            await running.ConfigureAwait(false);
             return null;
         }
         catch (Exception failure)
         {
-            return running.IsCompleted
-                ? failure
-                : new TimeoutException($"The test did not end within the RunTimeout of {options.RunTimeout}.");
+            return failure;
         }
     }
 }
