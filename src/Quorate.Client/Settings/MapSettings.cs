@@ -146,6 +146,17 @@ internal class MapSettings(string map) : ConfigurationProvider, IConfigurationSo
             );
     }
 
+    private void ReportIncomplete(ClientLog log)
+    {
+        foreach (var (options, reason) in _validator?.Incomplete ?? [])
+            log.Log(
+                LogEvent.Setting,
+                2,
+                $"The options {options} are invalid, so reading them throws an exception: {reason.TrimEnd('.')}. If a key is missing from "
+                    + $"{this}, restore it with `quorate map undo` or `quorate map put`."
+            );
+    }
+
     private void Update(ClientLog log)
     {
         var faults = _validator?.Validate(_latest, _hasValidSettings ? _published : null) ?? [];
@@ -156,6 +167,7 @@ internal class MapSettings(string map) : ConfigurationProvider, IConfigurationSo
             Reject(faults, log);
             return;
         }
+        ReportIncomplete(log);
         if (!TryPublishLatest(log))
             return;
         if (_rejection is not null)

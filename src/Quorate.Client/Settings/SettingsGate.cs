@@ -28,6 +28,9 @@ internal sealed class SettingsGate(IServiceCollection registered, IServiceProvid
     /// <summary>Gets or sets how long a failing start keeps the embedded member running, so that a key can be restored.</summary>
     public TimeSpan RepairTime { get; set; }
 
+    /// <summary>Gets or sets whether the host stops when a background service fails.</summary>
+    public bool StopsOnWorkerFailure { get; set; }
+
     private bool HasTimedOut => StartupTimeout != Timeout.InfiniteTimeSpan && _starting.Elapsed >= StartupTimeout;
 
     /// <summary>Registers the gate before the other hosted services, because their constructors may read settings.</summary>
@@ -60,9 +63,15 @@ internal sealed class SettingsGate(IServiceCollection registered, IServiceProvid
 
     public Task StartAsync(CancellationToken cancellationToken)
     {
+        if (StartupTimeout == Timeout.InfiniteTimeSpan) // a timeout cancels the same token, and a setting may be its cause
+            _failedStart?.SkipIfCanceled(cancellationToken);
+
         // Resolving a transient service again would create a second one.
         if (
-            registered.All(static service => service.ServiceType != typeof(IHostedService) || service.Lifetime == ServiceLifetime.Singleton)
+            StopsOnWorkerFailure
+            && registered.All(static service =>
+                service.ServiceType != typeof(IHostedService) || service.Lifetime == ServiceLifetime.Singleton
+            )
         )
             _failedStart?.Observe([.. services.GetServices<IHostedService>().OfType<BackgroundService>()]);
         return Task.CompletedTask;
@@ -77,6 +86,7 @@ internal sealed class SettingsGate(IServiceCollection registered, IServiceProvid
         foreach (var map in _validators.Keys)
             map.ValidateWith(null);
         WaitIfStartFailedAsync().GetAwaiter().GetResult();
+        _failedStart?.Dispose();
     }
 
     private static bool IsStandardMonitor(ServiceDescriptor service) =>

@@ -15,12 +15,16 @@ internal sealed class SettingsValidator(MapSettings source, OptionsType[] types,
     /// <summary>Gets whether options that read the configuration have failed, whatever the cause.</summary>
     public bool HasSeenFailure { get; private set; }
 
+    /// <summary>Gets the options that the last validation refused at a start, although they read no value of the map.</summary>
+    public List<(string Options, string Reason)> Incomplete { get; } = [];
+
     /// <summary>Returns the failures that the proposed settings cause.</summary>
     /// <param name="proposed">The map's current settings.</param>
     /// <param name="accepted">The settings in use, or null at the start.</param>
     public List<SettingsFault> Validate(StoredSettings proposed, StoredSettings? accepted)
     {
         var faults = new List<SettingsFault>();
+        Incomplete.Clear();
         foreach (var type in types)
         {
             string[] names = [Options.DefaultName]; // if the search fails, creating the options reports that failure
@@ -61,6 +65,8 @@ internal sealed class SettingsValidator(MapSettings source, OptionsType[] types,
         string[] suspects = [.. proposed.ChangesSince(before).Intersect(RelevantReads(trial), StringComparer.OrdinalIgnoreCase)];
         if (suspects.Length == 0 && accepted is not null && reasons.Except(known).Any())
             suspects = [.. proposed.ChangesSince(before)]; // a binder does not request the keys of a removed section
+        if (suspects.Length == 0 && accepted is null && subject.WasRefusedByOwnValidator(trial))
+            Incomplete.Add((subject.ToString(), SettingsFault.Redact(string.Join("; ", reasons), proposed.Values.Values)));
         if (suspects.Length is > 1 and <= MaxSuspects && subject.WasRefusedByOwnValidator(trial))
         {
             string[] causes = Array.FindAll(suspects, key => reasons.Except(subject.Try(Revert(key, proposed, before)).Reasons).Any());

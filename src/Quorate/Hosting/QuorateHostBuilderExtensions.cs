@@ -65,7 +65,9 @@ public static class QuorateHostBuilderExtensions
             ?? throw new NotSupportedException($"Cannot load the settings in {settings}: Quorate did not create the registered client.");
         var gate = provider.GetRequiredService<SettingsGate>();
         gate.MemberEnded = member.Ended;
-        gate.StartupTimeout = provider.GetRequiredService<IOptions<HostOptions>>().Value.StartupTimeout;
+        var host = provider.GetRequiredService<IOptions<HostOptions>>().Value;
+        gate.StartupTimeout = host.StartupTimeout;
+        gate.StopsOnWorkerFailure = host.BackgroundServiceExceptionBehavior == BackgroundServiceExceptionBehavior.StopHost;
         bool startsEmpty = member.TestClock is not null || member.Options is { IsAlone: true, StorageLevel: QuorateStorageLevel.Memory };
         if (!startsEmpty)
             gate.RepairTime = s_repairTime;

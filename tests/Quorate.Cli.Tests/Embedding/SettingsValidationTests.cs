@@ -212,6 +212,58 @@ public sealed class SettingsValidationTests : HostTestBase
         await Wait.UntilAsync(() => running.IsCompleted);
     }
 
+    [Theory, InlineData(false), InlineData(true)]
+    public async Task A_stop_is_not_delayed_by_a_failure_that_did_not_cause_it(bool isIgnored)
+    {
+        await StoreAsync("0.19");
+        using var worker = new FailingWorker();
+        var host = Build(b =>
+        {
+            b.AddQuorate(OnDisk, "settings").Services.AddHostedService(_ => worker);
+            if (isIgnored)
+                b.Services.Configure<HostOptions>(static o =>
+                    o.BackgroundServiceExceptionBehavior = BackgroundServiceExceptionBehavior.Ignore
+                );
+        });
+        await StartAsync(host);
+        if (isIgnored)
+            worker.Fail();
+
+        await host.StopAsync();
+
+        Assert.DoesNotContain(Log.Messages(), static line => line.Contains("The member runs for another"));
+    }
+
+    [Fact]
+    public async Task A_canceled_start_is_not_delayed()
+    {
+        await StoreAsync("0.19");
+        using var cancellation = new CancellationTokenSource();
+        var host = Build(b =>
+            b.AddQuorate(OnDisk, "settings")
+                .Services.AddHostedService(_ =>
+                {
+                    cancellation.Cancel();
+                    return new Server(isSlow: true);
+                })
+        );
+
+        await Assert.ThrowsAnyAsync<OperationCanceledException>(() => Task.Run(() => host.RunAsync(cancellation.Token)));
+
+        Assert.DoesNotContain(Log.Messages(), static line => line.Contains("The member runs for another"));
+    }
+
+    [Fact]
+    public async Task A_start_without_a_required_key_warns_once()
+    {
+        var host = await StartAsync(Build(b => Bind(b.AddQuorate(InMemory, "settings"))));
+
+        await SetAsync(host, "Unrelated", "1");
+        await host.StopAsync();
+
+        Assert.Contains("no fraction", Assert.Single(Log.Messages(), static line => line.Contains("The options Billing are invalid")));
+    }
+
     [Fact]
     public async Task A_running_instance_rejects_what_would_delay_its_next_start()
     {
@@ -277,6 +329,23 @@ public sealed class SettingsValidationTests : HostTestBase
     {
         protected override Task ExecuteAsync(CancellationToken stoppingToken) =>
             Task.FromResult(configuration.GetValue<decimal>("Billing:Rate"));
+    }
+
+    private sealed class FailingWorker : BackgroundService
+    {
+        private readonly TaskCompletionSource _work = new();
+
+        public override Task ExecuteTask => _work.Task;
+
+        public void Fail() => _work.TrySetException(new IOException("The connection was closed."));
+
+        public override Task StopAsync(CancellationToken cancellationToken)
+        {
+            Fail();
+            return Task.CompletedTask;
+        }
+
+        protected override Task ExecuteAsync(CancellationToken stoppingToken) => _work.Task;
     }
 
     private sealed class Server(bool isSlow) : IHostedService
