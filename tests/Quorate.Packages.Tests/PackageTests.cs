@@ -67,6 +67,7 @@ public class PackageTests(PackageFeed feed)
                 "Microsoft.Extensions.Hosting.Abstractions",
                 "Microsoft.Extensions.Logging.Abstractions",
                 "Microsoft.Extensions.Options",
+                "Microsoft.Extensions.Primitives",
             ],
             extensions.Order(StringComparer.Ordinal)
         );
