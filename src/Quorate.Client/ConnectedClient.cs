@@ -17,6 +17,7 @@ internal sealed partial class ConnectedClient : QuorateClient
         Identity.IsRetired = options.IsRetired;
         Values = new ValueFormat(options);
         Log = new ClientLog(options.LoggerFactory);
+        Context = new(options, Log);
         if (options.OutlastsShortages)
             Preloading.PrepareClient();
         _groups = new(StringComparer.OrdinalIgnoreCase, name => new ConnectedGroup(this, name), static group => group.HasSession);
@@ -44,6 +45,8 @@ internal sealed partial class ConnectedClient : QuorateClient
     public ValueFormat Values { get; }
 
     public ClientLog Log { get; }
+
+    public override QuorateClientContext Context { get; }
 
     public ClusterIdentity Identity { get; } = new();
 

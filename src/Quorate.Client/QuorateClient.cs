@@ -167,6 +167,9 @@ public abstract class QuorateGroup
     /// <summary>Gets the name of the group.</summary>
     public virtual string Name => throw new NotSupportedException();
 
+    /// <summary>Gets the client's name, log and health, for libraries that are built on it.</summary>
+    public virtual QuorateClientContext Context => throw new NotSupportedException();
+
     /// <summary>Gets a distributed lock that has one holder at a time.</summary>
     /// <param name="name">The name of the lock.</param>
     public virtual QuorateLock GetLock(string name) => throw new NotSupportedException();

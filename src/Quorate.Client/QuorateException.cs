@@ -42,7 +42,7 @@ public sealed class QuorateUnavailableException(string message, Exception? inner
     public override bool IsTransient => true;
 
     /// <summary>Gets whether no member has answered. Otherwise the members have refused the call for now.</summary>
-    internal bool IsOutage { get; init; }
+    public bool IsOutage { get; internal init; }
 }
 
 /// <summary>

@@ -26,7 +26,12 @@ internal sealed class ClientLog(ILoggerFactory? factory) : IEventLog
     {
         if (
             _logger is null
-            && level < (kind is LogEvent.ClientMissed or LogEvent.ClientMisuse or LogEvent.ClientContention ? Warning : Error)
+            && level
+                < (
+                    kind is LogEvent.ClientMissed or LogEvent.ClientMisuse or LogEvent.ClientContention or LogEvent.ClientComponent
+                        ? Warning
+                        : Error
+                )
         )
             return;
         try

@@ -39,6 +39,8 @@ internal sealed partial class ConnectedGroup : QuorateGroup
 
     public override string Name { get; }
 
+    public override QuorateClientContext Context => _client.Context;
+
     public DeliveryCheck Deliveries =>
         _deliveries ?? LazyInitializer.EnsureInitialized(ref _deliveries, () => new(_client.Log.Mistakes, Name));
 

@@ -7,10 +7,14 @@ internal sealed class ClientHealthCheck(QuorateClient client) : IHealthCheck
 {
     public async Task<HealthCheckResult> CheckHealthAsync(HealthCheckContext context, CancellationToken cancellationToken = default)
     {
-        // A mock client has no connection to check.
-        string? trouble = client is ConnectedClient connected
-            ? await connected.FindProblemAsync(cancellationToken).ConfigureAwait(false)
-            : null;
-        return trouble is null ? HealthCheckResult.Healthy() : new HealthCheckResult(context.Registration.FailureStatus, trouble);
+        if (client is not ConnectedClient connected)
+            return HealthCheckResult.Healthy(); // a mock client has no connection to check
+        return await connected.FindProblemAsync(cancellationToken).ConfigureAwait(false) is { } trouble
+            ? new HealthCheckResult(context.Registration.FailureStatus, trouble)
+            : ResultOf(connected.Context.Problems);
     }
+
+    /// <summary>Reported problems only degrade the health, because a restart would not solve them.</summary>
+    public static HealthCheckResult ResultOf(IEnumerable<string> problems) =>
+        string.Join(' ', problems) is { Length: > 0 } all ? HealthCheckResult.Degraded(all) : HealthCheckResult.Healthy();
 }

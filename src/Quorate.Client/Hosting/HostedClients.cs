@@ -7,6 +7,8 @@ internal sealed class HostedClients
 {
     private readonly ConcurrentQueue<ConnectedClient> _created = new();
 
+    public IEnumerable<string> Problems => _created.SelectMany(static client => client.Context.Problems);
+
     public QuorateClient Create(QuorateClientOptions options)
     {
         var client = new ConnectedClient(ConnectionString.Apply(options));

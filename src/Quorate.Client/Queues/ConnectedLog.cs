@@ -38,6 +38,26 @@ internal sealed class ConnectedLog<T>(PartitionClient client, DataRows rows) : Q
     public override Task<long> AppendAsync(T value, CancellationToken cancellationToken = default) =>
         Records.AppendAsync(rows, value, "append", cancellationToken);
 
+    public override async Task<Message<T>?> GetAsync(long position, CancellationToken cancellationToken = default)
+    {
+        var records = new List<Message<T>>();
+        await ReadPageAsync(rows, position, 1, records, cancellationToken).ConfigureAwait(false);
+        return records.Find(record => record.Position == position);
+    }
+
+    public override Task<long> GetLastPositionAsync(CancellationToken cancellationToken = default) =>
+        ReadLastAsync(rows, cancellationToken);
+
+    public override async Task<long> GetLastPositionAsync(WatchPosition watched, CancellationToken cancellationToken = default)
+    {
+        ArgumentNullException.ThrowIfNull(watched);
+        WatchPosition.SubjectOf(rows, KeyRange.All, watched);
+        long last = await ReadLastAsync(rows.WithReads(ReadConsistency.Linearizable), cancellationToken).ConfigureAwait(false);
+        return watched.Cluster == client.ClusterId && last >= watched.Cursors.FirstOrDefault().Version
+            ? last
+            : throw QuorateClusterReplacedException.Of(rows);
+    }
+
     public override async IAsyncEnumerable<Message<T>> ReadAsync(
         long from,
         [EnumeratorCancellation] CancellationToken cancellationToken = default
@@ -101,11 +121,17 @@ internal sealed class ConnectedLog<T>(PartitionClient client, DataRows rows) : Q
     public async Task<(long Last, Message<T>? Record)> InspectAsync(long position, CancellationToken cancellationToken)
     {
         var view = rows.WithReads(ReadConsistency.Linearizable);
-        var last = new List<long>();
         var records = new List<Message<T>>();
-        await RowPages.ReadPageAsync(view, s_last, true, 1, "read", ReadNumber, last, cancellationToken).ConfigureAwait(false);
+        long last = await ReadLastAsync(view, cancellationToken).ConfigureAwait(false);
         await ReadPageAsync(view, position, 1, records, cancellationToken).ConfigureAwait(false);
-        return (last.FirstOrDefault(), records.FirstOrDefault());
+        return (last, records.FirstOrDefault());
+    }
+
+    private static async Task<long> ReadLastAsync(DataRows view, CancellationToken cancellationToken)
+    {
+        var last = new List<long>();
+        await RowPages.ReadPageAsync(view, s_last, true, 1, "read", ReadNumber, last, cancellationToken).ConfigureAwait(false);
+        return last.FirstOrDefault();
     }
 
     private Task<KeyRange?> ReadPageAsync(DataRows view, long from, int max, List<Message<T>> into, CancellationToken cancellationToken) =>

@@ -89,6 +89,23 @@ public abstract class QuorateLog<T> : QuorateData<QuorateLog<T>>
     /// <returns>The record's position.</returns>
     public virtual Task<long> AppendAsync(T value, CancellationToken cancellationToken = default) => throw new NotSupportedException();
 
+    /// <summary>Gets the record at a position, or <see langword="null"/> if it was trimmed or has not been appended.</summary>
+    /// <param name="position">The position of the record.</param>
+    /// <param name="cancellationToken">A token that cancels the call.</param>
+    public virtual Task<Message<T>?> GetAsync(long position, CancellationToken cancellationToken = default) =>
+        throw new NotSupportedException();
+
+    /// <summary>Gets the position of the last record that was appended, even if it was trimmed. It is 0 for a new log.</summary>
+    /// <param name="cancellationToken">A token that cancels the call.</param>
+    public virtual Task<long> GetLastPositionAsync(CancellationToken cancellationToken = default) => throw new NotSupportedException();
+
+    /// <summary>Gets the position that a watch must reach to have every record.</summary>
+    /// <param name="watched">The position of an event from <see cref="WatchEventsAsync"/>.</param>
+    /// <param name="cancellationToken">A token that cancels the call.</param>
+    /// <exception cref="QuorateClusterReplacedException">The cluster was replaced since that event, or the log now ends before it.</exception>
+    public virtual Task<long> GetLastPositionAsync(WatchPosition watched, CancellationToken cancellationToken = default) =>
+        throw new NotSupportedException();
+
     /// <summary>Reads the records starting at the specified position, and then waits for new records.</summary>
     /// <remarks>A restored log issues positions again. To store a position elsewhere, use <see cref="WatchEventsAsync"/>.</remarks>
     /// <param name="from">The position of the first record to read.</param>

@@ -188,4 +188,7 @@ internal enum LogEvent
 
     /// <summary>A transaction has had many conflicts, and keeps trying.</summary>
     ClientContention = 2009,
+
+    /// <summary>A state machine, or another library that is built on the client, has a problem.</summary>
+    ClientComponent = 2010,
 }

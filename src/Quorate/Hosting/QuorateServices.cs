@@ -6,6 +6,7 @@ using Microsoft.Extensions.Diagnostics.HealthChecks;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Options;
+using Quorate.Client;
 using Quorate.Custom;
 using Quorate.Hosting;
 
@@ -122,7 +123,11 @@ public static class QuorateServices
             checks.TryAdd(
                 new(
                     "quorate-" + tag,
-                    p => new QuorateHealthCheck(p.GetRequiredService<QuorateMember>(), ready: tag == "ready"),
+                    p => new QuorateHealthCheck(
+                        p.GetRequiredService<QuorateMember>(),
+                        p.GetService<HostedClients>(),
+                        ready: tag == "ready"
+                    ),
                     null,
                     [tag]
                 )
